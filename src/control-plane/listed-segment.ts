@@ -54,6 +54,10 @@ export interface DeletedSegment extends Pick<SegmentFacts, 'name' | 'startOffset
   readonly isUncommitted?: true;
 }
 
+export function isDeletionCommitted({ isUncommitted }: DeletedSegment): boolean {
+  return !isUncommitted;
+}
+
 /** A segment with no derivable directory name: its topic is not path-safe, or a `seq` is null. */
 export interface ForeignSegment {
   /** For display only; not a directory name. Unknown numbers appear as `?`. */

@@ -92,12 +92,14 @@ async function printComparison(
     page: async ({ call, style }) => {
       const { ComparisonPage } = await import('../../output/compare/compare-page.js');
       const { stampOf } = await import('../../engine/quarantine/quarantine-name.js');
+      const { provenExpiries } = await import('../../policy/metadata/expiry.js');
       const isUncertain = (name: string): boolean =>
         snapshot?.byName.get(name)?.uncertain !== undefined;
       const detail = {
         copies,
         hasMetadata: snapshot !== null,
         isUncertain,
+        hasExpired: provenExpiries(state),
         hasAgents: isRemote(options.cluster),
         run: stampOf(new Date()),
       };

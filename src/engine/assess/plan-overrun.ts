@@ -57,6 +57,7 @@ import { ANY_FORMAT, measureRoot } from '../inventory/take-inventory.js';
 import { withAdvice, type Problem } from '../runtime/problem.js';
 import type { Progress } from '../runtime/progress.js';
 import type { Activities } from '../../policy/rejoin/serving-peers.js';
+import { expiredAmong, expiryFindings, withoutExpired } from '../../policy/metadata/expiry.js';
 
 export interface OverrunInputs extends RootOptions, StateSources {
   readonly nodes: readonly NodeRoot[];
@@ -194,12 +195,16 @@ export interface BatchReview {
 export function reviewBatch(
   evidence: SealEvidence,
   { snapshot, supplied }: Measured,
-  { actions, skipped }: OverrunPlan,
+  { actions, skipped, short, unreached, expiredSegments = [] }: OverrunPlanResult,
   ignores: readonly StalenessReason[] = [],
 ): BatchReview {
   const active = segmentsOf(skipped.filter(({ reason }) => reason === 'active'));
+  const incomplete = [...expiredSegments, ...segmentsOf([...short, ...unreached])];
   return {
-    findings: batchFindings(evidence, { snapshot, supplied, actions, skipped }),
+    findings: {
+      ...batchFindings(evidence, { snapshot, supplied, actions, skipped }),
+      ...expiryFindings(incomplete.map((segment) => [segment, evidence.expiry.of(segment)])),
+    },
     doubts: refusalProblems(
       refusalsOf(evidence, active, [...ignores, 'uncertain', 'contradicted']),
     ),
@@ -230,7 +235,13 @@ export function planMeasured(
     ),
   );
   const hidden = hiddenBySnapshot(state, inputs.segments, supplied, failedCopies);
-  return { ...batch, errors: [...errors, ...refusals, ...hiddenFindingProblems(hidden)] };
+  return {
+    ...batch,
+    short: withoutExpired(batch.short, state),
+    unreached: withoutExpired(batch.unreached, state),
+    ...expiredAmong([...batch.short, ...batch.unreached], state),
+    errors: [...errors, ...refusals, ...hiddenFindingProblems(hidden)],
+  };
 }
 
 /** Loads the metadata and measures every copy. Throws the same errors as `overrunPlanFromInputs`. */

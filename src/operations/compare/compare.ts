@@ -50,12 +50,13 @@ import { hiddenFindingProblems } from '../../engine/cluster/cluster-files.js';
 import { strayFileProblems } from '../../engine/copies/stray-files.js';
 import type { LocatedStrayFile } from '../../policy/model/stray-file.js';
 import { strayFilesOf } from '../../policy/assess/stray-files.js';
+import { expiredAmong, withoutExpired, type ExpiryFindings } from '../../policy/metadata/expiry.js';
 
 /** A range to export, with the receiving node's log directory (`null` if unknown). */
 export type PlacedPiece = SegmentExport & { readonly logRoot: string | null };
 
 /** Results that are available after every segment has been compared. */
-export interface ComparisonEnd {
+export interface ComparisonEnd extends Pick<ExpiryFindings, 'expiredSegments'> {
   readonly skipped: readonly UncomparedSegment[];
   /** Segments in which no readable copy reaches the sealed length. */
   readonly unreached: readonly UnreachedSegment[];
@@ -106,7 +107,12 @@ export async function* compareCluster(
   options: ListOptions,
   runner: JobRunner,
 ): AnswerStream<ComparedSegment, ComparisonEnd> {
-  const end = yield* compareStream(disk, roots, state.snapshot, options, runner);
+  const listed = yield* compareStream(disk, roots, state.snapshot, options, runner);
+  const end = {
+    ...listed,
+    unreached: withoutExpired(listed.unreached, state),
+    ...expiredAmong(listed.unreached, state),
+  };
   const segments = end.summary.passed ? differingSegments(state, options.segments) : [];
   if (state.own.kind === 'absent' || segments.length === 0) return end;
   const hidden: string[] = [];

@@ -17,7 +17,6 @@ import { uniqueProblems, toProblem, type Problem } from '../../engine/runtime/pr
 import type { Progress } from '../../engine/runtime/progress.js';
 import { RESTORING_MARKER } from '../../format/layout/names.js';
 import {
-  isMissingEverywhere,
   unrecoverableIn,
   withRemovals,
   type SegmentDiagnosis,
@@ -70,12 +69,13 @@ import { alreadyBackedUp } from './existing-backups.js';
 import { foreignCopiesToMove } from '../../policy/runbook/foreign-copy-steps.js';
 import { isMetadataOutdated } from '../../policy/runbook/outdated-metadata.js';
 import { possibleHolders } from '../../policy/metadata/dangerous-leftovers.js';
+import { defersLoss, expiryFindings, type ExpiryFindings } from '../../policy/metadata/expiry.js';
 
 export type { DiagnoseRequest } from './survey.js';
 
 const NOTHING_CHECKED = 'no segment was found: check the paths and the mounts';
 
-export interface Diagnosis extends ClusterNotices {
+export interface Diagnosis extends ClusterNotices, ExpiryFindings {
   /** The nodes whose copies were given. */
   readonly nodes: readonly string[];
   /** Working directory for the steps that do not name a host. */
@@ -228,6 +228,7 @@ export function conclude(
     kept: backupRecords,
     ...(comparison.strayFiles && { strayFiles: comparison.strayFiles }),
     ...leftoverFields(leftovers, inputs),
+    ...expiryFindings([...inputs.expiries]),
     ...(reusableLeftovers.length > 0 && { reusableLeftovers }),
     ...(isMetadataOutdated(inputs) && { hasOutdatedMetadata: true }),
     ...(earlierBackups.length > 0 && { earlierBackups }),
@@ -258,12 +259,10 @@ function asReported(
     lost: withoutPurged(diagnosis.lost, diagnosis.segment, inputs.snapshot),
   }));
   if (isServing) return unpurged;
-  const isOutdated = isMetadataOutdated(inputs);
   const deferred = unpurged.map((diagnosis) => {
-    const mayHaveExpired =
-      isOutdated && diagnosis.lost.length > 0 && isMissingEverywhere(diagnosis);
-    const isStale = mayHaveExpired || inputs.staleness.has(diagnosis.segment);
-    return isStale ? awaitingMetadata(diagnosis) : diagnosis;
+    const expiry = inputs.expiries.get(diagnosis.segment);
+    const isStale = defersLoss(expiry) || inputs.staleness.has(diagnosis.segment);
+    return isStale ? awaitingMetadata(diagnosis, expiry) : diagnosis;
   });
   const moves = foreignCopiesToMove(segments, inputs);
   return withRemovals(
@@ -320,7 +319,7 @@ function stepInputs(
   const { metadata, hosts, without = [], backfill = false } = request;
   const { boot, fixes, raft, snapshot, outside, backups, cluster, backupRecords, start } =
     examination;
-  const { staleness, unlisted } = examination.review;
+  const { staleness, expiries, unlisted } = examination.review;
   const { comparison, isRemote, running } = cluster;
   const { volumes, shards } = cluster.placement;
   const hasAllExpired = snapshot?.emptyRanges !== undefined && cluster.bareNodes.length === 0;
@@ -355,6 +354,7 @@ function stepInputs(
     nonReplicaNodes: comparison.unknownNodes,
     isPartial: request.segments !== undefined,
     staleness,
+    expiries,
     unlisted,
     opened: examination.opened,
     outside,

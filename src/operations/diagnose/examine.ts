@@ -112,6 +112,8 @@ export async function examine(
   // A command may have begun during the scan.
   problems.push(...heldLocks(disk, roots));
   const findings = review.findings(disk, state, cluster);
+  // A salvage has already decided which segments have expired.
+  if (request.salvagesRaft) findings.expiries.clear();
   const unhealthy = cluster.unhealthy.filter(({ segment }) => !findings.leftovers.has(segment));
   const boot = examineBoot(state, request, cluster, findings);
   const backupRecords: BackupRecords[] = [];

@@ -32,9 +32,12 @@ import { directoriesOf, type CopyToCompare } from '../compare/copy-location.js';
 import { endOf } from './observations.js';
 import type { LocatedSegment } from './recheck.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
+import type { Expiry } from '../../policy/metadata/expiry.js';
 
 export interface MetadataFindings {
   readonly staleness: Map<string, StalenessReason>;
+  /** The listed segments that have or may have expired. */
+  readonly expiries: Map<string, Expiry>;
   /** Omits the leftovers. */
   readonly unlisted: Map<string, Unlisted>;
   /** Expired or purged segments that a node has not deleted yet. */
@@ -88,6 +91,7 @@ export class MetadataReview {
     const findings: MetadataFindings = {
       files,
       staleness: new Map(),
+      expiries: new Map(),
       unlisted: new Map(),
       leftovers: new Set(),
     };
@@ -111,10 +115,13 @@ export class MetadataReview {
         .map(({ files }) => sumOf(files, ({ size }) => size));
       // Running nodes seal segments at any time.
       const endOfCopies = running.length > 0 && control?.state === 'active' ? null : endOf(facts);
-      judge(evidence, { segment, endOfCopies, agreeingSizes });
+      judge(evidence, { segment, endOfCopies, agreeingSizes, isRepair: true });
       const unlisted = evidence.check?.classify(segment);
       if (unlisted === 'leftover') findings.leftovers.add(segment);
       else if (unlisted) findings.unlisted.set(segment, unlisted);
+      const expiry = unlisted ? null : evidence.expiry.of(segment);
+      const hasLoss = Boolean(repairPreviews.get(segment)?.lost.length);
+      if (expiry && (hasLoss || expiry === 'deleted')) findings.expiries.set(segment, expiry);
     }
     if (!state.separate || running.length > 0) return findings;
     // Copies that agree with each other are still not healthy if the nodes' own state contradicts their entry.
@@ -183,7 +190,7 @@ function exists({ place }: CopyToCompare): boolean {
 }
 
 /** Replaces the planned changes to a segment whose metadata may be stale with a metadata refresh. */
-export function awaitingMetadata(diagnosis: SegmentDiagnosis): SegmentDiagnosis {
+export function awaitingMetadata(diagnosis: SegmentDiagnosis, expiry?: Expiry): SegmentDiagnosis {
   const copies = diagnosis.copies.map((copy) =>
     copy.need === 'repair' ||
     copy.need === 'settle' ||
@@ -191,7 +198,8 @@ export function awaitingMetadata(diagnosis: SegmentDiagnosis): SegmentDiagnosis 
       ? { ...copy, need: 'retake' as const }
       : copy,
   );
-  return { ...diagnosis, copies, ...(isMissingEverywhere(diagnosis) && { lost: [] }) };
+  const hasNoKnownLoss = expiry === 'deleted' || isMissingEverywhere(diagnosis);
+  return { ...diagnosis, copies, ...(hasNoKnownLoss && { lost: [] }) };
 }
 
 export function isEarlierBackup(

@@ -85,7 +85,15 @@ interface Findings extends ClusterState {
 export function shouldOmitMetadata(
   disk: Disk,
   request: DiagnoseRequest,
-  { own, separate, snapshot, boot, cluster, hidden, review: { staleness, unlisted } }: Findings,
+  {
+    own,
+    separate,
+    snapshot,
+    boot,
+    cluster,
+    hidden,
+    review: { staleness, expiries, unlisted },
+  }: Findings,
   segments: readonly SegmentDiagnosis[],
 ): boolean {
   if (!separate || own.kind === 'absent' || !snapshot || !isComparable(request, cluster))
@@ -99,6 +107,7 @@ export function shouldOmitMetadata(
     isQuestioned: segments.some(
       ({ segment, copies }) =>
         staleness.has(segment) ||
+        expiries.has(segment) ||
         unlisted.has(segment) ||
         copies.some(({ need }) => need === 'retake'),
     ),

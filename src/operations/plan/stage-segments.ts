@@ -52,7 +52,7 @@ import {
 import { diagnoseStaged, repairStaged, type StagedRun } from './staged-repair.js';
 import { Staging, type ListedHost, type StagedNode } from './staging.js';
 import { effectiveOptions, keepingChoices } from './try-options.js';
-import { isMissingEverywhere } from '../../policy/assess/diagnose-segment.js';
+import { defersLoss } from '../../policy/metadata/expiry.js';
 
 export interface StagingRequest {
   readonly survey: HostSurvey;
@@ -173,10 +173,10 @@ export async function stageSegments(
 
 function affectedSegments(request: StagingRequest): string[] {
   const { examination, diagnosis, donors, removed } = request;
-  const { staleness, unlisted } = examination.review;
+  const { staleness, expiries, unlisted } = examination.review;
   const unhealthy = diagnosis.segments
     .filter(needsStaging)
-    .filter((finding) => !(diagnosis.hasOutdatedMetadata && isMissingEverywhere(finding)))
+    .filter(({ segment }) => !defersLoss(expiries.get(segment)))
     .map(({ segment }) => segment);
   // A healthy segment only has donors if they might add records to it.
   return [...new Set([...unhealthy, ...donors.keys(), ...namedSegments(request)])].filter(

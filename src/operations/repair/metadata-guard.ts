@@ -34,7 +34,7 @@ export function guardRepair(
   pending: PendingSegment,
   { segments: selected, legalHold }: GuardOptions,
 ): PendingSegment {
-  const { snapshot, own, check } = evidence;
+  const { snapshot, own, check, expiry } = evidence;
   const { segment } = task;
   const entry = snapshot?.byName.get(segment) ?? null;
   const skip = (reason: string): PendingSegment => {
@@ -63,6 +63,7 @@ export function guardRepair(
     agreeingSizes: agree
       ? task.copies.flatMap(({ cachedListing }) => cachedListing?.bytes ?? [])
       : [],
+    isRepair: true,
     ignores: isRestore ? ['expired'] : [],
   });
   if (verdict.kind === 'refused') {
@@ -73,9 +74,10 @@ export function guardRepair(
       verdict.advice,
     );
   }
-  const isGone = task.donors.length === 0 && task.copies.every(({ exists }) => !exists);
-  if (isGone && !evidence.trusted.includes(segment) && check?.isOutdated()) {
-    const finding = `${segment} is on no node, and may have expired: the metadata lacks newer segments`;
+  // This sign is too weak to refuse a backup. It only prevents placeholders.
+  const isOverruled = task.donors.length > 0 || evidence.trusted.includes(segment);
+  if (!isOverruled && expiry.of(segment) === 'outdated') {
+    const finding = `${segment} is on no node, and may have expired: the metadata is outdated`;
     const advice = { segment, finding, wayOut: wayToNewerMetadata(snapshot) };
     return withheld(skip('the metadata may be stale'), refusalText(advice, snapshot), advice);
   }

@@ -42,6 +42,7 @@ import type { Permit, SavedSeal, SealEvidence } from '../../policy/metadata/auth
 import { unmatchedOptions } from '../../policy/metadata/unmatched-options.js';
 import type { SkipCounts, SkippedCopy } from '../../policy/seal/skipped-copies.js';
 import { blankTailsOfPeers } from './blank-tails.js';
+import { withoutExpired } from '../../policy/metadata/expiry.js';
 
 /** A reason to reject a copy without reading it. */
 export type Blocker = Omit<Problem, 'path'>;
@@ -257,7 +258,8 @@ export async function workFromInputs(
     review: (evidence) => reviewBatch(evidence, measurement, result),
     unreached: (results) => {
       const nodes = new Map(supplied.map((copies) => [copies.node, copies]));
-      return findUnreached(snapshot, nodes, settledStates(snapshot, results));
+      const unreached = findUnreached(snapshot, nodes, settledStates(snapshot, results));
+      return withoutExpired(unreached, measurement.state);
     },
     errors: result.errors,
   };

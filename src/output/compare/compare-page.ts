@@ -42,6 +42,7 @@ import {
   salvageCommands,
   type ExportSet,
 } from '../../policy/digests/export-commands.js';
+import { expiredSentences } from '../expiry-text.js';
 
 const SEGMENT_COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', title: true },
@@ -80,6 +81,7 @@ export interface CompareReportOptions {
   readonly hasMetadata: boolean;
   /** Whether the Raft state does not prove a segment's metadata. */
   readonly isUncertain?: (segment: string) => boolean;
+  readonly hasExpired?: (segment: string) => boolean;
   /** The nodes are on other hosts, where only a plan can repair them. */
   readonly hasAgents?: boolean;
   /** Unique run ID, used in the file names of exported ranges. */
@@ -108,7 +110,7 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
   item(segment: ComparedSegment): string {
     if (this.#options.copies) for (const row of copyRows(segment)) this.#copies.add(row);
     const isUncertain = this.#options.isUncertain?.(segment.segment) === true;
-    this.#needs.add(segment, isUncertain);
+    if (!this.#options.hasExpired?.(segment.segment)) this.#needs.add(segment, isUncertain);
     this.#notes.add(segment, isUncertain);
     this.#placeholders.push(...placeholderRangesIn(segment));
     this.#segments ??= new Table(SEGMENT_COLUMNS, this.#style);
@@ -121,6 +123,7 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
     const segments = this.#segments ? `${this.#segments.end()}\n` : '';
     const lines = [
       ...advice(result),
+      ...expiredSentences(result),
       ...compareRemarks(result, notes),
       ...placeholderLines(this.#placeholders).map(safeText),
     ];

@@ -27,6 +27,7 @@ import { raftSentences } from './start-text.js';
 import { excludedNodeWarnings } from './step-text.js';
 import { rejoinRemarks } from './rejoin-text.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
+import { expiredSentences } from '../expiry-text.js';
 
 const MAX_LISTED_BACKUPS = 3;
 
@@ -37,6 +38,7 @@ export function remarksOf(diagnosis: Diagnosis): string[] {
     ...noticeSentences(diagnosis),
     ...pastLossRemarks(diagnosis),
     ...leftoverRemarks(diagnosis),
+    ...expiredSentences(diagnosis),
     ...reuseWarnings(diagnosis),
     ...unreadHolderRemarks(diagnosis),
     ...ignoredFilesRemarks(ignoredPaths(diagnosis.strayFiles)),

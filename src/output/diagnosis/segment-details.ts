@@ -14,6 +14,7 @@ import { count, number, sentenceList } from '../words.js';
 import { renderLosses, renderSteps } from './diagnosis-page.js';
 import { shownState } from '../../policy/assess/copy-state.js';
 import { possibleExpiryRemarks } from './remarks.js';
+import { expiredSentences, possiblyExpiredSentences } from '../expiry-text.js';
 
 const UNCERTAIN = ' The Raft state does not prove this.';
 
@@ -37,7 +38,14 @@ function adviceText(diagnosis: Diagnosis, style: Style): string {
   if (summary.isHealthy) return `${style.chalk.green('Nothing to do.')}\n`;
   return (
     renderLosses(diagnosis, style) +
-    paragraphs(possibleExpiryRemarks(diagnosis), style) +
+    paragraphs(
+      [
+        ...expiredSentences(diagnosis),
+        ...possiblyExpiredSentences(diagnosis),
+        ...possibleExpiryRemarks(diagnosis),
+      ],
+      style,
+    ) +
     renderSteps(steps, style)
   );
 }

@@ -55,7 +55,7 @@ function alarmText(segments: readonly UnreachedSegment[], style: Style): string 
   const advice =
     'Backfill needs a complete copy, so it cannot fix this. Back up every copy. Do not start the nodes: they may ' +
     'discard the remaining records. Run malachi diagnose --plan-out to see whether the copies together contain every record. ' +
-    'If the snapshot was written by hand, first check its topic name, length and byte_size.';
+    'An old snapshot can also cause this finding. If the snapshot was written by hand, first check its topic name, length and byte_size.';
   return style.chalk.red.bold(paragraphs(heads, style)) + paragraph(advice, style);
 }
 

@@ -11,6 +11,7 @@ import { endOf, filesOf, sourceOf, type FileOutline, type Source } from '../mode
 import { groupByHistory, type FirstRecord } from './first-records.js';
 import { sourcesOf } from './histories.js';
 import { isMajority } from '../../basics/majority.js';
+import { isDeletionCommitted } from '../../control-plane/listed-segment.js';
 
 /** Producers set timestamps, so only a large difference is worth a question. */
 const MAX_AGE_AT_OPENING_MS = 24n * 60n * 60n * 1000n;
@@ -101,7 +102,7 @@ export function findForeignCopies(
     const [first] = filesOf(files, source);
     const start = first?.baseOffset ?? liveStart;
     if (leftovers.has(source)) {
-      if (earlier?.every(({ isUncommitted }) => !isUncommitted)) return 'expired';
+      if (earlier?.every(isDeletionCommitted)) return 'expired';
       // A former replica may have lost only its first files.
       return start > liveStart && startsLiveFile(start) ? null : 'outvoted';
     }

@@ -7,7 +7,7 @@ import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { SealContext } from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { sealOf, type Seal } from '../seal/seal-decision.js';
-import { MetadataCheck } from './check-metadata.js';
+import { isPurged, MetadataCheck } from './check-metadata.js';
 import { checkSeal, sealContextOf, checkFences } from './check-seal.js';
 import { NO_FILES, type ClusterFiles } from './cluster-files.js';
 import {
@@ -27,6 +27,7 @@ import {
   type RefusalAdvice,
   type StalenessReason,
 } from './staleness.js';
+import { ExpiryCheck } from './expiry.js';
 
 /** Everything that is known about the volumes that are to change. */
 export interface SealEvidence {
@@ -38,6 +39,7 @@ export interface SealEvidence {
   readonly trusted: readonly string[];
   /** Set together with `snapshot`. */
   readonly check: MetadataCheck | null;
+  readonly expiry: ExpiryCheck;
 }
 
 export interface KnownState extends Pick<SealEvidence, 'snapshot' | 'own'> {
@@ -56,7 +58,9 @@ export function evidenceOf(
     return unstaged.length > 0 ? unstaged : listed.copiesOf(segment);
   };
   const files = { ...listed, copiesOf };
-  return { snapshot, own, files, trusted, check: snapshot && new MetadataCheck(snapshot, files) };
+  const check = snapshot && new MetadataCheck(snapshot, files);
+  const expiry = new ExpiryCheck({ snapshot, own }, files, check);
+  return { snapshot, own, files, trusted, check, expiry };
 }
 
 /** A change to the copies of one segment. Unless it is `saved`, it relies on the supplied metadata. */
@@ -68,6 +72,8 @@ export interface Change {
   readonly endOfCopies?: bigint | null;
   /** Set if the change copies records between replicas, and `endOfCopies` is not known. */
   readonly copiesRecords?: boolean;
+  /** Set if the change would restore any missing records. A settle only truncates. */
+  readonly isRepair?: boolean;
   /** The sizes of the copies, if a full read found no divergence. A match saves reading them again. */
   readonly agreeingSizes?: readonly number[];
   /** Doubts that do not concern this change. */
@@ -134,7 +140,7 @@ export function authorize(evidence: SealEvidence, change: Change): Verdict {
 
 /** Yields the result of each check, most decisive first. Later checks may read files. */
 function* doubtsAbout(
-  { snapshot, own, files, check }: SealEvidence,
+  { snapshot, own, files, check, expiry }: SealEvidence,
   change: Change,
   entry: ListedSegment | undefined,
 ): Generator<Doubt | null, void> {
@@ -144,6 +150,10 @@ function* doubtsAbout(
   if (!claim) return;
   if (entry?.uncertain) yield { reason: 'uncertain' };
   yield contradiction(segment, claim, own);
+  // No newer metadata is needed for a purged segment: `classify` calls it a leftover.
+  const isDeleted = expiry.isProven(segment) && !isPurged(entry);
+  if ((isDeleted && change.isRepair) || expiry.signOf(segment) === 'oldest')
+    yield { reason: 'expired', isProven: isDeleted };
   if (!claim.seal) {
     if (entry && check?.hasRolled(entry)) yield { reason: 'rolled' };
     if (entry && own.kind !== 'majority') yield checkFences(entry, files.copiesOf);
@@ -152,7 +162,6 @@ function* doubtsAbout(
     return;
   }
   const sealed = entry?.state === 'sealed' ? entry : null;
-  if (sealed && check?.mayHaveExpired(sealed)) yield { reason: 'expired' };
   const listed = snapshot && sealed && sealContextOf(sealed, snapshot, files.copiesOf);
   const context = listed ? { ...saved?.context, ...listed } : saved?.context;
   const facts = {

@@ -8,9 +8,10 @@ import type { SkippedCopy } from '../seal/skipped-copies.js';
 import type { SealEvidence } from './authorize.js';
 import { mayExceed } from './check-seal.js';
 import { blockingFollowers } from './blocking-followers.js';
+import type { ExpiryFindings } from './expiry.js';
 
 /** Each key is absent if it would be empty or false. */
-export interface BatchFindings {
+export interface BatchFindings extends ExpiryFindings {
   /** The skipped segments that have expired or were deleted. */
   readonly leftovers?: readonly string[];
   /** The followers whose fences block writes to an active segment. */

@@ -1,8 +1,8 @@
-import type { ListedSegment, SealedSegment } from '../../control-plane/listed-segment.js';
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, rangeKey } from '../../format/layout/names.js';
 import type { ClusterFiles, CopyProbe } from './cluster-files.js';
-import { UnlistedSegments, isMostlyMissing, type Unlisted } from './unlisted.js';
+import { UnlistedSegments, type Unlisted } from './unlisted.js';
 import { isMajority } from '../../basics/majority.js';
 
 /** Relates saved metadata to the segments on disk. */
@@ -12,8 +12,7 @@ export class MetadataCheck {
   readonly #unlisted: UnlistedSegments;
   /** Ranges with an unlisted new segment, and topics with an unlisted new range (split or merge). */
   #advanced: ReadonlySet<string> | undefined;
-  /** By range, the sealed segments whose records are still on most replicas. */
-  readonly #stored = new Map<string, readonly SealedSegment[]>();
+  #lacksTopic: boolean | undefined;
 
   constructor(snapshot: Snapshot, files: ClusterFiles) {
     this.#snapshot = snapshot;
@@ -33,7 +32,11 @@ export class MetadataCheck {
 
   /** Whether the disks have a segment that is newer than the metadata, in any range. */
   isOutdated(): boolean {
-    return this.#findAdvanced().size > 0;
+    // A snapshot may omit a topic on purpose, but complete Raft state has them all.
+    this.#lacksTopic ??=
+      this.#snapshot.isCurrent === true &&
+      this.#files.segments.some((name) => this.classify(name) === 'topic');
+    return this.#lacksTopic || this.#findAdvanced().size > 0;
   }
 
   #findAdvanced(): ReadonlySet<string> {
@@ -47,29 +50,6 @@ export class MetadataCheck {
       }),
     );
     return this.#advanced;
-  }
-
-  /**
-   * Whether most replicas lack a segment, and every segment that retention would delete before it.
-   * Example: an old snapshot lists s0 with offsets 0 to 99, and only n3, which was down, still has it. A
-   * repair would copy 100 expired records back to n1 and n2.
-   */
-  mayHaveExpired(entry: SealedSegment): boolean {
-    const { isCurrent, isExcerpt } = this.#snapshot;
-    if (isCurrent || isExcerpt || entry.length === 0n || !isMostlyMissing(entry, this.#files))
-      return false;
-    const range = rangeKey(entry);
-    const stored =
-      this.#stored.get(range) ??
-      (this.#unlisted.listedIn(range) ?? []).filter(
-        (other): other is SealedSegment =>
-          other.state === 'sealed' && other.length > 0n && !isMostlyMissing(other, this.#files),
-      );
-    this.#stored.set(range, stored);
-    // Retention goes by the clocks of the sealing nodes, which can disagree.
-    const isSealedLater = ({ sealedAt }: SealedSegment): boolean =>
-      !!sealedAt && !!entry.sealedAt && sealedAt > entry.sealedAt;
-    return stored.every((other) => other.segment > entry.segment || isSealedLater(other));
   }
 
   /** A purged segment is a leftover too. Returns `null` for other listed segments and for an invalid name. */

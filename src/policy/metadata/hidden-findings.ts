@@ -10,6 +10,8 @@ import { probeIntegrity } from '../seal/integrity-probe.js';
 import { findOrphanedFences } from '../seal/orphaned-fence.js';
 import { blockedByUncertainty } from '../seal/skipped-copies.js';
 import { blockingFollowers } from './blocking-followers.js';
+import { provenExpiries } from './expiry.js';
+import { isPurged } from './check-metadata.js';
 
 /**
  * Returns the segments that the nodes' Raft state lists differently from the supplied metadata. A
@@ -50,6 +52,7 @@ export function hiddenBySnapshot(
   if (!snapshot || own.kind === 'absent') return [];
   const names = differingSegments(state, selected);
   const nodes = new Map(supplied.map((copies) => [copies.node, copies]));
+  const hasExpired = provenExpiries(state);
   const findingsOf = (metadata: Snapshot, segment: string): string[] => {
     const entry = metadata.byName.get(segment);
     const part = { ...metadata, segments: entry ? [entry] : [] };
@@ -59,8 +62,9 @@ export function hiddenBySnapshot(
       partial: true,
     });
     const fences = [...findOrphanedFences(part, nodes), ...blockingFollowers(part, nodes, own)];
+    const isDeleted = metadata === snapshot ? hasExpired(segment) : isPurged(entry);
     return [
-      ...[...unsettled, ...short, ...fences].map(({ replica }) => replica),
+      ...[...unsettled, ...(isDeleted ? [] : short), ...fences].map(({ replica }) => replica),
       ...blockedByUncertainty(part, supplied, failed),
     ];
   };

@@ -17,6 +17,8 @@ export interface Doubt {
   readonly reason: StalenessReason;
   /** A clause with the conflicting numbers and their sources. */
   readonly detail?: string;
+  /** For `expired`: a Raft majority has committed the deletion. */
+  readonly isProven?: boolean;
 }
 
 export const TRUST_FLAG = '--trust-metadata';
@@ -97,7 +99,7 @@ export interface RefusalAdvice {
 
 export function adviceAbout(
   segment: string,
-  { reason, detail }: Doubt,
+  { reason, detail, isProven }: Doubt,
   snapshot: Snapshot | null,
   standing: RaftStanding = 'unknown',
 ): RefusalAdvice {
@@ -106,6 +108,12 @@ export function adviceAbout(
     const finding = `${segment} ${needsUpgrade ? UNKNOWN_RULES_TEXT : STALENESS_TEXT.uncertain}, so it is not changed`;
     return { segment, finding, wayOut: needsUpgrade ? 'upgrade' : 'all_raft' };
   }
+  if (isProven)
+    return {
+      segment,
+      finding: `${segment} has expired since the metadata was saved`,
+      wayOut: 'own_state',
+    };
   const doubt = reason === 'contradicted' ? 'is not changed' : STALENESS_TEXT[reason];
   const refusal = { segment, finding: `${segment} ${doubt}${detail ? `: ${detail}` : ''}` };
   if (reason === 'contradicted') return { ...refusal, wayOut: 'overrule' };

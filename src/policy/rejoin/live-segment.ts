@@ -1,6 +1,6 @@
 /* Reduces one reading of a segment to the facts that matter while some of its replicas run. */
 import { larger } from '../../basics/bigints.js';
-import { endOffset } from '../../control-plane/listed-segment.js';
+import { endOffset, isDeletionCommitted } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { hasLogFile, type ComparedFacts } from '../assess/copy-state.js';
 import type { SegmentReading } from '../assess/running-copies.js';
@@ -73,7 +73,9 @@ export function liveSegmentOf(
   if (!control || !snapshot.byName.has(segment)) return null;
   const primary = control.state === 'active' ? facts.primary : null;
   const wasAssessed = preview.copies.size > 0 || (passes(facts.verdict) && facts.strays.size === 0);
-  const leftover = hasExpired(segment, snapshot) ? 'expired' : 'foreign';
+  const leftover = snapshot.deleted?.get(segment)?.every(isDeletionCommitted)
+    ? 'expired'
+    : 'foreign';
   const copies = allCopiesOf(facts).map(([node, copy]): LiveCopy => ({
     node,
     role: facts.strays.has(node) ? 'stray' : node === primary ? 'primary' : 'follower',
@@ -92,10 +94,6 @@ export function liveSegmentOf(
   }));
   const sealedEnd = control.state === 'sealed' ? endOffset(control) : null;
   return { sealedEnd, hasLoss: preview.lost.length > 0, copies };
-}
-
-function hasExpired(segment: string, { deleted }: Snapshot): boolean {
-  return deleted?.get(segment)?.every(({ isUncommitted }) => !isUncommitted) === true;
 }
 
 /** By node, including the strays. */

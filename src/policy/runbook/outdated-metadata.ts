@@ -9,13 +9,15 @@ import type { StepInputs } from './step-inputs.js';
 export function isMetadataOutdated({
   prefersOwnState,
   unlisted,
+  expiries,
   boot,
   isPartial,
   plannedRaft,
 }: Pick<
   StepInputs,
-  'prefersOwnState' | 'unlisted' | 'boot' | 'isPartial' | 'plannedRaft'
+  'prefersOwnState' | 'unlisted' | 'expiries' | 'boot' | 'isPartial' | 'plannedRaft'
 >): boolean {
+  if ([...expiries.values()].includes('outdated')) return true;
   // A salvage is the correction, and a part of the segments cannot show the age of the metadata.
   if (plannedRaft === 'salvage' || isPartial) return false;
   return (

@@ -20,6 +20,7 @@ import type { BackupLocation, BackupRecords } from './backups.js';
 import type { MisplacedCopy, SwappedVolume } from './placement.js';
 import type { TargetCopy } from './target-copies.js';
 import type { LeftoverProof } from '../metadata/dangerous-leftovers.js';
+import type { Expiry } from '../metadata/expiry.js';
 
 /** The state of the quarantine entry used by an interrupted restore. */
 export type InterruptedRestore =
@@ -93,6 +94,7 @@ export interface StepInputs extends BackupLocation {
   readonly opened: ReadonlySet<string>;
   /** By segment. */
   readonly staleness: ReadonlyMap<string, StalenessReason>;
+  readonly expiries: ReadonlyMap<string, Expiry>;
   /** The interrupted restores. */
   readonly restoring: ReadonlyMap<CopyDiagnosis, InterruptedRestore>;
   /** Directories of the copies that already have an up-to-date backup. */

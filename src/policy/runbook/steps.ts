@@ -65,6 +65,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): 
     return (
       unlisted === 'newer' ||
       unlisted === 'topic' ||
+      inputs.expiries.get(segment) === 'deleted' ||
       requiresNewerMetadata(doubt, newerSegments.length > 0)
     );
   };
@@ -307,13 +308,10 @@ function addMetadataSteps(
     copies.every(({ need }) => need !== 'retake'),
   );
   // Retention can empty a volume too. That prevents no repair, but a refresh precedes any placeholders.
-  const isGone = ({ copies, lost }: SegmentDiagnosis): boolean =>
-    inputs.raftRemains.directories.length === 0 &&
-    lost.length > 0 &&
-    copies.every(({ status }) => status === 'missing') &&
-    copies.some(({ node }) => inputs.emptyNodes.includes(node));
-  const doubtOf = (diagnosis: SegmentDiagnosis) =>
-    inputs.staleness.get(diagnosis.segment) ?? (isGone(diagnosis) ? 'expired' : null);
+  const mayBeEmptied = inputs.emptyNodes.length > 0;
+  const doubtOf = ({ segment }: SegmentDiagnosis) =>
+    inputs.staleness.get(segment) ??
+    (mayBeEmptied && inputs.expiries.has(segment) ? 'expired' : null);
   for (const [doubt, group] of groupBy(unquestioned, doubtOf)) {
     if (!doubt) continue;
     steps.addFor(replicasOf(group), {

@@ -8,6 +8,7 @@ type Facts = Parameters<typeof isMetadataOutdated>[0];
 const CURRENT: Facts = {
   prefersOwnState: false,
   unlisted: new Map(),
+  expiries: new Map(),
   boot: NO_BOOT_FINDINGS,
   isPartial: false,
   plannedRaft: null,

@@ -1,0 +1,195 @@
+/*
+ * The one decision on a listed segment whose records are missing: are they lost, or have they expired?
+ * Example: last week's snapshot lists s0, and retention has deleted it since. Calling s0 lost would keep a healthy
+ * cluster stopped, a backup would bring expired records back, and placeholders would fill a deleted segment.
+ */
+import { groupBy } from '../../basics/lists.js';
+import {
+  endOffset,
+  isDeletionCommitted,
+  type DeletedSegment,
+  type ListedSegment,
+  type SealedSegment,
+} from '../../control-plane/listed-segment.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import { rangeKey } from '../../format/layout/names.js';
+import { isPurged, MetadataCheck } from './check-metadata.js';
+import type { ClusterFiles } from './cluster-files.js';
+import { newerSource } from './compare-age.js';
+import { raftStanding, type OwnState } from './contradictions.js';
+import { isMostlyMissing } from './unlisted.js';
+
+/**
+ * The evidence that a listed segment has expired, strongest first. Only the first is a proof.
+ *
+ * - `deleted`: a Raft majority has committed its deletion, or all of its records were purged
+ * - `oldest`: most replicas lack it, and every segment that retention would delete before it
+ * - `outdated`: no node has it, and the volumes are newer than the metadata
+ * - `emptied`: no node has it, and a replica has no segment at all. A lost disk looks the same.
+ */
+export type Expiry = 'deleted' | 'oldest' | 'outdated' | 'emptied';
+
+/** Whether missing records are neither counted as lost nor replaced until the metadata is corrected. */
+export function defersLoss(expiry: Expiry | null | undefined): boolean {
+  return expiry === 'deleted' || expiry === 'oldest' || expiry === 'outdated';
+}
+
+/** The listed segments with missing records that an old snapshot explains. Each key is absent if it would be empty. */
+export interface ExpiryFindings {
+  /** These were deleted on purpose, so they are neither lost nor short. */
+  readonly expiredSegments?: readonly string[];
+  /** Nothing proves that, so these remain findings. */
+  readonly possiblyExpired?: readonly string[];
+}
+
+export function expiryFindings(
+  expiries: readonly (readonly [string, Expiry | null])[],
+): ExpiryFindings {
+  const expiredSegments: string[] = [];
+  const possiblyExpired: string[] = [];
+  for (const [segment, expiry] of expiries) {
+    if (expiry === 'deleted') expiredSegments.push(segment);
+    else if (defersLoss(expiry)) possiblyExpired.push(segment);
+  }
+  return {
+    ...(expiredSegments.length > 0 && { expiredSegments }),
+    ...(possiblyExpired.length > 0 && { possiblyExpired }),
+  };
+}
+
+interface Sources {
+  readonly snapshot: Snapshot | null;
+  readonly own: OwnState;
+}
+
+/** Returns a test for the proof: whether the metadata lists a segment that has been deleted on purpose. */
+export function provenExpiries({ snapshot, own }: Sources): (segment: string) => boolean {
+  let isRaftOlder: boolean | undefined;
+  return (segment) => {
+    const entry = snapshot?.byName.get(segment);
+    if (!snapshot || !entry) return false;
+    if (isPurged(entry)) return true;
+    if (own.kind !== 'majority') return false;
+    const current = own.snapshot.byName.get(segment);
+    if (raftStanding(segment, entry, own) === 'same') return isPurged(current);
+    const matches = (own.snapshot.deleted?.get(segment) ?? [])
+      .filter(isDeletionCommitted)
+      .map((deletion) => matchOf(entry, deletion));
+    if (matches.includes('same')) return true;
+    // Without times, the entry may be that of a later segment with equal sizes.
+    if (!matches.includes('undated') || (current && hasSameSeal(entry, current))) return false;
+    isRaftOlder ??= newerSource(snapshot, own.snapshot, { file: null, raft: null }) === 'file';
+    return !isRaftOlder;
+  };
+}
+
+interface Finding {
+  readonly segment: string;
+}
+
+/** Drops the findings about segments whose expiry is proven. */
+export function withoutExpired<T extends Finding>(findings: readonly T[], sources: Sources): T[] {
+  const hasExpired = provenExpiries(sources);
+  return findings.filter(({ segment }) => !hasExpired(segment));
+}
+
+/** Lists the segments that `withoutExpired` drops. */
+export function expiredAmong(findings: readonly Finding[], sources: Sources): ExpiryFindings {
+  const expired = new Set(findings.map(({ segment }) => segment).filter(provenExpiries(sources)));
+  return expired.size > 0 ? { expiredSegments: [...expired] } : {};
+}
+
+/**
+ * Names are reused, so a deletion proves nothing by its name alone. Example: a restored ra/ ends with the deletion
+ * of March's s0, and today's snapshot lists an s0 that was sealed in May. If no node has that s0, it is lost.
+ * The times are the control plane's, not a producer's.
+ */
+function matchOf(entry: ListedSegment, deletion: DeletedSegment): 'same' | 'undated' | 'other' {
+  if (entry.startOffset !== deletion.startOffset) return 'other';
+  const isSealed = entry.state === 'sealed';
+  if (isSealed && (endOffset(entry) !== deletion.endOffset || entry.byteSize !== deletion.byteSize))
+    return 'other';
+  const existedAt = (isSealed ? entry.sealedAt : entry.openedAt) ?? null;
+  if (existedAt === null || deletion.sealedAt === undefined) return isSealed ? 'undated' : 'other';
+  return existedAt <= deletion.sealedAt ? 'same' : 'other';
+}
+
+function hasSameSeal(a: ListedSegment, b: ListedSegment): boolean {
+  if (a.state !== 'sealed' || b.state !== 'sealed') return false;
+  return endOffset(a) === endOffset(b) && a.byteSize === b.byteSize;
+}
+
+/** Adds the signs on the volumes to `provenExpiries`. */
+export class ExpiryCheck {
+  readonly isProven: (segment: string) => boolean;
+  readonly #sources: Sources;
+  readonly #files: ClusterFiles;
+  readonly #check: MetadataCheck | null;
+  #ownCheck: MetadataCheck | undefined;
+  /** By range, the sealed segments whose records are still on most replicas. */
+  #stored: ReadonlyMap<string, readonly SealedSegment[]> | undefined;
+
+  /** @param check of the supplied metadata. */
+  constructor(sources: Sources, files: ClusterFiles, check: MetadataCheck | null) {
+    this.#sources = sources;
+    this.#files = files;
+    this.#check = check;
+    this.isProven = provenExpiries(sources);
+  }
+
+  /** Returns `null` if nothing suggests an expiry. Any missing records are then lost. */
+  of(segment: string): Expiry | null {
+    return this.isProven(segment) ? 'deleted' : this.signOf(segment);
+  }
+
+  /** What the missing copies suggest, whether or not there is a proof. */
+  signOf(segment: string): Exclude<Expiry, 'deleted'> | null {
+    const { snapshot } = this.#sources;
+    const entry = snapshot?.byName.get(segment);
+    if (!snapshot || !entry) return null;
+    const sign = this.#isOldest(entry, snapshot) ? 'oldest' : this.#whyGone(entry);
+    return sign && !this.#isRetained(entry) ? sign : null;
+  }
+
+  /**
+   * Example: an old snapshot lists s0 with offsets 0 to 99, and only n3, which was down, still has it. A
+   * repair would copy 100 expired records back to n1 and n2.
+   */
+  #isOldest(entry: ListedSegment, { segments, isCurrent, isExcerpt }: Snapshot): boolean {
+    if (isCurrent || isExcerpt || !hasSealedRecords(entry) || !isMostlyMissing(entry, this.#files))
+      return false;
+    this.#stored ??= groupBy(
+      segments.filter(hasSealedRecords).filter((other) => !isMostlyMissing(other, this.#files)),
+      rangeKey,
+    );
+    // Retention goes by the clocks of the sealing nodes, which can disagree.
+    const isSealedLater = ({ sealedAt }: SealedSegment): boolean =>
+      !!sealedAt && !!entry.sealedAt && sealedAt > entry.sealedAt;
+    const stored = this.#stored.get(rangeKey(entry)) ?? [];
+    return stored.every((other) => other.segment > entry.segment || isSealedLater(other));
+  }
+
+  #whyGone({ name, replicaSet }: ListedSegment): 'outdated' | 'emptied' | null {
+    const { own } = this.#sources;
+    const { copiesOf, emptyNodes } = this.#files;
+    if (copiesOf(name).length > 0) return null;
+    // A Raft snapshot replaces the log, and with it the record of the deletion.
+    const isUnlistedNow = own.kind === 'majority' && !own.snapshot.byName.has(name);
+    if (isUnlistedNow || this.#check?.isOutdated()) return 'outdated';
+    const hasEmptyReplica = replicaSet.some((node) => emptyNodes.includes(node));
+    return own.kind === 'absent' && hasEmptyReplica ? 'emptied' : null;
+  }
+
+  /** A Raft majority that still lists the segment overrules every sign, unless it is older than the files too. */
+  #isRetained(entry: ListedSegment): boolean {
+    const { own } = this.#sources;
+    if (own.kind !== 'majority' || !own.snapshot.isCurrent) return false;
+    if (raftStanding(entry.name, entry, own) !== 'same') return false;
+    this.#ownCheck ??= new MetadataCheck(own.snapshot, this.#files);
+    return !this.#ownCheck.isOutdated();
+  }
+}
+
+function hasSealedRecords(entry: ListedSegment): entry is SealedSegment {
+  return entry.state === 'sealed' && entry.length > 0n;
+}
