@@ -6,6 +6,7 @@ export const MODULES = {
     source: 'src/policy/metadata/{authorize,check-seal,contradictions}.ts',
     tests: 'test/policy/metadata/authorize.test.ts',
   },
+  expiry: { source: 'src/policy/metadata/expiry.ts', tests: 'test/policy/metadata/expiry.test.ts' },
   findings: {
     source: 'src/policy/metadata/{batch-findings,blocking-followers}.ts',
     tests: 'test/policy/metadata/batch-findings.test.ts',

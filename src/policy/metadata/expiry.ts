@@ -12,7 +12,7 @@ import {
   type SealedSegment,
 } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { rangeKey } from '../../format/layout/names.js';
+import { rangeKey, segmentName } from '../../format/layout/names.js';
 import { isPurged, MetadataCheck } from './check-metadata.js';
 import type { ClusterFiles } from './cluster-files.js';
 import { newerSource } from './compare-age.js';
@@ -72,9 +72,10 @@ export function provenExpiries({ snapshot, own }: Sources): (segment: string) =>
     if (own.kind !== 'majority') return false;
     const current = own.snapshot.byName.get(segment);
     if (raftStanding(segment, entry, own) === 'same') return isPurged(current);
+    if (entry.state === 'active' && current?.startOffset === entry.startOffset) return false;
     const matches = (own.snapshot.deleted?.get(segment) ?? [])
       .filter(isDeletionCommitted)
-      .map((deletion) => matchOf(entry, deletion));
+      .map((deletion) => matchOf(entry, timeOf(entry, snapshot), deletion));
     if (matches.includes('same')) return true;
     // Without times, the entry may be that of a later segment with equal sizes.
     if (!matches.includes('undated') || (current && hasSameSeal(entry, current))) return false;
@@ -104,14 +105,24 @@ export function expiredAmong(findings: readonly Finding[], sources: Sources): Ex
  * of March's s0, and today's snapshot lists an s0 that was sealed in May. If no node has that s0, it is lost.
  * The times are the control plane's, not a producer's.
  */
-function matchOf(entry: ListedSegment, deletion: DeletedSegment): 'same' | 'undated' | 'other' {
+function matchOf(
+  entry: ListedSegment,
+  time: bigint | null,
+  deletion: DeletedSegment,
+): 'same' | 'undated' | 'other' {
   if (entry.startOffset !== deletion.startOffset) return 'other';
   const isSealed = entry.state === 'sealed';
   if (isSealed && (endOffset(entry) !== deletion.endOffset || entry.byteSize !== deletion.byteSize))
     return 'other';
-  const existedAt = (isSealed ? entry.sealedAt : entry.openedAt) ?? null;
-  if (existedAt === null || deletion.sealedAt === undefined) return isSealed ? 'undated' : 'other';
-  return existedAt <= deletion.sealedAt ? 'same' : 'other';
+  if (time === null || deletion.sealedAt === undefined) return isSealed ? 'undated' : 'other';
+  return time <= deletion.sealedAt ? 'same' : 'other';
+}
+
+/** When the segment was sealed. For an active one, when it was opened or its predecessor was sealed. */
+function timeOf(entry: ListedSegment, { byName }: Snapshot): bigint | null {
+  if (entry.state === 'sealed') return entry.sealedAt ?? null;
+  const previous = byName.get(segmentName({ ...entry, segment: entry.segment - 1n }));
+  return entry.openedAt ?? (previous?.state === 'sealed' ? previous.sealedAt : null) ?? null;
 }
 
 function hasSameSeal(a: ListedSegment, b: ListedSegment): boolean {
