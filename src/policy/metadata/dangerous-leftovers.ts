@@ -26,7 +26,9 @@ export function dangerousLeftovers(
   if (!metadata || leftovers.length === 0) return new Map();
   const unlisted = new UnlistedSegments(metadata, files);
   const hasExpired = (segment: string): boolean =>
-    isConfirmed && unlisted.classify(segment) === 'leftover';
+    isConfirmed &&
+    unlisted.classify(segment) === 'leftover' &&
+    !unlisted.mayBeWrittenLater(segment);
   return new Map(
     leftovers
       .filter(futureNames(metadata))

@@ -8,7 +8,7 @@
  * metadata was saved. Calling that s0 a leftover would advise a start that deletes 15 live records.
  */
 import { larger } from '../../basics/bigints.js';
-import { addTo, groupBy, itemAt } from '../../basics/lists.js';
+import { addTo, groupBy } from '../../basics/lists.js';
 import {
   endOffset,
   type DeletedSegment,
@@ -169,7 +169,7 @@ export class UnlistedSegments {
   /** A node that was down may have a short or overrun copy. If most replicas do, the name is in use again. */
   fitsDeletion(segment: string): boolean {
     const deletions = this.#snapshot.deleted?.get(segment);
-    if (!deletions || this.#isWrittenLater(segment, deletions)) return false;
+    if (!deletions || this.#isWrittenLater(segment)) return false;
     const copies = this.#files.copiesOf(segment);
     const entriesOf = (copy: CopyProbe): readonly DeletedSegment[] => {
       const start = copy.baseOffset();
@@ -200,19 +200,32 @@ export class UnlistedSegments {
   }
 
   /**
-   * Whether most replicas of the deleted segment have records from after the metadata, under a name that the range
-   * can reuse. Example: an old ra/ ends with the deletion of s0, and a daily job has since written a new s0 of
-   * the same size. Only the timestamps question the deletion then, and the copies must not be removed.
+   * Whether a write quorum has records from after the metadata, under a name that the range can reuse.
+   * Example: an old ra/ ends with the deletion of s0, and a daily job has since written a new s0 of the same size,
+   * perhaps on other nodes. Only the timestamps question the deletion then, and the copies must not be removed.
+   *
+   * @param unknownCopies the number of further nodes that may have such records.
    */
-  #isWrittenLater(segment: string, deletions: readonly DeletedSegment[]): boolean {
-    const { changedAt = null } = this.#snapshot;
-    if (changedAt === null || !this.#isFuture(segment)) return false;
-    const { replicaSet } = itemAt(deletions, deletions.length - 1);
+  #isWrittenLater(segment: string, unknownCopies = 0): boolean {
+    const { changedAt = null, deleted } = this.#snapshot;
+    const deletion = deleted?.get(segment)?.at(-1);
+    if (!deletion || changedAt === null || !this.#isFuture(segment)) return false;
     const later = this.#files
       .copiesOf(segment)
-      .filter(({ node }) => replicaSet.includes(node))
       .filter((copy) => (copy.firstIntactTimestamp() ?? changedAt) > changedAt);
-    return isMajority(later.length, replicaSet.length);
+    // A fast clock also dates leftovers too late, but those of different segments share no write.
+    const times = later.map((copy) => copy.firstTimestamp());
+    return times.some((time) => {
+      const { length } = times.filter((other) => (other ?? time) === time);
+      return isMajority(length + unknownCopies, deletion.replicaSet.length);
+    });
+  }
+
+  /** Whether a copy is newer than the metadata, and the nodes that were not read could complete its write quorum. */
+  mayBeWrittenLater(segment: string): boolean {
+    const witnesses = this.#witnessesOf(segment);
+    const unread = [...this.#snapshot.nodes].filter((node) => !witnesses.includes(node));
+    return this.#isWrittenLater(segment, unread.length);
   }
 
   /** If the oldest listed segment is gone too, its range may have expired and begun again at segment 0. */

@@ -93,10 +93,22 @@ describe('with Raft state', () => {
     ['a majority that is as old', 'leftover', until(deleting()), on(2, { time: 10 })],
     ['a majority of unknown age', 'leftover', until(deleting()), on(2)],
     ['a majority beside a state of unknown age', 'leftover', deleting(), on(2, writtenLater)],
+    [
+      'newer copies of two histories',
+      'leftover',
+      until(deleting()),
+      [...on(1, writtenLater), ...on(1, { time: 12, node: N2 })],
+    ],
+    [
+      'newer copies, one with a corrupt first record',
+      'newer',
+      until(deleting()),
+      [...on(1, writtenLater), ...on(1, { time: 12, node: N2, corrupt: 'first record' })],
+    ],
     ['one newer copy', 'leftover', until(deleting()), on(1, writtenLater)],
     [
-      'newer copies on one replica and a former one',
-      'leftover',
+      'newer copies on one replica and another node',
+      'newer',
       until(deleting(listing(), [5n], NODES.slice(1))),
       on(2, writtenLater),
     ],
@@ -121,6 +133,18 @@ describe('with Raft state', () => {
   ])('the danger of a leftover of %s, if the Raft state is: %s', (_, kind, snapshot, expected) => {
     const state = { snapshot: listing(), own: { kind, snapshot } };
     expect(dangerousLeftovers([S1, 'notes'], state, probedFiles(on(1))).get(S1)).toBe(expected);
+  });
+
+  test.each<[number, readonly string[], LeftoverProof]>([
+    [11, NODES, 'expired'],
+    [11, [N1, N2], 'presumed'],
+    [10, [N1], 'expired'],
+  ])('one copy from time %i, with the volumes of %j, is %s', (time, nodes, expected) => {
+    const snapshot = { ...until(deleting()), nodes: new Set(NODES) };
+    const state = { snapshot, own: { kind: 'majority', snapshot } } as const;
+    expect(dangerousLeftovers([S1], state, probedFiles(on(1, { time }), nodes)).get(S1)).toBe(
+      expected,
+    );
   });
 
   test.each<[string, Snapshot | null, string[]]>([
