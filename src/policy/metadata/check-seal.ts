@@ -110,7 +110,7 @@ export function checkSeal(
       detail: `${facts.source} seals it at offset ${seal.endOffset}, where no segment starts`,
     };
   if (!context || agreeingSizes.includes(Number(seal.byteSize))) return null;
-  return laterSegment(seal, context, facts, copiesOf);
+  return laterSegment(seal, context, facts, copiesOf) ?? newerHistory(seal, facts, copiesOf);
 }
 
 /**
@@ -190,12 +190,10 @@ function laterSegment(
   if (!first) return null;
   const sizes = recordSizesOf(copiesOf(segment));
   if (replicas !== null && isSizeConfirmed(seal.byteSize, replicas, sizes)) return null;
-  const successors = copiesOf(successorOf(segment)).filter(
-    (copy) => copy.baseOffset() === seal.endOffset,
-  );
-  const isConfirmed = newer.some(
-    ({ copy }) =>
-      successors.some(({ node }) => node === copy.node) || copy.recordBytes() === seal.byteSize,
+  const isConfirmed = confirmsSeal(
+    newer.map(({ copy }) => copy),
+    seal,
+    copiesOf(successorOf(segment)),
   );
   const detail =
     `${source} describes it as of ${timeText(context.sealedAt ?? context.currentAt)}, ` +
@@ -203,13 +201,73 @@ function laterSegment(
   return isConfirmed ? null : { reason: 'reused', detail };
 }
 
+/**
+ * Detects a reused name by its two histories, even if a producer backdates its records. Example: an old snapshot
+ * seals s0 at offset 4. n2 was down and still has that s0, so its size seems to confirm the seal. n1 and n3 start
+ * with a newer record and have 5 records. They are a write quorum, so offset 4 was acknowledged.
+ */
+function newerHistory(
+  seal: Seal,
+  { segment, replicas, own }: SealFacts,
+  copiesOf: CopiesOf,
+): Doubt | null {
+  if (replicas === null) return null;
+  const newest = newestOfHistories(copiesOf(segment), seal);
+  if (!newest) return null;
+  // A Raft majority that has this seal, and has changed since those records, decides.
+  const knownUntil = own.kind === 'majority' && ownEntryOf(segment, own) && own.snapshot.changedAt;
+  if (knownUntil && newest.startedAt <= knownUntil) return null;
+  const longer = newest.copies.filter((copy) => mayExceed(copy, seal));
+  if (!isMajority(longer.length, replicas)) return null;
+  if (confirmsSeal(newest.copies, seal, copiesOf(successorOf(segment)))) return null;
+  return {
+    reason: 'reused',
+    detail: `its copies have different first records, and a write quorum has the newest history beyond offset ${seal.endOffset}`,
+  };
+}
+
+/**
+ * Returns `null` unless the copies have several histories. A copy whose first record is corrupt, or whose first
+ * file is lost, starts no history of its own: its first intact record assigns it to one.
+ */
+function newestOfHistories(copies: readonly CopyProbe[], { startOffset }: Seal) {
+  const dated = datedCopies(copies);
+  if (new Set(dated.map(({ writtenAt }) => writtenAt)).size < 2) return null;
+  const starts = copies
+    .filter((copy) => copy.baseOffset() === startOffset)
+    .flatMap((copy) => copy.firstTimestamp() ?? []);
+  if (starts.length === 0) return null;
+  const startedAt = starts.reduce(larger);
+  const newest = dated.filter(({ writtenAt }) => writtenAt >= startedAt).map(({ copy }) => copy);
+  return newest.length < dated.length ? { startedAt, copies: newest } : null;
+}
+
+/** Whether one of these copies has exactly the sealed size, or its node starts the next segment at the seal. */
+function confirmsSeal(
+  copies: readonly CopyProbe[],
+  seal: Seal,
+  successors: readonly CopyProbe[],
+): boolean {
+  const following = successors.filter((copy) => copy.baseOffset() === seal.endOffset);
+  return copies.some(
+    (copy) =>
+      following.some(({ node }) => node === copy.node) || copy.recordBytes() === seal.byteSize,
+  );
+}
+
 /** The copies whose first record is newer than anything that is known about the seal. */
 function newerCopies(context: SealContext, copiesOf: CopiesOf) {
   const knownUntil = context.confirmedUntil ?? context.sealedAt ?? context.currentAt;
   if (knownUntil === null) return [];
-  return copiesOf(context.segment).flatMap((copy) => {
+  return datedCopies(copiesOf(context.segment)).filter(
+    ({ writtenAt }) => writtenAt > knownUntil + CLOCK_SKEW_MS,
+  );
+}
+
+function datedCopies(copies: readonly CopyProbe[]) {
+  return copies.flatMap((copy) => {
     const writtenAt = copy.firstIntactTimestamp();
-    return writtenAt !== null && writtenAt > knownUntil + CLOCK_SKEW_MS ? { copy, writtenAt } : [];
+    return writtenAt === null ? [] : { copy, writtenAt };
   });
 }
 

@@ -34,7 +34,7 @@ export const STALENESS_TEXT: Readonly<Record<StalenessReason, string>> = {
   expired:
     'may have expired since the metadata was saved (oldest in the range, and missing on most or all replicas)',
   reused:
-    'may have been deleted and recreated since the metadata was saved (the first record is newer than the seal)',
+    'may have been deleted and recreated since the metadata was saved (its records look newer than the seal)',
   uncertain: 'may be recorded differently after a restart (the Raft state is uncertain)',
   contradicted:
     "may have another length or other replicas (the nodes' own Raft state differs from the metadata)",

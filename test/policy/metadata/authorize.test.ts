@@ -298,6 +298,112 @@ describe('the offsets after the seal', () => {
   });
 });
 
+describe('copies with two histories', () => {
+  const old: Copy = { node: N2, base: 0n, end: 3n, bytes: 100n, time: 10 };
+  const live = (node: string, changes: Copy = {}): Copy => ({
+    ...OVERRUN,
+    node,
+    end: 4n,
+    time: 20,
+    ...changes,
+  });
+  const copies = [live(N1), old, live(N3)];
+  const changedAt = (
+    time: bigint,
+    kind: 'majority' | 'minority' = 'majority',
+    entry = sealed(),
+  ): OwnState => ({
+    kind,
+    snapshot: { ...listing(entry), changedAt: time },
+  });
+
+  test.each<[string, readonly Copy[], boolean]>([
+    ['a write quorum has the newer history beyond the seal', copies, true],
+    [
+      'a further copy of that history lags',
+      [...copies, live('x@n4', { end: 1n, bytes: 30n })],
+      true,
+    ],
+    ['the older copy starts elsewhere', [live(N1), { ...old, base: 1n }, live(N3)], true],
+    [
+      'the older copy starts with corruption',
+      [live(N1), { ...old, corrupt: 'first record' }, live(N3)],
+      true,
+    ],
+    [
+      'a newer copy starts with corruption',
+      [live(N1), old, live(N3, { time: 21, corrupt: 'first record' })],
+      true,
+    ],
+    [
+      'a newer copy has lost its first file',
+      [live(N1), old, live(N3, { time: 21, base: 1n })],
+      true,
+    ],
+    [
+      'a record beyond the seal is corrupt',
+      [live(N1), old, live(N3, { end: 3n, corrupt: 'tail' })],
+      true,
+    ],
+    [
+      'only the older history continues at the seal',
+      [...copies, { segment: S1, node: N2, base: 3n }],
+      true,
+    ],
+    ['the newer history continues at the seal', [...copies, { segment: S1, base: 3n }], false],
+    [
+      'a newer copy has the sealed size',
+      [...copies, live('x@n4', { end: 3n, bytes: 100n })],
+      false,
+    ],
+    ['one newer copy exceeds the seal', [live(N1), old, live(N3, { end: 2n })], false],
+    ['the longer history is the older one', [live(N1), { ...old, time: 21 }, live(N3)], false],
+    ['there is one history', NODES.map((node) => live(node)), false],
+    [
+      'a copy of the one history has lost its first file',
+      [live(N1), live(N2), live(N3, { time: 21, base: 1n })],
+      false,
+    ],
+    [
+      'no first record is intact',
+      copies.map((copy) => ({ ...copy, corrupt: 'first record' })),
+      false,
+    ],
+  ])('whether the seal is refused if %s', (_, stored, expected) => {
+    expect(reasonOf({ copies: stored })).toBe(expected ? 'reused' : null);
+  });
+
+  test.each<[string, Situation, boolean]>([
+    ['a snapshot without times', { snapshot: listing(sealed({ sealed_at: null })) }, true],
+    ['a Raft majority from before the records', { own: changedAt(19n) }, true],
+    ['a Raft majority from after the records', { own: changedAt(20n) }, false],
+    [
+      'a Raft majority without the segment',
+      { own: changedAt(20n, 'majority', successor(3)) },
+      true,
+    ],
+    ['a Raft minority', { own: changedAt(20n, 'minority') }, true],
+    ['a batch, which has no replica set', batch({}), false],
+    ['--trust-metadata', { trusted: [S0] }, false],
+  ])('whether the seal is refused with %s', (_, situation, expected) => {
+    expect(reasonOf({ copies, ...situation })).toBe(expected ? 'reused' : null);
+  });
+
+  test('the refusal gives the evidence', () => {
+    expect(messageOf({ copies })).toContain(
+      'different first records, and a write quorum has the newest history beyond offset 3',
+    );
+  });
+});
+
+test('a deleted segment is not repaired, but a remaining overrun can be settled', () => {
+  const deleted = new Map([[S0, [{ ...SEAL, name: S0, replicaSet: NODES }]]]);
+  const own: OwnState = { kind: 'majority', snapshot: { ...listing(successor(3)), deleted } };
+  expect(messageOf({ own, isRepair: true })).toMatch(/has expired .* without --metadata/);
+  expect(reasonOf({ own, isRepair: true, ignores: ['expired'] })).toBeNull();
+  expect(reasonOf({ own })).toBeNull();
+});
+
 describe('a reused name', () => {
   const LIMIT = SEALED_AT + 60_000;
   const later: Copy = { ...OVERRUN, time: LIMIT + 1 };
