@@ -63,9 +63,9 @@ export function dropTrustedDoubts(
   { review, snapshot }: Examination,
   { trustMetadata }: PlanChoices,
 ): string[] {
-  return trustMetadata.filter(
-    (segment) => isTrusted(segment, trustMetadata, snapshot) && review.staleness.delete(segment),
-  );
+  const trusted = trustMetadata.filter((segment) => isTrusted(segment, trustMetadata, snapshot));
+  for (const segment of trusted) review.expiries.delete(segment);
+  return trusted.filter((segment) => review.staleness.delete(segment));
 }
 
 /**

@@ -188,3 +188,17 @@ test.each([
   const { status, stdout } = site.run('diagnose v --plan-out plan.json --json');
   expect([status, JSON.parse(stdout)]).toMatchObject([1, { plan }]);
 });
+
+test.each([true, false])(
+  '--trust-metadata lets a plan fill a segment that seems expired (Raft state: %s)',
+  (hasRaft) => {
+    const outage = new Outage('302-0', hasRaft, '.');
+    outage.run(
+      'malachi diagnose v --metadata old.json --plan-out plan.json --trust-metadata orders-r0-s0 --fill-lost orders-r0-s0',
+    );
+    outage.shell('malachi apply plan.json v --metadata old.json --apply --yes');
+    expect(Object.keys(outage.files('v/n1/log/orders-r0-s0'))).toContain(
+      '00000000000000000000.log',
+    );
+  },
+);
