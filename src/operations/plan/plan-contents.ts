@@ -73,7 +73,9 @@ function reusablePaths({ metadata, inputs = [] }: PlanInvocation): string[] {
 export function doubtedSegments({ review }: Examination): string[] {
   const hasNewerSegments = [...review.unlisted.values()].includes('newer');
   return [...review.staleness].flatMap(([segment, doubt]) =>
-    requiresNewerMetadata(doubt, hasNewerSegments) ? [] : segment,
+    requiresNewerMetadata(doubt, hasNewerSegments) || review.expiries.get(segment) === 'deleted'
+      ? []
+      : segment,
   );
 }
 

@@ -189,6 +189,15 @@ test.each([
   expect([status, JSON.parse(stdout)]).toMatchObject([1, { plan }]);
 });
 
+test('a plan does not offer --trust-metadata for a segment whose deletion is committed', () => {
+  const { next = [] } = new Outage('302-0', true, '.').run(
+    'malachi diagnose v --metadata old.json --plan-out plan.json',
+  );
+  const commands = next.map(({ command }) => command).join();
+  expect(commands).toContain('malachi diagnose v ');
+  expect(commands).not.toContain('--trust-metadata');
+});
+
 test.each([true, false])(
   '--trust-metadata lets a plan fill a segment that seems expired (Raft state: %s)',
   (hasRaft) => {
