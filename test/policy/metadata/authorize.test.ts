@@ -358,6 +358,7 @@ describe('copies with two histories', () => {
     ],
     ['one newer copy exceeds the seal', [live(N1), old, live(N3, { end: 2n })], false],
     ['the longer history is the older one', [live(N1), { ...old, time: 21 }, live(N3)], false],
+    ['the other copy has no intact record', [live(N1), { node: N2 }, live(N3)], false],
     ['there is one history', NODES.map((node) => live(node)), false],
     [
       'a copy of the one history has lost its first file',
@@ -402,6 +403,7 @@ test('a deleted segment is not repaired, but a remaining overrun can be settled'
   expect(messageOf({ own, isRepair: true })).toMatch(/has expired .* without --metadata/);
   expect(reasonOf({ own, isRepair: true, ignores: ['expired'] })).toBeNull();
   expect(reasonOf({ own })).toBeNull();
+  expect(reasonOf({ isRepair: true })).toBeNull();
 });
 
 describe('a reused name', () => {

@@ -4,6 +4,7 @@ import type { Snapshot } from '../../../src/control-plane/snapshot.js';
 import { evidenceOf } from '../../../src/policy/metadata/authorize.js';
 import type { OwnState } from '../../../src/policy/metadata/contradictions.js';
 import {
+  defersLoss,
   expiredAmong,
   expiryFindings,
   provenExpiries,
@@ -143,6 +144,18 @@ describe('the proof', () => {
     expect(provenExpiries({ snapshot: listing(...segments), own })(S1)).toBe(expected);
   });
 
+  test('an undated deletion applies to a segment with its offsets and size', () => {
+    const deletion = {
+      name: S1,
+      startOffset: 3n,
+      endOffset: 6n,
+      byteSize: 100n,
+      replicaSet: NODES,
+    };
+    const own = majority([], { deleted: new Map([[S1, [deletion]]]) });
+    expect(provenExpiries({ snapshot: listing(sealed(1)), own })(S1)).toBe(true);
+  });
+
   test('a purge in the metadata needs no Raft state', () => {
     expect(provenExpiries({ snapshot: purged(6n), own: ABSENT })(S1)).toBe(true);
   });
@@ -195,6 +208,21 @@ describe('the signs on the volumes', () => {
     ],
     ['it has no records', { snapshot: listing(sealed(1, { length: 0, byte_size: 0 })) }, null],
     ['the metadata is an excerpt', { snapshot: { ...listing(...LISTED), isExcerpt: true } }, null],
+    [
+      'its seal is undated',
+      { snapshot: listing(sealed(0), sealed(1, UNDATED)), copies: on(S0) },
+      null,
+    ],
+    [
+      'only an empty predecessor remains',
+      { snapshot: listing(sealed(0, { length: 0, byte_size: 0 }), sealed(1)), copies: on(S0) },
+      'oldest',
+    ],
+    [
+      'a replica has no segment, but a Raft minority lists it',
+      { own: { ...raft, kind: 'minority' }, copies: on(S0, [N1, N2]), emptyNodes: [N3] },
+      null,
+    ],
     ['there is no metadata', { snapshot: null }, null],
     ['it is not listed', { snapshot: listing(sealed(0)) }, null],
     ['the volumes have a newer segment', { copies: NEWER }, 'outdated'],
@@ -232,12 +260,13 @@ describe('the signs on the volumes', () => {
   });
 });
 
-test.each<[Expiry | null, object]>([
-  ['deleted', { expiredSegments: [S1] }],
-  ['oldest', { possiblyExpired: [S1] }],
-  ['outdated', { possiblyExpired: [S1] }],
-  ['emptied', {}],
-  [null, {}],
-])('the evidence %s is reported as %j', (expiry, expected) => {
+test.each<[Expiry | null, object, boolean]>([
+  ['deleted', { expiredSegments: [S1] }, true],
+  ['oldest', { possiblyExpired: [S1] }, true],
+  ['outdated', { possiblyExpired: [S1] }, true],
+  ['emptied', {}, false],
+  [null, {}, false],
+])('the evidence %s is reported as %j, and defers a loss: %s', (expiry, expected, defers) => {
+  expect(defersLoss(expiry)).toBe(defers);
   expect(expiryFindings([[S1, expiry]])).toEqual(expected);
 });
