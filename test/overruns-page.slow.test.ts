@@ -34,8 +34,7 @@ test('the snapshot gives the same batch as the generated one', () => {
   writeFileSync(join(cwd, 'snapshot.json'), snapshot);
   const { status, stdout } = planOverrun(cwd, 'snapshot.json');
   expect(status).toBe(1);
-  // The example omits the optional time of each seal.
-  expect(stdout).toBe(planOverrun(cwd).stdout.replaceAll(/(?<="sealed_at": )\d+/g, 'null'));
+  expect(stdout).toBe(planOverrun(cwd).stdout);
 });
 
 test.each([
