@@ -46,6 +46,7 @@ export const inspectCommand: CommandSpec<typeof OPTIONS> = {
   notes: [
     'inspect does not compare sizes with the metadata or between replicas, so a clean copy can ' +
       'still be overrun or short. Use diagnose for that.',
+    'Directories are not read recursively. A folder with deeper log files is reported, with the command that reads it.',
     'A file given directly may have any name ending in .log. If the name is not a base ' +
       'offset, the offset of the first record is used.',
     'With --by-topic, a table of topics replaces the table of files, and --json adds "topics". ' +
@@ -60,7 +61,7 @@ export const inspectCommand: CommandSpec<typeof OPTIONS> = {
   ],
   exitCodes: {
     0: 'every file is clean or has a blank tail',
-    1: 'a torn write, corruption (rot), a bad or stale index, wrong offsets, or gaps',
+    1: 'a torn write, corruption (rot), a bad or stale index, wrong offsets, gaps, or a folder that was not read',
     2: 'invalid input',
     3: 'a file could not be read, or a host could not be reached',
     4: 'unknown log directory format',

@@ -55,6 +55,8 @@ export interface CopyFiles {
   readonly problems: readonly Problem[];
   /** The paths to pass to `checkStrayFiles`. */
   readonly strayPaths: readonly string[];
+  /** Set if the directory has subdirectories, which no node reads. */
+  readonly hasFolders?: true;
 }
 
 /**
@@ -107,6 +109,7 @@ export function listCopyFiles(
     unfinished: NOTES.find(([note]) => names.has(note))?.[1] ?? null,
     problems,
     strayPaths,
+    ...(entries.some(({ kind }) => kind === 'directory') && { hasFolders: true }),
   };
 }
 

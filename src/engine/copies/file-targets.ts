@@ -33,6 +33,7 @@ import { checkStrayFiles, strayFileProblems } from './stray-files.js';
 import { listingOf } from './find-volumes.js';
 import { findLogRoots, skippedVolume } from './find-log-roots.js';
 import { findLogFiles } from '../../policy/naming/other-data.js';
+import type { ScanCoverage } from './scan-coverage.js';
 
 /** A log file without sidecars and markers. */
 export const NO_SIDECARS = { sealed: false, indexed: false, manifested: false };
@@ -64,6 +65,10 @@ export interface TargetOptions {
   readonly ignoreFormat?: boolean;
 }
 
+interface ScanOptions extends TargetOptions {
+  readonly coverage?: ScanCoverage | undefined;
+}
+
 /**
  * Expands paths to log files. A path can be a `.log` file, a segment directory, a log directory or
  * a parent of log directories. An invalid path is recorded as a problem and does not stop the rest.
@@ -71,7 +76,7 @@ export interface TargetOptions {
 export function resolveTargets(
   disk: Disk,
   paths: readonly string[],
-  options: TargetOptions,
+  options: ScanOptions,
 ): Targets {
   const problems: Problem[] = [];
   const ignored = new Set<string>();
@@ -82,6 +87,7 @@ export function resolveTargets(
     // Skip a file if its directory was also given, so that it is checked with its siblings.
     if (kind !== 'directory' && isBelow(path, places)) return [];
     const isDirectory = kind === 'directory';
+    options.coverage?.addTarget(path, isDirectory);
     const list = isDirectory ? directoryTargets : loneTarget;
     // Normalise the prefix the same way that join() normalises the paths under it.
     const front = isDirectory ? join(path, '_').slice(0, -1) : path;
@@ -130,7 +136,7 @@ function* loneTarget(
 function* directoryTargets(
   disk: Disk,
   path: string,
-  options: TargetOptions,
+  options: ScanOptions,
   problems: Problem[],
   ignored: Set<string>,
 ): Generator<FileTarget> {
@@ -151,7 +157,7 @@ function isInside(path: string, directory: string): boolean {
 function* targetsBelow(
   disk: Disk,
   path: string,
-  { ignoreFormat = false }: TargetOptions,
+  { ignoreFormat = false, coverage }: ScanOptions,
   problems: Problem[],
   passedOver: Set<string>,
 ): Generator<FileTarget> {
@@ -161,7 +167,9 @@ function* targetsBelow(
   const { kind, roots, skipped, ignored, linked } = findLogRoots(listingOf(disk, path, entries));
   if (kind === 'copy') {
     if (!ignoreFormat) checkFormat(disk, logRootOfCopy(absolute));
-    yield* targetsOf(disk, listCopyFiles(disk, path, entries), name, problems);
+    const copy = listCopyFiles(disk, path, entries);
+    coverage?.addCopy(copy, false);
+    yield* targetsOf(disk, copy, name, problems);
     return;
   }
   if (!ignoreFormat) checkFormat(disk, isShardName(name) ? dirname(absolute) : path);
@@ -174,6 +182,7 @@ function* targetsBelow(
   const ownCopies = function* (): Generator<FileTarget> {
     for (const copy of copyFilesBelow(disk, path, problems, ownEntries)) {
       hasCopies = true;
+      coverage?.addCopy(copy, true);
       yield* targetsOf(disk, copy, basename(copy.path), problems);
     }
   };
@@ -181,7 +190,7 @@ function* targetsBelow(
   yield* inPathOrder([
     { lowerBound: '', files: ownCopies() },
     ...roots.map((root) => {
-      const files = targetsBelow(disk, root, { ignoreFormat }, problems, passedOver);
+      const files = targetsBelow(disk, root, { ignoreFormat, coverage }, problems, passedOver);
       return { lowerBound: `${root}/`, files: untilProblem(root, problems, files) };
     }),
   ]);
@@ -194,6 +203,7 @@ function* targetsBelow(
     if (interrupted) problems.push(interrupted);
     problems.push(...skipped);
   } else {
+    if (skipped.length === 0) coverage?.addUnrecognized(path);
     const strays = listCopyFiles(disk, path, entries);
     if (
       strays.strayPaths.length + strays.problems.length === 0 &&

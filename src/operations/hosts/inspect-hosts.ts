@@ -36,6 +36,7 @@ export const inspectProcedure: Procedure<InspectOptions, InspectionEnd> = {
       gaps,
       errors: problems,
       ignoredFiles: v.optional(v.array(v.string())),
+      unsearchedDirectories: v.optional(v.array(v.string())),
       summary: v.object(v.entriesFromList(SUMMARY_KEYS, amount)),
     }),
   ),
@@ -89,10 +90,12 @@ export async function* inspectHosts(
     for (const key of Object.keys(summary) as (keyof typeof summary)[])
       summary[key] += end.summary[key];
   }
-  const ignoredFiles = results.flatMap(({ host, end }) =>
-    (end.ignoredFiles ?? []).map((path) => pathOn(host, path)),
-  );
+  const pathsIn = (key: 'ignoredFiles' | 'unsearchedDirectories'): string[] =>
+    results.flatMap(({ host, end }) => (end[key] ?? []).map((path) => pathOn(host, path)));
+  const ignoredFiles = pathsIn('ignoredFiles');
+  const unsearchedDirectories = pathsIn('unsearchedDirectories');
   return {
+    ...(unsearchedDirectories.length > 0 && { unsearchedDirectories }),
     ...(ignoredFiles.length > 0 && { ignoredFiles }),
     gaps: results.flatMap(({ host, end }) => end.gaps.map((gap) => gapOn(host, gap))),
     errors: [

@@ -26,6 +26,7 @@ import { extentOf, GapFinder, unreadExtent } from '../../policy/findings/logs.js
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { inspectJob } from './inspect-job.js';
 import { TopicTotals, type TopicTotal } from './topic-totals.js';
+import { ScanCoverage } from '../../engine/copies/scan-coverage.js';
 
 export interface InspectSummary extends Record<TailClass | FileFindingKey, number> {
   readonly files: number;
@@ -44,6 +45,8 @@ export interface InspectionEnd {
   readonly errors: readonly Problem[];
   /** Stray files without other records, and saved copies that were not read; absent if there are none. */
   readonly ignoredFiles?: readonly string[] | undefined;
+  /** Folders that are too large to search for log files completely; absent if there are none. */
+  readonly unsearchedDirectories?: readonly string[] | undefined;
   /** Present only with `byTopic`. */
   readonly topics?: readonly TopicTotal[];
   readonly summary: InspectSummary;
@@ -83,7 +86,8 @@ export async function* inspectStream(
   runner: JobRunner = inProcessRunner(disk),
 ): AnswerStream<FileReport, InspectionEnd> {
   const { preallocBytes = 0, map = false, hex = false, rules } = options;
-  const targets = resolveTargets(disk, paths, options);
+  const coverage = new ScanCoverage(disk);
+  const targets = resolveTargets(disk, paths, { ...options, coverage });
   const jobOf = (target: FileTarget) => fileJob(disk, target, { preallocBytes, map, hex, rules });
   const gaps: SegmentGap[] = [];
   const findGaps = gapsOfDirectories((gap) => gaps.push(gap));
@@ -110,10 +114,11 @@ export async function* inspectStream(
     yield report;
   }
   for (const path of targets.ignored) ignored.add(path);
-  const allProblems = [...targets.problems, ...errors];
+  const { unread, unsearched } = coverage.findUnread(targets.problems, targets.ignored);
   return {
     gaps,
-    errors: allProblems,
+    errors: [...targets.problems, ...errors, ...unread],
+    ...(unsearched.length > 0 && { unsearchedDirectories: unsearched }),
     ...(ignored.size > 0 && { ignoredFiles: [...ignored] }),
     ...(topics && { topics: topics.sorted() }),
     summary: { ...summary, gaps: gaps.length },

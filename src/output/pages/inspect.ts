@@ -27,6 +27,7 @@ import {
 } from '../words.js';
 import { mayBeUnrelated, paintState, renderFinding, renderGap } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
+import { SEARCH_LIMIT } from '../../policy/naming/unread-folders.js';
 
 const COLUMNS: readonly Column[] = [
   ...FILE_COLUMNS,
@@ -123,6 +124,7 @@ export class InspectionPage {
     const remarks = [
       ...placeholderLines(this.#placeholders),
       ...ignoredFilesRemarks(end.ignoredFiles),
+      ...unsearchedRemarks(end),
       ...(hasVolumes ? [UNCHECKED] : []),
     ];
     for (const { before } of end.gaps) this.#toRepair.add(basename(dirname(before)));
@@ -170,6 +172,13 @@ export class InspectionPage {
 const UNCHECKED = 'Sealed sizes were not checked: a clean copy can still be overrun or short.';
 /** Limit for the repair advice. Every finding is listed above it. */
 const SHOWN_SEGMENTS = 10;
+
+function unsearchedRemarks({ unsearchedDirectories = [] }: InspectionEnd): string[] {
+  return unsearchedDirectories.map(
+    (path) =>
+      `The search of ${safeText(path)} stopped after ${number(SEARCH_LIMIT)} directories. If it has log files, inspect their directory.`,
+  );
+}
 
 /** Where a plan can be written: a log directory cannot hold one. */
 function planDirectory(roots: readonly string[]): string {

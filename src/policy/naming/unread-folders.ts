@@ -1,0 +1,114 @@
+/*
+ * Finds the log files below a target that a scan has neither read nor reported. Example: fixtures/ has one copy in
+ * sample/, and a corrupt cluster in cluster/n1 to n3, which is too deep to be read. "1 clean" would hide the rot.
+ */
+import { basename, dirname } from 'node:path';
+import { childPath } from '../../basics/paths.js';
+import { isSegmentName, parseLogName } from '../../format/layout/names.js';
+import { classifyDirectory, subdirectories, type Listing } from './classify-directory.js';
+import { OWN_OUTPUT } from './other-data.js';
+
+/** For each folder. A target such as /mnt can contain an unrelated tree that takes hours to list. */
+export const SEARCH_LIMIT = 10_000;
+
+/** What a scan has accounted for. All paths are real paths, so data that was read through a link counts. */
+export interface Coverage {
+  /** The directories whose segment directories were read. A list of those could have a million entries. */
+  readonly parents: ReadonlySet<string>;
+  /** The other copies that were read, and those with subdirectories. */
+  readonly copies: ReadonlySet<string>;
+  /** The files and whole directories that the result already lists. */
+  readonly reported: ReadonlySet<string>;
+}
+
+export type UnreadFolder =
+  /** `operands` are the targets that read its files. */
+  | { readonly kind: 'unread'; readonly path: string; readonly operands: readonly string[] }
+  /** The search reached its limit before it found a log file. */
+  | { readonly kind: 'unsearched'; readonly path: string };
+
+/** A directory and its real path. The search follows no link, so it needs no system call for that path. */
+type Place = readonly [directory: Listing, realPath: string];
+
+export class UnreadFolders {
+  readonly #coverage: Coverage;
+  /** The directories in or below which a file was read. */
+  readonly #entered = new Set<string>();
+  readonly #visited = new Set<string>();
+  #remaining = 0;
+
+  constructor(coverage: Coverage) {
+    this.#coverage = coverage;
+    for (const read of [...coverage.parents, ...coverage.copies])
+      for (let path = read; !this.#entered.has(path); path = dirname(path)) this.#entered.add(path);
+  }
+
+  /** Lists the largest folders of which nothing was read. Overlapping targets yield each folder once. */
+  below(target: Listing): UnreadFolder[] {
+    return [...this.#visit([target, target.realPath()])];
+  }
+
+  *#visit(place: Place): Generator<UnreadFolder> {
+    const [{ path }, realPath] = place;
+    if (this.#visited.has(realPath) || this.#isCovered(realPath)) return;
+    this.#visited.add(realPath);
+    const files = this.#unreadFiles(place);
+    if (files.length > 0) yield { kind: 'unread', path, operands: files };
+    for (const child of this.#children(place)) {
+      const [folder, realFolder] = child;
+      if (this.#entered.has(realFolder)) {
+        yield* this.#visit(child);
+        continue;
+      }
+      this.#remaining = SEARCH_LIMIT;
+      const operands = this.#operandsFor(child);
+      if (operands.length > 0) yield { kind: 'unread', path: folder.path, operands };
+      else if (this.#remaining < 0) yield { kind: 'unsearched', path: folder.path };
+    }
+  }
+
+  /** The highest directories that are valid targets, and have unread log files. */
+  #operandsFor(place: Place): string[] {
+    const [directory] = place;
+    if (--this.#remaining < 0) return [];
+    if (this.#unreadFiles(place).length > 0) return [directory.path];
+    const operands: string[] = [];
+    for (const child of this.#children(place)) {
+      const below = this.#operandsFor(child);
+      if (below.length > 0 && operands.length === 0 && isTarget(directory)) return [directory.path];
+      operands.push(...below);
+    }
+    return operands;
+  }
+
+  #unreadFiles([{ path, entries }, realPath]: Place): string[] {
+    const { copies, reported } = this.#coverage;
+    if (copies.has(realPath)) return [];
+    return entries
+      .filter(({ name, kind }) => kind === 'file' && parseLogName(name) !== null)
+      .filter(({ name }) => !reported.has(childPath(realPath, name)))
+      .map(({ name }) => childPath(path, name));
+  }
+
+  *#children([directory, realPath]: Place): Generator<Place> {
+    for (const { name, kind, utf8 } of directory.entries) {
+      if (kind !== 'directory' || !utf8 || OWN_OUTPUT.test(name)) continue;
+      const path = childPath(realPath, name);
+      if (!this.#isCovered(path)) yield [directory.child(name), path];
+    }
+  }
+
+  #isCovered(path: string): boolean {
+    const { parents, copies, reported } = this.#coverage;
+    if (reported.has(path)) return true;
+    return parents.has(dirname(path)) && isSegmentName(basename(path)) && !copies.has(path);
+  }
+}
+
+function isTarget(directory: Listing): boolean {
+  const kind = classifyDirectory(directory);
+  if (kind === 'other')
+    return subdirectories(directory).some((one) => classifyDirectory(one) === 'copy');
+  // A segment directory without log files of its own has nothing to read.
+  return kind !== 'ambiguous' && kind !== 'copy';
+}

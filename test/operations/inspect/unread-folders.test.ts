@@ -1,0 +1,129 @@
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { nodeDisk } from '../../../src/disk/node-disk.js';
+import { inspect, type Inspection } from '../../../src/operations/inspect/inspect.js';
+import { SEARCH_LIMIT } from '../../../src/policy/naming/unread-folders.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
+import { schemaViolations } from '../../helpers/cli/schema.js';
+import { logName } from '../../helpers/clusters/log-files.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
+
+/** Creates a tree with an empty log file in each of the directories. */
+function treeOf(directories: readonly string[]): string {
+  const top = tempDirectory();
+  for (const directory of directories) {
+    mkdirSync(join(top, directory), { recursive: true });
+    writeFileSync(join(top, directory, logName(0)), '');
+  }
+  return top;
+}
+
+const isIn = (file: string, path: string): boolean => `${file}/`.startsWith(`${path}/`);
+
+/** The operands of each printed command. */
+function commandsOf({ errors }: Inspection): string[][] {
+  return errors.flatMap(({ message }) => {
+    const [, operands] = message.split('To read them: malachi inspect ');
+    return operands ? [operands.match(/(?<=')\/[^']+|(?<!')\/\S+/g) ?? []] : [];
+  });
+}
+
+const NAMES = [
+  'a',
+  'b',
+  'n1',
+  'n1.bak',
+  'log',
+  'ra/m@n1',
+  'shard_0',
+  't-r0-s0',
+  't-r0-s1',
+  '.hidden',
+  'before-restore',
+];
+const directory = fc
+  .array(fc.constantFrom(...NAMES), { maxLength: 5 })
+  .map((names) => join(...names));
+
+test('every log file is read or reported, and every printed command leads to an unread file', async () => {
+  const check = async (targets: readonly string[], files: readonly string[]): Promise<void> => {
+    const result = await inspect(nodeDisk, targets);
+    const read = result.files.map(({ path }) => path);
+    const unread = files.filter((file) => !read.includes(file));
+    const reported = [...result.errors.map(({ path }) => path), ...(result.ignoredFiles ?? [])];
+    expect(unread.filter((file) => !reported.some((path) => isIn(file, path)))).toEqual([]);
+    for (const operands of commandsOf(result)) {
+      expect(
+        operands.filter(
+          (path) => targets.includes(path) || !unread.some((file) => isIn(file, path)),
+        ),
+      ).toEqual([]);
+      await check(
+        operands,
+        files.filter((file) => operands.some((path) => isIn(file, path))),
+      );
+    }
+  };
+  await fc.assert(
+    fc.asyncProperty(fc.array(directory, { minLength: 1, maxLength: 6 }), (directories) => {
+      const top = treeOf(directories);
+      return check(
+        [top],
+        directories.map((path) => join(top, path, logName(0))),
+      );
+    }),
+    { numRuns: 300 },
+  );
+});
+
+test.each([
+  [
+    'a cluster beside a sample',
+    ['sample', 'cluster/n1/t-r0-s0', 'cluster/n2/t-r0-s0'],
+    ['cluster'],
+  ],
+  ['a folder of clusters', ['sample', 'all/a/n1/t-r0-s0', 'all/b/n1/t-r0-s0'], ['all/a', 'all/b']],
+  ['a folder in a copy', ['log/t-r0-s0', 'log/t-r0-s0/more'], ['log/t-r0-s0/more']],
+  ['a folder in a shard', ['shard_0/t-r0-s0', 'shard_0/more/t-r0-s1'], ['shard_0/more']],
+  ['a target without a known layout', ['a/b/n1/t-r0-s0'], ['a/b']],
+])('the printed command reads %s', async (_, directories, expected) => {
+  const top = treeOf(directories);
+  const operands = expected.map((path) => join(top, path));
+  expect(commandsOf(await inspect(nodeDisk, [top]))).toEqual([operands]);
+  const together = await inspect(nodeDisk, [top, ...operands]);
+  expect([together.files.length, commandsOf(together)]).toEqual([directories.length, []]);
+});
+
+test.each([
+  ['a backup of a log directory', ['log/t-r0-s0', 'log.bak/t-r0-s0']],
+  ["this program's backups", ['sample', 'malachi-kept/run/m@n1/t-r0-s0']],
+])('%s is no finding', async (_, directories) => {
+  expect((await inspect(nodeDisk, [treeOf(directories)])).errors).toEqual([]);
+});
+
+test.each([
+  ['disks/a/data', 'log'],
+  ['disks/a/data/t-r0-s0', 't-r0-s0'],
+])('%s counts as read through the link %s', async (destination, link) => {
+  const top = treeOf(['disks/a/data/t-r0-s0']);
+  symlinkSync(destination, join(top, link));
+  expect(await inspect(nodeDisk, [top])).toMatchObject({ errors: [], summary: { files: 1 } });
+});
+
+test('exits 1 for an unread folder', () => {
+  const cwd = treeOf(['sample', 'cluster/n1/t-r0-s0']);
+  const { status, stderr } = malachi(['inspect', '.'], { cwd });
+  expect([status, stderr]).toEqual([1, expect.stringContaining('malachi inspect cluster\n')]);
+});
+
+test('says where the search has stopped, without raising an alarm', () => {
+  const cwd = treeOf(['sample']);
+  for (let n = 0; n < SEARCH_LIMIT; n++)
+    mkdirSync(join(cwd, `photos/all/${n}`), { recursive: true });
+  const { status, stdout } = malachi(['inspect', '.', '--json'], { cwd });
+  expect([status, schemaViolations(stdout)]).toEqual([0, []]);
+  expect(parseResult(stdout)).toMatchObject({ unsearched_directories: ['photos'] });
+  expect(malachi(['inspect', '.'], { cwd }).stdout).toContain('The search of photos stopped');
+});
