@@ -255,10 +255,12 @@ test('settle does not truncate a segment that is active on the nodes', () => {
 });
 
 test('segments that are lost on every node need no running node, even with a current file', () => {
-  const { at, follow } = volumes(HISTORY, everywhere(HISTORY));
+  const { at, follow, json } = volumes(HISTORY, everywhere(HISTORY));
   for (const volume of VOLUMES) rmSync(at(`${volume}/log/orders-r0-s0`), { recursive: true });
+  expect(json(`diagnose ${LOCAL} ${FILE}`).summary).toEqual(json(`diagnose ${LOCAL}`).summary);
   const { commands } = follow(`${LOCAL} ${FILE}`);
-  expect(commands[1]).toBe(`malachi diagnose ${LOCAL} --plan-out plan.json`);
+  expect(commands[1]).toBe(`malachi diagnose ${LOCAL} ${FILE} --plan-out plan.json`);
+  expect(commands.join()).not.toContain('--url');
 });
 
 test('a report says that the Raft state was not checked', () => {
