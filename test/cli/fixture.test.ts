@@ -280,3 +280,23 @@ describe('refusals (exit 4)', () => {
     ]);
   });
 });
+
+test('prints the totals of each node for a large cluster', () => {
+  const cwd = tempDirectory();
+  const nodes = ['n1', 'n2'].map((name) => ({ name, path: name }));
+  const segments = Array.from({ length: 30 }, (_, range) => ({
+    topic: 'orders',
+    range,
+    segment: 0,
+    state: 'active',
+    start_offset: 0,
+    replica_set: ['n1', 'n2'],
+    records: [{ count: 1, value: 'v' }],
+  }));
+  writeFileSync(
+    join(cwd, 'spec.json'),
+    JSON.stringify({ cluster: { name: 'c', nodes, segments } }),
+  );
+  const { stdout } = malachi(['fixture', 'spec.json', '--out', 'out'], { cwd });
+  expect(stdout.match(/^\S+/gm)?.sort()).toEqual(['PATH', 'Wrote', 'metadata.json', 'n1/', 'n2/']);
+});

@@ -1,9 +1,9 @@
-import { sumOf } from '../../basics/lists.js';
+import { groupBy, sumOf } from '../../basics/lists.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { MadeFile } from '../../operations/fixture/fixture.js';
 import type { RunView } from '../page.js';
 import { renderResult } from '../result-page.js';
-import { renderTable } from '../table.js';
+import { renderTable, type Column } from '../table.js';
 import { count, number } from '../words.js';
 
 interface Fixture {
@@ -11,15 +11,33 @@ interface Fixture {
   readonly files: readonly MadeFile[];
 }
 
-/** Text output of `fixture SPEC`: the generated files and their sizes. */
+/** The most rows that fit one screen. JSON output lists every file. */
+const SHOWN_FILES = 20;
+
+const BYTES: Column = { head: 'BYTES', align: 'right' };
+
+/** Text output of `fixture SPEC`: the generated files, or their totals if there are many. */
 export function renderFixture(fixture: Fixture, view: RunView): string {
-  const rows = fixture.files.map(({ path, bytes }) => [path, number(bytes)]);
-  const columns = [
-    { head: 'FILE', flexible: true },
-    { head: 'BYTES', align: 'right' },
-  ] as const;
-  const table = renderTable(columns, rows, view.style);
-  return renderResult({ verdict: verdictOf(fixture), rows: table }, view);
+  const render = fixture.files.length > SHOWN_FILES ? renderTotals : renderFiles;
+  return renderResult({ verdict: verdictOf(fixture), rows: render(fixture, view) }, view);
+}
+
+function renderFiles({ files }: Fixture, { style }: RunView): string {
+  const rows = files.map(({ path, bytes }) => [path, number(bytes)]);
+  return renderTable([{ head: 'FILE', flexible: true }, BYTES], rows, style);
+}
+
+/** One row for each entry of the output directory, which in a cluster is a node. */
+function renderTotals({ files }: Fixture, { style }: RunView): string {
+  const rows = [...groupBy(files, ({ path }) => path.replace(/\/.*/s, '/'))].map(
+    ([path, group]) => [path, number(group.length), number(sumOf(group, ({ bytes }) => bytes))],
+  );
+  const columns: Column[] = [
+    { head: 'PATH', flexible: true },
+    { head: 'FILES', align: 'right' },
+    BYTES,
+  ];
+  return renderTable(columns, rows, style);
 }
 
 /** Text output of `fixture --example`, whose files are always the same. */
