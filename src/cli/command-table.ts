@@ -7,16 +7,16 @@ export const HELP_GROUP = 'Get help';
 
 /** Commands by task, in the order of `--help`. Each is loaded on demand to keep startup fast. */
 export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
+  'Check files and settle overruns': {
+    inspect: async () => (await import('./commands/inspect.js')).inspectCommand,
+    'plan-overrun': async () => (await import('./commands/plan-overrun.js')).planOverrunCommand,
+    settle: async () => (await import('./commands/settle.js')).settleCommand,
+  },
   'Recover from an outage': {
     diagnose: async () => (await import('./commands/diagnose.js')).diagnoseCommand,
     apply: async () => (await import('./commands/apply.js')).applyCommand,
     restore: async () => (await import('./commands/restore.js')).restoreCommand,
     report: async () => (await import('./commands/report.js')).reportCommand,
-  },
-  'Check files and settle overruns': {
-    inspect: async () => (await import('./commands/inspect.js')).inspectCommand,
-    'plan-overrun': async () => (await import('./commands/plan-overrun.js')).planOverrunCommand,
-    settle: async () => (await import('./commands/settle.js')).settleCommand,
   },
   'Export records': {
     dump: async () => (await import('./commands/dump.js')).dumpCommand,

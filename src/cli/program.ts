@@ -10,7 +10,11 @@ import type { OutputOptions } from './options/common.js';
 import { packageVersion } from '../disk/package-files.js';
 
 /** Shown first, for an on-call engineer who has never used the tool. */
-const HELP_INTRO = `Start here to find problems and get recovery steps (changes nothing):
+const HELP_INTRO = `Start here. DIR has the nodes' volumes, and FILE is a metadata snapshot:
+  malachi inspect DIR                         # find torn writes and corruption
+  malachi plan-overrun DIR --metadata FILE    # list the overruns
+  malachi settle DIR --metadata FILE --apply  # back them up and truncate them
+For other damage, or before you start a node (changes nothing):
   malachi diagnose DIR                        # stopped nodes' volumes, with ra/
   malachi diagnose n{1,2,3}:/var/lib/malachi  # the same over SSH
   malachi diagnose DIR --metadata FILE        # without ra/, add a snapshot
@@ -74,10 +78,32 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
     const next = command === program ? 'malachi help' : `malachi help ${command.name()}`;
     command.exitOverride().configureOutput({
       outputError: (text, write) =>
-        write(`${context.output.fitMessage(errorLine(text, hintFor(command, text) ?? next))}\n`),
+        write(
+          `${context.output.fitMessage(errorLine(withCompletion(command, text), hintFor(command, text) ?? next))}\n`,
+        ),
     });
   }
   return program;
+}
+
+/** The start of a command's name is no typo: `plan` means `plan-overrun`, although `explain` takes fewer edits. */
+function completionOf(word: string, program: Command): string | null {
+  const [match, other] = commandNames(program).filter((name) => name.startsWith(word));
+  return match && !other ? match : null;
+}
+
+function commandNames(program: Command): string[] {
+  return program
+    .createHelp()
+    .visibleCommands(program)
+    .map((command) => command.name());
+}
+
+/** Replaces commander's suggestion for an unknown command, if the word has a completion. */
+function withCompletion(program: Command, text: string): string {
+  const [error, word] = /^error: unknown command '(.+)'/.exec(text) ?? [];
+  const name = word && completionOf(word, program);
+  return name ? `${error} (Did you mean ${name}?)` : text;
 }
 
 /** Suggests `--node` if a log directory seems to have been passed as a positional argument. */
@@ -137,11 +163,10 @@ function helpCommand(program: Command): Command {
     .description('Prints help for a command, with examples and its exit codes.')
     .argument('[command]', 'the name of a command')
     .action((name: string | undefined) => {
-      const listed = program.createHelp().visibleCommands(program);
-      const names = listed.map((command) => command.name());
+      const names = commandNames(program);
       const subject = program.commands.find((command) => command.name() === name);
       if (name !== undefined && !subject) {
-        const guess = nearest(name, names);
+        const guess = completionOf(name, program) ?? nearest(name, names);
         const hint = guess === null ? `one of ${names.join(', ')}` : `did you mean ${guess}?`;
         throw new InvalidInputError(`unknown command '${name}' (${hint})`);
       }

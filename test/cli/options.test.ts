@@ -45,9 +45,9 @@ test('every command with --apply supports --dry-run, but not both together', asy
   const { commands } = await program();
   const writing = commands.filter(({ options }) => options.some(({ long }) => long === '--apply'));
   expect(writing.map((command) => command.name())).toEqual([
+    'settle',
     'apply',
     'restore',
-    'settle',
     'quarantine',
     'repair',
     'recover',

@@ -45,7 +45,7 @@ export const inspectCommand: CommandSpec<typeof OPTIONS> = {
   readOnly: { outputs: [] },
   notes: [
     'inspect does not compare sizes with the metadata or between replicas, so a clean copy can ' +
-      'still be overrun or short. Use diagnose for that.',
+      'still be overrun or short. Use plan-overrun for the sizes, or diagnose to compare the records too.',
     'Directories are not read recursively. A folder with deeper log files is reported, with the command that reads it.',
     'A file given directly may have any name ending in .log. If the name is not a base ' +
       'offset, the offset of the first record is used.',

@@ -56,7 +56,8 @@ export const settleCommand: CommandSpec<typeof OPTIONS> = {
   reachesHosts: true,
   options: OPTIONS,
   notes: [
-    'Stop the given nodes first. Truncated data is backed up to the quarantine; use malachi ' +
+    'Stop the nodes whose copies will change. Their peers can keep running. ' +
+      'Truncated data is backed up to the quarantine; use malachi ' +
       'restore to undo. On a remote host, a relative --quarantine starts beside the log directory.',
   ],
   examples: [
@@ -68,7 +69,7 @@ export const settleCommand: CommandSpec<typeof OPTIONS> = {
   ],
   exitCodes: {
     0: 'no listed segment is overrun on the given nodes',
-    1: 'short or corrupt copies, orphaned fences, copies still to settle, skipped overruns, or copies for which a Raft minority has no seal',
+    1: 'short or corrupt copies, orphaned fences, copies still to settle, skipped overruns, copies for which a Raft minority has no seal, or no copy could be compared',
     2: 'invalid input',
     3: 'I/O or system error, or a host could not be reached',
     4: 'refused: a file is open, the log directory is locked, or the batch or metadata is stale',

@@ -16,7 +16,7 @@ const BATCH_OPTIONS = optionGroup(GROUPS.batch, {
   batchSize: defaultOption('--batch-size <n>', 'maximum copies per batch', integerParser(1), '64'),
   after: parsedOption(
     '--after <segment/node>',
-    'start after this copy: pass next_after of the previous batch, until is_last is true',
+    'start after this copy, and wrap around to the start of the list unless --no-wrap is given. Pass next_after of the previous batch, until is_last is true',
     (text) => parseCopyKey(text, '--after'),
   ),
   wraps: flagOption(

@@ -158,7 +158,7 @@ export class InspectionPage {
           style,
         )
       );
-    const purpose = needsRepair ? `To repair ${segments}` : 'To check the sizes';
+    const purpose = needsRepair ? `To repair ${segments}` : 'To compare the replicas';
     // Without Raft state, only the operator knows where a snapshot is.
     const snapshot = lacksMetadata ? [{ flag: '--metadata', value: 'FILE' }] : [];
     const line = planTargetsCommandLine(call, planDirectory([...this.#roots]), snapshot);
@@ -169,7 +169,7 @@ export class InspectionPage {
   }
 }
 
-const UNCHECKED = 'Sealed sizes were not checked: a clean copy can still be overrun or short.';
+const UNCHECKED = 'Sealed sizes were not checked: plan-overrun finds overrun and short copies.';
 /** Limit for the repair advice. Every finding is listed above it. */
 const SHOWN_SEGMENTS = 10;
 

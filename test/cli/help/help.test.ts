@@ -37,7 +37,7 @@ test('help lists the everyday commands first, the advanced ones last, and no age
   const [everyday = [], advanced] = (stdout.split('\nCommands:\n')[1] ?? '')
     .split('\nAdvanced')
     .map((part) => part.match(/(?<=^ {2})[a-z-]+/gm) ?? []);
-  expect(everyday.slice(0, 2)).toEqual(['diagnose', 'apply']);
+  expect(everyday.slice(0, 5)).toEqual(['inspect', 'plan-overrun', 'settle', 'diagnose', 'apply']);
   expect(advanced).toEqual(['compare', 'repair', 'recover', 'reindex', 'inventory']);
   expect([...everyday, ...(advanced ?? []), 'agent'].sort()).toEqual([...names, 'help'].sort());
 });
@@ -59,6 +59,12 @@ test('lists a shared option under the same heading in every command', () => {
   expect(groupOf('settle', '--quarantine')).toBe('Changes');
 });
 
+test('opens with the core commands, and then diagnose', () => {
+  const { stdout } = malachi(['--help']);
+  const order = ['inspect', 'plan-overrun', 'settle', 'diagnose'];
+  expect(stdout.match(/(?<=^ {2}malachi )\S+/gm)?.slice(0, 4)).toEqual(order);
+});
+
 test('suggests diagnose both for volumes and for log directories with a snapshot', () => {
   const [intro] = malachi(['help']).stdout.split('\n\n');
   expect(intro).toMatch(/diagnose DIR +# .*volumes/);
@@ -72,7 +78,9 @@ test.each([
   [['inspect'], 'see: malachi help inspect'],
   [['inspect', '--prealloc-bytes', '1e3', 'x'], 'see: malachi help inspect'],
   [['nonsense'], 'see: malachi help'],
-  [['help', 'nonsense'], 'one of diagnose'],
+  [['help', 'nonsense'], 'one of inspect'],
+  [['plan'], 'Did you mean plan-overrun?'],
+  [['help', 'plan'], 'did you mean plan-overrun?'],
 ])('exits 2 with a one-line hint for %j', (args, next) => {
   const { status, stdout, stderr } = malachi(args);
   expect({ status, stdout }).toEqual({ status: 2, stdout: '' });
