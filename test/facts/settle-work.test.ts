@@ -74,6 +74,10 @@ describe('planning from metadata', () => {
       skipped: [{ segment: S1, replica: null, reason: 'active' }],
       skippedByReason: { active: 1 },
       skippedOverruns: 0,
+      unresolvedCopies: [
+        { replica: 'malachi@n3', segment: 'events-r0-s0', finding: 'short' },
+        { replica: 'malachi@n1', segment: 'events-r0-s1', finding: 'orphaned_fence' },
+      ],
       elsewhere: [],
     });
     expect(errors).toEqual([]);

@@ -224,7 +224,8 @@ export function judge<T>(
 
 export function planMeasured(
   { state, snapshot, supplied, errors }: Measured,
-  inputs: OverrunInputs & Pick<OverrunPlanOptions, 'selects' | 'dropRot' | 'onUnsettled'>,
+  inputs: OverrunInputs &
+    Pick<OverrunPlanOptions, 'selects' | 'dropRot' | 'onUnsettled' | 'onSkippedOverrun'>,
 ): OverrunPlanResult {
   const failedCopies = new Set(inputs.failed.map(renderCopyKey));
   const batch = planOverrun(snapshot, supplied, { ...inputs, failed: failedCopies });

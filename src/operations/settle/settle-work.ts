@@ -43,6 +43,7 @@ import { unmatchedOptions } from '../../policy/metadata/unmatched-options.js';
 import type { SkipCounts, SkippedCopy } from '../../policy/seal/skipped-copies.js';
 import { blankTailsOfPeers } from './blank-tails.js';
 import { withoutExpired } from '../../policy/metadata/expiry.js';
+import { unresolvedCopies, type UnresolvedCopy } from '../../policy/seal/unresolved-copies.js';
 
 /** A reason to reject a copy without reading it. */
 export type Blocker = Omit<Problem, 'path'>;
@@ -66,6 +67,8 @@ export interface OverrunFindings {
   readonly skippedOverruns: number;
   /** Those of them that are on serving nodes, and exceed the seal only by blank space. Absent if there are none. */
   readonly blankTails?: readonly CopyName[];
+  /** The short copies, orphaned fences and other skipped overruns. Absent if there are none. */
+  readonly unresolvedCopies?: readonly UnresolvedCopy[];
   /** Per-node counts of a saved plan's copies on nodes that were not given. */
   readonly elsewhere: readonly CopiesOfNode[];
 }
@@ -170,6 +173,7 @@ export async function workFromOverrunPlan(
       skipped: [],
       skippedByReason: {},
       skippedOverruns: refusals.length,
+      ...unresolvedCopies({ overrun: withoutSeal }),
       elsewhere,
     },
     review: () => ({ findings: savedFindings(batch, selected, isGiven), doubts: [] }),
@@ -211,11 +215,7 @@ export async function workFromInputs(
 ): Promise<SettleWork> {
   const measurement = await measureInputs(disk, inputs, progress);
   const { snapshot, supplied } = measurement;
-  const unmatched = unmatchedOptions(measurement.metadata, inputs.failed, inputs.trustMetadata);
-  for (const { message, isUnsafe } of unmatched) {
-    if (isUnsafe) throw new InvalidInputError(message);
-    note?.(message);
-  }
+  checkOptions(measurement.metadata, inputs, note);
   const accessible = supplied.filter(({ node }) => accessByNode.get(node) === true);
   const unfinished = interruptedCopies(
     snapshot,
@@ -224,10 +224,12 @@ export async function workFromInputs(
   );
   const blankTails = await blankTailsOfPeers(disk, inputs, measurement);
   const excluded = new Set([...unfinished, ...blankTails].map(copyName));
+  const overruns: CopyName[] = [];
   const result = planMeasured(measurement, {
     ...inputs,
     batchSize: all ? Number.MAX_SAFE_INTEGER : inputs.batchSize,
     dropRot,
+    onSkippedOverrun: (copy) => overruns.push(copy),
     selects: (copy) => accessByNode.has(copy.replica) && !excluded.has(copyName(copy)),
   });
   const confirmed = dropRot
@@ -253,6 +255,10 @@ export async function workFromInputs(
       skippedByReason,
       skippedOverruns: skippedOverruns + blankTails.length,
       ...(blankTails.length > 0 && { blankTails }),
+      ...unresolvedCopies(
+        { short: result.short, orphaned_fence: result.orphanedFences, overrun: overruns },
+        unfinished,
+      ),
       elsewhere: [],
     },
     review: (evidence) => reviewBatch(evidence, measurement, result),
@@ -263,6 +269,14 @@ export async function workFromInputs(
     },
     errors: result.errors,
   };
+}
+
+function checkOptions(metadata: Snapshot, inputs: OverrunInputs, note: BatchOptions['note']): void {
+  const unmatched = unmatchedOptions(metadata, inputs.failed, inputs.trustMetadata);
+  for (const { message, isUnsafe } of unmatched) {
+    if (isUnsafe) throw new InvalidInputError(message);
+    note?.(message);
+  }
 }
 
 /** The state of each examined copy after settling, by copy key. */

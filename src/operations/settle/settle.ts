@@ -36,6 +36,8 @@ import {
   type AccessByNode,
   type WorkItem,
 } from './settle-work.js';
+import { observeNodes } from '../../engine/cluster/running-nodes.js';
+import { nodesThatAre } from '../../policy/rejoin/serving-peers.js';
 
 export interface SettleRequest extends SealCopiesOptions, Previewed {
   readonly inputs: OverrunInputs;
@@ -53,6 +55,8 @@ export interface SettleResult extends OverrunFindings, BatchCounts, BatchFinding
   readonly unowned: readonly (OffsetRange & { readonly segment: string })[];
   /** Segments in which no copy reaches the sealed length; `null` with a saved plan. */
   readonly unreached: readonly UnreachedSegment[] | null;
+  /** For a dry run: the running nodes whose copies would change. Absent if there are none. */
+  readonly runningNodes?: readonly string[];
   readonly summary: Readonly<Record<SealOutcome, number>>;
   readonly errors: readonly Problem[];
   /** Absent if no backup was made or reused. */
@@ -153,6 +157,7 @@ export async function settleCluster(
     if (verdict?.kind === 'refused' && result.error?.code === 'EMETADATA')
       withAdvice(result.error, verdict.advice);
   }
+  const runningNodes = apply ? [] : runningOwners(disk, inputs, results);
   const outcomes = results.map(({ outcome }) => outcome);
   return {
     applied: apply,
@@ -162,10 +167,24 @@ export async function settleCluster(
     unowned,
     ...findings,
     unreached: work.unreached?.(results) ?? null,
+    ...(runningNodes.length > 0 && { runningNodes }),
     summary: countsOf(SEAL_OUTCOMES, outcomes),
     errors: [...work.errors, ...doubts, ...errors],
     ...request.run?.result(),
   };
+}
+
+function runningOwners(
+  disk: Disk,
+  { measured, nodes }: OverrunInputs,
+  results: readonly SealResult[],
+): string[] {
+  const owners = new Set(
+    results.flatMap(({ replica, changedFiles }) => (changedFiles > 0 ? replica : [])),
+  );
+  const local = nodes.filter(({ node }) => owners.has(node));
+  const activities = measured?.activities ?? observeNodes(disk, local);
+  return nodesThatAre('running', activities).filter((node) => owners.has(node));
 }
 
 function unownedIn({ snapshot, files }: SealEvidence): SettleResult['unowned'] {

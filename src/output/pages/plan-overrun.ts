@@ -1,23 +1,21 @@
 import { compareCopyKeys, copyName, parseCopyKey } from '../../control-plane/copy-key.js';
 import type { PlannedAction } from '../../control-plane/overrun-plan-document.js';
-import {
-  measuredNothing,
-  doubtsMetadata,
-  type OverrunPlanResult,
-} from '../../engine/assess/plan-overrun.js';
+import { doubtsMetadata, type OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import { nextBatchLine, planCommandLine, settleCommandLine } from '../command-line.js';
 import type { RunView } from '../page.js';
 import { paragraph, paragraphs, suggestCommand } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import type { Style } from '../style.js';
-import { renderTable, COPY_COLUMN, type Column, type Row } from '../table.js';
+import { COPY_COLUMN, type Column, type Row } from '../table.js';
 import { count, number, sentenceList } from '../words.js';
 import {
   LAST_BATCH,
   SEAL_COLUMNS,
   SEAL_LEGEND,
   confirmedSentences,
+  nothingMeasuredSentences,
+  renderCopyTable,
   singleRunText,
   skippedSentences,
   unreachedText,
@@ -29,9 +27,6 @@ import {
   unverifiedSentences,
   type BatchView,
 } from './batch-findings.js';
-
-/** Row limit for text output. JSON output lists every row. */
-const SHOWN_ROWS = 1000;
 
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
@@ -110,13 +105,10 @@ function renderCopies(batch: OverrunPlanResult, style: Style): string {
     ...rowsOf(batch.fencedFollowers ?? [], 'fenced follower'),
   ];
   if (rows.length === 0) return '';
-  const rest = rows.length - SHOWN_ROWS;
-  const more = rest > 0 ? `And ${number(rest)} more: see --json.\n` : '';
   const legend = batch.actions.length > 0 || batch.refused ? paragraph(SEAL_LEGEND, style) : '';
-  return renderTable(COLUMNS, rows.slice(0, SHOWN_ROWS), style) + more + legend;
+  return renderCopyTable(COLUMNS, rows, style) + legend;
 }
 
-const NOTHING_MEASURED = 'Nothing was measured. Check that the metadata belongs to this cluster.';
 const SHORT =
   'settle cannot fix short copies. Before you start a stopped node, run malachi diagnose on all volumes with --plan-out plan.json.';
 const ORPHANED =
@@ -127,9 +119,7 @@ function exceptionsOf(batch: OverrunPlanResult, { call }: RunView): string[] {
   const lostSegments = new Set(unreached.map(({ segment }) => segment));
   const interrupted = actions.filter(({ surplusBytes }) => surplusBytes === 0n).map(copyName);
   return [
-    ...(measuredNothing(batch) && !batch.skippedByReason.replica_not_supplied
-      ? [NOTHING_MEASURED]
-      : []),
+    ...nothingMeasuredSentences(batch),
     ...interrupted.map(
       (name) => `${name}: settle was interrupted after truncating the copy but before fencing it.`,
     ),

@@ -1,5 +1,5 @@
 import { groupBy } from '../../basics/lists.js';
-import type { OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
+import { measuredNothing, type OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
 import { hasOption, type CommandCall } from '../../policy/common/command-call.js';
 import { segmentsOf } from '../../policy/metadata/batch-findings.js';
 import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
@@ -7,7 +7,7 @@ import type { SkippedCopy, SkipReason } from '../../policy/seal/skipped-copies.j
 import type { RunView } from '../page.js';
 import { paragraph, paragraphs } from '../prose.js';
 import { type Style } from '../style.js';
-import type { Column } from '../table.js';
+import { renderTable, type Column, type Row } from '../table.js';
 import {
   count,
   number,
@@ -91,6 +91,27 @@ export const SEAL_COLUMNS: readonly Column[] = [
 ];
 
 export const SEAL_LEGEND = 'START and END are offsets; END is exclusive.';
+
+/** Row limit for text output. JSON output lists every row. */
+const SHOWN_ROWS = 1000;
+
+export function renderCopyTable(
+  columns: readonly Column[],
+  rows: readonly Row[],
+  style: Style,
+): string {
+  const rest = rows.length - SHOWN_ROWS;
+  const more = rest > 0 ? `And ${number(rest)} more: see --json.\n` : '';
+  return renderTable(columns, rows.slice(0, SHOWN_ROWS), style) + more;
+}
+
+export function nothingMeasuredSentences(
+  result: Parameters<typeof measuredNothing>[0] & Pick<OverrunPlanResult, 'skippedByReason'>,
+): string[] {
+  return measuredNothing(result) && !result.skippedByReason.replica_not_supplied
+    ? ['Nothing was measured. Check that the metadata belongs to this cluster.']
+    : [];
+}
 
 /** Offers a single run instead of further batches. `--all` cannot be combined with `--plan`. */
 export function singleRunText({ call, style }: RunView): string {

@@ -2,7 +2,6 @@ import { offsetsText } from '../../basics/counting.js';
 import { groupBy, sumOf } from '../../basics/lists.js';
 import { safeText, shellWord } from '../../basics/safe-text.js';
 import { copyName } from '../../control-plane/copy-key.js';
-import { measuredNothing } from '../../engine/assess/plan-overrun.js';
 import type { SealResult } from '../../operations/settle/seal-result.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
 import type { SettleResult } from '../../operations/settle/settle.js';
@@ -21,6 +20,8 @@ import {
   LAST_BATCH,
   SEAL_COLUMNS,
   confirmedSentences,
+  nothingMeasuredSentences,
+  renderCopyTable,
   singleRunText,
   skippedSentences,
   unreachedText,
@@ -52,16 +53,32 @@ const copies = (amount: number): string => count(amount, 'copy', 'copies');
 export function renderSettling(result: SettleResult, runView: BatchView): string {
   const view = { ...runView, applied: result.applied };
   const rows = result.results.map((copy) => rowOf(copy, view));
+  const outcomes = rows.length > 0 ? [renderTable(COLUMNS, rows, view.style)] : [];
   return renderResult(
     {
       verdict: [changesSentence(result, view), ...remainderSentences(result, view)].join(' '),
-      rows: rows.length === 0 ? '' : renderTable(COLUMNS, rows, view.style),
+      rows: [...outcomes, ...unresolvedTables(result, view.style)].join('\n'),
       exceptions: exceptionsText(result, view),
       undo: result.run,
       next: nextText(result, view),
     },
     view,
   );
+}
+
+const FINDING_LABELS = {
+  short: 'short',
+  orphaned_fence: 'orphaned fence',
+  overrun: 'overrun, skipped',
+};
+
+function unresolvedTables({ unresolvedCopies }: SettleResult, style: Style): string[] {
+  if (!unresolvedCopies) return [];
+  const rows = unresolvedCopies.map((copy): Row => [
+    copyName(copy),
+    { text: FINDING_LABELS[copy.finding], paint: style.chalk.red },
+  ]);
+  return [renderCopyTable([COPY_COLUMN, { head: 'STATE' }], rows, style)];
 }
 
 /** The text names the effect on the files: every cut is a truncation, and a confirmation is a fence. */
@@ -121,8 +138,7 @@ function changesSentence(result: SettleResult, { applied, call }: ChangeView): s
     return 'No copy is known to be settled.';
   if (settleExitCodes(result).some((code) => code !== 0))
     return `No copy ${applied ? 'was' : 'would be'} settled.`;
-  if (result.measured === 0 && (measuredNothing(result) || result.leftovers))
-    return 'No copy was compared with a sealed size.';
+  if (result.measured === 0 && result.leftovers) return 'No copy was compared with a sealed size.';
   // Copies in inventories are measured, but their overruns are not part of the result.
   if (hasOption(call, '--inventory')) return 'Nothing to settle on the given nodes.';
   if (!result.measured || result.confirmedCopies) return 'Nothing to settle.';
@@ -132,11 +148,8 @@ function changesSentence(result: SettleResult, { applied, call }: ChangeView): s
 /** Everything that makes the exit code non-zero, besides the changes of a dry run, and any fenced followers. */
 function remainderSentences(result: SettleResult, { call }: ChangeView): string[] {
   const { results, remaining, isLast, measured, errors, fencedFollowers, blankTails = [] } = result;
-  const open =
-    results.filter((copy) => !isSettled(copy)).length +
-    Number(result.shortCopies) +
-    Number(result.orphanedFences) +
-    openOverruns(result);
+  const { unresolvedCopies = [] } = result;
+  const open = results.filter((copy) => !isSettled(copy)).length + unresolvedCopies.length;
   const endsLoop = isLast && (remaining > 0 || hasOption(call, '--after')) && results.length > 0;
   const place = !isLast ? '' : measured === null ? ' outside it' : ' before --after';
   return [
@@ -174,12 +187,14 @@ function exceptionsText(result: SettleResult, view: ChangeView): string {
       [
         ...(isUnprotected ? [noBackupWarning('the truncated data')] : []),
         ...results.flatMap((copy) => copySentences(copy, view)),
+        ...nothingMeasuredSentences(result),
         ...confirmedSentences(confirmedCopies),
         ...unfixableSentences(result),
         ...findingSentences(result, view.call),
         ...skippedSentences({ ...result, skippedOverruns: openOverruns(result) }, view.call),
         ...elsewhereSentences(result),
         ...sizesSentences(result),
+        ...runningSentences(result),
       ],
       style,
     )
@@ -215,6 +230,14 @@ function unfixableSentences({ shortCopies, orphanedFences }: SettleResult): stri
     ...(orphanedFences ? [count(orphanedFences, 'orphaned fence')] : []),
   ];
   return findings.length > 0 ? [`Found ${sentenceList(findings)}, which settle cannot fix.`] : [];
+}
+
+function runningSentences({ runningNodes }: SettleResult): string[] {
+  if (!runningNodes) return [];
+  const [verb, owner] = runningNodes.length === 1 ? ['is', 'its'] : ['are', 'their'];
+  return [
+    `${sentenceList(runningNodes)} ${verb} running, so --apply would refuse to change ${owner} copies.`,
+  ];
 }
 
 function elsewhereSentences({ elsewhere }: SettleResult): string[] {

@@ -5,7 +5,12 @@ import type { PlannedAction, SavedOverrun } from '../../control-plane/overrun-pl
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { InvalidInputError } from '../../errors.js';
-import { probeIntegrity, type MeasuredAgainstSeal, type ProbeOptions } from './integrity-probe.js';
+import {
+  probeIntegrity,
+  type MeasuredAgainstSeal,
+  type ProbeAnswer,
+  type ProbeOptions,
+} from './integrity-probe.js';
 import { findOrphanedFences, type CopyName } from './orphaned-fence.js';
 import { plan, type SealAction } from './sealed-overrun.js';
 import type { UnreachedSegment } from './seal-standing.js';
@@ -55,6 +60,8 @@ export interface OverrunPlanOptions extends ProbeOptions {
   readonly dropRot?: boolean;
   /** Receives every unsettled copy, in this batch or not. */
   readonly onUnsettled?: (copy: SavedOverrun) => void;
+  /** Receives the copies that `skippedOverruns` counts. */
+  readonly onSkippedOverrun?: (copy: CopyName) => void;
 }
 
 /**
@@ -93,9 +100,8 @@ export function planOverrun(
   const batch = plan(snapshot, wraps ? candidates : later, batchSize, after);
   const last = batch.at(-1);
   const skipped = listSkipped(snapshot, nodeCopies, probe.skipped);
-  const isComplete = probe.skipped.every(({ reason }) => reason === 'active');
-  const everyCopy = { replicationFactor: null, partial: true, failed: options.failed };
-  const overruns = isComplete ? probe : probeIntegrity(snapshot, nodes, everyCopy);
+  const skippedOverruns = findSkippedOverruns(snapshot, nodes, probe, options).filter(selects);
+  for (const copy of skippedOverruns) options.onSkippedOverrun?.(copy);
   return {
     batchSize,
     after: after && renderCopyKey(after),
@@ -114,11 +120,28 @@ export function planOverrun(
     confirmed: probe.confirmed.map(({ replica, segment }) => ({ replica, segment: segment.name })),
     skipped,
     skippedByReason: countSkips(skipped),
-    skippedOverruns:
-      overruns.unsettled.filter(isSelected).length - probe.unsettled.filter(isSelected).length,
+    skippedOverruns: skippedOverruns.length,
     orphanedFences: findOrphanedFences(snapshot, nodes),
     unreached: findUnreached(snapshot, nodes),
   };
+}
+
+function findSkippedOverruns(
+  snapshot: Snapshot,
+  nodes: ReadonlyMap<string, NodeCopies>,
+  { skipped, unsettled }: ProbeAnswer,
+  { failed }: ProbeOptions,
+): CopyName[] {
+  if (skipped.every(({ reason }) => reason === 'active')) return [];
+  const measured = new Set(unsettled.map(({ segment }) => segment));
+  const everyCopy = probeIntegrity(snapshot, nodes, {
+    replicationFactor: null,
+    partial: true,
+    failed,
+  });
+  return everyCopy.unsettled
+    .filter(({ segment }) => !measured.has(segment))
+    .map(({ replica, segment }) => ({ replica, segment: segment.name }));
 }
 
 /** @throws {InvalidInputError} for a duplicate or misnamed node, and for metadata that lists no range. */

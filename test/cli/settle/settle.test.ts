@@ -109,7 +109,10 @@ describe('the golden cluster', () => {
     const lines: string[] = [];
     for (let batch = 0; batch < 5 && words.length > 0; batch++) {
       const { stdout } = malachi(words, { cwd });
-      lines.push(...stdout.split('\n').filter((line) => /^[\w-]+-r\d-s\d+\/\S+ {2}/.test(line)));
+      // Only the rows of a batch have offsets.
+      lines.push(
+        ...stdout.split('\n').filter((line) => /^[\w-]+-r\d-s\d+\/\S+ {2}\D+\d/.test(line)),
+      );
       const next = /^ {2}malachi (settle .*)$/m.exec(stdout)?.[1];
       words = wordsOf(next ?? '');
     }

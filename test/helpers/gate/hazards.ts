@@ -72,7 +72,7 @@ const inFirstRecord =
   (): Byte => [logPath(host, segment), FRAME_BYTES - 5];
 
 /** An idle node has only its Raft WAL open. */
-function startNode(site: Site): Undo {
+export function startNode(site: Site): Undo {
   const wal = openSync(site.at(walOf(site)), 'a');
   const node = spawn('cat', [], { stdio: ['pipe', wal, 'ignore'] });
   closeSync(wal);

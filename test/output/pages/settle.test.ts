@@ -92,9 +92,9 @@ describe('settle output', () => {
       'bytes.',
       'Backfill needs a complete copy, so it cannot fix this. Back up every copy. Do',
       'not start the nodes: they may discard the remaining records. Run malachi',
-      'diagnose --plan-out to see whether the copies together contain every record. If',
-      'the snapshot was written by hand, first check its topic name, length and',
-      'byte_size.',
+      'diagnose --plan-out to see whether the copies together contain every record. An',
+      'old snapshot can also cause this finding. If the snapshot was written by hand,',
+      'first check its topic name, length and byte_size.',
       'Incomplete on the nodes that were read: b-r0-s0. n9 may have every record.',
     ]);
   });
@@ -182,6 +182,7 @@ describe('settle output', () => {
         reason: 'replica_not_supplied',
       })),
       skippedOverruns: 1,
+      unresolvedCopies: [{ segment: 'events-r0-s2', replica: 'malachi@n1', finding: 'overrun' }],
     });
     const options = [...inputs, { flag: '--after', value: 'a-r0-s0/n' }, { flag: '--apply' }];
     const appliedCall = { ...call, options };
@@ -228,10 +229,19 @@ describe('settle output', () => {
   });
 
   test('reports short copies, orphaned fences and remote copies with next steps', () => {
+    const short = Array.from({ length: 1200 }, (_, n) => ({
+      segment: `a-r0-s${1000 + n}`,
+      replica: 'n1',
+      finding: 'short' as const,
+    }));
     const text = renderSettling(
       resultWith([], {
         shortCopies: 1200,
         orphanedFences: 1,
+        unresolvedCopies: [
+          ...short,
+          { segment: 'b-r0-s0', replica: 'n1', finding: 'orphaned_fence' },
+        ],
         elsewhere: [
           { replica: 'malachi@n1', copies: 4 },
           { replica: 'malachi@n3', copies: 1 },
@@ -242,6 +252,11 @@ describe('settle output', () => {
     expect(text.split('\n')).toEqual([
       'No copy would be settled. 1,201 copies need attention.',
       'Dry run: nothing was changed.',
+      '',
+      'COPY           STATE',
+      ...short.slice(0, 1000).map(({ segment }) => `${segment}/n1  short`),
+      'And 201 more: see --json.',
+      '',
       'Found 1,200 short copies and 1 orphaned fence, which settle cannot fix.',
       '5 planned copies are on nodes that were not given: 4 on malachi@n1 and 1 on',
       'malachi@n3. Settle them on their hosts.',
