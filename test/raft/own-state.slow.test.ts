@@ -257,7 +257,8 @@ test('settle does not truncate a segment that is active on the nodes', () => {
 test('segments that are lost on every node need no running node, even with a current file', () => {
   const { at, follow, json } = volumes(HISTORY, everywhere(HISTORY));
   for (const volume of VOLUMES) rmSync(at(`${volume}/log/orders-r0-s0`), { recursive: true });
-  expect(json(`diagnose ${LOCAL} ${FILE}`).summary).toEqual(json(`diagnose ${LOCAL}`).summary);
+  const { summary } = json(`diagnose ${LOCAL}`) as { summary: object };
+  expect(json(`diagnose ${LOCAL} ${FILE}`)).toMatchObject({ summary });
   const { commands } = follow(`${LOCAL} ${FILE}`);
   expect(commands[1]).toBe(`malachi diagnose ${LOCAL} ${FILE} --plan-out plan.json`);
   expect(commands.join()).not.toContain('--url');

@@ -1,6 +1,6 @@
 /* Runs command lines as printed. Its `ssh` runs commands on this machine. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -23,6 +23,12 @@ export class Console {
   readonly #standby = new Standby(this.#environment);
 
   constructor() {
+    this.open();
+  }
+
+  /** Writes the programs, which `close` removes. */
+  open(): void {
+    mkdirSync(this.#programs, { recursive: true, mode: 0o700 });
     const script = (name: string, text: string): void =>
       writeFileSync(join(this.#programs, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
     script('ssh', `${SKIP_SSH_OPTIONS}\nshift\neval "$*"`);
@@ -42,6 +48,6 @@ export class Console {
   }
 
   close(): void {
-    rmSync(this.#programs, { recursive: true });
+    rmSync(this.#programs, { recursive: true, force: true });
   }
 }

@@ -1,7 +1,7 @@
 /* Runs commands on one of the stopped clusters of `fixtures/golden-ordinary`. */
 import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { schemaViolations } from '../cli/schema.js';
 import { logName } from '../clusters/log-files.js';
@@ -22,12 +22,14 @@ interface Result {
 }
 
 const shell = new Console();
-afterAll(() => shell.close());
 
 export class Outage {
   readonly cwd = tempDirectory();
 
   constructor(name: string, hasRaft: boolean, collection = 'reused-and-fenced') {
+    // Test files share this module, so an afterAll here would close the console after the first file.
+    shell.open();
+    onTestFinished(() => shell.close());
     unpackOutage(`${collection}/${name}`, this.cwd, hasRaft);
   }
 
