@@ -4,7 +4,7 @@ import type { ExpiryFindings } from '../policy/metadata/expiry.js';
 export function expiredSentences({ expiredSegments }: ExpiryFindings): string[] {
   if (!expiredSegments) return [];
   return [
-    `Expired, not lost: ${listOrCount(expiredSegments, 'segment')}. The cluster deleted those records on purpose.`,
+    `Expired, not lost: the records that the metadata lists for ${listOrCount(expiredSegments, 'segment')}.`,
   ];
 }
 

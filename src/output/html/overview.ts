@@ -19,6 +19,7 @@ import { shownStep, stepsTitle } from '../diagnosis/step-text.js';
 import { count, number, firstOf } from '../words.js';
 import { originFacts } from './origin-text.js';
 import { copyStates, needStates } from './states.js';
+import { expiredSentences } from '../expiry-text.js';
 
 /** The parts of the overview that do not come from the diagnosis. */
 export interface OverviewFacts extends Pick<
@@ -65,6 +66,7 @@ export function overviewOf(
     steps: steps.map((step) => shownStep(step, steps)),
     remarks: [
       ...(takenAt === null ? [] : [ageSentence(takenAt)]),
+      ...expiredSentences(diagnosis),
       ...nodeRemarks(diagnosis),
       ...uncheckedStateSentences(diagnosis),
       ...workingDirectoryNotes(diagnosis, origin),

@@ -35,7 +35,9 @@ export class MetadataCheck {
     // A snapshot may omit a topic on purpose, but complete Raft state has them all.
     this.#lacksTopic ??=
       this.#snapshot.isCurrent === true &&
-      this.#files.segments.some((name) => this.classify(name) === 'topic');
+      this.#files.segments.some(
+        (name) => this.classify(name) === 'topic' && !this.#unlisted.isOnMinority(name),
+      );
     return this.#lacksTopic || this.#findAdvanced().size > 0;
   }
 

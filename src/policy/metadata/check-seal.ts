@@ -222,7 +222,7 @@ function newerHistory(
   if (confirmsSeal(newest.copies, seal, copiesOf(successorOf(segment)))) return null;
   return {
     reason: 'reused',
-    detail: `its copies have different first records, and a write quorum has the newest history beyond offset ${seal.endOffset}`,
+    detail: `its copies have different first records, and the newer copies are a write quorum with records beyond offset ${seal.endOffset}`,
   };
 }
 
@@ -233,12 +233,16 @@ function newerHistory(
 function newestOfHistories(copies: readonly CopyProbe[], { startOffset }: Seal) {
   const dated = datedCopies(copies);
   if (new Set(dated.map(({ writtenAt }) => writtenAt)).size < 2) return null;
-  const starts = copies
-    .filter((copy) => copy.baseOffset() === startOffset)
-    .flatMap((copy) => copy.firstTimestamp() ?? []);
+  const startOf = (copy: CopyProbe) =>
+    copy.baseOffset() === startOffset ? copy.firstTimestamp() : null;
+  const starts = copies.flatMap((copy) => startOf(copy) ?? []);
   if (starts.length === 0) return null;
   const startedAt = starts.reduce(larger);
-  const newest = dated.filter(({ writtenAt }) => writtenAt >= startedAt).map(({ copy }) => copy);
+  // Within one history, a later record can be slightly older than the first, because producers' clocks differ.
+  const skewOf = (copy: CopyProbe): bigint => (startOf(copy) === null ? CLOCK_SKEW_MS : 0n);
+  const newest = dated
+    .filter(({ copy, writtenAt }) => writtenAt + skewOf(copy) >= startedAt)
+    .map(({ copy }) => copy);
   return newest.length < dated.length ? { startedAt, copies: newest } : null;
 }
 

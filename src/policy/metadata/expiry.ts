@@ -15,7 +15,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { rangeKey, segmentName } from '../../format/layout/names.js';
 import { isPurged, MetadataCheck } from './check-metadata.js';
 import type { ClusterFiles } from './cluster-files.js';
-import { newerSource } from './compare-age.js';
+import { newerSource, type NewerSource } from './compare-age.js';
 import { raftStanding, type OwnState } from './contradictions.js';
 import { isMostlyMissing } from './unlisted.js';
 
@@ -36,9 +36,9 @@ export function defersLoss(expiry: Expiry | null | undefined): boolean {
 
 /** The listed segments with missing records that an old snapshot explains. Each key is absent if it would be empty. */
 export interface ExpiryFindings {
-  /** These were deleted on purpose, so they are neither lost nor short. */
+  /** The segments that were deleted on purpose. They are neither lost nor short. */
   readonly expiredSegments?: readonly string[];
-  /** Nothing proves that, so these remain findings. */
+  /** The segments whose expiry is not proven. They remain findings. */
   readonly possiblyExpired?: readonly string[];
 }
 
@@ -57,6 +57,8 @@ export function expiryFindings(
   };
 }
 
+const NO_TIMES = { file: null, raft: null };
+
 interface Sources {
   readonly snapshot: Snapshot | null;
   readonly own: OwnState;
@@ -64,7 +66,7 @@ interface Sources {
 
 /** Returns a test for the proof: whether the metadata lists a segment that has been deleted on purpose. */
 export function provenExpiries({ snapshot, own }: Sources): (segment: string) => boolean {
-  let isRaftOlder: boolean | undefined;
+  let newer: NewerSource | undefined;
   return (segment) => {
     const entry = snapshot?.byName.get(segment);
     if (!snapshot || !entry) return false;
@@ -79,8 +81,8 @@ export function provenExpiries({ snapshot, own }: Sources): (segment: string) =>
     if (matches.includes('same')) return true;
     // Without times, the entry may be that of a later segment with equal sizes.
     if (!matches.includes('undated') || (current && hasSameSeal(entry, current))) return false;
-    isRaftOlder ??= newerSource(snapshot, own.snapshot, { file: null, raft: null }) === 'file';
-    return !isRaftOlder;
+    newer ??= newerSource(snapshot, own.snapshot, NO_TIMES);
+    return newer === 'raft';
   };
 }
 
@@ -136,6 +138,7 @@ export class ExpiryCheck {
   readonly #sources: Sources;
   readonly #files: ClusterFiles;
   readonly #check: MetadataCheck | null;
+  #newer: NewerSource | undefined;
   #ownCheck: MetadataCheck | undefined;
   /** By range, the sealed segments whose records are still on most replicas. */
   #stored: ReadonlyMap<string, readonly SealedSegment[]> | undefined;
@@ -158,7 +161,7 @@ export class ExpiryCheck {
     const { snapshot } = this.#sources;
     const entry = snapshot?.byName.get(segment);
     if (!snapshot || !entry) return null;
-    const sign = this.#isOldest(entry, snapshot) ? 'oldest' : this.#whyGone(entry);
+    const sign = this.#isOldest(entry, snapshot) ? 'oldest' : this.#whyGone(entry, snapshot);
     return sign && !this.#isRetained(entry) ? sign : null;
   }
 
@@ -180,13 +183,16 @@ export class ExpiryCheck {
     return stored.every((other) => other.segment > entry.segment || isSealedLater(other));
   }
 
-  #whyGone({ name, replicaSet }: ListedSegment): 'outdated' | 'emptied' | null {
+  #whyGone({ name, replicaSet }: ListedSegment, snapshot: Snapshot): 'outdated' | 'emptied' | null {
     const { own } = this.#sources;
     const { copiesOf, emptyNodes } = this.#files;
     if (copiesOf(name).length > 0) return null;
+    if (this.#check?.isOutdated()) return 'outdated';
     // A Raft snapshot replaces the log, and with it the record of the deletion.
-    const isUnlistedNow = own.kind === 'majority' && !own.snapshot.byName.has(name);
-    if (isUnlistedNow || this.#check?.isOutdated()) return 'outdated';
+    if (own.kind === 'majority' && !own.snapshot.byName.has(name)) {
+      this.#newer ??= newerSource(snapshot, own.snapshot, NO_TIMES);
+      return this.#newer === 'file' ? null : 'outdated';
+    }
     const hasEmptyReplica = replicaSet.some((node) => emptyNodes.includes(node));
     return own.kind === 'absent' && hasEmptyReplica ? 'emptied' : null;
   }

@@ -153,7 +153,7 @@ export class UnlistedSegments {
     const isInGap = oldest && oldest.segment < id.segment;
     return isInGap
       ? this.#mostCopiesOf(segment) < oldest.replicaSet.length
-      : this.#isOnMinority(segment);
+      : this.isOnMinority(segment);
   }
 
   /**
@@ -213,7 +213,7 @@ export class UnlistedSegments {
     const later = this.#files
       .copiesOf(segment)
       .filter((copy) => (copy.firstIntactTimestamp() ?? changedAt) > changedAt);
-    // A fast clock also dates leftovers too late, but those of different segments share no write.
+    // A fast clock also makes leftovers look new. Copies with different first records form no quorum.
     const times = later.map((copy) => copy.firstTimestamp());
     return times.some((time) => {
       const { length } = times.filter((other) => (other ?? time) === time);
@@ -250,7 +250,7 @@ export class UnlistedSegments {
   }
 
   /** Whether too few nodes have the segment for a write to have been acknowledged. */
-  #isOnMinority(segment: string): boolean {
+  isOnMinority(segment: string): boolean {
     const replicas = Math.min(this.#fewestReplicas, this.#witnessesOf(segment).length);
     return !isMajority(this.#mostCopiesOf(segment), replicas);
   }
@@ -259,7 +259,7 @@ export class UnlistedSegments {
   #hasAdvanced(range: string): boolean {
     const newest = this.#ranges.get(range)?.at(-1);
     const mayBeLive = (segment: string): boolean =>
-      !this.#isOnMinority(segment) ||
+      !this.isOnMinority(segment) ||
       (newest ? this.#continues(newest, segment) : this.#beginsRange(segment));
     const result =
       this.#mayHaveAdvanced.get(range) ?? this.#later.get(range)?.some(mayBeLive) ?? true;

@@ -304,7 +304,7 @@ describe('copies with two histories', () => {
     ...OVERRUN,
     node,
     end: 4n,
-    time: 20,
+    time: 100_000,
     ...changes,
   });
   const copies = [live(N1), old, live(N3)];
@@ -332,12 +332,12 @@ describe('copies with two histories', () => {
     ],
     [
       'a newer copy starts with corruption',
-      [live(N1), old, live(N3, { time: 21, corrupt: 'first record' })],
+      [live(N1), old, live(N3, { time: 100_001, corrupt: 'first record' })],
       true,
     ],
     [
       'a newer copy has lost its first file',
-      [live(N1), old, live(N3, { time: 21, base: 1n })],
+      [live(N1), old, live(N3, { time: 100_001, base: 1n })],
       true,
     ],
     [
@@ -357,12 +357,18 @@ describe('copies with two histories', () => {
       false,
     ],
     ['one newer copy exceeds the seal', [live(N1), old, live(N3, { end: 2n })], false],
-    ['the longer history is the older one', [live(N1), { ...old, time: 21 }, live(N3)], false],
+    ['the longer history is the older one', [live(N1), { ...old, time: 100_001 }, live(N3)], false],
     ['the other copy has no intact record', [live(N1), { node: N2 }, live(N3)], false],
+    ['the first records are a moment apart', [live(N1), { ...old, time: 99_999 }, live(N3)], true],
+    [
+      'a record after corruption is within the clock skew',
+      [live(N1), { ...old, time: 40_000, corrupt: 'first record' }, live(N3)],
+      false,
+    ],
     ['there is one history', NODES.map((node) => live(node)), false],
     [
       'a copy of the one history has lost its first file',
-      [live(N1), live(N2), live(N3, { time: 21, base: 1n })],
+      [live(N1), live(N2), live(N3, { time: 100_001, base: 1n })],
       false,
     ],
     [
@@ -376,14 +382,14 @@ describe('copies with two histories', () => {
 
   test.each<[string, Situation, boolean]>([
     ['a snapshot without times', { snapshot: listing(sealed({ sealed_at: null })) }, true],
-    ['a Raft majority from before the records', { own: changedAt(19n) }, true],
-    ['a Raft majority from after the records', { own: changedAt(20n) }, false],
+    ['a Raft majority from before the records', { own: changedAt(99_999n) }, true],
+    ['a Raft majority from after the records', { own: changedAt(100_000n) }, false],
     [
       'a Raft majority without the segment',
-      { own: changedAt(20n, 'majority', successor(3)) },
+      { own: changedAt(100_000n, 'majority', successor(3)) },
       true,
     ],
-    ['a Raft minority', { own: changedAt(20n, 'minority') }, true],
+    ['a Raft minority', { own: changedAt(100_000n, 'minority') }, true],
     ['a batch, which has no replica set', batch({}), false],
     ['--trust-metadata', { trusted: [S0] }, false],
   ])('whether the seal is refused with %s', (_, situation, expected) => {
@@ -392,13 +398,15 @@ describe('copies with two histories', () => {
 
   test('the refusal gives the evidence', () => {
     expect(messageOf({ copies })).toContain(
-      'different first records, and a write quorum has the newest history beyond offset 3',
+      'different first records, and the newer copies are a write quorum with records beyond offset 3',
     );
   });
 });
 
 test('a deleted segment is not repaired, but a remaining overrun can be settled', () => {
-  const deleted = new Map([[S0, [{ ...SEAL, name: S0, replicaSet: NODES }]]]);
+  const deleted = new Map([
+    [S0, [{ ...SEAL, name: S0, replicaSet: NODES, sealedAt: BigInt(SEALED_AT) }]],
+  ]);
   const own: OwnState = { kind: 'majority', snapshot: { ...listing(successor(3)), deleted } };
   expect(messageOf({ own, isRepair: true })).toMatch(/has expired .* without --metadata/);
   expect(reasonOf({ own, isRepair: true, ignores: ['expired'] })).toBeNull();

@@ -67,6 +67,8 @@ function purged(logicalStart: bigint): Snapshot {
 }
 
 describe('the proof', () => {
+  const OLDER = [sealed(1, UNDATED), active(2)];
+
   test.each<[string, OwnState, boolean]>([
     ['has committed its deletion', deleting(), true],
     ['has reused its name since', deleting({}, active(1)), true],
@@ -87,35 +89,25 @@ describe('the proof', () => {
   });
 
   test.each<[string, Json[], OwnState, boolean]>([
-    ['an undated seal', [sealed(1, UNDATED)], deleting(), true],
-    [
-      'an undated seal whose name is active again',
-      [sealed(1, UNDATED)],
-      deleting({}, active(1)),
-      true,
-    ],
+    ['an undated seal in an older snapshot', OLDER, deleting({}, active(2)), true],
+    ['an undated seal in a snapshot of unknown age', [sealed(1, UNDATED)], deleting(), false],
+    ['an undated seal in a newer snapshot', OLDER, deleting({}, active(0)), false],
     [
       'an undated seal whose name has another length now',
-      [sealed(1, UNDATED)],
-      deleting({}, sealed(1, { length: 2 })),
+      OLDER,
+      deleting({}, sealed(1, { length: 2 }), sealed(2)),
       true,
     ],
     [
       'an undated seal whose name has another size now',
-      [sealed(1, UNDATED)],
-      deleting({}, sealed(1, { byte_size: 99 })),
+      OLDER,
+      deleting({}, sealed(1, { byte_size: 99 }), sealed(2)),
       true,
     ],
     [
       'an undated seal that may only have moved',
-      [sealed(1, UNDATED)],
-      deleting({}, sealed(1, MOVED)),
-      false,
-    ],
-    [
-      'an undated seal in a newer snapshot',
-      [sealed(1, UNDATED), active(2)],
-      deleting({}, active(0)),
+      OLDER,
+      deleting({}, sealed(1, MOVED), sealed(2)),
       false,
     ],
     ['an undated active segment', [active(1)], deleting(), false],
@@ -152,8 +144,8 @@ describe('the proof', () => {
       byteSize: 100n,
       replicaSet: NODES,
     };
-    const own = majority([], { deleted: new Map([[S1, [deletion]]]) });
-    expect(provenExpiries({ snapshot: listing(sealed(1)), own })(S1)).toBe(true);
+    const own = majority([active(2)], { deleted: new Map([[S1, [deletion]]]) });
+    expect(provenExpiries({ snapshot: listing(sealed(1), active(2)), own })(S1)).toBe(true);
   });
 
   test('a purge in the metadata needs no Raft state', () => {
@@ -227,6 +219,16 @@ describe('the signs on the volumes', () => {
     ['it is not listed', { snapshot: listing(sealed(0)) }, null],
     ['the volumes have a newer segment', { copies: NEWER }, 'outdated'],
     ['they also have a copy of it', { copies: [...NEWER, ...on(S1, [N3])] }, null],
+    [
+      'an older Raft majority does not list it',
+      { own: majority([sealed(0)]), copies: on(S0) },
+      null,
+    ],
+    [
+      'one node has a folder of an unknown topic',
+      { snapshot: raft.snapshot, own: raft, copies: [...on(S0), ...on('u-r0-s0', [N1])] },
+      null,
+    ],
     ['a snapshot omits a topic', { copies: OTHER_TOPIC }, null],
     [
       'the Raft state lacks a topic',
@@ -235,7 +237,7 @@ describe('the signs on the volumes', () => {
     ],
     [
       'a Raft majority does not list it',
-      { own: majority([sealed(0)]), copies: on(S0) },
+      { own: majority([sealed(0), active(2)]), copies: on(S0) },
       'outdated',
     ],
     [
