@@ -217,10 +217,12 @@ function* targetsBelow(
     if (kind === 'other') yield* targetsOf(disk, strays, name, problems);
     return;
   }
-  for (const directory of new Set([path, ...roots.map((root) => dirname(root))]))
+  for (const directory of new Set([path, ...roots.map((root) => dirname(root))])) {
+    if (kind !== 'other') coverage?.addLayout(directory);
     for (const entry of directory === path ? entries : disk.readDirectory(directory))
       if (entry.kind === 'file' && logNameIn(entry.name) !== null)
         passedOver.add(join(directory, entry.name));
+  }
 }
 
 function* targetsOf(

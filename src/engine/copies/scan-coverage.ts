@@ -14,6 +14,7 @@ export class ScanCoverage {
   readonly #targets: string[] = [];
   readonly #parents = new Set<string>();
   readonly #copies = new Set<string>();
+  readonly #layouts: string[] = [];
   readonly #files: string[] = [];
   readonly #unrecognized = new Set<string>();
 
@@ -25,16 +26,22 @@ export class ScanCoverage {
     (isDirectory ? this.#targets : this.#files).push(path);
   }
 
+  addLayout(path: string): void {
+    this.#layouts.push(path);
+  }
+
   /** A target without a known layout. Its error does not say where the log files are, so it is still searched. */
   addUnrecognized(path: string): void {
     this.#unrecognized.add(path);
   }
 
   /** @param hasSiblingsRead whether the scan reads every segment directory beside this copy. */
-  addCopy({ path, hasFolders }: CopyFiles, hasSiblingsRead: boolean): void {
+  addCopy({ path, hasFolders, entries }: CopyFiles, hasSiblingsRead: boolean): void {
     const isUsual = hasSiblingsRead && isSegmentName(basename(path));
     if (isUsual) this.#parents.add(dirname(path));
     if (!isUsual || hasFolders) this.#copies.add(path);
+    for (const { name, kind } of entries)
+      if (kind === 'link') this.#files.push(childPath(path, name));
   }
 
   /** Call this after the scan, with the problems and the ignored paths of its result. */
@@ -43,17 +50,18 @@ export class ScanCoverage {
     const search = new UnreadFolders({
       parents: this.#realPaths([...this.#parents]),
       copies: this.#realPaths([...this.#copies, ...this.#linkedSegments()]),
+      layouts: this.#realPaths(this.#layouts),
       reported: this.#realPaths([...failed, ...ignored, ...this.#files]),
     });
     const unread: Problem[] = [];
-    const unsearched: string[] = [];
+    const others = { saved: [] as string[], unsearched: [] as string[] };
     for (const folder of this.#targets.flatMap((path) =>
       search.below(listingOf(this.#disk, path)),
     )) {
-      if (folder.kind === 'unsearched') unsearched.push(folder.path);
-      else unread.push(unreadProblem(folder.path, folder.operands));
+      if (folder.kind === 'unread') unread.push(unreadProblem(folder.path, folder.operands));
+      else others[folder.kind].push(folder.path);
     }
-    return { unread, unsearched };
+    return { unread, ...others };
   }
 
   #linkedSegments(): string[] {

@@ -113,8 +113,8 @@ export async function* inspectStream(
     for (const key of FILE_FINDING_KEYS) if (FILE_FINDINGS[key].holds(report)) summary[key]++;
     yield report;
   }
-  for (const path of targets.ignored) ignored.add(path);
-  const { unread, unsearched } = coverage.findUnread(targets.problems, targets.ignored);
+  const { unread, saved, unsearched } = coverage.findUnread(targets.problems, targets.ignored);
+  for (const path of [...targets.ignored, ...saved]) ignored.add(path);
   return {
     gaps,
     errors: [...targets.problems, ...errors, ...unread],

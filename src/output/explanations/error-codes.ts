@@ -47,7 +47,7 @@ export const errorCodes: ExplanationGroup = {
     ),
     code(
       'ENOVOLUMELOG',
-      'a volume without a log directory, or a folder, was not read',
+      'a volume or a folder was not read',
       'The disk may be unmounted or replaced. If the node keeps its copies under another name ' +
         'than log, name that directory. For a folder with deeper log files, run the printed command. ' +
         'This is a finding (exit code 1).',

@@ -266,7 +266,7 @@ function verdictOf({ summary, errors, gaps }: InspectionEnd, style: Style): stri
   });
   const totals = `${count(summary.files, 'file')}, ${count(summary.records, 'record')}`;
   const failures =
-    errors.length > 0 ? `; ${count(errors.length, 'path')} could not be inspected` : '';
+    errors.length > 0 ? `; ${count(errors.length, 'path was', 'paths were')} not inspected` : '';
 
   const rest = among.length > 0 ? `; among them ${sentenceList(among)}` : '';
   const breaks = gaps.length > 0 ? `; ${red(count(gaps.length, 'gap'))} between files` : '';

@@ -168,7 +168,7 @@ function recordLocationSentences(
 ): string[] {
   const sentences = expiredRecords
     ? [
-        `Only the quarantine keeps the ${count(expiredRecords, 'expired record')}. See "malachi explain replay".`,
+        `Only the quarantine has the ${count(expiredRecords, 'expired record')}. See "malachi explain replay".`,
       ]
     : [];
   if (!discardedRecords) return sentences;

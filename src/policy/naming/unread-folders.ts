@@ -5,18 +5,27 @@
 import { basename, dirname } from 'node:path';
 import { childPath } from '../../basics/paths.js';
 import { isSegmentName, parseLogName } from '../../format/layout/names.js';
-import { classifyDirectory, subdirectories, type Listing } from './classify-directory.js';
-import { OWN_OUTPUT } from './other-data.js';
+import {
+  classifyDirectory,
+  hasLogFiles,
+  subdirectories,
+  type Listing,
+} from './classify-directory.js';
 
-/** For each folder. A target such as /mnt can contain an unrelated tree that takes hours to list. */
+/** The directories in which this program stores copies. An operator's `malachi-staging` or `malachi-old` is none. */
+const OWN_COPIES = /malachi-(quarantine|kept|pieces)|\.malachi-/;
+
+/** The most directories to list in one folder. A target such as /mnt can contain an unrelated tree that takes hours to list. */
 export const SEARCH_LIMIT = 10_000;
 
-/** What a scan has accounted for. All paths are real paths, so data that was read through a link counts. */
+/** The places that a scan has read or reported. All paths are real paths, so data that was read through a link counts. */
 export interface Coverage {
   /** The directories whose segment directories were read. A list of those could have a million entries. */
   readonly parents: ReadonlySet<string>;
   /** The other copies that were read, and those with subdirectories. */
   readonly copies: ReadonlySet<string>;
+  /** The log directories, volumes and parents of volumes. Their other folders hold saved data. */
+  readonly layouts: ReadonlySet<string>;
   /** The files and whole directories that the result already lists. */
   readonly reported: ReadonlySet<string>;
 }
@@ -24,10 +33,12 @@ export interface Coverage {
 export type UnreadFolder =
   /** `operands` are the targets that read its files. */
   | { readonly kind: 'unread'; readonly path: string; readonly operands: readonly string[] }
+  /** A backup beside live data, which `layoutOf` has missed because its search is shorter. */
+  | { readonly kind: 'saved'; readonly path: string }
   /** The search reached its limit before it found a log file. */
   | { readonly kind: 'unsearched'; readonly path: string };
 
-/** A directory and its real path. The search follows no link, so it needs no system call for that path. */
+/** A directory and its real path. Only a link takes a system call to resolve. */
 type Place = readonly [directory: Listing, realPath: string];
 
 export class UnreadFolders {
@@ -35,6 +46,7 @@ export class UnreadFolders {
   /** The directories in or below which a file was read. */
   readonly #entered = new Set<string>();
   readonly #visited = new Set<string>();
+  readonly #followed = new Set<string>();
   #remaining = 0;
 
   constructor(coverage: Coverage) {
@@ -62,7 +74,8 @@ export class UnreadFolders {
       }
       this.#remaining = SEARCH_LIMIT;
       const operands = this.#operandsFor(child);
-      if (operands.length > 0) yield { kind: 'unread', path: folder.path, operands };
+      const kind = this.#coverage.layouts.has(realPath) ? 'saved' : 'unread';
+      if (operands.length > 0) yield { kind, path: folder.path, operands };
       else if (this.#remaining < 0) yield { kind: 'unsearched', path: folder.path };
     }
   }
@@ -92,10 +105,19 @@ export class UnreadFolders {
 
   *#children([directory, realPath]: Place): Generator<Place> {
     for (const { name, kind, utf8 } of directory.entries) {
-      if (kind !== 'directory' || !utf8 || OWN_OUTPUT.test(name)) continue;
+      if (!utf8 || OWN_COPIES.test(name)) continue;
+      if (kind === 'link') yield* this.#follow(directory.child(name));
       const path = childPath(realPath, name);
-      if (!this.#isCovered(path)) yield [directory.child(name), path];
+      if (kind === 'directory' && !this.#isCovered(path)) yield [directory.child(name), path];
     }
+  }
+
+  /** A link can lead to any tree, so it counts only if it leads directly to data of which nothing was read. */
+  *#follow(link: Listing): Generator<Place> {
+    const path = link.realPath();
+    if (this.#entered.has(path) || this.#followed.has(path) || this.#isCovered(path)) return;
+    this.#followed.add(path);
+    if (hasLogFiles(link) || isTarget(link)) yield [link, path];
   }
 
   #isCovered(path: string): boolean {

@@ -85,6 +85,11 @@ test.each([
     ['cluster'],
   ],
   ['a folder of clusters', ['sample', 'all/a/n1/t-r0-s0', 'all/b/n1/t-r0-s0'], ['all/a', 'all/b']],
+  [
+    'a cluster with a name like our staging area',
+    ['sample', 'malachi-staging/n1/t-r0-s0'],
+    ['malachi-staging'],
+  ],
   ['a folder in a copy', ['log/t-r0-s0', 'log/t-r0-s0/more'], ['log/t-r0-s0/more']],
   ['a folder in a shard', ['shard_0/t-r0-s0', 'shard_0/more/t-r0-s1'], ['shard_0/more']],
   ['a target without a known layout', ['a/b/n1/t-r0-s0'], ['a/b']],
@@ -98,6 +103,10 @@ test.each([
 
 test.each([
   ['a backup of a log directory', ['log/t-r0-s0', 'log.bak/t-r0-s0']],
+  [
+    'a large folder of backups on a volume',
+    ['log/t-r0-s0', ...Array.from({ length: 210 }, (_, n) => `backups/${n}/n1/data/t-r0-s0`)],
+  ],
   ["this program's backups", ['sample', 'malachi-kept/run/m@n1/t-r0-s0']],
 ])('%s is no finding', async (_, directories) => {
   expect((await inspect(nodeDisk, [treeOf(directories)])).errors).toEqual([]);
@@ -109,6 +118,21 @@ test.each([
 ])('%s counts as read through the link %s', async (destination, link) => {
   const top = treeOf(['disks/a/data/t-r0-s0']);
   symlinkSync(destination, join(top, link));
+  expect(await inspect(nodeDisk, [top])).toMatchObject({ errors: [], summary: { files: 1 } });
+});
+
+test('reports a linked cluster, and follows no link back up', async () => {
+  const top = treeOf(['here/sample', 'there/n1/t-r0-s0']);
+  symlinkSync('../there', join(top, 'here/cluster'));
+  symlinkSync('..', join(top, 'here/up'));
+  expect(commandsOf(await inspect(nodeDisk, [join(top, 'here')]))).toEqual([
+    [join(top, 'here/cluster')],
+  ]);
+});
+
+test('a file counts as read through its link', async () => {
+  const top = treeOf(['t-r0-s0/store']);
+  symlinkSync(`store/${logName(0)}`, join(top, 't-r0-s0', logName(0)));
   expect(await inspect(nodeDisk, [top])).toMatchObject({ errors: [], summary: { files: 1 } });
 });
 
