@@ -82,7 +82,7 @@ function leftoverRemarks(diagnosis: Diagnosis): string[] {
   return remarks;
 }
 
-function reuseWarnings({ reusableLeftovers, running, start }: Diagnosis): string[] {
+export function reuseWarnings({ reusableLeftovers, running, start }: Diagnosis): string[] {
   if (!reusableLeftovers || start?.order.kind === 'forbidden') return [];
   const advice =
     running.length > 0

@@ -10,10 +10,10 @@ import type { RunView } from '../page.js';
 import { listEntry, paragraphs } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
-import { count, number, sentenceList } from '../words.js';
+import { count, leftoversText, number, sentenceList } from '../words.js';
 import { renderLosses, renderSteps } from './diagnosis-page.js';
 import { shownState } from '../../policy/assess/copy-state.js';
-import { possibleExpiryRemarks } from './remarks.js';
+import { ignoredLeftovers, possibleExpiryRemarks, reuseWarnings } from './remarks.js';
 import { expiredSentences, possiblyExpiredSentences } from '../expiry-text.js';
 
 const UNCERTAIN = ' The Raft state does not prove this.';
@@ -22,6 +22,12 @@ const UNCERTAIN = ' The Raft state does not prove this.';
 export function renderSegmentDetails({ diagnosis, segments }: Report, { style }: RunView): string {
   const [segment] = segments();
   if (!segment) throw new RangeError('the report contains no segment');
+  // The copies of a harmless leftover were not assessed, and most nodes have none.
+  if (!segment.control && ignoredLeftovers(diagnosis).includes(segment.segment))
+    return (
+      paragraphs([leftoversText([segment.segment]), ...reuseWarnings(diagnosis)], style) +
+      adviceText(diagnosis, style)
+    );
   const entry = (text: string, indent = ''): string =>
     listEntry(indent, safeText(text), style, indent.length + 2);
   const isUncertain = diagnosis.uncertainSegments?.includes(segment.segment) === true;

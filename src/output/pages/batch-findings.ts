@@ -21,7 +21,7 @@ import type { RunView } from '../page.js';
 import { indented, paragraphs, suggestCommand, suggestCommands } from '../prose.js';
 import type { Style } from '../style.js';
 import { count, sentenceList, shortList } from '../words.js';
-import { expiredSentences, possiblyExpiredSentences } from '../expiry-text.js';
+import { expiredSentences } from '../expiry-text.js';
 
 export type BatchView = RunView & { readonly peers?: GuessedTargets | undefined };
 type Findings = BatchFindings & { readonly skipped: readonly SkippedCopy[] };
@@ -38,7 +38,7 @@ export function unverifiedSentences({ unverifiedCopies }: BatchFindings): string
 
 export function findingSentences(findings: Findings, call: CommandCall): string[] {
   const { exceededSeals, unverifiedCopies, fencedFollowers, fencesUnconfirmed } = findings;
-  const sentences = [...possiblyExpiredSentences(findings), ...expiredSentences(findings)];
+  const sentences = expiredSentences(findings);
   if (exceededSeals)
     sentences.push(
       `WARNING: every replica of ${shortList(exceededSeals, SHOWN_SEGMENTS)} exceeds the seal. A failover leaves at least one at the sealed length, so the extra records may have been acknowledged. Check that the metadata is current and correct.`,

@@ -27,6 +27,7 @@ import {
   unverifiedSentences,
   type BatchView,
 } from './batch-findings.js';
+import { possiblyExpiredSentences } from '../expiry-text.js';
 
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
@@ -44,7 +45,9 @@ export function renderOverrunPlan(batch: OverrunPlanResult, view: BatchView): st
       verdict: verdictOf(batch, style),
       rows: renderCopies(batch, style),
       exceptions:
-        unreachedText(batch.unreached, style) + paragraphs(exceptionsOf(batch, view), style),
+        paragraphs(possiblyExpiredSentences(batch), style) +
+        unreachedText(batch.unreached, style) +
+        paragraphs(exceptionsOf(batch, view), style),
       next: nextText(batch, view),
     },
     view,

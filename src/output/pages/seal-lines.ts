@@ -106,9 +106,11 @@ export function renderCopyTable(
 }
 
 export function nothingMeasuredSentences(
-  result: Parameters<typeof measuredNothing>[0] & Pick<OverrunPlanResult, 'skippedByReason'>,
+  result: Parameters<typeof measuredNothing>[0] &
+    Pick<OverrunPlanResult, 'skippedByReason' | 'unverifiedCopies'>,
 ): string[] {
-  return measuredNothing(result) && !result.skippedByReason.replica_not_supplied
+  const needsPeers = result.skippedByReason.replica_not_supplied ?? result.unverifiedCopies;
+  return measuredNothing(result) && !needsPeers
     ? ['Nothing was measured. Check that the metadata belongs to this cluster.']
     : [];
 }

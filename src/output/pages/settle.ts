@@ -33,6 +33,7 @@ import {
   unverifiedSentences,
   type BatchView,
 } from './batch-findings.js';
+import { possiblyExpiredSentences } from '../expiry-text.js';
 
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
@@ -181,6 +182,7 @@ function exceptionsText(result: SettleResult, view: ChangeView): string {
   const { style, quarantineDisabled } = view;
   const isUnprotected = quarantineDisabled && results.some(({ cut }) => cut);
   return (
+    paragraphs(possiblyExpiredSentences(result), style) +
     unreachedText(result.unreached ?? [], style) +
     unownedText(result, style) +
     paragraphs(
@@ -234,9 +236,9 @@ function unfixableSentences({ shortCopies, orphanedFences }: SettleResult): stri
 
 function runningSentences({ runningNodes }: SettleResult): string[] {
   if (!runningNodes) return [];
-  const [verb, owner] = runningNodes.length === 1 ? ['is', 'its'] : ['are', 'their'];
+  const [verb, nodes] = runningNodes.length === 1 ? ['is', 'that node'] : ['are', 'those nodes'];
   return [
-    `${sentenceList(runningNodes)} ${verb} running, so --apply would refuse to change ${owner} copies.`,
+    `${sentenceList(runningNodes)} ${verb} running, so --apply would refuse until you stop ${nodes}.`,
   ];
 }
 

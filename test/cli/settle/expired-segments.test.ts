@@ -31,6 +31,12 @@ test.each(['local', 'remote'])(
   },
 );
 
+test('explain calls a leftover expired, and lists no absent copy', () => {
+  expect(unpack(true).text('malachi explain quiet-r0-s0 v')).toBe(
+    'Not in the metadata, and presumed expired: quiet-r0-s0. Nothing to do. ',
+  );
+});
+
 test('repair fills no expired segment', () => {
   const { status, stderr } = unpack(true).shell(
     `malachi repair ${OLD} --segment ${EXPIRED} --fill-lost`,
