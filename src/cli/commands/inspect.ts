@@ -90,7 +90,10 @@ async function runInspect(context: Context, options: Options, paths: string[]): 
   const end = await printResult(context, options, result);
   if (!end) return;
   if (end.gaps.length > 0) context.raise(1);
-  reportProblems(context, end.errors);
+  const { foldersByMessage } = await import('../../engine/copies/scan-coverage.js');
+  const shown = foldersByMessage(options.json ? [] : end.unreadFolders);
+  const unlisted = end.errors.filter(({ message }) => !shown.has(message));
+  reportProblems(context, end.errors, unlisted);
 }
 
 async function startInspection(context: Context, options: Options, paths: readonly string[]) {

@@ -203,7 +203,6 @@ function* targetsBelow(
     if (interrupted) problems.push(interrupted);
     problems.push(...skipped);
   } else {
-    if (skipped.length === 0) coverage?.addUnrecognized(path);
     const strays = listCopyFiles(disk, path, entries);
     if (
       strays.strayPaths.length + strays.problems.length === 0 &&

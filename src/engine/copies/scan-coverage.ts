@@ -1,13 +1,22 @@
 /* Records what a scan reads, and then searches its targets for the log files that it has passed over. */
-import { basename, dirname } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
 import { childPath } from '../../basics/paths.js';
 import type { Disk } from '../../disk/disk.js';
 import { isSegmentName } from '../../format/layout/names.js';
-import { renderCommand } from '../../policy/common/command-call.js';
+import { renderCommand, type CommandCall } from '../../policy/common/command-call.js';
 import { UnreadFolders } from '../../policy/naming/unread-folders.js';
 import type { Problem } from '../runtime/problem.js';
 import type { CopyFiles } from './copy-files.js';
 import { listingOf } from './find-volumes.js';
+
+/** A folder with log files that were not read. */
+export interface SkippedFolder {
+  readonly path: string;
+  /** The paths to inspect instead. */
+  readonly targets: readonly string[];
+  /** The shell line that inspects them. */
+  readonly command: string;
+}
 
 export class ScanCoverage {
   readonly #disk: Disk;
@@ -16,7 +25,6 @@ export class ScanCoverage {
   readonly #copies = new Set<string>();
   readonly #layouts: string[] = [];
   readonly #files: string[] = [];
-  readonly #unrecognized = new Set<string>();
 
   constructor(disk: Disk) {
     this.#disk = disk;
@@ -30,11 +38,6 @@ export class ScanCoverage {
     this.#layouts.push(path);
   }
 
-  /** A target without a known layout. Its error does not say where the log files are, so it is still searched. */
-  addUnrecognized(path: string): void {
-    this.#unrecognized.add(path);
-  }
-
   /** @param hasSiblingsRead whether the scan reads every segment directory beside this copy. */
   addCopy({ path, hasFolders, entries }: CopyFiles, hasSiblingsRead: boolean): void {
     const isUsual = hasSiblingsRead && isSegmentName(basename(path));
@@ -46,22 +49,31 @@ export class ScanCoverage {
 
   /** Call this after the scan, with the problems and the ignored paths of its result. */
   findUnread(problems: readonly Problem[], ignored: Iterable<string>) {
-    const failed = problems.map(({ path }) => path).filter((path) => !this.#unrecognized.has(path));
+    // After an I/O error or a refusal, another command would fail too.
+    const failed = problems.filter(({ exitCode }) => exitCode > 2).map(({ path }) => path);
     const search = new UnreadFolders({
+      targets: this.#realPaths(this.#targets),
       parents: this.#realPaths([...this.#parents]),
       copies: this.#realPaths([...this.#copies, ...this.#linkedSegments()]),
       layouts: this.#realPaths(this.#layouts),
       reported: this.#realPaths([...failed, ...ignored, ...this.#files]),
     });
-    const unread: Problem[] = [];
-    const others = { saved: [] as string[], unsearched: [] as string[] };
+    const named = new Set(problems.map(({ path }) => resolve(path)));
+    const isNamed = (path: string): boolean =>
+      named.has(path) || (path !== dirname(path) && isNamed(dirname(path)));
+    const unread: SkippedFolder[] = [];
+    const saved: string[] = [];
+    const unsearched: string[] = [];
     for (const folder of this.#targets.flatMap((path) =>
       search.below(listingOf(this.#disk, path)),
     )) {
-      if (folder.kind === 'unread') unread.push(unreadProblem(folder.path, folder.operands));
-      else others[folder.kind].push(folder.path);
+      if (folder.kind === 'unsearched') unsearched.push(folder.path);
+      // A volume that was skipped with an error is not a backup.
+      else if (folder.kind === 'saved' && !isNamed(resolve(folder.path))) saved.push(folder.path);
+      else unread.push(skippedFolder(folder.path, folder.operands));
     }
-    return { unread, ...others };
+    const unnamed = unread.filter(({ path }) => !isNamed(resolve(path)));
+    return { unread, saved, unsearched, problems: unnamed.map(unreadProblem) };
   }
 
   #linkedSegments(): string[] {
@@ -77,8 +89,22 @@ export class ScanCoverage {
   }
 }
 
-function unreadProblem(path: string, operands: readonly string[]): Problem {
-  const command = renderCommand({ name: 'inspect', operands });
+export function skippedFolder(
+  path: string,
+  targets: readonly string[],
+  render: (call: CommandCall) => string = renderCommand,
+): SkippedFolder {
+  return { path, targets, command: render({ name: 'inspect', operands: targets }) };
+}
+
+export function unreadProblem({ path, command }: SkippedFolder): Problem {
   const message = `${path}: has log files that were not read. To read them: ${command}`;
   return { path, code: 'ENOVOLUMELOG', message, exitCode: 1 };
+}
+
+/** Indexes folders by the message of their problem. */
+export function foldersByMessage(
+  folders: readonly SkippedFolder[] = [],
+): Map<string, SkippedFolder> {
+  return new Map(folders.map((folder) => [unreadProblem(folder).message, folder]));
 }

@@ -2,9 +2,17 @@
 import * as v from 'valibot';
 import { readAnswer, type AnswerStream } from '../../engine/runtime/stream.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
+import {
+  foldersByMessage,
+  skippedFolder,
+  unreadProblem,
+  type SkippedFolder,
+} from '../../engine/copies/scan-coverage.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import { renderCommand } from '../../policy/common/command-call.js';
 import { ownPath, type Procedure } from '../../remote/agent/agent.js';
 import { decodeJson, encodeJson, protocolError } from '../../remote/transport/frames.js';
-import type { Controller } from '../../remote/transport/host.js';
+import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEachHost, problemsAmong, valuesAmong } from '../../remote/transport/hosts.js';
 import {
   emptySummary,
@@ -13,8 +21,8 @@ import {
   type InspectOptions,
 } from '../inspect/inspect.js';
 import { TopicTotals } from '../inspect/topic-totals.js';
-import { gapOn, pathOn, problemOn, type Place } from './places.js';
-import { amount, fileReport, flag, gaps, problems, shaped } from './schemas.js';
+import { commandOnHost, gapOn, pathOn, problemOn, type Place } from './places.js';
+import { amount, fileReport, flag, gaps, problems, shaped, text, texts } from './schemas.js';
 import { validated } from '../../remote/plan-schema.js';
 
 const REPORTS_PER_BLOCK = 256;
@@ -36,6 +44,7 @@ export const inspectProcedure: Procedure<InspectOptions, InspectionEnd> = {
       gaps,
       errors: problems,
       ignoredFiles: v.optional(v.array(v.string())),
+      unreadFolders: v.optional(v.array(v.object({ path: text, targets: texts, command: text }))),
       unsearchedDirectories: v.optional(v.array(v.string())),
       summary: v.object(v.entriesFromList(SUMMARY_KEYS, amount)),
     }),
@@ -94,15 +103,36 @@ export async function* inspectHosts(
     results.flatMap(({ host, end }) => (end[key] ?? []).map((path) => pathOn(host, path)));
   const ignoredFiles = pathsIn('ignoredFiles');
   const unsearchedDirectories = pathsIn('unsearchedDirectories');
+  const unreadFolders = results.flatMap(({ host, end }) =>
+    (end.unreadFolders ?? []).map((folder) => folderOn(host, folder)),
+  );
   return {
+    ...(unreadFolders.length > 0 && { unreadFolders }),
     ...(unsearchedDirectories.length > 0 && { unsearchedDirectories }),
     ...(ignoredFiles.length > 0 && { ignoredFiles }),
     gaps: results.flatMap(({ host, end }) => end.gaps.map((gap) => gapOn(host, gap))),
     errors: [
-      ...results.flatMap(({ host, end }) => end.errors.map((error) => problemOn(host, error))),
+      ...results.flatMap(({ host, end }) => errorsOn(host, end)),
       ...problemsAmong(outcomes),
     ],
     ...(byTopic === true && { topics: topics.sorted() }),
     summary,
   };
+}
+
+/** The command that a host reports would read the same paths on the operator's machine. */
+function folderOn(host: Host, { path, targets }: SkippedFolder): SkippedFolder {
+  return skippedFolder(
+    pathOn(host, path),
+    targets.map((target) => pathOn(host, target)),
+    (call) => renderCommand(commandOnHost([{ host }], call)),
+  );
+}
+
+function errorsOn(host: Host, { errors, unreadFolders }: InspectionEnd): Problem[] {
+  const folders = foldersByMessage(unreadFolders);
+  return errors.map((error) => {
+    const folder = folders.get(error.message);
+    return folder ? unreadProblem(folderOn(host, folder)) : problemOn(host, error);
+  });
 }

@@ -27,11 +27,14 @@ export function gapOn<Gap extends Record<'after' | 'before', string>>(host: Host
   return { ...gap, after: pathOn(host, gap.after), before: pathOn(host, gap.before) };
 }
 
-/** Makes a command run on the host of its operand, if that is a remote path. */
+/** Makes a command run on the host of its operands, if they are remote paths. */
 export function commandOnHost(places: readonly Place[], call: CommandCall): Command {
-  const [path, ...others] = call.operands ?? [];
-  const place = places.find(({ host }) => host.isRemote && path?.startsWith(pathOn(host, '')));
-  if (!place || path === undefined) return call;
-  const operands = [path.slice(pathOn(place.host, '').length), ...others];
+  const { operands: paths = [] } = call;
+  const place = places.find(({ host }) => host.isRemote && paths[0]?.startsWith(pathOn(host, '')));
+  if (!place) return call;
+  const prefix = pathOn(place.host, '');
+  const operands = paths.map((path) =>
+    path.startsWith(prefix) ? path.slice(prefix.length) : path,
+  );
   return place.host.commandLine(commandArgv({ ...call, operands }));
 }

@@ -26,7 +26,7 @@ import { extentOf, GapFinder, unreadExtent } from '../../policy/findings/logs.js
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { inspectJob } from './inspect-job.js';
 import { TopicTotals, type TopicTotal } from './topic-totals.js';
-import { ScanCoverage } from '../../engine/copies/scan-coverage.js';
+import { ScanCoverage, type SkippedFolder } from '../../engine/copies/scan-coverage.js';
 
 export interface InspectSummary extends Record<TailClass | FileFindingKey, number> {
   readonly files: number;
@@ -45,6 +45,8 @@ export interface InspectionEnd {
   readonly errors: readonly Problem[];
   /** Stray files without other records, and saved copies that were not read; absent if there are none. */
   readonly ignoredFiles?: readonly string[] | undefined;
+  /** Each of these folders is at or below a path in `errors`. Absent if there are none. */
+  readonly unreadFolders?: readonly SkippedFolder[] | undefined;
   /** Folders that are too large to search for log files completely; absent if there are none. */
   readonly unsearchedDirectories?: readonly string[] | undefined;
   /** Present only with `byTopic`. */
@@ -113,11 +115,15 @@ export async function* inspectStream(
     for (const key of FILE_FINDING_KEYS) if (FILE_FINDINGS[key].holds(report)) summary[key]++;
     yield report;
   }
-  const { unread, saved, unsearched } = coverage.findUnread(targets.problems, targets.ignored);
+  const { unread, saved, unsearched, problems } = coverage.findUnread(
+    targets.problems,
+    targets.ignored,
+  );
   for (const path of [...targets.ignored, ...saved]) ignored.add(path);
   return {
     gaps,
-    errors: [...targets.problems, ...errors, ...unread],
+    errors: [...targets.problems, ...errors, ...problems],
+    ...(unread.length > 0 && { unreadFolders: unread }),
     ...(unsearched.length > 0 && { unsearchedDirectories: unsearched }),
     ...(ignored.size > 0 && { ignoredFiles: [...ignored] }),
     ...(topics && { topics: topics.sorted() }),

@@ -2,7 +2,7 @@ import { basename, dirname, relative, resolve } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
-import { parseSegmentName } from '../../format/layout/names.js';
+import { parseLogName, parseSegmentName } from '../../format/layout/names.js';
 import { hasFinding, type InspectionEnd } from '../../operations/inspect/inspect.js';
 import type { TopicTotal } from '../../operations/inspect/topic-totals.js';
 import { renderCommand } from '../../policy/common/command-call.js';
@@ -10,7 +10,7 @@ import { hasRecordsAfterCorruption } from '../../policy/findings/files.js';
 import { displayName } from '../../policy/findings/finding.js';
 import { FILE_FINDINGS, FILE_FINDING_KEYS, findingsIn } from '../../policy/findings/kinds.js';
 import { placeholderLines, type PlaceholderRange } from '../../policy/findings/placeholders.js';
-import { planTargetsCommandLine } from '../command-line.js';
+import { inputsOf, planTargetsCommandLine } from '../command-line.js';
 import type { RunView } from '../page.js';
 import { breakdown, paragraph, paragraphs, suggestCommands } from '../prose.js';
 import { renderStreamEnd } from '../result-page.js';
@@ -129,13 +129,37 @@ export class InspectionPage {
     ];
     for (const { before } of end.gaps) this.#toRepair.add(basename(dirname(before)));
     const gaps = end.gaps.map((gap) => renderGap(gap, style)).join('');
-    const exceptions = this.#findings + gaps + paragraphs(remarks, style);
+    const exceptions = this.#findings + gaps + this.#unreadText(end) + paragraphs(remarks, style);
     return (
       (this.#tables ? this.#tables.end() : '') +
       renderTopics(end.topics ?? [], style) +
       renderMaps(this.#mapped, style) +
       renderStreamEnd({ verdict: verdictOf(end, style), exceptions }, { style }) +
       this.#nextStep(hasVolumes)
+    );
+  }
+
+  /** A folder with many targets gets the command that lists them, so that the result fits a screen. */
+  #unreadText({ unreadFolders = [] }: InspectionEnd): string {
+    const { call, style } = this.#view;
+    const options = inputsOf(call, READING_FLAGS);
+    const lineFor = (operands: readonly string[]) =>
+      this.#render({ name: 'inspect', operands, options });
+    const direct: string[] = [];
+    const nested: string[] = [];
+    for (const { path, targets } of unreadFolders) {
+      // Inspecting the directory of loose files could list the same files again.
+      const hasFiles = targets.some((target) => parseLogName(basename(target)) !== null);
+      if (hasFiles || targets.length <= SHOWN_TARGETS) direct.push(lineFor(targets));
+      else nested.push(lineFor([path]));
+    }
+    return (
+      suggestCommands('Some folders were not read. To read their log files', direct, style) +
+      suggestCommands(
+        'Some folders have unread log files in many subfolders. To list those',
+        nested,
+        style,
+      )
     );
   }
 
@@ -172,11 +196,14 @@ export class InspectionPage {
 const UNCHECKED = 'Sealed sizes were not checked: plan-overrun finds overrun and short copies.';
 /** Limit for the repair advice. Every finding is listed above it. */
 const SHOWN_SEGMENTS = 10;
+const SHOWN_TARGETS = 3;
+/** The options that decide how a file is classified, and whether it is shown. */
+const READING_FLAGS = ['--prealloc-bytes', '--release', '--ignore-format', '--only-findings'];
 
 function unsearchedRemarks({ unsearchedDirectories = [] }: InspectionEnd): string[] {
   return unsearchedDirectories.map(
     (path) =>
-      `The search of ${safeText(path)} stopped after ${number(SEARCH_LIMIT)} directories. If it has log files, inspect their directory.`,
+      `The search of ${path} stopped after ${number(SEARCH_LIMIT)} directories. To search further, inspect its subdirectories.`,
   );
 }
 

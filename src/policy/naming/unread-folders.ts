@@ -20,6 +20,7 @@ export const SEARCH_LIMIT = 10_000;
 
 /** The places that a scan has read or reported. All paths are real paths, so data that was read through a link counts. */
 export interface Coverage {
+  readonly targets: ReadonlySet<string>;
   /** The directories whose segment directories were read. A list of those could have a million entries. */
   readonly parents: ReadonlySet<string>;
   /** The other copies that were read, and those with subdirectories. */
@@ -34,8 +35,8 @@ export type UnreadFolder =
   /** `operands` are the targets that read its files. */
   | { readonly kind: 'unread'; readonly path: string; readonly operands: readonly string[] }
   /** A backup beside live data, which `layoutOf` has missed because its search is shorter. */
-  | { readonly kind: 'saved'; readonly path: string }
-  /** The search reached its limit before it found a log file. */
+  | { readonly kind: 'saved'; readonly path: string; readonly operands: readonly string[] }
+  /** The search reached its limit, so the folder may have further log files. */
   | { readonly kind: 'unsearched'; readonly path: string };
 
 /** A directory and its real path. Only a link takes a system call to resolve. */
@@ -43,7 +44,7 @@ type Place = readonly [directory: Listing, realPath: string];
 
 export class UnreadFolders {
   readonly #coverage: Coverage;
-  /** The directories in or below which a file was read. */
+  /** The directories that are or contain a target or a copy that was read. */
   readonly #entered = new Set<string>();
   readonly #visited = new Set<string>();
   readonly #followed = new Set<string>();
@@ -51,7 +52,7 @@ export class UnreadFolders {
 
   constructor(coverage: Coverage) {
     this.#coverage = coverage;
-    for (const read of [...coverage.parents, ...coverage.copies])
+    for (const read of [...coverage.targets, ...coverage.parents, ...coverage.copies])
       for (let path = read; !this.#entered.has(path); path = dirname(path)) this.#entered.add(path);
   }
 
@@ -76,7 +77,7 @@ export class UnreadFolders {
       const operands = this.#operandsFor(child);
       const kind = this.#coverage.layouts.has(realPath) ? 'saved' : 'unread';
       if (operands.length > 0) yield { kind, path: folder.path, operands };
-      else if (this.#remaining < 0) yield { kind: 'unsearched', path: folder.path };
+      if (this.#remaining < 0) yield { kind: 'unsearched', path: folder.path };
     }
   }
 
@@ -121,9 +122,9 @@ export class UnreadFolders {
   }
 
   #isCovered(path: string): boolean {
-    const { parents, copies, reported } = this.#coverage;
+    const { parents, reported } = this.#coverage;
     if (reported.has(path)) return true;
-    return parents.has(dirname(path)) && isSegmentName(basename(path)) && !copies.has(path);
+    return parents.has(dirname(path)) && isSegmentName(basename(path)) && !this.#entered.has(path);
   }
 }
 

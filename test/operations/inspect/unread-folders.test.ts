@@ -1,4 +1,4 @@
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -9,6 +9,8 @@ import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
 import { logName } from '../../helpers/clusters/log-files.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
+import { Site } from '../../helpers/gate/site.js';
+import { seedCount } from '../../helpers/seeds.js';
 
 /** Creates a tree with an empty log file in each of the directories. */
 function treeOf(directories: readonly string[]): string {
@@ -23,11 +25,8 @@ function treeOf(directories: readonly string[]): string {
 const isIn = (file: string, path: string): boolean => `${file}/`.startsWith(`${path}/`);
 
 /** The operands of each printed command. */
-function commandsOf({ errors }: Inspection): string[][] {
-  return errors.flatMap(({ message }) => {
-    const [, operands] = message.split('To read them: malachi inspect ');
-    return operands ? [operands.match(/(?<=')\/[^']+|(?<!')\/\S+/g) ?? []] : [];
-  });
+function commandsOf({ unreadFolders = [] }: Inspection): (readonly string[])[] {
+  return unreadFolders.map(({ targets }) => targets);
 }
 
 const NAMES = [
@@ -75,6 +74,36 @@ test('every log file is read or reported, and every printed command leads to an 
       );
     }),
     { numRuns: 300 },
+  );
+});
+
+test('following the commands reads every file that is not listed as saved data', async () => {
+  const tree = fc.array(fc.tuple(directory, fc.nat(20)), { minLength: 1, maxLength: 7 });
+  await fc.assert(
+    fc.asyncProperty(tree, async (entries) => {
+      const top = treeOf(entries.map(([path]) => path));
+      const overlapping = entries.flatMap(([path, depth]) => {
+        const names = join(path, logName(0)).split('/');
+        return depth > names.length ? [] : join(top, ...names.slice(0, depth));
+      });
+      let unread = entries.map(([path]) => join(top, path, logName(0)));
+      const queue: (readonly string[])[] = [[top, ...overlapping]];
+      for (const targets of queue) {
+        const result = await inspect(nodeDisk, targets);
+        const { files, errors, ignoredFiles = [], unreadFolders = [] } = result;
+        const read = files.map(({ path }) => path);
+        unread = unread.filter(
+          (file) => ![...read, ...ignoredFiles].some((path) => isIn(file, path)),
+        );
+        for (const folder of unreadFolders)
+          expect(errors.some(({ path }) => isIn(folder.path, path))).toBe(true);
+        const operands = commandsOf(result).flat();
+        expect(operands).toEqual([...new Set(operands)]);
+        expect(queue.push(...commandsOf(result))).toBeLessThan(50);
+      }
+      expect(unread).toEqual([]);
+    }),
+    { numRuns: seedCount(300) },
   );
 });
 
@@ -138,8 +167,35 @@ test('a file counts as read through its link', async () => {
 
 test('exits 1 for an unread folder', () => {
   const cwd = treeOf(['sample', 'cluster/n1/t-r0-s0']);
-  const { status, stderr } = malachi(['inspect', '.'], { cwd });
+  const { status, stdout, stderr } = malachi(['inspect', '.', '--json'], { cwd });
   expect([status, stderr]).toEqual([1, expect.stringContaining('malachi inspect cluster\n')]);
+  expect(schemaViolations(stdout)).toEqual([]);
+});
+
+test('prints one short command for each folder, with the options that classify files', () => {
+  const clusters = ['one', ...['a', 'b', 'c', 'd'].map((name) => `all/${name}`)];
+  const cwd = treeOf(['sample', ...clusters.map((path) => `${path}/n1/t-r0-s0`)]);
+  const run = (target: string) => malachi(['inspect', target, '--release', '0.26'], { cwd });
+  const targetsIn = (text: string) =>
+    text.match(/(?<=^ {2}malachi inspect ).*(?= --release 0.26$)/gm);
+  const { status, stdout, stderr } = run('.');
+  expect([status, targetsIn(stdout), stderr]).toEqual([1, ['one', 'all'], '']);
+  expect(targetsIn(run('all').stdout)).toEqual(clusters.slice(1));
+});
+
+test('the command for a remote folder runs on its host', () => {
+  const site = new Site();
+  const top = treeOf(['sample', 'all/a/n1/t-r0-s0', 'all/b/n1/t-r0-s0']);
+  const command = new RegExp(`ssh .*n1 .*inspect ${top}/all/a ${top}/all/b`);
+  expect(site.run(`inspect n1:${top}`).stdout).toMatch(command);
+  const { status, stdout } = site.run(`inspect n1:${top} --json`);
+  expect([status, schemaViolations(stdout)]).toEqual([1, []]);
+  const path = `n1:${top}/all`;
+  const line: unknown = expect.stringMatching(command);
+  expect(parseResult(stdout)).toMatchObject({
+    errors: [{ path, message: line }],
+    unread_folders: [{ path, targets: [`${path}/a`, `${path}/b`], command: line }],
+  });
 });
 
 test('says where the search has stopped, without raising an alarm', () => {
@@ -150,4 +206,10 @@ test('says where the search has stopped, without raising an alarm', () => {
   expect([status, schemaViolations(stdout)]).toEqual([0, []]);
   expect(parseResult(stdout)).toMatchObject({ unsearched_directories: ['photos'] });
   expect(malachi(['inspect', '.'], { cwd }).stdout).toContain('The search of photos stopped');
+
+  renameSync(treeOf(['n1/t-r0-s0']), join(cwd, 'photos/a'));
+  expect(parseResult(malachi(['inspect', '.', '--json'], { cwd }).stdout)).toMatchObject({
+    unread_folders: [{ targets: ['photos/a'] }],
+    unsearched_directories: ['photos'],
+  });
 });
