@@ -300,3 +300,13 @@ test('prints the totals of each node for a large cluster', () => {
   const { stdout } = malachi(['fixture', 'spec.json', '--out', 'out'], { cwd });
   expect(stdout.match(/^\S+/gm)?.sort()).toEqual(['PATH', 'Wrote', 'metadata.json', 'n1/', 'n2/']);
 });
+
+test('limits the totals of many separate copies to one screen', () => {
+  const cwd = tempDirectory();
+  const records = [{ count: 1, value: 'v' }];
+  const copies = Array.from({ length: 50 }, (_, n) => ({ path: `orders-r${n}-s0`, records }));
+  writeFileSync(join(cwd, 'spec.json'), JSON.stringify({ copies }));
+  const { stdout } = malachi(['fixture', 'spec.json', '--out', 'out'], { cwd });
+  expect(stdout.match(/^orders/gm)).toHaveLength(20);
+  expect(stdout).toContain('And 30 more: see --json.');
+});

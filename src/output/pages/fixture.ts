@@ -5,6 +5,7 @@ import type { RunView } from '../page.js';
 import { renderResult } from '../result-page.js';
 import { renderTable, type Column } from '../table.js';
 import { count, number } from '../words.js';
+import { renderCopyTable } from './seal-lines.js';
 
 interface Fixture {
   readonly out: string;
@@ -37,7 +38,7 @@ function renderTotals({ files }: Fixture, { style }: RunView): string {
     { head: 'FILES', align: 'right' },
     BYTES,
   ];
-  return renderTable(columns, rows, style);
+  return renderCopyTable(columns, rows, style, SHOWN_FILES);
 }
 
 /** Text output of `fixture --example`, whose files are always the same. */

@@ -99,10 +99,11 @@ export function renderCopyTable(
   columns: readonly Column[],
   rows: readonly Row[],
   style: Style,
+  limit = SHOWN_ROWS,
 ): string {
-  const rest = rows.length - SHOWN_ROWS;
+  const rest = rows.length - limit;
   const more = rest > 0 ? `And ${number(rest)} more: see --json.\n` : '';
-  return renderTable(columns, rows.slice(0, SHOWN_ROWS), style) + more;
+  return renderTable(columns, rows.slice(0, limit), style) + more;
 }
 
 export function nothingMeasuredSentences(
