@@ -115,7 +115,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     },
     changes: ({ results }) => results.filter(({ changedFiles }) => changedFiles > 0).length,
     question: (copies) =>
-      `The nodes must be stopped. Settle ${count(copies, 'copy', 'copies')} (${describeBackup(options)})?`,
+      `The affected nodes must be stopped. Settle ${count(copies, 'copy', 'copies')} (${describeBackup(options)})?`,
     exitCodes: settleExitCodes,
   });
   if (!end) return;

@@ -65,6 +65,14 @@ test('opens with the core commands, and then diagnose', () => {
   expect(stdout.match(/(?<=^ {2}malachi )\S+/gm)?.slice(0, 4)).toEqual(order);
 });
 
+test('prints the same guide without arguments', () => {
+  expect(malachi([]).stderr).toBe(malachi(['--help']).stdout);
+});
+
+test('says that --after wraps around', () => {
+  expect(malachi(['help', 'settle']).stdout).toMatch(/after this copy, and wrap\s+around/);
+});
+
 test('suggests diagnose both for volumes and for log directories with a snapshot', () => {
   const [intro] = malachi(['help']).stdout.split('\n\n');
   expect(intro).toMatch(/diagnose DIR +# .*volumes/);

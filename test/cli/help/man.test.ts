@@ -29,6 +29,11 @@ test('generates a page for the program and for every command', () => {
   }
 });
 
+test('lists the core commands first, and then diagnose', () => {
+  const names = pages.get('malachi.1')?.match(/(?<=^\.It Xr malachi-)\S+/gm);
+  expect(names?.slice(0, 4)).toEqual(['inspect', 'plan-overrun', 'settle', 'diagnose']);
+});
+
 const commands = program.commands.filter((command) => command instanceof MalachiCommand);
 
 describe.each(commands.map((command) => [command.name(), command] as const))(
