@@ -219,7 +219,11 @@ function newerHistory(
   if (knownUntil && newest.startedAt <= knownUntil) return null;
   const longer = newest.copies.filter((copy) => mayExceed(copy, seal));
   if (!isMajority(longer.length, replicas)) return null;
-  if (confirmsSeal(newest.copies, seal, copiesOf(successorOf(segment)))) return null;
+  // A next segment that is older than this history is a leftover too, and confirms nothing.
+  const successors = copiesOf(successorOf(segment)).filter(
+    (copy) => (copy.firstIntactTimestamp() ?? newest.startedAt) + CLOCK_SKEW_MS >= newest.startedAt,
+  );
+  if (confirmsSeal(newest.copies, seal, successors)) return null;
   return {
     reason: 'reused',
     detail: `its copies have different first records, and the newer copies are a write quorum with records beyond offset ${seal.endOffset}`,

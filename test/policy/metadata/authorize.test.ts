@@ -365,6 +365,16 @@ describe('copies with two histories', () => {
       [live(N1), { ...old, time: 40_000, corrupt: 'first record' }, live(N3)],
       false,
     ],
+    [
+      'the next segment is older than the newer history',
+      [...copies, { segment: S1, base: 3n, time: 39_999 }],
+      true,
+    ],
+    [
+      'the next segment is within the clock skew',
+      [...copies, { segment: S1, base: 3n, time: 40_000 }],
+      false,
+    ],
     ['there is one history', NODES.map((node) => live(node)), false],
     [
       'a copy of the one history has lost its first file',
