@@ -104,7 +104,9 @@ test('saves and counts a second history under a reused name', () => {
   });
   expect(readFileSync(join(cwd, 'plan.json.discarded'), 'utf8').match(/"live"/g)).toHaveLength(2);
   const review = run('apply plan.json v').stdout.replace(/\s+/g, ' ');
-  expect(review).toMatch(/keeps the \d+ expired records.* has the \d+ other intact records/);
+  expect(review).toMatch(
+    /quarantine has the \d+ expired records.* has the \d+ other intact records/,
+  );
   expect(review).not.toContain('marked "expired"');
 });
 

@@ -124,6 +124,8 @@ function removedOffsets(copy: SealResult): string {
   return copy.cut && isSettled(copy) ? `from ${copy.endOffset}` : 'none';
 }
 
+const NOT_COMPARED = 'No copy was compared with a sealed size.';
+
 function changesSentence(result: SettleResult, { applied, call }: ChangeView): string {
   const { trimmed = [], fenced = [] } = Object.fromEntries(groupBy(result.results, shownOutcome));
   const records = sumOf(trimmed, ({ droppedRecords }) => Number(droppedRecords));
@@ -137,9 +139,10 @@ function changesSentence(result: SettleResult, { applied, call }: ChangeView): s
   if (changes !== '') return applied ? `${upperFirst(changes)}.` : `Would ${changes}.`;
   if (result.results.some(({ outcomeUnknown }) => outcomeUnknown))
     return 'No copy is known to be settled.';
+  if (nothingMeasuredSentences(result).length > 0) return NOT_COMPARED;
   if (settleExitCodes(result).some((code) => code !== 0))
     return `No copy ${applied ? 'was' : 'would be'} settled.`;
-  if (result.measured === 0 && result.leftovers) return 'No copy was compared with a sealed size.';
+  if (result.measured === 0 && result.leftovers) return NOT_COMPARED;
   // Copies in inventories are measured, but their overruns are not part of the result.
   if (hasOption(call, '--inventory')) return 'Nothing to settle on the given nodes.';
   if (!result.measured || result.confirmedCopies) return 'Nothing to settle.';

@@ -87,7 +87,7 @@ test('the table and the review say which copies are removed, and why', () => {
   expect(outage.run('malachi report v').status).toBe(1);
   expect(outage.text(PLAN)).not.toMatch(/back up/i);
   expect(outage.text('malachi apply plan.json v')).toMatch(
-    /removes expired copies, because .* idle0-r0-s0 on malachi@n3 \(20 records\).* quarantine keeps the 60 expired records/,
+    /removes expired copies, because .* idle0-r0-s0 on malachi@n3 \(20 records\).* quarantine has the 60 expired records/,
   );
 });
 

@@ -77,7 +77,9 @@ describe('settle reports what it skips', () => {
       metadata,
     ]);
     expect(exitCode).toBe(1);
-    expect(stdout.replaceAll('\n', ' ')).toMatch(/No copy would be settled.*"seq" is null/);
+    expect(stdout.replaceAll('\n', ' ')).toMatch(
+      /No copy was compared with a sealed size.*"seq" is null/,
+    );
     const inputs = withSegments(cluster, ([, second]) =>
       Object.assign(second ?? {}, { seq: null }),
     );
