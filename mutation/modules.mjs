@@ -13,7 +13,7 @@ export const MODULES = {
   },
   rejoin: {
     source:
-      'src/policy/{rejoin,metadata}/{verdicts,peer-faults,serving-peers,metadata-changes,future-names}.ts',
+      'src/policy/{rejoin,metadata}/{verdicts,peer-faults,situation,metadata-changes,future-names}.ts',
     tests: 'test/policy/rejoin/',
   },
   facts: {

@@ -73,3 +73,20 @@ export function checkRaftWals(disk: Disk, watched: WatchedFiles): OpenFileCheck 
     return { kind: 'unknown', reason: `the Raft directory cannot be read (${error.message})` };
   }
 }
+
+/** What `checkRaftWals` can prove. Linux grants a lease only on a local file system, to the file's owner and to root. */
+export function visibilityOf(
+  disk: Disk,
+  watched: WatchedFiles,
+): { readonly hasLocalWal: boolean; readonly lacksPrivileges: boolean } {
+  const user = process.platform === 'linux' ? process.geteuid?.() : undefined;
+  const isOrdinaryUser = user !== undefined && user !== 0;
+  const examine = () => {
+    // A running node replaces its WAL at any time, but the directory stays.
+    const directories = raftWals(disk, watched).map((wal) => dirname(wal));
+    const hasLocalWal = directories.length > 0 && directories.every((path) => disk.isLocal(path));
+    const isForeign = directories.some((path) => disk.stat(path).ownerId !== user);
+    return { hasLocalWal, lacksPrivileges: isOrdinaryUser && isForeign };
+  };
+  return orNull(examine, isStorageError) ?? { hasLocalWal: false, lacksPrivileges: isOrdinaryUser };
+}

@@ -29,10 +29,7 @@ export interface DiagnoseOptions
   readonly without?: OneOrMore;
 }
 
-export interface Diagnosis extends Omit<
-  inner.Diagnosis,
-  'steps' | 'operatorSteps' | 'templates' | 'inventoryRoots' | 'rejoin' | 'noVerdict' | 'finalCheck'
-> {
+export interface Diagnosis extends Omit<inner.Diagnosis, 'steps' | (typeof INTERNAL_KEYS)[number]> {
   readonly steps: readonly DiagnosisStep[];
   /** Whether and how the nodes may start. Absent if only some segments were selected. */
   readonly startOrder?: StartDecision['order']['kind'];
@@ -85,19 +82,23 @@ async function diagnoseCluster(
   return withNextCommands(controller, result, request);
 }
 
-const INTERNAL_KEYS: readonly string[] = [
+const INTERNAL_KEYS = [
   'operatorSteps',
   'templates',
   'inventoryRoots',
   'rejoin',
-  'noVerdict',
+  'situation',
+  'privileges',
+  'sudoCheck',
   'finalCheck',
-];
+] as const;
 
 export async function withStepTexts(result: inner.Diagnosis): Promise<WithNext<Diagnosis>> {
   const { flatStep } = await import('../output/diagnosis/step-document.js');
   const steps = result.steps.map((step) => flatStep(step, commandArgv));
-  const fields = Object.entries(result).filter(([key]) => !INTERNAL_KEYS.includes(key));
+  const fields = Object.entries(result).filter(([key]) =>
+    INTERNAL_KEYS.every((internal) => internal !== key),
+  );
   const { start } = result;
   return {
     ...(Object.fromEntries(fields) as typeof result),

@@ -366,6 +366,8 @@ const volumeFacts: v.GenericSchema<unknown, VolumeFacts> = v.object({
   logModes: modes,
   raftModes: modes,
   raftDirectory: v.nullable(v.string()),
+  hasLocalWal: v.boolean(),
+  lacksPrivileges: v.boolean(),
   capacity: v.picklist(['writable', 'full', 'read_only']),
 });
 

@@ -28,7 +28,7 @@ import type { Context } from '../context.js';
 import type { RunnerOptions } from '../options/common.js';
 import type { HostOptions } from '../options/hosts.js';
 import { controllerOf, hasExplicitMetadata } from './controller.js';
-import { keepsServing } from '../../operations/plan/advise.js';
+import { keepsServing } from '../../policy/next/after-rejoin.js';
 import { does } from '../../policy/runbook/step.js';
 
 interface ClusterOptions extends Omit<ClusterRequest, 'hosts'>, HostOptions, RunnerOptions {
@@ -128,22 +128,21 @@ export function hostInputsOf(context: Context, options: Options) {
   return { controller: controllerOf(context, options), cluster: requestOf(options) };
 }
 
+function whyNoPlan(diagnosis: Diagnosis): string {
+  const { steps } = diagnosis;
+  if (steps.some(does('observe_nodes'))) return 'the nodes may be running';
+  if (keepsServing(diagnosis)) return 'these steps need none';
+  if (steps.some(does('stop'))) return 'stop all nodes first';
+  if (steps.every(does('seal', 'check'))) return 'nodes are running, and no copy needs a repair';
+  return 'the findings below must be resolved first';
+}
+
 function renderPlan(
   { plan, previousPlan, diagnosis, unproven }: PlannedDiagnosis,
   out: string,
   style: Style,
 ): string {
-  if (keepsServing(diagnosis))
-    return paragraphs(['No plan was written: these steps need none.'], style);
-  if (!plan) {
-    const reason =
-      diagnosis.running.length > 0 &&
-      diagnosis.start?.order.kind !== 'forbidden' &&
-      !diagnosis.steps.some(does('reach_hosts', 'add_nodes', 'first_inventory'))
-        ? 'stop all nodes first'
-        : 'the findings below must be resolved first';
-    return paragraphs([`No plan was written: ${reason}.`], style);
-  }
+  if (!plan) return paragraphs([`No plan was written: ${whyNoPlan(diagnosis)}.`], style);
   const lines = [
     ...(plan.nodes.some((node) => countChanges(node) > 0)
       ? [`Wrote ${out}. The plan ${planSummary(plan)}.`]

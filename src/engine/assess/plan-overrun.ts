@@ -56,7 +56,7 @@ import { problemsOf, type RootOptions, type RootListing } from '../copies/root-l
 import { ANY_FORMAT, measureRoot } from '../inventory/take-inventory.js';
 import { withAdvice, type Problem } from '../runtime/problem.js';
 import type { Progress } from '../runtime/progress.js';
-import type { Activities } from '../../policy/rejoin/serving-peers.js';
+import type { Activities } from '../../policy/rejoin/situation.js';
 import { expiredAmong, expiryFindings, withoutExpired } from '../../policy/metadata/expiry.js';
 
 export interface OverrunInputs extends RootOptions, StateSources {

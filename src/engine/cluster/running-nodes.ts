@@ -1,10 +1,11 @@
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { observeNode, type Activity } from '../../disk/in-use.js';
-import { serviceOf, type Activities, type Service } from '../../policy/rejoin/serving-peers.js';
+import type { Activities, SituationFacts } from '../../policy/rejoin/situation.js';
 import { orProblem } from '../runtime/problem.js';
 import type { ClusterState } from './cluster-state.js';
 import type { NodeRoot } from './nodes.js';
+import type { NodeVolume } from '../../policy/start/assess-volumes.js';
 
 export function activityOn(disk: Disk, volume: NodeRoot): Activity {
   const observe = () => (pathExists(disk, volume.root) ? observeNode(disk, volume) : 'stopped');
@@ -16,9 +17,23 @@ export function observeNodes(disk: Disk, nodes: readonly NodeRoot[]): Activities
   return new Map(nodes.map((volume) => [volume.node, activityOn(disk, volume)]));
 }
 
-export function serviceIn(
+/** The facts for `situationOf`, before any option applies. */
+export function situationFacts(
   { own, separate, raft }: Omit<ClusterState, 'snapshot'>,
   activities: Activities,
-): Service {
-  return serviceOf(activities, own, (separate ?? raft)?.groups ?? []);
+  volumes: readonly NodeVolume[] = [],
+): SituationFacts {
+  const snapshot = own.kind === 'absent' ? null : own.snapshot;
+  const hasUnknownRules = snapshot?.segments.some(({ uncertain }) => uncertain === 'unknown_rules');
+  return {
+    activities,
+    withLocalWal: volumes.flatMap(({ node, hasLocalWal }) => (hasLocalWal ? node : [])),
+    unprivileged: volumes.flatMap(({ node, lacksPrivileges }) => (lacksPrivileges ? node : [])),
+    replicas: [...(snapshot?.nodes ?? [])],
+    groups: (separate ?? raft)?.groups.map(({ voters }) => voters) ?? [],
+    evidence: hasUnknownRules ? 'unknown_rules' : own.kind,
+    hasFailedHost: false,
+    assumesRunning: false,
+    without: [],
+  };
 }

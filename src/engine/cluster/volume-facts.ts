@@ -24,6 +24,7 @@ import { ownRaftDirectories } from '../raft/raft-sources.js';
 import type { NodeRoot } from './nodes.js';
 import { readClusterIdentity } from './one-cluster.js';
 import { RAFT_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
+import { visibilityOf } from '../../disk/raft-wal.js';
 
 /**
  * @param onHost set if the node's own host describes the volume. `elsewhere` lists the node's Raft directories, if the
@@ -67,6 +68,7 @@ export function volumeFacts(
     logModes: needsModes ? modesOf(disk, [...writtenLogPaths(disk, root)]) : [],
     raftModes: raftDirectory && user ? modesOf(disk, writtenRaftPaths(disk, raftDirectory)) : [],
     raftDirectory,
+    ...visibilityOf(disk, { root, raftDirectories: elsewhere ?? entry.raftDirectories }),
     capacity: capacityOf(disk, raftDirectory === null ? [root] : [root, raftDirectory]),
   };
 }

@@ -56,26 +56,22 @@ import type { FilelessSegment } from './observations.js';
 import { shouldOmitMetadata } from './own-state-findings.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import { movedLogFindings } from '../../policy/start/assess-volumes.js';
-import {
-  stoppedNodesOf,
-  type Rejoin,
-  type StoppedNode,
-} from '../../policy/rejoin/decide-rejoin.js';
-import type { NoVerdict } from '../../policy/rejoin/serving-peers.js';
+import { hiddenByPrivileges, situationOf } from '../../policy/rejoin/situation.js';
 import { rejoinSteps } from '../../policy/runbook/rejoin-steps.js';
-import { badMarkersIn, segmentFindings } from './segment-findings.js';
+import { badMarkersIn, segmentFindings, withSoleFaults } from './segment-findings.js';
 import { isHeldLock } from '../../engine/copies/held-locks.js';
 import { alreadyBackedUp } from './existing-backups.js';
 import { foreignCopiesToMove } from '../../policy/runbook/foreign-copy-steps.js';
 import { isMetadataOutdated } from '../../policy/runbook/outdated-metadata.js';
 import { possibleHolders } from '../../policy/metadata/dangerous-leftovers.js';
 import { defersLoss, expiryFindings, type ExpiryFindings } from '../../policy/metadata/expiry.js';
+import { situationFields, withFaults, type SituationFindings } from './situation-findings.js';
 
 export type { DiagnoseRequest } from './survey.js';
 
 const NOTHING_CHECKED = 'no segment was found: check the paths and the mounts';
 
-export interface Diagnosis extends ClusterNotices, ExpiryFindings {
+export interface Diagnosis extends ClusterNotices, ExpiryFindings, SituationFindings {
   /** The nodes whose copies were given. */
   readonly nodes: readonly string[];
   /** Working directory for the steps that do not name a host. */
@@ -87,12 +83,8 @@ export interface Diagnosis extends ClusterNotices, ExpiryFindings {
   /** The nodes that are known or assumed to run. `without` lists the nodes excluded with `--without`. */
   readonly running: readonly string[];
   readonly without: readonly string[];
-  /** Whether each stopped node can start. Present only while the other nodes are seen to serve. */
-  readonly stoppedNodes?: readonly StoppedNode[];
-  /** The findings behind `stoppedNodes`. */
-  readonly rejoin?: Rejoin;
-  /** Why `stoppedNodes` is absent, although only some nodes run. */
-  readonly noVerdict?: NoVerdict;
+  /** With `next`, if `privileges` is `sudo`: the same diagnosis with that option. */
+  readonly sudoCheck?: CommandCall;
   /** The nodes in `running` for which there is no evidence; absent if there are none. */
   readonly assumedRunning?: readonly string[];
   /** Segments that changed state after the metadata was read. They count as healthy. */
@@ -203,11 +195,12 @@ export function conclude(
   const sizeOnly = request.unread?.sizeOnly ?? null;
   const ends = { previews: repairPreviews, onDisk: cluster.placement.onDisk, staleness };
   const consumerGroups = consumerGaps(snapshot, ends, request.segments);
-  const inputs = stepInputs(disk, request, examination, { segments, errors, consumerGroups });
+  const known = stepInputs(disk, request, examination, { segments, errors, consumerGroups });
+  const inputs = withFaults(known, segments, examination);
   const steps = rejoin ? rejoinSteps(rejoin, inputs) : recoverySteps(segments, inputs);
   const start =
     examination.start && offeredBan(steps) ? forbidStart(examination.start) : examination.start;
-  const reported = asReported(segments, inputs, rejoin !== null);
+  const reported = asReported(segments, inputs, examination, rejoin !== null);
   const reportedNames = new Set(segments.map(({ segment }) => segment));
   return unlessLocked({
     nodes: [...cluster.nodes.keys()],
@@ -216,7 +209,7 @@ export function conclude(
     segments: reported,
     running,
     ...(assumedRunning.length > 0 && { assumedRunning }),
-    ...(!errors.some(isHeldLock) && verdictFields(rejoin, examination)),
+    ...(!errors.some(isHeldLock) && situationFields(rejoin, inputs, examination)),
     without,
     lagging: lagging.filter((name) => !reportedNames.has(name)),
     ...(failingOver.length > 0 && { failingOver }),
@@ -252,9 +245,15 @@ export function conclude(
 function asReported(
   segments: readonly SegmentDiagnosis[],
   inputs: StepInputs,
+  examination: Examination,
   isServing: boolean,
 ): SegmentDiagnosis[] {
-  const unpurged = segments.map((diagnosis) => ({
+  const { situation } = inputs;
+  const current =
+    situation.kind === 'stop_one'
+      ? withSoleFaults(segments, situation.node, examination)
+      : segments;
+  const unpurged = current.map((diagnosis) => ({
     ...diagnosis,
     lost: withoutPurged(diagnosis.lost, diagnosis.segment, inputs.snapshot),
   }));
@@ -269,14 +268,6 @@ function asReported(
     deferred,
     moves.map(({ segment, copy }) => ({ segment, node: copy.node })),
   );
-}
-
-function verdictFields(
-  rejoin: Rejoin | null,
-  { service }: Examination,
-): Pick<Diagnosis, 'rejoin' | 'stoppedNodes' | 'noVerdict'> {
-  if (rejoin) return { rejoin, stoppedNodes: stoppedNodesOf(rejoin) };
-  return service.kind === 'serving' || service.kind === 'uniform' ? {} : { noVerdict: service };
 }
 
 function leftoverFields(
@@ -364,7 +355,10 @@ function stepInputs(
     misplaced: shards.misplaced(),
     badMarkers: badMarkersIn(cluster),
     isQuick: typeof request.unread?.sizeOnly === 'number',
-    hasUnobservedNodes: examination.service.kind === 'unobserved',
+    situation: situationOf(examination.situationFacts),
+    needsSudo: hiddenByPrivileges(examination.situationFacts).some((node) =>
+      hosts?.sshNodes.includes(node),
+    ),
     unverifiedEnds: unverifiedEnds(request, examination),
     badSectorFiles: comparison.errors.filter(isBadSector).map(({ path }) => path),
     alreadyBackedUp: isRemote ? new Set() : alreadyBackedUp(disk, backups, segments),

@@ -26,6 +26,7 @@ import {
   lacksLogDirectory,
   requireSegmentsInPlace,
   volumeFixes,
+  type NodeVolume,
   type VolumeFix,
 } from '../../policy/start/assess-volumes.js';
 import type { BootFindings } from '../../policy/start/booted-state.js';
@@ -39,9 +40,9 @@ import { comparableWith } from './reread.js';
 import { confirmFindings, type RunningState } from './running-cluster.js';
 import { survey, type DiagnoseRequest, type Survey } from './survey.js';
 import { confirmWhileServing, type ServingContext } from './serving-cluster.js';
-import { observeNodes, serviceIn } from '../../engine/cluster/running-nodes.js';
+import { observeNodes, situationFacts } from '../../engine/cluster/running-nodes.js';
 import type { LiveFindings } from '../../policy/rejoin/decide-rejoin.js';
-import { nodesThatAre, type Service } from '../../policy/rejoin/serving-peers.js';
+import { situationOf, withWriters, type SituationFacts } from '../../policy/rejoin/situation.js';
 import {
   dangerousLeftovers,
   type LeftoverProof,
@@ -51,7 +52,7 @@ import {
 export interface Examination extends RunningState, ClusterState {
   /** The local log directories that exist. */
   readonly nodes: readonly NodeRoot[];
-  readonly service: Service;
+  readonly situationFacts: SituationFacts;
   /** `null` unless some nodes are stopped while their peers serve. */
   readonly live: LiveFindings | null;
   readonly fixes: readonly VolumeFix[];
@@ -106,7 +107,7 @@ export async function examine(
   const context = { disk, request: { ...request, nodes }, runner };
   const { cluster, state, ...runningState } = await readCopies(
     { disk, request, runner, review, backups },
-    { nodes, state: firstState, progress },
+    { nodes, volumes, state: firstState, progress },
   );
   const { snapshot } = state;
   // A command may have begun during the scan.
@@ -154,9 +155,11 @@ async function readCopies(
   context: Omit<ServingContext, 'peers'>,
   {
     nodes,
+    volumes,
     state,
     progress,
   }: Pick<Examination, 'nodes'> & {
+    readonly volumes: readonly NodeVolume[];
     readonly state: ClusterState;
     readonly progress: Progress | undefined;
   },
@@ -165,13 +168,11 @@ async function readCopies(
   const request = { ...context.request, nodes };
   const { snapshot, raft } = state;
   const activities = request.hosts?.activities ?? observeNodes(disk, context.request.nodes);
-  const running = nodesThatAre('running', activities);
-  const service: Service = canClearNodes(request)
-    ? serviceIn(state, activities)
-    : { kind: 'uniform' };
+  const facts = withOptions(situationFacts(state, activities, volumes), request);
+  const situation = situationOf(facts);
   const cluster = await survey(disk, review.observe(request, state), {
-    running,
-    stopped: service.kind === 'serving' ? service.stopped : [],
+    activities,
+    situation,
     snapshot: comparableWith(request, snapshot),
     kept: backups,
     runner,
@@ -179,20 +180,36 @@ async function readCopies(
   });
   requireLostNodes(request.without ?? [], snapshot, cluster);
   // A growing copy can show that a node runs after all.
-  if (service.kind === 'serving' && snapshot && cluster.running.length === running.length) {
+  if (
+    situation.kind === 'serving' &&
+    snapshot &&
+    cluster.running.length === situation.running.length
+  ) {
     const first = { cluster, state: { ...state, snapshot } };
-    return { service, ...(await confirmWhileServing({ ...context, peers: service }, first)) };
+    return {
+      situationFacts: facts,
+      ...(await confirmWhileServing({ ...context, peers: situation }, first)),
+    };
   }
   const confirmed = await confirmFindings(
     { ...context, request, snapshot, usesRaft: raft !== null },
     cluster,
   );
-  return { service, state, live: null, ...confirmed };
+  const latest = { ...facts, activities: withWriters(activities, cluster.seenRunning) };
+  return { situationFacts: latest, state, live: null, ...confirmed };
 }
 
-/** A verdict on a stopped node needs every segment of every node, read now. Inventory files do not show who runs. */
-function canClearNodes({ running, segments, inventories = [], hosts }: DiagnoseRequest): boolean {
-  return running !== true && !segments && (hosts?.failures ?? inventories).length === 0;
+function withOptions(facts: SituationFacts, request: DiagnoseRequest): SituationFacts {
+  const { running, segments, inventories = [], hosts, without = [] } = request;
+  // Advice for running nodes needs every segment of every node, read now. Inventory files do not show who runs.
+  const isPartial = segments !== undefined || (!hosts && inventories.length > 0);
+  return {
+    ...facts,
+    ...(isPartial && { evidence: 'partial' }),
+    hasFailedHost: Boolean(hosts?.failures.length),
+    assumesRunning: running === true,
+    without,
+  };
 }
 
 function requireLostNodes(

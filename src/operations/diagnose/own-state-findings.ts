@@ -58,7 +58,7 @@ export async function findHidden(
   );
   if (own.kind === 'absent' || names.length === 0 || !isComparable(request, cluster))
     return { segments: [], fileless: [] };
-  const { readings } = await reread(context, names, own.snapshot, false);
+  const { readings } = await reread(context, { segments: names, readsRaft: false }, own.snapshot);
   const hidden = { segments: [] as string[], fileless: [] as FilelessSegment[] };
   for (const [name, { facts, preview }] of readings) {
     const entry = own.snapshot.byName.get(name);

@@ -8,7 +8,7 @@ import type { SegmentReading } from '../../policy/assess/running-copies.js';
 import { withoutPositions } from '../../policy/metadata/consumer-gaps.js';
 import { examineStream } from '../compare/compare.js';
 import { factsOf } from './observations.js';
-import type { DiagnoseRequest } from './survey.js';
+import type { DiagnoseRequest, SurveyScope } from './survey.js';
 
 export interface RereadContext {
   readonly disk: Disk;
@@ -39,15 +39,15 @@ export function comparableWith(
  * Reads some segments again: from the log directories, through the agents, or from the unchanged
  * inventory files.
  *
- * @param readsRaft whether to replay the Raft state again and use it instead of `snapshot`. If the
+ * @param scope with `readsRaft`, the Raft state is replayed again and used instead of `snapshot`. If the
  *   replay fails, as it can while a node replaces its Raft files, `snapshot` is used.
  */
 export function reread(
   { disk, request, runner }: RereadContext,
-  segments: readonly string[],
+  scope: SurveyScope,
   snapshot: Snapshot,
-  readsRaft: boolean,
 ): Promise<Rereading> {
+  const { segments, readsRaft } = scope;
   const read = async (source: DiagnoseRequest): Promise<Rereading> => {
     const { nodes, inventories = [], metadata, state, ignoreFormat, without = [], hosts } = source;
     const replay = (): Snapshot | null =>
@@ -75,7 +75,5 @@ export function reread(
     );
     return { snapshot: current, readings };
   };
-  return (
-    request.resurvey?.({ segments, readsRaft }, read) ?? read({ ...request, state: undefined })
-  );
+  return request.resurvey?.(scope, read) ?? read({ ...request, state: undefined });
 }

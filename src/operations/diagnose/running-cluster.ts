@@ -14,6 +14,9 @@ import { readingsOf, withoutProblemsOf } from './survey-updates.js';
 import { liveSegmentOf } from '../../policy/rejoin/live-segment.js';
 import { isCatchingUp } from '../../policy/rejoin/peer-faults.js';
 import { spotCheck } from './spot-checks.js';
+import type { SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
+import { offsetsToCompare } from '../../policy/rejoin/judge-segment.js';
+import { soleFaultOf, type SoleFault } from '../../policy/rejoin/sole-fault.js';
 
 /** The pause before each later reading. Only nodes that are known to run get more than one. */
 export const PAUSES_MS = [0, 100, 400, 1000];
@@ -23,8 +26,10 @@ export interface RunningState {
   readonly assumedRunning: readonly string[];
   /** Active segments with normal replication lag. */
   readonly lagging: readonly string[];
-  /** With `--running`: the unhealthy segments that the server completes or trims by itself. */
+  /** If every node runs: the unhealthy segments that the server completes or trims by itself. */
   readonly catchingUp: ReadonlySet<string>;
+  /** If every node runs: by segment, the fault that the stop of one node can correct. */
+  readonly soleFaults: ReadonlyMap<string, SoleFault>;
   /** Active segments whose followers are fenced, as they are during a failover. */
   readonly failingOver: readonly string[];
   /** Healthy segments that were opened, sealed or deleted after the metadata was read. */
@@ -45,9 +50,13 @@ interface ConfirmContext extends RereadContext {
 /** Returns the survey without the findings that the activity of running nodes explains. */
 export async function confirmFindings(
   context: ConfirmContext,
-  survey: Survey,
+  first: Survey,
 ): Promise<RunningState & { readonly cluster: Survey }> {
-  const { verdicts, latest, seenRunning } = await rereadSuspects(context, survey);
+  const snapshot = first.running.length === first.nodes.size ? context.snapshot : null;
+  const { survey, exact } = snapshot
+    ? await compareExactly(context, first, snapshot)
+    : { survey: first, exact: [] };
+  const { verdicts, latest, seenRunning } = await rereadSuspects(context, survey, exact);
   const isExplained = ({ segment }: ComparedFacts): boolean =>
     verdicts.get(segment)?.kind === 'explained';
   const explained = survey.unhealthy.filter(isExplained);
@@ -78,7 +87,7 @@ export async function confirmFindings(
     lagging: explained.flatMap((facts) =>
       hasLag(facts) && changeOf(facts.segment) === null ? facts.segment : [],
     ),
-    catchingUp: new Set(await catchingUpIn(context, cluster, latest)),
+    ...judgeRunning(cluster, snapshot, latest),
     failingOver: [...verdicts].flatMap(([name, verdict]) =>
       verdict.kind === 'explained' && verdict.isFailingOver ? name : [],
     ),
@@ -90,25 +99,55 @@ export async function confirmFindings(
   };
 }
 
-/** @param latest the segments that were read again. */
-async function catchingUpIn(
-  context: ConfirmContext,
-  cluster: Survey,
-  latest: ReadonlyMap<string, ComparedFacts>,
-): Promise<string[]> {
-  const { request, snapshot } = context;
-  if (!snapshot || request.running !== true) return [];
+/** Answers the questions that digests leave open, so that remote copies get the same advice as local ones. */
+async function compareExactly(context: ConfirmContext, first: Survey, snapshot: Snapshot) {
   // Any node may have just returned, so every copy is compared like that of a stopped node.
-  const checked = await spotCheck(context, cluster, { snapshot, running: [] });
-  return readingsOf(checked.cluster).flatMap((reading) => {
-    const { segment, primary, notSupplied } = reading.facts;
-    const live = notSupplied.length === 0 && liveSegmentOf(reading, snapshot, cluster.running);
-    const laterEnd = primary === null ? null : latest.get(segment)?.copies.get(primary)?.nextOffset;
-    return live && isCatchingUp(live, laterEnd ?? null) ? segment : [];
-  });
+  const { cluster } = await spotCheck(context, first, { snapshot, running: [] });
+  const complete = readingsOf(cluster).filter(
+    ({ facts }) => facts.control && facts.notSupplied.length === 0,
+  );
+  const exact = complete.flatMap((reading) => offsetsToCompare(reading, []));
+  if (exact.length === 0 || !context.request.resurvey) return { survey: cluster, exact: [] };
+  const segments = [...new Set(exact.map(({ segment }) => segment))];
+  const { readings } = await reread(context, { segments, exact, readsRaft: false }, snapshot);
+  const repairPreviews = new Map(cluster.repairPreviews);
+  for (const [segment, { preview, hasErrors }] of readings)
+    if (!hasErrors) repairPreviews.set(segment, preview);
+  return { survey: { ...cluster, repairPreviews }, exact };
 }
 
-async function rereadSuspects(context: ConfirmContext, survey: Survey) {
+/**
+ * @param snapshot `null` unless every node runs.
+ * @param latest the segments that were read again.
+ */
+function judgeRunning(
+  cluster: Survey,
+  snapshot: Snapshot | null,
+  latest: ReadonlyMap<string, ComparedFacts>,
+): Pick<RunningState, 'catchingUp' | 'soleFaults'> {
+  const catchingUp = new Set<string>();
+  const soleFaults = new Map<string, SoleFault>();
+  for (const reading of readingsOf(cluster)) {
+    const { segment, primary, notSupplied } = reading.facts;
+    const live =
+      snapshot && notSupplied.length === 0 && liveSegmentOf(reading, snapshot, cluster.running);
+    if (!live) continue;
+    const laterEnds = new Map<string, bigint>();
+    for (const [node, { nextOffset }] of latest.get(segment)?.copies ?? [])
+      if (nextOffset !== null) laterEnds.set(node, nextOffset);
+    if (isCatchingUp(live, primary === null ? null : (laterEnds.get(primary) ?? null)))
+      catchingUp.add(segment);
+    const fault = soleFaultOf(live, laterEnds);
+    if (fault) soleFaults.set(segment, fault);
+  }
+  return { catchingUp, soleFaults };
+}
+
+async function rereadSuspects(
+  context: ConfirmContext,
+  survey: Survey,
+  exact: readonly SegmentOffsetRange[],
+) {
   const { request, snapshot, usesRaft } = context;
   const verdicts = new Map<string, SuspectVerdict>();
   const latest = new Map<string, ComparedFacts>();
@@ -142,12 +181,12 @@ async function rereadSuspects(context: ConfirmContext, survey: Survey) {
     if (pause > 0) await sleep(pause);
     const next = rules.nextReading(suspects, pause > 0);
     const segments = [...next.segments, ...fileless];
-    const { snapshot: current, readings } = await reread(
-      context,
+    const scope = {
       segments,
-      next.snapshot,
-      next.readsRaft,
-    );
+      readsRaft: next.readsRaft,
+      exact: exact.filter(({ segment }) => segments.includes(segment)),
+    };
+    const { snapshot: current, readings } = await reread(context, scope, next.snapshot);
     for (const [name, { facts }] of readings) latest.set(name, facts);
     const rolls = rules.findRolls(latest);
     for (const first of suspects) {

@@ -60,6 +60,22 @@ export function segmentFindings(
   };
 }
 
+/** Describes the segments as they will be once the faulty node is stopped. The lag of its peers needs no repair. */
+export function withSoleFaults(
+  segments: readonly SegmentDiagnosis[],
+  node: string,
+  { cluster, soleFaults }: Examination,
+): SegmentDiagnosis[] {
+  const readings = new Map(readingsOf(cluster).map((one) => [one.facts.segment, one]));
+  return segments.map((diagnosis) => {
+    const { segment } = diagnosis;
+    const [reading, fault] = [readings.get(segment), soleFaults.get(segment)];
+    if (!reading || fault?.node !== node) return diagnosis;
+    const judgement = { ...NO_FINDINGS, obstacles: [{ ...fault, segment }] };
+    return diagnoseLiveSegment(reading, judgement, [node]) ?? diagnosis;
+  });
+}
+
 /** Divides the dangerous leftovers into those to remove, and those that only get a warning. */
 function splitDangerous({ cluster, dangerous, boot }: Examination) {
   const expired: SegmentDiagnosis[] = [];
@@ -103,6 +119,7 @@ function rejoinOf({
     readings: readingsOf(cluster),
     hasVolumeFault: volumeFaults.length > 0,
     stranded: strandedNodes(start),
+    unwritable: start.unwritable ?? [],
   });
 }
 

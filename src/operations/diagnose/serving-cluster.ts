@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { jsonLine } from '../../basics/json-output.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { readClusterState, type ClusterState } from '../../engine/cluster/cluster-state.js';
-import { observeNodes, serviceIn } from '../../engine/cluster/running-nodes.js';
+import { observeNodes, situationFacts } from '../../engine/cluster/running-nodes.js';
 import { hasLag, type SegmentReading } from '../../policy/assess/running-copies.js';
 import type { SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
 import type { LiveFindings } from '../../policy/rejoin/decide-rejoin.js';
@@ -19,7 +19,7 @@ import {
 } from '../../policy/rejoin/judge-segment.js';
 import { endOfLongest, liveSegmentOf, peersIn } from '../../policy/rejoin/live-segment.js';
 import { changedSegments, isSuperseded } from '../../policy/rejoin/metadata-changes.js';
-import type { ServingPeers } from '../../policy/rejoin/serving-peers.js';
+import { situationOf, type ServingPeers, type Situation } from '../../policy/rejoin/situation.js';
 import { VERDICT_OF } from '../../policy/rejoin/verdicts.js';
 import type { MetadataReview } from './metadata-review.js';
 import { comparableWith, type RereadContext } from './reread.js';
@@ -29,7 +29,7 @@ import { survey, type DiagnoseRequest, type Survey } from './survey.js';
 import { spotCheck } from './spot-checks.js';
 
 export interface ServingContext extends RereadContext {
-  readonly peers: ServingPeers;
+  readonly peers: Situation;
   readonly review: MetadataReview;
   /** Backup directories by segment. */
   readonly backups: ReadonlyMap<string, readonly string[]>;
@@ -136,15 +136,15 @@ function readAgain(
     const activities = source.hosts?.activities ?? observeNodes(disk, source.nodes);
     const nodes = source.nodes.filter(({ node }) => cluster.nodes.has(node));
     const { snapshot, ...rest } = readClusterState(disk, source, nodes);
-    const service = serviceIn(rest, activities);
-    if (!snapshot || service.kind !== 'serving' || service.running.join() !== peers.running.join())
-      return null;
+    const { inventories = [], metadata, hosts, ignoreFormat, without = [] } = source;
+    const { kind, running } = situationOf({ ...situationFacts(rest, activities), without });
+    if (!snapshot || kind !== 'serving' || running.join() !== peers.running.join()) return null;
     const state = { ...rest, snapshot };
     if (names.size === 0) return { cluster, state };
-    const { inventories = [], metadata, hosts, ignoreFormat } = source;
-    const part = { nodes, inventories, metadata, hosts, ignoreFormat, segments };
+    const part = { without, nodes, inventories, metadata, hosts, ignoreFormat, segments };
     const later = await survey(disk, review.observe(part, state), {
-      ...peers,
+      situation: peers,
+      activities,
       snapshot: comparableWith(source, snapshot),
       kept: backups,
       runner,
@@ -172,6 +172,7 @@ function withoutNormalWork(
     assumedRunning: [],
     lagging: cluster.unhealthy.filter(hasLag).map(({ segment }) => segment),
     catchingUp: new Set(),
+    soleFaults: new Map(),
     failingOver: readingsOf(cluster).flatMap(({ facts, preview }) =>
       preview.fencedFollowers ? facts.segment : [],
     ),

@@ -25,7 +25,7 @@ import { readAnswer } from '../../engine/runtime/stream.js';
 import type { LocatedSegment } from './recheck.js';
 import { Placement, factsOf, writingNodes } from './observations.js';
 import { RangeGaps, type RangeGap } from '../../policy/metadata/range-gaps.js';
-import type { Activities } from '../../policy/rejoin/serving-peers.js';
+import { nodesThatAre, type Activities, type Situation } from '../../policy/rejoin/situation.js';
 import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
 import type { NodeVolume } from '../../policy/start/assess-volumes.js';
 import type { StateSources } from '../../engine/cluster/cluster-state.js';
@@ -35,6 +35,8 @@ export interface HostFacts {
   /** The hash algorithm of the inventories. */
   readonly algorithm: string;
   readonly activities: Activities;
+  /** The nodes to which `--sudo` applies. */
+  readonly sshNodes: readonly string[];
   readonly volumes: readonly NodeVolume[];
   /** Paths start with `NODE:`. */
   readonly raftNodes: ReadonlyMap<string, RaftNode>;
@@ -150,10 +152,9 @@ export interface Survey extends Pick<
 }
 
 interface SurveyContext {
-  /** The nodes that were seen running before the survey. */
-  readonly running: readonly string[];
-  /** The nodes whose peers serve. Their stray copies are judged too, even if an offline repair would leave them. */
-  readonly stopped: readonly string[];
+  /** Both as of the start of the survey. */
+  readonly activities: Activities;
+  readonly situation: Situation;
   readonly snapshot: Snapshot | null;
   readonly kept: ReadonlyMap<string, readonly string[]>;
   readonly runner: JobRunner;
@@ -164,10 +165,12 @@ interface SurveyContext {
 export async function survey(
   disk: Disk,
   request: DiagnoseRequest,
-  { running, stopped, snapshot, kept, runner, progress }: SurveyContext,
+  { activities, situation, snapshot, kept, runner, progress }: SurveyContext,
 ): Promise<Survey> {
   const { nodes: roots, inventories = [], without = [], segments } = request;
-  const seenRunning = new Set(running);
+  const seenRunning = new Set(nodesThatAre('running', activities));
+  // The stray copies of a returning node are judged too, even if an offline repair would leave them.
+  const stopped = situation.kind === 'serving' ? situation.stopped : [];
   const heads: InventoryHead[] = [];
   const startedAt = Date.now();
   const placement = new Placement();
@@ -215,7 +218,10 @@ export async function survey(
     ),
     startedAt: comparison.takenAt ?? BigInt(startedAt),
     seenRunning,
-    running: [...nodes.keys()].filter((node) => request.running === true || seenRunning.has(node)),
+    running: [...nodes.keys()].filter(
+      (node) =>
+        seenRunning.has(node) || (request.running === true && !situation.down.includes(node)),
+    ),
     bareNodes,
     copyCounts: presence.copyCounts,
     emptyNodes: presence.emptyNodes(bareNodes, segments !== undefined),

@@ -118,7 +118,7 @@ export async function surveyHosts(
     inventories: scanned.flatMap(({ inventory, volume }) =>
       volume.log === 'absent' ? [] : inventory,
     ),
-    hosts: { ...factsOf(hosts, metadata), algorithm: algorithmOf(hashing), failures },
+    hosts: { ...factsOf(hosts, metadata, access), algorithm: algorithmOf(hashing), failures },
   };
   return {
     hosts,
@@ -219,9 +219,11 @@ export function requireSeparateVolumes(hosts: readonly SurveyedHost[]): void {
 function factsOf(
   hosts: readonly SurveyedHost[],
   { raftNodes }: ClusterMetadata,
+  access: ClusterRequest['hosts'],
 ): Omit<HostFacts, 'algorithm' | 'failures'> {
   return {
     activities: new Map(hosts.map(({ host, activity }) => [host.target.node, activity])),
+    sshNodes: [...access].flatMap(([node, way]) => ('ssh' in way ? node : [])),
     volumes: hosts.map(({ host, volume }) => ({
       ...volume,
       node: host.target.node,

@@ -1,7 +1,12 @@
 /* Gathers the facts from which `policy/next` decides the next command. */
 import type { Disk } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
-import { commandArgv, type Command } from '../../policy/common/command-call.js';
+import {
+  commandArgv,
+  withOptions,
+  type Command,
+  type CommandCall,
+} from '../../policy/common/command-call.js';
 import { DEFAULT_PLAN } from '../../policy/common/plan-defaults.js';
 import {
   adviseAfterDiagnosis,
@@ -18,7 +23,7 @@ import type { ClusterRequest } from '../hosts/survey-hosts.js';
 import { takesInventory } from '../../policy/runbook/step.js';
 import { unlessLocked } from '../diagnose/locked-cluster.js';
 import { guessTargets } from '../cluster/guess-targets.js';
-import { adviseRejoin } from '../../policy/next/after-rejoin.js';
+import { adviseRejoin, keepsServing } from '../../policy/next/after-rejoin.js';
 
 type Services = RemoteDefaults & { readonly disk: Disk };
 type AnyCluster = Omit<ClusterRequest, 'hosts'> & Partial<Pick<ClusterRequest, 'hosts'>>;
@@ -50,7 +55,7 @@ export function offeringPlan(
     const finalCheck = planCommands({ ...request, running: true }).check;
     return {
       ...diagnosis,
-      ...adviseRejoin({ steps: diagnosis.steps, onHost }),
+      ...adviseRejoin({ ...diagnosis, onHost, sudoCheck: sudoCheckOf(diagnosis, request) }),
       finalCheck,
     };
   }
@@ -74,9 +79,10 @@ export function offeringPlan(
   return isManual ? { ...advised, steps: diagnosis.steps } : advised;
 }
 
-/** Whether the steps bring stopped nodes back without a plan. */
-export function keepsServing({ rejoin }: Diagnosis): boolean {
-  return rejoin !== undefined && rejoin.verdict !== 'stop_cluster';
+function sudoCheckOf({ privileges }: Diagnosis, request: PlanInvocation): CommandCall | undefined {
+  return privileges === 'sudo'
+    ? withOptions(planCommands(request).check, [{ flag: '--sudo' }])
+    : undefined;
 }
 
 /** Like `offeringPlan`, but the steps remain the individual commands. */
@@ -97,7 +103,9 @@ export function withAdvice(
 ): Diagnosis {
   const { steps, running, without, inventoryRoots } = diagnosis;
   const inventoried = request.inventories?.length ? (inventoryRoots ?? []) : [];
+  const sudoCheck = diagnosis.unobservedNodes && sudoCheckOf(diagnosis, request);
   const advice = adviseAfterDiagnosis({
+    sudoCheck,
     ...outcome,
     steps,
     running,
@@ -107,7 +115,7 @@ export function withAdvice(
     targetsOf: (nodes) => guessTargets(services.disk, request, nodes, inventoried),
     onHost: (node, command) => commandOnNode(services, request, node, command),
   });
-  return unlessLocked({ ...diagnosis, ...advice });
+  return unlessLocked({ ...diagnosis, ...advice, ...(sudoCheck && { sudoCheck }) });
 }
 
 /** Turns a command for a node's host into one that the operator can run here. */

@@ -24,7 +24,8 @@ import { segmentsToBackUp } from '../../policy/plan/segment-outcome.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { BlockWriter } from './block-file.js';
 import { applying, keeping } from '../../policy/next/after-apply.js';
-import { keepsServing, offeringPlan, withAdvice, withWaysOn } from './advise.js';
+import { keepsServing } from '../../policy/next/after-rejoin.js';
+import { offeringPlan, withAdvice, withWaysOn } from './advise.js';
 import { keepingCall, planAdvice } from './plan-advice.js';
 import { applyCall, planCommands, type PlanInvocation } from './plan-commands.js';
 import { doubtedSegments, planContentsOf } from './plan-contents.js';
@@ -122,7 +123,7 @@ function withoutPlan(
   if (keepsServing(outline))
     return { ...noPlan, diagnosis: offeringPlan(controller, outline, request) };
   const steps = stepsWithPlan(
-    withStop(outline.steps, outline.running),
+    outline.situation ? withStop(outline.steps, outline.situation) : outline.steps,
     planCommands(request),
     null,
   );

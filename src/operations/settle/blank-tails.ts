@@ -5,9 +5,10 @@
 import { renderCopyKey } from '../../control-plane/copy-key.js';
 import type { Disk } from '../../disk/disk.js';
 import { judge, type Measured, type OverrunInputs } from '../../engine/assess/plan-overrun.js';
-import { observeNodes, serviceIn } from '../../engine/cluster/running-nodes.js';
+import { observeNodes, situationFacts } from '../../engine/cluster/running-nodes.js';
 import { probeIntegrity } from '../../policy/seal/integrity-probe.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
+import { situationOf } from '../../policy/rejoin/situation.js';
 
 /** Lists the copies on serving nodes that exceed the sealed size only by blank space. */
 export async function blankTailsOfPeers(
@@ -17,14 +18,19 @@ export async function blankTailsOfPeers(
 ): Promise<CopyName[]> {
   const { state, snapshot, supplied } = measurement;
   if (state.own.kind !== 'majority') return [];
-  const service = serviceIn(state, inputs.measured?.activities ?? observeNodes(disk, inputs.nodes));
-  if (service.kind !== 'serving') return [];
+  const facts = situationFacts(
+    state,
+    inputs.measured?.activities ?? observeNodes(disk, inputs.nodes),
+  );
+  // The given nodes can serve without the others, as they do after the loss of a host.
+  const { kind, running } = situationOf({ ...facts, replicas: [] });
+  if (kind !== 'serving') return [];
   const nodes = new Map(supplied.map((copies) => [copies.node, copies]));
   const failed = new Set(inputs.failed.map(renderCopyKey));
   const { unsettled } = probeIntegrity(snapshot, nodes, { ...inputs, failed });
   return judge(disk, inputs, measurement, ({ files }) =>
     unsettled.flatMap(({ replica, segment: { name, byteSize } }) => {
-      if (!service.running.includes(replica)) return [];
+      if (!running.includes(replica)) return [];
       const bytes =
         files
           .copiesOf(name)

@@ -37,7 +37,7 @@ import {
   type WorkItem,
 } from './settle-work.js';
 import { observeNodes } from '../../engine/cluster/running-nodes.js';
-import { nodesThatAre } from '../../policy/rejoin/serving-peers.js';
+import { nodesThatAre } from '../../policy/rejoin/situation.js';
 
 export interface SettleRequest extends SealCopiesOptions, Previewed {
   readonly inputs: OverrunInputs;

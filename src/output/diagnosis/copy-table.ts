@@ -23,6 +23,7 @@ import { NEED_TEXT, copyNeedText, paintNeed } from './needs.js';
 import { canFetch } from './metadata-text.js';
 import { usesPlan } from './plan-steps.js';
 import { rejoinAction } from './rejoin-text.js';
+import { hasLiveAdvice } from './situation-text.js';
 
 const columnsOf = (hasSeals: boolean): Column[] => [
   { head: 'SEGMENT', flexible: true, title: true },
@@ -60,15 +61,15 @@ export function renderCopies(
   plan: PlanEffects | null = null,
 ): string {
   // A remark counts the copies that a returning node fetches by itself.
+  const isLive = diagnosis.rejoin !== undefined || hasLiveAdvice(diagnosis);
   const copies = affectedCopies(diagnosis, plan).filter(
-    ({ copy }) => showAll || !diagnosis.rejoin || copy.need !== 'backfill',
+    ({ copy }) => showAll || !isLive || copy.need !== 'backfill',
   );
   if (copies.length === 0) return '';
   const isShort = showAll || copies.length <= SHOWN_COPIES;
   const bySegment = isShort ? copies.map((one) => [one]) : groupedBySegment(copies, diagnosis);
   const byNode = groupBy(copies, ({ state, action, copy }) => `${action} ${state} ${copy.node}`);
-  const isListed =
-    isShort || (!diagnosis.rejoin && bySegment.length <= SHOWN_ROWS && byNode.size > 1);
+  const isListed = isShort || (!isLive && bySegment.length <= SHOWN_ROWS && byNode.size > 1);
   const rows = [...(isListed ? bySegment : byNode.values())].map((group) =>
     rowOf(group, showAll, style),
   );

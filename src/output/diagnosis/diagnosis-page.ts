@@ -20,7 +20,8 @@ import { stepDocument } from './step-document.js';
 import { shownStep, stepText, stepsTitle, withPrerequisites } from './step-text.js';
 import { nextWithTemplates, stepsWithTemplates } from './template-text.js';
 import { renderCommand } from '../../policy/common/command-call.js';
-import type { Rejoin } from '../../policy/rejoin/decide-rejoin.js';
+import { keepsServing } from '../../policy/next/after-rejoin.js';
+import { WITH_SUDO } from '../../policy/next/after-diagnosis.js';
 import { sentenceList } from '../words.js';
 import { CHECK_AFTER_START } from './rejoin-text.js';
 
@@ -68,37 +69,51 @@ export function diagnosisParts(
   return {
     verdict: headline(diagnosis, style),
     rows:
-      (isLocked || isFollowUp) && !copies
+      (isLocked || isFollowUp || isUnobserved(diagnosis)) && !copies
         ? ''
         : renderCopies(diagnosis, copies, style, plan?.effects),
     exceptions: age + (isLocked ? '' : renderFindings(diagnosis, style, plan)),
-    next:
-      diagnosis.rejoin && diagnosis.rejoin.verdict !== 'stop_cluster'
-        ? renderRejoinSteps(diagnosis, diagnosis.rejoin, showsSteps === true, style)
-        : (start && paragraphs([start], style)) +
-          (isLocked || showsSteps === true || !next
-            ? renderSteps(stepsWithTemplates(diagnosis), style)
-            : joinSections([
-                renderOperatorSteps(diagnosis, style) +
-                  paragraphs(stagedStartHints(diagnosis), style),
-                renderNext(
-                  nextWithTemplates(diagnosis),
-                  style,
-                  diagnosis.operatorSteps?.some(does('rejoin')),
-                ),
-              ])),
+    next: keepsServing(diagnosis)
+      ? renderRejoinSteps(diagnosis, showsSteps === true, style)
+      : renderSudoCheck(diagnosis, showsSteps === true, style) +
+        (start && paragraphs([start], style)) +
+        (isLocked || showsSteps === true || !next
+          ? renderSteps(stepsWithTemplates(diagnosis), style)
+          : joinSections([
+              renderOperatorSteps(diagnosis, style) +
+                paragraphs(stagedStartHints(diagnosis), style),
+              renderNext(
+                nextWithTemplates(diagnosis),
+                style,
+                diagnosis.operatorSteps?.some(does('rejoin')),
+              ),
+            ])),
   };
+}
+
+/** The findings then assume stopped nodes, and most of them are normal for running ones. */
+function isUnobserved({ steps }: Diagnosis): boolean {
+  return steps.some(does('observe_nodes'));
+}
+
+/** Empty if the page shows that command among the next ones. */
+function renderSudoCheck(
+  { sudoCheck, next = [] }: Diagnosis,
+  showsSteps: boolean,
+  style: Style,
+): string {
+  if (!sudoCheck || (next[0]?.reason === WITH_SUDO && !showsSteps)) return '';
+  return paragraphs([WITH_SUDO], style) + indented([renderCommand(sudoCheck)]);
 }
 
 /** The next command with its undo, or the steps if the operator has more to do than to run it. */
 function renderRejoinSteps(
-  { steps, operatorSteps = steps, next = [], finalCheck }: Diagnosis,
-  { stopped }: Rejoin,
+  { steps, operatorSteps = steps, next = [], finalCheck, rejoin }: Diagnosis,
   showsSteps: boolean,
   style: Style,
 ): string {
-  if (operatorSteps.every(does('start', 'check')) && finalCheck) {
-    const start = `Start ${sentenceList(stopped)}. ${CHECK_AFTER_START}:`;
+  if (operatorSteps.every(does('start', 'check')) && finalCheck && rejoin) {
+    const start = `Start ${sentenceList(rejoin.stopped)}. ${CHECK_AFTER_START}:`;
     return paragraphs([start], style) + indented([renderCommand(finalCheck)]);
   }
   if (showsSteps || next.length === 0) return renderSteps(operatorSteps, style);
@@ -106,7 +121,7 @@ function renderRejoinSteps(
     .flatMap((step) => shownStep(step).choices)
     .map(({ text, commands }) => paragraphs([text], style) + indented(commands));
   const corrections = operatorSteps.filter(
-    (step) => !does('set_aside', 'settle', 'diagnose')(step),
+    (step) => !does('set_aside', 'settle', 'reindex', 'observe_nodes', 'diagnose')(step),
   );
   return paragraphs(corrections.map(stepText), style) + renderNext(next, style) + undos.join('');
 }
@@ -121,7 +136,9 @@ function renderFindings(diagnosis: Diagnosis, style: Style, plan?: PlanText): st
   );
   const ban = offeredBan(diagnosis.steps);
   const text = [
-    renderLosses({ ...diagnosis, segments }, style, plan !== undefined),
+    isUnobserved(diagnosis)
+      ? ''
+      : renderLosses({ ...diagnosis, segments }, style, plan !== undefined),
     // A plan lists them itself.
     plan ? '' : renderOwnUnproven(diagnosis, style),
     paragraphs([...remarksOf(diagnosis), ...(ban === null ? [] : [ban])], style),
@@ -245,6 +262,7 @@ export function diagnosisDocument(diagnosis: Diagnosis): object {
 export function clusterDocument({
   running,
   assumedRunning,
+  unobservedNodes,
   stoppedNodes,
   without,
   lagging,
@@ -273,6 +291,7 @@ export function clusterDocument({
   return {
     running,
     ...(assumedRunning && { assumedRunning }),
+    ...(unobservedNodes && { unobservedNodes }),
     ...(stoppedNodes && { stoppedNodes }),
     without,
     lagging,

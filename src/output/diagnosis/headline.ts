@@ -7,7 +7,7 @@ import { raftVerdict, startWarning } from './start-text.js';
 import { shortList, upperFirst } from '../words.js';
 import { does, correctsLayout } from '../../policy/runbook/step.js';
 import { rejoinVerdict } from './rejoin-text.js';
-import { nodesIn } from '../../policy/start/decide-start.js';
+import { situationHeadline } from './situation-text.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
 import { ignoredLeftovers } from './remarks.js';
 
@@ -22,6 +22,12 @@ export interface Headline {
 const MAX_LISTED_HOSTS = 3;
 
 export function headlineOf(diagnosis: Diagnosis): Headline {
+  const findings = findingsHeadline(diagnosis);
+  const advice = situationHeadline(diagnosis, findings.verdict);
+  return { ...findings, ...advice, ...(findings.tone === 'lost' && { tone: 'lost' }) };
+}
+
+function findingsHeadline(diagnosis: Diagnosis): Headline {
   const { summary, segments, rejoin } = diagnosis;
   // Nothing is checked in a segment that is presumed expired.
   const total = count(summary.segments - ignoredLeftovers(diagnosis).length, 'segment');
@@ -96,11 +102,6 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
     );
   if (summary.isHealthy && diagnosis.reusableLeftovers)
     return inconclusive(`Nothing to repair in ${total}, but the name of a leftover can be reused`);
-  const unseen = nodesWithClosedWal(diagnosis);
-  if (summary.isHealthy && unseen.length > 0)
-    return inconclusive(
-      `Nothing to repair in ${total}, but ${shortList(unseen, MAX_LISTED_HOSTS)} may not be running`,
-    );
   if (summary.isHealthy)
     return {
       tone: 'good',
@@ -119,12 +120,6 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
   if (errors.length === 0 && steps.length > 0)
     return inconclusive(`No corruption in ${total}; whether any records are missing is not known`);
   return inconclusive(`No problems found in ${total}${errorSuffix(errors)}`);
-}
-
-/** The nodes that are only assumed to run, although their Raft WAL was found and their peers are seen to run. */
-function nodesWithClosedWal({ running, assumedRunning = [], start }: Diagnosis): string[] {
-  if (!start || assumedRunning.length === running.length) return [];
-  return nodesIn(start, 'intact').filter((node) => assumedRunning.includes(node));
 }
 
 function failedHostsText({ steps }: Diagnosis): string | null {

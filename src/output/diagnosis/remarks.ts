@@ -28,6 +28,7 @@ import { excludedNodeWarnings } from './step-text.js';
 import { rejoinRemarks } from './rejoin-text.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
 import { expiredSentences } from '../expiry-text.js';
+import { situationRemarks } from './situation-text.js';
 
 const MAX_LISTED_BACKUPS = 3;
 
@@ -176,8 +177,7 @@ export function nodeRemarks(diagnosis: Diagnosis): string[] {
     ...filelessRemarks(diagnosis),
     ...tornRemarks(diagnosis),
   ];
-  // The headline of a verdict names the running nodes.
-  remarks.push(...(rejoin ? [] : runningRemarks(diagnosis)), ...rejoinRemarks(diagnosis));
+  remarks.push(...(rejoin ? rejoinRemarks(rejoin, diagnosis) : situationRemarks(diagnosis)));
   if (lagging.length > 0 && !rejoin)
     remarks.push(
       `The copies of ${count(lagging.length, 'active segment')} end at different offsets, which is normal while nodes are writing.`,
@@ -194,16 +194,6 @@ export function nodeRemarks(diagnosis: Diagnosis): string[] {
   return steps.some(({ kind }) => kind === 'start')
     ? remarks
     : [...remarks, ...excludedNodeWarnings(without)];
-}
-
-function runningRemarks({ running, assumedRunning = [] }: Diagnosis): string[] {
-  const knownNodes = running.filter((node) => !assumedRunning.includes(node));
-  const remarks = knownNodes.length > 0 ? [`Running: ${sentenceList(knownNodes)}.`] : [];
-  if (assumedRunning.length > 0)
-    remarks.push(
-      `Assumed to be running: ${sentenceList(assumedRunning)}. No open Raft WAL, open log file or growing copy confirms this. If the nodes are stopped, diagnose again without --running before you start them.`,
-    );
-  return remarks;
 }
 
 /** The messages of the errors that `nodeRemarks` does not cover. */

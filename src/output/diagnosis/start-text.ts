@@ -31,8 +31,9 @@ function startText(step: Step<'start'>): string {
 
 /** What applies to the first nodes that start. */
 function startConditions(step: Step<'start'>): string[] {
-  const { keepStopped, keepRunning, reportOnlySweep, assumesRaftState } = step;
+  const { keepStopped, keepRunning, reportOnlySweep, assumesRaftState, assumesStopped } = step;
   return [
+    ...(assumesStopped ? ['Do this only if no node is running, which could not be checked.'] : []),
     ...(keepStopped ? [`Keep ${sentenceList(keepStopped)} stopped.`] : []),
     ...(reportOnlySweep
       ? [

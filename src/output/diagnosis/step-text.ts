@@ -34,6 +34,7 @@ import type { StepPhrases, StepTexts } from './step-phrases.js';
 import { WAIT_FOR_LOCK } from '../../policy/next/candidates.js';
 import { CHECK_AFTER_START, REJOIN_TEXT } from './rejoin-text.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
+import { SITUATION_TEXT } from './situation-text.js';
 
 const UNLESS_RECONSTRUCTED = 'Records that can be reconstructed are restored instead.';
 /** The number of list items to show in a sentence. JSON output has the full lists. */
@@ -44,10 +45,7 @@ const TEXT_OF: StepTexts = {
   ...PLAN_STEP_TEXT,
   ...START_TEXT,
   ...REJOIN_TEXT,
-  stop: ({ obstacles }, { nodes }) =>
-    obstacles
-      ? `Stop all nodes. ${obstacles.join('. ')}.`
-      : `Stop ${nodes} and all other running nodes. A copy cannot be changed while its node is running.`,
+  ...SITUATION_TEXT,
   first_inventory: (step) =>
     `Take an inventory (adjust the log directory if necessary)${fetchText(step)}. ` +
     'This node may have the only copy of some records, which starting the nodes could discard.',

@@ -44,6 +44,8 @@ export interface NextFacts {
   /** What the last plan could not resolve. If there are any, planning again without one would change nothing. */
   readonly decisions: readonly Remedy[];
   readonly running: readonly string[];
+  /** The same diagnosis with `--sudo`, if that would show which nodes run. */
+  readonly sudoCheck?: CommandCall | undefined;
   readonly without: readonly string[];
   /** The nodes that are known only from inventory files. */
   readonly inventoried: readonly string[];
@@ -60,11 +62,13 @@ export interface Advice {
   readonly templates?: Templates;
 }
 
+export const WITH_SUDO = 'To see which nodes run, diagnose with --sudo.';
+
 export function adviseAfterDiagnosis(facts: NextFacts): Advice {
   const { steps, commands, after } = facts;
   const absent = steps.filter(asksForNode).flatMap(({ nodes }) => nodes);
   const unblocking = blockedBy(absent, facts);
-  const candidates = unblocking ?? waysOn(facts);
+  const candidates = unblocking ?? withSudoFirst(waysOn(facts), facts);
   const next = rank(candidates, after === 'plan' ? commands.diagnose([]) : null);
   if (next.length === 0) return { next, operatorSteps: steps };
   const isFetched = candidates.some(({ commands }) => commands.some(isFetch));
@@ -74,6 +78,13 @@ export function adviseAfterDiagnosis(facts: NextFacts): Advice {
       : uncoveredSteps(facts, isFetched);
   const operatorSteps = renumbered(remaining);
   return { next, operatorSteps, ...(!unblocking && { templates: templatesOf(facts) }) };
+}
+
+/** The other commands assume that the nodes are stopped. */
+function withSudoFirst(candidates: Candidate[], { sudoCheck }: NextFacts): Candidate[] {
+  return sudoCheck && candidates.length > 0
+    ? [lossless([sudoCheck], WITH_SUDO), ...candidates]
+    : candidates;
 }
 
 function templatesOf({ steps, commands, planned, decisions }: NextFacts): Templates {
@@ -114,7 +125,7 @@ function blockedBy(absent: readonly string[], facts: NextFacts): Candidate[] | n
   if (isUnreachable(steps))
     return [
       lossless(
-        [plan],
+        [running.length > 0 ? commands.check : plan],
         running.length > 0
           ? 'Stop no node yet. Once every host answers, diagnose again.'
           : 'Once every host answers, plan the repair.',
@@ -341,7 +352,7 @@ function fetching(facts: NextFacts): Candidate[] {
  *
  * @param isFetched a next command fetches the metadata and diagnoses again.
  */
-function uncoveredSteps({ steps, after, inventoried }: NextFacts, isFetched: boolean) {
+function uncoveredSteps({ steps, after, inventoried, running }: NextFacts, isFetched: boolean) {
   if (inventoried.length > 0) return steps;
   // An operator who has applied a plan without a rebuild has chosen the staged start.
   const isStaged = after === 'apply' && steps.some(({ kind }) => kind === 'start');
@@ -356,7 +367,8 @@ function uncoveredSteps({ steps, after, inventoried }: NextFacts, isFetched: boo
   const isCovered = ({ kind, action, choices }: Step): boolean =>
     action === 'create_plan' ||
     action === 'apply_plan' ||
-    (kind === 'diagnose' && !(isUnreachable(steps) ? after === 'plan' : choices)) ||
+    (kind === 'diagnose' &&
+      !(isUnreachable(steps) ? after === 'plan' && running.length === 0 : choices)) ||
     (kind === 'check' && !isStaged);
   const keepsChoices = ({ kind, action }: Step): boolean =>
     action === 'keep_stopped' || (kind === 'diagnose' && !isUnreachable(steps));

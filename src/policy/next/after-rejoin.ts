@@ -1,12 +1,36 @@
-/* Decides the next command while the peers of the stopped nodes keep serving. Such a cluster would outdate a plan. */
+/* Decides the next command while the cluster keeps serving. Such a cluster would outdate a plan. */
 import { count, sentenceList } from '../../basics/counting.js';
 import { does, type Choice, type Step } from '../runbook/step.js';
-import { correctionOf, runnable, type Advice, type NextFacts } from './after-diagnosis.js';
+import {
+  WITH_SUDO,
+  correctionOf,
+  runnable,
+  type Advice,
+  type NextFacts,
+} from './after-diagnosis.js';
 import { rank } from './candidates.js';
 import { renumbered } from '../runbook/step-list.js';
+import type { Rejoin } from '../rejoin/decide-rejoin.js';
+import type { Situation } from '../rejoin/situation.js';
+
+interface Outcome {
+  readonly situation?: Situation;
+  readonly rejoin?: Rejoin;
+  readonly steps: readonly Step[];
+}
+
+/** Whether the steps go on without a plan. An earlier finding, such as a forbidden start, can replace those of the situation. */
+export function keepsServing({ situation, rejoin, steps }: Outcome): boolean {
+  if (rejoin) return rejoin.verdict !== 'stop_cluster';
+  if (situation?.kind === 'stop_one') return steps.some(does('stop'));
+  if (situation?.kind === 'stale_metadata') return steps.some(does('omit_metadata'));
+  return steps.some(does('observe_nodes'));
+}
 
 /** `operatorSteps` has every step, with commands that the operator can run on this host. */
-export function adviseRejoin(facts: Pick<NextFacts, 'steps' | 'onHost'>): Advice {
+export function adviseRejoin(
+  facts: Pick<NextFacts, 'steps' | 'onHost' | 'without' | 'sudoCheck'>,
+): Advice {
   const here = <T extends Step | Choice>(one: T): T => ({
     ...one,
     host: null,
@@ -17,10 +41,21 @@ export function adviseRejoin(facts: Pick<NextFacts, 'steps' | 'onHost'>): Advice
     (step) => ({ ...here(step), choices: (step.choices ?? []).map(here) }),
   );
   const work = operatorSteps.filter(({ kind }) => kind !== 'diagnose');
+  const repeating = (reason: string): Advice => {
+    const commands = operatorSteps
+      .filter(does('reindex', 'diagnose'))
+      .flatMap((step) => step.commands);
+    return { next: rank([{ commands, dataLoss: false, reason }], null), operatorSteps };
+  };
+  const stop = work.find(does('stop'));
+  const reindex = work.some(does('reindex')) ? 'rebuild its bad indexes and ' : '';
+  if (stop)
+    return repeating(`Once ${sentenceList(stop.nodes)} is stopped, ${reindex}diagnose again.`);
+  if (facts.sudoCheck && work.some(does('observe_nodes'))) return repeating(WITH_SUDO);
   const actions = work.flatMap((step) => actionOf(step) ?? []);
   if (work.length === 0 || actions.length < work.length) return { next: [], operatorSteps };
-  // `settle` ends with the command for the next diagnosis.
-  const settles = work.some(does('settle'));
+  // `settle` ends with the command for the next diagnosis, but does not know which nodes are lost.
+  const settles = work.some(does('settle')) && facts.without.length === 0;
   const commands = (settles ? work : operatorSteps).flatMap((step) => step.commands);
   const dataLoss = work.some((step) => step.action === 'set_aside' && step.removesData);
   // Unlike `settle`, `mv` does not refuse a running node.

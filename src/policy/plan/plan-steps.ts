@@ -26,6 +26,7 @@ import {
 import { StepList } from '../runbook/step-list.js';
 import { historyOptions } from './actions.js';
 import type { UnresolvedSegment } from './plan.js';
+import { mayBeServing, type Situation } from '../rejoin/situation.js';
 
 export interface PlanCommands {
   /** The options that make `diagnose` write the plan, including the choices made so far. */
@@ -62,16 +63,20 @@ export function offersPlaceholders({ kind, choices = [] }: Step): boolean {
 
 /** Whether the operator must first do something that changes the files or their location. */
 export function preventsPlanning(step: Step): boolean {
-  return does('wait', 'reach_hosts', 'stop', 'resume')(step) || correctsLayout(step);
+  return (
+    does('wait', 'reach_hosts', 'observe_nodes', 'stop', 'resume')(step) || correctsLayout(step)
+  );
 }
 
 /**
- * A plan requires every node to be stopped, even one whose copies need no change. While a host does not answer,
- * it is unknown whether a plan is needed at all.
+ * A plan requires every node to be stopped, but asking for one is no reason to stop a cluster that serves. While a
+ * host does not answer, it is unknown whether a plan is needed at all.
  */
-export function withStop(steps: readonly Step[], running: readonly string[]): readonly Step[] {
+export function withStop(steps: readonly Step[], situation: Situation): readonly Step[] {
+  const { running } = situation;
   const isDecided = steps.some(does('stop', 'keep_stopped', 'reach_hosts'));
-  if (running.length === 0 || steps.length === 0 || isDecided) return steps;
+  if (mayBeServing(situation) || running.length === 0 || steps.length === 0 || isDecided)
+    return steps;
   const list = new StepList();
   list.add({ action: 'stop', nodes: running });
   return [...list.all, ...steps];
@@ -179,6 +184,8 @@ export function rebuildsRaft({ planOptions }: PlanCommands): boolean {
 }
 
 function withPlanOut(step: Step<'diagnose'>, { planOptions }: PlanCommands): Step<'diagnose'> {
+  // No plan is written while these nodes run.
+  if (step.keepRunning) return step;
   const extend = (commands: Step['commands']) =>
     commands.map((command) =>
       isCall(command, 'diagnose') ? withOptions(command, planOptions) : command,

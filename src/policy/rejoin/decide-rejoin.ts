@@ -12,16 +12,18 @@ import {
 } from './judge-segment.js';
 import { diagnoseLiveSegment } from './live-diagnosis.js';
 import { pendingFailovers } from './metadata-changes.js';
-import type { ServingPeers } from './serving-peers.js';
+import type { ServingPeers } from './situation.js';
 import {
   VERDICT_OF,
   judgeUnlistedCopy,
   verdictOf,
+  type Cause,
   type Obstacle,
   type Verdict,
 } from './verdicts.js';
 import { parseSegmentName } from '../../format/layout/names.js';
 import { futureNames } from '../metadata/future-names.js';
+import type { StartDecision } from '../start/decide-start.js';
 
 /** What the repeated readings of a serving cluster have established. */
 export interface LiveFindings extends LiveContext, Pick<ServingPeers, 'stopped'> {
@@ -40,6 +42,7 @@ export interface RejoinFacts extends LiveFindings {
   readonly unlisted: ReadonlyMap<string, Unlisted>;
   /** A log directory must be corrected, or was not checked completely. */
   readonly hasVolumeFault: boolean;
+  readonly unwritable: NonNullable<StartDecision['unwritable']>;
   /** The nodes that have lost the Raft state of a vnode group. */
   readonly stranded: readonly string[];
 }
@@ -58,8 +61,7 @@ export function decideRejoin(facts: RejoinFacts): Rejoin {
   const { running, stopped, doubt, snapshot } = facts;
   const isFuture = futureNames(snapshot);
   const obstacles = stopped.flatMap((node): Obstacle[] => {
-    const isStranded = facts.stranded.includes(node);
-    const cause = doubt ?? (facts.hasVolumeFault ? 'volume' : isStranded && 'vnode_member');
+    const cause = nodeCause(node, facts);
     return cause ? [{ node, cause, segment: null }] : [];
   });
   if (!doubt) obstacles.push(...pendingFailovers(facts.firstSnapshot, snapshot, facts));
@@ -84,18 +86,36 @@ export function decideRejoin(facts: RejoinFacts): Rejoin {
   return { running, stopped, verdict: verdictOf(obstacles), obstacles, segments, leftovers };
 }
 
+/** What keeps a node from starting, whatever its copies contain. */
+function nodeCause(node: string, facts: RejoinFacts): Cause | null {
+  const capacityOf = (name: string) => facts.unwritable.find((one) => one.node === name)?.cause;
+  // Serving nodes write. If their volumes look read-only too, they were mounted that way for the diagnosis.
+  const isReadOnlyView = [node, ...facts.running].every((one) => capacityOf(one) === 'read_only');
+  if (facts.doubt) return facts.doubt;
+  if (capacityOf(node) && !isReadOnlyView) return 'unwritable';
+  if (facts.hasVolumeFault) return 'volume';
+  return facts.stranded.includes(node) ? 'vnode_member' : null;
+}
+
+/** Whether `settle` would refuse the copy, and its node would truncate the overrun without a backup. */
+export function isSealDoubted(
+  { cause }: Pick<Obstacle, 'cause'>,
+  control: SegmentDiagnosis['control'],
+  doubt: StalenessReason | undefined,
+): boolean {
+  if (!doubt || control?.state !== 'sealed') return false;
+  return cause === 'overrun' || (VERDICT_OF[cause] === 'set_aside' && doubt !== 'reused');
+}
+
 function judgeListed(reading: SegmentReading, facts: RejoinFacts): SegmentJudgement | null {
   const { segment } = reading.facts;
   if (facts.doubt || facts.unconfirmed.has(segment))
     return judgeAllAs(facts.doubt ?? 'changing', reading.facts, facts.running);
   const judgement = judgeSegment(reading, facts);
   const doubt = facts.staleness.get(segment);
-  if (!judgement || !doubt || reading.facts.control?.state !== 'sealed') return judgement;
-  // `settle` would refuse the copy, and its node would truncate the overrun without a backup.
-  const isRefused = ({ cause }: Obstacle): boolean =>
-    cause === 'overrun' || (VERDICT_OF[cause] === 'set_aside' && doubt !== 'reused');
+  if (!judgement) return null;
   const obstacles = judgement.obstacles.map((one): Obstacle =>
-    isRefused(one) ? { ...one, cause: 'doubted_seal' } : one,
+    isSealDoubted(one, reading.facts.control, doubt) ? { ...one, cause: 'doubted_seal' } : one,
   );
   return { ...judgement, obstacles };
 }

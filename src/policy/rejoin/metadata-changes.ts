@@ -4,7 +4,7 @@ import { isSameSegment, type Snapshot } from '../../control-plane/snapshot.js';
 import { canSeal } from '../common/failover.js';
 import type { KnownState } from '../metadata/authorize.js';
 import { differingSegments } from '../metadata/hidden-findings.js';
-import type { ServingPeers } from './serving-peers.js';
+import type { ServingPeers } from './situation.js';
 import type { Obstacle } from './verdicts.js';
 import { futureNames } from '../metadata/future-names.js';
 
@@ -39,19 +39,19 @@ export function changedSegments(before: Snapshot, after: Snapshot): string[] {
 export function pendingFailovers(
   first: Snapshot,
   latest: Snapshot,
-  { running }: Pick<ServingPeers, 'running'>,
+  peers: ServingPeers,
 ): Obstacle[] {
   return latest.segments.flatMap(({ name, state, primary, replicaSet, uncertain }): Obstacle[] => {
-    const stopped = replicaSet.filter((node) => !running.includes(node));
+    const running = replicaSet.filter((node) => peers.running.includes(node));
+    const stopped = replicaSet.filter((node) => peers.stopped.includes(node));
     if (state === 'active') {
-      const isPending =
-        stopped.includes(primary) && canSeal(replicaSet.length - stopped.length, replicaSet.length);
+      const isPending = stopped.includes(primary) && canSeal(running.length, replicaSet.length);
       return isPending ? [{ node: primary, cause: 'failover', segment: name }] : [];
     }
     // A start can still cancel a failover whose seal is not committed.
     const earlier = first.byName.get(name);
     const mayBeFailover =
-      earlier?.state === 'active' ? !running.includes(earlier.primary) : earlier?.uncertain;
+      earlier?.state === 'active' ? !peers.running.includes(earlier.primary) : earlier?.uncertain;
     return uncertain && mayBeFailover
       ? stopped.map((node) => ({ node, cause: 'changing', segment: name }))
       : [];

@@ -47,8 +47,9 @@ export function isCatchingUp(segment: LiveSegment, laterEnd: bigint | null): boo
     return false;
   const peers = peersIn(segment);
   const end = sealedEnd ?? endOfLongest(segment.copies);
-  // A fence keeps a copy of an active segment from growing.
-  const canGrow = sealedEnd !== null || peers.every(({ isFenced }) => !isFenced);
+  // A fence keeps a copy from growing until its segment is sealed. The server seals it if the primary is fenced or lost.
+  const staysOpen = peers.some(({ role, isFenced }) => role === 'primary' && !isFenced);
+  const canGrow = !staysOpen || peers.every(({ isFenced }) => !isFenced);
   const hasWork = peers.some((copy) => copy.end < end || copy.condition === 'blank_tail');
   return canGrow && hasWork && endOfLongest(peers) >= end;
 }

@@ -1,7 +1,8 @@
-/* Says why a stopped node cannot start yet. */
+/* Says why a stopped node cannot start yet, or why every node must stop. */
 import { listOrCount, sentenceList } from '../../basics/counting.js';
 import { groupBy } from '../../basics/lists.js';
 import type { Cause, Obstacle } from './verdicts.js';
+import type { OfflineReason, StopReason } from './situation.js';
 
 const REASONS: Readonly<Record<Cause, (nodes: string, segments: string) => string>> = {
   stale_metadata: () => 'The supplied metadata differs from the Raft state of the running nodes',
@@ -10,6 +11,7 @@ const REASONS: Readonly<Record<Cause, (nodes: string, segments: string) => strin
       ? 'A node started or stopped during the diagnosis, or its Raft state became unreadable'
       : `The running nodes were changing ${segments} during the diagnosis`,
   volume: () => 'A volume needs attention first',
+  unwritable: (nodes) => `After a start, ${nodes} could not write to the volume`,
   unreadable: (_, segments) => `A copy of ${segments} could not be read`,
   interrupted: (nodes, segments) => `A command was interrupted in ${segments} on ${nodes}`,
   failover: (nodes, segments) =>
@@ -50,3 +52,17 @@ export function reasonsFor(obstacles: readonly Obstacle[]): string[] {
     return REASONS[cause](sentenceList(nodes), listOrCount(segments, 'segment'));
   });
 }
+
+/** Without a final period. `null` if a smaller step was not considered. */
+export const FULL_STOP_REASONS: Readonly<Record<OfflineReason | StopReason, string | null>> = {
+  partial: null,
+  none_running: null,
+  no_raft_state: 'A repair without a full stop requires the Raft directories of the running nodes',
+  unknown_rules: 'The Raft log has commands that this malachi cannot replay exactly',
+  no_majority: 'The running nodes are no Raft majority',
+  no_source:
+    'The other replicas cannot replace a faulty copy: they have a fault too, lack records, or do not show which records are right',
+  several_nodes: 'More than one node has a fault',
+  last_majority: 'Without the faulty node, the others are no Raft majority',
+  assumed: 'A repair without a full stop requires that the nodes are seen running',
+};

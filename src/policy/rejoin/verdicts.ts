@@ -20,6 +20,7 @@ export const VERDICT_OF = {
   stale_metadata: 'unknown',
   changing: 'unknown',
   volume: 'unknown',
+  unwritable: 'unknown',
   unreadable: 'unknown',
   interrupted: 'unknown',
   unlisted: 'unknown',

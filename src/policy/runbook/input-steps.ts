@@ -25,6 +25,7 @@ import { byHost, backupLocationOn, withExplicitNodes, type StepInputs } from './
 import type { StepList } from './step-list.js';
 import { does, type Choice, type Draft, type Step } from './step.js';
 import { copiesWhere } from './target-copies.js';
+import { mayBeServing } from '../rejoin/situation.js';
 
 /* Steps that collect missing inputs: the metadata and the inventories of other hosts. */
 
@@ -76,7 +77,13 @@ export function addUnlistedSegmentStep(
   // without topics cannot record that it is incomplete.
   const { snapshot } = inputs;
   const isIncomplete = snapshot && !(snapshot.isCurrent ?? snapshot.segments.length > 0);
-  const movable = isIncomplete ? [] : blockers.filter(({ segment }) => !inputs.opened.has(segment));
+  // `mv` does not refuse a running node, and a serving cluster removes its deleted segments by itself.
+  const serving = mayBeServing(inputs.situation) ? inputs.running : [];
+  const movable = isIncomplete
+    ? []
+    : blockers.filter(
+        ({ segment, copy }) => !inputs.opened.has(segment) && !serving.includes(copy.node),
+      );
   const choices = [...byHost(movable, inputs)].map(([host, group]): Choice => ({
     when: 'Only if the segments were deleted on purpose and refreshed metadata still does not list them',
     loss: 'possible',

@@ -5,6 +5,8 @@
  */
 import type { Unlisted } from '../metadata/unlisted.js';
 import type { StepInputs } from './step-inputs.js';
+import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import { requiresNewerMetadata } from '../metadata/staleness.js';
 
 export function isMetadataOutdated({
   prefersOwnState,
@@ -28,4 +30,18 @@ export function isMetadataOutdated({
 /** Whether any of the segments that a Raft state omits cannot be explained by retention. */
 export function hasLiveSegment(unlisted: ReadonlyMap<string, Unlisted>): boolean {
   return [...unlisted.values()].some((kind) => kind !== 'older');
+}
+
+/** The segments that wait for better metadata. All others can be repaired now. */
+export function deferredSegments(
+  diagnoses: readonly SegmentDiagnosis[],
+  { unlisted, expiries, staleness }: StepInputs,
+): Set<SegmentDiagnosis> {
+  const hasNewer = diagnoses.some(({ segment }) => unlisted.get(segment) === 'newer');
+  const isDeferred = ({ segment }: SegmentDiagnosis): boolean =>
+    unlisted.get(segment) === 'newer' ||
+    unlisted.get(segment) === 'topic' ||
+    expiries.get(segment) === 'deleted' ||
+    requiresNewerMetadata(staleness.get(segment), hasNewer);
+  return new Set(diagnoses.filter(isDeferred));
 }

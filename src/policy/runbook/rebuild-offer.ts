@@ -87,6 +87,7 @@ function offerFacts(steps: readonly Step[], inputs: StepInputs): OfferFacts {
     canPlan:
       !isPartial &&
       running.length === 0 &&
+      inputs.situation.kind !== 'unobserved' &&
       absent.every((node) => blank.includes(node)) &&
       (hasAgents || !isRemote),
     hasMetadata: inputs.metadata.length > 0,

@@ -71,6 +71,8 @@ function addClarifications(steps: StepList, rejoin: Rejoin, inputs: StepInputs):
   addMoves(steps, { ...inputs, misplaced });
   if (having('volume').length > 0 && steps.all.length === 0)
     steps.add({ action: 'fix_errors', obstacles: inputs.otherFindings });
+  if (having('unwritable').length > 0)
+    steps.add({ action: 'make_writable', ...subjectsOf(having('unwritable')) });
   const unread = copiesWhere(rejoin.segments, ({ status }) => status === 'unreadable');
   if (having('unreadable').length > 0)
     steps.addFor(unread, { action: 'fix_errors', obstacles: obstaclesTo(unread) });
@@ -139,7 +141,8 @@ function startingSteps({ running, stopped, segments }: Rejoin, inputs: StepInput
   );
   addReplaySteps(steps, inputs);
   addRewindStep(steps, inputs);
-  const hasFindings = segments.length + inputs.otherFindings.length > 0;
+  const hasFindings =
+    segments.length + inputs.otherFindings.length + inputs.situation.down.length > 0;
   if (!hasFindings && isRaftHealthy(inputs.start) && steps.all.every(does('start'))) return [];
   steps.add({ action: 'check', ...diagnoseStep(steps, ['--running'], inputs) });
   return steps.all.map((step) =>

@@ -145,12 +145,13 @@ function conflictChoices(conflicts: readonly RaftConflict[], inputs: StepInputs)
 }
 
 /** The properties of a step that starts the first nodes. Those without usable Raft state stay stopped. */
-export function firstStart({ start }: StepInputs): StartConditions {
+export function firstStart({ start, situation }: StepInputs): StartConditions {
   const [unchecked, stranded] = [nodesIn(start, 'unchecked'), strandedNodes(start)];
   return {
     ...(start.order.kind === 'staged' && { keepStopped: start.order.later }),
     ...(stranded.length > 0 && { needsRebuild: stranded }),
     ...(unchecked.length > 0 && { assumesRaftState: unchecked }),
+    ...(situation.unobserved.length > 0 && { assumesStopped: situation.unobserved }),
     ...((!isRaftHealthy(start) || start.suspects.length > 0) && { reportOnlySweep: true }),
   };
 }

@@ -21,6 +21,7 @@ import type { MisplacedCopy, SwappedVolume } from './placement.js';
 import type { TargetCopy } from './target-copies.js';
 import type { LeftoverProof } from '../metadata/dangerous-leftovers.js';
 import type { Expiry } from '../metadata/expiry.js';
+import type { Situation } from '../rejoin/situation.js';
 
 /** The state of the quarantine entry used by an interrupted restore. */
 export type InterruptedRestore =
@@ -67,8 +68,9 @@ export interface StepInputs extends BackupLocation {
   readonly absent: readonly string[];
   readonly without: readonly string[];
   readonly running: readonly string[];
-  /** Some nodes run, and it is unknown whether the others do. */
-  readonly hasUnobservedNodes: boolean;
+  readonly situation: Situation;
+  /** `--sudo` would show whether an unobserved node runs. */
+  readonly needsSudo: boolean;
   /** Nodes that need more repairs than the default --max-mend allows. */
   readonly overLimit: readonly NodeRepairCount[];
   /** Nodes that exceed that limit even when their healthy copies are counted. */

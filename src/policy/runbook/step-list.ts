@@ -36,6 +36,7 @@ const PREREQUISITES: Readonly<Partial<Record<StepKind, readonly StepKind[]>>> = 
 /** The actions whose prerequisites differ from those of their kind. */
 const EXCEPTIONS: Readonly<Partial<Record<StepAction, readonly StepKind[]>>> = {
   grant_access: [],
+  reindex: ['stop'],
   use_stray_files: ['copy'],
   keep_stopped: [],
   remove_stray_files: ['keep'],

@@ -16,6 +16,8 @@ export const ACTIONS_OF = {
     'first_inventory',
     'add_nodes',
     'reach_hosts',
+    'observe_nodes',
+    'confirm_stopped',
     'fix_errors',
     'fix_markers',
     'review_unlisted',
@@ -28,6 +30,7 @@ export const ACTIONS_OF = {
   volume: [
     'check_mount',
     'check_swapped',
+    'make_writable',
     'create_log_directory',
     'chown_log_directory',
     'chown_raft',
@@ -41,7 +44,7 @@ export const ACTIONS_OF = {
   copy: ['copy'],
   unpack: ['unpack'],
   heal: ['heal'],
-  repair: ['repair', 'move_foreign_copies', 'set_aside', 'apply_plan', 'plan_trust'],
+  repair: ['repair', 'reindex', 'move_foreign_copies', 'set_aside', 'apply_plan', 'plan_trust'],
   decide: ['decide', 'plan_prefer'],
   settle: ['settle'],
   fill: ['fill', 'plan_fill'],
@@ -139,6 +142,8 @@ export interface StartConditions {
   readonly needsRebuild?: readonly string[];
   /** The nodes whose Raft state was not checked. */
   readonly assumesRaftState?: readonly string[];
+  /** The nodes that may be running, because their open files are not visible. */
+  readonly assumesStopped?: readonly string[];
   /** The orphan sweep should only report. */
   readonly reportOnlySweep?: true;
 }
@@ -163,8 +168,8 @@ interface Details {
   };
   readonly first_inventory: Inventory;
   readonly inventory: Inventory;
-  /** The obstacles say why a stopped node cannot return to its running peers. */
-  readonly stop: Partial<Obstacles>;
+  /** The obstacles say why no smaller step is enough. */
+  readonly stop: Partial<Obstacles> & Pick<StartConditions, 'keepRunning'>;
   readonly wait: Obstacles;
   readonly fix_errors: Obstacles;
   readonly fix_markers: Obstacles;

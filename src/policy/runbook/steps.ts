@@ -12,13 +12,13 @@ import {
 import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { copiesToBackUp } from './backups.js';
 import { addRepairSteps, addRewindStep, convergingSegments } from './repair-steps.js';
-import { requiresNewerMetadata } from '../metadata/staleness.js';
-import type { Need } from '../model/need.js';
-import { startLosses } from '../start/start-losses.js';
+import { deferredSegments } from './outdated-metadata.js';
+import { addSituationSteps, situationFlags } from './situation-steps.js';
+import { startLosses, type StartLoss } from '../start/start-losses.js';
 import { addForeignCopySteps, foreignCopiesToMove } from './foreign-copy-steps.js';
 import { guardStep, markUnknownRules } from './guard-steps.js';
 import { byHost, type StepInputs } from './step-inputs.js';
-import { does, type Step } from './step.js';
+import { does, type StartConditions, type Step } from './step.js';
 import { StepList } from './step-list.js';
 import { copiesThatNeed, copiesWhere, obstaclesTo, replicasOf } from './target-copies.js';
 import { addReplaySteps, backupCommands } from './backup-steps.js';
@@ -53,23 +53,14 @@ interface Runbook {
   readonly steps: StepList;
   readonly inputs: StepInputs;
   readonly diagnoses: readonly SegmentDiagnosis[];
-  /** Segments that wait for better metadata. All others can be repaired now. */
+
   readonly deferred: ReadonlySet<SegmentDiagnosis>;
 }
 
 function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): Step[] {
   const steps = new StepList();
   const newerSegments = diagnoses.filter(({ segment }) => inputs.unlisted.get(segment) === 'newer');
-  const isDeferred = ({ segment }: SegmentDiagnosis): boolean => {
-    const [unlisted, doubt] = [inputs.unlisted.get(segment), inputs.staleness.get(segment)];
-    return (
-      unlisted === 'newer' ||
-      unlisted === 'topic' ||
-      inputs.expiries.get(segment) === 'deleted' ||
-      requiresNewerMetadata(doubt, newerSegments.length > 0)
-    );
-  };
-  const runbook = { steps, inputs, diagnoses, deferred: new Set(diagnoses.filter(isDeferred)) };
+  const runbook = { steps, inputs, diagnoses, deferred: deferredSegments(diagnoses, inputs) };
   const { failedHosts = [] } = inputs;
   // Any other advice would rest on a part of the cluster.
   if (failedHosts.length > 0) {
@@ -94,21 +85,9 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): 
   // A running node can supply current metadata at once.
   if (newerSegments.length > 0 && inputs.running.length > 0)
     return addDiagnosis(runbook, 'diagnose', runningFlags(inputs));
-  let segments = diagnoses.filter((diagnosis) => !isDeferred(diagnosis));
-  if (
-    requiresStop(segments, inputs) ||
-    foreignCopiesToMove(segments, inputs).some(({ copy }) => inputs.running.includes(copy.node)) ||
-    inputs.misplaced.some(({ node }) => inputs.running.includes(node))
-  ) {
-    steps.add({
-      action: 'refresh_metadata',
-      cause: 'running',
-      commands: fetchMetadataCommands(inputs),
-    });
-    steps.add({ action: 'stop', nodes: inputs.running });
-    addAbsentNodeSteps(steps, segments, inputs);
-    return addDiagnosis(runbook, 'diagnose');
-  }
+  let segments = diagnoses.filter((diagnosis) => !runbook.deferred.has(diagnosis));
+  if (addSituationSteps(steps, segments, inputs))
+    return addDiagnosis(runbook, 'diagnose', situationFlags(inputs));
   if (inputs.misplaced.length > 0) {
     addMoves(steps, inputs);
     return addDiagnosis(runbook, 'diagnose');
@@ -141,7 +120,11 @@ function addRecovery(
   if (inputs.running.length === 0 && !savesRaftState) addStrayFileSteps(steps, inputs);
   addReplaySteps(steps, inputs);
   addRewindStep(steps, inputs);
-  if (diagnoses.length + steps.all.length === 0 && isRaftHealthy(inputs.start)) {
+  const { situation } = inputs;
+  if (
+    diagnoses.length + steps.all.length + situation.down.length === 0 &&
+    isRaftHealthy(inputs.start)
+  ) {
     if (inputs.unverifiedEnds.length > 0) return addDiagnosis(runbook, 'check', ['--running']);
     if (inputs.otherFindings.length === 0) return [];
     steps.add({ action: 'fix_errors', obstacles: inputs.otherFindings });
@@ -170,7 +153,7 @@ function addRecovery(
   const isAllSeen =
     mayStart(inputs) &&
     !inputs.isPartial &&
-    !inputs.hasUnobservedNodes &&
+    (inputs.running.length === 0 || situation.unobserved.length === 0) &&
     inputs.metadata.length > 0 &&
     !savesRaftState &&
     !steps.has('look') &&
@@ -180,6 +163,16 @@ function addRecovery(
     addSealing(steps, inputs.isPartial ? segments : [], inputs);
     return steps.all;
   }
+  return addStart(runbook, segments, loses);
+}
+
+function addStart(
+  runbook: Runbook,
+  segments: readonly SegmentDiagnosis[],
+  loses: readonly StartLoss[],
+): Step[] {
+  const { steps, inputs } = runbook;
+  const { down, unobserved } = inputs.situation;
   // Verify the results of operator choices, placeholders and remote repairs before starting.
   const finerInputs = inputs.running.length > 0 ? null : withFinerRule(segments, inputs);
   const needsVerification =
@@ -195,6 +188,8 @@ function addRecovery(
       inputs.isRemote && !inputs.hasAgents ? ['--whole-copies'] : [],
       finerInputs ?? inputs,
     );
+  if (down.length > 0 && unobserved.length > 0)
+    steps.add({ action: 'confirm_stopped', nodes: unobserved });
   addStartSteps(steps, inputs, {
     loses,
     unseen: inputs.without,
@@ -234,17 +229,27 @@ function addDiagnosis(
     !inputs.isPartial &&
     inputs.running.length === 0;
   if (isLastResort) addRaftSteps(steps, inputs);
-  const mayServe =
-    mayStart(inputs) && inputs.running.length > 0 && steps.all.some(does('reach_hosts'));
+
   const choices = isLastResort && mayStart(inputs) && startForMetadataChoices(unverified, inputs);
   steps.add({
     action,
     ...step,
     ...(choices && { ...firstStart(inputs), choices }),
-    ...(!mayStart(inputs) && { keepStopped: [...inputs.nodes.keys()] }),
-    ...(mayServe && { keepRunning: inputs.running }),
+    ...conditionsOf(steps, inputs),
   });
   return steps.all;
+}
+
+/** The nodes that must stay as they are until the next diagnosis. */
+function conditionsOf(steps: StepList, inputs: StepInputs): StartConditions {
+  const { nodes, running, situation } = inputs;
+  if (!mayStart(inputs)) return { keepStopped: [...nodes.keys()] };
+  const stop = steps.all.find(does('stop'));
+  if (stop?.keepRunning) return { keepStopped: stop.nodes, keepRunning: stop.keepRunning };
+  const isUndecided =
+    ['unread', 'unobserved', 'stale_metadata'].includes(situation.kind) ||
+    steps.all.some(does('reach_hosts'));
+  return isUndecided && running.length > 0 ? { keepRunning: running } : {};
 }
 
 function isForbidden({ start }: StepInputs): boolean {
@@ -258,19 +263,6 @@ function mayStart(inputs: StepInputs): boolean {
 
 function runningFlags({ running, nodes, absent }: StepInputs): string[] {
   return running.length === nodes.size + absent.length ? ['--running'] : [];
-}
-
-const CHANGES: ReadonlySet<Need> = new Set(['finish', 'keep', 'decide', 'repair', 'settle']);
-
-/**
- * Whether a running node owns a copy to be changed, or replicates an active segment to be changed.
- */
-function requiresStop(segments: readonly SegmentDiagnosis[], { running }: StepInputs): boolean {
-  return segments.some(({ control, copies }) => {
-    const targets = copies.filter(({ need, swept }) => !swept && CHANGES.has(need));
-    const parties = control?.state === 'active' && targets.length > 0 ? copies : targets;
-    return parties.some(({ node }) => running.includes(node));
-  });
 }
 
 /** Adds the steps that request missing or possibly stale metadata. */

@@ -35,6 +35,10 @@ export interface VolumeFacts extends LogFacts {
   readonly logModes: readonly Mode[];
   readonly raftModes: readonly Mode[];
   readonly raftDirectory: string | null;
+  /** The Raft WAL was found, on a file system that no other machine can use. */
+  readonly hasLocalWal: boolean;
+  /** Running as root could show more of what the node has open. */
+  readonly lacksPrivileges: boolean;
   /** Of the file systems that the node writes to. `writable` includes those that could not be examined. */
   readonly capacity: 'writable' | 'full' | 'read_only';
 }

@@ -20,6 +20,8 @@ import { frames } from './copies.js';
 import { writeRecordInventory } from './inventories.js';
 import { logName } from './log-files.js';
 import { jsonText, NODES, sealedJson, snapshotOf, topicJson } from './snapshots.js';
+import { situationFacts } from '../../../src/engine/cluster/running-nodes.js';
+import { situationOf } from '../../../src/policy/rejoin/situation.js';
 
 type Json = Record<string, unknown>;
 
@@ -139,8 +141,8 @@ export async function reviewMetadata(
   const request = { metadata: [], nodes: inputs.nodes, ignoreFormat: false, ...options };
   const result = await survey(disk, review.observe(request, state), {
     snapshot: state.snapshot,
-    running: [],
-    stopped: [],
+    activities: new Map(),
+    situation: situationOf(situationFacts({ ...state, raft: null, separate: null }, new Map())),
     kept: new Map(),
     runner: inProcessRunner(disk),
     progress: undefined,

@@ -321,15 +321,15 @@ describe.each(ACCESSES)('through %s', (access) => {
           : disk.whoHolds(paths, by),
     });
     const diagnosis = await cluster.diagnose(access);
-    expect(diagnosis.noVerdict).toEqual({ kind: 'unobserved', nodes: ['malachi@n3'] });
-    expect(actionsOf(diagnosis)).toBe('create_plan');
+    expect(diagnosis.unobservedNodes).toEqual(['malachi@n3']);
+    expect(actionsOf(diagnosis)).toBe('observe_nodes diagnose');
   });
 
   test.each<[string, string, Change]>([
     ['a blank tail', '', (cluster) => cluster.append(['n2'], SEALED, BLANK)],
-    ['fewer other records', 'refresh_metadata stop diagnose', sealed(frames(10, 17, 'excess'))],
+    ['fewer other records', 'stop diagnose', sealed(frames(10, 17, 'excess'))],
     ['lag after a roll', 'check', (cluster) => cluster.roll()],
-    ['corruption', 'refresh_metadata stop diagnose', sealed(corrupt(frames(10, 20)))],
+    ['corruption', 'stop diagnose', sealed(corrupt(frames(10, 20)))],
     ['a follower that is ahead', 'refresh_metadata stop diagnose', active(frames(20, 31))],
   ])('checks the running cluster for %s', async (_, actions, change) => {
     const cluster = clusterWith(change);

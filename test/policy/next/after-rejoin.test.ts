@@ -17,6 +17,7 @@ const SET_ASIDE = {
 /** Every list of steps ends with another diagnosis. */
 function advise(steps: readonly Draft[]) {
   return adviseRejoin({
+    without: [],
     steps: renumbered([...steps, { action: 'diagnose', commands: [{ name: 'diagnose' }] }]),
     onHost: (node, command) => ['ssh', node, ...commandArgv(command)],
   });

@@ -7,7 +7,6 @@ import {
   isSuperseded,
   pendingFailovers,
 } from '../../../src/policy/rejoin/metadata-changes.js';
-import { serviceOf } from '../../../src/policy/rejoin/serving-peers.js';
 import {
   decideRejoin,
   stoppedNodesOf,
@@ -48,39 +47,6 @@ function listing(...segments: ListedSegment[]): Snapshot {
 const majority = (...segments: ListedSegment[]) =>
   ({ kind: 'majority', snapshot: listing(...segments) }) as const;
 const PROPOSED = { ...sealed(0n), uncertain: 'uncommitted' };
-const [UP, DOWN] = ['running', 'stopped'] as const;
-
-test.each([
-  [
-    [UP, UP, DOWN],
-    majority(PROPOSED),
-    ['abc'],
-    { kind: 'serving', running: ['a', 'b'], stopped: ['c'] },
-  ],
-  [[UP, UP, UP], majority(), ['abc'], { kind: 'uniform' }],
-  [[DOWN, DOWN, 'unknown'], majority(), ['abc'], { kind: 'uniform' }],
-  [[UP, UP, 'unknown'], majority(), ['abc'], { kind: 'unobserved', nodes: ['c'] }],
-  [[UP, DOWN], majority(), ['abc'], { kind: 'not_given', nodes: ['c'] }],
-  [[UP, DOWN, DOWN], majority(), ['abc'], { kind: 'no_majority' }],
-  [[UP, UP, DOWN], majority(), ['abc', 'bc'], { kind: 'no_majority' }],
-  [[UP, UP, DOWN], { kind: 'absent' }, [], { kind: 'no_raft_state' }],
-  [[UP, UP, DOWN], { ...majority(), kind: 'minority' }, ['abc'], { kind: 'no_raft_state' }],
-  [
-    [UP, UP, DOWN],
-    majority(sealed(0n), { ...active(1n), uncertain: 'unknown_rules' }),
-    ['abc'],
-    { kind: 'unknown_rules' },
-  ],
-] as const)('decides whether the nodes %j serve (case %#)', (states, own, groups, expected) => {
-  const activities = new Map(states.map((state, at) => ['abc'.charAt(at), state]));
-  expect(
-    serviceOf(
-      activities,
-      own,
-      groups.map((nodes) => ({ voters: nodes.split('') })),
-    ),
-  ).toEqual(expected);
-});
 
 test.each([
   ['is the same', listing(sealed(1n)), false],
@@ -116,6 +82,8 @@ test.each([
 test.each([
   ['a running primary', [], active(0n), null],
   ['a stopped primary', [], active(0n, 'cab'), 'failover'],
+  ['a lost primary', [], active(0n, 'xab'), null],
+  ['a lost follower', [], active(0n, 'cax'), null],
   ['too few replicas to seal', [], active(0n, 'cad'), null],
   ['a committed seal', [active(0n, 'cab')], sealed(0n, 'cab'), null],
   ['the uncommitted seal of a failover', [active(0n, 'cab')], PROPOSED, 'changing'],
@@ -124,15 +92,29 @@ test.each([
   ['the uncommitted seal of a roll', [active(0n)], PROPOSED, null],
   ['the uncommitted seal of a new segment', [], PROPOSED, null],
 ])('looks for a pending failover with %s', (_, first, latest, cause) => {
-  expect(pendingFailovers(listing(...first), listing(latest), { running: ['a', 'b'] })).toEqual(
-    cause ? [{ node: 'c', cause, segment: 't-r0-s0' }] : [],
-  );
+  expect(
+    pendingFailovers(listing(...first), listing(latest), {
+      running: ['a', 'b'],
+      stopped: ['c', 'd'],
+    }),
+  ).toEqual(cause ? [{ node: 'c', cause, segment: 't-r0-s0' }] : []);
 });
+
+const unwritable = (nodes: string, cause: 'full' | 'read_only') =>
+  nodes.split('').map((node) => ({ node, cause }));
 
 test.each<[string, Partial<RejoinFacts>, string]>([
   ['no finding', {}, 'start start'],
   ['a pending failover', { snapshot: listing(active(0n, 'eab')) }, 'start wait'],
   ['a vnode member without Raft state', { stranded: ['d'] }, 'stop_cluster start'],
+  ['a full volume', { unwritable: unwritable('d', 'full') }, 'unknown start'],
+  ['full volumes everywhere', { unwritable: unwritable('abcd', 'full') }, 'unknown start'],
+  ['read-only volumes', { unwritable: unwritable('ae', 'read_only') }, 'start unknown'],
+  [
+    'a read-only view of all volumes',
+    { unwritable: unwritable('abcde', 'read_only') },
+    'start start',
+  ],
   ['a faulty volume', { hasVolumeFault: true }, 'unknown unknown'],
   ['an entry that keeps changing', { unconfirmed: new Set(['t-r0-s0']) }, 'unknown unknown'],
   ['stale metadata', { doubt: 'stale_metadata' }, 'unknown unknown'],
@@ -150,6 +132,7 @@ test.each<[string, Partial<RejoinFacts>, string]>([
     unlisted: new Map(),
     hasVolumeFault: false,
     stranded: [],
+    unwritable: [],
     ...findings,
   });
   expect(

@@ -22,6 +22,8 @@ function volume(spec: Spec, at = 0): NodeVolume {
     isRemote: false,
     log: 'used',
     raft: 'present',
+    hasLocalWal: true,
+    lacksPrivileges: false,
     capacity: 'writable',
     raftDirectory: 'ra',
     clusterName: null,

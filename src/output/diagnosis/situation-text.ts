@@ -1,0 +1,201 @@
+/* What a diagnosis says about the nodes that run. `rejoin-text.ts` has the verdicts on stopped nodes. */
+import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import { isChangeStep } from '../../policy/plan/plan-steps.js';
+import { FULL_STOP_REASONS } from '../../policy/rejoin/reasons.js';
+import { does, type Step } from '../../policy/runbook/step.js';
+import { copiesThatNeed, copiesWhere } from '../../policy/runbook/target-copies.js';
+import { nodesIn } from '../../policy/start/decide-start.js';
+import type { Tone } from '../../report-viewer/data/model.js';
+import { sentenceList, shortList } from '../words.js';
+import { FULL_STOP, catchUpText, isFault, keepRunningText } from './rejoin-text.js';
+import type { StepTexts } from './step-phrases.js';
+import { mayBeServing } from '../../policy/rejoin/situation.js';
+
+const SHOWN = 3;
+const IN_USE = 'A copy cannot be changed while its node is running.';
+
+const namesOf = (nodes: readonly string[]): string => shortList([...new Set(nodes)], SHOWN);
+
+interface Action {
+  readonly tone?: Tone;
+  readonly verdict: string;
+}
+
+export const SITUATION_TEXT = {
+  stop: ({ obstacles, keepRunning }, { nodes }) => {
+    if (keepRunning) return `Stop only ${nodes}, and keep it from restarting by itself.`;
+    if (obstacles) return `Stop all nodes. ${obstacles.join('. ')}.`;
+    return `Stop ${nodes} and all other running nodes. ${IN_USE}`;
+  },
+  reindex: (_, { segments, at }) => `Rebuild the indexes of ${segments}${at}.`,
+  observe_nodes: (_, { nodes }) =>
+    `Run malachi as root or as the node's user on the host of ${nodes} (over SSH, use --sudo). If that is not possible, add --running if every node runs, and otherwise ${FULL_STOP}.`,
+  confirm_stopped: (_, { nodes }) =>
+    `Check on each host that no node runs: the open files of ${nodes} are not visible. If one does, start no other node, and diagnose the hosts as HOST:PATH.`,
+} satisfies Partial<StepTexts>;
+
+/** Whether the cluster is known or assumed to serve. */
+export function hasLiveAdvice({ situation }: Diagnosis): boolean {
+  return situation !== undefined && situation.kind !== 'offline' && situation.running.length > 0;
+}
+
+/**
+ * Says what the steps do to the nodes. Returns `null` if the headline of the findings is enough.
+ *
+ * @param findings that headline.
+ */
+export function situationHeadline(diagnosis: Diagnosis, findings: string): Action | null {
+  const { situation, steps, rejoin, start, summary } = diagnosis;
+  if (!situation || !start || rejoin || start.order.kind === 'forbidden') return null;
+  const { running, stopped, unobserved } = situation;
+  const stop = steps.find(does('stop'));
+  if (stop) return { tone: 'bad', verdict: stopText(stop, diagnosis, findings) };
+  const question = steps.length > 0 && openQuestion(diagnosis);
+  if (question) return { tone: 'unknown', verdict: `Start or stop no node yet: ${question}` };
+  if (situation.kind === 'offline' && situation.reason === 'no_majority') {
+    if (steps.some((step) => isChangeStep(step) || step.action === 'create_plan'))
+      return { verdict: `Stop all nodes. ${findings}` };
+    if (stopped.length > 0 && unobserved.length === 0 && steps.every(does('start', 'check')))
+      return { tone: 'work', verdict: `Start ${namesOf(stopped)}. No copy needs a repair` };
+  }
+  if (stopped.length > 0 || running.length === 0 || summary.isHealthy) return null;
+  return steps.every(does('seal', 'check')) ? waitingHeadline(diagnosis) : null;
+}
+
+function stopText(
+  { nodes, keepRunning }: Step<'stop'>,
+  diagnosis: Diagnosis,
+  findings: string,
+): string {
+  const isAlone =
+    diagnosis.nodes.length === 1 && !diagnosis.steps.some(({ kind }) => kind === 'look');
+  const who = keepRunning ? `only ${namesOf(nodes)}` : isAlone ? namesOf(nodes) : 'all nodes';
+  if (hasOnlyOverruns(diagnosis))
+    return `The server normally trims overruns. If these remain, stop ${who}`;
+  return `Stop ${who}. ${keepRunning ? keepRunningText(keepRunning) : findings}`;
+}
+
+/** Whether every fault is an overrun whose seal is certain, in a cluster that serves. */
+function hasOnlyOverruns({ segments, start, situation }: Diagnosis): boolean {
+  const isCertain =
+    situation?.kind === 'stop_one' ||
+    (situation?.kind === 'stop_all' &&
+      ['several_nodes', 'last_majority'].includes(situation.reason));
+  if (!isCertain) return false;
+  if (start && nodesIn(start, 'damaged').length > 0) return false;
+  return copiesWhere(segments, isFault).every(
+    ({ copy }) => copy.need === 'settle' && !copy.keepsRot,
+  );
+}
+
+/** What must be known before any advice on the nodes. */
+function openQuestion({ situation, steps, sudoCheck }: Diagnosis): string | null {
+  if (situation?.kind === 'unread')
+    return `${namesOf(steps.find(does('reach_hosts'))?.nodes ?? situation.nodes)} could not be checked`;
+  if (
+    situation &&
+    mayBeServing(situation) &&
+    steps.some(({ kind }) => kind === 'retake' || kind === 'metadata')
+  )
+    return 'the metadata may be outdated';
+  const isUnobserved = steps.some(does('observe_nodes', 'confirm_stopped')) || sudoCheck;
+  return isUnobserved ? 'it is not known which nodes run' : null;
+}
+
+/** For running nodes that have only their own work left. */
+function waitingHeadline(diagnosis: Diagnosis): Action | null {
+  const { sealed, active } = laggingNodes(diagnosis);
+  if (diagnosis.steps.some(does('seal')))
+    return { tone: 'work', verdict: 'Wait for the server to finish a seal. No node has to stop' };
+  if (sealed.length > 0)
+    return {
+      tone: 'work',
+      verdict: `Wait for ${namesOf(sealed)} to catch up. No node has to stop`,
+    };
+  if (active.length > 0)
+    return {
+      tone: 'work',
+      verdict: `Nothing to do: ${namesOf(active)} will catch up with the next writes`,
+    };
+  return diagnosis.steps.length === 0
+    ? { tone: 'good', verdict: 'Nothing to do: no copy needs a repair' }
+    : null;
+}
+
+/** One entry for each lagging copy on a running node. */
+function laggingNodes({ segments, running }: Diagnosis): Record<'sealed' | 'active', string[]> {
+  const nodesOf = (state: 'sealed' | 'active'): string[] =>
+    copiesThatNeed(
+      segments.filter(({ control }) => control?.state === state),
+      'backfill',
+    )
+      .map(({ copy }) => copy.node)
+      .filter((node) => running.includes(node));
+  return { sealed: nodesOf('sealed'), active: nodesOf('active') };
+}
+
+/** Who runs, why the stopped nodes have no verdict, and the work that the running nodes have left. */
+export function situationRemarks(diagnosis: Diagnosis): string[] {
+  return [
+    ...stateRemarks(diagnosis),
+    ...noVerdictRemarks(diagnosis),
+    ...catchUpRemarks(diagnosis),
+    ...overrunRemarks(diagnosis),
+  ];
+}
+
+function stateRemarks(diagnosis: Diagnosis): string[] {
+  const { running, assumedRunning = [], unobservedNodes, privileges, situation } = diagnosis;
+  const seen = running.filter((node) => !assumedRunning.includes(node));
+  const remarks = seen.length > 0 ? [`Running: ${sentenceList(seen)}.`] : [];
+  if (situation?.down.length) remarks.push(`Not running: ${sentenceList(situation.down)}.`);
+  if (assumedRunning.length > 0)
+    remarks.push(
+      `Assumed to be running: ${sentenceList(assumedRunning)}. No open Raft WAL, open log file or growing copy confirms this. If the nodes are stopped, diagnose again without --running before you start them.`,
+    );
+  if (unobservedNodes)
+    remarks.push(
+      `Possibly running: ${sentenceList(unobservedNodes)}, whose open files are not visible.`,
+    );
+  if (privileges === 'root' && !diagnosis.steps.some(does('observe_nodes')))
+    remarks.push('To see which nodes run, run malachi as root, for example with sudo.');
+  if (privileges === 'sudo' && assumedRunning.length > 0)
+    remarks.push('To see which nodes run, add --sudo.');
+  return remarks;
+}
+
+function noVerdictRemarks({ situation }: Diagnosis): string[] {
+  if (situation?.kind !== 'offline') return [];
+  const reason = FULL_STOP_REASONS[situation.reason];
+  const isMixed = situation.running.length > 0 && situation.stopped.length > 0;
+  if (!reason || !isMixed) return [];
+  if (situation.reason === 'no_majority') return [`${reason}.`];
+  return [`It was not checked whether a node can start while the others keep running. ${reason}.`];
+}
+
+function catchUpRemarks(diagnosis: Diagnosis): string[] {
+  const { sealed, active } = laggingNodes(diagnosis);
+  if (sealed.length + active.length === 0) return [];
+  const lag = `${catchUpText([...sealed, ...active])}.`;
+  if (diagnosis.steps.some(does('stop'))) return [lag];
+  const sentences = [
+    lag,
+    diagnosis.without.length > 0 && sealed.length > 0
+      ? 'That can take until the lost node is replaced.'
+      : 'This is normal after a start.',
+    ...(active.length > 0
+      ? [
+          'An active segment catches up only with the next write, so an idle topic needs nothing further.',
+        ]
+      : []),
+    `If a copy still stays behind despite new writes, ${FULL_STOP}.`,
+  ];
+  return [sentences.join(' ')];
+}
+
+/** The server trims no copy of a segment while one of its replicas is down. */
+function overrunRemarks(diagnosis: Diagnosis): string[] {
+  return diagnosis.without.length > 0 && hasOnlyOverruns(diagnosis)
+    ? ['An overrun is never served, so the stop can wait until the lost node is replaced.']
+    : [];
+}

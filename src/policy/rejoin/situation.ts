@@ -1,0 +1,204 @@
+/*
+ * The one decision on which nodes keep running. The steps follow from the situation, and the next command, the
+ * headline and the exit code follow from the steps.
+ */
+import { isMajority } from '../../basics/majority.js';
+
+type Activity = 'running' | 'stopped' | 'unknown';
+
+/** By node. */
+export type Activities = ReadonlyMap<string, Activity>;
+
+export interface SituationFacts {
+  /** The nodes whose volumes were read. */
+  readonly activities: Activities;
+  /** The nodes whose Raft WAL is on a local file system. Any other node can look stopped while it runs. */
+  readonly withLocalWal: readonly string[];
+  /** The nodes that were read neither as root nor as the node's user. */
+  readonly unprivileged: readonly string[];
+  /** The nodes in any replica set. */
+  readonly replicas: readonly string[];
+  /** The voters of each Raft group. */
+  readonly groups: readonly (readonly string[])[];
+  /** The nodes' own Raft state. `partial`: only some segments were selected, or inventory files were given. */
+  readonly evidence: 'majority' | 'minority' | 'absent' | 'unknown_rules' | 'partial';
+  readonly hasFailedHost: boolean;
+  /** `--running` and `--without`. */
+  readonly assumesRunning: boolean;
+  readonly without: readonly string[];
+}
+
+/** What cannot be corrected while its node runs. */
+export interface RunningFaults {
+  /** For each faulty segment, the one node whose copy its peers can replace; `null` if there is no such node. */
+  readonly segments: readonly (string | null)[];
+  /** The nodes with damaged Raft state. */
+  readonly raft: readonly string[];
+  /** The supplied metadata differs from the Raft state, which may explain the faults. */
+  readonly hasStaleMetadata: boolean;
+}
+
+export const NO_FAULTS: RunningFaults = { segments: [], raft: [], hasStaleMetadata: false };
+
+export interface NodeStates {
+  /** Seen or assumed to run. */
+  readonly running: readonly string[];
+  readonly stopped: readonly string[];
+  readonly unobserved: readonly string[];
+  /** The nodes that keep the cluster from being healthy just by being stopped. */
+  readonly down: readonly string[];
+}
+
+export type ServingPeers = Pick<NodeStates, 'running' | 'stopped'>;
+
+/** Why the cluster is not known to serve. */
+export type OfflineReason =
+  'partial' | 'no_raft_state' | 'unknown_rules' | 'none_running' | 'no_majority';
+
+/** Why stopping one node of a running cluster is not enough. */
+export type StopReason = 'no_source' | 'several_nodes' | 'last_majority' | 'assumed';
+
+/**
+ * - `offline`: the rules for a stopped cluster apply, and no running node's copy must change
+ * - `unread`, `unobserved`: a majority may be serving, so the state of `nodes` must be found out first
+ * - `serving`: a majority runs, and each stopped node gets a verdict
+ * - `all_running`: no node has to stop
+ * - `stale_metadata`: the faults must first be confirmed with the nodes' own Raft state
+ */
+type Row =
+  | { readonly kind: 'offline'; readonly reason: OfflineReason }
+  | { readonly kind: 'unread' | 'unobserved'; readonly nodes: readonly string[] }
+  | { readonly kind: 'serving' | 'all_running' | 'stale_metadata' }
+  | { readonly kind: 'stop_one'; readonly node: string }
+  | { readonly kind: 'stop_all'; readonly reason: OfflineReason | StopReason };
+
+export type Situation = NodeStates & Row;
+
+/** @param faults unknown until the copies are read. They decide only whether to stop a node. */
+export function situationOf(facts: SituationFacts, faults = NO_FAULTS): Situation {
+  const states = statesOf(facts);
+  return { ...states, ...rowOf(states, facts, faults) };
+}
+
+function statesOf(facts: SituationFacts): NodeStates {
+  const { activities, withLocalWal, evidence, assumesRunning } = facts;
+  const running = nodesThatAre('running', activities);
+  const stopped = nodesThatAre('stopped', activities);
+  const unobserved = nodesThatAre('unknown', activities);
+  const closed = stopped.filter((node) => withLocalWal.includes(node) && evidence !== 'partial');
+  if (assumesRunning) {
+    // Without a peer that is seen running, the volumes may be copies of a running cluster.
+    const down = running.length > 0 ? closed : [];
+    const others = [...activities.keys()].filter((node) => !down.includes(node));
+    return { running: others, stopped: down, unobserved: [], down };
+  }
+  // Example: a login without privileges sees that n3 has no process, but not what n1 and n2 have open. If they
+  // serve, starting n3 can cancel a failover.
+  const isInDoubt = unobserved.length > 0 && mayServe(stopped, facts);
+  return { running, stopped, unobserved, down: isInDoubt ? closed : [] };
+}
+
+/** The first row that fits decides. */
+function rowOf(states: NodeStates, facts: SituationFacts, faults: RunningFaults): Row {
+  const { running, stopped, unobserved, down } = states;
+  const { evidence } = facts;
+  const offline = (reason: OfflineReason): Row =>
+    faults.segments.length > 0 ? { kind: 'stop_all', reason } : { kind: 'offline', reason };
+  if (evidence === 'partial') return offline('partial');
+  // An idle node has only its Raft WAL open, so without the Raft directories it looks stopped.
+  if (evidence === 'absent') return offline('no_raft_state');
+  if (running.length === 0) {
+    // If privileges cannot reveal the peers, withholding the repair would leave no way on.
+    const canFindOut = down.length > 0 && hiddenByPrivileges(facts).length > 0;
+    return canFindOut ? { kind: 'unobserved', nodes: unobserved } : offline('none_running');
+  }
+  if (!mayServe(stopped, facts)) return offline('no_majority');
+  const unread = unreadNodes(states, facts, faults);
+  if (unread.length > 0 || facts.hasFailedHost) return { kind: 'unread', nodes: unread };
+  // A verdict never rests on `--running` alone, least of all once a stopped node has disproved it.
+  const unseen = [...unobserved, ...(stopped.length > 0 ? assumedAmong(running, facts) : [])];
+  if (unseen.length > 0) return { kind: 'unobserved', nodes: unseen };
+  if (evidence === 'minority') return offline('no_raft_state');
+  if (evidence === 'unknown_rules') return offline('unknown_rules');
+  // A peer's fault waits until the stopped nodes are back, because a further stop could end the majority.
+  return stopped.length > 0 ? { kind: 'serving' } : rowOfFaults(running, facts, faults);
+}
+
+/** A voter without replicas has no record to check, so it is needed only if the majority depends on it. */
+function unreadNodes(
+  { running, stopped }: NodeStates,
+  facts: SituationFacts,
+  faults: RunningFaults,
+): string[] {
+  const { activities, replicas, groups, without } = facts;
+  const intact = running.filter((node) => stopped.length > 0 || !faults.segments.includes(node));
+  const isDecided = canCommit(intact, facts) || stopped.length + faults.segments.length === 0;
+  const needed = new Set([...replicas, ...(isDecided ? [] : groups.flat())]);
+  return [...needed].filter((node) => !activities.has(node) && !without.includes(node)).sort();
+}
+
+function rowOfFaults(
+  running: readonly string[],
+  facts: SituationFacts,
+  { segments, raft, hasStaleMetadata }: RunningFaults,
+): Row {
+  if (segments.length > 0 && hasStaleMetadata) return { kind: 'stale_metadata' };
+  // The steps for damaged Raft state alone need no full stop.
+  const stopAll = (reason: StopReason): Row =>
+    segments.length > 0 ? { kind: 'stop_all', reason } : { kind: 'all_running' };
+  const [node, ...others] = new Set([...segments, ...raft]);
+  if (node === undefined) return { kind: 'all_running' };
+  if (node === null || others.includes(null)) return stopAll('no_source');
+  if (others.length > 0) return stopAll('several_nodes');
+  const peers = running.filter((one) => one !== node);
+  if (!canCommit(peers, facts)) return stopAll('last_majority');
+  // The next diagnosis must see who runs, at least with privileges. Otherwise it takes the peers for stopped.
+  if (assumedAmong(running, facts).length > hiddenByPrivileges(facts).length)
+    return stopAll('assumed');
+  return { kind: 'stop_one', node };
+}
+
+/** The nodes that root could observe, although this user cannot. */
+export function hiddenByPrivileges({ activities, unprivileged }: SituationFacts): string[] {
+  return nodesThatAre('unknown', activities).filter((node) => unprivileged.includes(node));
+}
+
+function assumedAmong(running: readonly string[], { activities }: SituationFacts): string[] {
+  return running.filter((node) => activities.get(node) !== 'running');
+}
+
+function canCommit(nodes: readonly string[], { groups }: SituationFacts): boolean {
+  return groups.every((voters) =>
+    isMajority(voters.filter((node) => nodes.includes(node)).length, voters.length),
+  );
+}
+
+/** Whether the nodes that are neither stopped nor lost are a majority. */
+function mayServe(stopped: readonly string[], facts: SituationFacts): boolean {
+  const gone = [...stopped, ...facts.without];
+  const others = facts.groups.flat().filter((node) => !gone.includes(node));
+  return others.length > 0 && canCommit(others, facts);
+}
+
+/** Whether the advice is that for a cluster that keeps serving. */
+export function mayBeServing({ kind }: Situation): boolean {
+  return kind !== 'offline' && kind !== 'stop_all';
+}
+
+/**
+ * Adds the nodes whose copies grew during the scan. If one of them had looked stopped, it has just started or runs on
+ * another machine, and the same may be true of the others.
+ */
+export function withWriters(activities: Activities, writers: ReadonlySet<string>): Activities {
+  const wasWrong = nodesThatAre('stopped', activities).some((node) => writers.has(node));
+  return new Map(
+    [...activities].map(([node, activity]) => {
+      if (writers.has(node) || activity === 'running') return [node, 'running'];
+      return [node, wasWrong ? 'unknown' : activity];
+    }),
+  );
+}
+
+export function nodesThatAre(activity: Activity, activities: Activities): string[] {
+  return [...activities.keys()].filter((node) => activities.get(node) === activity);
+}

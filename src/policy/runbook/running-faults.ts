@@ -1,0 +1,56 @@
+/* Finds the work that cannot be done while a node runs. */
+import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import { deferredSegments } from './outdated-metadata.js';
+import type { Need } from '../model/need.js';
+import { isSealDoubted } from '../rejoin/decide-rejoin.js';
+import type { RunningFaults } from '../rejoin/situation.js';
+import type { SoleFault } from '../rejoin/sole-fault.js';
+import { nodesIn, strandedNodes } from '../start/decide-start.js';
+import { foreignCopiesToMove } from './foreign-copy-steps.js';
+import type { StepInputs } from './step-inputs.js';
+
+const CHANGES: ReadonlySet<Need> = new Set(['finish', 'keep', 'decide', 'repair', 'settle']);
+
+/** @param soleFaults by segment. */
+export function runningFaults(
+  diagnoses: readonly SegmentDiagnosis[],
+  soleFaults: ReadonlyMap<string, SoleFault>,
+  inputs: StepInputs,
+): Pick<RunningFaults, 'segments' | 'raft'> {
+  const { running, misplaced, staleness, start } = inputs;
+  const isRunning = ({ node }: { readonly node: string }): boolean => running.includes(node);
+  const deferred = deferredSegments(diagnoses, inputs);
+  const faulty = diagnoses.filter(
+    (one) => !deferred.has(one) && affectedCopies(one, inputs).some(isRunning),
+  );
+  // Only a rebuild, for which every node is stopped, brings these nodes back.
+  const stranded = strandedNodes(start);
+  const nodeOf = ({ segment, control, copies }: SegmentDiagnosis): string | null => {
+    const fault = soleFaults.get(segment);
+    if (stranded.length > 0) return null;
+    if (!fault) return soleBadIndex(copies);
+    return isSealDoubted(fault, control, staleness.get(segment)) ? null : fault.node;
+  };
+  return {
+    segments: [...faulty.map(nodeOf), ...misplaced.filter(isRunning).map(() => null)],
+    raft: stranded.length > 0 ? [] : nodesIn(start, 'damaged'),
+  };
+}
+
+/** An index is rebuilt from the copy's own records, so it needs no peer. */
+function soleBadIndex(copies: SegmentDiagnosis['copies']): string | null {
+  const [copy, ...others] = copies.filter(({ need }) => CHANGES.has(need));
+  return copy?.state === 'bad_index' && copy.need === 'repair' && others.length === 0
+    ? copy.node
+    : null;
+}
+
+/** The copies to be changed. In an active segment, a change concerns every replica. */
+function affectedCopies(diagnosis: SegmentDiagnosis, inputs: StepInputs) {
+  const { control, copies } = diagnosis;
+  const targets = copies.filter(({ need, swept }) => !swept && CHANGES.has(need));
+  return [
+    ...(control?.state === 'active' && targets.length > 0 ? copies : targets),
+    ...foreignCopiesToMove([diagnosis], inputs).map(({ copy }) => copy),
+  ];
+}

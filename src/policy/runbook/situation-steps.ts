@@ -1,0 +1,73 @@
+/* The steps that a situation requires before any repair or start. */
+import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import { FULL_STOP_REASONS } from '../rejoin/reasons.js';
+import { isRaftHealthy } from '../start/decide-start.js';
+import { addAbsentNodeSteps, addRaftMetadataStep, fetchMetadataCommands } from './input-steps.js';
+import { copiesWhere } from './target-copies.js';
+import { APPLY, type StepInputs } from './step-inputs.js';
+import type { StepList } from './step-list.js';
+
+/** Returns whether it has added a step. If so, all other work waits for the next diagnosis. */
+export function addSituationSteps(
+  steps: StepList,
+  segments: readonly SegmentDiagnosis[],
+  inputs: StepInputs,
+): boolean {
+  const { situation, running, start } = inputs;
+  const hasWork = segments.length + situation.down.length > 0 || !isRaftHealthy(start);
+  switch (situation.kind) {
+    case 'unread':
+      addAbsentNodeSteps(steps, segments, inputs);
+      return inputs.absent.length > 0;
+    case 'unobserved':
+      if (hasWork) steps.add({ action: 'observe_nodes', nodes: situation.nodes });
+      return hasWork;
+    case 'stale_metadata':
+      addRaftMetadataStep(steps, { ...inputs, prefersOwnState: true });
+      return true;
+    case 'stop_one': {
+      const keepRunning = running.filter((node) => node !== situation.node);
+      steps.add({ action: 'stop', nodes: [situation.node], keepRunning });
+      addReindexStep(steps, situation.node, segments, inputs);
+      return true;
+    }
+    case 'stop_all': {
+      const commands = fetchMetadataCommands(inputs);
+      const reason = inputs.nodes.size > 1 ? FULL_STOP_REASONS[situation.reason] : null;
+      steps.add({ action: 'refresh_metadata', cause: 'running', commands });
+      steps.add({ action: 'stop', nodes: running, ...(reason && { obstacles: [reason] }) });
+      addAbsentNodeSteps(steps, segments, inputs);
+      return true;
+    }
+    case 'offline':
+    case 'serving':
+    case 'all_running':
+      return false;
+  }
+}
+
+/** The options of the diagnosis that follows those steps. */
+export function situationFlags({ situation: { kind }, needsSudo, isQuick }: StepInputs): string[] {
+  if (kind !== 'unobserved' && kind !== 'stop_one') return [];
+  return [...(isQuick ? ['--quick'] : []), ...(needsSudo ? ['--sudo'] : [])];
+}
+
+/** A bad index does not delay a start, so the verdict on the stopped node would leave it as it is. */
+function addReindexStep(
+  steps: StepList,
+  node: string,
+  segments: readonly SegmentDiagnosis[],
+  { isRemote, inputOptions }: StepInputs,
+): void {
+  const copies = copiesWhere(segments, (copy) => copy.node === node && copy.state === 'bad_index');
+  const operands = copies.flatMap(({ copy }) => copy.directory ?? []);
+  const options = [
+    ...inputOptions.filter(({ flag }) => flag === '--ignore-format').map(({ flag }) => ({ flag })),
+    APPLY,
+  ];
+  steps.addFor(copies, {
+    action: 'reindex',
+    host: isRemote ? node : null,
+    commands: [{ name: 'reindex', operands, options }],
+  });
+}
