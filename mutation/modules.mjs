@@ -13,8 +13,12 @@ export const MODULES = {
   },
   rejoin: {
     source:
-      'src/policy/{rejoin,metadata}/{verdicts,peer-faults,situation,metadata-changes,future-names}.ts',
+      'src/policy/{rejoin,metadata}/{verdicts,peer-faults,sole-fault,metadata-changes,future-names}.ts',
     tests: 'test/policy/rejoin/',
+  },
+  situation: {
+    source: 'src/policy/rejoin/situation.ts',
+    tests: 'test/policy/rejoin/situation.test.ts',
   },
   facts: {
     source: 'src/**/{probe-copy,examine-file,plan-copy,settle-work,metadata-review}.ts',

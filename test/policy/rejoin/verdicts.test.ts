@@ -7,6 +7,7 @@ import {
   verdictOf,
   type Cause,
 } from '../../../src/policy/rejoin/verdicts.js';
+import { soleFaultOf } from '../../../src/policy/rejoin/sole-fault.js';
 
 const CONDITIONS: readonly Condition[] = [
   'missing',
@@ -187,9 +188,42 @@ test.each<[string, boolean, bigint?]>([
   ['5 primary, 4', true],
   ['5 primary loss, 4', false],
   ['5 primary, 4 fenced', false],
+  ['5 primary, 4 fenced, 5', false],
+  ['5 primary fenced, 4', true],
+  ['5 primary down, 5 fenced, 4 fenced', true],
   ['5 primary, 4, 6 stray', false],
   ['5 primary, 6, 1', false, 5n],
   ['5 primary, 6, 1', true, 6n],
 ])('whether [%s] is only catching up: %s', (text, expected, laterEnd) => {
   expect(isCatchingUp(segmentOf(text), laterEnd ?? null)).toBe(expected);
+});
+
+test.each<[string, string | null, Record<string, bigint>?]>([
+  ['10, 10 blank_tail, 9', null],
+  ['11 overrun, 10 blank_tail, 9', 'a overrun'],
+  ['11 overrun', 'a overrun'],
+  ['11 overrun, 11 overrun, 10', null],
+  ['10, 10 corrupt, 0 missing', 'b corrupt'],
+  ['9, 10 corrupt, 9', null],
+  ['10, 10 corrupt, 10 corrupt', null],
+  ['10, 10, 10 interrupted', 'c interrupted'],
+  ['10, 10, 0 unreadable', null],
+  ['10, 10, 10 stray expired', 'c expired'],
+  ['10 !c, 10 !c, 7 !a !b', 'c diverged'],
+  ['10 !b, 10 !a', null],
+  ['5 primary, 4 fenced, 5', 'b fenced'],
+  ['5 primary, 4 fenced, 4 fenced', null],
+  ['5 primary, 6, 5', null],
+  ['5 primary loss, 5 corrupt, 5', null],
+  ['5 primary, 6 corrupt, 5', null],
+  ['5 primary, 6 corrupt, 6', 'b corrupt', { a: 7n, c: 8n }],
+  ['5 primary corrupt, 5, 4', 'a corrupt'],
+  ['5 primary corrupt, 4, 4', null],
+  ['5 primary corrupt, 4, 4', 'a corrupt', { a: 9n, b: 5n }],
+  ['5 primary corrupt unsure, 5, 5', null],
+  ['5 primary corrupt !b !c, 5 !a, 5 !a', null],
+  ['5 primary !b !c, 5 !a, 5 !a', null],
+])('the fault of [%s] that one stop corrects is %s', (text, expected, laterEnds = {}) => {
+  const fault = soleFaultOf(segmentOf(text), new Map(Object.entries(laterEnds)));
+  expect(fault && `${fault.node} ${fault.cause}`).toBe(expected);
 });

@@ -1,0 +1,59 @@
+/* Diagnoses real files in each combination of node states, and compares the parts of each result. */
+import { expect, test } from 'vitest';
+import { overlay } from '../../../src/disk/overlay.js';
+import { headlineOf } from '../../../src/output/diagnosis/headline.js';
+import { does } from '../../../src/policy/runbook/step.js';
+import { corrupt, frames } from '../../helpers/gate/metadata.js';
+import { HOSTS } from '../../helpers/gate/site.js';
+import { OLDEST, ServingCluster } from '../../helpers/operations/serving-cluster.js';
+
+const STATES = ['running', 'stopped', 'unobserved'];
+const COMBINATIONS = STATES.flatMap((n1, at) =>
+  STATES.slice(at).flatMap((n2) => STATES.map((n3) => [n1, n2, n3])),
+);
+
+function clusterWith(states: readonly string[]): ServingCluster {
+  const cluster = new ServingCluster();
+  const hostsThatAre = (state: string) => HOSTS.filter((_, at) => states[at] === state);
+  const { disk } = cluster;
+  cluster.running = hostsThatAre('running');
+  cluster.disk = overlay(disk, {
+    isLocal: () => true,
+    whoHolds: (paths, by) =>
+      hostsThatAre('unobserved').some((host) => paths.includes(cluster.walOf(host)))
+        ? { kind: 'unknown', reason: 'no lease' }
+        : disk.whoHolds(paths, by),
+  });
+  return cluster;
+}
+
+test.each(COMBINATIONS)(
+  'gives one answer for a corrupt copy on the last of %s, %s, %s',
+  async (...states) => {
+    const cluster = clusterWith(states);
+    cluster.store(['n3'], OLDEST, corrupt(frames(0, 10)));
+    for (const running of [false, true]) {
+      const diagnosis = await cluster.diagnose('log directories', { running });
+      const { steps, next = [], summary } = diagnosis;
+      const { verdict } = headlineOf(diagnosis);
+      const stop = steps.find(does('stop'));
+      const plans = next.some(({ command }) => command.includes('--plan-out'));
+      expect([summary.isHealthy, summary.lostRecords]).toEqual([false, 0n]);
+      expect(verdict.startsWith('Stop only malachi@n3.')).toBe(stop?.keepRunning !== undefined);
+      expect(verdict.startsWith('Stop all nodes')).toBe(plans && diagnosis.running.length > 0);
+      expect(stop === undefined || plans).toBe(stop?.keepRunning === undefined);
+      expect(steps.filter(does('start')).flatMap(({ nodes }) => nodes)).not.toContain('malachi@n3');
+    }
+  },
+);
+
+test.each(COMBINATIONS)('stops no node of an intact cluster with %s, %s, %s', async (...states) => {
+  const cluster = clusterWith(states);
+  const plain = await cluster.diagnose('log directories');
+  const check = await cluster.diagnose('log directories', { running: true });
+  expect([...plain.steps, ...check.steps].filter(does('stop', 'create_plan'))).toEqual([]);
+  expect(check.summary.isHealthy).toBe(!states.includes('running') || !states.includes('stopped'));
+  expect(plain.unobservedNodes !== undefined).toBe(states.includes('unobserved'));
+  const isOneDown = states.filter((state) => state === 'stopped').length === 1;
+  expect(plain.steps[0]?.kind === 'look').toBe(isOneDown && states.includes('unobserved'));
+});
