@@ -24,6 +24,7 @@ import { takesInventory } from '../../policy/runbook/step.js';
 import { unlessLocked } from '../diagnose/locked-cluster.js';
 import { guessTargets } from '../cluster/guess-targets.js';
 import { adviseRejoin, keepsServing } from '../../policy/next/after-rejoin.js';
+import { renumbered } from '../../policy/runbook/step-list.js';
 
 type Services = RemoteDefaults & { readonly disk: Disk };
 type AnyCluster = Omit<ClusterRequest, 'hosts'> & Partial<Pick<ClusterRequest, 'hosts'>>;
@@ -101,9 +102,9 @@ export function withAdvice(
   request: PlanInvocation,
   outcome: Pick<NextFacts, 'after' | 'planned' | 'decisions' | 'preventsLoss'>,
 ): Diagnosis {
-  const { steps, running, without, inventoryRoots } = diagnosis;
+  const { steps, running, without, inventoryRoots, unobservedNodes } = diagnosis;
   const inventoried = request.inventories?.length ? (inventoryRoots ?? []) : [];
-  const sudoCheck = diagnosis.unobservedNodes && sudoCheckOf(diagnosis, request);
+  const sudoCheck = unobservedNodes && sudoCheckOf(diagnosis, request);
   const advice = adviseAfterDiagnosis({
     sudoCheck,
     ...outcome,
@@ -115,7 +116,18 @@ export function withAdvice(
     targetsOf: (nodes) => guessTargets(services.disk, request, nodes, inventoried),
     onHost: (node, command) => commandOnNode(services, request, node, command),
   });
-  return unlessLocked({ ...diagnosis, ...advice, ...(sudoCheck && { sudoCheck }) });
+  if (!sudoCheck) return unlessLocked({ ...diagnosis, ...advice });
+  const first = {
+    action: 'confirm_stopped',
+    nodes: unobservedNodes,
+    commands: [sudoCheck],
+  } as const;
+  return unlessLocked({
+    ...diagnosis,
+    ...advice,
+    sudoCheck,
+    steps: steps.length > 0 ? renumbered([first, ...steps]) : steps,
+  });
 }
 
 /** Turns a command for a node's host into one that the operator can run here. */

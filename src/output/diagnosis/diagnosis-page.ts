@@ -96,13 +96,13 @@ function isUnobserved({ steps }: Diagnosis): boolean {
   return steps.some(does('observe_nodes'));
 }
 
-/** Empty if the page shows that command among the next ones. */
+/** Empty if the page shows that command among the steps or the next ones. */
 function renderSudoCheck(
-  { sudoCheck, next = [] }: Diagnosis,
+  { sudoCheck, steps, next = [] }: Diagnosis,
   showsSteps: boolean,
   style: Style,
 ): string {
-  if (!sudoCheck || (next[0]?.reason === WITH_SUDO && !showsSteps)) return '';
+  if (!sudoCheck || (showsSteps ? steps : next).length > 0) return '';
   return paragraphs([WITH_SUDO], style) + indented([renderCommand(sudoCheck)]);
 }
 

@@ -10,6 +10,7 @@ import { sentenceList, shortList } from '../words.js';
 import { FULL_STOP, catchUpText, isFault, keepRunningText } from './rejoin-text.js';
 import type { StepTexts } from './step-phrases.js';
 import { mayBeServing } from '../../policy/rejoin/situation.js';
+import { WITH_SUDO } from '../../policy/next/after-diagnosis.js';
 
 const SHOWN = 3;
 const IN_USE = 'A copy cannot be changed while its node is running.';
@@ -30,8 +31,10 @@ export const SITUATION_TEXT = {
   reindex: (_, { segments, at }) => `Rebuild the indexes of ${segments}${at}.`,
   observe_nodes: (_, { nodes }) =>
     `Run malachi as root or as the node's user on the host of ${nodes} (over SSH, use --sudo). If that is not possible, add --running if every node runs, and otherwise ${FULL_STOP}.`,
-  confirm_stopped: (_, { nodes }) =>
-    `Check on each host that no node runs: the open files of ${nodes} are not visible. If one does, start no other node, and diagnose the hosts as HOST:PATH.`,
+  confirm_stopped: ({ commands }, { nodes }) =>
+    commands.length > 0
+      ? `${WITH_SUDO} The other steps apply only if no node runs.`
+      : `Check on each host that no node runs: the open files of ${nodes} are not visible. If one does, start no other node, and diagnose the hosts as HOST:PATH.`,
 } satisfies Partial<StepTexts>;
 
 /** Whether the cluster is known or assumed to serve. */
@@ -89,7 +92,7 @@ function hasOnlyOverruns({ segments, start, situation }: Diagnosis): boolean {
 }
 
 /** What must be known before any advice on the nodes. */
-function openQuestion({ situation, steps, sudoCheck }: Diagnosis): string | null {
+function openQuestion({ situation, steps }: Diagnosis): string | null {
   if (situation?.kind === 'unread')
     return `${namesOf(steps.find(does('reach_hosts'))?.nodes ?? situation.nodes)} could not be checked`;
   if (
@@ -98,7 +101,7 @@ function openQuestion({ situation, steps, sudoCheck }: Diagnosis): string | null
     steps.some(({ kind }) => kind === 'retake' || kind === 'metadata')
   )
     return 'the metadata may be outdated';
-  const isUnobserved = steps.some(does('observe_nodes', 'confirm_stopped')) || sudoCheck;
+  const isUnobserved = steps.some(does('observe_nodes', 'confirm_stopped'));
   return isUnobserved ? 'it is not known which nodes run' : null;
 }
 

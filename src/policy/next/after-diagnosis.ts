@@ -68,7 +68,7 @@ export function adviseAfterDiagnosis(facts: NextFacts): Advice {
   const { steps, commands, after } = facts;
   const absent = steps.filter(asksForNode).flatMap(({ nodes }) => nodes);
   const unblocking = blockedBy(absent, facts);
-  const candidates = unblocking ?? withSudoFirst(waysOn(facts), facts);
+  const candidates = withSudoFirst(unblocking ?? waysOn(facts), facts);
   const next = rank(candidates, after === 'plan' ? commands.diagnose([]) : null);
   if (next.length === 0) return { next, operatorSteps: steps };
   const isFetched = candidates.some(({ commands }) => commands.some(isFetch));
