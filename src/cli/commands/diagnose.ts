@@ -140,8 +140,8 @@ export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
   description:
     'Checks every copy of every segment, reports the problems found, and says what to do ' +
     'next. With --plan-out, writes a plan that malachi apply carries ' +
-    'out in one step. If a node is down while its peers serve, says whether that node can start, ' +
-    'and writes no plan. No log directory is changed.',
+    'out in one step. While nodes run, writes no plan, and says whether to wait, start a node, ' +
+    'stop one node or stop all. No log directory is changed.',
   takesTargets: true,
   options: OPTIONS,
   reachesHosts: true,
@@ -150,7 +150,7 @@ export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
       'the same version of malachi. A plan stores record data in FILE.blocks, and the records that it discards in FILE.discarded. Both are readable only by you. With --rebuild-raft, FILE.blocks also contains password hashes.',
   ],
   examples: [
-    '$ malachi diagnose n{1,2,3}:/var/lib/malachi          # one node is down',
+    '$ malachi diagnose n{1,2,3}:/var/lib/malachi          # in any situation',
     '$ malachi diagnose n{1,2,3}:/var/lib/malachi --plan-out plan.json',
     '$ malachi diagnose … --plan-out plan.json --rebuild-raft',
     '$ malachi diagnose … --plan-out plan.json --donor backup.tar.gz',

@@ -20,12 +20,12 @@ export const steps: ExplanationGroup = {
       term: 'stop',
       summary: 'stop the nodes whose copies must be changed',
       what:
-        'A copy cannot be changed while its node is running. Resyncing an active segment ' +
-        'requires stopping all its replicas. If only a minority of the nodes is down, diagnose ' +
-        'asks for a stop only if they cannot return otherwise, and gives the reason.',
+        'A copy cannot be changed while its node is running. If one node has every fault and its ' +
+        'peers can replace its copies, diagnose stops only that node. Lag and blank tails need no stop. ' +
+        'If a majority serves, a stop of all nodes comes with its reason.',
       next:
         'If you use a metadata file, refresh it while a node is still running. Then stop the ' +
-        'nodes and diagnose again.',
+        'nodes that the step lists, and diagnose again.',
     },
     {
       term: 'volume',
