@@ -1,4 +1,4 @@
-/** Tests for every transport: n3 returns while n1 and n2 keep serving. The tests run in order. */
+/** Tests in which n3 returns while n1 and n2 keep serving. The tests run in order. */
 import assert from 'node:assert/strict';
 import { exec, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,6 +16,8 @@ const OVERRUNS = { 'bills-r2-s0': 911, 'quiet-r3-s0': 222 };
 const ACTIVE = { segment: 'orders-r0-s2', nextOffset: 66 };
 const LAGGING = [ACTIVE.segment, 'quiet-r2-s1', 'quiet-r4-s0'];
 const CORRUPT = 'orders-r0-s0';
+
+const nodeOf = (host) => `malachi@${host}`;
 
 /** Stands in for a node: holds its Raft WAL open, and appends each record before passing it on. */
 const NODE_SCRIPT = `
@@ -59,21 +61,40 @@ class Outage {
     must('chown', ['-R', '1000:1000', volume]);
   }
 
-  async begin() {
-    this.cluster.writeClusterFile((host) => `malachi@${host}`);
+  async begin({ hasBlankTail = true } = {}) {
+    this.cluster.writeClusterFile(nodeOf);
     for (const host of HOSTS) this.unpack(host);
-    // The server trims no follower while a replica is down. `settle` will select this segment.
-    fs.appendFileSync(this.log('n2', 'bills-r2-s0'), Buffer.alloc(4096));
-    fs.rmSync(join(this.cluster.volumes, 'n2/log/bills-r2-s0/SEALED'));
+    if (hasBlankTail) {
+      // The server trims no follower while a replica is down. `settle` will select this segment.
+      fs.appendFileSync(this.log('n2', 'bills-r2-s0'), Buffer.alloc(4096));
+      fs.rmSync(join(this.cluster.volumes, 'n2/log/bills-r2-s0/SEALED'));
+    }
     this.originalPeers = this.snapshot(PEERS);
     this.originalLogs = new Map(
       LAGGING.map((segment) => [segment, fs.readFileSync(this.log('n1', segment))]),
     );
+    this.produce();
+    for (const host of PEERS) await this.start(host);
+  }
+
+  produce() {
+    clearInterval(this.producer);
     this.producer = setInterval(() => {
       this.produced.push(frameAt(ACTIVE.nextOffset + this.produced.length));
       this.nodes[0].stdin.write(this.produced.at(-1));
     }, 50);
-    for (const host of PEERS) await this.start(host);
+  }
+
+  /** Stops the producer, and waits until the running nodes have stored every record. */
+  async idle() {
+    clearInterval(this.producer);
+    const log = this.log(HOSTS[this.nodes.length - 1], ACTIVE.segment);
+    await waitFor('the last append', () => fs.readFileSync(log).equals(this.acknowledged()));
+  }
+
+  /** The log of the active segment with every record produced so far. */
+  acknowledged() {
+    return Buffer.concat([this.originalLogs.get(ACTIVE.segment), ...this.produced]);
   }
 
   /** Adds a node to the replication chain. The node receives every record produced so far. */
@@ -95,10 +116,31 @@ class Outage {
     });
   }
 
+  /** Stops n3. It receives the records that it misses at its next start. */
+  async stopReturningNode() {
+    const [node] = this.nodes.splice(PEERS.length);
+    this.nodes.at(-1).stdout.unpipe(node.stdin);
+    node.stdin.end();
+    await once(node, 'exit');
+  }
+
+  /** Corrupts a sealed copy on n3, and returns the path of its log. */
+  corrupt() {
+    const path = this.log('n3', CORRUPT);
+    fs.writeFileSync(path, fs.readFileSync(path).fill(0xff, 300, 304));
+    return path;
+  }
+
+  /** Replaces the copy that was set aside. Like the server, it leaves an existing copy alone. */
+  refetch() {
+    const { volumes } = this.cluster;
+    if (fs.existsSync(join(volumes, 'n3/log', CORRUPT))) return;
+    must('cp', ['-a', join(volumes, 'n1/log', CORRUPT), join(volumes, 'n3/log')]);
+  }
+
   /** Gives n3 the records that it lacked before the producer began. */
   backfill() {
-    const { volumes } = this.cluster;
-    must('cp', ['-a', join(volumes, 'n1/log', CORRUPT), join(volumes, 'n3/log')]);
+    this.refetch();
     for (const [segment, bytes] of this.originalLogs)
       fs.writeFileSync(this.log('n3', segment), bytes);
   }
@@ -110,6 +152,22 @@ class Outage {
     nodes[0]?.stdin.end();
     nodes.at(-1)?.stdout.resume();
     await Promise.all(nodes.map((node) => once(node, 'exit')));
+  }
+
+  /** Ends the outage. Asserts that every node has every record, and that the peers only appended. */
+  async assertNothingLost() {
+    for (const node of this.nodes) assert.equal(node.exitCode ?? node.signalCode, null);
+    await this.end();
+    for (const host of HOSTS)
+      assert.deepEqual(fs.readFileSync(this.log(host, ACTIVE.segment)), this.acknowledged());
+    for (const segment of [CORRUPT, ...Object.keys(OVERRUNS)])
+      assert.deepEqual(
+        fs.readFileSync(this.log('n3', segment)),
+        fs.readFileSync(this.log('n1', segment)),
+      );
+    const { length } = this.originalLogs.get(ACTIVE.segment);
+    for (const host of PEERS) fs.truncateSync(this.log(host, ACTIVE.segment), length);
+    assert.deepEqual(this.snapshot(PEERS), this.originalPeers);
   }
 
   snapshot(hosts) {
@@ -160,8 +218,7 @@ async function settleOverruns(outage, line) {
 }
 
 async function setAsideAndUndo(outage, line) {
-  const path = outage.log('n3', CORRUPT);
-  fs.writeFileSync(path, fs.readFileSync(path).fill(0xff, 300, 304));
+  const path = outage.corrupt();
   const logs = () => snapshot(join(outage.cluster.volumes, 'n3/log'));
   const corrupt = logs();
   await outage.diagnose(1, line, 'set_aside');
@@ -230,14 +287,161 @@ export function describeRejoin(cluster, { locate, accessFile, otherInputs = {} }
       for (const { state } of raftNodes) assert.equal(state, 'intact');
     });
 
-    test('leaves the peers unchanged, except for their own appends', async () => {
-      await outage.end();
-      const original = outage.originalLogs.get(ACTIVE.segment);
-      for (const path of PEERS.map((host) => outage.log(host, ACTIVE.segment))) {
-        assert.deepEqual(fs.readFileSync(path), Buffer.concat([original, ...outage.produced]));
-        fs.truncateSync(path, original.length);
-      }
-      assert.deepEqual(outage.snapshot(PEERS), outage.originalPeers);
+    test('leaves the peers unchanged, except for their own appends', () =>
+      outage.assertNothingLost());
+  });
+}
+
+/** Asserts that the advice stops n3 alone, and returns the printed command that follows the stop. */
+async function adviceToStop(outage, line, headline) {
+  const output = await outage.paste(1, `${line} --json`);
+  const { steps, next } = JSON.parse(output);
+  assert.deepEqual(
+    steps.map(({ kind }) => kind),
+    ['stop', 'diagnose'],
+    output,
+  );
+  assert.deepEqual(steps[0].nodes, ['malachi@n3']);
+  const page = await outage.paste(1, line);
+  assert.match(page, headline);
+  assert.doesNotMatch(page, /stop\s+all/i);
+  assert.equal(printed('diagnose', page), next[0].command);
+  return next[0].command;
+}
+
+/** Follows the advice for n3's corrupt copy and overruns, and returns the printed final check. */
+async function setAsideAndSettle(outage, line, settleExitCode) {
+  const { next } = await outage.diagnose(1, line, 'set_aside');
+  assert.equal(next[0].data_loss, false);
+  const settled = await outage.paste(settleExitCode, next[0].command);
+  const page = await outage.paste(1, printed('diagnose', settled));
+  assert.match(page, /^malachi@n3 can start\./);
+  const check = printed('diagnose', page);
+  assert.match(check, / --running\b/);
+  return check;
+}
+
+async function startAndCheck(outage, check) {
+  outage.produce();
+  await outage.start('n3');
+  const { running, steps } = await outage.diagnose(0, check);
+  assert.deepEqual([running, steps], [HOSTS.map(nodeOf), []]);
+}
+
+/** Declares tests in which n3 already runs with its faults. See `describeRejoin`. */
+export function describeRestart(cluster, { locate }) {
+  const outage = new Outage(cluster, locate);
+  const line = 'malachi diagnose --cluster cluster.json';
+  let afterStop;
+  let check;
+
+  describe('a faulty node has restarted by itself', () => {
+    before(async () => {
+      await outage.begin();
+      outage.backfill();
+      await outage.start('n3');
     });
+    after(() => outage.end());
+
+    test('says that the server normally trims overruns', () =>
+      adviceToStop(outage, line, /^The server normally trims overruns\..* stop only malachi@n3\./));
+
+    test('stops only that node for a corrupt copy, with any option', async () => {
+      outage.corrupt();
+      for (const option of [' --running', ' --plan-out restart.json', ''])
+        afterStop = await adviceToStop(outage, line + option, /^Stop only malachi@n3\./);
+      assert.ok(!fs.existsSync(join(cluster.home, 'restart.json')));
+    });
+
+    test('clears the stopped node once its copies are set aside and settled', async () => {
+      // Without lag, only the stop itself can fail the final check.
+      await outage.idle();
+      await outage.stopReturningNode();
+      // The exit code reports the skipped blank tail on n2.
+      check = await setAsideAndSettle(outage, afterStop, 1);
+    });
+
+    test('fails the final check while the node is down, even with intact copies', async () => {
+      outage.refetch();
+      await outage.diagnose(0, line, 'start');
+      const diagnosis = await outage.diagnose(1, check, 'start');
+      assert.deepEqual(diagnosis.running, PEERS.map(nodeOf));
+      assert.deepEqual(stepOf('start', diagnosis).nodes, ['malachi@n3']);
+      assert.match(await outage.paste(1, check), /^malachi@n3 is down, and can start\./);
+    });
+
+    test('passes the final check once the node has started', () => startAndCheck(outage, check));
+
+    test('keeps every record, and leaves the peers unchanged', () => outage.assertNothingLost());
+  });
+}
+
+/** Asserts that the advice clears no node, and returns the printed command with `--sudo`. */
+async function adviceToUseSudo(outage, line, unobserved) {
+  const diagnosis = await outage.diagnose(1, line);
+  assert.deepEqual(diagnosis.unobserved_nodes, unobserved.map(nodeOf));
+  const page = await outage.paste(1, line);
+  assert.match(page, /^Start or stop no node yet: it is not known which nodes run\./);
+  assert.doesNotMatch(page, /can\s+start/);
+  assert.equal(stepOf('start', diagnosis), undefined);
+  const [command] = page.match(/(?<=^ +)malachi .*/m);
+  assert.equal(command, `${line} --sudo`, page);
+  assert.equal(command, diagnosis.next[0].command);
+  return command;
+}
+
+/**
+ * Declares tests with a login that is neither root nor the node's user. See `describeRejoin`.
+ *
+ * @param transport `targets(hosts)` returns targets that use this login on `hosts`, and the node's
+ *   user elsewhere.
+ */
+export function describeUnobserved(cluster, { locate, targets }) {
+  const outage = new Outage(cluster, locate);
+  const lineFor = (hosts) => `malachi diagnose ${targets(hosts)}`;
+  let check;
+
+  describe('the login cannot see which nodes run', () => {
+    before(async () => {
+      // A blank tail on a node that is not seen running would decide the exit code.
+      await outage.begin({ hasBlankTail: false });
+      outage.corrupt();
+      // A growing copy would show that its node runs.
+      await outage.idle();
+    });
+    after(() => outage.end());
+
+    test('needs --sudo for a verdict if it sees only the stopped node', async () => {
+      await outage.diagnose(1, await adviceToUseSudo(outage, lineFor(PEERS), PEERS), 'set_aside');
+    });
+
+    const todo = 'the steps only plan a repair with all nodes stopped';
+    test('puts --sudo first among the steps if it sees no node', { todo }, async () => {
+      const { steps } = await outage.diagnose(1, lineFor(HOSTS));
+      assert.equal(steps.flatMap(({ commands }) => commands)[0], `${lineFor(HOSTS)} --sudo`);
+    });
+
+    test('needs --sudo if it sees no node, and keeps it up to the final check', async () => {
+      const withSudo = await adviceToUseSudo(outage, lineFor(HOSTS), HOSTS);
+      check = await setAsideAndSettle(outage, withSudo, 0);
+      assert.match(check, / --sudo\b/);
+    });
+
+    test('passes the final check once the node has started', () => {
+      outage.backfill();
+      return startAndCheck(outage, check);
+    });
+
+    test('exits 1 for intact copies only if a node is seen stopped', async () => {
+      await outage.idle();
+      await outage.stopReturningNode();
+      await outage.diagnose(0, await adviceToUseSudo(outage, lineFor(PEERS), PEERS), 'start');
+      const diagnosis = await outage.diagnose(0, lineFor(HOSTS));
+      assert.deepEqual(diagnosis.unobserved_nodes, HOSTS.map(nodeOf));
+      const page = await outage.paste(0, lineFor(HOSTS));
+      assert.equal(printed('diagnose', page), `${lineFor(HOSTS)} --sudo`);
+    });
+
+    test('keeps every record, and leaves the peers unchanged', () => outage.assertNothingLost());
   });
 }

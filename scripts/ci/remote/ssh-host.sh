@@ -1,6 +1,6 @@
 #!/bin/sh
 # ssh-host.sh DIR VOLUME NODE: turns new mount and PID namespaces into a host that has
-# malachi installed and sees only its own volume, then runs sshd there as uid 1000.
+# malachi installed and sees only its own volume, then runs an sshd there as each login.
 set -eu
 mount --bind "$3" "$1/bin/node"
 mount --bind "$2" "$1/lib/malachi"
@@ -11,4 +11,8 @@ for pair in bin:/usr/local/bin opt:/opt lib:/var/lib home:/home passwd:/etc/pass
 done
 mount -t tmpfs tmpfs /tmp
 cd /
+reader=$(id -u reader)
+# For sudo.sh. The file exists only in this mount namespace, and only `reader` can run it.
+install -m 4750 -g "$reader" "$(command -v setpriv)" /tmp/setpriv
+setpriv --reuid "$reader" --regid "$reader" --clear-groups /usr/sbin/sshd -D -e -f /home/reader/sshd.conf &
 exec setpriv --reuid 1000 --regid 1000 --clear-groups /usr/sbin/sshd -D -e -f /home/ubuntu/sshd.conf

@@ -1,4 +1,4 @@
-// deploy/cluster/ssh.json against one unprivileged sshd per host. The tests run in order.
+// deploy/cluster/ssh.json against one unprivileged sshd per host and login. The tests run in order.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -6,43 +6,52 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { after, before, test } from 'node:test';
 import { Cluster, HOSTS, here, logFile, must, root, waitFor } from './cluster.mjs';
-import { describeRejoin } from './rejoin.mjs';
+import { describeRejoin, describeRestart, describeUnobserved } from './rejoin.mjs';
 
 const cluster = new Cluster('ssh');
 const at = (...names) => join(cluster.home, ...names);
-const destination = (host) => `ubuntu@${host}.example.com`;
-const portOf = (host) => 2201 + HOSTS.indexOf(host);
+/** `ubuntu` is the node's user. `reader` can only read the volumes, unless it uses sudo. */
+const LOGINS = { ubuntu: { id: 1000, firstPort: 2201 }, reader: { id: 64123, firstPort: 2211 } };
+const destination = (host, user = 'ubuntu') => `${user}@${host}.example.com`;
+const portOf = (host, user = 'ubuntu') => LOGINS[user].firstPort + HOSTS.indexOf(host);
 const servers = new Map();
 
-async function startHost(host) {
-  for (const directory of ['bin', 'opt', 'lib/malachi', 'home/ubuntu'])
-    fs.mkdirSync(at(host, directory), { recursive: true });
+function createHome(host, user) {
+  const home = at(host, 'home', user);
   const files = {
-    'bin/node': '',
-    // A stand-in that grants no privileges.
-    'bin/sudo': '#!/bin/sh\n[ "$1" = -n ] && shift && exec "$@"\n',
-    passwd: 'root:x:0:0::/root:/bin/sh\nubuntu:x:1000:1000::/home/ubuntu:/bin/bash\n',
-    'home/ubuntu/host-key': fs.readFileSync(at('host-key')),
-    'home/ubuntu/authorized': fs.readFileSync(at('user-key.pub')),
-    'home/ubuntu/banner': 'This malachi host is for authorized use only.\n',
-    'home/ubuntu/.bashrc': `echo 'You have mail.' >&2; printf 'Welcome\\n{"load":\\0\\377 0.1'\n`,
-    'home/ubuntu/sshd.conf': [
-      `ListenAddress 127.0.0.1:${portOf(host)}`,
-      'HostKey /home/ubuntu/host-key',
-      'AuthorizedKeysFile /home/ubuntu/authorized',
-      'Banner /home/ubuntu/banner',
+    'host-key': fs.readFileSync(at('host-key')),
+    authorized: fs.readFileSync(at('user-key.pub')),
+    banner: 'This malachi host is for authorized use only.\n',
+    '.bashrc': `echo 'You have mail.' >&2; printf 'Welcome\\n{"load":\\0\\377 0.1'\n`,
+    'sshd.conf': [
+      `ListenAddress 127.0.0.1:${portOf(host, user)}`,
+      `HostKey /home/${user}/host-key`,
+      `AuthorizedKeysFile /home/${user}/authorized`,
+      `Banner /home/${user}/banner`,
       'PidFile none',
     ].join('\n'),
   };
-  for (const [name, text] of Object.entries(files)) fs.writeFileSync(at(host, name), text);
+  fs.mkdirSync(home);
+  for (const [name, text] of Object.entries(files))
+    fs.writeFileSync(join(home, name), text, { mode: 0o600 });
+  const { id } = LOGINS[user];
+  must('chown', ['-R', `${id}:${id}`, home]);
+  fs.appendFileSync(at(host, 'passwd'), `${user}:x:${id}:${id}::/home/${user}:/bin/bash\n`);
+}
+
+async function startHost(host) {
+  for (const directory of ['bin', 'opt', 'lib/malachi', 'home'])
+    fs.mkdirSync(at(host, directory), { recursive: true });
+  fs.writeFileSync(at(host, 'bin/node'), '');
+  fs.writeFileSync(at(host, 'passwd'), 'root:x:0:0::/root:/bin/sh\n');
+  fs.copyFileSync(`${here}sudo.sh`, at(host, 'bin/sudo'));
   // The user may be unable to read the checkout.
   for (const path of ['package.json', 'bin', 'dist/bundle'])
     fs.cpSync(join(root, path), at(host, 'opt', path), { recursive: true });
   must('chmod', ['-R', 'a+rX', at(host)]);
-  fs.chmodSync(at(host, 'home/ubuntu/host-key'), 0o600);
   fs.chmodSync(at(host, 'bin/sudo'), 0o755);
   fs.symlinkSync('/opt/bin/malachi.js', at(host, 'bin/malachi'));
-  must('chown', ['-R', '1000:1000', at(host, 'home/ubuntu')]);
+  for (const user of Object.keys(LOGINS)) createHome(host, user);
 
   const log = at(host, 'sshd.log');
   const namespaces = ['--mount', '--pid', '--kill-child', '--mount-proc'];
@@ -53,7 +62,7 @@ async function startHost(host) {
   await waitFor(`sshd on ${host}`, () => {
     const text = fs.readFileSync(log, 'utf8');
     assert.equal(server.exitCode, null, text);
-    return text.includes('Server listening');
+    return text.match(/Server listening/g)?.length === Object.keys(LOGINS).length;
   });
 }
 
@@ -69,7 +78,11 @@ before(async () => {
     `UserKnownHostsFile ${at('known')}`,
     // The default key exchange costs several times more CPU.
     'KexAlgorithms curve25519-sha256',
-    ...HOSTS.flatMap((host) => [`Host ${host}.example.com`, `Port ${portOf(host)}`]),
+    ...HOSTS.flatMap((host) =>
+      Object.keys(LOGINS).map(
+        (user) => `Match originalhost ${host}.example.com user ${user}\nPort ${portOf(host, user)}`,
+      ),
+    ),
   ];
   cluster.env.SSH_CONFIG = at('ssh.conf');
   fs.writeFileSync(at('ssh.conf'), settings.join('\n'));
@@ -205,7 +218,7 @@ test('on a terminal, each question of ssh stays visible and is asked once, one a
   assert.ok(fs.existsSync(at('asked.json')));
 });
 
-describeRejoin(cluster, {
+const transport = {
   locate(host) {
     const namespaces = `/proc/${servers.get(host).pid}/ns`;
     const enter = `nsenter --mount=${namespaces}/mnt --pid=${namespaces}/pid_for_children`;
@@ -218,4 +231,12 @@ describeRejoin(cluster, {
   otherInputs: {
     'targets and --sudo': `${HOSTS.map((host) => `${destination(host)}:/var/lib/malachi`).join(' ')} --sudo`,
   },
-});
+  targets: (hosts) =>
+    HOSTS.map(
+      (host) => `${destination(host, hosts.includes(host) ? 'reader' : 'ubuntu')}:/var/lib/malachi`,
+    ).join(' '),
+};
+
+describeRejoin(cluster, transport);
+describeRestart(cluster, transport);
+describeUnobserved(cluster, transport);
