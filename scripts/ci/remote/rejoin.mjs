@@ -415,8 +415,7 @@ export function describeUnobserved(cluster, { locate, targets }) {
       await outage.diagnose(1, await adviceToUseSudo(outage, lineFor(PEERS), PEERS), 'set_aside');
     });
 
-    const todo = 'the steps only plan a repair with all nodes stopped';
-    test('puts --sudo first among the steps if it sees no node', { todo }, async () => {
+    test('puts --sudo first among the steps if it sees no node', async () => {
       const { steps } = await outage.diagnose(1, lineFor(HOSTS));
       assert.equal(steps.flatMap(({ commands }) => commands)[0], `${lineFor(HOSTS)} --sudo`);
     });

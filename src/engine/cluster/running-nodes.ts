@@ -27,6 +27,7 @@ export function situationFacts(
   const hasUnknownRules = snapshot?.segments.some(({ uncertain }) => uncertain === 'unknown_rules');
   return {
     activities,
+    writers: [],
     withLocalWal: volumes.flatMap(({ node, hasLocalWal }) => (hasLocalWal ? node : [])),
     unprivileged: volumes.flatMap(({ node, lacksPrivileges }) => (lacksPrivileges ? node : [])),
     replicas: [...(snapshot?.nodes ?? [])],

@@ -42,7 +42,7 @@ import { survey, type DiagnoseRequest, type Survey } from './survey.js';
 import { confirmWhileServing, type ServingContext } from './serving-cluster.js';
 import { observeNodes, situationFacts } from '../../engine/cluster/running-nodes.js';
 import type { LiveFindings } from '../../policy/rejoin/decide-rejoin.js';
-import { situationOf, withWriters, type SituationFacts } from '../../policy/rejoin/situation.js';
+import { situationOf, type SituationFacts } from '../../policy/rejoin/situation.js';
 import {
   dangerousLeftovers,
   type LeftoverProof,
@@ -179,12 +179,8 @@ async function readCopies(
     progress,
   });
   requireLostNodes(request.without ?? [], snapshot, cluster);
-  // A growing copy can show that a node runs after all.
-  if (
-    situation.kind === 'serving' &&
-    snapshot &&
-    cluster.running.length === situation.running.length
-  ) {
+  const writers = [...cluster.seenRunning].filter((node) => activities.get(node) !== 'running');
+  if (situation.kind === 'serving' && snapshot && writers.length === 0) {
     const first = { cluster, state: { ...state, snapshot } };
     return {
       situationFacts: facts,
@@ -195,8 +191,7 @@ async function readCopies(
     { ...context, request, snapshot, usesRaft: raft !== null },
     cluster,
   );
-  const latest = { ...facts, activities: withWriters(activities, cluster.seenRunning) };
-  return { situationFacts: latest, state, live: null, ...confirmed };
+  return { situationFacts: { ...facts, writers }, state, live: null, ...confirmed };
 }
 
 function withOptions(facts: SituationFacts, request: DiagnoseRequest): SituationFacts {

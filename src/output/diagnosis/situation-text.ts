@@ -92,7 +92,7 @@ function hasOnlyOverruns({ segments, start, situation }: Diagnosis): boolean {
 }
 
 /** What must be known before any advice on the nodes. */
-function openQuestion({ situation, steps }: Diagnosis): string | null {
+function openQuestion({ situation, steps, unobservedNodes, privileges }: Diagnosis): string | null {
   if (situation?.kind === 'unread')
     return `${namesOf(steps.find(does('reach_hosts'))?.nodes ?? situation.nodes)} could not be checked`;
   if (
@@ -101,7 +101,8 @@ function openQuestion({ situation, steps }: Diagnosis): string | null {
     steps.some(({ kind }) => kind === 'retake' || kind === 'metadata')
   )
     return 'the metadata may be outdated';
-  const isUnobserved = steps.some(does('observe_nodes', 'confirm_stopped'));
+  const isUnobserved =
+    steps.some(does('observe_nodes', 'confirm_stopped')) || (unobservedNodes && privileges);
   return isUnobserved ? 'it is not known which nodes run' : null;
 }
 

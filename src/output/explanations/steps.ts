@@ -160,7 +160,8 @@ export const steps: ExplanationGroup = {
       summary: 'verify the cluster while the nodes are running',
       what:
         'A node is known to run if its Raft WAL or a log file is open, or a copy grows. diagnose ' +
-        '--running assumes that the other nodes run too. Copies of an active segment may then end ' +
+        '--running assumes that the other nodes run too, unless one is seen stopped beside a running peer. ' +
+        'Copies of an active segment may then end ' +
         'at different offsets, and segments may be newer than the metadata. diagnose rereads such ' +
         'segments. It reports a primary that is still behind, and a follower that has stalled or ' +
         'lags by more than 4,096 records. Lag alone leads to another check, not to a stop. ' +

@@ -12,6 +12,8 @@ export type Activities = ReadonlyMap<string, Activity>;
 export interface SituationFacts {
   /** The nodes whose volumes were read. */
   readonly activities: Activities;
+  /** The nodes that were not seen running, but whose copies grew during the scan. */
+  readonly writers: readonly string[];
   /** The nodes whose Raft WAL is on a local file system. Any other node can look stopped while it runs. */
   readonly withLocalWal: readonly string[];
   /** The nodes that were read neither as root nor as the node's user. */
@@ -81,10 +83,18 @@ export function situationOf(facts: SituationFacts, faults = NO_FAULTS): Situatio
 }
 
 function statesOf(facts: SituationFacts): NodeStates {
-  const { activities, withLocalWal, evidence, assumesRunning } = facts;
-  const running = nodesThatAre('running', activities);
-  const stopped = nodesThatAre('stopped', activities);
-  const unobserved = nodesThatAre('unknown', activities);
+  const { activities, writers, withLocalWal, evidence, assumesRunning } = facts;
+  const activityOf = (node: string, seen: Activity): Activity => {
+    if (writers.includes(node)) return 'running';
+    // One node has written unseen, as from another machine. An idle node may run in the same way.
+    return seen === 'stopped' && writers.length > 0 && !withLocalWal.includes(node)
+      ? 'unknown'
+      : seen;
+  };
+  const current = new Map([...activities].map(([node, seen]) => [node, activityOf(node, seen)]));
+  const running = nodesThatAre('running', current);
+  const stopped = nodesThatAre('stopped', current);
+  const unobserved = nodesThatAre('unknown', current);
   const closed = stopped.filter((node) => withLocalWal.includes(node) && evidence !== 'partial');
   if (assumesRunning) {
     // Without a peer that is seen running, the volumes may be copies of a running cluster.
@@ -94,7 +104,7 @@ function statesOf(facts: SituationFacts): NodeStates {
   }
   // Example: a login without privileges sees that n3 has no process, but not what n1 and n2 have open. If they
   // serve, starting n3 can cancel a failover.
-  const isInDoubt = unobserved.length > 0 && mayServe(stopped, facts);
+  const isInDoubt = unobserved.length + writers.length > 0 && mayServe(stopped, facts);
   return { running, stopped, unobserved, down: isInDoubt ? closed : [] };
 }
 
@@ -115,8 +125,8 @@ function rowOf(states: NodeStates, facts: SituationFacts, faults: RunningFaults)
   if (!mayServe(stopped, facts)) return offline('no_majority');
   const unread = unreadNodes(states, facts, faults);
   if (unread.length > 0 || facts.hasFailedHost) return { kind: 'unread', nodes: unread };
-  // A verdict never rests on `--running` alone, least of all once a stopped node has disproved it.
-  const unseen = [...unobserved, ...(stopped.length > 0 ? assumedAmong(running, facts) : [])];
+  // A verdict needs peers that are seen running before and after the scan. `--running` or a write does not show that.
+  const unseen = [...unobserved, ...(stopped.length > 0 ? unseenAmong(running, facts) : [])];
   if (unseen.length > 0) return { kind: 'unobserved', nodes: unseen };
   if (evidence === 'minority') return offline('no_raft_state');
   if (evidence === 'unknown_rules') return offline('unknown_rules');
@@ -153,8 +163,11 @@ function rowOfFaults(
   const peers = running.filter((one) => one !== node);
   if (!canCommit(peers, facts)) return stopAll('last_majority');
   // The next diagnosis must see who runs, at least with privileges. Otherwise it takes the peers for stopped.
-  if (assumedAmong(running, facts).length > hiddenByPrivileges(facts).length)
-    return stopAll('assumed');
+  const visible = [
+    ...hiddenByPrivileges(facts),
+    ...facts.writers.filter((one) => facts.withLocalWal.includes(one)),
+  ];
+  if (!unseenAmong(running, facts).every((one) => visible.includes(one))) return stopAll('assumed');
   return { kind: 'stop_one', node };
 }
 
@@ -163,7 +176,7 @@ export function hiddenByPrivileges({ activities, unprivileged }: SituationFacts)
   return nodesThatAre('unknown', activities).filter((node) => unprivileged.includes(node));
 }
 
-function assumedAmong(running: readonly string[], { activities }: SituationFacts): string[] {
+function unseenAmong(running: readonly string[], { activities }: SituationFacts): string[] {
   return running.filter((node) => activities.get(node) !== 'running');
 }
 
@@ -183,20 +196,6 @@ function mayServe(stopped: readonly string[], facts: SituationFacts): boolean {
 /** Whether the advice is that for a cluster that keeps serving. */
 export function mayBeServing({ kind }: Situation): boolean {
   return kind !== 'offline' && kind !== 'stop_all';
-}
-
-/**
- * Adds the nodes whose copies grew during the scan. If one of them had looked stopped, it has just started or runs on
- * another machine, and the same may be true of the others.
- */
-export function withWriters(activities: Activities, writers: ReadonlySet<string>): Activities {
-  const wasWrong = nodesThatAre('stopped', activities).some((node) => writers.has(node));
-  return new Map(
-    [...activities].map(([node, activity]) => {
-      if (writers.has(node) || activity === 'running') return [node, 'running'];
-      return [node, wasWrong ? 'unknown' : activity];
-    }),
-  );
 }
 
 export function nodesThatAre(activity: Activity, activities: Activities): string[] {

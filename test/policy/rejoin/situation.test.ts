@@ -4,7 +4,7 @@ import { withStop } from '../../../src/policy/plan/plan-steps.js';
 import {
   NO_FAULTS,
   situationOf,
-  withWriters,
+  mayBeServing,
   type RunningFaults,
   type Situation,
   type SituationFacts,
@@ -46,6 +46,7 @@ function factsOf(states: readonly State[], assumesRunning = false): SituationFac
   );
   return {
     activities,
+    writers: [],
     withLocalWal: nodesIn(states, 'running', 'stopped', 'hidden'),
     unprivileged: nodesIn(states, 'hidden'),
     replicas: nodes,
@@ -191,7 +192,10 @@ const INVARIANTS: readonly (readonly [string, Rule, Rule])[] = [
   [
     'a full stop leads to the rules for a stopped cluster',
     (c) => c.situation.kind === 'stop_all' && c.isAllSeen,
-    (c) => c.afterStop.kind === 'offline' && c.afterStop.running.length === 0,
+    (c) =>
+      !mayBeServing(c.situation) &&
+      c.afterStop.kind === 'offline' &&
+      c.afterStop.running.length === 0,
   ],
   [
     'a verdict needs every node read and observed, and a majority seen running',
@@ -292,6 +296,35 @@ describe.each([
 
 test.each<[string, State[], Partial<SituationFacts>, Partial<RunningFaults>, Partial<Situation>]>([
   ['a stopped cluster', ['stopped'], {}, {}, { reason: 'none_running' }],
+  [
+    'hidden peers that write',
+    ['hidden', 'hidden', 'stopped'],
+    { writers: ['a', 'b'] },
+    ON_A,
+    { kind: 'unobserved', nodes: ['a', 'b'], down: ['c'] },
+  ],
+  [
+    'a writer on another machine',
+    ['shared', 'shared', 'running'],
+    { writers: ['a'], withLocalWal: [] },
+    {},
+    { running: ['a', 'c'], unobserved: ['b'] },
+  ],
+  [
+    'a fault beside such a writer',
+    ['running', 'running', 'shared'],
+    { writers: ['c'] },
+    ON_A,
+    { reason: 'assumed' },
+  ],
+  ['a node that starts during the scan', ONE_DOWN, { writers: ['c'] }, ON_A, { node: 'a' }],
+  [
+    'two unread nodes',
+    ['running', 'unread', 'unread'],
+    { replicas: ['c', 'b'] },
+    {},
+    { nodes: ['b', 'c'] },
+  ],
   ['a healthy cluster', ALL, {}, {}, { kind: 'all_running' }],
   [
     'a group without a majority',
@@ -372,17 +405,5 @@ test.each<[State[], RunningFaults, Situation['kind']]>([
   (states, faults, kind) => {
     const facts = { ...factsOf(states), replicas: ['a'], evidence: 'majority' } as const;
     expect(situationOf(facts, faults).kind).toBe(kind);
-  },
-);
-
-test.each([
-  ['', 'running unknown stopped stopped'],
-  ['b', 'running running stopped stopped'],
-  ['c', 'running unknown running unknown'],
-])(
-  'trusts no closed WAL once a node that looked stopped has written: "%s"',
-  (writers, expected) => {
-    const { activities } = factsOf(['running', 'hidden', 'stopped', 'stopped']);
-    expect([...withWriters(activities, new Set(writers)).values()].join(' ')).toBe(expected);
   },
 );

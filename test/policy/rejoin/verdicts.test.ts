@@ -202,6 +202,7 @@ test.each<[string, string | null, Record<string, bigint>?]>([
   ['10, 10 blank_tail, 9', null],
   ['11 overrun, 10 blank_tail, 9', 'a overrun'],
   ['11 overrun', 'a overrun'],
+  ['11 overrun, 10, 0 unreadable', null],
   ['11 overrun, 11 overrun, 10', null],
   ['10, 10 corrupt, 0 missing', 'b corrupt'],
   ['9, 10 corrupt, 9', null],
