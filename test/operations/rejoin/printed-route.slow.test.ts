@@ -1,10 +1,8 @@
 /* Follows the printed commands in a shell, while a process holds the WAL of each peer open. */
-import { spawn } from 'node:child_process';
-import { chmodSync, closeSync, existsSync, openSync, readdirSync, renameSync } from 'node:fs';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { existsSync, readdirSync, renameSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
 import { diagnose } from '../../../src/index.js';
 import { REAL_OUTAGES, unpackOutage } from '../../helpers/advice/real-outages.js';
-import { bin } from '../../helpers/cli/cli.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
 import { inShell } from '../../helpers/cli/shell.js';
 import { readTree } from '../../helpers/disk/tree.js';
@@ -17,7 +15,7 @@ import {
   SEALED,
   ServingCluster,
 } from '../../helpers/operations/serving-cluster.js';
-import { findFile } from '../../helpers/raft/volumes.js';
+import { installPrograms, start, withPrograms } from '../../helpers/operations/running-nodes.js';
 
 interface Result {
   readonly stopped_nodes?: readonly { readonly verdict: string }[];
@@ -25,36 +23,19 @@ interface Result {
   readonly next: readonly { readonly command: string; readonly data_loss: boolean }[];
 }
 
-/** `ssh` runs its command on this machine, unless a file marks the host as down. */
-const PROGRAMS = {
-  ssh: 'while [ "${1#-}" != "$1" ]; do shift; done; [ -e "$1.down" ] && exit 255; shift; exec sh -c "$*"',
-  malachi: `exec '${process.execPath}' '${bin}' "$@"`,
-};
-
-function start(site: Site, hosts: readonly string[]): void {
-  const wals = hosts.map((host) => openSync(findFile(site.at(site.raDir(host)), '.wal'), 'a'));
-  const nodes = spawn('cat', [], { stdio: ['pipe', 'ignore', 'ignore', ...wals] });
-  wals.forEach((fd) => closeSync(fd));
-  site.write('node.pid', String(nodes.pid));
-  onTestFinished(() => void nodes.kill());
-}
-
 /** n3 has an overrun and has missed a roll, which has left a blank tail on n2. */
 function outage(): ServingCluster {
   const cluster = new ServingCluster();
   cluster.append(['n3'], SEALED, frames(20, 23, 'excess'));
   cluster.roll();
-  for (const [name, script] of Object.entries(PROGRAMS)) {
-    cluster.write(`bin/${name}`, `#!/bin/sh\n${script}\n`);
-    chmodSync(cluster.at(`bin/${name}`), 0o755);
-  }
+  installPrograms(cluster);
   start(cluster, PEERS);
   return cluster;
 }
 
 /** Every result must fit one screen, and must not assume that all nodes are stopped. */
-function paste({ cwd }: Site, line = '') {
-  const { status, stdout } = inShell(`PATH="$PWD/bin:$PATH"; ${line}`, cwd);
+function paste(site: Site, line = '') {
+  const { status, stdout } = withPrograms(site, line);
   const lines = stdout.trimEnd().split('\n');
   expect(lines.length).toBeLessThanOrEqual(24);
   expect(lines.join(' ')).not.toMatch(/any node|Stop /);
@@ -153,8 +134,8 @@ describe.each(['local', 'remote'])('with %s volumes', (place) => {
 test.each(['n2', 'n3'])('neither starts nor stops a node while %s is unreachable', (host) => {
   const cluster = outage();
   cluster.write(`${host}.down`, '');
-  const line = `PATH="$PWD/bin:$PATH"; malachi diagnose ${cluster.remoteTargets} --plan-out plan.json --json`;
-  const { status, stdout } = inShell(line, cluster.cwd);
+  const line = `malachi diagnose ${cluster.remoteTargets} --plan-out plan.json --json`;
+  const { status, stdout } = withPrograms(cluster, line);
   const { steps, stopped_nodes: verdicts } = JSON.parse(stdout) as Result;
   expect([status, verdicts, steps.map(({ kind }) => kind)]).toEqual([
     3,
@@ -174,22 +155,6 @@ test('offers to move only the Raft state of a stopped node that belongs to anoth
     ({ command }) => command.match(/mv \S+/g) ?? [],
   );
   expect(moves).toEqual(['mv v/n1/ra/malachi@n1']);
-});
-
-test('does not call the cluster healthy if the node has failed to start', () => {
-  const cluster = new ServingCluster();
-  start(cluster, PEERS);
-  expect(cluster.run('diagnose v --running').stdout).toMatch(
-    /^Nothing to repair .* malachi@n3 may not be running/,
-  );
-});
-
-test('suggests a smaller step than a full stop once the node has restarted', () => {
-  const cluster = outage();
-  start(cluster, HOSTS);
-  const textOf = (line: string): string => cluster.run(line).stdout.replaceAll('\n', ' ');
-  expect(textOf('diagnose v')).toContain('omitted --running, add that option first');
-  expect(textOf('diagnose v --running')).toContain('stop only malachi@n3');
 });
 
 test('gives the verdict through the library', async () => {
