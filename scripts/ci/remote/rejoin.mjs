@@ -381,7 +381,7 @@ async function adviceToUseSudo(outage, line, unobserved) {
   const diagnosis = await outage.diagnose(1, line);
   assert.deepEqual(diagnosis.unobserved_nodes, unobserved.map(nodeOf));
   const page = await outage.paste(1, line);
-  assert.match(page, /^Start or stop no node yet: it is not known which nodes run\./);
+  assert.match(page, /^Do not start or stop a node yet: it is not known which nodes run\./);
   assert.doesNotMatch(page, /can\s+start/);
   assert.equal(stepOf('start', diagnosis), undefined);
   const [command] = page.match(/(?<=^ +)malachi .*/m);

@@ -46,7 +46,7 @@ export type ClusterOptions = ValuesOf<typeof CLUSTER_OPTIONS>;
 export const DIAGNOSIS_OPTIONS = optionGroup(GROUPS.input, {
   running: flagOption(
     '--running',
-    'expect all nodes to run: report one that is down, and assume that those that cannot be observed are running',
+    'assume that all nodes are running, but report one that is seen stopped beside a running peer',
   ),
   without: listOption(
     '--without <node>',

@@ -16,7 +16,7 @@ import { isCatchingUp } from '../../policy/rejoin/peer-faults.js';
 import { spotCheck } from './spot-checks.js';
 import type { SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
 import { offsetsToCompare } from '../../policy/rejoin/judge-segment.js';
-import { soleFaultOf, type SoleFault } from '../../policy/rejoin/sole-fault.js';
+import { soleFaultOf, soleHolderOf, type SoleFault } from '../../policy/rejoin/sole-fault.js';
 
 /** The pause before each later reading. Only nodes that are known to run get more than one. */
 export const PAUSES_MS = [0, 100, 400, 1000];
@@ -30,6 +30,8 @@ export interface RunningState {
   readonly catchingUp: ReadonlySet<string>;
   /** If every node runs: by segment, the fault that the stop of one node can correct. */
   readonly soleFaults: ReadonlyMap<string, SoleFault>;
+  /** If every node runs: the primaries with records that no follower has. */
+  readonly soleHolders: readonly string[];
   /** Active segments whose followers are fenced, as they are during a failover. */
   readonly failingOver: readonly string[];
   /** Healthy segments that were opened, sealed or deleted after the metadata was read. */
@@ -87,7 +89,7 @@ export async function confirmFindings(
     lagging: explained.flatMap((facts) =>
       hasLag(facts) && changeOf(facts.segment) === null ? facts.segment : [],
     ),
-    ...judgeRunning(cluster, snapshot, latest),
+    ...judgeRunning(survey, snapshot, latest),
     failingOver: [...verdicts].flatMap(([name, verdict]) =>
       verdict.kind === 'explained' && verdict.isFailingOver ? name : [],
     ),
@@ -124,7 +126,8 @@ function judgeRunning(
   cluster: Survey,
   snapshot: Snapshot | null,
   latest: ReadonlyMap<string, ComparedFacts>,
-): Pick<RunningState, 'catchingUp' | 'soleFaults'> {
+): Pick<RunningState, 'catchingUp' | 'soleFaults' | 'soleHolders'> {
+  const soleHolders = new Set<string>();
   const catchingUp = new Set<string>();
   const soleFaults = new Map<string, SoleFault>();
   for (const reading of readingsOf(cluster)) {
@@ -139,8 +142,10 @@ function judgeRunning(
       catchingUp.add(segment);
     const fault = soleFaultOf(live, laterEnds);
     if (fault) soleFaults.set(segment, fault);
+    const holder = soleHolderOf(live, laterEnds);
+    if (holder !== null) soleHolders.add(holder);
   }
-  return { catchingUp, soleFaults };
+  return { catchingUp, soleFaults, soleHolders: [...soleHolders] };
 }
 
 async function rereadSuspects(

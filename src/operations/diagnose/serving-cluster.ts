@@ -173,6 +173,7 @@ function withoutNormalWork(
     lagging: cluster.unhealthy.filter(hasLag).map(({ segment }) => segment),
     catchingUp: new Set(),
     soleFaults: new Map(),
+    soleHolders: [],
     failingOver: readingsOf(cluster).flatMap(({ facts, preview }) =>
       preview.fencedFollowers ? facts.segment : [],
     ),

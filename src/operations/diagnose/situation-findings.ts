@@ -33,6 +33,7 @@ export function withFaults(
   if (inputs.running.length === 0) return inputs;
   const situation = situationOf(examination.situationFacts, {
     ...runningFaults(segments, examination.soleFaults, inputs),
+    soleHolders: examination.soleHolders,
     hasStaleMetadata: isSuperseded(examination),
   });
   const hasQuestion = segments.length + situation.stopped.length > 0;

@@ -92,8 +92,8 @@ export function diagnosisParts(
 }
 
 /** The findings then assume stopped nodes, and most of them are normal for running ones. */
-function isUnobserved({ steps }: Diagnosis): boolean {
-  return steps.some(does('observe_nodes'));
+function isUnobserved({ steps, running, nodes }: Diagnosis): boolean {
+  return running.length < nodes.length && steps.some(does('observe_nodes'));
 }
 
 /** Empty if the page shows that command among the steps or the next ones. */

@@ -107,7 +107,7 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
   if (summary.isHealthy)
     return {
       tone: 'good',
-      verdict: `Healthy${summary.sizeOnly || diagnosis.unreadHolders ? ' as far as checked' : ''}: ${total}, nothing to repair`,
+      verdict: `Healthy${summary.sizeOnly || diagnosis.unreadHolders ? ' as far as checked' : ''}: ${total}, nothing to repair${diagnosis.assumedRunning ? '. Not every node was seen running' : ''}`,
     };
   if (summary.segments === 0)
     return { tone: 'bad', verdict: 'No segment copies were found, so nothing was checked' };

@@ -1,6 +1,5 @@
 /* What a diagnosis says about the nodes that run. `rejoin-text.ts` has the verdicts on stopped nodes. */
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import { isChangeStep } from '../../policy/plan/plan-steps.js';
 import { FULL_STOP_REASONS } from '../../policy/rejoin/reasons.js';
 import { does, type Step } from '../../policy/runbook/step.js';
 import { copiesThatNeed, copiesWhere } from '../../policy/runbook/target-copies.js';
@@ -30,7 +29,7 @@ export const SITUATION_TEXT = {
   },
   reindex: (_, { segments, at }) => `Rebuild the indexes of ${segments}${at}.`,
   observe_nodes: (_, { nodes }) =>
-    `Run malachi as root or as the node's user on the host of ${nodes} (over SSH, use --sudo). If that is not possible, add --running if every node runs, and otherwise ${FULL_STOP}.`,
+    `Run malachi as root or as the node's user on the host of ${nodes} (over SSH, use --sudo). Without that, --running can check nodes that all run. For a repair, you must then ${FULL_STOP}.`,
   confirm_stopped: ({ commands }, { nodes }) =>
     commands.length > 0
       ? `${WITH_SUDO} The other steps apply only if no node runs.`
@@ -54,13 +53,15 @@ export function situationHeadline(diagnosis: Diagnosis, findings: string): Actio
   const stop = steps.find(does('stop'));
   if (stop) return { tone: 'bad', verdict: stopText(stop, diagnosis, findings) };
   const question = steps.length > 0 && openQuestion(diagnosis);
-  if (question) return { tone: 'unknown', verdict: `Start or stop no node yet: ${question}` };
-  if (situation.kind === 'offline' && situation.reason === 'no_majority') {
-    if (steps.some((step) => isChangeStep(step) || step.action === 'create_plan'))
-      return { verdict: `Stop all nodes. ${findings}` };
-    if (stopped.length > 0 && unobserved.length === 0 && steps.every(does('start', 'check')))
-      return { tone: 'work', verdict: `Start ${namesOf(stopped)}. No copy needs a repair` };
-  }
+  if (question) return { tone: 'unknown', verdict: `Do not start or stop a node yet: ${question}` };
+  const isMinority = situation.kind === 'offline' && situation.reason === 'no_majority';
+  if (
+    isMinority &&
+    stopped.length > 0 &&
+    unobserved.length === 0 &&
+    steps.every(does('start', 'check'))
+  )
+    return { tone: 'work', verdict: `Start ${namesOf(stopped)}. No copy needs a repair` };
   if (stopped.length > 0 || running.length === 0 || summary.isHealthy) return null;
   return steps.every(does('seal', 'check')) ? waitingHeadline(diagnosis) : null;
 }
@@ -73,8 +74,11 @@ function stopText(
   const isAlone =
     diagnosis.nodes.length === 1 && !diagnosis.steps.some(({ kind }) => kind === 'look');
   const who = keepRunning ? `only ${namesOf(nodes)}` : isAlone ? namesOf(nodes) : 'all nodes';
+  // The server trims no copy of a segment while one of its replicas is down.
   if (hasOnlyOverruns(diagnosis))
-    return `The server normally trims overruns. If these remain, stop ${who}`;
+    return diagnosis.without.length > 0 && !keepRunning
+      ? `Wait until the lost node is replaced, or stop ${who} to settle the overruns`
+      : `The server normally trims overruns. If these remain, stop ${who}`;
   return `Stop ${who}. ${keepRunning ? keepRunningText(keepRunning) : findings}`;
 }
 
@@ -161,7 +165,8 @@ function stateRemarks(diagnosis: Diagnosis): string[] {
     remarks.push(
       `Possibly running: ${sentenceList(unobservedNodes)}, whose open files are not visible.`,
     );
-  if (privileges === 'root' && !diagnosis.steps.some(does('observe_nodes')))
+  if (diagnosis.steps.some(does('observe_nodes'))) return remarks;
+  if (privileges === 'root')
     remarks.push('To see which nodes run, run malachi as root, for example with sudo.');
   if (privileges === 'sudo' && assumedRunning.length > 0)
     remarks.push('To see which nodes run, add --sudo.');
@@ -169,7 +174,7 @@ function stateRemarks(diagnosis: Diagnosis): string[] {
 }
 
 function noVerdictRemarks({ situation }: Diagnosis): string[] {
-  if (situation?.kind !== 'offline') return [];
+  if (situation?.kind !== 'offline' || situation.reason === 'partial') return [];
   const reason = FULL_STOP_REASONS[situation.reason];
   const isMixed = situation.running.length > 0 && situation.stopped.length > 0;
   if (!reason || !isMixed) return [];
@@ -197,9 +202,8 @@ function catchUpRemarks(diagnosis: Diagnosis): string[] {
   return [sentences.join(' ')];
 }
 
-/** The server trims no copy of a segment while one of its replicas is down. */
 function overrunRemarks(diagnosis: Diagnosis): string[] {
-  return diagnosis.without.length > 0 && hasOnlyOverruns(diagnosis)
-    ? ['An overrun is never served, so the stop can wait until the lost node is replaced.']
+  return hasOnlyOverruns(diagnosis)
+    ? ['An overrun is never served. Diagnose again a few minutes after all nodes are up.']
     : [];
 }

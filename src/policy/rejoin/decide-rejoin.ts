@@ -86,13 +86,20 @@ export function decideRejoin(facts: RejoinFacts): Rejoin {
   return { running, stopped, verdict: verdictOf(obstacles), obstacles, segments, leftovers };
 }
 
+/** Serving nodes write. If all their volumes look read-only, the volumes were mounted that way for the diagnosis. */
+export function unwritableNodes(
+  { unwritable = [] }: Pick<StartDecision, 'unwritable'>,
+  running: readonly string[],
+): string[] {
+  const readOnly = unwritable.flatMap(({ node, cause }) => (cause === 'read_only' ? node : []));
+  const isReadOnlyView = running.every((node) => readOnly.includes(node));
+  return unwritable.flatMap(({ node, cause }) => (cause === 'full' || !isReadOnlyView ? node : []));
+}
+
 /** What keeps a node from starting, whatever its copies contain. */
 function nodeCause(node: string, facts: RejoinFacts): Cause | null {
-  const capacityOf = (name: string) => facts.unwritable.find((one) => one.node === name)?.cause;
-  // Serving nodes write. If their volumes look read-only too, they were mounted that way for the diagnosis.
-  const isReadOnlyView = [node, ...facts.running].every((one) => capacityOf(one) === 'read_only');
   if (facts.doubt) return facts.doubt;
-  if (capacityOf(node) && !isReadOnlyView) return 'unwritable';
+  if (unwritableNodes(facts, facts.running).includes(node)) return 'unwritable';
   if (facts.hasVolumeFault) return 'volume';
   return facts.stranded.includes(node) ? 'vnode_member' : null;
 }

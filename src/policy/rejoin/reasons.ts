@@ -53,16 +53,18 @@ export function reasonsFor(obstacles: readonly Obstacle[]): string[] {
   });
 }
 
-/** Without a final period. `null` if a smaller step was not considered. */
+/** Without a final period. `null` if no node is left to stop. */
 export const FULL_STOP_REASONS: Readonly<Record<OfflineReason | StopReason, string | null>> = {
-  partial: null,
+  partial:
+    'To find out first whether one node is enough, run malachi diagnose on the volumes of all nodes',
   none_running: null,
   no_raft_state: 'A repair without a full stop requires the Raft directories of the running nodes',
   unknown_rules: 'The Raft log has commands that this malachi cannot replay exactly',
-  no_majority: 'The running nodes are no Raft majority',
-  no_source:
-    'The other replicas cannot replace a faulty copy: they have a fault too, lack records, or do not show which records are right',
+  no_majority: 'The running nodes do not form a Raft majority',
+  no_source: 'The repair involves several replicas, or records that they cannot supply',
   several_nodes: 'More than one node has a fault',
-  last_majority: 'Without the faulty node, the others are no Raft majority',
+  last_majority: 'Without the faulty node, the others do not form a Raft majority that can write',
+  sole_holder:
+    'The faulty node is a primary whose last records no follower has, and a failover would discard them',
   assumed: 'A repair without a full stop requires that the nodes are seen running',
 };

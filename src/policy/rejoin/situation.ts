@@ -30,17 +30,30 @@ export interface SituationFacts {
   readonly without: readonly string[];
 }
 
-/** What cannot be corrected while its node runs. */
+/** What the scan has found on the running nodes. */
 export interface RunningFaults {
   /** For each faulty segment, the one node whose copy its peers can replace; `null` if there is no such node. */
   readonly segments: readonly (string | null)[];
   /** The nodes with damaged Raft state. */
   readonly raft: readonly string[];
+  /** The primaries that have records which no follower has. The failover after their stop would discard those. */
+  readonly soleHolders: readonly string[];
+  /** The nodes that cannot commit, because their volumes take no writes. */
+  readonly unwritable: readonly string[];
+  /** Some copy must change, if only on a stopped node. */
+  readonly needsRepair: boolean;
   /** The supplied metadata differs from the Raft state, which may explain the faults. */
   readonly hasStaleMetadata: boolean;
 }
 
-export const NO_FAULTS: RunningFaults = { segments: [], raft: [], hasStaleMetadata: false };
+export const NO_FAULTS: RunningFaults = {
+  segments: [],
+  raft: [],
+  soleHolders: [],
+  unwritable: [],
+  needsRepair: false,
+  hasStaleMetadata: false,
+};
 
 export interface NodeStates {
   /** Seen or assumed to run. */
@@ -58,7 +71,8 @@ export type OfflineReason =
   'partial' | 'no_raft_state' | 'unknown_rules' | 'none_running' | 'no_majority';
 
 /** Why stopping one node of a running cluster is not enough. */
-export type StopReason = 'no_source' | 'several_nodes' | 'last_majority' | 'assumed';
+export type StopReason =
+  'no_source' | 'several_nodes' | 'last_majority' | 'sole_holder' | 'assumed';
 
 /**
  * - `offline`: the rules for a stopped cluster apply, and no running node's copy must change
@@ -122,7 +136,10 @@ function rowOf(states: NodeStates, facts: SituationFacts, faults: RunningFaults)
     const canFindOut = down.length > 0 && hiddenByPrivileges(facts).length > 0;
     return canFindOut ? { kind: 'unobserved', nodes: unobserved } : offline('none_running');
   }
-  if (!mayServe(stopped, facts)) return offline('no_majority');
+  if (!mayServe(stopped, facts))
+    return faults.needsRepair
+      ? { kind: 'stop_all', reason: 'no_majority' }
+      : offline('no_majority');
   const unread = unreadNodes(states, facts, faults);
   if (unread.length > 0 || facts.hasFailedHost) return { kind: 'unread', nodes: unread };
   // A verdict needs peers that are seen running before and after the scan. `--running` or a write does not show that.
@@ -150,7 +167,7 @@ function unreadNodes(
 function rowOfFaults(
   running: readonly string[],
   facts: SituationFacts,
-  { segments, raft, hasStaleMetadata }: RunningFaults,
+  { segments, raft, soleHolders, unwritable, hasStaleMetadata }: RunningFaults,
 ): Row {
   if (segments.length > 0 && hasStaleMetadata) return { kind: 'stale_metadata' };
   // The steps for damaged Raft state alone need no full stop.
@@ -160,15 +177,17 @@ function rowOfFaults(
   if (node === undefined) return { kind: 'all_running' };
   if (node === null || others.includes(null)) return stopAll('no_source');
   if (others.length > 0) return stopAll('several_nodes');
-  const peers = running.filter((one) => one !== node);
+  const peers = running.filter((one) => one !== node && !unwritable.includes(one));
   if (!canCommit(peers, facts)) return stopAll('last_majority');
-  // The next diagnosis must see who runs, at least with privileges. Otherwise it takes the peers for stopped.
-  const visible = [
-    ...hiddenByPrivileges(facts),
-    ...facts.writers.filter((one) => facts.withLocalWal.includes(one)),
-  ];
-  if (!unseenAmong(running, facts).every((one) => visible.includes(one))) return stopAll('assumed');
-  return { kind: 'stop_one', node };
+  if (soleHolders.includes(node)) return { kind: 'stop_all', reason: 'sole_holder' };
+  // A peer that is only assumed to run may be down, and the stop would then end the majority.
+  const hidden = hiddenByPrivileges(facts);
+  if (hidden.length > 0) return { kind: 'unobserved', nodes: hidden };
+  const hasJustStarted = (one: string): boolean =>
+    facts.writers.includes(one) && facts.withLocalWal.includes(one);
+  return unseenAmong(running, facts).every(hasJustStarted)
+    ? { kind: 'stop_one', node }
+    : stopAll('assumed');
 }
 
 /** The nodes that root could observe, although this user cannot. */

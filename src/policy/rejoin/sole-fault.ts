@@ -1,5 +1,5 @@
 /* Decides whether stopping one node is enough to correct a segment whose nodes all run. */
-import { endOfLongest, peersIn, type LiveCopy, type LiveSegment } from './live-segment.js';
+import type { LiveCopy, LiveSegment } from './live-segment.js';
 import { faultyPeers } from './peer-faults.js';
 import { VERDICT_OF, judgeCopy, type Cause, type Obstacle } from './verdicts.js';
 
@@ -17,12 +17,10 @@ export function soleFaultOf(
 ): SoleFault | null {
   if (segment.hasLoss) return null;
   const faults = segment.copies.flatMap((copy) => {
-    // A copy that was read first only seems to lag. Followers are compared with the primary, and the reverse.
-    const isReference = ({ role }: LiveCopy): boolean =>
-      role === 'primary' || copy.role === 'primary';
     const copies = segment.copies.map((one) => {
       if (one === copy) return { ...one, isRunning: false };
-      return isReference(one) ? { ...one, end: laterEnds.get(one.node) ?? one.end } : one;
+      // A primary that was read before its followers only seems to lag.
+      return one.role === 'primary' ? { ...one, end: laterEnds.get(one.node) ?? one.end } : one;
     });
     const rest = { ...segment, copies };
     const cause = faultyPeers(rest).length === 0 ? correctableCause(copy, rest) : null;
@@ -34,17 +32,27 @@ export function soleFaultOf(
 
 function correctableCause(copy: LiveCopy, segment: LiveSegment): Cause | null {
   const cause = judgeCopy(copy, segment);
-  if (cause === 'failover') return isReplaceable(copy, segment) ? 'corrupt' : null;
+  if (cause === 'failover') return isOnlyCorrupt(copy) ? 'corrupt' : null;
   if (cause === 'overrun') return copy.condition === 'blank_tail' ? null : cause;
   return cause === 'interrupted' || (cause && VERDICT_OF[cause] === 'set_aside') ? cause : null;
 }
 
+/** A primary that is behind or has diverged may have acknowledged records that no follower stored. */
+function isOnlyCorrupt({ condition, rivals, isCompared }: LiveCopy): boolean {
+  return condition === 'corrupt' && isCompared && rivals.length === 0;
+}
+
 /**
- * A failover seals at the end of the longest follower, so that follower must have every record. A primary that is
- * behind or has diverged may have acknowledged records that no follower stored, which takes a full stop.
+ * The primary, if the failover after its stop would discard some of its records. A failover seals at the end of the
+ * longest follower. Example: n1 and n2 acknowledged a record, and n2 has lost its copy since.
  */
-function isReplaceable(primary: LiveCopy, segment: LiveSegment): boolean {
-  const { condition, rivals, isCompared, end } = primary;
-  const isOnlyCorrupt = condition === 'corrupt' && isCompared && rivals.length === 0;
-  return isOnlyCorrupt && endOfLongest(peersIn(segment)) >= end;
+export function soleHolderOf(
+  segment: LiveSegment,
+  laterEnds: ReadonlyMap<string, bigint>,
+): string | null {
+  const primary = segment.copies.find(({ role }) => role === 'primary');
+  const followers = segment.copies.filter(({ role }) => role === 'follower');
+  if (!primary || followers.length === 0) return null;
+  const isCovered = followers.some(({ node, end }) => (laterEnds.get(node) ?? end) >= primary.end);
+  return isCovered ? null : primary.node;
 }

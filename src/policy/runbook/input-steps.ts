@@ -77,8 +77,8 @@ export function addUnlistedSegmentStep(
   // without topics cannot record that it is incomplete.
   const { snapshot } = inputs;
   const isIncomplete = snapshot && !(snapshot.isCurrent ?? snapshot.segments.length > 0);
-  // `mv` does not refuse a running node, and a serving cluster removes its deleted segments by itself.
-  const serving = mayBeServing(inputs.situation) ? inputs.running : [];
+  // A serving cluster soon outdates a snapshot, so its unlisted segments may be in use.
+  const serving = mayBeServing(inputs.situation) && !inputs.usesRaftState ? inputs.running : [];
   const movable = isIncomplete
     ? []
     : blockers.filter(

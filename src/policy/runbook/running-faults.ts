@@ -2,7 +2,7 @@
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { deferredSegments } from './outdated-metadata.js';
 import type { Need } from '../model/need.js';
-import { isSealDoubted } from '../rejoin/decide-rejoin.js';
+import { isSealDoubted, unwritableNodes } from '../rejoin/decide-rejoin.js';
 import type { RunningFaults } from '../rejoin/situation.js';
 import type { SoleFault } from '../rejoin/sole-fault.js';
 import { nodesIn, strandedNodes } from '../start/decide-start.js';
@@ -16,24 +16,30 @@ export function runningFaults(
   diagnoses: readonly SegmentDiagnosis[],
   soleFaults: ReadonlyMap<string, SoleFault>,
   inputs: StepInputs,
-): Pick<RunningFaults, 'segments' | 'raft'> {
+): Omit<RunningFaults, 'soleHolders' | 'hasStaleMetadata'> {
   const { running, misplaced, staleness, start } = inputs;
   const isRunning = ({ node }: { readonly node: string }): boolean => running.includes(node);
   const deferred = deferredSegments(diagnoses, inputs);
-  const faulty = diagnoses.filter(
-    (one) => !deferred.has(one) && affectedCopies(one, inputs).some(isRunning),
-  );
+  const changes = diagnoses
+    .filter((one) => !deferred.has(one))
+    .map((one) => ({ one, copies: affectedCopies(one, inputs) }));
+  const faulty = changes.flatMap(({ one, copies }) => (copies.some(isRunning) ? one : []));
   // Only a rebuild, for which every node is stopped, brings these nodes back.
   const stranded = strandedNodes(start);
-  const nodeOf = ({ segment, control, copies }: SegmentDiagnosis): string | null => {
+  const nodeOf = (diagnosis: SegmentDiagnosis): string | null => {
+    const { segment, control, copies, uncountedLoss, truncated } = diagnosis;
     const fault = soleFaults.get(segment);
     if (stranded.length > 0) return null;
+    // A corrupt tail may have records that no peer has, and that only a plan can reconstruct.
+    if (uncountedLoss || truncated) return null;
     if (!fault) return soleBadIndex(copies);
     return isSealDoubted(fault, control, staleness.get(segment)) ? null : fault.node;
   };
   return {
     segments: [...faulty.map(nodeOf), ...misplaced.filter(isRunning).map(() => null)],
     raft: stranded.length > 0 ? [] : nodesIn(start, 'damaged'),
+    unwritable: unwritableNodes(start, running),
+    needsRepair: changes.some(({ copies }) => copies.length > 0),
   };
 }
 

@@ -145,12 +145,13 @@ function conflictChoices(conflicts: readonly RaftConflict[], inputs: StepInputs)
 }
 
 /** The properties of a step that starts the first nodes. Those without usable Raft state stay stopped. */
-export function firstStart({ start, situation }: StepInputs): StartConditions {
+export function firstStart({ start, situation, running }: StepInputs): StartConditions {
   const [unchecked, stranded] = [nodesIn(start, 'unchecked'), strandedNodes(start)];
   return {
     ...(start.order.kind === 'staged' && { keepStopped: start.order.later }),
     ...(stranded.length > 0 && { needsRebuild: stranded }),
     ...(unchecked.length > 0 && { assumesRaftState: unchecked }),
+    ...(situation.down.length > 0 && running.length > 0 && { keepRunning: running }),
     ...(situation.unobserved.length > 0 && { assumesStopped: situation.unobserved }),
     ...((!isRaftHealthy(start) || start.suspects.length > 0) && { reportOnlySweep: true }),
   };

@@ -40,6 +40,7 @@ test.each(COMBINATIONS)(
       const plans = next.some(({ command }) => command.includes('--plan-out'));
       expect([summary.isHealthy, summary.lostRecords]).toEqual([false, 0n]);
       expect(verdict.startsWith('Stop only malachi@n3.')).toBe(stop?.keepRunning !== undefined);
+      expect(verdict.startsWith('Stop')).toBe(stop !== undefined);
       expect(verdict.startsWith('Stop all nodes')).toBe(plans && diagnosis.running.length > 0);
       expect(stop === undefined || plans).toBe(stop?.keepRunning === undefined);
       expect(steps.filter(does('start')).flatMap(({ nodes }) => nodes)).not.toContain('malachi@n3');

@@ -330,6 +330,11 @@ describe.each(ACCESSES)('through %s', (access) => {
     ['fewer other records', 'stop diagnose', sealed(frames(10, 17, 'excess'))],
     ['lag after a roll', 'check', (cluster) => cluster.roll()],
     ['corruption', 'stop diagnose', sealed(corrupt(frames(10, 20)))],
+    [
+      'a corrupt tail that only the primary has',
+      'refresh_metadata stop diagnose',
+      (cluster) => cluster.append(['n1'], ACTIVE, frames(30, 31).fill(1, FRAME_BYTES - 1)),
+    ],
     ['a follower that is ahead', 'refresh_metadata stop diagnose', active(frames(20, 31))],
   ])('checks the running cluster for %s', async (_, actions, change) => {
     const cluster = clusterWith(change);

@@ -66,7 +66,7 @@ const PLAN = '--plan-out plan.json';
 const LOST = { running: PEERS, given: PEERS, flags: '--without malachi@n3' };
 const HEALTHY = /^Healthy: /;
 const IDLE = /^Nothing to do: .* will catch up with the next\swrites/;
-const UNREAD = /^Start or stop no node yet: (malachi@)?n2 could not be checked/;
+const UNREAD = /^Do not start or stop a node yet: (malachi@)?n2 could not be checked/;
 const TRIMS = /^The server normally trims overruns\. If these remain, stop only malachi@n3\./;
 const STOP_N3 = /^Stop only malachi@n3\. Keep malachi@n1 and malachi@n2 running\./;
 const STOP_ALL = /^Stop all nodes/;
@@ -217,6 +217,11 @@ const CASES: Record<string, Case> = {
     headline: STOP_ALL,
     events: FULL_STOP,
   },
+  'forces no failover that would discard the records of a faulty primary': {
+    changes: [rot('n1'), stored('n2', ACTIVE, frames(20, 29)), removed(copyPath('n3', ACTIVE))],
+    headline: STOP_ALL,
+    events: FULL_STOP,
+  },
   'stops all nodes if two are faulty': {
     changes: [rot('n2', OLDEST), rot('n3')],
     headline: STOP_ALL,
@@ -291,7 +296,7 @@ describe.each(PLACES)('with %s volumes', (place) => {
 
   describe.skipIf(NOBODY.uid === undefined)('as another user', () => {
     const command = place === 'local' ? 'diagnose' : 'agent';
-    const headline = /^Start or stop no node yet: it is not known which nodes run/;
+    const headline = /^Do not start or stop a node yet: it is not known which nodes run/;
 
     test.each([
       ['an intact', [], 'sudo, start n3'],
@@ -356,9 +361,7 @@ describe.each(PLACES)('with %s volumes', (place) => {
     expect(missingOn(others)).toEqual([]);
   });
 
-  // Each place takes every other outage, to halve the run time.
-  const outages = REAL_OUTAGES.filter((_, at) => PLACES[at % PLACES.length] === place);
-  test.for(outages)('stops only for an overrun after outage %s', async (name, context) => {
+  test.for(REAL_OUTAGES)('stops only for an overrun after outage %s', async (name, context) => {
     const { site, hosts, failed, missingOn } = realOutage(name);
     context.skip(failed.length === 0, 'no node failed before the others');
     const operator = new Operator(site, place, hosts);

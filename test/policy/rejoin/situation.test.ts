@@ -126,12 +126,11 @@ class Case {
     return withStop(CHECK, this.situation).find(does('stop'))?.nodes ?? this.stops;
   }
 
-  /** The situation once the operator has stopped the nodes, and diagnoses with privileges. */
+  /** The situation once the operator has stopped the nodes. */
   get afterStop(): Situation {
-    const states = this.states.map((state, at): State => {
-      if (this.stops.includes(nameOf(at))) return state === 'invisible' ? state : 'stopped';
-      return state === 'hidden' ? 'running' : state;
-    });
+    const states = this.states.map((state, at) =>
+      this.stops.includes(nameOf(at)) ? 'stopped' : state,
+    );
     return situationOf(factsOf(states));
   }
 }
@@ -163,15 +162,15 @@ const INVARIANTS: readonly (readonly [string, Rule, Rule])[] = [
     (c) =>
       c.isOnlyAFaulty &&
       same(c.stops, ['a']) &&
-      c.count('stopped') === 0 &&
+      c.count('running', 'lost') === c.states.length &&
       c.afterStop.kind === 'serving',
   ],
   [
     'one faulty node stops alone if the others are a majority',
     (c) =>
       c.isOnlyAFaulty &&
-      c.count('running', 'lost', c.facts.assumesRunning ? 'hidden' : 'lost') === c.states.length &&
-      c.isMajority(c.count('running', 'hidden') - 1),
+      c.count('running', 'lost') === c.states.length &&
+      c.isMajority(c.count('running') - 1),
     (c) => same(c.stopsWithPlan, ['a']),
   ],
   [
@@ -182,7 +181,7 @@ const INVARIANTS: readonly (readonly [string, Rule, Rule])[] = [
   [
     'a fault is never left on a cluster whose nodes all run',
     (c) => c.hasFault && c.situation.running.length + c.count('lost') === c.states.length,
-    (c) => c.stops.includes('a'),
+    (c) => c.stops.includes('a') || (c.count('hidden') > 0 && c.situation.kind === 'unobserved'),
   ],
   [
     'a running minority stops for a fault and for a plan',
@@ -324,6 +323,41 @@ test.each<[string, State[], Partial<SituationFacts>, Partial<RunningFaults>, Par
     { replicas: ['c', 'b'] },
     {},
     { nodes: ['b', 'c'] },
+  ],
+  [
+    'a faulty primary with records of its own',
+    ALL,
+    {},
+    { ...ON_A, soleHolders: ['a'] },
+    { kind: 'stop_all', reason: 'sole_holder' },
+  ],
+  [
+    'an intact primary with records of its own',
+    ALL,
+    {},
+    { ...ON_A, soleHolders: ['b'] },
+    { node: 'a' },
+  ],
+  [
+    'a peer with a full volume',
+    ALL,
+    {},
+    { ...ON_A, unwritable: ['b'] },
+    { reason: 'last_majority' },
+  ],
+  [
+    'a repair beside a minority',
+    ['running', 'stopped'],
+    {},
+    { needsRepair: true },
+    { kind: 'stop_all', reason: 'no_majority' },
+  ],
+  [
+    'a peer that privileges would show',
+    ['running', 'running', 'hidden'],
+    { assumesRunning: true },
+    ON_A,
+    { kind: 'unobserved', nodes: ['c'] },
   ],
   ['a healthy cluster', ALL, {}, {}, { kind: 'all_running' }],
   [

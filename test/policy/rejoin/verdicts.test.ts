@@ -7,7 +7,7 @@ import {
   verdictOf,
   type Cause,
 } from '../../../src/policy/rejoin/verdicts.js';
-import { soleFaultOf } from '../../../src/policy/rejoin/sole-fault.js';
+import { soleFaultOf, soleHolderOf } from '../../../src/policy/rejoin/sole-fault.js';
 
 const CONDITIONS: readonly Condition[] = [
   'missing',
@@ -219,8 +219,6 @@ test.each<[string, string | null, Record<string, bigint>?]>([
   ['5 primary, 6 corrupt, 5', null],
   ['5 primary, 6 corrupt, 6', 'b corrupt', { a: 7n, c: 8n }],
   ['5 primary corrupt, 5, 4', 'a corrupt'],
-  ['5 primary corrupt, 4, 4', null],
-  ['5 primary corrupt, 4, 4', 'a corrupt', { a: 9n, b: 5n }],
   ['5 primary corrupt unsure, 5, 5', null],
   ['5 primary corrupt !b !c, 5 !a, 5 !a', null],
   ['5 primary !b !c, 5 !a, 5 !a', null],
@@ -228,3 +226,17 @@ test.each<[string, string | null, Record<string, bigint>?]>([
   const fault = soleFaultOf(segmentOf(text), new Map(Object.entries(laterEnds)));
   expect(fault && `${fault.node} ${fault.cause}`).toBe(expected);
 });
+
+test.each<[string, string | null, Record<string, bigint>?]>([
+  ['10, 9, 9', null],
+  ['5 primary', null],
+  ['5 primary, 5, 0 missing', null],
+  ['5 primary, 4, 0 missing', 'a'],
+  ['4, 5 primary corrupt, 5 stray', 'b'],
+  ['5 primary, 4, 4', null, { a: 9n, b: 5n }],
+])(
+  'the primary of [%s] whose failover would discard records is %s',
+  (text, node, laterEnds = {}) => {
+    expect(soleHolderOf(segmentOf(text), new Map(Object.entries(laterEnds)))).toBe(node);
+  },
+);
