@@ -170,7 +170,7 @@ async function readCopies(
   const activities = request.hosts?.activities ?? observeNodes(disk, context.request.nodes);
   const facts = withOptions(situationFacts(state, activities, volumes), request);
   const situation = situationOf(facts);
-  const cluster = await survey(disk, review.observe(request, state), {
+  const scanned = await survey(disk, review.observe(request, state), {
     activities,
     situation,
     snapshot: comparableWith(request, snapshot),
@@ -178,8 +178,10 @@ async function readCopies(
     runner,
     progress,
   });
-  requireLostNodes(request.without ?? [], snapshot, cluster);
-  const writers = [...cluster.seenRunning].filter((node) => activities.get(node) !== 'running');
+  requireLostNodes(request.without ?? [], snapshot, scanned);
+  const writers = [...scanned.seenRunning].filter((node) => activities.get(node) !== 'running');
+  const { down } = situationOf({ ...facts, writers });
+  const cluster = { ...scanned, running: scanned.running.filter((node) => !down.includes(node)) };
   if (situation.kind === 'serving' && snapshot && writers.length === 0) {
     const first = { cluster, state: { ...state, snapshot } };
     return {

@@ -218,10 +218,7 @@ export async function survey(
     ),
     startedAt: comparison.takenAt ?? BigInt(startedAt),
     seenRunning,
-    running: [...nodes.keys()].filter(
-      (node) =>
-        seenRunning.has(node) || (request.running === true && !situation.down.includes(node)),
-    ),
+    running: [...nodes.keys()].filter((node) => request.running === true || seenRunning.has(node)),
     bareNodes,
     copyCounts: presence.copyCounts,
     emptyNodes: presence.emptyNodes(bareNodes, segments !== undefined),

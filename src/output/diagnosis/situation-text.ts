@@ -36,7 +36,7 @@ export const SITUATION_TEXT = {
       : `Check on each host that no node runs: the open files of ${nodes} are not visible. If one does, start no other node, and diagnose the hosts as HOST:PATH.`,
 } satisfies Partial<StepTexts>;
 
-/** Whether the cluster is known or assumed to serve. */
+/** Whether the result is about running nodes, which resolve their lag by themselves. */
 export function hasLiveAdvice({ situation }: Diagnosis): boolean {
   return situation !== undefined && situation.kind !== 'offline' && situation.running.length > 0;
 }
@@ -63,7 +63,10 @@ export function situationHeadline(diagnosis: Diagnosis, findings: string): Actio
   )
     return { tone: 'work', verdict: `Start ${namesOf(stopped)}. No copy needs a repair` };
   if (stopped.length > 0 || running.length === 0 || summary.isHealthy) return null;
-  return steps.every(does('seal', 'check')) ? waitingHeadline(diagnosis) : null;
+  if (steps.every(does('seal', 'check')) && diagnosis.errors.length === 0)
+    return waitingHeadline(diagnosis);
+  const keepsRunning = situation.kind === 'all_running' && !steps.some(does('rejoin'));
+  return keepsRunning ? { verdict: `Do not stop a node yet. ${findings}` } : null;
 }
 
 function stopText(

@@ -53,7 +53,6 @@ interface Runbook {
   readonly steps: StepList;
   readonly inputs: StepInputs;
   readonly diagnoses: readonly SegmentDiagnosis[];
-
   readonly deferred: ReadonlySet<SegmentDiagnosis>;
 }
 
@@ -229,7 +228,6 @@ function addDiagnosis(
     !inputs.isPartial &&
     inputs.running.length === 0;
   if (isLastResort) addRaftSteps(steps, inputs);
-
   const choices = isLastResort && mayStart(inputs) && startForMetadataChoices(unverified, inputs);
   steps.add({
     action,

@@ -1,10 +1,11 @@
 /* Diagnoses real files in each combination of node states, and compares the parts of each result. */
 import { expect, test } from 'vitest';
 import { overlay } from '../../../src/disk/overlay.js';
+import { StorageError } from '../../../src/errors.js';
 import { headlineOf } from '../../../src/output/diagnosis/headline.js';
 import { does } from '../../../src/policy/runbook/step.js';
 import { corrupt, frames } from '../../helpers/gate/metadata.js';
-import { HOSTS } from '../../helpers/gate/site.js';
+import { HOSTS, logPath } from '../../helpers/gate/site.js';
 import { OLDEST, ServingCluster } from '../../helpers/operations/serving-cluster.js';
 
 const STATES = ['running', 'stopped', 'unobserved'];
@@ -57,4 +58,19 @@ test.each(COMBINATIONS)('stops no node of an intact cluster with %s, %s, %s', as
   expect(plain.unobservedNodes !== undefined).toBe(states.includes('unobserved'));
   const isOneDown = states.filter((state) => state === 'stopped').length === 1;
   expect(plain.steps[0]?.kind === 'look').toBe(isOneDown && states.includes('unobserved'));
+});
+
+test('keeps the nodes running while a copy cannot be read', async () => {
+  const cluster = clusterWith(['running', 'running', 'running']);
+  const { disk } = cluster;
+  cluster.disk = overlay(disk, {
+    open: (path, ...rest) => {
+      if (path.endsWith(logPath('n3', OLDEST)))
+        throw new StorageError('EACCES', path, 'permission denied');
+      return disk.open(path, ...rest);
+    },
+  });
+  expect(headlineOf(await cluster.diagnose('log directories')).verdict).toBe(
+    'Do not stop a node yet. 1 of 3 segments needs attention',
+  );
 });
