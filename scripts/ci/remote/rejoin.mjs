@@ -1,9 +1,9 @@
 /** Tests in which n3 returns while n1 and n2 keep serving. The tests run in order. */
 import assert from 'node:assert/strict';
 import { exec, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
 import { after, before, describe, test } from 'node:test';
 import { brotliDecompressSync, crc32 } from 'node:zlib';
 import { HOSTS, logFile, must, root, snapshot, waitFor } from './cluster.mjs';
@@ -37,6 +37,24 @@ function frameAt(offset) {
   frame.writeUInt32BE(payload.length, 2);
   frame.writeUInt32BE(crc32(payload), 6);
   return frame;
+}
+
+/**
+ * Stores a node's output until the next node starts. An unread pipe is full after about 700 records, and its node
+ * then cannot exit.
+ */
+const backlogOf = (node) => node.stdout.pipe(new PassThrough({ highWaterMark: 2 ** 30 }));
+
+const hasExited = ({ exitCode, signalCode }) => (exitCode ?? signalCode) !== null;
+
+/** Ends the input of a chain of nodes, and waits until they have stored it. */
+async function stopChain(nodes) {
+  nodes[0]?.stdin.end();
+  try {
+    await waitFor('the nodes to exit', () => nodes.every(hasExited));
+  } finally {
+    for (const node of nodes) node.kill('SIGKILL');
+  }
 }
 
 class Outage {
@@ -108,8 +126,8 @@ class Outage {
     const paths = [join(raft, wal), log].map((path) => path.replace(local, volume));
     const [program, ...args] = [...node, '-e', NODE_SCRIPT, ...paths];
     const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'inherit'] });
-    this.nodes.at(-1)?.stdout.pipe(child.stdin);
-    this.nodes.push(child);
+    this.nodes.at(-1)?.backlog.pipe(child.stdin);
+    this.nodes.push(Object.assign(child, { backlog: backlogOf(child) }));
     await waitFor(`the first append on ${host}`, () => {
       assert.equal(child.exitCode, null);
       return fs.statSync(log).size > size;
@@ -119,9 +137,8 @@ class Outage {
   /** Stops n3. It receives the records that it misses at its next start. */
   async stopReturningNode() {
     const [node] = this.nodes.splice(PEERS.length);
-    this.nodes.at(-1).stdout.unpipe(node.stdin);
-    node.stdin.end();
-    await once(node, 'exit');
+    this.nodes.at(-1).backlog.unpipe(node.stdin);
+    await stopChain([node]);
   }
 
   /** Corrupts a sealed copy on n3, and returns the path of its log. */
@@ -148,15 +165,12 @@ class Outage {
   /** Stops the nodes once they have stored every record. */
   async end() {
     clearInterval(this.producer);
-    const nodes = this.nodes.splice(0).filter(({ exitCode }) => exitCode === null);
-    nodes[0]?.stdin.end();
-    nodes.at(-1)?.stdout.resume();
-    await Promise.all(nodes.map((node) => once(node, 'exit')));
+    await stopChain(this.nodes.splice(0));
   }
 
   /** Ends the outage. Asserts that every node has every record, and that the peers only appended. */
   async assertNothingLost() {
-    for (const node of this.nodes) assert.equal(node.exitCode ?? node.signalCode, null);
+    assert.ok(!this.nodes.some(hasExited));
     await this.end();
     for (const host of HOSTS)
       assert.deepEqual(fs.readFileSync(this.log(host, ACTIVE.segment)), this.acknowledged());
