@@ -25,6 +25,7 @@ import { unlessLocked } from '../diagnose/locked-cluster.js';
 import { guessTargets } from '../cluster/guess-targets.js';
 import { adviseRejoin, keepsServing } from '../../policy/next/after-rejoin.js';
 import { renumbered } from '../../policy/runbook/step-list.js';
+import { isRaftHealthy } from '../../policy/start/decide-start.js';
 
 type Services = RemoteDefaults & { readonly disk: Disk };
 type AnyCluster = Omit<ClusterRequest, 'hosts'> & Partial<Pick<ClusterRequest, 'hosts'>>;
@@ -102,11 +103,13 @@ export function withAdvice(
   request: PlanInvocation,
   outcome: Pick<NextFacts, 'after' | 'planned' | 'decisions' | 'preventsLoss'>,
 ): Diagnosis {
-  const { steps, running, without, inventoryRoots, unobservedNodes } = diagnosis;
+  const { steps, running, without, inventoryRoots, unobservedNodes, start } = diagnosis;
   const inventoried = request.inventories?.length ? (inventoryRoots ?? []) : [];
   const sudoCheck = unobservedNodes && sudoCheckOf(diagnosis, request);
   const advice = adviseAfterDiagnosis({
     sudoCheck,
+    hasHiddenNodes: Boolean(unobservedNodes && diagnosis.privileges),
+    hasProvenMetadata: start !== undefined && isRaftHealthy(start) && !diagnosis.uncertainSegments,
     ...outcome,
     steps,
     running,

@@ -139,8 +139,8 @@ function renderFindings(diagnosis: Diagnosis, style: Style, plan?: PlanText): st
     isUnobserved(diagnosis)
       ? ''
       : renderLosses({ ...diagnosis, segments }, style, plan !== undefined),
-    // A plan lists them itself.
-    plan ? '' : renderOwnUnproven(diagnosis, style),
+    // A plan lists them itself, and so does the diagnosis after a stop.
+    plan || diagnosis.steps.some(does('stop')) ? '' : renderOwnUnproven(diagnosis, style),
     paragraphs([...remarksOf(diagnosis), ...(ban === null ? [] : [ban])], style),
     plan?.text,
   ].join('');

@@ -54,6 +54,8 @@ export function situationHeadline(diagnosis: Diagnosis, findings: string): Actio
   if (stop) return { tone: 'bad', verdict: stopText(stop, diagnosis, findings) };
   const question = steps.length > 0 && openQuestion(diagnosis);
   if (question) return { tone: 'unknown', verdict: `Do not start or stop a node yet: ${question}` };
+  const raftAction = running.length > 0 && raftHeadline(diagnosis);
+  if (raftAction) return { tone: 'bad', verdict: `${raftAction}. ${findings}` };
   const isMinority = situation.kind === 'offline' && situation.reason === 'no_majority';
   if (
     isMinority &&
@@ -65,8 +67,17 @@ export function situationHeadline(diagnosis: Diagnosis, findings: string): Actio
   if (stopped.length > 0 || running.length === 0 || summary.isHealthy) return null;
   if (steps.every(does('seal', 'check')) && diagnosis.errors.length === 0)
     return waitingHeadline(diagnosis);
-  const keepsRunning = situation.kind === 'all_running' && !steps.some(does('rejoin'));
-  return keepsRunning ? { verdict: `Do not stop a node yet. ${findings}` } : null;
+  return situation.kind === 'all_running'
+    ? { verdict: `Do not stop a node yet. ${findings}` }
+    : null;
+}
+
+/** For the steps that replace a node's Raft state. They have no `stop` step, even if that node runs. */
+function raftHeadline({ steps, running }: Diagnosis): string | null {
+  const nodes = steps.filter(does('rejoin')).flatMap((step) => step.nodes);
+  const live = nodes.filter((node) => running.includes(node));
+  if (live.length > 0) return `Follow the steps to restart ${namesOf(live)}`;
+  return nodes.length > 0 ? `Do not start ${namesOf(nodes)} yet` : null;
 }
 
 function stopText(

@@ -46,6 +46,10 @@ export interface NextFacts {
   readonly running: readonly string[];
   /** The same diagnosis with `--sudo`, if that would show which nodes run. */
   readonly sudoCheck?: CommandCall | undefined;
+  /** More privileges would show whether the nodes run. */
+  readonly hasHiddenNodes?: boolean;
+  /** The Raft state is intact, and proves the metadata of every segment. */
+  readonly hasProvenMetadata?: boolean;
   readonly without: readonly string[];
   /** The nodes that are known only from inventory files. */
   readonly inventoried: readonly string[];
@@ -297,14 +301,15 @@ function omittingMetadata({ steps, commands }: NextFacts): Candidate[] {
   return [lossless([withoutOptions(commands.diagnose([]), ['--metadata'])], reason)];
 }
 
-function planning({ steps, commands, decisions }: NextFacts): Candidate[] {
+function planning({ steps, commands, decisions, hasHiddenNodes }: NextFacts): Candidate[] {
   if (decisions.length > 0 || !steps.some(does('create_plan'))) return [];
   const hasOffer = offersOf(steps).length > 0;
   // The offered plan includes the repairs.
   if (needsOffer(steps)) return [];
+  const verb = hasHiddenNodes ? 'Only if no node runs, plan' : 'Plan';
   const reason = hasOffer
-    ? 'Plan only the repair of the segments, and leave the Raft state as it is.'
-    : 'Plan the repair, with the nodes stopped. This changes no log directory.';
+    ? `${verb} only the repair of the segments, and leave the Raft state as it is.`
+    : `${verb} the repair${hasHiddenNodes ? '' : ', with the nodes stopped'}. This changes no log directory.`;
   return [lossless([commands.diagnose([])], reason)];
 }
 
@@ -352,7 +357,8 @@ function fetching(facts: NextFacts): Candidate[] {
  *
  * @param isFetched a next command fetches the metadata and diagnoses again.
  */
-function uncoveredSteps({ steps, after, inventoried, running }: NextFacts, isFetched: boolean) {
+function uncoveredSteps(facts: NextFacts, isFetched: boolean) {
+  const { steps, after, inventoried, running } = facts;
   if (inventoried.length > 0) return steps;
   // An operator who has applied a plan without a rebuild has chosen the staged start.
   const isStaged = after === 'apply' && steps.some(({ kind }) => kind === 'start');
@@ -377,6 +383,7 @@ function uncoveredSteps({ steps, after, inventoried, running }: NextFacts, isFet
   const withoutFetch = <T extends Step | Choice>(one: T): T =>
     isFetched && one.commands.some(isFetch) ? { ...one, commands: [] } : one;
   return steps
+    .filter((step) => !isNeedlessFetch(step, facts))
     .filter((step) => !isCovered(step) && !(isRebuilt && isReplaced(step)))
     .map((step) => ({
       ...withoutFetch(step),
@@ -384,6 +391,12 @@ function uncoveredSteps({ steps, after, inventoried, running }: NextFacts, isFet
       ...(isShownAsNext(step) && { commands: [] }),
       choices: keepsChoices(step) ? (step.choices ?? []).map(withoutFetch) : [],
     }));
+}
+
+/** The plan after a stop reads the Raft state, which is newer than a snapshot from before the stop. */
+function isNeedlessFetch(step: Step, { hasProvenMetadata }: NextFacts): boolean {
+  const precedesStop = does('refresh_metadata')(step) && step.cause === 'running';
+  return precedesStop && usedRaftState(step) && hasProvenMetadata === true;
 }
 
 const isUnreachable = (steps: readonly Step[]): boolean => steps.some(does('reach_hosts'));

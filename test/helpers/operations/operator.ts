@@ -81,6 +81,11 @@ export class Operator {
     );
   }
 
+  /** Checks a diagnosis of `hosts` without following it. */
+  diagnoseOnce(hosts: readonly string[]): Diagnosis {
+    return this.#diagnose(`malachi diagnose ${this.#targets(hosts).join(' ')}`);
+  }
+
   /** Diagnoses `hosts`, and follows the advice until there is none. */
   async follow(hosts: readonly string[], flags = ''): Promise<void> {
     const first = `malachi diagnose ${this.#targets(hosts).join(' ')} ${flags}`.trim();
@@ -137,6 +142,8 @@ export class Operator {
     expectOneScreen(text);
     for (const { command } of diagnosis.next)
       expect.soft(withoutTimes(text)).toContain(withoutTimes(command));
+    if (text.startsWith('Do not start or stop a node yet'))
+      expect.soft(text).not.toContain('with the nodes stopped');
     if (line.includes('--plan-out')) {
       if (this.#running.size > 0) expect(readdirSync(this.#site.cwd).join()).not.toContain('plan');
       return diagnosis;

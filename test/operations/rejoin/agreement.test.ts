@@ -74,3 +74,28 @@ test('keeps the nodes running while a copy cannot be read', async () => {
     'Do not stop a node yet. 1 of 3 segments needs attention',
   );
 });
+
+test.each([
+  [['n1'], 'Do not start malachi@n3 yet'],
+  [['n3'], 'Follow the steps to restart malachi@n3'],
+])('opens with the action for damaged Raft state if only %s runs', async (running, action) => {
+  const cluster = new ServingCluster();
+  cluster.running = running;
+  cluster.write(cluster.raftPath('n3', 'names.dets'), '');
+  const { verdict } = headlineOf(await cluster.diagnose('log directories'));
+  expect(verdict.split('. ')[0]).toBe(action);
+});
+
+test.each([
+  ['intact', [], ['stop']],
+  ['damaged', ['n3'], ['refresh_metadata', 'stop']],
+])(
+  'fetches the metadata before a full stop only if needed: %s Raft state',
+  async (_, damaged, actions) => {
+    const cluster = clusterWith(['running', 'running', 'running']);
+    cluster.store(['n2', 'n3'], OLDEST, corrupt(frames(0, 10)));
+    for (const host of damaged) cluster.write(cluster.raftPath(host, 'names.dets'), '');
+    const { operatorSteps } = await cluster.diagnose('log directories');
+    expect(operatorSteps?.map(({ action }) => action)).toEqual(actions);
+  },
+);

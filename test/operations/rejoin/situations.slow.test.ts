@@ -315,6 +315,13 @@ describe.each(PLACES)('with %s volumes', (place) => {
       ));
   });
 
+  test('fits a full stop for a record that no replica has on one screen', () => {
+    const cluster = new ServingCluster();
+    for (const host of HOSTS) rot(host)(cluster);
+    const { text } = new Operator(cluster, place, HOSTS).diagnoseOnce(HOSTS);
+    expect(text).toMatch(/^Stop all nodes\. .* 1 record is not intact/);
+  });
+
   test.each<[string, Partial<Disk>]>([
     ['full', { freeBytes: (path) => (path.includes('/v/n3') ? 0 : 1 << 30) }],
     [
