@@ -60,6 +60,8 @@ export interface LiveSegment {
   /** Some records are intact in no copy. */
   readonly hasLoss: boolean;
   readonly copies: readonly LiveCopy[];
+  /** The replicas that have no entry in `copies`, because their nodes are lost. The server still counts them. */
+  readonly lost: readonly string[];
 }
 
 /** Returns `null` unless the metadata listed the segment when it was read, and `snapshot` still does. */
@@ -70,7 +72,8 @@ export function liveSegmentOf(
 ): LiveSegment | null {
   const { facts, preview } = reading;
   const { segment, control } = facts;
-  if (!control || !snapshot.byName.has(segment)) return null;
+  const entry = snapshot.byName.get(segment);
+  if (!control || !entry) return null;
   const primary = control.state === 'active' ? facts.primary : null;
   const wasAssessed = preview.copies.size > 0 || (passes(facts.verdict) && facts.strays.size === 0);
   const leftover = snapshot.deleted?.get(segment)?.every(isDeletionCommitted)
@@ -93,7 +96,8 @@ export function liveSegmentOf(
       !hasUnmatchedFrames(node, reading),
   }));
   const sealedEnd = control.state === 'sealed' ? endOffset(control) : null;
-  return { sealedEnd, hasLoss: preview.lost.length > 0, copies };
+  const lost = entry.replicaSet.filter((node) => !facts.copies.has(node));
+  return { sealedEnd, hasLoss: preview.lost.length > 0, copies, lost };
 }
 
 /** By node, including the strays. */

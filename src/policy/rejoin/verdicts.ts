@@ -86,13 +86,14 @@ export function judgeCopy(copy: LiveCopy, segment: LiveSegment): Cause | null {
  */
 function judgePrimary(copy: LiveCopy, segment: LiveSegment): Cause | null {
   const replicas = replicasIn(segment);
-  if (canSeal(peersIn(segment).length, replicas.length)) return 'failover';
+  const size = replicas.length + segment.lost.length;
+  if (canSeal(peersIn(segment).length, size)) return 'failover';
   const outlook = outlookOf({
-    replicas: replicas.length,
+    replicas: size,
     primary: copy.node,
     isPrimaryKnown: true,
     fenced: replicas.filter(({ isFenced }) => isFenced).map(({ node }) => node),
-    lost: [],
+    lost: segment.lost,
   });
   const isLongest = isSound(copy) && !segment.hasLoss && copy.end === endOfLongest(replicas);
   if (!isLongest || outlook === 'blocked') return 'unfit_primary';

@@ -23,7 +23,7 @@ const CONDITIONS: readonly Condition[] = [
 /**
  * Parses the copies of nodes a, b, c and so on, separated by commas. Each is its end offset, followed by
  * whatever distinguishes it from an intact, running follower. `!b` means that b has other records. A segment
- * without a primary is sealed at offset 10.
+ * without a primary is sealed at offset 10. The node of a `gone` copy is lost.
  */
 function segmentOf(text: string): LiveSegment {
   const copies = text.split(', ').map((copy, at): LiveCopy => {
@@ -39,14 +39,25 @@ function segmentOf(text: string): LiveSegment {
       rivals: words.filter((word) => word.startsWith('!')).map((word) => word.slice(1)),
     };
   });
+  const isGone = (_: LiveCopy, at: number) => text.split(', ')[at]?.includes('gone');
   return {
-    copies,
+    copies: copies.filter((copy, at) => !isGone(copy, at)),
+    lost: copies.filter(isGone).map(({ node }) => node),
     sealedEnd: text.includes('primary') ? null : 10n,
     hasLoss: text.includes('loss'),
   };
 }
 
 describe.each<[string, [string, Cause | null][]]>([
+  [
+    'a primary beside a lost replica',
+    [
+      ['5 down primary, 4, 0 gone', null],
+      ['4 down primary, 5, 0 gone', 'unfit_primary'],
+      ['5 down primary, 5 fenced, 0 gone', 'unfit_primary'],
+      ['5 down primary, 5, 5, 5, 0 gone', 'failover'],
+    ],
+  ],
   [
     'a sealed copy',
     [
@@ -219,6 +230,7 @@ test.each<[string, string | null, Record<string, bigint>?]>([
   ['5 primary, 6 corrupt, 5', null],
   ['5 primary, 6 corrupt, 6', 'b corrupt', { a: 7n, c: 8n }],
   ['5 primary corrupt, 5, 4', 'a corrupt'],
+  ['5 primary corrupt, 5, 0 gone', null],
   ['5 primary corrupt unsure, 5, 5', null],
   ['5 primary corrupt !b !c, 5 !a, 5 !a', null],
   ['5 primary !b !c, 5 !a, 5 !a', null],
