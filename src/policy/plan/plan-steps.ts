@@ -6,6 +6,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { count } from '../../basics/counting.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import {
+  hasOption,
   isCall,
   optionsOf,
   withOptions,
@@ -146,7 +147,10 @@ export function stepsWithPlan(
   if (!isPending) {
     for (const step of closing) list.add(step === again ? withPlanOut(again, commands) : step);
   } else if (!outcome) {
-    const step = again ? withPlanOut(again, commands) : { commands: [commands.diagnose([])] };
+    const step =
+      again && !again.commands.some(isRunningCheck)
+        ? withPlanOut(again, commands)
+        : { commands: [commands.diagnose([])] };
     list.add({ ...step, action: 'create_plan' });
   } else if (outcome.changedNodes.length > 0) {
     const { changedNodes: nodes, changedSegments: segments } = outcome;
@@ -183,12 +187,19 @@ export function rebuildsRaft({ planOptions }: PlanCommands): boolean {
   return planOptions.some(({ flag }) => flag === '--rebuild-raft' || flag === '--salvage-raft');
 }
 
+/** `--running` excludes `--plan-out`. */
+function isRunningCheck(command: Command): boolean {
+  return isCall(command, 'diagnose') && hasOption(command, '--running');
+}
+
 function withPlanOut(step: Step<'diagnose'>, { planOptions }: PlanCommands): Step<'diagnose'> {
   // No plan is written while these nodes run.
   if (step.keepRunning) return step;
   const extend = (commands: Step['commands']) =>
     commands.map((command) =>
-      isCall(command, 'diagnose') ? withOptions(command, planOptions) : command,
+      isCall(command, 'diagnose') && !isRunningCheck(command)
+        ? withOptions(command, planOptions)
+        : command,
     );
   const choices = step.choices?.map((one) => ({ ...one, commands: extend(one.commands) }));
   return { ...step, commands: extend(step.commands), ...(choices && { choices }) };
