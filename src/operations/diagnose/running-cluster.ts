@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { hasLogFile, type ComparedFacts } from '../../policy/assess/copy-state.js';
-import { hasGrownOn, hasLag } from '../../policy/assess/running-copies.js';
+import { hasGrownOn, hasLag, isReplicating } from '../../policy/assess/running-copies.js';
 import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
 import { SuspectRules, type SuspectVerdict } from '../../policy/metadata/suspects.js';
 import { reread, type RereadContext } from './reread.js';
@@ -59,6 +59,7 @@ export async function confirmFindings(
     ? await compareExactly(context, first, snapshot)
     : { survey: first, exact: [] };
   const { verdicts, latest, seenRunning } = await rereadSuspects(context, survey, exact);
+  if (snapshot) await awaitFollowers(context, survey, snapshot, latest);
   const isExplained = ({ segment }: ComparedFacts): boolean =>
     verdicts.get(segment)?.kind === 'explained';
   const explained = survey.unhealthy.filter(isExplained);
@@ -116,6 +117,25 @@ async function compareExactly(context: ConfirmContext, first: Survey, snapshot: 
   for (const [segment, { preview, hasErrors }] of readings)
     if (!hasErrors) repairPreviews.set(segment, preview);
   return { survey: { ...cluster, repairPreviews }, exact };
+}
+
+/** Updates `latest` while slow followers catch up. Otherwise a busy primary would seem to have the only copy of its last records. */
+async function awaitFollowers(
+  context: ConfirmContext,
+  { unhealthy }: Survey,
+  snapshot: Snapshot,
+  latest: Map<string, ComparedFacts>,
+): Promise<void> {
+  for (const pause of PAUSES_MS.slice(1)) {
+    const segments = unhealthy
+      .filter((first) => isReplicating(first, latest.get(first.segment)))
+      .map(({ segment }) => segment);
+    if (segments.length === 0) return;
+    await sleep(pause);
+    const { readings } = await reread(context, { segments, readsRaft: false }, snapshot);
+    for (const [segment, { facts, hasErrors }] of readings)
+      if (!hasErrors) latest.set(segment, facts);
+  }
 }
 
 /**

@@ -120,6 +120,18 @@ export function hasGrownOn(node: string, first: ComparedFacts, later: ComparedFa
   return before.records === null ? after.records > 0 : after.records > before.records;
 }
 
+/** Whether a follower is growing, but none has reached the primary's end in the first reading yet. */
+export function isReplicating(first: ComparedFacts, later: ComparedFacts | undefined): boolean {
+  const { control, primary, copies } = first;
+  if (!later || control?.state !== 'active' || primary === null) return false;
+  const end = copies.get(primary)?.nextOffset ?? control.startOffset;
+  const followers = [...later.copies].filter(([node]) => node !== primary);
+  return (
+    followers.some(([node]) => hasGrownOn(node, first, later)) &&
+    followers.every(([, { nextOffset }]) => nextOffset === null || nextOffset < end)
+  );
+}
+
 /** Whether the copies of an active segment end at different offsets. */
 export function hasLag({ control, copies }: ComparedFacts): boolean {
   const ends = new Set([...copies.values()].map(({ nextOffset }) => nextOffset));
