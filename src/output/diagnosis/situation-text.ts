@@ -54,6 +54,11 @@ export function situationHeadline(diagnosis: Diagnosis, findings: string): Actio
   if (stop) return { tone: 'bad', verdict: stopText(stop, diagnosis, findings) };
   const question = steps.length > 0 && openQuestion(diagnosis);
   if (question) return { tone: 'unknown', verdict: `Do not start or stop a node yet: ${question}` };
+  if (situation.kind === 'unwritable')
+    return {
+      tone: 'bad',
+      verdict: `Do not stop a node yet: ${namesOf(situation.nodes)} cannot write`,
+    };
   const raftAction = running.length > 0 && raftHeadline(diagnosis);
   if (raftAction) return { tone: 'bad', verdict: `${raftAction}. ${findings}` };
   const isMinority = situation.kind === 'offline' && situation.reason === 'no_majority';
@@ -101,7 +106,7 @@ function hasOnlyOverruns({ segments, start, situation }: Diagnosis): boolean {
   const isCertain =
     situation?.kind === 'stop_one' ||
     (situation?.kind === 'stop_all' &&
-      ['several_nodes', 'last_majority'].includes(situation.reason));
+      ['several_nodes', 'last_majority', 'sole_holder'].includes(situation.reason));
   if (!isCertain) return false;
   if (start && nodesIn(start, 'damaged').length > 0) return false;
   return copiesWhere(segments, isFault).every(
@@ -163,6 +168,7 @@ export function situationRemarks(diagnosis: Diagnosis): string[] {
     ...noVerdictRemarks(diagnosis),
     ...catchUpRemarks(diagnosis),
     ...overrunRemarks(diagnosis),
+    ...unwritableRemarks(diagnosis),
   ];
 }
 
@@ -219,5 +225,13 @@ function catchUpRemarks(diagnosis: Diagnosis): string[] {
 function overrunRemarks(diagnosis: Diagnosis): string[] {
   return hasOnlyOverruns(diagnosis)
     ? ['An overrun is never served. Diagnose again a few minutes after all nodes are up.']
+    : [];
+}
+
+function unwritableRemarks({ situation }: Diagnosis): string[] {
+  return situation?.kind === 'unwritable'
+    ? [
+        `The Raft majority needs ${namesOf(situation.nodes)} while the faulty node is stopped. If the volume cannot be made writable, ${FULL_STOP}.`,
+      ]
     : [];
 }

@@ -42,7 +42,7 @@ export interface RunningFaults {
   readonly unwritable: readonly string[];
   /** Some copy must change, if only on a stopped node. */
   readonly needsRepair: boolean;
-  /** The supplied metadata differs from the Raft state, which may explain the faults. */
+  /** The supplied metadata differs from the Raft state, so it can show false faults and hide real ones. */
   readonly hasStaleMetadata: boolean;
 }
 
@@ -77,16 +77,22 @@ export type StopReason =
 /**
  * - `offline`: the rules for a stopped cluster apply, and no running node's copy must change
  * - `unread`, `unobserved`: a majority may be serving, so the state of `nodes` must be found out first
+ * - `unwritable`: the majority would survive the stop of the faulty node if `nodes` could write
  * - `serving`: a majority runs, and each stopped node gets a verdict
  * - `all_running`: no node has to stop
  * - `stale_metadata`: the faults must first be confirmed with the nodes' own Raft state
  */
 type Row =
   | { readonly kind: 'offline'; readonly reason: OfflineReason }
-  | { readonly kind: 'unread' | 'unobserved'; readonly nodes: readonly string[] }
+  | { readonly kind: 'unread' | 'unobserved' | 'unwritable'; readonly nodes: readonly string[] }
   | { readonly kind: 'serving' | 'all_running' | 'stale_metadata' }
   | { readonly kind: 'stop_one'; readonly node: string }
-  | { readonly kind: 'stop_all'; readonly reason: OfflineReason | StopReason };
+  | {
+      readonly kind: 'stop_all';
+      readonly reason: OfflineReason | StopReason;
+      /** The nodes that must outlast the Raft majority, so that no failover replaces them. */
+      readonly last?: readonly string[];
+    };
 
 export type Situation = NodeStates & Row;
 
@@ -169,25 +175,29 @@ function rowOfFaults(
   facts: SituationFacts,
   { segments, raft, soleHolders, unwritable, hasStaleMetadata }: RunningFaults,
 ): Row {
-  if (segments.length > 0 && hasStaleMetadata) return { kind: 'stale_metadata' };
-  // The steps for damaged Raft state alone need no full stop.
-  const stopAll = (reason: StopReason): Row =>
-    segments.length > 0 ? { kind: 'stop_all', reason } : { kind: 'all_running' };
-  const [node, ...others] = new Set([...segments, ...raft]);
+  const stopAll = (reason: StopReason): Row => ({ kind: 'stop_all', reason, last: soleHolders });
+  const faulty = new Set([...segments, ...raft]);
+  const [node] = faulty;
   if (node === undefined) return { kind: 'all_running' };
-  if (node === null || others.includes(null)) return stopAll('no_source');
-  if (others.length > 0) return stopAll('several_nodes');
-  const peers = running.filter((one) => one !== node && !unwritable.includes(one));
+  // Stale metadata can also hide a danger, such as a new segment whose records only the faulty node has.
+  if (hasStaleMetadata) return { kind: 'stale_metadata' };
+  if (node === null || faulty.has(null)) return stopAll('no_source');
+  if (faulty.size > 1 && segments.length > 0) return stopAll('several_nodes');
+  const peers = running.filter((one) => !faulty.has(one));
   if (!canCommit(peers, facts)) return stopAll('last_majority');
-  if (soleHolders.includes(node)) return { kind: 'stop_all', reason: 'sole_holder' };
+  const blocked = peers.filter((one) => unwritable.includes(one));
+  const writable = peers.filter((one) => !blocked.includes(one));
+  if (!canCommit(writable, facts)) return { kind: 'unwritable', nodes: blocked };
+  if (soleHolders.some((one) => faulty.has(one))) return stopAll('sole_holder');
+  // The steps for damaged Raft state restart each such node, and need no verdict on its copies.
+  if (faulty.size > 1) return { kind: 'all_running' };
   // A peer that is only assumed to run may be down, and the stop would then end the majority.
   const hidden = hiddenByPrivileges(facts);
   if (hidden.length > 0) return { kind: 'unobserved', nodes: hidden };
   const hasJustStarted = (one: string): boolean =>
     facts.writers.includes(one) && facts.withLocalWal.includes(one);
-  return unseenAmong(running, facts).every(hasJustStarted)
-    ? { kind: 'stop_one', node }
-    : stopAll('assumed');
+  if (unseenAmong(running, facts).every(hasJustStarted)) return { kind: 'stop_one', node };
+  return segments.length > 0 ? stopAll('assumed') : { kind: 'all_running' };
 }
 
 /** The nodes that root could observe, although this user cannot. */

@@ -37,7 +37,7 @@ export function runningFaults(
   };
   return {
     segments: [...faulty.map(nodeOf), ...misplaced.filter(isRunning).map(() => null)],
-    raft: stranded.length > 0 ? [] : nodesIn(start, 'damaged'),
+    raft: stranded.length > 0 || start.order.kind === 'forbidden' ? [] : nodesIn(start, 'damaged'),
     unwritable: unwritableNodes(start, running),
     needsRepair: changes.some(({ copies }) => copies.length > 0),
   };

@@ -1,6 +1,6 @@
 /* The steps that a situation requires before any repair or start. */
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
-import { FULL_STOP_REASONS } from '../rejoin/reasons.js';
+import { fullStopReasons } from '../rejoin/reasons.js';
 import { isRaftHealthy } from '../start/decide-start.js';
 import { addAbsentNodeSteps, addRaftMetadataStep, fetchMetadataCommands } from './input-steps.js';
 import { copiesWhere } from './target-copies.js';
@@ -22,6 +22,9 @@ export function addSituationSteps(
     case 'unobserved':
       if (hasWork) steps.add({ action: 'observe_nodes', nodes: situation.nodes });
       return hasWork;
+    case 'unwritable':
+      steps.add({ action: 'make_writable', nodes: situation.nodes });
+      return true;
     case 'stale_metadata':
       addRaftMetadataStep(steps, { ...inputs, prefersOwnState: true });
       return true;
@@ -33,9 +36,9 @@ export function addSituationSteps(
     }
     case 'stop_all': {
       const commands = fetchMetadataCommands(inputs);
-      const reason = inputs.nodes.size > 1 ? FULL_STOP_REASONS[situation.reason] : null;
+      const obstacles = inputs.nodes.size > 1 ? fullStopReasons(situation) : [];
       steps.add({ action: 'refresh_metadata', cause: 'running', commands });
-      steps.add({ action: 'stop', nodes: running, ...(reason && { obstacles: [reason] }) });
+      steps.add({ action: 'stop', nodes: running, ...(obstacles.length > 0 && { obstacles }) });
       addAbsentNodeSteps(steps, segments, inputs);
       return true;
     }
@@ -48,8 +51,11 @@ export function addSituationSteps(
 
 /** The options of the diagnosis that follows those steps. */
 export function situationFlags({ situation: { kind }, needsSudo, isQuick }: StepInputs): string[] {
+  const quick = isQuick ? ['--quick'] : [];
+  // Without that option, nodes that are only assumed to run would count as stopped.
+  if (kind === 'stale_metadata' || kind === 'unwritable') return [...quick, '--running'];
   if (kind !== 'unobserved' && kind !== 'stop_one') return [];
-  return [...(isQuick ? ['--quick'] : []), ...(needsSudo ? ['--sudo'] : [])];
+  return [...quick, ...(needsSudo ? ['--sudo'] : [])];
 }
 
 /** A bad index does not delay a start, so the verdict on the stopped node would leave it as it is. */

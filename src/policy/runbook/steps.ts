@@ -245,7 +245,7 @@ function conditionsOf(steps: StepList, inputs: StepInputs): StartConditions {
   const stop = steps.all.find(does('stop'));
   if (stop?.keepRunning) return { keepStopped: stop.nodes, keepRunning: stop.keepRunning };
   const isUndecided =
-    ['unread', 'unobserved', 'stale_metadata'].includes(situation.kind) ||
+    ['unread', 'unobserved', 'unwritable', 'stale_metadata'].includes(situation.kind) ||
     steps.all.some(does('reach_hosts'));
   return isUndecided && running.length > 0 ? { keepRunning: running } : {};
 }

@@ -4,9 +4,16 @@ import { overlay } from '../../../src/disk/overlay.js';
 import { StorageError } from '../../../src/errors.js';
 import { headlineOf } from '../../../src/output/diagnosis/headline.js';
 import { does } from '../../../src/policy/runbook/step.js';
-import { corrupt, frames } from '../../helpers/gate/metadata.js';
+import { FRAME_BYTES, corrupt, frames } from '../../helpers/gate/metadata.js';
 import { HOSTS, logPath } from '../../helpers/gate/site.js';
-import { OLDEST, ServingCluster } from '../../helpers/operations/serving-cluster.js';
+import {
+  ACTIVE,
+  OLDEST,
+  SEALED,
+  ServingCluster,
+} from '../../helpers/operations/serving-cluster.js';
+import { renderCommand } from '../../../src/policy/common/command-call.js';
+import { seal } from '../../helpers/raft/volumes.js';
 
 const STATES = ['running', 'stopped', 'unobserved'];
 const COMBINATIONS = STATES.flatMap((n1, at) =>
@@ -97,5 +104,55 @@ test.each([
     for (const host of damaged) cluster.write(cluster.raftPath(host, 'names.dets'), '');
     const { operatorSteps } = await cluster.diagnose('log directories');
     expect(operatorSteps?.map(({ action }) => action)).toEqual(actions);
+  },
+);
+
+test('keeps nodes running that could not start again, and repeats the check without a plan', async () => {
+  const cluster = clusterWith(['running', 'running', 'running']);
+  for (const host of ['n2', 'n3']) cluster.write(cluster.raftPath(host, 'names.dets'), '');
+  const { steps } = await cluster.diagnose('log directories');
+  expect(steps.filter(does('stop'))).toEqual([]);
+  expect(steps.at(-1)?.commands.map(renderCommand)).toEqual([expect.stringMatching(/ --running$/)]);
+});
+
+test('keeps --running when it drops stale metadata', async () => {
+  const cluster = clusterWith(['stopped', 'stopped', 'stopped']);
+  cluster.store(['n3'], OLDEST, corrupt(frames(0, 10)));
+  cluster.writeMetadata([OLDEST, SEALED, ACTIVE]);
+  cluster.commit([seal(ACTIVE.seq, 10, 10 * FRAME_BYTES)], HOSTS);
+  const metadata = [cluster.at('metadata.json')];
+  const { next = [], situation } = await cluster.diagnose('log directories', {
+    running: true,
+    metadata,
+  });
+  expect(situation?.kind).toBe('stale_metadata');
+  expect(next.map(({ command }) => command)).toEqual([expect.stringMatching(/ --running$/)]);
+});
+
+test.each([
+  ['catches up', 1, { nodes: ['malachi@n1'] }],
+  [
+    'is stalled',
+    0,
+    { obstacles: [expect.any(String), expect.stringMatching(/^Stop malachi@n1 last/)] },
+  ],
+])(
+  'stops a faulty primary alone only once a follower has its records: the follower %s',
+  async (_, step, stop) => {
+    const cluster = clusterWith(['running', 'running', 'running']);
+    cluster.store(['n1'], OLDEST, corrupt(frames(0, 10)));
+    cluster.append(['n1'], ACTIVE, frames(30, 33));
+    const { disk } = cluster;
+    let end = 30;
+    // The follower gains `step` records before each reading.
+    cluster.disk = overlay(disk, {
+      open: (path, ...rest) => {
+        if (path.endsWith(logPath('n2', ACTIVE)) && end < 33)
+          cluster.append(['n2'], ACTIVE, frames(end, (end += step)));
+        return disk.open(path, ...rest);
+      },
+    });
+    const { steps } = await cluster.diagnose('log directories');
+    expect(steps.find(does('stop'))).toMatchObject(stop);
   },
 );

@@ -350,6 +350,26 @@ describe.each(PLACES)('with %s volumes', (place) => {
     expect(operator.events).toEqual(['start n3', 'refill n3']);
   });
 
+  test('asks for space on a peer before it stops the faulty node', async () => {
+    const cluster = new ServingCluster();
+    rot('n3')(cluster);
+    cluster.running = [...HOSTS];
+    cluster.disk = overlay(cluster.disk, {
+      freeBytes: (path) => (path.includes('/v/n2') ? 0 : 1 << 30),
+    });
+    const { steps, next } = await cluster.diagnose(
+      place === 'local' ? 'log directories' : 'agents',
+    );
+    expect(steps).toMatchObject([
+      { action: 'make_writable', nodes: ['malachi@n2'] },
+      { action: 'diagnose' },
+    ]);
+    expect(next).toEqual([]);
+    const operator = new Operator(cluster, place, HOSTS);
+    await operator.follow(HOSTS, '--running');
+    expect(operator.events.join(', ')).toBe(REPLACE_N3);
+  });
+
   test.each([
     ['an overrun', 0],
     ["an overrun beside a peer's blank tail", 4096],

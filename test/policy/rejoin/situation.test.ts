@@ -272,6 +272,7 @@ test.each([1, 2, 3, 5])('keeps every invariant with %i nodes', (size) => {
 });
 
 const ALL: State[] = ['running', 'running', 'running'];
+const FIVE: State[] = [...ALL, 'running', 'running'];
 const ONE_DOWN: State[] = ['running', 'running', 'stopped'];
 const ON_A = { ...NO_FAULTS, segments: ['a'] };
 
@@ -342,8 +343,8 @@ test.each<[string, State[], Partial<SituationFacts>, Partial<RunningFaults>, Par
     'a peer with a full volume',
     ALL,
     {},
-    { ...ON_A, unwritable: ['b'] },
-    { reason: 'last_majority' },
+    { ...ON_A, unwritable: ['a', 'b'] },
+    { kind: 'unwritable', nodes: ['b'] },
   ],
   [
     'a repair beside a minority',
@@ -358,6 +359,13 @@ test.each<[string, State[], Partial<SituationFacts>, Partial<RunningFaults>, Par
     { assumesRunning: true },
     ON_A,
     { kind: 'unobserved', nodes: ['c'] },
+  ],
+  [
+    'a full volume that the majority does not need',
+    FIVE,
+    {},
+    { ...ON_A, unwritable: ['b'] },
+    { node: 'a' },
   ],
   ['a healthy cluster', ALL, {}, {}, { kind: 'all_running' }],
   [
@@ -396,7 +404,48 @@ test.each<[string, State[], Partial<SituationFacts>, Partial<RunningFaults>, Par
     { kind: 'unobserved', nodes: ['c'] },
   ],
   ['damaged Raft state', ALL, {}, { raft: ['b'] }, { node: 'b' }],
-  ['damaged Raft state on two nodes', ALL, {}, { raft: ['a', 'b'] }, { kind: 'all_running' }],
+  [
+    'damaged Raft state on two of five nodes',
+    FIVE,
+    {},
+    { raft: ['a', 'b'] },
+    { kind: 'all_running' },
+  ],
+  [
+    'two such nodes, one with records of its own',
+    FIVE,
+    {},
+    { raft: ['a', 'b'], soleHolders: ['c', 'b'] },
+    { reason: 'sole_holder' },
+  ],
+  [
+    'damaged Raft state beside a full volume',
+    ALL,
+    {},
+    { raft: ['a'], unwritable: ['b'] },
+    { kind: 'unwritable' },
+  ],
+  [
+    'damaged Raft state with stale metadata',
+    ALL,
+    {},
+    { raft: ['a'], hasStaleMetadata: true },
+    { kind: 'stale_metadata' },
+  ],
+  [
+    'damaged Raft state beside a peer that cannot be seen',
+    ['running', 'running', 'invisible'],
+    { assumesRunning: true },
+    { raft: ['a'] },
+    { kind: 'all_running' },
+  ],
+  [
+    'the node that must stop last',
+    ALL,
+    {},
+    { segments: ['a', 'b'], soleHolders: ['c'] },
+    { last: ['c'] },
+  ],
   ['damaged Raft state on a peer', ALL, {}, { ...ON_A, raft: ['b'] }, { kind: 'stop_all' }],
   [
     'a fault by stale metadata',
