@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { hasLogFile, type ComparedFacts } from '../../policy/assess/copy-state.js';
-import { hasGrownOn, hasLag, isReplicating } from '../../policy/assess/running-copies.js';
+import { hasGrownOn, hasLag, isUnreplicated } from '../../policy/assess/running-copies.js';
 import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
 import { SuspectRules, type SuspectVerdict } from '../../policy/metadata/suspects.js';
 import { reread, type RereadContext } from './reread.js';
@@ -59,7 +59,7 @@ export async function confirmFindings(
     ? await compareExactly(context, first, snapshot)
     : { survey: first, exact: [] };
   const { verdicts, latest, seenRunning } = await rereadSuspects(context, survey, exact);
-  if (snapshot) await awaitFollowers(context, survey, snapshot, latest);
+  if (snapshot && seenRunning.size > 0) await awaitFollowers(context, survey, snapshot, latest);
   const isExplained = ({ segment }: ComparedFacts): boolean =>
     verdicts.get(segment)?.kind === 'explained';
   const explained = survey.unhealthy.filter(isExplained);
@@ -128,7 +128,7 @@ async function awaitFollowers(
 ): Promise<void> {
   for (const pause of PAUSES_MS.slice(1)) {
     const segments = unhealthy
-      .filter((first) => isReplicating(first, latest.get(first.segment)))
+      .filter((first) => isUnreplicated(first, latest.get(first.segment)))
       .map(({ segment }) => segment);
     if (segments.length === 0) return;
     await sleep(pause);

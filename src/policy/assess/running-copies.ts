@@ -120,15 +120,15 @@ export function hasGrownOn(node: string, first: ComparedFacts, later: ComparedFa
   return before.records === null ? after.records > 0 : after.records > before.records;
 }
 
-/** Whether a follower is growing, but none has reached the primary's end in the first reading yet. */
-export function isReplicating(first: ComparedFacts, later: ComparedFacts | undefined): boolean {
+/** Whether every follower still lacks records that the primary had in the first reading. */
+export function isUnreplicated(first: ComparedFacts, later: ComparedFacts | undefined): boolean {
   const { control, primary, copies } = first;
   if (!later || control?.state !== 'active' || primary === null) return false;
   const end = copies.get(primary)?.nextOffset ?? control.startOffset;
   const followers = [...later.copies].filter(([node]) => node !== primary);
   return (
-    followers.some(([node]) => hasGrownOn(node, first, later)) &&
-    followers.every(([, { nextOffset }]) => nextOffset === null || nextOffset < end)
+    followers.length > 0 &&
+    followers.every(([, { nextOffset }]) => (nextOffset ?? control.startOffset) < end)
   );
 }
 
