@@ -11,7 +11,7 @@ import type { CopyDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { nodesIn } from '../../policy/start/decide-start.js';
 
 const SHOWN = 3;
-export const FULL_STOP = 'stop all nodes and diagnose with --plan-out';
+export const FULL_STOP = 'stop all nodes together and diagnose with --plan-out';
 
 export const CHECK_AFTER_START = 'Once the copies have caught up, verify the cluster';
 
@@ -45,7 +45,7 @@ export function rejoinVerdict(
 ): string {
   const nodes = shortList(stopped, SHOWN);
   if (verdict === 'stop_cluster')
-    return `Stop all nodes: ${nodes} cannot start without a repair of the cluster`;
+    return `Stop all nodes together: ${nodes} cannot start without a repair of the cluster`;
   const isReady = steps[0] === undefined || steps[0].action === 'start';
   const answer =
     verdict !== 'start'

@@ -24,8 +24,10 @@ interface Action {
 export const SITUATION_TEXT = {
   stop: ({ obstacles, keepRunning }, { nodes }) => {
     if (keepRunning) return `Stop only ${nodes}, and keep it from restarting by itself.`;
-    if (obstacles) return `Stop all nodes. ${obstacles.join('. ')}.`;
-    return `Stop ${nodes} and all other running nodes. ${IN_USE}`;
+    // A primary that stops before its peers fails over. The seal then excludes the records that no follower has.
+    if (obstacles)
+      return `Stop all nodes at the same time, so that no failover runs. ${obstacles.join('. ')}.`;
+    return `Stop ${nodes} and any other running node at the same time. ${IN_USE}`;
   },
   reindex: (_, { segments, at }) => `Rebuild the indexes of ${segments}${at}.`,
   observe_nodes: (_, { nodes }) =>
@@ -48,9 +50,11 @@ export function hasLiveAdvice({ situation }: Diagnosis): boolean {
  */
 export function situationHeadline(diagnosis: Diagnosis, findings: string): Action | null {
   const { situation, steps, rejoin, start, summary } = diagnosis;
-  if (!situation || !start || rejoin || start.order.kind === 'forbidden') return null;
+  if (!situation || !start || rejoin) return null;
   const { running, stopped, unobserved } = situation;
   const stop = steps.find(does('stop'));
+  const keepsRunning = { verdict: `Do not stop a node yet. ${findings}` };
+  if (start.order.kind === 'forbidden') return running.length > 0 && !stop ? keepsRunning : null;
   if (stop) return { tone: 'bad', verdict: stopText(stop, diagnosis, findings) };
   const question = steps.length > 0 && openQuestion(diagnosis);
   if (question) return { tone: 'unknown', verdict: `Do not start or stop a node yet: ${question}` };
@@ -72,9 +76,7 @@ export function situationHeadline(diagnosis: Diagnosis, findings: string): Actio
   if (stopped.length > 0 || running.length === 0 || summary.isHealthy) return null;
   if (steps.every(does('seal', 'check')) && diagnosis.errors.length === 0)
     return waitingHeadline(diagnosis);
-  return situation.kind === 'all_running'
-    ? { verdict: `Do not stop a node yet. ${findings}` }
-    : null;
+  return situation.kind === 'all_running' ? keepsRunning : null;
 }
 
 /** For the steps that replace a node's Raft state. They have no `stop` step, even if that node runs. */
@@ -92,7 +94,11 @@ function stopText(
 ): string {
   const isAlone =
     diagnosis.nodes.length === 1 && !diagnosis.steps.some(({ kind }) => kind === 'look');
-  const who = keepRunning ? `only ${namesOf(nodes)}` : isAlone ? namesOf(nodes) : 'all nodes';
+  const who = keepRunning
+    ? `only ${namesOf(nodes)}`
+    : isAlone
+      ? namesOf(nodes)
+      : 'all nodes together';
   // The server trims no copy of a segment while one of its replicas is down.
   if (hasOnlyOverruns(diagnosis))
     return diagnosis.without.length > 0 && !keepRunning
@@ -224,7 +230,9 @@ function catchUpRemarks(diagnosis: Diagnosis): string[] {
 
 function overrunRemarks(diagnosis: Diagnosis): string[] {
   return hasOnlyOverruns(diagnosis)
-    ? ['An overrun is never served. Diagnose again a few minutes after all nodes are up.']
+    ? [
+        'An overrun is never served. Diagnose again a few minutes after all nodes are up. Take the following steps only if the overruns remain.',
+      ]
     : [];
 }
 

@@ -6,6 +6,7 @@ import type { StepTexts } from './step-phrases.js';
 import { nodesIn, strandedNodes, type StartDecision } from '../../policy/start/decide-start.js';
 import { count, firstOf, sentenceList, shortList } from '../words.js';
 import { groupBy } from '../../basics/lists.js';
+import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 
 const SHOWN = 3;
 const SHOWN_FAULTS = 5;
@@ -77,8 +78,15 @@ export const START_TEXT = {
   move_raft_aside: ({ nodes }) =>
     `Move the damaged Raft state of ${namesOf(nodes)} aside. If the node is running, stop it first.`,
   keep_stopped: (step) =>
-    `${startBan(step)} Otherwise back up every volume. Given the volumes of all nodes, stopped, diagnose offers a rebuild or a salvage if one is possible. If not, restore a backup. malachi dump can always read the records.`,
+    `${startBan(step)} ${wayToRebuild(step)} offers a rebuild or a salvage if one is possible. If not, restore a backup. malachi dump can always read the records.`,
 } satisfies Partial<StepTexts>;
+
+/** Running nodes have the only intact metadata in memory, so it must be saved before they stop. */
+function wayToRebuild({ cause, withoutRaftMajority }: Step<'keep_stopped'>): string {
+  return cause === 'running' && withoutRaftMajority
+    ? `Otherwise save the metadata with ${FETCH_COMMAND}, and back up every volume. Only then stop all nodes together. Without --running, diagnose then`
+    : 'Otherwise back up every volume. Given the volumes of all nodes, stopped, diagnose';
+}
 
 /** Why no node may start. */
 export function startBan(step: Step<'keep_stopped'>): string {
@@ -214,6 +222,7 @@ export function healthyStartSentences({
   start,
   nodes,
   without,
+  privileges,
 }: Diagnosis): string[] {
   if (!summary.isHealthy || !start) return [];
   const unchecked = nodesIn(start, 'unchecked');
@@ -227,6 +236,7 @@ export function healthyStartSentences({
     : `If the nodes are stopped${isSure ? '' : ' and have that state'}, start ${only ?? 'them'} ${TOGETHER}`;
   return [
     ...doubt,
+    ...(privileges && !isSingle ? ['If any node runs, start no other node yet.'] : []),
     action,
     ...(isSure ? [] : ['If a node has lost its Raft state, see "malachi explain start".']),
   ];

@@ -125,7 +125,7 @@ const TEXT_OF: StepTexts = {
   inventory: (step) => `Take a new inventory${fetchText(step)}.`,
   diagnose: ({ keepStopped, keepRunning, choices }) =>
     keepRunning
-      ? `Diagnose again before you start ${sentenceList(keepStopped ?? ['a stopped node'])}.`
+      ? `Diagnose again before you start ${keepStopped ? sentenceList(keepStopped) : 'or stop a node'}.`
       : keepStopped && !choices
         ? 'Diagnose again if you supply or change a Raft directory. Start no node until a diagnosis allows it.'
         : 'Diagnose again before starting any node. It is not yet known whether starting a node would lose data.',

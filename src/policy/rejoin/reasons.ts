@@ -2,7 +2,7 @@
 import { listOrCount, sentenceList } from '../../basics/counting.js';
 import { groupBy } from '../../basics/lists.js';
 import type { Cause, Obstacle } from './verdicts.js';
-import type { OfflineReason, Situation, StopReason } from './situation.js';
+import type { OfflineReason, StopReason } from './situation.js';
 
 const REASONS: Readonly<Record<Cause, (nodes: string, segments: string) => string>> = {
   stale_metadata: () => 'The supplied metadata differs from the Raft state of the running nodes',
@@ -64,16 +64,7 @@ export const FULL_STOP_REASONS: Readonly<Record<OfflineReason | StopReason, stri
   no_source: 'The repair involves several replicas, or records that they cannot supply',
   several_nodes: 'More than one node has a fault',
   last_majority: 'Without the faulty node, the others do not form a Raft majority',
-  sole_holder: 'The faulty node is a primary whose last records no follower has',
+  sole_holder:
+    'The faulty node is a primary whose last records no follower has, and a failover would discard them',
   assumed: 'A repair without a full stop requires that the nodes are seen running',
 };
-
-/** Why every node must stop, and in which order. The sentences have no final period. */
-export function fullStopReasons({
-  reason,
-  last = [],
-}: Extract<Situation, { kind: 'stop_all' }>): string[] {
-  const order =
-    last.length > 0 ? `Stop ${sentenceList(last)} last, or a failover would discard records` : null;
-  return [FULL_STOP_REASONS[reason], order].flatMap((sentence) => sentence ?? []);
-}

@@ -87,12 +87,7 @@ type Row =
   | { readonly kind: 'unread' | 'unobserved' | 'unwritable'; readonly nodes: readonly string[] }
   | { readonly kind: 'serving' | 'all_running' | 'stale_metadata' }
   | { readonly kind: 'stop_one'; readonly node: string }
-  | {
-      readonly kind: 'stop_all';
-      readonly reason: OfflineReason | StopReason;
-      /** The nodes that must outlast the Raft majority, so that no failover replaces them. */
-      readonly last?: readonly string[];
-    };
+  | { readonly kind: 'stop_all'; readonly reason: OfflineReason | StopReason };
 
 export type Situation = NodeStates & Row;
 
@@ -175,7 +170,7 @@ function rowOfFaults(
   facts: SituationFacts,
   { segments, raft, soleHolders, unwritable, hasStaleMetadata }: RunningFaults,
 ): Row {
-  const stopAll = (reason: StopReason): Row => ({ kind: 'stop_all', reason, last: soleHolders });
+  const stopAll = (reason: StopReason): Row => ({ kind: 'stop_all', reason });
   const faulty = new Set([...segments, ...raft]);
   const [node] = faulty;
   if (node === undefined) return { kind: 'all_running' };

@@ -1,6 +1,6 @@
 /* The steps that a situation requires before any repair or start. */
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
-import { fullStopReasons } from '../rejoin/reasons.js';
+import { FULL_STOP_REASONS } from '../rejoin/reasons.js';
 import { isRaftHealthy } from '../start/decide-start.js';
 import { addAbsentNodeSteps, addRaftMetadataStep, fetchMetadataCommands } from './input-steps.js';
 import { copiesWhere } from './target-copies.js';
@@ -36,9 +36,9 @@ export function addSituationSteps(
     }
     case 'stop_all': {
       const commands = fetchMetadataCommands(inputs);
-      const obstacles = inputs.nodes.size > 1 ? fullStopReasons(situation) : [];
+      const reason = inputs.nodes.size > 1 ? FULL_STOP_REASONS[situation.reason] : null;
       steps.add({ action: 'refresh_metadata', cause: 'running', commands });
-      steps.add({ action: 'stop', nodes: running, ...(obstacles.length > 0 && { obstacles }) });
+      steps.add({ action: 'stop', nodes: running, ...(reason && { obstacles: [reason] }) });
       addAbsentNodeSteps(steps, segments, inputs);
       return true;
     }

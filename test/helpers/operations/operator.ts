@@ -207,7 +207,9 @@ export class Operator {
     if (/^Wait for .* to catch up/.test(text)) return this.#refill(diagnosis) ? last : undefined;
     if (text.startsWith('Wait: ') && !(this.#site instanceof ServingCluster)) {
       // No seal can be added to a real Raft log, so the wait times out.
-      expect(text.replaceAll(/\s+/g, ' ')).toContain('stop all nodes and diagnose with --plan-out');
+      expect(text.replaceAll(/\s+/g, ' ')).toContain(
+        'stop all nodes together and diagnose with --plan-out',
+      );
       await this.#stop(this.running);
       return `${line} --plan-out plan.json`;
     }

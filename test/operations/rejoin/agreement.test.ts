@@ -110,7 +110,9 @@ test.each([
 test('keeps nodes running that could not start again, and repeats the check without a plan', async () => {
   const cluster = clusterWith(['running', 'running', 'running']);
   for (const host of ['n2', 'n3']) cluster.write(cluster.raftPath(host, 'names.dets'), '');
-  const { steps } = await cluster.diagnose('log directories');
+  const diagnosis = await cluster.diagnose('log directories');
+  const { steps } = diagnosis;
+  expect(headlineOf(diagnosis).verdict).toMatch(/^Do not stop a node yet\./);
   expect(steps.filter(does('stop'))).toEqual([]);
   expect(steps.at(-1)?.commands.map(renderCommand)).toEqual([expect.stringMatching(/ --running$/)]);
 });
@@ -131,11 +133,7 @@ test('keeps --running when it drops stale metadata', async () => {
 
 test.each([
   ['catches up', 1, { nodes: ['malachi@n1'] }],
-  [
-    'is stalled',
-    0,
-    { obstacles: [expect.any(String), expect.stringMatching(/^Stop malachi@n1 last/)] },
-  ],
+  ['is stalled', 0, { obstacles: [expect.stringMatching(/a failover would discard/)] }],
 ])(
   'stops a faulty primary alone only once a follower has its records: the follower %s',
   async (_, step, stop) => {

@@ -69,7 +69,7 @@ const IDLE = /^Nothing to do: .* will catch up with the next\swrites/;
 const UNREAD = /^Do not start or stop a node yet: (malachi@)?n2 could not be checked/;
 const TRIMS = /^The server normally trims overruns\. If these remain, stop only malachi@n3\./;
 const STOP_N3 = /^Stop only malachi@n3\. Keep malachi@n1 and malachi@n2 running\./;
-const STOP_ALL = /^Stop all nodes/;
+const STOP_ALL = /^Stop all nodes together/;
 const SETTLE_N3 = 'stop n3, settle, start n3';
 const REPLACE_N3 = 'stop n3, mv, start n3, refill n3';
 const FULL_STOP = 'stop n1 n2 n3, apply, start n1 n2 n3';
@@ -319,7 +319,7 @@ describe.each(PLACES)('with %s volumes', (place) => {
     const cluster = new ServingCluster();
     for (const host of HOSTS) rot(host)(cluster);
     const { text } = new Operator(cluster, place, HOSTS).diagnoseOnce(HOSTS);
-    expect(text).toMatch(/^Stop all nodes\. .* 1 record is not intact/);
+    expect(text).toMatch(/^Stop all nodes together\. .* 1 record is not/);
   });
 
   test.each<[string, Partial<Disk>]>([

@@ -439,13 +439,7 @@ test.each<[string, State[], Partial<SituationFacts>, Partial<RunningFaults>, Par
     { raft: ['a'] },
     { kind: 'all_running' },
   ],
-  [
-    'the node that must stop last',
-    ALL,
-    {},
-    { segments: ['a', 'b'], soleHolders: ['c'] },
-    { last: ['c'] },
-  ],
+
   ['damaged Raft state on a peer', ALL, {}, { ...ON_A, raft: ['b'] }, { kind: 'stop_all' }],
   [
     'a fault by stale metadata',
