@@ -37,6 +37,7 @@ export function runningFaults(
   };
   return {
     segments: [...faulty.map(nodeOf), ...misplaced.filter(isRunning).map(() => null)],
+    // A node that could not start again must keep running.
     raft: stranded.length > 0 || start.order.kind === 'forbidden' ? [] : nodesIn(start, 'damaged'),
     unwritable: unwritableNodes(start, running),
     needsRepair: changes.some(({ copies }) => copies.length > 0),
