@@ -39,6 +39,10 @@ const NEXT_WAL = '0000000000000002.wal';
 const replicasOn = (hosts: readonly string[]): Buffer[] =>
   hosts.map((host) => tuple(atom('Elixir.Malachi.LogReplication'), atom(nodeOf(host))));
 
+export function registration({ seq, start }: Segment): Buffer {
+  return command('register_segment', range(), segment(seq), replicasOn(HOSTS), start);
+}
+
 /** Every copy is identical at first. */
 export class ServingCluster extends Site {
   /** The hosts whose WAL is open on `disk`. */
@@ -57,9 +61,7 @@ export class ServingCluster extends Site {
     super();
     for (const entry of [OLDEST, SEALED, ACTIVE]) {
       const { seq, start, length } = entry;
-      this.#commands.push(
-        command('register_segment', range(), segment(seq), replicasOn(HOSTS), start),
-      );
+      this.#commands.push(registration(entry));
       if (length !== null) this.#commands.push(seal(seq, length, length * FRAME_BYTES));
       this.store(HOSTS, entry, frames(start, start + 10));
     }
@@ -103,8 +105,8 @@ export class ServingCluster extends Site {
     this.commit([command('set_segment_replicas', segment(seq), replicasOn(hosts))]);
   }
 
-  open({ seq, start }: Segment): void {
-    this.commit([command('register_segment', range(), segment(seq), replicasOn(HOSTS), start)]);
+  open(entry: Segment): void {
+    this.commit([registration(entry)]);
   }
 
   /** Seals `ACTIVE` after two more records, which leaves a blank tail on n2, and writes to the next segment. */

@@ -1,10 +1,6 @@
 /* The peers do one piece of normal work just before the nth access to their files, for every n. */
 import { rmSync } from 'node:fs';
-import { syncBuiltinESMExports } from 'node:module';
-import timers from 'node:timers/promises';
-import { beforeAll, describe, expect, test } from 'vitest';
-import type { Disk } from '../../../src/disk/disk.js';
-import { overlay } from '../../../src/disk/overlay.js';
+import { describe, expect, test } from 'vitest';
 import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
 import { FRAME_BYTES, frames, nameOf, type Segment } from '../../helpers/gate/metadata.js';
 import {
@@ -17,6 +13,7 @@ import {
 } from '../../helpers/operations/serving-cluster.js';
 import { command } from '../../helpers/raft/encoder.js';
 import { seal } from '../../helpers/raft/volumes.js';
+import { skipPauses, watchPaths } from '../../helpers/operations/busy-sweep.js';
 
 interface Work {
   readonly before?: (cluster: ServingCluster) => void;
@@ -46,25 +43,7 @@ const WORK: Readonly<Record<string, Work>> = {
   },
 };
 
-/** Calls `onAccess` before each lookup on a peer's volume, and after each file there is opened. */
-function watchPeers(disk: Disk, onAccess: () => void): Disk {
-  const access = (path = ''): void =>
-    /\/v\/n[12]\/(ra\/.|log(\/orders|$))/.test(path) ? onAccess() : undefined;
-  const before = <T>(path: string | undefined, call: () => T): T => {
-    access(path);
-    return call();
-  };
-  return overlay(disk, {
-    open: (path, ...rest) => {
-      const fd = before(path, () => disk.open(path, ...rest));
-      access(path);
-      return fd;
-    },
-    stat: (path) => before(path, () => disk.stat(path)),
-    readDirectory: (path) => before(path, () => disk.readDirectory(path)),
-    whoHolds: (paths, by) => before(paths[0], () => disk.whoHolds(paths, by)),
-  });
-}
+const ON_A_PEER = /\/v\/n[12]\/(ra\/.|log(\/orders|$))/;
 
 function alarmsOf({ segments, steps, errors, summary }: Diagnosis) {
   return [
@@ -78,20 +57,10 @@ function alarmsOf({ segments, steps, errors, summary }: Diagnosis) {
   ];
 }
 
-// The work depends on the accesses and not on the time, so the pauses between two readings can be skipped.
-beforeAll(() => {
-  const { setTimeout: sleep } = timers;
-  timers.setTimeout = (ms, value, options) => sleep(options ? ms : 0, value, options);
-  syncBuiltinESMExports();
-  return () => {
-    timers.setTimeout = sleep;
-    syncBuiltinESMExports();
-  };
-});
-
 describe.each(ACCESSES)('through %s', (access) => {
   /** n3 lags in two segments, and has other records in one of them. */
   async function expectSteadyVerdict(work: Work, diverged: Segment): Promise<void> {
+    skipPauses();
     let [moment, accesses] = [0, 1];
     for (; moment < accesses; moment++) {
       const cluster = new ServingCluster();
@@ -106,7 +75,7 @@ describe.each(ACCESSES)('through %s', (access) => {
       }
       work.before?.(cluster);
       accesses = 0;
-      cluster.disk = watchPeers(cluster.disk, () => {
+      cluster.disk = watchPaths(cluster.disk, ON_A_PEER, () => {
         if (accesses++ === moment) work.during(cluster);
       });
       const { hosts, request } = cluster.connect(access);
