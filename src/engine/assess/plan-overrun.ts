@@ -1,3 +1,4 @@
+import { groupBy } from '../../basics/lists.js';
 import { renderCopyKey, type CopyKey } from '../../control-plane/copy-key.js';
 import {
   readInventory,
@@ -27,7 +28,12 @@ import {
 } from '../../policy/metadata/batch-findings.js';
 import { sealContextOf, withConfirmation } from '../../policy/metadata/check-seal.js';
 import { hiddenBySnapshot } from '../../policy/metadata/hidden-findings.js';
-import { adviceAbout, refusalText, type StalenessReason } from '../../policy/metadata/staleness.js';
+import {
+  adviceAbout,
+  isTrusted,
+  refusalText,
+  type StalenessReason,
+} from '../../policy/metadata/staleness.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import {
   planOverrun,
@@ -56,8 +62,14 @@ import { problemsOf, type RootOptions, type RootListing } from '../copies/root-l
 import { ANY_FORMAT, measureRoot } from '../inventory/take-inventory.js';
 import { withAdvice, type Problem } from '../runtime/problem.js';
 import type { Progress } from '../runtime/progress.js';
-import type { Activities } from '../../policy/rejoin/situation.js';
-import { expiredAmong, expiryFindings, withoutExpired } from '../../policy/metadata/expiry.js';
+import { observeNodes, situationFacts } from '../cluster/running-nodes.js';
+import { situationOf, type Activities } from '../../policy/rejoin/situation.js';
+import {
+  deletionOfNamed,
+  expiredAmong,
+  expiryFindings,
+  withoutExpired,
+} from '../../policy/metadata/expiry.js';
 
 export interface OverrunInputs extends RootOptions, StateSources {
   readonly nodes: readonly NodeRoot[];
@@ -113,6 +125,8 @@ export interface Measured {
   /** The complete metadata; `snapshot` has only the selected segments. */
   readonly metadata: Snapshot;
   readonly snapshot: Snapshot;
+  /** The segments of `--segment` that are not selected because they have expired. */
+  readonly skippedExpired: readonly string[];
   readonly supplied: readonly (NodeCopies & Partial<Pick<MeasuredNode, 'settling'>>)[];
   readonly errors: readonly Problem[];
 }
@@ -125,7 +139,7 @@ export interface PlannedFrom extends Measured {
  * Plans one batch of settle actions from metadata snapshots and log directories or inventories.
  *
  * @throws {InvalidInputError} for a malformed document, a duplicate node, a node in no replica set,
- *   or a segment that is not in the metadata.
+ *   or a segment that is neither in the metadata nor known to have expired.
  */
 export async function overrunPlanFromInputs(
   disk: Disk,
@@ -194,15 +208,20 @@ export interface BatchReview {
 /** Derives the findings that settling cannot fix, for `plan-overrun` and `settle`. */
 export function reviewBatch(
   evidence: SealEvidence,
-  { snapshot, supplied }: Measured,
+  { snapshot, supplied, skippedExpired }: Measured,
   { actions, skipped, short, unreached, expiredSegments = [] }: OverrunPlanResult,
   ignores: readonly StalenessReason[] = [],
 ): BatchReview {
   const active = segmentsOf(skipped.filter(({ reason }) => reason === 'active'));
-  const incomplete = [...expiredSegments, ...segmentsOf([...short, ...unreached])];
+  const incomplete = [
+    ...skippedExpired,
+    ...expiredSegments,
+    ...segmentsOf([...short, ...unreached]),
+  ];
   return {
     findings: {
       ...batchFindings(evidence, { snapshot, supplied, actions, skipped }),
+      ...(skippedExpired.length > 0 && { skippedExpired }),
       ...expiryFindings(incomplete.map((segment) => [segment, evidence.expiry.of(segment)])),
     },
     doubts: refusalProblems(
@@ -263,7 +282,11 @@ export async function measureInputs(
     );
   }
   const metadata = state.snapshot;
-  const snapshot = onlySegments(metadata, inputs.segments ?? []);
+  const {
+    snapshot,
+    skippedExpired,
+    errors: undecided,
+  } = selectSegments(disk, inputs, state, metadata);
   const inventories = inputs.inventories.map((name) => {
     const read = () => withFile(disk, name, (source) => readInventory(name, source, metadata));
     return { name, ...withNamedFile(name, read) };
@@ -296,8 +319,9 @@ export async function measureInputs(
     listings,
     metadata,
     snapshot,
+    skippedExpired,
     supplied,
-    errors: [...relevant, ...measured.errors],
+    errors: [...undecided, ...relevant, ...measured.errors],
   };
 }
 
@@ -326,9 +350,53 @@ export async function measureNode(
   return [{ node, copies, settling, complete: listing.complete, errors }, listing];
 }
 
+/** Lists the running nodes if they are a majority that serves while other nodes are stopped. */
+export function servingPeers(
+  disk: Disk,
+  { measured, nodes }: OverrunInputs,
+  state: ClusterState,
+): readonly string[] {
+  if (state.own.kind !== 'majority') return [];
+  const facts = situationFacts(state, measured?.activities ?? observeNodes(disk, nodes));
+  // The given nodes can serve without the others, as they do after the loss of a host.
+  const { kind, running } = situationOf({ ...facts, replicas: [] });
+  return kind === 'serving' ? running : [];
+}
+
+/** Applies `--segment`. If every named segment has expired, no segment is selected. */
+function selectSegments(
+  disk: Disk,
+  inputs: OverrunInputs,
+  state: ClusterState,
+  metadata: Snapshot,
+): Pick<Measured, 'snapshot' | 'skippedExpired' | 'errors'> {
+  const { segments = [], trustMetadata = [] } = inputs;
+  if (segments.length === 0) return { snapshot: metadata, skippedExpired: [], errors: [] };
+  const standingOf = (name: string) =>
+    metadata.byName.has(name) && isTrusted(name, trustMetadata, metadata)
+      ? 'selected'
+      : (deletionOfNamed(name, state) ?? 'selected');
+  const {
+    selected = [],
+    committed = [],
+    pending = [],
+  } = Object.fromEntries(groupBy([...new Set(segments)], standingOf));
+  // Only serving nodes can still commit a deletion.
+  const isExpiring = pending.length > 0 && servingPeers(disk, inputs, state).length > 0;
+  return {
+    snapshot: onlySegments(metadata, isExpiring ? selected : [...selected, ...pending]),
+    skippedExpired: committed,
+    errors: pending.map((name) =>
+      metadataProblem(
+        name,
+        `${name} was skipped because its deletion is not committed yet. Run the command again`,
+      ),
+    ),
+  };
+}
+
 /** Restricts a snapshot to the named segments. The node list stays complete. */
 function onlySegments(snapshot: Snapshot, names: readonly string[]): Snapshot {
-  if (names.length === 0) return snapshot;
   const unknownName = names.find((name) => !snapshot.byName.has(name));
   if (unknownName !== undefined) {
     throw new InvalidInputError(
@@ -342,6 +410,7 @@ function onlySegments(snapshot: Snapshot, names: readonly string[]): Snapshot {
     byName: new Map(segments.map((segment) => [segment.name, segment])),
     foreign: [],
     nodes: snapshot.nodes,
+    ...(snapshot.emptyRanges && { emptyRanges: snapshot.emptyRanges }),
     ...(snapshot.unowned && { unowned: snapshot.unowned }),
   };
 }

@@ -39,6 +39,11 @@ export function unverifiedSentences({ unverifiedCopies }: BatchFindings): string
 export function findingSentences(findings: Findings, call: CommandCall): string[] {
   const { exceededSeals, unverifiedCopies, fencedFollowers, fencesUnconfirmed } = findings;
   const sentences = expiredSentences(findings);
+  const { skippedExpired } = findings;
+  if (skippedExpired)
+    sentences.push(
+      `Skipped ${count(skippedExpired.length, 'expired segment')}: ${shortList(skippedExpired, SHOWN_SEGMENTS)}.`,
+    );
   if (exceededSeals)
     sentences.push(
       `WARNING: every replica of ${shortList(exceededSeals, SHOWN_SEGMENTS)} exceeds the seal. A failover leaves at least one at the sealed length, so the extra records may have been acknowledged. Check that the metadata is current and correct.`,

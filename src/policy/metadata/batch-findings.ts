@@ -14,6 +14,8 @@ import type { ExpiryFindings } from './expiry.js';
 export interface BatchFindings extends ExpiryFindings {
   /** The skipped segments that have expired or were deleted. */
   readonly leftovers?: readonly string[];
+  /** The segments of `--segment` whose deletion a Raft majority has committed. */
+  readonly skippedExpired?: readonly string[];
   /** The followers whose fences block writes to an active segment. */
   readonly fencedFollowers?: readonly CopyName[];
   /** Those fences were not compared with a Raft majority, so they may belong to a failover that has finished. */

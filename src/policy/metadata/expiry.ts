@@ -86,6 +86,19 @@ export function provenExpiries({ snapshot, own }: Sources): (segment: string) =>
   };
 }
 
+/**
+ * Whether a segment that the operator has named is gone from a Raft majority. Retention can delete it between a
+ * diagnosis and the printed command. Returns `null` for a name that is in use, or has no recorded deletion.
+ */
+export function deletionOfNamed(segment: string, sources: Sources): 'committed' | 'pending' | null {
+  const { snapshot, own } = sources;
+  if (own.kind !== 'majority' || own.snapshot.byName.has(segment)) return null;
+  if (snapshot?.byName.has(segment)) return provenExpiries(sources)(segment) ? 'committed' : null;
+  const deletions = own.snapshot.deleted?.get(segment);
+  if (!deletions) return null;
+  return deletions.every(isDeletionCommitted) ? 'committed' : 'pending';
+}
+
 interface Finding {
   readonly segment: string;
 }

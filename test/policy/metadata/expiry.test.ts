@@ -5,6 +5,7 @@ import { evidenceOf } from '../../../src/policy/metadata/authorize.js';
 import type { OwnState } from '../../../src/policy/metadata/contradictions.js';
 import {
   defersLoss,
+  deletionOfNamed,
   expiredAmong,
   expiryFindings,
   provenExpiries,
@@ -159,6 +160,19 @@ describe('the proof', () => {
     expect(expiredAmong(findings, sources)).toEqual({ expiredSegments: [S1] });
     expect(expiredAmong(findings, { ...sources, snapshot: null })).toEqual({});
   });
+});
+
+test.each<[string, Snapshot | null, OwnState, ReturnType<typeof deletionOfNamed>]>([
+  ['was deleted', listing(), deleting(), 'committed'],
+  ['was deleted, without supplied metadata', null, deleting(), 'committed'],
+  ['is being deleted', listing(), deleting({ isUncommitted: true }), 'pending'],
+  ['was deleted by a minority', listing(), { ...deleting(), kind: 'minority' }, null],
+  ['never existed', listing(), majority([]), null],
+  ['is in use again', listing(), deleting({}, active(1)), null],
+  ['is still in an old snapshot', listing(sealed(1)), deleting(), 'committed'],
+  ['is newer than the deletion', listing(sealed(1, { sealed_at: 99 })), deleting(), null],
+])('classifies a named segment that %s', (_, snapshot, own, expected) => {
+  expect(deletionOfNamed(S1, { snapshot, own })).toBe(expected);
 });
 
 describe('the signs on the volumes', () => {
