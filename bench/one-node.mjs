@@ -1,5 +1,5 @@
 // The case one-node of recovery.mjs: `diagnose`, the `settle` that it prints, and `diagnose` again,
-// while the peers of a failed node keep serving.
+// while the peers of a failed node keep serving. It also measures one batch of `settle`.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -22,6 +22,8 @@ import { IS_TINY } from './size.mjs';
 
 /** The bytes that one diagnosis may read on a peer, relative to the peer's log files. */
 const READ_TARGET = 1.1;
+/** The bytes that one batch may read of a peer's blank-tailed copy outside the batch. */
+const PAGE_BYTES = 4096;
 const MODES = {
   'through agents': 'malachi diagnose --cluster cluster.json',
   'through agents, --quick': 'malachi diagnose --cluster cluster.json --quick',
@@ -33,6 +35,7 @@ const STEPS = ['first diagnose', 'settle', 'second diagnose'];
 const beside = (name) => fileURLToPath(new URL(name, import.meta.url));
 const sum = (values) => values.reduce((total, value) => total + value, 0);
 const inMib = (bytes) => `${(bytes / MIB).toFixed(1)} MiB`;
+const timeOf = ({ elapsed, cpu }) => `${elapsed.toFixed(1)} s, CPU ${cpu.toFixed(1)} s`;
 const sizeOf = (host, segments) => sum(segments.map((one) => fs.statSync(logOf(host, one)).size));
 const readUnder = ({ events }, prefix) =>
   sum(events.filter(({ path }) => path?.startsWith(resolve(prefix))).map(({ bytes }) => bytes));
@@ -129,6 +132,36 @@ function reportReads(step, counted, segments) {
   }
 }
 
+/** Without `--segment`, a batch has to classify every blank tail on the peers. */
+function reportBatch(mode, diagnoseLine, segments) {
+  writeFailedCopies(segments);
+  const line = `${diagnoseLine.replace('diagnose', 'settle')} --batch-size 1 --apply --yes`;
+  const batch = run(line, { countsReads: true });
+  const { results, blank_tails: blankTails } = batch.result;
+  assert.deepEqual(
+    results.map(({ replica, outcome }) => [replica, outcome]),
+    [[nodeOf(FAILED), 'trimmed']],
+  );
+  const reads = blankTails
+    .filter(({ segment }) => segment !== results[0].segment)
+    .map(({ replica, segment }) => {
+      const host = PEERS.find((peer) => nodeOf(peer) === replica);
+      return readUnder(
+        batch,
+        logOf(
+          host,
+          segments.find(({ name }) => name === segment),
+        ),
+      );
+    });
+  const most = Math.max(...reads);
+  assert.ok(most > 0, 'the probe missed reads');
+  console.log(`One batch of settle, ${mode}: ${timeOf(batch)}, ${memoryOf(batch)}`);
+  console.log(
+    `  read at most ${most} bytes of each of ${reads.length} blank-tailed copies on the peers, target ${PAGE_BYTES}${most > PAGE_BYTES ? ' MISSED' : ''}`,
+  );
+}
+
 export function oneNodeReturns(directory, size) {
   process.chdir(directory);
   const segments = planSegments(size);
@@ -147,7 +180,6 @@ export function oneNodeReturns(directory, size) {
     stopped: run(line),
   }));
   for (const { stopped } of modes) assert.equal(stopped.result.stopped_nodes, undefined);
-  const timeOf = ({ elapsed, cpu }) => `${elapsed.toFixed(1)} s, CPU ${cpu.toFixed(1)} s`;
   whileServing(() => {
     for (const { mode, line, stopped, stoppedReads } of modes) {
       // Counting slows the reads, so it has its own pass.
@@ -163,6 +195,7 @@ export function oneNodeReturns(directory, size) {
         console.log(`  ${step}: ${timeOf(runs[at])} (${ratio}), ${memoryOf(runs[at])}`);
         reportReads(step, counted[at], segments);
       }
+      if (!line.includes('--quick')) reportBatch(mode, line, segments);
     }
   });
 }

@@ -185,3 +185,39 @@ describe('a copy in an inventory', () => {
     expect(factsOf(files.copiesOf(S0)[0])).toMatchObject(expected);
   });
 });
+
+const BLANK = Buffer.alloc(8192);
+
+test.each<[string, Files, boolean]>([
+  ['a blank tail', log(0, frames(0, 3), PADDING), true],
+  ['too few records and a blank tail', log(0, frames(0, 2), BLANK), true],
+  ['only blank space', log(0, BLANK), true],
+  [
+    'a blank tail in its second file',
+    { ...log(0, frames(0, 2)), ...log(2, frames(2, 3), BLANK) },
+    true,
+  ],
+  [
+    'batches before its last file',
+    { ...log(0, batch(0, 2)), ...log(2, frames(2, 3), BLANK) },
+    true,
+  ],
+  ['a blank tail in its first file', { ...log(0, frames(0, 3), BLANK), ...log(3) }, true],
+  ['a further record', log(0, frames(0, 4), BLANK), false],
+  ['a further record after a few zeros', log(0, frames(0, 3), PADDING, frames(3, 4)), false],
+  ['a further record in its first file', { ...log(0, frames(0, 4)), ...log(4, BLANK) }, false],
+  [
+    'a further record in its second file',
+    { ...log(0, frames(0, 3)), ...log(3, frames(3, 4)) },
+    false,
+  ],
+])('samples a copy with %s at the sealed size', (_, files, expected) => {
+  expect(probeCopy(nodeDisk, N1, writeCopy(files)).looksBlankFrom?.(FRAMES_BYTES)).toBe(expected);
+});
+
+test('finds an overrun in batches that are smaller than the sealed size', () => {
+  const [packed, sealedBytes] = [batch(0, 99), frames(0, 98).length];
+  expect(packed.length).toBeLessThan(sealedBytes);
+  const probe = probeCopy(nodeDisk, N1, writeCopy(log(0, packed, BLANK)));
+  expect(probe.looksBlankFrom?.(BigInt(sealedBytes))).toBe(false);
+});

@@ -4,9 +4,15 @@ import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { formatOf } from '../../format/frame-format.js';
 import { readChain, recordsOf } from '../../format/frame/frame-chain.js';
+import { startsWithMagic } from '../../format/frame/frame-header.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
-import { prefixSource, type ByteSource } from '../../format/scan/byte-source.js';
+import {
+  isAllZero,
+  prefixSource,
+  readBytes,
+  type ByteSource,
+} from '../../format/scan/byte-source.js';
 import { sumFrames } from '../../format/scan/find-frames.js';
 import { findFramesAfterCorruption } from '../../format/scan/frames-after-corruption.js';
 import { loadBytes } from '../../format/scan/loaded-bytes.js';
@@ -35,6 +41,8 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
           });
   const sizeOf = (files: readonly LogFile[]) =>
     BigInt(sumOf(files, (file) => probeFile(disk, file)));
+  const recordBytes = (files: readonly LogFile[]) =>
+    BigInt(sumOf(files, (file) => recordBytesIn(disk, file)));
   const readEnd = probe((files) => endOf(disk, files.at(-1)));
   let cachedEnd: LogEnd | null = null;
   const end = () => (cachedEnd ??= readEnd());
@@ -51,8 +59,33 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
     firstIntactTimestamp: () => firstTimestamp() ?? laterTimestamp(),
     firstTimestamp,
     logicalBytes: probe(sizeOf),
-    recordBytes: probe((files) => BigInt(sumOf(files, (file) => recordBytesIn(disk, file)))),
+    recordBytes: probe(recordBytes),
+    looksBlankFrom: (size) =>
+      probe((files) => {
+        const position = Number(size - sizeOf(files.slice(0, -1)));
+        return hasBlankPage(disk, files.at(-1), position) ?? recordBytes(files) <= size;
+      })() === true,
   };
+}
+
+/** Together with the first frame header, one page is read. */
+const SAMPLE_BYTES = 4096 - FRAME_HEADER_BYTES;
+
+/**
+ * Returns `null` if a sample cannot decide. In a file of batches, a logical size is no file position:
+ * compressed records beyond the seal can end before it.
+ */
+function hasBlankPage(disk: Disk, logFile: LogFile | undefined, position: number): boolean | null {
+  if (!logFile || position < 0) return null;
+  return withFile(disk, logFile.path, (file) => {
+    if (position > file.size) return null;
+    const read = (from: number, bytes: number) =>
+      readBytes(file, from, Math.min(bytes, file.size - from));
+    const header = read(0, FRAME_HEADER_BYTES);
+    // A follower that stored no record has only zeros.
+    if (!startsWithMagic(header) && !isAllZero(header)) return null;
+    return isAllZero(read(position, SAMPLE_BYTES));
+  });
 }
 
 function recordBytesIn(disk: Disk, { path, baseOffset }: LogFile): number {

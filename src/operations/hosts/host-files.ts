@@ -25,12 +25,19 @@ export interface HostCopies {
   readonly complete: boolean;
 }
 
-type Question = readonly [segment: string, fact: CopyFact];
+/** The name of a fact, or the argument of `looksBlankFrom`, whose result is sent as 0 or 1. */
+type Subject = CopyFact | bigint;
+type Question = readonly [segment: string, subject: Subject];
+
+function readSubject(probe: CopyProbe | undefined, subject: Subject): bigint | null {
+  if (typeof subject === 'string') return probe?.[subject]() ?? null;
+  return probe?.looksBlankFrom?.(subject) ? 1n : 0n;
+}
 
 export const probeProcedure: Procedure<readonly Question[], readonly (bigint | null)[]> = {
   name: 'probe',
   isReadOnly: true,
-  request: v.array(v.tuple([text, v.picklist(COPY_FACTS)])),
+  request: v.array(v.tuple([text, v.union([v.picklist(COPY_FACTS), big])])),
   response: v.array(v.nullable(big)),
   run: async ({ disk, target }, questions) => {
     const listing = await RootListing.of(disk, target.root, ANY_FORMAT);
@@ -41,7 +48,7 @@ export const probeProcedure: Procedure<readonly Question[], readonly (bigint | n
         probeCopy(disk, target.node, listing.directoryOf(segment)),
       ]),
     );
-    return questions.map(([segment, fact]) => probes.get(segment)?.[fact]() ?? null);
+    return questions.map(([segment, subject]) => readSubject(probes.get(segment), subject));
   },
 };
 
@@ -57,13 +64,14 @@ export async function withHostFiles<T>(
   const probed = new Map<string, bigint | null>();
   const unprobed = new Map<string, Question>();
   const probeOf = (node: string, segment: string): CopyProbe => {
-    const ask = (fact: CopyFact) => () => {
+    const ask = (fact: Subject) => () => {
       const value = probed.get(`${node}/${segment}/${fact}`);
       if (value === undefined) unprobed.set(`${segment}/${fact}`, [segment, fact]);
       return value ?? null;
     };
     return {
       node,
+      looksBlankFrom: (size) => ask(size)() === 1n,
       ...Object.fromEntries(COPY_FACTS.map((fact) => [fact, ask(fact)])),
     } as CopyProbe;
   };

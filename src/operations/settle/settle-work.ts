@@ -30,6 +30,7 @@ import {
   measureNode,
   planMeasured,
   reviewBatch,
+  servingPeers,
   type BatchReview,
   type OverrunPlanResult,
   type OverrunInputs,
@@ -100,6 +101,8 @@ interface SelectedCopy {
 
 export interface SettleWork extends Pick<Measured, 'state' | 'listings'> {
   readonly copies: readonly SelectedCopy[];
+  /** The nodes that serve meanwhile. Empty with a saved plan. */
+  readonly peers: readonly string[];
   readonly counts: BatchCounts;
   readonly findings: OverrunFindings;
   readonly review: (evidence: SealEvidence) => BatchReview;
@@ -166,6 +169,7 @@ export async function workFromOverrunPlan(
     })),
     state,
     listings,
+    peers: [],
     counts: { nextAfter, isLast, remaining, measured: null, waiting: 0 },
     findings: {
       shortCopies: null,
@@ -222,7 +226,8 @@ export async function workFromInputs(
     accessible,
     new Set(inputs.failed.map(renderCopyKey)),
   );
-  const blankTails = await blankTailsOfPeers(disk, inputs, measurement);
+  const peers = servingPeers(disk, inputs, measurement.state);
+  const blankTails = await blankTailsOfPeers(disk, inputs, measurement, peers);
   const excluded = new Set([...unfinished, ...blankTails].map(copyName));
   const overruns: CopyName[] = [];
   const result = planMeasured(measurement, {
@@ -240,6 +245,7 @@ export async function workFromInputs(
     copies: [...unfinished, ...actions.map(plannedCopy)].map((copy) => ({ copy })),
     state: measurement.state,
     listings: measurement.listings,
+    peers,
     counts: {
       nextAfter,
       isLast,

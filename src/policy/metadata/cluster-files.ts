@@ -25,6 +25,11 @@ export type CopyFact = (typeof COPY_FACTS)[number];
 /** Facts about one copy, read on demand. `null` means unknown or not applicable. */
 export interface CopyProbe extends Readonly<Record<CopyFact, () => bigint | null>> {
   readonly node: string;
+  /**
+   * Whether the copy has only preallocated space from this logical size on. Normally reads one page, and so misses
+   * later data: never let the result justify a write. Absent if the files are not available.
+   */
+  readonly looksBlankFrom?: (size: bigint) => boolean;
 }
 
 export const UNKNOWN_FACTS = Object.fromEntries(
