@@ -20,6 +20,7 @@ import { unknownResult, type SealResult } from '../settle/seal-result.js';
 import type { Blocker, WorkItem } from '../settle/settle-work.js';
 import {
   settleCluster,
+  type SettleCluster,
   type SettleListener,
   type SettleRequest,
   type SettleResult,
@@ -114,16 +115,25 @@ export async function settleHosts(
   request: HostSettleRequest,
   { legalHold }: SettleListener,
 ): Promise<SettleResult> {
-  const { inputs, hosts } = await measureHosts(controller, request.inputs, request.plan === null);
-  return settleCluster(
-    controller.disk,
-    { ...request, inputs },
-    {
+  const measure = async (note: Controller['note']): Promise<SettleCluster> => {
+    const { inputs, hosts } = await measureHosts(
+      { ...controller, note },
+      request.inputs,
+      request.plan === null,
+    );
+    return {
+      inputs,
       nodes: new Map(hosts.map(({ node }) => [node, true])),
+      // The first measurement has printed the notes.
+      measureAgain: () => measure(() => undefined),
       seal: (items) => sealOnHosts(controller, request, hosts, items),
-    },
-    { note: controller.note, ...(legalHold && { legalHold }) },
-  );
+    };
+  };
+  const { disk, note } = controller;
+  return settleCluster(disk, request, await measure(note), {
+    note,
+    ...(legalHold && { legalHold }),
+  });
 }
 
 async function sealOnHosts(

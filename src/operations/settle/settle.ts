@@ -3,6 +3,7 @@
  * or a saved plan, and asks `authorize` about each seal. seal-copies.ts then quarantines each
  * overrun, and truncates and fences the copy.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { countsOf } from '../../basics/lists.js';
 import { copyName } from '../../control-plane/copy-key.js';
 import type { Disk } from '../../disk/disk.js';
@@ -19,6 +20,7 @@ import { authorize, type SealEvidence } from '../../policy/metadata/authorize.js
 import type { BatchFindings } from '../../policy/metadata/batch-findings.js';
 import { unownedAfter } from '../../policy/metadata/check-seal.js';
 import { recordSizesOf } from '../../policy/metadata/cluster-files.js';
+import { batchAlarms } from '../../policy/seal/batch-alarms.js';
 import { SEAL_OUTCOMES, type SealOutcome } from '../../policy/seal/seal-decision.js';
 import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
 import {
@@ -33,6 +35,7 @@ import {
   workFromOverrunPlan,
   type OverrunFindings,
   type BatchCounts,
+  type BatchOptions,
   type AccessByNode,
   type WorkItem,
 } from './settle-work.js';
@@ -97,6 +100,7 @@ export async function settle(
       usesNames: true,
     });
     const cluster: SettleCluster = {
+      inputs,
       nodes: new Map([...access].map(([node, { accessError }]) => [node, accessError === null])),
       seal: (items) =>
         sealCopies(
@@ -115,23 +119,27 @@ export async function settle(
 
 /** The nodes of one run, on this host or on others. */
 export interface SettleCluster {
+  readonly inputs: OverrunInputs;
   readonly nodes: AccessByNode;
+  /** Set if `inputs` contains measurements. Local nodes are measured by each reading. */
+  readonly measureAgain?: () => Promise<SettleCluster>;
   seal(items: readonly WorkItem[]): Promise<SealedCopies>;
 }
 
-/** Selects a batch, checks it against the files and has the cluster settle it. */
-export async function settleCluster(
+/** Selects a batch and checks it against the files. Writes nothing. */
+async function readBatch(
   disk: Disk,
   request: SettleRequest,
   cluster: SettleCluster,
-  { progress, legalHold, note }: SettleListener,
-): Promise<SettleResult> {
-  const { inputs, plan, all, dropRot, apply } = request;
+  { progress, note }: Pick<BatchOptions, 'progress' | 'note'>,
+) {
+  const { plan, all, dropRot } = request;
+  const { inputs } = cluster;
   const work =
     plan === null
       ? await workFromInputs(disk, inputs, cluster.nodes, { all, dropRot, progress, note })
       : await workFromOverrunPlan(disk, plan, inputs, cluster.nodes, request.planLimit);
-  const { verdicts, unowned, doubts, findings } = await judge(disk, inputs, work, (evidence) => ({
+  const judgement = await judge(disk, inputs, work, (evidence) => ({
     verdicts: work.copies.map(({ copy, saved, refusal }) => ({
       copy,
       refusal,
@@ -140,13 +148,58 @@ export async function settleCluster(
     unowned: unownedIn(evidence),
     ...work.review(evidence),
   }));
+  const { verdicts, doubts } = judgement;
+  const hostFailures = inputs.measured?.errors ?? [];
+  const alarms = batchAlarms({
+    peers: work.peers,
+    selected: verdicts.map(({ copy }) => copy),
+    refused: verdicts.flatMap(({ copy, verdict }) => (verdict.kind === 'refused' ? copy : [])),
+    unresolved: work.findings.unresolvedCopies ?? [],
+    errors: [...work.errors, ...doubts].filter((error) => !hostFailures.includes(error)),
+  });
+  return { ...judgement, cluster, work, alarms };
+}
+
+/** Lets a roll or an expiry reach every serving node. */
+const PAUSE_MS = 500;
+const MAX_READINGS = 4;
+
+/** Repeats the reading until it raises no new alarm. Only the latest reading, with all its checks, is used. */
+async function readSteadyBatch(
+  disk: Disk,
+  request: SettleRequest,
+  cluster: SettleCluster,
+  listener: SettleListener,
+) {
+  let latest = await readBatch(disk, request, cluster, listener);
+  let known = new Set<string>();
+  for (let readings = 1; readings < MAX_READINGS; readings++) {
+    if (latest.alarms.every((alarm) => known.has(alarm))) break;
+    known = new Set(latest.alarms);
+    await sleep(PAUSE_MS);
+    const current = (await cluster.measureAgain?.()) ?? cluster;
+    latest = await readBatch(disk, request, current, { progress: listener.progress });
+  }
+  return latest;
+}
+
+/** Selects a batch, checks it against the files and has the cluster settle it. */
+export async function settleCluster(
+  disk: Disk,
+  request: SettleRequest,
+  initial: SettleCluster,
+  listener: SettleListener,
+): Promise<SettleResult> {
+  const { apply } = request;
+  const batch = await readSteadyBatch(disk, request, initial, listener);
+  const { cluster, work, verdicts, unowned, doubts, findings } = batch;
   const items = verdicts.map(({ copy, verdict, refusal }): WorkItem => {
     if (verdict.kind === 'refused')
       return { copy, refusal: toProblem(copy.segment, refusalOf(verdict)) };
     if (refusal) return { copy, refusal };
     const unconfirmed = request.preview?.review(apply, copyName(copy), copy);
     if (unconfirmed) return { copy, refusal: toProblem(copy.segment, unconfirmed) };
-    if (verdict.legalHold !== null) legalHold?.(verdict.legalHold);
+    if (verdict.legalHold !== null) listener.legalHold?.(verdict.legalHold);
     return { copy, permit: verdict.permit };
   });
   const { results, errors } = await cluster.seal(items);
@@ -157,7 +210,7 @@ export async function settleCluster(
     if (verdict?.kind === 'refused' && result.error?.code === 'EMETADATA')
       withAdvice(result.error, verdict.advice);
   }
-  const runningNodes = apply ? [] : runningOwners(disk, inputs, results);
+  const runningNodes = apply ? [] : runningOwners(disk, cluster.inputs, results);
   const outcomes = results.map(({ outcome }) => outcome);
   return {
     applied: apply,

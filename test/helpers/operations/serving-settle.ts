@@ -1,0 +1,43 @@
+import { settleHosts } from '../../../src/operations/hosts/settle-hosts.js';
+import { settleExitCodes } from '../../../src/operations/settle/settle-exit.js';
+import { settle } from '../../../src/operations/settle/settle.js';
+import { frames, nameOf, type Segment } from '../gate/metadata.js';
+import { BLANK } from './busy-sweep.js';
+import { ACTIVE, OLDEST, PEERS, SEALED, ServingCluster, type Access } from './serving-cluster.js';
+
+/** n3 has overrun both sealed segments, and the peers have preallocated the active one. */
+export function overrunCluster(): ServingCluster {
+  const cluster = new ServingCluster();
+  cluster.append(['n3'], OLDEST, frames(10, 13, 'excess'));
+  cluster.append(['n3'], SEALED, frames(20, 23, 'excess'));
+  cluster.append(PEERS, ACTIVE, BLANK);
+  return cluster;
+}
+
+/** Runs `settle --all --apply` in this process, with a `--segment` for each of `named`. */
+export async function settleServing(
+  cluster: ServingCluster,
+  access: Access,
+  named: readonly Segment[] = [],
+) {
+  const { hosts, request: targets } = cluster.connect(access);
+  const batch = { batchSize: 10, after: null, replicationFactor: null, partial: false, failed: [] };
+  const inputs = {
+    ...targets,
+    ...batch,
+    segments: named.map(nameOf),
+    inventories: [],
+    failedHosts: [],
+  };
+  const options = { plan: null, all: true, apply: true, dropRot: false, assumeUnused: false };
+  const request = {
+    ...options,
+    inputs,
+    quarantine: cluster.at('quarantine'),
+    remoteQuarantine: 'quarantine',
+  };
+  const result = await (access === 'agents'
+    ? hosts.command((controller) => settleHosts(controller, request, {}))
+    : settle(cluster.disk, request, {}));
+  return { ...result, exitCode: Math.max(...settleExitCodes(result)) };
+}
