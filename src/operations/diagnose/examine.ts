@@ -36,10 +36,10 @@ import { MetadataReview, isEarlierBackup, type MetadataFindings } from './metada
 import { examineBoot, findHidden, type HiddenFindings } from './own-state-findings.js';
 import { examineStart } from './raft-findings.js';
 import { recordsOnlyInBackups } from './recheck.js';
-import { comparableWith } from './reread.js';
+import { comparableWith, type RereadContext } from './reread.js';
 import { confirmFindings, type RunningState } from './running-cluster.js';
 import { survey, type DiagnoseRequest, type Survey } from './survey.js';
-import { confirmWhileServing, type ServingContext } from './serving-cluster.js';
+import { confirmWhileServing } from './serving-cluster.js';
 import { observeNodes, situationFacts } from '../../engine/cluster/running-nodes.js';
 import type { LiveFindings } from '../../policy/rejoin/decide-rejoin.js';
 import { situationOf, type SituationFacts } from '../../policy/rejoin/situation.js';
@@ -150,9 +150,9 @@ export async function examine(
   };
 }
 
-/** Reads every copy, and confirms the findings on running nodes. Serving nodes can also replace `state`. */
+/** Reads every copy, and confirms the findings on running nodes. A later replay can replace `state`. */
 async function readCopies(
-  context: Omit<ServingContext, 'peers'>,
+  context: Required<Omit<RereadContext, 'returning'>>,
   {
     nodes,
     volumes,
@@ -166,13 +166,14 @@ async function readCopies(
 ) {
   const { disk, runner, review, backups } = context;
   const request = { ...context.request, nodes };
-  const { snapshot, raft } = state;
+  const { snapshot } = state;
   const activities = request.hosts?.activities ?? observeNodes(disk, context.request.nodes);
   const facts = withOptions(situationFacts(state, activities, volumes), request);
   const situation = situationOf(facts);
+  const returning = situation.kind === 'serving' ? situation.stopped : [];
   const scanned = await survey(disk, review.observe(request, state), {
     activities,
-    situation,
+    returning,
     snapshot: comparableWith(request, snapshot),
     kept: backups,
     runner,
@@ -186,14 +187,14 @@ async function readCopies(
     const first = { cluster, state: { ...state, snapshot } };
     return {
       situationFacts: facts,
-      ...(await confirmWhileServing({ ...context, peers: situation }, first)),
+      ...(await confirmWhileServing(
+        { ...context, request, returning, peers: situation, volumes: context.request.nodes },
+        first,
+      )),
     };
   }
-  const confirmed = await confirmFindings(
-    { ...context, request, snapshot, usesRaft: raft !== null },
-    cluster,
-  );
-  return { situationFacts: { ...facts, writers }, state, live: null, ...confirmed };
+  const confirmed = await confirmFindings({ ...context, request }, cluster, state);
+  return { situationFacts: { ...facts, writers }, live: null, ...confirmed };
 }
 
 function withOptions(facts: SituationFacts, request: DiagnoseRequest): SituationFacts {

@@ -58,7 +58,8 @@ export async function findHidden(
   );
   if (own.kind === 'absent' || names.length === 0 || !isComparable(request, cluster))
     return { segments: [], fileless: [] };
-  const { readings } = await reread(context, { segments: names, readsRaft: false }, own.snapshot);
+  const scope = { segments: names, readsRaft: false };
+  const { readings } = await reread(context, scope, { ...state, snapshot: own.snapshot });
   const hidden = { segments: [] as string[], fileless: [] as FilelessSegment[] };
   for (const [name, { facts, preview }] of readings) {
     const entry = own.snapshot.byName.get(name);

@@ -1,26 +1,49 @@
+/* Reads the Raft state and some segments again: locally, through the agents, or from the unchanged inventory files. */
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
-import { readMetadata } from '../../engine/cluster/metadata.js';
+import { readClusterState, type ClusterState } from '../../engine/cluster/cluster-state.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
-import { readAnswer } from '../../engine/runtime/stream.js';
 import { isExpected, orNull } from '../../errors.js';
 import type { SegmentReading } from '../../policy/assess/running-copies.js';
 import { withoutPositions } from '../../policy/metadata/consumer-gaps.js';
-import { examineStream } from '../compare/compare.js';
+import type { Activities } from '../../policy/rejoin/situation.js';
+import type { MetadataReview } from './metadata-review.js';
 import { factsOf } from './observations.js';
-import type { DiagnoseRequest, SurveyScope } from './survey.js';
+import { survey, type DiagnoseRequest, type Survey, type SurveyScope } from './survey.js';
+
+/** The pause before each later reading. */
+export const PAUSES_MS = [0, 100, 400, 1000];
 
 export interface RereadContext {
   readonly disk: Disk;
+  /** Has only the log directories that exist. */
   readonly request: DiagnoseRequest;
   readonly runner: JobRunner;
+  /** Receives the new readings. */
+  readonly review?: MetadataReview;
+  /** Backup directories by segment. */
+  readonly backups?: ReadonlyMap<string, readonly string[]>;
+  /** The stopped nodes whose peers serve. */
+  readonly returning?: readonly string[];
+}
+
+export type ListedState = ClusterState & { readonly snapshot: Snapshot };
+
+/** The copies, and the latest metadata. */
+export interface ClusterReading {
+  readonly cluster: Survey;
+  readonly state: ListedState;
 }
 
 export interface Rereading {
-  /** The metadata with which the copies were compared. */
-  readonly snapshot: Snapshot;
-  /** By segment. Omits a segment that is neither listed nor on disk. */
-  readonly readings: ReadonlyMap<string, SegmentReading & { readonly hasErrors: boolean }>;
+  /** `null` unless the Raft state was replayed. A replay can fail while a node replaces its files. */
+  readonly state: ListedState | null;
+  /** As the agents have observed them. */
+  readonly activities: Activities | undefined;
+  /** `null` if no segment was requested. */
+  readonly part: Survey | null;
+  /** By segment, including the healthy ones. Omits a segment that is neither listed nor on disk. */
+  readonly readings: ReadonlyMap<string, SegmentReading>;
 }
 
 /**
@@ -35,45 +58,53 @@ export function comparableWith(
   return inventories.length > 0 && isRunning ? withoutPositions(snapshot) : snapshot;
 }
 
-/**
- * Reads some segments again: from the log directories, through the agents, or from the unchanged
- * inventory files.
- *
- * @param scope with `readsRaft`, the Raft state is replayed again and used instead of `snapshot`. If the
- *   replay fails, as it can while a node replaces its Raft files, `snapshot` is used.
- */
+/** @param earlier the metadata for the comparison, unless the Raft state is replayed. */
 export function reread(
-  { disk, request, runner }: RereadContext,
+  { disk, request, runner, review, backups = new Map(), returning = [] }: RereadContext,
   scope: SurveyScope,
-  snapshot: Snapshot,
+  earlier: ListedState,
 ): Promise<Rereading> {
   const { segments, readsRaft } = scope;
   const read = async (source: DiagnoseRequest): Promise<Rereading> => {
-    const { nodes, inventories = [], metadata, state, ignoreFormat, without = [], hosts } = source;
-    const replay = (): Snapshot | null =>
-      state?.snapshot ?? orNull(() => readMetadata(disk, metadata), isExpected);
-    const current = (readsRaft && metadata.length > 0 ? replay() : null) ?? snapshot;
-    const options = {
-      ignoreFormat,
+    const { nodes, inventories = [], metadata, ignoreFormat, without = [], hosts } = source;
+    const state = readsRaft ? replay(disk, source, earlier) : null;
+    const readings = new Map<string, SegmentReading>();
+    const result = { state, activities: hosts?.activities, readings };
+    if (segments.length === 0) return { ...result, part: null };
+    const current = state ?? earlier;
+    const selection: DiagnoseRequest = {
+      nodes,
       inventories,
-      algorithm: hosts?.algorithm,
+      metadata,
+      ignoreFormat,
+      without,
+      hosts,
       segments,
-      previewOptions: { without, kept: new Map<string, string[]>() },
-      md5: false,
-    };
-    const readings = new Map<string, SegmentReading & { hasErrors: boolean }>();
-    await readAnswer(
-      examineStream(disk, nodes, comparableWith(request, current), options, runner),
-      (examined) => {
-        const copies = [...examined.readings.values()];
+      onCompared: (examined) =>
         readings.set(examined.segment.segment, {
-          facts: factsOf(examined, current, without),
+          facts: factsOf(examined, current.snapshot, without),
           preview: examined.repairPreview,
-          hasErrors: [examined, ...copies].some(({ problems }) => problems.length > 0),
-        });
-      },
-    );
-    return { snapshot: current, readings };
+        }),
+    };
+    const part = await survey(disk, review?.observe(selection, current) ?? selection, {
+      activities: new Map(),
+      returning,
+      snapshot: comparableWith(request, current.snapshot),
+      kept: backups,
+      runner,
+      progress: undefined,
+    });
+    return { ...result, part };
   };
-  return request.resurvey?.(scope, read) ?? read({ ...request, state: undefined });
+  return (
+    request.resurvey?.({ ...scope, records: segments.length > 0 }, read) ??
+    read({ ...request, state: undefined })
+  );
+}
+
+function replay(disk: Disk, source: DiagnoseRequest, earlier: ClusterState): ListedState | null {
+  const state = orNull(() => readClusterState(disk, source, source.nodes), isExpected);
+  if (!state?.snapshot) return null;
+  const hasLostMajority = earlier.own.kind === 'majority' && state.own.kind !== 'majority';
+  return hasLostMajority ? null : { ...state, snapshot: state.snapshot };
 }

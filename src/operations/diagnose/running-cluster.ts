@@ -3,23 +3,31 @@
  * finding is therefore reported only if later readings confirm it.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Snapshot } from '../../control-plane/snapshot.js';
-import { hasLogFile, type ComparedFacts } from '../../policy/assess/copy-state.js';
-import { hasGrownOn, hasLag, isUnreplicated } from '../../policy/assess/running-copies.js';
-import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
-import { SuspectRules, type SuspectVerdict } from '../../policy/metadata/suspects.js';
-import { reread, type RereadContext } from './reread.js';
-import type { Survey } from './survey.js';
-import { readingsOf, withoutProblemsOf } from './survey-updates.js';
-import { liveSegmentOf } from '../../policy/rejoin/live-segment.js';
-import { isCatchingUp } from '../../policy/rejoin/peer-faults.js';
-import { spotCheck } from './spot-checks.js';
+import type { ClusterState } from '../../engine/cluster/cluster-state.js';
+import { hasLogFile } from '../../policy/assess/copy-state.js';
+import { hasLag } from '../../policy/assess/running-copies.js';
 import type { SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
+import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
 import { offsetsToCompare } from '../../policy/rejoin/judge-segment.js';
-import { soleFaultOf, soleHolderOf, type SoleFault } from '../../policy/rejoin/sole-fault.js';
+import {
+  SegmentWatch,
+  isHarmless,
+  type WatchedSegment,
+} from '../../policy/rejoin/segment-watch.js';
+import type { SoleFault } from '../../policy/rejoin/sole-fault.js';
+import {
+  PAUSES_MS,
+  reread,
+  type ClusterReading,
+  type ListedState,
+  type RereadContext,
+} from './reread.js';
+import { spotCheck } from './spot-checks.js';
+import type { Survey, SurveyScope } from './survey.js';
+import { readingsOf, withLaterSurvey, withoutSegments } from './survey-updates.js';
 
-/** The pause before each later reading. Only nodes that are known to run get more than one. */
-export const PAUSES_MS = [0, 100, 400, 1000];
+/** A roll that begins during the last reading of a real fault gets as much time as an earlier one. */
+const ROUNDS = [...PAUSES_MS, ...PAUSES_MS];
 
 export interface RunningState {
   /** The nodes that count as running only because the request says so. */
@@ -42,195 +50,189 @@ export interface RunningState {
   readonly notKnown: readonly SegmentNotKnown[];
 }
 
-interface ConfirmContext extends RereadContext {
-  readonly snapshot: Snapshot | null;
-  readonly usesRaft: boolean;
-  /** Backup directories by segment. */
-  readonly backups: ReadonlyMap<string, readonly string[]>;
+export const NO_ACTIVITY: RunningState = {
+  assumedRunning: [],
+  lagging: [],
+  catchingUp: new Set(),
+  soleFaults: new Map(),
+  soleHolders: [],
+  failingOver: [],
+  newerThanMetadata: [],
+  opened: new Set(),
+  notKnown: [],
+};
+
+/** Returns the latest metadata and readings, without the findings that the activity of running nodes explains. */
+export async function confirmFindings(
+  context: RereadContext,
+  scanned: Survey,
+  firstState: ClusterState,
+): Promise<RunningState & { readonly cluster: Survey; readonly state: ClusterState }> {
+  const { request } = context;
+  const { snapshot, raft, own } = firstState;
+  if (!snapshot || scanned.running.length === 0)
+    return {
+      ...NO_ACTIVITY,
+      assumedRunning: unseenIn(scanned),
+      cluster: scanned,
+      state: firstState,
+    };
+  const state = { ...firstState, snapshot };
+  const first = { state, cluster: await withSpotChecks(context, scanned, scanned, state) };
+  // Without agents, the Raft state on other hosts cannot be read.
+  const canReplay = request.hosts === undefined || request.resurvey !== undefined;
+  const usesRaft = raft !== null && canReplay;
+  const nodes = [...scanned.nodes.keys()];
+  const wasReread = (node: string): boolean =>
+    request.resurvey !== undefined || scanned.nodes.get(node)?.inventory === null;
+  const watch = new SegmentWatch(
+    { ...scanned, snapshot, usesRaft, nodes, wasReread, patience: PAUSES_MS.length },
+    readingsOf(first.cluster),
+  );
+  // A node creates the files of a new segment shortly after the control plane has listed it.
+  const fileless = nodes.some(wasReread) ? scanned.placement.fileless : [];
+  const latest = await readUntilSteady(context, first, watch, {
+    segments: fileless.map(({ segment }) => segment),
+    // The copies may be the result of an entry that was still in flight.
+    readsRaft: usesRaft && raft.uncertainties.some(({ kind }) => kind === 'uncommitted'),
+  });
+  const cluster = withoutExplained(context, first.cluster, latest.cluster, watch);
+  // A metadata file still lists a segment that has expired during the scan, so only the nodes can show the deletion.
+  const mayHaveExpired =
+    !usesRaft && canReplay && own.kind === 'majority' && watch.segments.some(isSealedFinding);
+  const replayed = mayHaveExpired
+    ? await reread(context, { segments: [], readsRaft: true }, state)
+    : null;
+  return {
+    ...activityIn(watch),
+    assumedRunning: unseenIn(cluster),
+    cluster,
+    state: replayed?.state ?? latest.state,
+  };
 }
 
-/** Returns the survey without the findings that the activity of running nodes explains. */
-export async function confirmFindings(
-  context: ConfirmContext,
+function isSealedFinding(one: WatchedSegment): boolean {
+  return (
+    one.first.control?.state === 'sealed' && one.verdict.kind === 'unexplained' && !isHarmless(one)
+  );
+}
+
+function unseenIn({ running, seenRunning }: Survey): string[] {
+  return running.filter((node) => !seenRunning.has(node));
+}
+
+/** @param once what the first round reads in any case. */
+async function readUntilSteady(
+  context: RereadContext,
+  first: ClusterReading,
+  watch: SegmentWatch,
+  once: SurveyScope,
+): Promise<ClusterReading> {
+  let { cluster, state } = first;
+  const asked: SegmentOffsetRange[] = [];
+  for (const [round, pause] of ROUNDS.entries()) {
+    const isFirst = round === 0;
+    const next = watch.nextReading(!isFirst);
+    asked.push(...openQuestions(context, cluster));
+    const extra = isFirst ? [...once.segments, ...asked.map(({ segment }) => segment)] : [];
+    const requested = new Set([...next.segments, ...extra]);
+    const readsRaft = next.readsRaft || (isFirst && once.readsRaft);
+    if (requested.size === 0 && !readsRaft) break;
+    if (pause > 0) await sleep(pause);
+    const exact = asked.filter(({ segment }) => requested.has(segment));
+    const earlier = { ...state, snapshot: next.snapshot ?? state.snapshot };
+    const later = await reread(context, { segments: [...requested], readsRaft, exact }, earlier);
+    const compared = later.state ?? earlier;
+    state = later.state ?? state;
+    const part = later.part && (await withSpotChecks(context, cluster, later.part, compared));
+    const readings = new Map(later.readings);
+    for (const reading of part ? readingsOf(part) : [])
+      readings.set(reading.facts.segment, reading);
+    const hasErrors = (segment: string): boolean =>
+      Boolean(part?.problemsBySegment.get(segment)?.length);
+    watch.add({ state, compared: compared.snapshot, requested, readings, hasErrors });
+    // A segment that a metadata file omits was compared with a provisional entry, which must not be reported.
+    const replaced = watch.segments.flatMap(({ first: { segment, unlisted } }) =>
+      requested.has(segment) && !(unlisted && next.snapshot) ? segment : [],
+    );
+    if (part) cluster = withLaterSurvey(cluster, part, new Set(replaced));
+  }
+  return { cluster, state };
+}
+
+function areAllRunning({ running, nodes }: Survey): boolean {
+  return running.length === nodes.size;
+}
+
+/** Any node may have just returned, so every copy of `part` is compared like that of a stopped node. */
+async function withSpotChecks(
+  context: RereadContext,
+  cluster: Survey,
+  part: Survey,
+  { snapshot }: ListedState,
+): Promise<Survey> {
+  return areAllRunning(cluster)
+    ? (await spotCheck(context, part, { snapshot, running: [] })).cluster
+    : part;
+}
+
+/** The offsets that need exact digests, so that remote copies get the same advice as local ones. */
+function openQuestions({ request }: RereadContext, cluster: Survey): SegmentOffsetRange[] {
+  if (!request.resurvey || !areAllRunning(cluster)) return [];
+  return readingsOf(cluster)
+    .filter(({ facts }) => facts.control && facts.notSupplied.length === 0)
+    .flatMap((reading) => offsetsToCompare(reading, []));
+}
+
+function withoutExplained(
+  { backups }: RereadContext,
   first: Survey,
-): Promise<RunningState & { readonly cluster: Survey }> {
-  const snapshot = first.running.length === first.nodes.size ? context.snapshot : null;
-  const { survey, exact } = snapshot
-    ? await compareExactly(context, first, snapshot)
-    : { survey: first, exact: [] };
-  const { verdicts, latest, seenRunning } = await rereadSuspects(context, survey, exact);
-  if (snapshot && seenRunning.size > 0) await awaitFollowers(context, survey, snapshot, latest);
-  const isExplained = ({ segment }: ComparedFacts): boolean =>
-    verdicts.get(segment)?.kind === 'explained';
-  const explained = survey.unhealthy.filter(isExplained);
-  const names = explained.map(({ segment }) => segment);
-  const { placement, backedUp } = survey;
+  latest: Survey,
+  watch: SegmentWatch,
+): Survey {
+  const { placement, backedUp } = first;
+  const explained = watch.segments.flatMap((one) =>
+    one.verdict.kind === 'explained' ? one.first.segment : [],
+  );
   const hasFilesNow = (segment: string): boolean =>
-    [...(latest.get(segment)?.copies.values() ?? [])].some(hasLogFile);
-  const cluster: Survey = {
-    ...withoutProblemsOf(survey, names),
-    seenRunning,
-    unhealthy: survey.unhealthy.filter((facts) => !isExplained(facts)),
+    [...(watch.reread.get(segment)?.copies.values() ?? [])].some(hasLogFile);
+  const hasNewBackups = (segment: string): boolean =>
+    backups?.has(segment) === true &&
+    explained.includes(segment) &&
+    !backedUp.some((other) => other.segment === segment);
+  return {
+    ...withoutSegments(latest, explained),
+    seenRunning: watch.seenRunning,
     placement: {
       ...placement,
       fileless: placement.fileless.filter(({ segment }) => !hasFilesNow(segment)),
     },
-    backedUp: [
-      ...backedUp,
-      ...explained.filter(
-        ({ segment }) =>
-          context.backups.has(segment) && !backedUp.some((other) => other.segment === segment),
-      ),
-    ],
+    backedUp: [...backedUp, ...first.unhealthy.filter(({ segment }) => hasNewBackups(segment))],
   };
-  const changeOf = (segment: string) => verdicts.get(segment)?.change ?? null;
+}
+
+function activityIn({ segments }: SegmentWatch): Omit<RunningState, 'assumedRunning'> {
+  const namesWhere = (test: (one: WatchedSegment) => boolean | undefined): string[] =>
+    segments.filter(test).map(({ first }) => first.segment);
   return {
-    cluster,
-    assumedRunning: survey.running.filter((node) => !seenRunning.has(node)),
-    lagging: explained.flatMap((facts) =>
-      hasLag(facts) && changeOf(facts.segment) === null ? facts.segment : [],
+    lagging: namesWhere(
+      ({ first, verdict }) =>
+        verdict.kind === 'explained' && verdict.change === null && hasLag(first),
     ),
-    ...judgeRunning(survey, snapshot, latest),
-    failingOver: [...verdicts].flatMap(([name, verdict]) =>
-      verdict.kind === 'explained' && verdict.isFailingOver ? name : [],
+    catchingUp: new Set(namesWhere(({ judgement }) => judgement?.isCatchingUp)),
+    soleFaults: new Map(
+      segments.flatMap(({ first, judgement }) =>
+        judgement?.soleFault ? [[first.segment, judgement.soleFault]] : [],
+      ),
     ),
-    newerThanMetadata: names.filter((name) => changeOf(name) !== null),
-    opened: new Set([...verdicts.keys()].filter((name) => changeOf(name) === 'opened')),
-    notKnown: [...verdicts.values()].flatMap((one) =>
-      one.kind === 'explained' ? one.notKnown : [],
+    soleHolders: [...new Set(segments.flatMap(({ judgement }) => judgement?.soleHolder ?? []))],
+    failingOver: namesWhere(({ verdict }) => verdict.kind === 'explained' && verdict.isFailingOver),
+    newerThanMetadata: namesWhere(
+      (one) => one.verdict.change !== null && (one.verdict.kind === 'explained' || isHarmless(one)),
+    ),
+    opened: new Set(namesWhere(({ verdict }) => verdict.change === 'opened')),
+    notKnown: segments.flatMap(({ verdict }) =>
+      verdict.kind === 'explained' ? verdict.notKnown : [],
     ),
   };
-}
-
-/** Answers the questions that digests leave open, so that remote copies get the same advice as local ones. */
-async function compareExactly(context: ConfirmContext, first: Survey, snapshot: Snapshot) {
-  // Any node may have just returned, so every copy is compared like that of a stopped node.
-  const { cluster } = await spotCheck(context, first, { snapshot, running: [] });
-  const complete = readingsOf(cluster).filter(
-    ({ facts }) => facts.control && facts.notSupplied.length === 0,
-  );
-  const exact = complete.flatMap((reading) => offsetsToCompare(reading, []));
-  if (exact.length === 0 || !context.request.resurvey) return { survey: cluster, exact: [] };
-  const segments = [...new Set(exact.map(({ segment }) => segment))];
-  const { readings } = await reread(context, { segments, exact, readsRaft: false }, snapshot);
-  const repairPreviews = new Map(cluster.repairPreviews);
-  for (const [segment, { preview, hasErrors }] of readings)
-    if (!hasErrors) repairPreviews.set(segment, preview);
-  return { survey: { ...cluster, repairPreviews }, exact };
-}
-
-/** Updates `latest` while slow followers catch up. Otherwise a busy primary would seem to have the only copy of its last records. */
-async function awaitFollowers(
-  context: ConfirmContext,
-  { unhealthy }: Survey,
-  snapshot: Snapshot,
-  latest: Map<string, ComparedFacts>,
-): Promise<void> {
-  for (const pause of PAUSES_MS.slice(1)) {
-    const segments = unhealthy
-      .filter((first) => isUnreplicated(first, latest.get(first.segment)))
-      .map(({ segment }) => segment);
-    if (segments.length === 0) return;
-    await sleep(pause);
-    const { readings } = await reread(context, { segments, readsRaft: false }, snapshot);
-    for (const [segment, { facts, hasErrors }] of readings)
-      if (!hasErrors) latest.set(segment, facts);
-  }
-}
-
-/**
- * @param snapshot `null` unless every node runs.
- * @param latest the segments that were read again.
- */
-function judgeRunning(
-  cluster: Survey,
-  snapshot: Snapshot | null,
-  latest: ReadonlyMap<string, ComparedFacts>,
-): Pick<RunningState, 'catchingUp' | 'soleFaults' | 'soleHolders'> {
-  const soleHolders = new Set<string>();
-  const catchingUp = new Set<string>();
-  const soleFaults = new Map<string, SoleFault>();
-  for (const reading of readingsOf(cluster)) {
-    const { segment, primary, notSupplied } = reading.facts;
-    const live =
-      snapshot && notSupplied.length === 0 && liveSegmentOf(reading, snapshot, cluster.running);
-    if (!live) continue;
-    const laterEnds = new Map<string, bigint>();
-    for (const [node, { nextOffset }] of latest.get(segment)?.copies ?? [])
-      if (nextOffset !== null) laterEnds.set(node, nextOffset);
-    if (isCatchingUp(live, primary === null ? null : (laterEnds.get(primary) ?? null)))
-      catchingUp.add(segment);
-    const fault = soleFaultOf(live, laterEnds);
-    if (fault) soleFaults.set(segment, fault);
-    const holder = soleHolderOf(live, laterEnds);
-    if (holder !== null) soleHolders.add(holder);
-  }
-  return { catchingUp, soleFaults, soleHolders: [...soleHolders] };
-}
-
-async function rereadSuspects(
-  context: ConfirmContext,
-  survey: Survey,
-  exact: readonly SegmentOffsetRange[],
-) {
-  const { request, snapshot, usesRaft } = context;
-  const verdicts = new Map<string, SuspectVerdict>();
-  const latest = new Map<string, ComparedFacts>();
-  const seenRunning = new Set(survey.seenRunning);
-  const result = { verdicts, latest, seenRunning };
-  if (!snapshot || survey.running.length === 0) return result;
-
-  const wasReread = (node: string): boolean =>
-    request.resurvey !== undefined || survey.nodes.get(node)?.inventory === null;
-  const nodes = [...survey.nodes.keys()];
-  const rules = new SuspectRules({
-    snapshot,
-    // Without agents, the Raft state on other hosts cannot be read.
-    usesRaft: usesRaft && (request.hosts === undefined || request.resurvey !== undefined),
-    nodes,
-    wasReread,
-    startedAt: survey.startedAt,
-  });
-  // The primary that a failover replaces is usually down.
-  const areRunning = ({ segment, copies }: ComparedFacts): boolean =>
-    (survey.repairPreviews.get(segment)?.fencedFollowers ?? [...copies.keys()]).every((node) =>
-      survey.running.includes(node),
-    );
-  let suspects: readonly ComparedFacts[] = survey.unhealthy.filter(
-    (facts) => areRunning(facts) && rules.isSuspect(facts),
-  );
-  // A node creates the files of a new segment shortly after the control plane has listed it.
-  let fileless = nodes.some(wasReread) ? survey.placement.fileless.map((one) => one.segment) : [];
-  for (const pause of PAUSES_MS) {
-    if (suspects.length + fileless.length === 0) break;
-    if (pause > 0) await sleep(pause);
-    const next = rules.nextReading(suspects, pause > 0);
-    const segments = [...next.segments, ...fileless];
-    const scope = {
-      segments,
-      readsRaft: next.readsRaft,
-      exact: exact.filter(({ segment }) => segments.includes(segment)),
-    };
-    const { snapshot: current, readings } = await reread(context, scope, next.snapshot);
-    for (const [name, { facts }] of readings) latest.set(name, facts);
-    const rolls = rules.findRolls(latest);
-    for (const first of suspects) {
-      const later = readings.get(first.segment);
-      const verdict = rules.verdictOf(first, later, current, rolls);
-      const hasErrors = later?.hasErrors === true && verdict.change !== 'deleted';
-      verdicts.set(
-        first.segment,
-        hasErrors ? { kind: 'unexplained', change: verdict.change } : verdict,
-      );
-      for (const node of nodes)
-        if (later && hasGrownOn(node, first, later.facts)) seenRunning.add(node);
-    }
-    fileless = [];
-    suspects = suspects.filter(
-      ({ segment, copies }) =>
-        verdicts.get(segment)?.kind === 'unexplained' &&
-        [...copies.keys()].some((node) => wasReread(node) && seenRunning.has(node)),
-    );
-  }
-  return result;
 }

@@ -5,8 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { jsonLine } from '../../basics/json-output.js';
-import type { Snapshot } from '../../control-plane/snapshot.js';
-import { readClusterState, type ClusterState } from '../../engine/cluster/cluster-state.js';
+import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { observeNodes, situationFacts } from '../../engine/cluster/running-nodes.js';
 import { hasLag, type SegmentReading } from '../../policy/assess/running-copies.js';
 import type { SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
@@ -18,27 +17,29 @@ import {
   type LiveContext,
 } from '../../policy/rejoin/judge-segment.js';
 import { endOfLongest, liveSegmentOf, peersIn } from '../../policy/rejoin/live-segment.js';
-import { changedSegments, isSuperseded } from '../../policy/rejoin/metadata-changes.js';
-import { situationOf, type ServingPeers, type Situation } from '../../policy/rejoin/situation.js';
+import {
+  isSuperseded,
+  metadataChanges,
+  pendingFailovers,
+} from '../../policy/rejoin/metadata-changes.js';
+import { situationOf, type Situation } from '../../policy/rejoin/situation.js';
 import { VERDICT_OF } from '../../policy/rejoin/verdicts.js';
-import type { MetadataReview } from './metadata-review.js';
-import { comparableWith, type RereadContext } from './reread.js';
-import { PAUSES_MS, type RunningState } from './running-cluster.js';
-import { readingsOf, withLaterSurvey, withoutProblemsOf } from './survey-updates.js';
-import { survey, type DiagnoseRequest, type Survey } from './survey.js';
+import { isInFlight } from '../../policy/rejoin/reading-standing.js';
+import { PAUSES_MS, reread, type ClusterReading, type RereadContext } from './reread.js';
+import { NO_ACTIVITY, type RunningState } from './running-cluster.js';
+import {
+  readingsOf,
+  withLaterSurvey,
+  withoutProblemsOf,
+  withoutSegments,
+} from './survey-updates.js';
+import type { Survey } from './survey.js';
 import { spotCheck } from './spot-checks.js';
 
-export interface ServingContext extends RereadContext {
+interface ServingContext extends RereadContext {
   readonly peers: Situation;
-  readonly review: MetadataReview;
-  /** Backup directories by segment. */
-  readonly backups: ReadonlyMap<string, readonly string[]>;
-}
-
-/** The copies, and the latest metadata. */
-interface ClusterReading {
-  readonly cluster: Survey;
-  readonly state: ClusterState & { readonly snapshot: Snapshot };
+  /** The local nodes, including those without a log directory. */
+  readonly volumes: readonly NodeRoot[];
 }
 
 export async function confirmWhileServing(
@@ -46,20 +47,22 @@ export async function confirmWhileServing(
   first: ClusterReading,
 ): Promise<ClusterReading & RunningState & { readonly live: LiveFindings }> {
   const { running, stopped } = context.peers;
-  const { cluster, withCurrentPrimary } = await spotCheck(context, first.cluster, {
+  const { cluster, withCurrentPrimary, mismatched } = await spotCheck(context, first.cluster, {
     ...first.state,
     running,
   });
   const requiredEnds = new Map(withCurrentPrimary.map((segment) => [segment, 0n]));
-  const exact: SegmentOffsetRange[] = [];
+  const exact = readingsOf(cluster, mismatched).flatMap((reading) => offsetsToCompare(reading, []));
+  const rolled = new Set<string>();
   const liveContextOf = ({ state: { snapshot } }: ClusterReading) => ({
     snapshot,
     running,
     requiredEnds,
+    rolled,
   });
   let latest = { ...first, cluster };
   let alarms = alarmsIn(cluster, liveContextOf(first));
-  let doubtful = new Set(alarms.values());
+  let doubtful = new Set([...alarms.values(), ...mismatched]);
   let hasServiceChanged = false;
   // The first round runs even without a doubt, because a node may have started during the scan.
   for (const pause of PAUSES_MS) {
@@ -70,16 +73,23 @@ export async function confirmWhileServing(
       if (segment) requiredEnds.set(reading.facts.segment, endOfLongest(peersIn(segment)));
       exact.push(...offsetsToCompare(reading, running));
     }
-    const later = await readAgain(context, latest.cluster, doubtful, exact);
+    const later = await readAgain(context, latest, doubtful, exact);
     hasServiceChanged = later === null;
     if (later === null) break;
-    const laterAlarms = alarmsIn(later.cluster, liveContextOf(later));
+    const changes = metadataChanges(
+      { first: first.state.snapshot, before: latest.state.snapshot, latest: later.state },
+      { running, stopped, unhealthy: latest.cluster.unhealthy, ends: cluster.placement.onDisk },
+    );
+    for (const segment of changes.rolled) rolled.add(segment);
+    for (const segment of doubtful) rolled.delete(segment);
+    latest = { ...later, cluster: withoutSegments(later.cluster, changes.gone) };
+    const laterAlarms = alarmsIn(latest.cluster, liveContextOf(latest));
     doubtful = new Set([
       ...[...laterAlarms].flatMap(([alarm, segment]) => (alarms.has(alarm) ? [] : segment)),
-      ...outdatedSegments(latest, later, context.peers).filter((name) => !doubtful.has(name)),
+      ...changes.outdated.filter((name) => !doubtful.has(name)),
     ]);
-    [latest, alarms] = [later, laterAlarms];
-    if (doubtful.size === 0) break;
+    alarms = laterAlarms;
+    if (doubtful.size === 0 && !awaitsCommit(first, latest, context.peers)) break;
   }
   const live: LiveFindings = {
     ...liveContextOf(latest),
@@ -109,51 +119,33 @@ function alarmsIn(cluster: Survey, context: LiveContext): Map<string, string> {
   return new Map(readingsOf(cluster).flatMap(alarmsOf));
 }
 
-/** The segments of the stopped nodes that were compared with an entry that has changed since. */
-function outdatedSegments(
+/** Whether a verdict may depend on a Raft entry that is in flight. */
+function awaitsCommit(
+  first: ClusterReading,
   { cluster, state: { snapshot } }: ClusterReading,
-  later: ClusterReading,
-  { running, stopped }: ServingPeers,
-): string[] {
-  const unhealthy = new Map(cluster.unhealthy.map((facts) => [facts.segment, facts]));
-  return changedSegments(snapshot, later.state.snapshot).filter((segment) => {
-    const facts = unhealthy.get(segment);
-    return facts
-      ? stoppedHolders(facts, running).length > 0
-      : snapshot.byName.get(segment)?.replicaSet.some((node) => stopped.includes(node));
-  });
+  peers: Situation,
+): boolean {
+  return [
+    ...cluster.unhealthy.filter((facts) => stoppedHolders(facts, peers.running).length > 0),
+    ...pendingFailovers(first.state.snapshot, snapshot, peers),
+  ].some(({ segment }) => segment !== null && isInFlight(segment, snapshot));
 }
 
 /** Reads the Raft state, and then some segments. Returns `null` unless the same nodes still serve. */
-function readAgain(
-  { disk, request, runner, peers, review, backups }: ServingContext,
-  cluster: Survey,
+async function readAgain(
+  context: ServingContext,
+  earlier: ClusterReading,
   names: ReadonlySet<string>,
   exact: readonly SegmentOffsetRange[],
 ): Promise<ClusterReading | null> {
-  const segments = [...names];
-  const read = async (source: DiagnoseRequest): Promise<ClusterReading | null> => {
-    const activities = source.hosts?.activities ?? observeNodes(disk, source.nodes);
-    const nodes = source.nodes.filter(({ node }) => cluster.nodes.has(node));
-    const { snapshot, ...rest } = readClusterState(disk, source, nodes);
-    const { inventories = [], metadata, hosts, ignoreFormat, without = [] } = source;
-    const { kind, running } = situationOf({ ...situationFacts(rest, activities), without });
-    if (!snapshot || kind !== 'serving' || running.join() !== peers.running.join()) return null;
-    const state = { ...rest, snapshot };
-    if (names.size === 0) return { cluster, state };
-    const part = { without, nodes, inventories, metadata, hosts, ignoreFormat, segments };
-    const later = await survey(disk, review.observe(part, state), {
-      situation: peers,
-      activities,
-      snapshot: comparableWith(source, snapshot),
-      kept: backups,
-      runner,
-      progress: undefined,
-    });
-    return { cluster: withLaterSurvey(cluster, later, names), state };
-  };
-  const scope = { segments, readsRaft: true, records: names.size > 0, exact };
-  return request.resurvey?.(scope, read) ?? read({ ...request, state: undefined });
+  const { disk, request, peers, volumes } = context;
+  const scope = { segments: [...names], readsRaft: true, exact };
+  const { state, part, activities } = await reread(context, scope, earlier.state);
+  if (!state) return null;
+  const facts = situationFacts(state, activities ?? observeNodes(disk, volumes));
+  const { kind, running } = situationOf({ ...facts, without: request.without ?? [] });
+  if (kind !== 'serving' || running.join() !== peers.running.join()) return null;
+  return { state, cluster: part ? withLaterSurvey(earlier.cluster, part, names) : earlier.cluster };
 }
 
 /** Drops the read errors of the segments that were opened, changed or deleted during the diagnosis. */
@@ -168,17 +160,14 @@ function withoutNormalWork(
     unlisted && snapshot.byName.has(segment) ? segment : [],
   );
   return {
+    ...NO_ACTIVITY,
     cluster: withoutProblemsOf(cluster, changing),
-    assumedRunning: [],
     lagging: cluster.unhealthy.filter(hasLag).map(({ segment }) => segment),
-    catchingUp: new Set(),
-    soleFaults: new Map(),
-    soleHolders: [],
+
     failingOver: readingsOf(cluster).flatMap(({ facts, preview }) =>
       preview.fencedFollowers ? facts.segment : [],
     ),
     newerThanMetadata: opened,
     opened: new Set(opened),
-    notKnown: [],
   };
 }

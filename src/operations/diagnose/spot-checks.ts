@@ -8,12 +8,20 @@ import type { RereadContext } from './reread.js';
 import { readingsOf } from './survey-updates.js';
 import type { CopyBytes, Survey } from './survey.js';
 
-/** Returns the survey without the answered questions, and the segments whose primary has proved to be current. */
+interface SpotCheckResult {
+  /** The survey without the answered questions. */
+  readonly cluster: Survey;
+  /** The segments whose primary has proved to be current. */
+  readonly withCurrentPrimary: readonly string[];
+  /** The segments in which a shorter copy differs from another, or could not be read. */
+  readonly mismatched: ReadonlySet<string>;
+}
+
 export async function spotCheck(
   context: RereadContext,
   cluster: Survey,
   { snapshot, running }: Pick<LiveContext, 'snapshot' | 'running'>,
-): Promise<{ readonly cluster: Survey; readonly withCurrentPrimary: readonly string[] }> {
+): Promise<SpotCheckResult> {
   const segments = readingsOf(cluster).flatMap((reading) => {
     const live = liveSegmentOf(reading, snapshot, running);
     return live
@@ -29,6 +37,11 @@ export async function spotCheck(
     if (proves(prefix)) repairPreviews.set(facts.segment, { ...preview, notKnown: [] });
   return {
     cluster: { ...cluster, repairPreviews },
+    mismatched: new Set(
+      segments.flatMap(({ facts, prefix }) =>
+        prefix.length > 0 && !proves(prefix) ? facts.segment : [],
+      ),
+    ),
     withCurrentPrimary: segments.flatMap(({ facts, primary }) =>
       proves(primary) ? facts.segment : [],
     ),
@@ -50,6 +63,9 @@ async function passedChecks(
   const pairs = checks.flatMap(({ nodes, ...range }) => nodes.map((node) => ({ node, ...range })));
   const digests = (await request.digestOnHosts?.(pairs)) ?? pairs.map(digestLocally);
   return new Set(
-    checks.filter((_, at) => digests[2 * at] && digests[2 * at] === digests[2 * at + 1]),
+    checks.filter((_, at) => {
+      const [ownDigest = null, peerDigest] = digests.slice(2 * at, 2 * at + 2);
+      return ownDigest !== null && ownDigest === peerDigest;
+    }),
   );
 }

@@ -29,24 +29,36 @@ export function withoutProblemsOf(survey: Survey, segments: readonly string[]): 
   };
 }
 
-/** Replaces the findings on the segments that `later` has read again. */
+/** Drops the findings on some segments. */
+export function withoutSegments(survey: Survey, segments: readonly string[]): Survey {
+  const names = new Set(segments);
+  const unhealthy = survey.unhealthy.filter(({ segment }) => !names.has(segment));
+  return { ...withoutProblemsOf(survey, segments), unhealthy };
+}
+
+/** Replaces the findings on `names` with those of `later`. */
 export function withLaterSurvey(
   earlier: Survey,
   later: Survey,
   names: ReadonlySet<string>,
 ): Survey {
   const { comparison, problems } = withoutProblemsOf(earlier, [...names]);
-  const current = new Set(later.unhealthy);
+  const others = later.unhealthy.flatMap(({ segment }) => (names.has(segment) ? [] : segment));
+  const added = withoutProblemsOf(later, others);
+  const current = new Set(later.unhealthy.filter(({ segment }) => names.has(segment)));
   // A segment keeps its position.
   const bySegment = new Map(
     [...earlier.unhealthy, ...current].map((facts) => [facts.segment, facts]),
   );
   const merged = <T>(old: ReadonlyMap<string, T>, newer: ReadonlyMap<string, T>) =>
-    new Map([...[...old].filter(([segment]) => !names.has(segment)), ...newer]);
+    new Map([
+      ...[...old].filter(([segment]) => !names.has(segment)),
+      ...[...newer].filter(([segment]) => names.has(segment)),
+    ]);
   return {
     ...earlier,
-    comparison: { ...comparison, errors: [...comparison.errors, ...later.comparison.errors] },
-    problems: [...problems, ...later.problems],
+    comparison: { ...comparison, errors: [...comparison.errors, ...added.comparison.errors] },
+    problems: [...problems, ...added.problems],
     unhealthy: [...bySegment.values()].filter(
       (facts) => !names.has(facts.segment) || current.has(facts),
     ),

@@ -25,7 +25,7 @@ import { readAnswer } from '../../engine/runtime/stream.js';
 import type { LocatedSegment } from './recheck.js';
 import { Placement, factsOf, writingNodes } from './observations.js';
 import { RangeGaps, type RangeGap } from '../../policy/metadata/range-gaps.js';
-import { nodesThatAre, type Activities, type Situation } from '../../policy/rejoin/situation.js';
+import { nodesThatAre, type Activities } from '../../policy/rejoin/situation.js';
 import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
 import type { NodeVolume } from '../../policy/start/assess-volumes.js';
 import type { StateSources } from '../../engine/cluster/cluster-state.js';
@@ -152,9 +152,10 @@ export interface Survey extends Pick<
 }
 
 interface SurveyContext {
-  /** Both as of the start of the survey. */
+  /** As of the start of the survey. */
   readonly activities: Activities;
-  readonly situation: Situation;
+  /** The stopped nodes whose peers serve. Their stray copies are judged too, even if an offline repair would leave them. */
+  readonly returning: readonly string[];
   readonly snapshot: Snapshot | null;
   readonly kept: ReadonlyMap<string, readonly string[]>;
   readonly runner: JobRunner;
@@ -165,26 +166,29 @@ interface SurveyContext {
 export async function survey(
   disk: Disk,
   request: DiagnoseRequest,
-  { activities, situation, snapshot, kept, runner, progress }: SurveyContext,
+  { activities, returning, snapshot, kept, runner, progress }: SurveyContext,
 ): Promise<Survey> {
   const { nodes: roots, inventories = [], without = [], segments } = request;
   const seenRunning = new Set(nodesThatAre('running', activities));
-  // The stray copies of a returning node are judged too, even if an offline repair would leave them.
-  const stopped = situation.kind === 'serving' ? situation.stopped : [];
+
   const heads: InventoryHead[] = [];
   const startedAt = Date.now();
   const placement = new Placement();
   const rangeGaps = new RangeGaps();
   const presence = new Presence();
   const findings = new SegmentFindings(kept);
-  const options = { ...listOptions(request, heads, kept), progress, readsOnce: stopped.length > 0 };
+  const options = {
+    ...listOptions(request, heads, kept),
+    progress,
+    readsOnce: returning.length > 0,
+  };
   const comparison = await readAnswer(
     examineStream(disk, roots, snapshot, options, runner),
     (examination) => {
       const { segment, repairPreview } = examination;
       const facts = factsOf(examination, snapshot, without);
       const healthy =
-        isHealthy(facts, repairPreview) && !stopped.some((node) => facts.strays.has(node));
+        isHealthy(facts, repairPreview) && !returning.some((node) => facts.strays.has(node));
       request.onCompared?.(examination, healthy);
       if (!snapshot && !segments) rangeGaps.add(segment);
       presence.add(facts, healthy);

@@ -120,18 +120,6 @@ export function hasGrownOn(node: string, first: ComparedFacts, later: ComparedFa
   return before.records === null ? after.records > 0 : after.records > before.records;
 }
 
-/** Whether every follower still lacks records that the primary had in the first reading. */
-export function isUnreplicated(first: ComparedFacts, later: ComparedFacts | undefined): boolean {
-  const { control, primary, copies } = first;
-  if (!later || control?.state !== 'active' || primary === null) return false;
-  const end = copies.get(primary)?.nextOffset ?? control.startOffset;
-  const followers = [...later.copies].filter(([node]) => node !== primary);
-  return (
-    followers.length > 0 &&
-    followers.every(([, { nextOffset }]) => (nextOffset ?? control.startOffset) < end)
-  );
-}
-
 /** Whether the copies of an active segment end at different offsets. */
 export function hasLag({ control, copies }: ComparedFacts): boolean {
   const ends = new Set([...copies.values()].map(({ nextOffset }) => nextOffset));

@@ -5,7 +5,7 @@ import {
   segmentName,
   type SegmentId,
 } from '../../format/layout/names.js';
-import { hasLogFile, type ComparedFacts } from '../assess/copy-state.js';
+import type { ComparedFacts } from '../assess/copy-state.js';
 import {
   explainByWrites,
   endOfCopies,
@@ -13,7 +13,6 @@ import {
   type RunningVerdict,
   type SegmentReading,
 } from '../assess/running-copies.js';
-import type { CopyHolding } from '../model/copy-holding.js';
 import { smaller } from '../../basics/bigints.js';
 import { groupBy } from '../../basics/lists.js';
 import { compareSegmentIds } from '../../control-plane/copy-key.js';
@@ -59,17 +58,19 @@ export class SuspectRules {
     if (facts.notSupplied.length > 0) return false;
     if (entry.state === 'active') return true;
     const { sealedAt = null } = entry;
-    if (sealedAt === null || sealedAt > startedAt - RECENT_SEAL_MS) return true;
-    // Retention removes the oldest segment of a range, from the Raft state first.
-    return usesRaft && [...facts.copies.values()].every(isGone);
+    return sealedAt === null || sealedAt > startedAt - RECENT_SEAL_MS;
   }
 
-  /** Chooses what to read in order to confirm the suspects. */
+  /** Chooses what to read in order to confirm the suspects. `snapshot` replaces a metadata file in that reading. */
   nextReading(suspects: readonly ComparedFacts[], isRetry: boolean) {
-    const { snapshot, usesRaft, nodes } = this.#inputs;
+    const { usesRaft, nodes } = this.#inputs;
     const segments = suspects.map(({ segment }) => segment);
     if (usesRaft)
-      return { segments, snapshot, readsRaft: isRetry || suspects.some(mayHaveChangedState) };
+      return {
+        segments,
+        snapshot: null,
+        readsRaft: suspects.some((facts) => isRetry || mayHaveChangedState(facts)),
+      };
     const witnesses = suspects.flatMap((facts) => this.#heads.witnessesOf(facts));
     const unlisted = suspects.filter((facts) => facts.unlisted);
     return {
@@ -84,24 +85,19 @@ export class SuspectRules {
     return this.#inputs.usesRaft ? NO_ROLLS : this.#heads.findRolls(latest);
   }
 
-  /**
-   * @param later `undefined` if the segment is no longer listed or on disk.
-   * @param current the metadata of the later reading.
-   */
+  /** @param current the metadata of the later reading. */
   verdictOf(
     first: ComparedFacts,
-    later: SegmentReading | undefined,
+    later: SegmentReading,
     current: Snapshot,
     rolls: Rolls,
   ): SuspectVerdict {
     const { snapshot, usesRaft, nodes, wasReread } = this.#inputs;
     const { segment } = first;
     const entry = current.byName.get(segment);
-    if (first.control?.state === 'sealed' && !entry && listsRangeOf(segment, current))
-      return { kind: 'explained', notKnown: [], change: 'deleted' };
     const replicas = rolls.opened.get(segment);
     const isOpened = first.unlisted && (usesRaft ? entry !== undefined : replicas !== undefined);
-    if (!later || (first.unlisted && !isOpened)) return { kind: 'unexplained', change: null };
+    if (first.unlisted && !isOpened) return { kind: 'unexplained', change: null };
     // Only a directory without log files has no entry. It has no records to check.
     if (isOpened && !entry) return { kind: 'explained', notKnown: [], change: 'opened' };
 
@@ -120,25 +116,9 @@ export class SuspectRules {
   }
 }
 
-function isGone(copy: CopyHolding): boolean {
-  return !hasLogFile(copy) || copy.status === 'unreadable';
-}
-
 /** Plain replication lag needs no new metadata, and a replay can take seconds. */
 function mayHaveChangedState({ control, copies }: ComparedFacts): boolean {
   return control?.state !== 'active' || [...copies.values()].some(({ fenced }) => fenced);
-}
-
-/** Whether reliable metadata still lists the segment's range, so that it was not lost as a whole. */
-function listsRangeOf(segment: string, { segments, isCurrent }: Snapshot): boolean {
-  const id = parseSegmentName(segment);
-  return (
-    isCurrent !== false &&
-    segments.some(
-      (entry) =>
-        entry.topic === id?.topic && entry.range === id.range && entry.segment > id.segment,
-    )
-  );
 }
 
 /*

@@ -12,9 +12,13 @@ import {
   peersIn,
   differsFrom,
   questionsAbout,
+  withoutNewRecords,
 } from './live-segment.js';
-import { faultyPeers } from './peer-faults.js';
+import { faultyPeers, isCatchingUp } from './peer-faults.js';
 import { judgeCopy, type Cause, type Obstacle } from './verdicts.js';
+import { larger } from '../../basics/bigints.js';
+import { intactEndOf } from '../model/copy-holding.js';
+import { soleFaultOf, soleHolderOf, type SoleFault } from './sole-fault.js';
 
 export interface SegmentJudgement {
   readonly obstacles: readonly Obstacle[];
@@ -30,20 +34,23 @@ export interface LiveContext {
   /** The latest metadata. */
   readonly snapshot: Snapshot;
   readonly running: readonly string[];
-  /** By segment that was checked again. See `faultyPeers`. */
+  /** By segment that was checked again. See `withoutNewRecords`. */
   readonly requiredEnds: ReadonlyMap<string, bigint>;
+  /** The segments that were read just before a routine roll. Their verdicts do not depend on its seal. */
+  readonly rolled?: ReadonlySet<string>;
 }
 
 /** Returns `null` for a segment that is unlisted or purged. */
 export function judgeSegment(
   reading: SegmentReading,
-  { snapshot, running, requiredEnds }: LiveContext,
+  { snapshot, running, requiredEnds, rolled }: LiveContext,
 ): SegmentJudgement | null {
   const { segment } = reading.facts;
   const entry = snapshot.byName.get(segment);
   const live = liveSegmentOf(reading, snapshot, running);
   if (!live || isPurged(entry)) return null;
-  if (entry?.uncertain) return judgeAllAs('changing', reading.facts, running);
+  if (entry?.uncertain && !rolled?.has(segment))
+    return judgeAllAs('changing', reading.facts, running);
   const obstacles = live.copies.flatMap((copy): Obstacle[] => {
     const cause = copy.isRunning ? null : judgeCopy(copy, live);
     const loss = cause === 'diverged' && { records: countOtherRecords(copy, reading) };
@@ -52,8 +59,38 @@ export function judgeSegment(
   const peers = peersIn(live);
   return {
     obstacles,
-    faulty: faultyPeers(live, requiredEnds.get(segment)),
+    faulty: faultyPeers(withoutNewRecords(live, requiredEnds.get(segment))),
     diverged: peers.filter((peer) => differsFrom(peer, peers)).map(({ node }) => node),
+  };
+}
+
+export interface RunningJudgement {
+  /** The server resolves every difference between the copies. */
+  readonly isCatchingUp: boolean;
+  /** Every replica has every sealed record, and at most a blank tail. */
+  readonly isHarmless: boolean;
+  readonly soleFault: SoleFault | null;
+  readonly soleHolder: string | null;
+}
+
+/** Like `judgeSegment`, if every node runs. Returns `null` for a segment that is unlisted or has an unread replica. */
+export function judgeRunningSegment(
+  reading: SegmentReading,
+  first: ComparedFacts,
+  { snapshot, running }: Pick<LiveContext, 'snapshot' | 'running'>,
+): RunningJudgement | null {
+  const latest = liveSegmentOf(reading, snapshot, running);
+  if (!latest || reading.facts.notSupplied.length > 0) return null;
+  const ends = allCopiesOf(first).flatMap(([, copy]) => intactEndOf(copy) ?? []);
+  const live = withoutNewRecords(latest, ends.reduce(larger, 0n));
+  const catchesUp = isCatchingUp(live);
+  const { sealedEnd } = live;
+  return {
+    isCatchingUp: catchesUp,
+    isHarmless:
+      catchesUp && sealedEnd !== null && peersIn(live).every(({ end }) => end >= sealedEnd),
+    soleFault: soleFaultOf(live),
+    soleHolder: soleHolderOf(live),
   };
 }
 

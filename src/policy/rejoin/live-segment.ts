@@ -1,5 +1,5 @@
 /* Reduces one reading of a segment to the facts that matter while some of its replicas run. */
-import { larger } from '../../basics/bigints.js';
+import { larger, smaller } from '../../basics/bigints.js';
 import { endOffset, isDeletionCommitted } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { hasLogFile, type ComparedFacts } from '../assess/copy-state.js';
@@ -205,4 +205,22 @@ export function differsFrom({ rivals }: LiveCopy, others: readonly LiveCopy[]): 
 
 export function endOfLongest(copies: readonly LiveCopy[]): bigint {
   return copies.map(({ end }) => end).reduce(larger, 0n);
+}
+
+/**
+ * Ignores the records of an active segment that were written after an earlier reading. Example: n1 is read with 10
+ * records, and then its follower with 12. That shows a loss only if some copy already had 12 in the earlier reading.
+ *
+ * @param earlierEnd the end of the longest copy in that reading, if there was one.
+ */
+export function withoutNewRecords(segment: LiveSegment, earlierEnd?: bigint): LiveSegment {
+  if (segment.sealedEnd !== null || earlierEnd === undefined) return segment;
+  const copies = segment.copies.map((copy) => ({ ...copy, end: smaller(copy.end, earlierEnd) }));
+  return { ...segment, copies };
+}
+
+/** A fenced follower can never catch up with an open primary. If the primary is fenced or lost, the server seals the segment. */
+export function isFencedOut({ role, isFenced }: LiveCopy, segment: LiveSegment): boolean {
+  const staysOpen = peersIn(segment).some((peer) => peer.role === 'primary' && !peer.isFenced);
+  return staysOpen && role === 'follower' && isFenced;
 }

@@ -1,12 +1,20 @@
 /* What the metadata of a serving cluster means for its stopped nodes, and how it changes during a diagnosis. */
-import type { ListedSegment } from '../../control-plane/listed-segment.js';
-import { isSameSegment, type Snapshot } from '../../control-plane/snapshot.js';
+import { groupBy } from '../../basics/lists.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import type { ComparedFacts } from '../assess/copy-state.js';
 import { canSeal } from '../common/failover.js';
 import type { KnownState } from '../metadata/authorize.js';
 import { differingSegments } from '../metadata/hidden-findings.js';
 import type { ServingPeers } from './situation.js';
 import type { Obstacle } from './verdicts.js';
 import { futureNames } from '../metadata/future-names.js';
+import { stoppedHolders } from './judge-segment.js';
+import {
+  isRoutineRoll,
+  readCopiesOf,
+  readingStandings,
+  type MetadataHistory,
+} from './reading-standing.js';
 
 /** Whether the supplied metadata differs from the Raft state of the running nodes. */
 export function isSuperseded(state: KnownState): boolean {
@@ -18,17 +26,55 @@ export function isSuperseded(state: KnownState): boolean {
   );
 }
 
-/** The segments that were opened or changed. A deletion counts only if the name can be used again. */
-export function changedSegments(before: Snapshot, after: Snapshot): string[] {
-  const isFuture = futureNames(after);
-  const hasChanged = (entry: ListedSegment): boolean => {
-    const earlier = before.byName.get(entry.name);
-    return !earlier || !isSameSegment(earlier, entry) || earlier.openedAt !== entry.openedAt;
+export interface ServingReadings extends ServingPeers {
+  readonly unhealthy: readonly ComparedFacts[];
+  /** By healthy active segment, the end of its copies. */
+  readonly ends: ReadonlyMap<string, bigint | null>;
+}
+
+export interface MetadataChanges {
+  /** The unhealthy segments that have expired, and of which no stopped node has a copy. */
+  readonly gone: readonly string[];
+  /** See `isRoutineRoll`. */
+  readonly rolled: readonly string[];
+  /** The segments of the stopped nodes that must be read again. */
+  readonly outdated: readonly string[];
+}
+
+/** What the latest metadata means for the readings of a serving cluster. */
+export function metadataChanges(
+  history: MetadataHistory,
+  { unhealthy, ends, running, stopped }: ServingReadings,
+): MetadataChanges {
+  const { snapshot } = history.latest;
+  const standingOf = readingStandings(history);
+  const isFuture = futureNames(snapshot);
+  const bySegment = new Map(unhealthy.map((facts) => [facts.segment, facts]));
+  const changeOf = (segment: string): keyof MetadataChanges | 'none' => {
+    const standing = standingOf(segment);
+    if (standing === 'current') return 'none';
+    const [facts, entry] = [bySegment.get(segment), history.before.byName.get(segment)];
+    const replicas = entry?.replicaSet ?? [];
+    const isHeld = facts
+      ? stoppedHolders(facts, running).length > 0
+      : replicas.some((node) => stopped.includes(node));
+    if (!isHeld) return facts && standing === 'expired' ? 'gone' : 'none';
+    // A leftover matters only if its name can be used again.
+    if (standing !== 'changed') return entry && isFuture(segment) ? 'outdated' : 'none';
+    const copies = facts
+      ? readCopiesOf(facts)
+      : replicas.map((node) => ({ node, end: ends.get(segment) ?? null, isFenced: false }));
+    return isRoutineRoll({ entry, copies }, snapshot.byName.get(segment), running)
+      ? 'rolled'
+      : 'outdated';
   };
-  return [
-    ...after.segments.filter(hasChanged),
-    ...before.segments.filter(({ name }) => isFuture(name)),
-  ].map(({ name }) => name);
+  const names = new Set([...history.before.byName.keys(), ...bySegment.keys()]);
+  const {
+    gone = [],
+    rolled = [],
+    outdated = [],
+  } = Object.fromEntries(groupBy([...names], changeOf));
+  return { gone, rolled, outdated };
 }
 
 /**

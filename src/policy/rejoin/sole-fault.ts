@@ -8,20 +8,11 @@ export type SoleFault = Pick<Obstacle, 'node' | 'cause'>;
 /**
  * Judges each copy as if only its node were stopped, so that the next diagnosis agrees with this one. Returns `null`
  * unless exactly one such stop removes every fault. Example: of two sealed copies that differ, either may be wrong.
- *
- * @param laterEnds by node, the end of its copy in a later reading, if there is one.
  */
-export function soleFaultOf(
-  segment: LiveSegment,
-  laterEnds: ReadonlyMap<string, bigint>,
-): SoleFault | null {
+export function soleFaultOf(segment: LiveSegment): SoleFault | null {
   if (segment.hasLoss) return null;
   const faults = segment.copies.flatMap((copy) => {
-    const copies = segment.copies.map((one) => {
-      if (one === copy) return { ...one, isRunning: false };
-      // A primary that was read before its followers only seems to lag.
-      return one.role === 'primary' ? { ...one, end: laterEnds.get(one.node) ?? one.end } : one;
-    });
+    const copies = segment.copies.map((one) => (one === copy ? { ...one, isRunning: false } : one));
     const rest = { ...segment, copies };
     const cause = faultyPeers(rest).length === 0 ? correctableCause(copy, rest) : null;
     return cause ? { node: copy.node, cause } : [];
@@ -46,13 +37,10 @@ function isOnlyCorrupt({ condition, rivals, isCompared }: LiveCopy): boolean {
  * The primary, if the failover after its stop would discard some of its records. A failover seals at the end of the
  * longest follower. Example: n1 and n2 acknowledged a record, and n2 has lost its copy since.
  */
-export function soleHolderOf(
-  segment: LiveSegment,
-  laterEnds: ReadonlyMap<string, bigint>,
-): string | null {
+export function soleHolderOf(segment: LiveSegment): string | null {
   const primary = segment.copies.find(({ role }) => role === 'primary');
   const followers = segment.copies.filter(({ role }) => role === 'follower');
   if (!primary || followers.length === 0) return null;
-  const isCovered = followers.some(({ node, end }) => (laterEnds.get(node) ?? end) >= primary.end);
+  const isCovered = followers.some(({ end }) => end >= primary.end);
   return isCovered ? null : primary.node;
 }

@@ -20,7 +20,7 @@ export interface SpotCheck extends ByteRange {
 }
 
 /**
- * The checks that show that each stopped node's copy matches the others where the digests could not. Example: n3
+ * The checks that show that each stopped or lagging copy matches the others where the digests could not. Example: n3
  * has 7 of the 10 records of a digest's range, so those 7 are compared. Empty if no such check can show that.
  */
 export function prefixChecks(reading: SegmentReading, live: LiveSegment): SpotCheck[] {
@@ -35,7 +35,7 @@ export function prefixChecks(reading: SegmentReading, live: LiveSegment): SpotCh
   const uncompared = live.copies.filter(
     ({ isCompared, isRunning, end }) => !isCompared && (!isRunning || end < peersEnd),
   );
-  if (uncompared.every(({ isRunning }) => isRunning)) return [];
+
   const doubtful = copies.filter(([node]) => uncompared.some((copy) => copy.node === node));
   const questions = doubtful.flatMap(([, copy]) => questionsAbout(copy, reading));
   if (

@@ -4,6 +4,7 @@ import type { Unlisted } from '../metadata/unlisted.js';
 import {
   differsFrom,
   endOfLongest,
+  isFencedOut,
   isSound,
   peersIn,
   replicasIn,
@@ -122,9 +123,7 @@ function defectOf(copy: LiveCopy, segment: LiveSegment): Cause | null {
   if (copy.condition === 'expired') return 'expired';
   if (copy.condition === 'foreign' || differsFrom(copy, peers)) return 'diverged';
   if (copy.condition === 'corrupt') return 'corrupt';
-  // A fenced follower of an open primary could never catch up.
-  const isOpen = peers.some(({ role, isFenced }) => role === 'primary' && !isFenced);
-  return isOpen && copy.role === 'follower' && copy.isFenced ? 'fenced' : null;
+  return isFencedOut(copy, segment) ? 'fenced' : null;
 }
 
 export interface UnlistedCopy {

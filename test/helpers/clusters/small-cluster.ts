@@ -20,8 +20,6 @@ import { frames } from './copies.js';
 import { writeRecordInventory } from './inventories.js';
 import { logName } from './log-files.js';
 import { jsonText, NODES, sealedJson, snapshotOf, topicJson } from './snapshots.js';
-import { situationFacts } from '../../../src/engine/cluster/running-nodes.js';
-import { situationOf } from '../../../src/policy/rejoin/situation.js';
 
 type Json = Record<string, unknown>;
 
@@ -142,7 +140,7 @@ export async function reviewMetadata(
   const result = await survey(disk, review.observe(request, state), {
     snapshot: state.snapshot,
     activities: new Map(),
-    situation: situationOf(situationFacts({ ...state, raft: null, separate: null }, new Map())),
+    returning: [],
     kept: new Map(),
     runner: inProcessRunner(disk),
     progress: undefined,

@@ -46,7 +46,7 @@ export function registration({ seq, start }: Segment): Buffer {
 /** Every copy is identical at first. */
 export class ServingCluster extends Site {
   /** The hosts whose WAL is open on `disk`. */
-  running = PEERS;
+  running: readonly string[] = PEERS;
   disk: Disk = overlay(withOpenFile(''), {
     whoHolds: (paths) => {
       const open = this.running.map((host) => this.walOf(host));

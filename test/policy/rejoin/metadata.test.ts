@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import type { ListedSegment } from '../../../src/control-plane/listed-segment.js';
+import type { DeletedSegment, ListedSegment } from '../../../src/control-plane/listed-segment.js';
 import type { Snapshot } from '../../../src/control-plane/snapshot.js';
 import { rangeKey } from '../../../src/format/layout/names.js';
 import {
-  changedSegments,
   isSuperseded,
+  metadataChanges,
   pendingFailovers,
 } from '../../../src/policy/rejoin/metadata-changes.js';
 import {
@@ -13,6 +13,14 @@ import {
   type RejoinFacts,
 } from '../../../src/policy/rejoin/decide-rejoin.js';
 import { futureNames } from '../../../src/policy/metadata/future-names.js';
+import type { ComparedFacts } from '../../../src/policy/assess/copy-state.js';
+import { unmeasured, type CopyHolding } from '../../../src/policy/model/copy-holding.js';
+import {
+  isInFlight,
+  readingStandings,
+  type MetadataHistory,
+} from '../../../src/policy/rejoin/reading-standing.js';
+import { holdingOf, readingOf } from '../../helpers/operations/readings.js';
 
 const RANGE = { topic: 't', range: 0n };
 
@@ -70,14 +78,122 @@ test.each([
   expect(futureNames(snapshot)(name)).toBe(expected);
 });
 
-test.each([
-  ['an expiry', listing(active(1n)), []],
-  ['a roll', listing(sealed(0n), sealed(1n), active(2n)), ['t-r0-s1', 't-r0-s2']],
-  ['the expiry of the range', listing(), ['t-r0-s0', 't-r0-s1']],
-  ['the reuse of a name', listing({ ...active(1n), openedAt: 5n }), ['t-r0-s1']],
-])('lists the segments to read again after %s', (_, after, names) => {
-  expect(changedSegments(listing(sealed(0n), active(1n)), after)).toEqual(names);
+/** The metadata after the deletion of `sealed(0n)`. */
+function afterDeletion(flags: Partial<DeletedSegment>, ...segments: ListedSegment[]): Snapshot {
+  const deletion = {
+    name: 't-r0-s0',
+    startOffset: 0n,
+    endOffset: 1n,
+    byteSize: 50n,
+    sealedAt: 7n,
+    replicaSet: [],
+    index: 9,
+    ...flags,
+  };
+  return {
+    ...listing(...segments),
+    isCurrent: false,
+    deleted: new Map([[deletion.name, [deletion]]]),
+  };
+}
+
+const BEFORE = listing({ ...sealed(0n), sealedAt: 7n } as ListedSegment, active(1n));
+const EXPIRED = afterDeletion({}, active(1n));
+const EXPIRING = afterDeletion({ isUncommitted: true }, active(1n));
+const complete = (...segments: ListedSegment[]) => ({ ...listing(...segments), isCurrent: true });
+const historyUntil = (snapshot: Snapshot, before = BEFORE): MetadataHistory => ({
+  first: BEFORE,
+  before,
+  latest: { snapshot, own: { kind: 'majority', snapshot } },
 });
+
+test.each([
+  ['no change', BEFORE, 'current current current'],
+  ['a roll', listing(sealed(0n), sealed(1n), active(2n)), 'current changed changed'],
+  ['healing', listing(sealed(0n, 'abd'), active(1n)), 'changed current current'],
+  ['a committed deletion, with another entry in flight', EXPIRED, 'expired current current'],
+  ['a committed deletion that leaves no segment', afterDeletion({}), 'expired unlisted current'],
+  ['an uncommitted deletion', EXPIRING, 'unlisted current current'],
+  ['the deletion of an earlier s0', afterDeletion({ sealedAt: 6n }), 'unlisted unlisted current'],
+  ['a deletion inside a Raft snapshot', complete(active(2n)), 'expired unlisted changed'],
+  [
+    'the loss of the range',
+    complete({ ...active(5n), topic: 'u' }, { ...active(6n), range: 1n }),
+    'unlisted unlisted current',
+  ],
+])('judges the readings of s0, s1 and s2 after %s', (_, after, expected) => {
+  const standings = ['t-r0-s0', 't-r0-s1', 't-r0-s2'].map(readingStandings(historyUntil(after)));
+  expect(standings.join(' ')).toBe(expected);
+});
+
+test.each([
+  ['a committed seal', BEFORE, false],
+  ['a proposed seal', listing(PROPOSED), true],
+  ['an ambiguous seal', listing({ ...PROPOSED, uncertain: 'ambiguous' }), false],
+  ['a committed deletion', EXPIRED, false],
+  ['a proposed deletion', EXPIRING, true],
+  ['an unknown name', listing(), false],
+])('decides whether to wait for %s', (_, snapshot, expected) => {
+  expect(isInFlight('t-r0-s0', snapshot)).toBe(expected);
+});
+
+/** Parses the ends of the copies on a, b and c. `-` is a missing copy, and `f` a fence. */
+function factsOf(segment: string, ends: string): ComparedFacts {
+  const copies = ends
+    .split(' ')
+    .map((end, at): [string, CopyHolding] => [
+      'abc'.charAt(at),
+      end === '-'
+        ? unmeasured('missing')
+        : holdingOf(0, parseInt(end), { fenced: end.endsWith('f') }),
+    ]);
+  return readingOf(Object.fromEntries(copies), { segment }).facts;
+}
+
+const ROLLED = listing(sealed(0n), sealed(1n), active(2n));
+
+test.each<[string, Snapshot, Record<string, string>, string, Snapshot?]>([
+  ['nothing', BEFORE, { s0: '1 1 0' }, ''],
+  ['an expiry', EXPIRED, {}, ''],
+  ['an expiry that leaves a copy on c', EXPIRED, { s0: '1 - 1' }, ''],
+  ['an expiry that leaves none on c', EXPIRED, { s0: '1 - -' }, 'gone s0'],
+  ['a proposed expiry', EXPIRING, { s0: '1 - -' }, ''],
+  ['the expiry of the range', afterDeletion({}), {}, 'outdated s0 s1'],
+  ['an expiry that was already read', afterDeletion({}), { s0: '- - 1' }, '', afterDeletion({})],
+  ['the reuse of a name', listing({ ...active(1n), openedAt: 5n }), {}, 'outdated s1'],
+  ['the listing of a copy on c', ROLLED, { s2: '- - 3' }, 'rolled s1; outdated s2'],
+  ['a roll of identical copies', ROLLED, {}, 'rolled s1'],
+  [
+    'a seal before their end',
+    listing({ ...sealed(1n), length: 0n } as ListedSegment),
+    {},
+    'outdated s1',
+  ],
+  ['a roll while c lags', ROLLED, { s1: '2f - 1' }, 'rolled s1'],
+  ['a roll while b seems ahead', ROLLED, { s1: '1 2 1' }, 'rolled s1'],
+  ['a roll without c', ROLLED, { s1: '2 2 -' }, ''],
+  ['a roll on other nodes', listing(sealed(1n, 'ab')), {}, '', listing(active(1n, 'ab'))],
+  ['a seal that truncates a copy', ROLLED, { s1: '2 3 2' }, 'outdated s1'],
+  ['a roll while c is ahead', ROLLED, { s1: '1 1 2' }, 'outdated s1'],
+  ['a roll while the primary has no file', ROLLED, { s1: '- 2 2' }, 'outdated s1'],
+  ['a roll while c is fenced', ROLLED, { s1: '2 2 1f' }, 'outdated s1'],
+  ['a roll and healing', listing(sealed(1n, 'abd')), {}, 'outdated s1'],
+  ['a failover', listing(sealed(1n, 'cab')), {}, 'outdated s1', listing(active(1n, 'cab'))],
+])(
+  'selects what to read again while c is stopped, after %s',
+  (_, after, copies, expected, before) => {
+    const changes = metadataChanges(historyUntil(after, before), {
+      running: ['a', 'b'],
+      stopped: ['c'],
+      unhealthy: Object.entries(copies).map(([name, ends]) => factsOf(`t-r0-${name}`, ends)),
+      ends: new Map([['t-r0-s1', 2n]]),
+    });
+    const parts = Object.entries({ ...changes }).flatMap(([kind, names]) =>
+      names.length > 0 ? `${kind} ${names.join(' ')}` : [],
+    );
+    expect(parts.join('; ').replaceAll('t-r0-', '')).toBe(expected);
+  },
+);
 
 test.each([
   ['a running primary', [], active(0n), null],

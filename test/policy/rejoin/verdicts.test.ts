@@ -1,5 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import type { Condition, LiveCopy, LiveSegment } from '../../../src/policy/rejoin/live-segment.js';
+import {
+  withoutNewRecords,
+  type Condition,
+  type LiveCopy,
+  type LiveSegment,
+} from '../../../src/policy/rejoin/live-segment.js';
 import { faultyPeers, isCatchingUp } from '../../../src/policy/rejoin/peer-faults.js';
 import {
   judgeCopy,
@@ -183,10 +188,13 @@ test.each<[string, string, bigint?]>([
   ['5 primary, 4, 6 down', ''],
   ['5 primary, 6 expired', 'b'],
   ['5 primary, 6', 'a'],
+  ['5 primary, 4 fenced, 4 fenced stray', 'b'],
+  ['5 primary fenced, 4 fenced', ''],
+  ['5 primary down, 4 fenced, 4', ''],
   ['5 primary, 7', '', 5n],
   ['5 primary, 7', 'a', 6n],
 ])('the faulty peers of [%s] are "%s"', (text, nodes, requiredEnd) => {
-  expect(faultyPeers(segmentOf(text), requiredEnd).join('')).toBe(nodes);
+  expect(faultyPeers(withoutNewRecords(segmentOf(text), requiredEnd)).join('')).toBe(nodes);
 });
 
 test.each<[string, boolean, bigint?]>([
@@ -203,13 +211,14 @@ test.each<[string, boolean, bigint?]>([
   ['5 primary fenced, 4', true],
   ['5 primary down, 5 fenced, 4 fenced', true],
   ['5 primary, 4, 6 stray', false],
-  ['5 primary, 6, 1', false, 5n],
-  ['5 primary, 6, 1', true, 6n],
-])('whether [%s] is only catching up: %s', (text, expected, laterEnd) => {
-  expect(isCatchingUp(segmentOf(text), laterEnd ?? null)).toBe(expected);
+  ['5 primary, 6, 1', false, 6n],
+  ['6 primary, 7, 1', true, 6n],
+  ['10, 9', true, 5n],
+])('whether [%s] is only catching up: %s', (text, expected, earlierEnd) => {
+  expect(isCatchingUp(withoutNewRecords(segmentOf(text), earlierEnd))).toBe(expected);
 });
 
-test.each<[string, string | null, Record<string, bigint>?]>([
+test.each<[string, string | null, bigint?]>([
   ['10, 10 blank_tail, 9', null],
   ['11 overrun, 10 blank_tail, 9', 'a overrun'],
   ['11 overrun', 'a overrun'],
@@ -228,27 +237,24 @@ test.each<[string, string | null, Record<string, bigint>?]>([
   ['5 primary, 6, 5', null],
   ['5 primary loss, 5 corrupt, 5', null],
   ['5 primary, 6 corrupt, 5', null],
-  ['5 primary, 6 corrupt, 6', 'b corrupt', { a: 7n, c: 8n }],
+  ['7 primary, 6 corrupt, 8', 'b corrupt', 6n],
   ['5 primary corrupt, 5, 4', 'a corrupt'],
   ['5 primary corrupt, 5, 0 gone', null],
   ['5 primary corrupt unsure, 5, 5', null],
   ['5 primary corrupt !b !c, 5 !a, 5 !a', null],
   ['5 primary !b !c, 5 !a, 5 !a', null],
-])('the fault of [%s] that one stop corrects is %s', (text, expected, laterEnds = {}) => {
-  const fault = soleFaultOf(segmentOf(text), new Map(Object.entries(laterEnds)));
+])('the fault of [%s] that one stop corrects is %s', (text, expected, earlierEnd) => {
+  const fault = soleFaultOf(withoutNewRecords(segmentOf(text), earlierEnd));
   expect(fault && `${fault.node} ${fault.cause}`).toBe(expected);
 });
 
-test.each<[string, string | null, Record<string, bigint>?]>([
+test.each<[string, string | null, bigint?]>([
   ['10, 9, 9', null],
   ['5 primary', null],
   ['5 primary, 5, 0 missing', null],
   ['5 primary, 4, 0 missing', 'a'],
   ['4, 5 primary corrupt, 5 stray', 'b'],
-  ['5 primary, 4, 4', null, { a: 9n, b: 5n }],
-])(
-  'the primary of [%s] whose failover would discard records is %s',
-  (text, node, laterEnds = {}) => {
-    expect(soleHolderOf(segmentOf(text), new Map(Object.entries(laterEnds)))).toBe(node);
-  },
-);
+  ['9 primary, 5, 4', null, 5n],
+])('the primary of [%s] whose failover would discard records is %s', (text, node, earlierEnd) => {
+  expect(soleHolderOf(withoutNewRecords(segmentOf(text), earlierEnd))).toBe(node);
+});
