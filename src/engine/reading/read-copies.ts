@@ -44,6 +44,7 @@ import {
   type LockstepOptions,
   type ReadFile,
 } from './read-in-lockstep.js';
+import { isEmptyAndSealed } from '../../policy/model/outline.js';
 
 export interface CopiesToRead extends LockstepOptions {
   /** The segment directories. */
@@ -202,8 +203,9 @@ function tailOf(
   openFiles: OpenFiles,
 ): Pick<Digests, 'tail'> {
   const lastFile = files.at(-1);
-  if (!lastFile || lastFile.file.verdict === 'clean') return {};
+  if (!lastFile) return {};
   const { file } = lastFile;
+  if (file.verdict === 'clean' && !isEmptyAndSealed(file)) return {};
   const damagedBytes = isDamage(file.verdict)
     ? bytesWrittenAfter(runs, sourceOf(lastFile, openFiles))
     : 0;

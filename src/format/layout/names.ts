@@ -171,6 +171,11 @@ export function isForeignName(name: string): boolean {
   return Buffer.from(name, 'base64url')[0] === 131;
 }
 
+/** Whether no segment can have this name, as with `orders-r0-s0.bak`. A node neither reads nor sweeps such a directory. */
+export function isMisnamed(name: string): boolean {
+  return parseSegmentName(name) === null && !isForeignName(name);
+}
+
 export function shardName(shard: bigint): string {
   return `shard_${shard}`;
 }

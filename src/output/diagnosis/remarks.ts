@@ -29,6 +29,7 @@ import { rejoinRemarks } from './rejoin-text.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
 import { expiredSentences } from '../expiry-text.js';
 import { situationRemarks } from './situation-text.js';
+import { isMisnamed } from '../../format/layout/names.js';
 
 const MAX_LISTED_BACKUPS = 3;
 
@@ -43,6 +44,7 @@ export function remarksOf(diagnosis: Diagnosis): string[] {
     ...reuseWarnings(diagnosis),
     ...unreadHolderRemarks(diagnosis),
     ...ignoredFilesRemarks(ignoredPaths(diagnosis.strayFiles)),
+    ...misnamedRemarks(diagnosis),
     ...nodeRemarks(diagnosis),
     ...backfillRemarks(diagnosis),
   ];
@@ -55,6 +57,17 @@ function sizeOnlyRemarks({ summary: { sizeOnly } }: Diagnosis): string[] {
       ? ' Corruption in them would be missed. Once the nodes are up, diagnose with --running and without --quick, or scrub each node.'
       : " --quick skips only sealed segments whose copies have the sealed size and are 10 minutes older than their host's newest segment.";
   return [`${count(sizeOnly, 'segment was', 'segments were')} checked by size only.${advice}`];
+}
+
+function misnamedRemarks({ segments, rejoin }: Diagnosis): string[] {
+  const explained = new Set(rejoin?.obstacles.map(({ segment }) => segment));
+  const names = segments
+    .map(({ segment }) => segment)
+    .filter((name) => isMisnamed(name) && !explained.has(name));
+  if (names.length === 0) return [];
+  return [
+    `The nodes ignore ${shortList(names, SHOWN_NAMES)}, because no segment has such a name. Move a backup out of the log directory. If a copy was renamed, restore its name while its node is stopped.`,
+  ];
 }
 
 /** The leftovers that need no attention. */

@@ -17,7 +17,13 @@ import {
 } from '../model/choice.js';
 import { remainderOf } from '../model/evidence.js';
 import type { ExportedRange } from '../model/exported-range.js';
-import { ownerOf, rangeOfRun, type Outline, type RunOutline } from '../model/outline.js';
+import {
+  isEmptyAndSealed,
+  ownerOf,
+  rangeOfRun,
+  type Outline,
+  type RunOutline,
+} from '../model/outline.js';
 import type { UnprovenRecords } from '../model/unproven.js';
 import type { CopyOutcome } from './assess-copy.js';
 import type { Assessment } from './assess.js';
@@ -71,6 +77,8 @@ export interface CopyRepairPreview {
   readonly rivals?: readonly string[];
   /** After corruption, the copy has records that differ from the chosen ones. */
   readonly isOutvoted?: true;
+  /** The copy's last file is sealed, and has no record. */
+  readonly endsEmptyAndSealed?: true;
   /** Where the copy stores the offsets of `notKnown`. Set only for digests. */
   readonly uncompared?: readonly ByteRange[];
   /** Sources that would supply records. */
@@ -131,8 +139,10 @@ export function repairPreviewOf(
   const outvoted = new Set(rejected.flatMap((one) => namesOf(outline, one)));
   const ofCopy = (given: GivenCopy): CopyRepairPreview => {
     const { node, directory, from, uncompared = [], skipped, refusal } = given;
+    const lastFile = outline.files.findLast(({ source }) => outline.sources[source]?.name === node);
     const basis = {
       directory,
+      ...(lastFile && isEmptyAndSealed(lastFile) && { endsEmptyAndSealed: true as const }),
       ...offsetsOn(node, outline),
       ...(uncompared.length > 0 && { uncompared }),
       isDiverged: diverged.has(node),

@@ -24,7 +24,7 @@ export interface Digests {
   readonly unverified?: readonly OffsetRange[];
   /** The timestamp of the first intact frame. Absent if there is none, and in older inventories. */
   readonly firstTimestamp?: bigint;
-  /** Absent if the last file ends with its last record, and in older inventories. */
+  /** Absent if nothing follows the last record, unless the last file is empty and sealed. Older inventories lack it. */
   readonly tail?: LogTail;
 }
 

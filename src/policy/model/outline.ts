@@ -69,6 +69,14 @@ export function unfinishedWrite(verdict: TailClass, writtenBytes: number): Unfin
   return verdict === 'torn' && writtenBytes <= TAIL_WINDOW_BYTES ? 'dropped' : 'left';
 }
 
+/** A node names each new file after the copy's end offset, so it cannot append after such a file. */
+export function isEmptyAndSealed({
+  sealed,
+  records,
+}: Pick<FileOutline, 'sealed' | 'records'>): boolean {
+  return sealed && records === 0;
+}
+
 /** Sealing follows the last write, so a partial frame in a sealed file is a truncated record. */
 export function unfinishedWriteIn({ sealed, unfinished }: FileOutline): UnfinishedWrite | null {
   return sealed ? null : unfinished;

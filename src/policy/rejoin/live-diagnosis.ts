@@ -23,6 +23,7 @@ const NEED_OF: Readonly<Partial<Record<Cause, Need>>> = {
   overrun: 'settle',
   expired: 'repair',
   fenced: 'repair',
+  unfillable: 'repair',
   corrupt: 'repair',
 };
 

@@ -24,6 +24,7 @@ import {
 /**
  * - `intact`: consecutive records from the segment's start, and at most a torn write that a start drops
  * - `blank_tail`, `overrun`: every sealed record, followed by preallocated space or by other bytes
+ * - `unfillable`: a short copy that ends with an empty sealed file. A refill needs that file's name.
  * - `expired`: the records of an earlier segment of this name, whose deletion is committed
  * - `foreign`: records that belong to another segment, without that proof
  * - `interrupted`: a command other than `settle` has not finished changing the copy
@@ -33,6 +34,7 @@ export type Condition =
   | 'intact'
   | 'blank_tail'
   | 'overrun'
+  | 'unfillable'
   | 'corrupt'
   | 'expired'
   | 'foreign'
@@ -86,7 +88,7 @@ export function liveSegmentOf(
     condition:
       preview.leftovers.includes(node) && !facts.unfinished.has(node)
         ? leftover
-        : conditionOf(node, copy, facts, control),
+        : conditionOf(node, copy, reading, control),
     end: offsetsIn(copy).reduce((end, { last }) => larger(end, last + 1n), control.startOffset),
     isFenced: copy.fenced === true,
     rivals: preview.copies.get(node)?.rivals ?? [],
@@ -108,7 +110,7 @@ export function allCopiesOf({ copies, strays }: ComparedFacts): [string, CopyHol
 function conditionOf(
   node: string,
   copy: CopyHolding,
-  facts: ComparedFacts,
+  { facts, preview }: SegmentReading,
   control: ControlFacts,
 ): Condition {
   const command = facts.unfinished.get(node);
@@ -125,7 +127,8 @@ function conditionOf(
     return hasIntactLogs(copy) && BigInt(copy.records) === length ? 'blank_tail' : 'overrun';
   const isPrefix = copy.firstOffset === startOffset && !isDamaged({ copy, startOffset });
   const fitsSeal = !standing || length === null || (copy.records < length && copy.bytes < byteSize);
-  return isPrefix && fitsSeal ? 'intact' : 'corrupt';
+  if (!isPrefix || !fitsSeal) return 'corrupt';
+  return standing && preview.copies.get(node)?.endsEmptyAndSealed ? 'unfillable' : 'intact';
 }
 
 function startsOutside({ firstOffset }: CopyHolding, control: ControlFacts): boolean {

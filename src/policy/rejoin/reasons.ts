@@ -3,8 +3,9 @@ import { listOrCount, sentenceList } from '../../basics/counting.js';
 import { groupBy } from '../../basics/lists.js';
 import type { Cause, Obstacle } from './verdicts.js';
 import type { OfflineReason, StopReason } from './situation.js';
+import { isMisnamed } from '../../format/layout/names.js';
 
-const REASONS: Readonly<Record<Cause, (nodes: string, segments: string) => string>> = {
+const REASONS: Readonly<Record<Cause | 'misnamed', (nodes: string, segments: string) => string>> = {
   stale_metadata: () => 'The supplied metadata differs from the Raft state of the running nodes',
   changing: (_, segments) =>
     segments === ''
@@ -30,6 +31,8 @@ const REASONS: Readonly<Record<Cause, (nodes: string, segments: string) => strin
     `The files of ${segments} contradict the seal, which ${nodes} would enforce without a backup`,
   unlisted: (nodes, segments) =>
     `The metadata does not list ${segments} on ${nodes}, so a start would delete the files. Nothing shows that their records have expired`,
+  misnamed: (nodes, segments) =>
+    `After a start, ${nodes} would ignore ${segments}, because no segment has such a name. A renamed copy may have records that the cluster needs`,
   vnode_member: (nodes) =>
     `The Raft state of ${nodes} is unusable, and only a rebuild restores a member of a vnode group`,
   diverged: (nodes, segments) =>
@@ -38,13 +41,17 @@ const REASONS: Readonly<Record<Cause, (nodes: string, segments: string) => strin
   expired: (nodes, segments) =>
     `Readers could get the expired records of ${segments} from ${nodes}, because segment names are reused`,
   fenced: (nodes, segments) => `A fence would keep ${nodes} from catching up in ${segments}`,
+  unfillable: (nodes, segments) =>
+    `An empty sealed file would keep ${nodes} from fetching the records of ${segments}`,
   overrun: (nodes, segments) =>
     `After a start, ${nodes} would truncate ${segments} without a backup`,
 };
 
 /** One text for each cause, without a final period. */
 export function reasonsFor(obstacles: readonly Obstacle[]): string[] {
-  return [...groupBy(obstacles, ({ cause }) => cause)].map(([cause, group]) => {
+  const reasonOf = ({ cause, segment }: Obstacle) =>
+    cause === 'unlisted' && segment !== null && isMisnamed(segment) ? 'misnamed' : cause;
+  return [...groupBy(obstacles, reasonOf)].map(([cause, group]) => {
     const nodes = [...new Set(group.map(({ node }) => node))];
     const segments = group.some(({ segment }) => segment === null)
       ? []

@@ -37,6 +37,7 @@ export const VERDICT_OF = {
   corrupt: 'set_aside',
   expired: 'set_aside',
   fenced: 'set_aside',
+  unfillable: 'set_aside',
   overrun: 'settle',
 } as const satisfies Record<string, Verdict>;
 export type Cause = keyof typeof VERDICT_OF;
@@ -76,7 +77,8 @@ export function judgeCopy(copy: LiveCopy, segment: LiveSegment): Cause | null {
   }
   if (!source && differsFrom(copy, replicasIn(segment))) return 'disagreement';
   if (!copy.isCompared || (!source && peers.some(mayHideHistory))) return 'not_compared';
-  if (condition !== 'intact') return 'overrun';
+  // A node trims a blank tail after its start, and there is no record to back up.
+  if (condition === 'overrun') return 'overrun';
   const isStored = replicasIn(segment).some((replica) => isSource(replica, segment));
   return isStored || segment.sealedEnd === null ? null : 'no_source';
 }
@@ -122,7 +124,7 @@ function defectOf(copy: LiveCopy, segment: LiveSegment): Cause | null {
   const peers = peersIn(segment);
   if (copy.condition === 'expired') return 'expired';
   if (copy.condition === 'foreign' || differsFrom(copy, peers)) return 'diverged';
-  if (copy.condition === 'corrupt') return 'corrupt';
+  if (copy.condition === 'corrupt' || copy.condition === 'unfillable') return copy.condition;
   return isFencedOut(copy, segment) ? 'fenced' : null;
 }
 

@@ -30,6 +30,7 @@ import { smaller } from '../../basics/bigints.js';
 import { addCorrections, addMoves, addResumeSteps } from './correction-steps.js';
 import { lacksLogDirectory } from '../start/assess-volumes.js';
 import { addStrayFileSteps, awaitsStrayFile } from './stray-file-steps.js';
+import { isMisnamed } from '../../format/layout/names.js';
 
 /**
  * Plans the recovery steps: collect missing inputs, resume interrupted commands, back up, repair,
@@ -162,7 +163,12 @@ function addRecovery(
     addSealing(steps, inputs.isPartial ? segments : [], inputs);
     return steps.all;
   }
-  return addStart(runbook, segments, loses);
+  // A misnamed directory is backed up because no node serves its records, but a start does not delete it.
+  return addStart(
+    runbook,
+    segments,
+    loses.filter(({ segment }) => !isMisnamed(segment)),
+  );
 }
 
 function addStart(

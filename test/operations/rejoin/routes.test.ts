@@ -1,7 +1,7 @@
 /* Gives each state of n2 to every route for running nodes, locally and through agents. */
 import { describe, expect, test } from 'vitest';
 import { corrupt, frames } from '../../helpers/gate/metadata.js';
-import { HOSTS, copyPath } from '../../helpers/gate/site.js';
+import { HOSTS, copyPath, logPath } from '../../helpers/gate/site.js';
 import { adviceOf } from '../../helpers/operations/advice.js';
 import { BLANK, skipPauses } from '../../helpers/operations/busy-sweep.js';
 import {
@@ -18,6 +18,12 @@ const STATES: [string, (cluster: ServingCluster) => void, string, boolean][] = [
   ['a missing copy', (c) => c.remove(copyPath('n2', SEALED)), 's1 n2 backfill', false],
   ['an overrun', (c) => c.store(['n2'], SEALED, frames(10, 22)), 's1 n2 settle', true],
   ['a corrupt copy', (c) => c.store(['n2'], SEALED, corrupt(frames(10, 20))), 's1 n2 repair', true],
+  [
+    'an empty sealed file',
+    (c) => ['.log', '.sealed'].forEach((suffix) => c.write(logPath('n2', SEALED, suffix), '')),
+    's1 n2 repair',
+    true,
+  ],
   [
     'a fenced follower',
     (c) => {
