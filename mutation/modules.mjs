@@ -13,7 +13,11 @@ export const MODULES = {
   },
   rejoin: {
     source:
-      'src/policy/{rejoin,metadata}/{verdicts,peer-faults,sole-fault,metadata-changes,future-names}.ts',
+      'src/policy/{rejoin,metadata}/{verdicts,peer-faults,sole-fault,metadata-changes,reading-standing,future-names}.ts',
+    tests: 'test/policy/rejoin/',
+  },
+  'live-segment': {
+    source: 'src/policy/rejoin/{live-segment,spot-checks}.ts',
     tests: 'test/policy/rejoin/',
   },
   situation: {
