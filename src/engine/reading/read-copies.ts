@@ -21,7 +21,7 @@ import { subtractRanges, mergeRanges } from '../../policy/common/offset-ranges.j
 import type { Digests } from '../../policy/digests/digests.js';
 import { disprovenRuns } from '../../policy/membership/placement.js';
 import { hasInvalidFrames } from '../../policy/model/copy-holding.js';
-import { rangeOfRun, startsFile } from '../../policy/model/outline.js';
+import { isEmptyAndSealed, rangeOfRun, startsFile } from '../../policy/model/outline.js';
 import { bytesWrittenAfter, type Run } from '../../policy/runs/catalogue.js';
 import { declaredEnd } from '../../policy/runs/corrupt-batch-regions.js';
 import { firstTimestampOf } from '../../policy/runs/run-cursor.js';
@@ -44,7 +44,6 @@ import {
   type LockstepOptions,
   type ReadFile,
 } from './read-in-lockstep.js';
-import { isEmptyAndSealed } from '../../policy/model/outline.js';
 
 export interface CopiesToRead extends LockstepOptions {
   /** The segment directories. */

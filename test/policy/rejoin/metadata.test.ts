@@ -115,7 +115,11 @@ test.each([
   ['a committed deletion that leaves no segment', afterDeletion({}), 'expired unlisted current'],
   ['an uncommitted deletion', EXPIRING, 'unlisted current current'],
   ['the deletion of an earlier s0', afterDeletion({ sealedAt: 6n }), 'unlisted unlisted current'],
-  ['a deletion inside a Raft snapshot', complete(active(2n)), 'expired unlisted changed'],
+  [
+    'a deletion inside a Raft snapshot',
+    complete(active(2n), { ...active(5n), topic: 'u' }),
+    'expired unlisted changed',
+  ],
   [
     'the loss of the range',
     complete({ ...active(5n), topic: 'u' }, { ...active(6n), range: 1n }),
@@ -126,6 +130,13 @@ test.each([
   expect(standings.join(' ')).toBe(expected);
 });
 
+test('does not take the loss of the newest segment for an expiry', () => {
+  const first = listing(sealed(0n), sealed(1n));
+  expect(readingStandings({ ...historyUntil(complete(sealed(0n)), first), first })('t-r0-s1')).toBe(
+    'unlisted',
+  );
+});
+
 test.each([
   ['a committed seal', BEFORE, false],
   ['a proposed seal', listing(PROPOSED), true],
@@ -133,6 +144,7 @@ test.each([
   ['a committed deletion', EXPIRED, false],
   ['a proposed deletion', EXPIRING, true],
   ['an unknown name', listing(), false],
+  ['a name that was never deleted', { ...listing(), deleted: new Map() }, false],
 ])('decides whether to wait for %s', (_, snapshot, expected) => {
   expect(isInFlight('t-r0-s0', snapshot)).toBe(expected);
 });
@@ -177,13 +189,33 @@ test.each<[string, Snapshot, Record<string, string>, string, Snapshot?]>([
   ['a roll while c is ahead', ROLLED, { s1: '1 1 2' }, 'outdated s1'],
   ['a roll while the primary has no file', ROLLED, { s1: '- 2 2' }, 'outdated s1'],
   ['a roll while c is fenced', ROLLED, { s1: '2 2 1f' }, 'outdated s1'],
+  [
+    'another seal of a sealed segment',
+    listing({ ...sealed(0n), length: 2n } as ListedSegment, active(1n)),
+    {},
+    'outdated s0',
+  ],
+  [
+    'a roll by b while c is ahead',
+    listing(sealed(1n, 'bac')),
+    { s1: '2 1 2' },
+    'outdated s1',
+    listing(active(1n, 'bac')),
+  ],
+  [
+    'a roll by an unread primary',
+    listing(sealed(1n, 'dac')),
+    { s1: '2 2 2' },
+    'outdated s1',
+    listing(active(1n, 'dac')),
+  ],
   ['a roll and healing', listing(sealed(1n, 'abd')), {}, 'outdated s1'],
   ['a failover', listing(sealed(1n, 'cab')), {}, 'outdated s1', listing(active(1n, 'cab'))],
 ])(
   'selects what to read again while c is stopped, after %s',
   (_, after, copies, expected, before) => {
     const changes = metadataChanges(historyUntil(after, before), {
-      running: ['a', 'b'],
+      running: ['a', 'b', 'd'],
       stopped: ['c'],
       unhealthy: Object.entries(copies).map(([name, ends]) => factsOf(`t-r0-${name}`, ends)),
       ends: new Map([['t-r0-s1', 2n]]),
