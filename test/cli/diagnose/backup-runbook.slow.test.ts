@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { LOG, volumes } from '../../helpers/remote/ssh-volumes.js';
 import { PAIRS, type Pair } from '../../helpers/disk/directory-pairs.js';
 
-const runbook = readFileSync(new URL('../../../docs/recovery.md', import.meta.url), 'utf8');
+const runbook = readFileSync(new URL('../../../docs/backups.md', import.meta.url), 'utf8');
 
 /** Returns the shell blocks of a section of the runbook. */
 function commandsOf(heading: string): string[] {
