@@ -16,7 +16,7 @@ function blocksOf(language: string, name = 'overruns.md'): string[] {
 
 const [makeDemo = '', settling = '', , undoLoop = '', savedBatch = ''] = blocksOf('sh');
 const [snapshot = ''] = blocksOf('json');
-const [, spec = '', testCase = ''] = blocksOf('json', 'programs.md');
+const [, spec = '', settleCase = '', planCase = ''] = blocksOf('json', 'programs.md');
 const [loop = ''] = blocksOf('bash');
 
 function withDemo(): string {
@@ -70,7 +70,10 @@ test.skipIf(!hasJq).each(['', 'not JSON'])(
   },
 );
 
-test('the CI case passes on the spec, and leaves its overrun in place', () => {
+test.each([
+  ['settle', settleCase],
+  ['plan-overrun', planCase],
+])('the CI case of %s passes on the spec, and leaves its overrun in place', (_, testCase) => {
   const cwd = tempDirectory();
   writeFileSync(join(cwd, 'spec.json'), spec);
   expect(malachi(['fixture', 'spec.json', '--out', 'demo'], { cwd }).status).toBe(0);
