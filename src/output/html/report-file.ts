@@ -113,10 +113,11 @@ function reportNodes(
   const origins = new Map(origin.nodes.map((one) => [one.node, one]));
   const nodes = new Map(givenNodes.map((node) => [node, emptyNode(node, origins.get(node))]));
   for (const { copies } of segments) {
-    for (const { node, state } of copies) {
+    for (const { node, state, bytes } of copies) {
       const entry = nodes.get(node) ?? emptyNode(node);
       nodes.set(node, entry);
-      entry.copies++;
+      const isUnreadable = state === 'unknown' && givenNodes.includes(node);
+      if (bytes !== null || isUnreadable) entry.copies++;
       if (state !== 'good') entry.unsound++;
     }
   }
@@ -129,6 +130,11 @@ function emptyNode(
 ): { -readonly [K in keyof ReportNode]: ReportNode[K] } {
   const source = origin ? { host: origin.host, root: origin.root, takenAt: origin.takenAt } : null;
   return { name, source, copies: 0, unsound: 0 };
+}
+
+/** An absent copy is `good` if no node needs it, as for an expired segment. Its cell stays empty. */
+function isShown({ state, bytes }: ReportedCopy): boolean {
+  return bytes !== null || state !== 'good';
 }
 
 /** @param nodes node names in column order. */
@@ -145,7 +151,7 @@ function rowOf(
     start: control?.startOffset ?? null,
     length: control?.length ?? null,
     bytes: control?.byteSize ?? null,
-    copies: copies.map((copy) => {
+    copies: copies.filter(isShown).map((copy) => {
       const { node, records, bytes } = copy;
       return {
         node: nodes.indexOf(node),

@@ -67,8 +67,9 @@ export interface ReportNode {
   readonly name: string;
   /** `null` if the node was not supplied. */
   readonly source: NodeSource | null;
+  /** The number of copies that exist, even if they are unreadable. */
   readonly copies: number;
-  /** The number of copies in any state other than `good`. */
+  /** The number of copies in any state other than `good`, including missing copies. */
   readonly unsound: number;
 }
 

@@ -14,8 +14,8 @@ export function Nodes({ nodes }: { readonly nodes: readonly ReportNode[] }): JSX
             <th scope="col">Host</th>
             <th scope="col">Log directory</th>
             <th scope="col">Source</th>
-            <th scope="col">Copies</th>
-            <th scope="col">With problems</th>
+            <th scope="col">Copies found</th>
+            <th scope="col">Problems</th>
           </tr>
         </thead>
         <tbody>
