@@ -25,6 +25,7 @@ import {
 import { spotCheck } from './spot-checks.js';
 import type { Survey, SurveyScope } from './survey.js';
 import { readingsOf, withLaterSurvey, withoutSegments } from './survey-updates.js';
+import { provenExpiries } from '../../policy/metadata/expiry.js';
 
 /** A roll that begins during the last reading of a real fault gets as much time as an earlier one. */
 const ROUNDS = [...PAUSES_MS, ...PAUSES_MS];
@@ -97,18 +98,32 @@ export async function confirmFindings(
     readsRaft: usesRaft && raft.uncertainties.some(({ kind }) => kind === 'uncommitted'),
   });
   const cluster = withoutExplained(context, first.cluster, latest.cluster, watch);
-  // A metadata file still lists a segment that has expired during the scan, so only the nodes can show the deletion.
-  const mayHaveExpired =
-    !usesRaft && canReplay && own.kind === 'majority' && watch.segments.some(isSealedFinding);
-  const replayed = mayHaveExpired
-    ? await reread(context, { segments: [], readsRaft: true }, state)
-    : null;
+  const isFile = !usesRaft && canReplay && own.kind === 'majority';
+  const findings = isFile ? watch.segments.filter(isSealedFinding) : [];
   return {
     ...activityIn(watch),
     assumedRunning: unseenIn(cluster),
-    cluster,
-    state: replayed?.state ?? latest.state,
+    ...(await withLatestDeletions(context, { ...latest, cluster }, findings)),
   };
+}
+
+/**
+ * A metadata file still lists a segment that has expired during the scan, so only the nodes can show the deletion.
+ * The result is then the same as for an earlier expiry: the file is outdated, and no record is lost.
+ */
+async function withLatestDeletions(
+  context: RereadContext,
+  earlier: ClusterReading,
+  findings: readonly WatchedSegment[],
+): Promise<ClusterReading> {
+  if (findings.length === 0) return earlier;
+  const { state } = await reread(context, { segments: [], readsRaft: true }, earlier.state);
+  if (!state) return earlier;
+  const { cluster } = earlier;
+  const segments = findings.map(({ first }) => first.segment).filter(provenExpiries(state));
+  if (segments.length === 0) return { state, cluster };
+  const { part } = await reread(context, { segments, readsRaft: false }, state);
+  return { state, cluster: part ? withLaterSurvey(cluster, part, new Set(segments)) : cluster };
 }
 
 function isSealedFinding(one: WatchedSegment): boolean {
@@ -153,7 +168,7 @@ async function readUntilSteady(
     watch.add({ state, compared: compared.snapshot, requested, readings, hasErrors });
     // A segment that a metadata file omits was compared with a provisional entry, which must not be reported.
     const replaced = watch.segments.flatMap(({ first: { segment, unlisted } }) =>
-      requested.has(segment) && !(unlisted && next.snapshot) ? segment : [],
+      readings.has(segment) && !(unlisted && next.snapshot) ? segment : [],
     );
     if (part) cluster = withLaterSurvey(cluster, part, new Set(replaced));
   }

@@ -87,7 +87,7 @@ export function provenExpiries({ snapshot, own }: Sources): (segment: string) =>
 }
 
 /**
- * Whether a segment that the operator has named is gone from a Raft majority. Retention can delete it between a
+ * Whether the segment of some name is gone from a Raft majority. Retention can delete it between a
  * diagnosis and the printed command. Returns `null` for a name that is in use, or has no recorded deletion.
  */
 export function deletionOfNamed(segment: string, sources: Sources): 'committed' | 'pending' | null {

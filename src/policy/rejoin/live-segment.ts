@@ -24,7 +24,7 @@ import {
 /**
  * - `intact`: consecutive records from the segment's start, and at most a torn write that a start drops
  * - `blank_tail`, `overrun`: every sealed record, followed by preallocated space or by other bytes
- * - `unfillable`: a short copy that ends with an empty sealed file. A refill needs that file's name.
+ * - `unfillable`: a short copy or an open follower that ends with an empty sealed file. A refill needs that file's name.
  * - `expired`: the records of an earlier segment of this name, whose deletion is committed
  * - `foreign`: records that belong to another segment, without that proof
  * - `interrupted`: a command other than `settle` has not finished changing the copy
@@ -128,7 +128,9 @@ function conditionOf(
   const isPrefix = copy.firstOffset === startOffset && !isDamaged({ copy, startOffset });
   const fitsSeal = !standing || length === null || (copy.records < length && copy.bytes < byteSize);
   if (!isPrefix || !fitsSeal) return 'corrupt';
-  return standing && preview.copies.get(node)?.endsEmptyAndSealed ? 'unfillable' : 'intact';
+  // A failover can fence an empty follower, and then seal the segment without records.
+  const mustGrow = standing ?? (facts.copies.has(node) && node !== facts.primary && !copy.fenced);
+  return mustGrow && preview.copies.get(node)?.endsEmptyAndSealed ? 'unfillable' : 'intact';
 }
 
 function startsOutside({ firstOffset }: CopyHolding, control: ControlFacts): boolean {

@@ -88,7 +88,8 @@ export function readCopiesOf(facts: ComparedFacts): ReadCopy[] {
  * could happen just after the diagnosis. Example: n3 had 5 of the primary's 10 records, and the seal is at 12. The
  * lagging follower has become a short copy, and the server refills either.
  *
- * The verdict does change for a copy that the seal truncates, a follower that was ahead, and a fenced follower.
+ * The verdict does change for a copy with a record after the seal, a follower that was ahead, and a fenced follower.
+ * A torn write does not count: a start drops it without a backup even if the segment is still active.
  */
 export function isRoutineRoll(
   { entry, copies }: ReadSegment,

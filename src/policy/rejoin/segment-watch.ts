@@ -9,6 +9,7 @@ import { hasGrownOn, type SegmentReading } from '../assess/running-copies.js';
 import { SuspectRules, type SuspectInputs, type SuspectVerdict } from '../metadata/suspects.js';
 import { judgeRunningSegment, stoppedHolders, type RunningJudgement } from './judge-segment.js';
 import { isInFlight, readingStandings, type MetadataHistory } from './reading-standing.js';
+import { deletionOfNamed } from '../metadata/expiry.js';
 
 const UNEXPLAINED: SuspectVerdict = { kind: 'unexplained', change: null };
 const DELETED: SuspectVerdict = { kind: 'explained', notKnown: [], change: 'deleted' };
@@ -107,13 +108,15 @@ export class SegmentWatch {
       const latest = readings.get(segment);
       // A blank tail is harmless whether or not the deletion is committed.
       const isDeleted = standing === 'expired' || (standing === 'unlisted' && isHarmless(one));
-      const isSwept = requested.has(segment) && !latest && !state.snapshot.byName.has(segment);
+      // Without a recorded deletion, the sweep may be removing live records because the metadata was lost.
+      const isSwept =
+        requested.has(segment) && !latest && deletionOfNamed(segment, state) === 'committed';
       if (isSwept || (isDeleted && stoppedHolders(first, running).length === 0))
         return { ...one, verdict: DELETED, judgement: null, isOutdated: false };
       if (!latest) {
         const isOutdated =
           standing === 'changed' || (standing !== 'current' && !one.latest.facts.unlisted);
-        return { ...one, isOutdated };
+        return { ...one, isOutdated, isSuspect: one.isSuspect && !requested.has(segment) };
       }
       for (const node of first.copies.keys())
         if (hasGrownOn(node, first, latest.facts)) this.seenRunning.add(node);

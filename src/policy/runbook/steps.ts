@@ -14,7 +14,7 @@ import { copiesToBackUp } from './backups.js';
 import { addRepairSteps, addRewindStep, convergingSegments } from './repair-steps.js';
 import { deferredSegments } from './outdated-metadata.js';
 import { addSituationSteps, situationFlags } from './situation-steps.js';
-import { startLosses, type StartLoss } from '../start/start-losses.js';
+import { startLosses, withoutIgnored, type StartLoss } from '../start/start-losses.js';
 import { addForeignCopySteps, foreignCopiesToMove } from './foreign-copy-steps.js';
 import { guardStep, markUnknownRules } from './guard-steps.js';
 import { byHost, type StepInputs } from './step-inputs.js';
@@ -30,7 +30,6 @@ import { smaller } from '../../basics/bigints.js';
 import { addCorrections, addMoves, addResumeSteps } from './correction-steps.js';
 import { lacksLogDirectory } from '../start/assess-volumes.js';
 import { addStrayFileSteps, awaitsStrayFile } from './stray-file-steps.js';
-import { isMisnamed } from '../../format/layout/names.js';
 
 /**
  * Plans the recovery steps: collect missing inputs, resume interrupted commands, back up, repair,
@@ -163,11 +162,10 @@ function addRecovery(
     addSealing(steps, inputs.isPartial ? segments : [], inputs);
     return steps.all;
   }
-  // A misnamed directory is backed up because no node serves its records, but a start does not delete it.
   return addStart(
     runbook,
     segments,
-    loses.filter(({ segment }) => !isMisnamed(segment)),
+    withoutIgnored(loses, segments, inputs.hasFilelessSegment === true),
   );
 }
 

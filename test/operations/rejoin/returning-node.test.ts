@@ -8,7 +8,7 @@ import { remarksOf } from '../../../src/output/diagnosis/remarks.js';
 import { reasonsFor } from '../../../src/policy/rejoin/reasons.js';
 import type { Cause } from '../../../src/policy/rejoin/verdicts.js';
 import { FRAME_BYTES, corrupt, frames, type Segment } from '../../helpers/gate/metadata.js';
-import { copyPath, logPath } from '../../helpers/gate/site.js';
+import { HOSTS, copyPath, logPath } from '../../helpers/gate/site.js';
 import { expectVerdict } from '../../helpers/operations/advice.js';
 import { BLANK, skipPauses } from '../../helpers/operations/busy-sweep.js';
 import {
@@ -103,3 +103,23 @@ test('does not say that a start deletes a misnamed directory', async () => {
   expect(offline.steps.filter(does('start'))).toMatchObject([{ loses: [] }]);
   expect(remarksOf(offline).join()).toContain('The nodes ignore orders-r0-s1.bak');
 });
+
+test.each([[HOSTS], [['n1']]])(
+  'still warns before a start if the active copy was renamed on %j',
+  async (hosts) => {
+    const cluster = new ServingCluster();
+    cluster.running = [];
+    cluster.append(['n1'], ACTIVE, frames(30, 31));
+    for (const host of hosts) cluster.move(copyPath(host, ACTIVE), `${copyPath(host, ACTIVE)}.bak`);
+    const { disk } = cluster;
+    const { nodes, metadata } = cluster.connect('log directories').request;
+    const { steps } = await diagnose(
+      disk,
+      { nodes, metadata, ignoreFormat: false },
+      inProcessRunner(disk),
+    );
+    expect(steps.find(does('start'))?.loses).toContainEqual(
+      expect.objectContaining({ node: 'malachi@n1', last: 30n }),
+    );
+  },
+);

@@ -3,10 +3,19 @@ import { describe, expect, test } from 'vitest';
 import { corrupt, frames } from '../../helpers/gate/metadata.js';
 import { HOSTS, copyPath, logPath } from '../../helpers/gate/site.js';
 import { adviceOf } from '../../helpers/operations/advice.js';
-import { BLANK, skipPauses } from '../../helpers/operations/busy-sweep.js';
+import {
+  BLANK,
+  NEXT,
+  ROLL,
+  expiryOf,
+  skipPauses,
+  watchPaths,
+  type Change,
+} from '../../helpers/operations/busy-sweep.js';
 import {
   ACCESSES,
   ACTIVE,
+  OLDEST,
   SEALED,
   ServingCluster,
 } from '../../helpers/operations/serving-cluster.js';
@@ -62,4 +71,43 @@ describe.each(ACCESSES)('through %s', (access) => {
     for (const running of [false, true])
       expect(adviceOf(await cluster.diagnose(access, { running }))).toBe('stop n2; s2 n2 decide');
   });
+});
+
+/** Every node runs. The change happens just before the first access to a matching path. */
+function changingAt(pattern: RegExp, { stagesOn }: Pick<Change, 'stagesOn'>): ServingCluster {
+  skipPauses();
+  const cluster = new ServingCluster();
+  cluster.running = HOSTS;
+  const stages = stagesOn(cluster);
+  cluster.disk = watchPaths(cluster.disk, pattern, () =>
+    stages.splice(0).forEach((stage) => stage()),
+  );
+  return cluster;
+}
+
+const OLDEST_ON_N2 = /n2.log.orders-r0-s0.*\.log$/;
+
+test.each([
+  ['a roll', ROLL, 'orders-r0-s2'],
+  ['an expiry', expiryOf(OLDEST), 'orders-r0-s0'],
+])('accepts %s during the scan', async (_, change, segment) => {
+  const diagnosis = await changingAt(OLDEST_ON_N2, change).diagnose('log directories');
+  expect([adviceOf(diagnosis), diagnosis.newerThanMetadata]).toEqual(['', [segment]]);
+});
+
+test('only asks for current metadata if a segment of the supplied file expires during the scan', async () => {
+  const cluster = changingAt(OLDEST_ON_N2, expiryOf(OLDEST));
+  cluster.writeMetadata([OLDEST, SEALED, ACTIVE]);
+  const diagnosis = await cluster.diagnose('log directories', {
+    metadata: [cluster.at('metadata.json')],
+  });
+  expect(adviceOf(diagnosis)).toBe('s0 n1 retake; s0 n2 retake; s0 n3 retake');
+});
+
+test('reports unlisted records that disappear without a recorded deletion', async () => {
+  const cluster = changingAt(/n3.log.orders-r0-s3.*\.log$/, {
+    stagesOn: (site) => HOSTS.map((host) => () => site.remove(copyPath(host, NEXT))),
+  });
+  cluster.store(HOSTS, NEXT, frames(32, 35));
+  expect(adviceOf(await cluster.diagnose('log directories'))).toContain('s3 n1 look');
 });

@@ -107,7 +107,16 @@ test.each<[string, Condition, CopyHolding, ...Details]>([
   ['a fragment after the seal', 'overrun', upTo(20, { status: 'torn' }), LONGER],
   ['a record after the seal', 'overrun', upTo(21), LONGER],
   ['an empty sealed file', 'unfillable', upTo(10), SHORT, CLOSED],
-  ['an empty sealed file in a stray', 'intact', upTo(10), sealedAs(), CLOSED],
+  ['an empty sealed file on a follower', 'unfillable', upTo(10), {}, CLOSED],
+  ['the same on a fenced follower', 'intact', upTo(10, { fenced: true }), {}, CLOSED],
+  ['the same on a primary', 'intact', upTo(10), { primary: 'c' }, CLOSED],
+  [
+    'the same in a stray',
+    'intact',
+    MISSING,
+    { copies: new Map(), strays: new Map([['c', upTo(10)]]) },
+    CLOSED,
+  ],
   ['an interrupted settle', 'overrun', FULL, { ...LONGER, ...interrupted('settle') }],
   ['an interrupted settle without a seal', 'interrupted', FULL, interrupted('settle')],
   [
