@@ -1,6 +1,6 @@
 /*
- * While a replica is down, the server trims no copy of its segments. After each roll, the running followers
- * therefore keep their preallocated space. Refusing these copies would make every settle of the stopped node fail.
+ * A roll fences only the primary, so the running followers keep their preallocated space.
+ * Refusing these copies would make every settle of the stopped node fail.
  */
 import { renderCopyKey } from '../../control-plane/copy-key.js';
 import type { Disk } from '../../disk/disk.js';
