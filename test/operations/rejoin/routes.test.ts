@@ -1,5 +1,6 @@
 /* Gives each state of n2 to every route for running nodes, locally and through agents. */
 import { describe, expect, test } from 'vitest';
+import { overlay } from '../../../src/disk/overlay.js';
 import { corrupt, frames } from '../../helpers/gate/metadata.js';
 import { HOSTS, copyPath, logPath } from '../../helpers/gate/site.js';
 import { adviceOf } from '../../helpers/operations/advice.js';
@@ -9,7 +10,6 @@ import {
   ROLL,
   expiryOf,
   skipPauses,
-  watchPaths,
   type Change,
 } from '../../helpers/operations/busy-sweep.js';
 import {
@@ -73,15 +73,19 @@ describe.each(ACCESSES)('through %s', (access) => {
   });
 });
 
-/** Every node runs. The change happens just before the first access to a matching path. */
+/** Every node runs. The change happens just before a matching file is first opened. */
 function changingAt(pattern: RegExp, { stagesOn }: Pick<Change, 'stagesOn'>): ServingCluster {
   skipPauses();
   const cluster = new ServingCluster();
   cluster.running = HOSTS;
   const stages = stagesOn(cluster);
-  cluster.disk = watchPaths(cluster.disk, pattern, () =>
-    stages.splice(0).forEach((stage) => stage()),
-  );
+  const { disk } = cluster;
+  cluster.disk = overlay(disk, {
+    open: (path, ...rest) => {
+      if (pattern.test(path)) stages.splice(0).forEach((stage) => stage());
+      return disk.open(path, ...rest);
+    },
+  });
   return cluster;
 }
 
