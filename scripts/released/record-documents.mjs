@@ -8,10 +8,9 @@ import { join, resolve } from 'node:path';
 import { root } from '../source.mjs';
 import { PLACE } from './left.mjs';
 import { unpack } from './lines.mjs';
+import { recordIfNew } from './store.mjs';
 
 const [checkout, commit] = [resolve(process.argv[2]), process.argv[3]];
-const released = join(root, 'fixtures/released');
-const documentPath = (name) => join(released, 'documents', `${commit}-${name}`);
 // An inventory's checksum covers its absolute paths, so they cannot be made anonymous afterwards.
 // This fails if the directory exists, because the recording deletes it.
 const cwd = PLACE;
@@ -31,7 +30,14 @@ function run(...args) {
   });
 }
 
-const save = async (name, ...args) => writeFileSync(documentPath(name), await run(...args));
+function record(name, file = name) {
+  recordIfNew(join(cwd, file), commit, (release) => `documents/${release}-${name}`);
+}
+
+async function save(name, ...args) {
+  writeFileSync(join(cwd, name), await run(...args));
+  record(name);
+}
 
 async function recordDocuments() {
   const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
@@ -44,7 +50,7 @@ async function recordDocuments() {
   const blocked = ['n1=n2', 'n2=n1', 'n3=fenced'].flatMap((node) => ['--node', `malachi@${node}`]);
   await save('blocked-plan.json', 'plan-overrun', '--json', ...metadata, ...blocked);
   await run('scrub', '--node', 'malachi@n2=n2', ...metadata, '--state', 'state');
-  cpSync(join(cwd, 'state'), documentPath('scrub.state'));
+  record('scrub.state', 'state');
   // Every replica gets the overrun of n3.
   for (const node of ['n1', 'n2'])
     cpSync(join(cwd, 'n3/orders-r0-s1'), join(cwd, node, 'orders-r0-s1'), { recursive: true });
@@ -55,7 +61,7 @@ async function recordDocuments() {
 async function recordRaftDocuments() {
   const saveFile = async (name, ...args) => {
     await run(...args, name);
-    cpSync(join(cwd, name), documentPath(name));
+    record(name);
   };
   const outages = { minority: '108-1', expired: 'expired-ranges/refilled-range' };
   for (const [directory, name] of Object.entries(outages))
@@ -81,7 +87,7 @@ async function recordMetadata() {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${server.address().port}`;
   await run('metadata', '--url', url, '--out', 'saved.json').finally(() => server.close());
-  cpSync(join(cwd, 'saved.json'), documentPath('metadata.json'));
+  record('metadata.json', 'saved.json');
 }
 
 /** Loses one record of each size at which the placeholder's encoding changes. */
@@ -111,7 +117,7 @@ async function recordPlaceholders() {
   writeFileSync(join(cwd, 'made/metadata.json'), JSON.stringify({ topics }));
   const cluster = ['--node', 'malachi@n1=made/filled', '--metadata', 'made/metadata.json'];
   await run('repair', ...cluster, '--segment', 'events-r0-s0', '--fill-lost', '--apply', '--yes');
-  cpSync(join(cwd, 'made'), join(released, commit, 'placeholders'), { recursive: true });
+  recordIfNew(join(cwd, 'made'), commit, (release) => `${release}/placeholders`);
 }
 
 try {

@@ -1,9 +1,8 @@
-// node scripts/released/record-schemas.mjs CHECKOUT COMMIT: records the JSON schemas of the release in CHECKOUT.
-import { cpSync } from 'node:fs';
+// node scripts/released/record-schemas.mjs CHECKOUT COMMIT: records the JSON schemas that the release in CHECKOUT changed.
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from '../source.mjs';
+import { recordIfNew } from './store.mjs';
 
 const [checkout, commit] = process.argv.slice(2);
-cpSync(join(checkout, 'schemas'), join(root, 'fixtures/released', commit, 'schemas'), {
-  recursive: true,
-});
+for (const name of readdirSync(join(checkout, 'schemas')))
+  recordIfNew(join(checkout, 'schemas', name), commit, (release) => `${release}/schemas/${name}`);

@@ -1,4 +1,4 @@
-import { cpSync, readFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { unpackOutage } from '../helpers/advice/real-outages.js';
@@ -183,10 +183,12 @@ test.each(SINCE_METADATA)('reads a metadata file saved by %s', (commit) => {
   expect(segments).toEqual(compare('metadata.json'));
 });
 
-test.each(SINCE_METADATA)(
+const placeholdersOf = (commit: string) => join(fixtures, 'released', commit, 'placeholders');
+
+test.each(SINCE_METADATA.filter((commit) => existsSync(placeholdersOf(commit))))(
   'replaces placeholders of every size written by %s from a donor',
   (commit) => {
-    const cwd = tempCopy(join(fixtures, 'released', commit, 'placeholders'));
+    const cwd = tempCopy(placeholdersOf(commit));
     const cluster = ['--node', 'malachi@n1=filled', ...metadata];
     const log = (root: string) =>
       readFileSync(join(cwd, root, 'events-r0-s0/00000000000000000000.log'));
