@@ -73,6 +73,9 @@ describe.each(RECORDED)('a %s run of %s', (name, commit) => {
     return cwd;
   }
 
+  const contents: Partial<Record<State, readonly string[]>> = {};
+  const recorded = (state: State) => (contents[state] ??= contentsOf(stored(state)));
+
   function run(cwd: string, args: readonly string[]): unknown {
     const remote = name.startsWith('remote') && {
       environment: { PATH: mockHosts(tempDirectory(), [process.execPath, bin]) },
@@ -95,10 +98,11 @@ describe.each(RECORDED)('a %s run of %s', (name, commit) => {
   test.each<State>(['unapplied', 'half-applied', 'applied'])(
     'that is %s ends as it did in that release, and can then be undone',
     (state) => {
-      const [cwd, before] = [stored(state), contentsOf(stored('unapplied'))];
+      const [cwd, before] = [stored(state), recorded('unapplied')];
       change(cwd, apply);
-      expect(contentsOf(cwd)).toEqual(contentsOf(stored('applied')));
-      expect(contentsOf(cwd)).not.toEqual(before);
+      const after = contentsOf(cwd);
+      expect(after).toEqual(recorded('applied'));
+      expect(after).not.toEqual(before);
       undoAll(cwd);
       expect(contentsOf(cwd)).toEqual(before);
     },
@@ -107,6 +111,6 @@ describe.each(RECORDED)('a %s run of %s', (name, commit) => {
   test.each<State>(['half-applied', 'applied'])('that is %s can be undone', (state) => {
     const cwd = stored(state);
     undoAll(cwd);
-    expect(contentsOf(cwd)).toEqual(contentsOf(stored('unapplied')));
+    expect(contentsOf(cwd)).toEqual(recorded('unapplied'));
   });
 });
