@@ -23,18 +23,26 @@ const KNOWN_INCOMPATIBLE: Readonly<Record<string, Readonly<Record<string, string
 const read = (...path: string[]): string => readFileSync(join(released, ...path), 'utf8');
 const today = declarationsOf(join(root, 'dist'), 'today');
 
-/** Sources that type-check the current exports against those of a release. */
-function surfaceOf(commit: string): Readonly<Record<string, string>> {
+type Problems = ReturnType<typeof compile>['problems'];
+const checked = new Map<string, Problems>();
+
+/** Type-checks the current exports against those of a release. Both tests of a release share one compilation. */
+function problemsOf(commit: string): Problems {
+  const known = checked.get(commit);
+  if (known) return known;
   const declarations = read(commit, 'declarations.d.ts');
-  return {
+  const { problems } = compile({
     'released.d.ts': declarations,
     'today.d.ts': withoutLaterMembers(today, declarations),
     'uses.ts': read(commit, 'uses.ts'),
-  };
+    'values.ts': valuesProgram(typeNames(commit)),
+  });
+  checked.set(commit, problems);
+  return problems;
 }
 
 test.each(commits)('keeps the exports of %s type-compatible', (commit) => {
-  const { problems } = compile(surfaceOf(commit));
+  const problems = problemsOf(commit);
   expect(problems['released.d.ts']).toEqual([]);
   const incompatible = Object.keys(KNOWN_INCOMPATIBLE[commit] ?? {});
   const isKnown = (problem: string): boolean =>
@@ -72,10 +80,9 @@ function typeNames(commit: string): string[] {
   return [...names, ...members].map((name) => (name === 'AnswerStream' ? `${name}<1, 2>` : name));
 }
 
-test.each(commits)('accepts values constructed for every exported type of %s', (commit) => {
-  const names = typeNames(commit);
-  expect(names).toContain('FileReport');
-  const lines = [
+/** Generates a program that compiles only if each current type accepts the values of the released type. */
+function valuesProgram(names: readonly string[]): string {
+  return [
     "import * as released from 'released/index';",
     "import * as today from 'today/index';",
     ...names.map((name) => {
@@ -83,9 +90,12 @@ test.each(commits)('accepts values constructed for every exported type of %s', (
       const type = `released.${name}${added ? ` & Pick<today.${name}, ${added}>` : ''}`;
       return `(value: ${type}): today.${name} => value;`;
     }),
-  ];
-  const { problems } = compile({ ...surfaceOf(commit), 'uses.ts': lines.join('\n') });
-  expect(problems['uses.ts']).toEqual([]);
+  ].join('\n');
+}
+
+test.each(commits)('accepts values constructed for every exported type of %s', (commit) => {
+  expect(typeNames(commit)).toContain('FileReport');
+  expect(problemsOf(commit)['values.ts']).toEqual([]);
 });
 
 const programs = commits.flatMap((commit) =>
