@@ -55,6 +55,10 @@ async function recordDocuments() {
   for (const node of ['n1', 'n2'])
     cpSync(join(cwd, 'n3/orders-r0-s1'), join(cwd, node, 'orders-r0-s1'), { recursive: true });
   await save('exceeded-plan.json', 'plan-overrun', '--json', ...metadata, ...nodes);
+  // The only log file of this copy is sealed, and has no record.
+  cpSync(join(cwd, 'n1/orders-r0-s0'), join(cwd, 'emptied/orders-r0-s0'), { recursive: true });
+  writeFileSync(join(cwd, 'emptied/orders-r0-s0/00000000000000000000.log'), '');
+  await save('empty-sealed-records.json', 'inventory', '--records', '--node', 'malachi@n1=emptied');
 }
 
 /** Records the documents whose keys only Raft state produces. */
@@ -63,7 +67,11 @@ async function recordRaftDocuments() {
     await run(...args, name);
     record(name);
   };
-  const outages = { minority: '108-1', expired: 'expired-ranges/refilled-range' };
+  const outages = {
+    minority: '108-1',
+    expired: 'expired-ranges/refilled-range',
+    outdated: '302-0',
+  };
   for (const [directory, name] of Object.entries(outages))
     unpack(join(root, `fixtures/golden-ordinary/${name}.tar.br`), join(cwd, directory));
   await save('minority-plan.json', 'plan-overrun', '--json', 'minority/v/n1', '--partial');
@@ -71,6 +79,8 @@ async function recordRaftDocuments() {
   const members = ['n1', 'n2', 'n3'].flatMap((node) => ['--ra-dir', `expired/v/${node}`]);
   await saveFile('expired-metadata.json', 'metadata', ...members, '--out');
   await saveFile('expired-cluster-plan.json', 'diagnose', 'expired/v', '--plan-out');
+  const outdated = ['outdated/v', '--metadata', 'outdated/old.json'];
+  await save('outdated-plan.json', 'plan-overrun', '--json', ...outdated);
 }
 
 /** Serves the fixture's topics from a mock dashboard. */

@@ -39,6 +39,7 @@ const COMMITS = [
   'd0677d24',
   'ac6370ce',
   'b8c38239',
+  'e2e5bbf4',
 ];
 
 test.each(COMMITS)('supports every command and flag of %s', (commit) => {

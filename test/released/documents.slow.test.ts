@@ -1,4 +1,4 @@
-import { cpSync, existsSync, readFileSync } from 'node:fs';
+import { cpSync, readFileSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { unpackOutage } from '../helpers/advice/real-outages.js';
@@ -8,7 +8,8 @@ import { resetTimes } from '../helpers/disk/crash-states.js';
 import { tempCopy } from '../helpers/disk/temp.js';
 
 // For each format: the commit that introduced it, followed by the releases.
-const SIZES = [
+// A release is omitted if it wrote the same bytes as an earlier one, and so has no recording.
+const BATCHES = [
   '3aad730',
   'a24dc02',
   '00fbef0',
@@ -22,6 +23,7 @@ const SIZES = [
   'ac6370ce',
   'b8c38239',
 ];
+const SIZES = [...BATCHES, 'e2e5bbf4'];
 const RECORDS = [
   '964bf3d',
   '00fbef0',
@@ -34,6 +36,7 @@ const RECORDS = [
   'd0677d24',
   'ac6370ce',
   'b8c38239',
+  'e2e5bbf4',
 ];
 const STATES = [
   ['f1a6d56', '2026-12-19T00:34'],
@@ -47,6 +50,7 @@ const STATES = [
   ['d0677d24', '2026-12-31T01'],
   ['ac6370ce', '2026-12-31T08'],
   ['b8c38239', '2027-01-01T04'],
+  ['e2e5bbf4', '2027-01-02T02'],
 ];
 
 const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
@@ -75,7 +79,7 @@ test.each(SIZES)('plans the same from an inventory of %s as from the log directo
   expect(plan('--inventory', `${commit}-inventory.json`)).toEqual(plan(...nodes));
 });
 
-test.each(SIZES)('applies a plan saved by %s', (commit) => {
+test.each(BATCHES)('applies a plan saved by %s', (commit) => {
   const cwd = prepareCluster();
   const args = ['settle', '--plan', `${commit}-plan.json`, ...nodes, '--apply', '--yes'];
   const { results } = runJson<{ results: { segment: string; outcome: string }[] }>(cwd, ...args);
@@ -113,26 +117,57 @@ test('repeats the exceeded seals of a batch saved by b8c38239', () => {
 });
 
 test.each([
-  ['batch', ['--plan', 'b8c38239-minority-plan.json']],
-  ['snapshot', ['--metadata', 'b8c38239-minority-metadata.json', '--partial']],
-])('reports unverified copies from a %s that b8c38239 saved from a minority', (_, source) => {
+  ['batch', 'b8c38239', ['--plan', 'b8c38239-minority-plan.json']],
+  ['snapshot', 'b8c38239', ['--metadata', 'b8c38239-minority-metadata.json', '--partial']],
+  ['snapshot', 'e2e5bbf4', ['--metadata', 'e2e5bbf4-minority-metadata.json', '--partial']],
+])(
+  'reports unverified copies from a %s that %s saved from a minority',
+  (_kind, _commit, source) => {
+    const cwd = prepareCluster();
+    unpackOutage('108-1', cwd, false);
+    expect(runJson(cwd, 'settle', 'v/n1', ...source)).toMatchObject({
+      metadata_from_minority: true,
+      unverified_copies: { length: 5 },
+    });
+  },
+);
+
+test.each(['b8c38239', 'e2e5bbf4'])(
+  'reads an expired consumer position from a snapshot and a plan of %s',
+  (commit) => {
+    const cwd = prepareCluster();
+    unpackOutage('expired-ranges/refilled-range', cwd, false);
+    const position = { consumer_groups: [{ group: 'billing', committed: 20, expired: true }] };
+    const snapshot = ['--metadata', `${commit}-expired-metadata.json`];
+    expect(runJson(cwd, 'diagnose', 'v', ...snapshot)).toMatchObject(position);
+    unpackOutage('expired-ranges/refilled-range', cwd, true);
+    expect(runJson(cwd, 'apply', `${commit}-expired-cluster-plan.json`, 'v')).toMatchObject({
+      plan: position,
+    });
+  },
+);
+
+test('applies a batch with expired segments, saved by e2e5bbf4', () => {
   const cwd = prepareCluster();
-  unpackOutage('108-1', cwd, false);
-  expect(runJson(cwd, 'settle', 'v/n1', ...source)).toMatchObject({
-    metadata_from_minority: true,
-    unverified_copies: { length: 5 },
+  unpackOutage('302-0', cwd, true);
+  const batch = 'e2e5bbf4-outdated-plan.json';
+  expect(JSON.parse(readFileSync(join(cwd, batch), 'utf8'))).toHaveProperty('expired_segments');
+  expect(runJson(cwd, 'settle', 'v', '--plan', batch, '--apply', '--yes')).toMatchObject({
+    results: [{ segment: 'orders-r0-s1', outcome: 'trimmed' }],
+    errors: [],
   });
 });
 
-test('reads an expired consumer position from a snapshot and a plan of b8c38239', () => {
+test('compares an empty sealed file in an inventory of e2e5bbf4 like the file itself', () => {
   const cwd = prepareCluster();
-  unpackOutage('expired-ranges/refilled-range', cwd, false);
-  const position = { consumer_groups: [{ group: 'billing', committed: 20, expired: true }] };
-  const snapshot = ['--metadata', 'b8c38239-expired-metadata.json'];
-  expect(runJson(cwd, 'diagnose', 'v', ...snapshot)).toMatchObject(position);
-  unpackOutage('expired-ranges/refilled-range', cwd, true);
-  expect(runJson(cwd, 'apply', 'b8c38239-expired-cluster-plan.json', 'v')).toMatchObject({
-    plan: position,
+  const inventory = 'e2e5bbf4-empty-sealed-records.json';
+  expect(readFileSync(join(cwd, inventory), 'utf8')).toContain('"tail":{"sealed":true');
+  truncateSync(join(cwd, 'n1/orders-r0-s0/00000000000000000000.log'));
+  const firstSegment = (...given: string[]) =>
+    runJson<Segments>(cwd, 'compare', ...metadata, ...given).segments[0];
+  expect(firstSegment('--inventory', inventory, 'n2', 'n3')).toMatchObject({
+    segment: 'orders-r0-s0',
+    verdict: firstSegment(...nodes)?.verdict,
   });
 });
 
@@ -172,6 +207,7 @@ const SINCE_METADATA = [
   'd0677d24',
   'ac6370ce',
   'b8c38239',
+  'e2e5bbf4',
 ];
 
 test.each(SINCE_METADATA)('reads a metadata file saved by %s', (commit) => {
@@ -183,12 +219,10 @@ test.each(SINCE_METADATA)('reads a metadata file saved by %s', (commit) => {
   expect(segments).toEqual(compare('metadata.json'));
 });
 
-const placeholdersOf = (commit: string) => join(fixtures, 'released', commit, 'placeholders');
-
-test.each(SINCE_METADATA.filter((commit) => existsSync(placeholdersOf(commit))))(
+test.each(['0b24f10'])(
   'replaces placeholders of every size written by %s from a donor',
   (commit) => {
-    const cwd = tempCopy(placeholdersOf(commit));
+    const cwd = tempCopy(join(fixtures, 'released', commit, 'placeholders'));
     const cluster = ['--node', 'malachi@n1=filled', ...metadata];
     const log = (root: string) =>
       readFileSync(join(cwd, root, 'events-r0-s0/00000000000000000000.log'));

@@ -1,4 +1,4 @@
-import { readdirSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { PLACE, renamePlace } from '../../scripts/released/left.mjs';
@@ -31,6 +31,7 @@ const RECORDED = [
   ['fenced-followers', 'd0677d24'],
   ['old-copy', 'ac6370ce'],
   ['expired-copies', 'b8c38239'],
+  ['expired-copies', 'e2e5bbf4'],
 ] as const;
 
 const LOCK = 'malachi-toolkit.lock.1';
@@ -60,6 +61,19 @@ test('warns of the expired records that b8c38239 saved beside its plan', () => {
   expect(review).not.toContain('Only the quarantine');
   const { stdout } = malachi([...apply, '--json'], { cwd });
   expect(JSON.parse(stdout)).toHaveProperty('plan.discarded.records', 60);
+});
+
+test('reports the expired records that e2e5bbf4 counted in its plan and did not save', () => {
+  const cwd = unpackRun('e2e5bbf4', 'expired-copies', 'unapplied');
+  expect(readFileSync(join(cwd, 'plan.json.discarded'), 'utf8')).toBe('');
+  const { apply } = RUNS['expired-copies'];
+  const review = malachi(apply, { cwd }).stdout.replace(/\s+/g, ' ');
+  expect(review).toContain('Only the quarantine has the 60 expired records');
+  expect(review).not.toContain('Do not produce');
+  const { stdout } = malachi([...apply, '--json'], { cwd });
+  expect(JSON.parse(stdout)).toMatchObject({
+    plan: { expired_records: 60, discarded: { records: 0 } },
+  });
 });
 
 describe.each(RECORDED)('a %s run of %s', (name, commit) => {
