@@ -115,3 +115,27 @@ test('reports unlisted records that disappear without a recorded deletion', asyn
   cluster.store(HOSTS, NEXT, frames(32, 35));
   expect(adviceOf(await cluster.diagnose('log directories'))).toContain('s3 n1 look');
 });
+
+test.each([
+  [
+    'reports a corrupt segment whose deletion is only proposed',
+    1,
+    's0 n2 look; s0 n1 look; s0 n3 look',
+  ],
+  ['ignores a corrupt segment whose deletion is committed', 2, ''],
+])('%s', async (_, stages, advice) => {
+  const cluster = changingAt(OLDEST_ON_N2, {
+    stagesOn: (site) => expiryOf(OLDEST).stagesOn(site).slice(0, stages),
+  });
+  cluster.store(['n2'], OLDEST, corrupt(frames(0, 10)));
+  expect(adviceOf(await cluster.diagnose('log directories'))).toBe(advice);
+});
+
+test("stops all nodes if the primary's corrupt tail may have a record that no peer has", async () => {
+  skipPauses();
+  const cluster = new ServingCluster();
+  cluster.running = HOSTS;
+  // The corrupt record has offset 30, and the followers end at 29.
+  cluster.store(['n1'], ACTIVE, frames(20, 29), corrupt(frames(29, 31)));
+  expect(adviceOf(await cluster.diagnose('log directories'))).toBe('stop n1,n2,n3; s2 n1 repair');
+});
