@@ -4,12 +4,16 @@ on:
   push:
     branches: [main]
   pull_request:
+  # The weekly run is a full run.
+  schedule:
+    - cron: '17 3 * * 1'
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  # A push must not cancel the weekly run.
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
@@ -45,7 +49,7 @@ jobs:
   debian:
     name: ${{ matrix.name }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: ${{ github.event_name == 'schedule' && 180 || 90 }}
     # These stages install Debian packages, mount file systems and create namespaces.
     container:
       image: node:24-bookworm
@@ -66,4 +70,4 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: .ci/run ${{ matrix.stages }}
+      - run: .ci/run ${{ github.event_name == 'schedule' && '--full' || '' }} ${{ matrix.stages }}
