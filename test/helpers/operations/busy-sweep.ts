@@ -1,4 +1,4 @@
-/* Runs a command once for each moment at which the running nodes can begin a roll or an expiry. */
+/* Runs a command once for each selected moment at which the running nodes can begin a roll or an expiry. */
 import { rmSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers/promises';
@@ -9,6 +9,7 @@ import { FRAME_BYTES, frames, nameOf, type Segment } from '../gate/metadata.js';
 import { copyPath } from '../gate/site.js';
 import { command } from '../raft/encoder.js';
 import { seal, segment } from '../raft/volumes.js';
+import { LIST_SEGMENTS, PAUSE, READ_RAFT, atEachMoment, readCopies } from './read-phases.js';
 import { ACTIVE, registration, type ServingCluster } from './serving-cluster.js';
 
 export const BLANK = Buffer.alloc(4096);
@@ -69,22 +70,26 @@ export function expiryOf(expired: Segment): Change {
   };
 }
 
-/** Calls `onAccess` before each lookup of a matching path, and after each such file is opened. */
-export function watchPaths(disk: Disk, pattern: RegExp, onAccess: () => void): Disk {
-  const access = (path = ''): void => (pattern.test(path) ? onAccess() : undefined);
-  const before = <T>(path: string | undefined, call: () => T): T => {
-    access(path);
+/**
+ * Calls `onAccess` before each lookup of a matching path, and after each such file is opened.
+ * An access has the form `OPERATION PATH`.
+ */
+export function watchPaths(disk: Disk, pattern: RegExp, onAccess: (access: string) => void): Disk {
+  const report = (operation: string, path = ''): void =>
+    pattern.test(path) ? onAccess(`${operation} ${path}`) : undefined;
+  const before = <T>(operation: string, path: string | undefined, call: () => T): T => {
+    report(operation, path);
     return call();
   };
   return overlay(disk, {
     open: (path, ...rest) => {
-      const fd = before(path, () => disk.open(path, ...rest));
-      access(path);
+      const fd = before('open', path, () => disk.open(path, ...rest));
+      report('read', path);
       return fd;
     },
-    stat: (path) => before(path, () => disk.stat(path)),
-    readDirectory: (path) => before(path, () => disk.readDirectory(path)),
-    whoHolds: (paths, by) => before(paths[0], () => disk.whoHolds(paths, by)),
+    stat: (path) => before('stat', path, () => disk.stat(path)),
+    readDirectory: (path) => before('list', path, () => disk.readDirectory(path)),
+    whoHolds: (paths, by) => before('probe', paths[0], () => disk.whoHolds(paths, by)),
   });
 }
 
@@ -110,31 +115,35 @@ export interface Sweep {
 }
 
 /**
- * Begins the change just before the nth access to a path that it affects, for every n.
+ * Begins the change at each moment that `momentsOf` selects among the accesses to the paths that it affects.
  *
  * @returns for each moment, the result of `run`.
  */
-export async function sweep<T>(
+export function sweep<T>(
   { create, change, gap }: Sweep,
   run: (cluster: ServingCluster) => Promise<T>,
-): Promise<T[]> {
-  const results: T[] = [];
-  let pending: (() => void)[] = [];
-  const advance = (count: number) => pending.splice(0, count).forEach((stage) => stage());
-  skipPauses(() => advance(Infinity));
-  for (let [moment, accesses] = [0, 1]; moment < accesses; moment++) {
+): Promise<Map<string, T>> {
+  let onPause = (): void => undefined;
+  skipPauses(() => onPause());
+  const phases = [LIST_SEGMENTS, ...READ_RAFT, ...readCopies(...change.segments)];
+  return atEachMoment(phases, async (isNow) => {
     const cluster = create();
     const copies = change.segments.map(nameOf).join('|');
     const paths = `/v/(${cluster.running.join('|')})/(ra/.*(\\.wal|meta\\.dets)$|log($|/(${copies})))`;
-    [accesses, pending] = [0, []];
-    cluster.disk = watchPaths(cluster.disk, new RegExp(paths), () => {
-      const elapsed = accesses++ - moment;
-      if (elapsed === 0) pending = change.stagesOn(cluster);
+    let pending: (() => void)[] = [];
+    let elapsed = 0;
+    const advance = (count: number) => pending.splice(0, count).forEach((stage) => stage());
+    onPause = () => {
+      isNow(PAUSE);
+      advance(Infinity);
+    };
+    cluster.disk = watchPaths(cluster.disk, new RegExp(paths), (access) => {
+      if (isNow(access)) [pending, elapsed] = [change.stagesOn(cluster), 0];
       if (gap === 0) advance(Infinity);
-      else if (elapsed % gap === 0) advance(1);
+      else if (elapsed++ % gap === 0) advance(1);
     });
-    results.push(await run(cluster));
+    const result = await run(cluster);
     rmSync(cluster.cwd, { recursive: true });
-  }
-  return results;
+    return result;
+  });
 }

@@ -72,7 +72,7 @@ describe.each(ACCESSES)('through %s', (access) => {
         ),
       );
       expect([...answers.entries()].filter(([, answer]) => answer !== expected)).toEqual([]);
-      expect(answers.length).toBeGreaterThan(20);
+      expect(answers.size).toBeGreaterThan(20);
     },
   );
 });

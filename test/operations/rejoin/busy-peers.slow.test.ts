@@ -1,4 +1,4 @@
-/* The peers do one piece of normal work just before the nth access to their files, for every n. */
+/* The peers do one piece of normal work at each moment of a diagnosis that `momentsOf` selects. */
 import { rmSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
@@ -14,27 +14,54 @@ import {
 import { command } from '../../helpers/raft/encoder.js';
 import { seal } from '../../helpers/raft/volumes.js';
 import { skipPauses, watchPaths } from '../../helpers/operations/busy-sweep.js';
+import {
+  LIST_SEGMENTS,
+  READ_RAFT,
+  atEachMoment,
+  readCopies,
+} from '../../helpers/operations/read-phases.js';
+import { IS_FULL } from '../../helpers/selection.js';
 
 interface Work {
+  /** The phases that read the files which the work changes. */
+  readonly phases: readonly RegExp[];
   readonly before?: (cluster: ServingCluster) => void;
   readonly during: (cluster: ServingCluster) => void;
   /** The work never finishes, so the diagnosis may ask for a rerun. */
   readonly isUnfinished?: true;
 }
 
+const ROLL: Work = {
+  phases: [LIST_SEGMENTS, ...READ_RAFT, ...readCopies(ACTIVE)],
+  during: (cluster) => cluster.roll(),
+};
+
 const WORK: Readonly<Record<string, Work>> = {
-  'append records': { during: (cluster) => cluster.append(PEERS, ACTIVE, frames(30, 33)) },
-  'roll a segment': { during: (cluster) => cluster.roll() },
-  'expire a segment': { during: (cluster) => cluster.expire(OLDEST) },
+  'append records': {
+    phases: readCopies(ACTIVE),
+    during: (cluster) => cluster.append(PEERS, ACTIVE, frames(30, 33)),
+  },
+  'roll a segment': ROLL,
+  'expire a segment': {
+    phases: [LIST_SEGMENTS, ...READ_RAFT, ...readCopies(OLDEST)],
+    during: (cluster) => cluster.expire(OLDEST),
+  },
   'append Raft entries': {
+    phases: READ_RAFT,
     during: (cluster) => cluster.commit([command('create_topic', 'bills', 8)]),
   },
   'propose a seal': {
+    phases: READ_RAFT,
     during: (cluster) => cluster.propose(seal(ACTIVE.seq, 10, 10 * FRAME_BYTES)),
     isUnfinished: true,
   },
-  'rotate the WAL': { during: (cluster) => cluster.rotateWal() },
+  'rotate the WAL': {
+    // The WAL can vanish after any listing, and its entries can move to a directory that was already listed.
+    phases: [/^list .*@n\d\/?$/, /^list .*TOPICS$/, /^stat .*\.wal$/, ...READ_RAFT],
+    during: (cluster) => cluster.rotateWal(),
+  },
   'replace a Raft snapshot': {
+    phases: [/^list .*TOPICS\/snapshots$/, /^open .*snapshot\.dat$/],
     before: (cluster) => {
       cluster.rotateWal();
       cluster.takeSnapshot();
@@ -61,8 +88,7 @@ describe.each(ACCESSES)('through %s', (access) => {
   /** n3 lags in two segments, and has other records in one of them. */
   async function expectSteadyVerdict(work: Work, diverged: Segment): Promise<void> {
     skipPauses();
-    let [moment, accesses] = [0, 1];
-    for (; moment < accesses; moment++) {
+    const diagnoses = await atEachMoment(work.phases, async (isNow) => {
       const cluster = new ServingCluster();
       for (const entry of [SEALED, ACTIVE]) {
         const { start } = entry;
@@ -74,23 +100,25 @@ describe.each(ACCESSES)('through %s', (access) => {
         );
       }
       work.before?.(cluster);
-      accesses = 0;
-      cluster.disk = watchPaths(cluster.disk, ON_A_PEER, () => {
-        if (accesses++ === moment) work.during(cluster);
+      cluster.disk = watchPaths(cluster.disk, ON_A_PEER, (fileAccess) => {
+        if (isNow(fileAccess)) work.during(cluster);
       });
       const { hosts, request } = cluster.connect(access);
       const { diagnosis } = await hosts.plan({}, request);
+      rmSync(cluster.cwd, { recursive: true });
+      return diagnosis;
+    });
+    for (const [moment, diagnosis] of diagnoses) {
       const findings = new Set(
         diagnosis.rejoin?.obstacles.map(({ segment, cause }) => `${segment} ${cause}`),
       );
       const causes = work.isUnfinished ? ['diverged', 'changing'] : ['diverged'];
-      expect(alarmsOf(diagnosis), `access ${moment}`).toEqual([]);
-      expect([...findings].join(), `access ${moment}`).toBeOneOf(
+      expect(alarmsOf(diagnosis), moment).toEqual([]);
+      expect([...findings].join(), moment).toBeOneOf(
         causes.map((cause) => `${nameOf(diverged)} ${cause}`),
       );
-      rmSync(cluster.cwd, { recursive: true });
     }
-    expect(moment).toBeGreaterThan(100);
+    expect(diagnoses.size).toBeGreaterThan(IS_FULL ? 100 : 2 * PEERS.length * work.phases.length);
   }
 
   test.each(Object.entries(WORK))('finds only the divergent copy while the peers %s', (_, work) =>
@@ -98,5 +126,5 @@ describe.each(ACCESSES)('through %s', (access) => {
   );
 
   test('accepts a lagging follower while the peers roll its segment', () =>
-    expectSteadyVerdict({ during: (cluster) => cluster.roll() }, SEALED));
+    expectSteadyVerdict(ROLL, SEALED));
 });

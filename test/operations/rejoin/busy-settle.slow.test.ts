@@ -1,4 +1,4 @@
-/* The peers roll or expire a segment at every moment of a `settle --apply` of the stopped node. */
+/* The peers roll or expire a segment at each selected moment of a `settle --apply` of the stopped node. */
 import { describe, expect, test } from 'vitest';
 import { readTree } from '../../helpers/disk/tree.js';
 import { frames, nameOf, type Segment } from '../../helpers/gate/metadata.js';
@@ -12,6 +12,7 @@ import {
   type ServingCluster,
 } from '../../helpers/operations/serving-cluster.js';
 import { overrunCluster, settleServing } from '../../helpers/operations/serving-settle.js';
+import { IS_FULL, shareOf } from '../../helpers/selection.js';
 
 interface Case {
   readonly change: Change;
@@ -44,7 +45,11 @@ function peerCopies(cluster: ServingCluster) {
 }
 
 describe.each(ACCESSES)('through %s', (access) => {
-  test.each(ROWS)('settles during %s (%i accesses between stages)', async (_, gap, row) => {
+  // Only a run without --segment measures the rolling segment, which each access does in its own way.
+  const share = shareOf(ROWS, access, ACCESSES);
+  const rows = ROWS.filter((row) => share.includes(row) || row[2].named.length === 0);
+
+  test.each(rows)('settles during %s (%i accesses between stages)', async (_, gap, row) => {
     const { change, named, hasFault } = row;
     let expectedCopies: unknown;
     const create = (): ServingCluster => {
@@ -68,7 +73,7 @@ describe.each(ACCESSES)('through %s', (access) => {
         return { ...result, log: cluster.read(logPath('n3', SEALED)) };
       },
     );
-    for (const [moment, result] of results.entries()) {
+    for (const [moment, result] of results) {
       const alarms = [
         result.results.filter(({ outcome }) => outcome !== 'trimmed'),
         // The stopped node misses the last records before a roll.
@@ -83,10 +88,10 @@ describe.each(ACCESSES)('through %s', (access) => {
         result.possiblyExpired,
       ].flatMap<unknown>((list) => list ?? []);
       const fault = { segment: nameOf(SEALED), replica: 'malachi@n2', outcome: 'refused' };
-      expect(alarms, `access ${moment}`).toMatchObject(hasFault ? [fault] : []);
-      expect(result.exitCode, `access ${moment}`).toBe(hasFault ? 4 : result.blankTails ? 1 : 0);
-      expect(result.log, `access ${moment}`).toEqual(frames(10, 20));
+      expect(alarms, moment).toMatchObject(hasFault ? [fault] : []);
+      expect(result.exitCode, moment).toBe(hasFault ? 4 : result.blankTails ? 1 : 0);
+      expect(result.log, moment).toEqual(frames(10, 20));
     }
-    expect(results.length).toBeGreaterThan(20);
+    expect(results.size).toBeGreaterThan(IS_FULL ? 20 : 10);
   });
 });
