@@ -8,6 +8,8 @@ import { bin, malachi } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 import { contentState } from '../helpers/disk/tree-state.js';
+import { runInOneProcess } from '../helpers/gate/site.js';
+import { IS_FULL } from '../helpers/selection.js';
 
 type State = 'unapplied' | 'half-applied' | 'applied';
 
@@ -41,6 +43,13 @@ function unpackRun(commit: string, name: string, state: State): string {
   unpack(join(fixtures, 'released', commit, 'runs', `${name}-${state}.tar.gz`), cwd);
   renamePlace(cwd, PLACE, cwd);
   return cwd;
+}
+
+/** Only a full run gives each agent a process, which does not affect how it reads a recording. */
+function runRemotely(words: readonly string[], cwd: string) {
+  if (!IS_FULL) return runInOneProcess(words, cwd);
+  const environment = { PATH: mockHosts(tempDirectory(), [process.execPath, bin]) };
+  return malachi(words, { cwd, environment });
 }
 
 test('reads the lock and the marker of a plan that 2dad2622 left on another host', () => {
@@ -91,10 +100,10 @@ describe.each(RECORDED)('a %s run of %s', (name, commit) => {
   const recorded = (state: State) => (contents[state] ??= contentsOf(stored(state)));
 
   function run(cwd: string, args: readonly string[]): unknown {
-    const remote = name.startsWith('remote') && {
-      environment: { PATH: mockHosts(tempDirectory(), [process.execPath, bin]) },
-    };
-    const { stdout, stderr } = malachi([...args, '--json'], { cwd, ...remote });
+    const words = [...args, '--json'];
+    const { stdout, stderr } = name.startsWith('remote')
+      ? runRemotely(words, cwd)
+      : malachi(words, { cwd });
     const result: unknown = JSON.parse(stdout);
     expect(result, stderr).toMatchObject({ errors: [] });
     return result;

@@ -154,7 +154,7 @@ test('works through an ssh wrapper that accepts only -T', () => {
 });
 
 test.each(['diagnose', 'inspect'])('%s takes a URL with a port', (command) => {
-  const { run, at } = volumes();
+  const { start, at } = volumes();
   const urls = NAMES.map((name) => `ssh://root@${name}:2222${at(name)}`);
-  expect(run(command, ...urls).status).toBe(0);
+  expect(start(command, ...urls).status).toBe(0);
 });

@@ -25,6 +25,12 @@ type Arguments = {
 
 let standby: Standby | null = null;
 
+/** Runs the CLI in a reused process. Its agents run in that process too, behind the real protocol. */
+export function runInOneProcess(words: readonly string[], cwd: string): CliResult {
+  standby ??= new Standby(ENVIRONMENT);
+  return standby.run(words, cwd);
+}
+
 /** The volume of host `n1` is `v/n1`. `local.json` and `remote.json` are cluster files. */
 export class Site {
   readonly cwd = tempDirectory();
@@ -112,8 +118,7 @@ export class Site {
 
   /** Runs a command line whose words need no quoting. */
   run(line: string): CliResult {
-    standby ??= new Standby(ENVIRONMENT);
-    const result = standby.run(line.split(' '), this.cwd);
+    const result = runInOneProcess(line.split(' '), this.cwd);
     if (result.stderr.includes('internal error')) throw new Error(`${line}: ${result.stderr}`);
     return result;
   }

@@ -14,6 +14,7 @@ import { logPath, type Site } from '../gate/site.js';
 import { seal } from '../raft/volumes.js';
 import { holdOpen, installPrograms, start, withPrograms } from './running-nodes.js';
 import { ACTIVE, OLDEST, SEALED, ServingCluster } from './serving-cluster.js';
+import { IS_FULL } from '../selection.js';
 
 export const PLACES = ['local', 'remote'] as const;
 export type Place = (typeof PLACES)[number];
@@ -58,7 +59,7 @@ export class Operator {
   /** What has happened, in order, such as `stop n3`, `settle` or `refill n3`. */
   readonly events: string[] = [];
   readonly diagnoses: Diagnosis[] = [];
-  /** Runs every command and agent in a process of its own. Only those notice a failed `ssh` or a change of user. */
+  /** Runs each command and agent in a process of its own. Only those notice a failed `ssh` or a change of user. */
   usesShell = false;
   readonly #site: Site;
   readonly #place: Place;
@@ -103,13 +104,20 @@ export class Operator {
     }
   }
 
+  /** Once the operator has reached the host or gained privileges, only a full run stays in the shell. */
+  #needsShell(line: string): boolean {
+    const isRoot = this.#place === 'local' ? this.events.includes('sudo') : line.includes('--sudo');
+    const hasReached = this.events.some((event) => event.startsWith('reach'));
+    return this.usesShell && (IS_FULL || !(isRoot || hasReached));
+  }
+
   #run(line: string) {
     // That command would connect to a server.
     expect(line).not.toContain('--url');
     const files = () => this.running.map((host) => readTree(this.#site.at(`v/${host}`)));
     const before = files();
     const result =
-      PLAIN.test(line) && !this.usesShell
+      PLAIN.test(line) && !this.#needsShell(line)
         ? standby.run(line.split(' ').slice(1), this.#site.cwd)
         : withPrograms(this.#site, line);
     expect(files(), `${line} changed a running node's files`).toEqual(before);
