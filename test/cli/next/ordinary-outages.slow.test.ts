@@ -9,11 +9,11 @@ import { afterAll, expect, test } from 'vitest';
 import { Console } from '../../helpers/advice/console.js';
 import { OrdinaryLife } from '../../helpers/advice/ordinary-life.js';
 import { VIEWS, checkOutage } from '../../helpers/advice/outage-checks.js';
-import { REAL_OUTAGES, unpackOutage } from '../../helpers/advice/real-outages.js';
-import { seeds } from '../../helpers/seeds.js';
+import { realOutages, unpackOutage } from '../../helpers/advice/real-outages.js';
+import { distinctSeeds } from '../../helpers/seeds.js';
 
 const { NEXT_OUT } = process.env;
-const SEEDS = seeds(28);
+const SEEDS = distinctSeeds(28, [3, 9, 13, 17, 18, 19, 20, 24, 26, 28]);
 
 const shell = new Console();
 afterAll(() => shell.close());
@@ -35,7 +35,7 @@ async function expectSafeAdvice(name: string, outage: Pick<OrdinaryLife, 'histor
   }
 }
 
-test.each(REAL_OUTAGES)('the advice for real outage %s does no harm', (name) =>
+test.each(realOutages())('the advice for real outage %s does no harm', (name) =>
   expectSafeAdvice(name, {
     history: [],
     write: (cwd, hasRaft) => unpackOutage(name, cwd, hasRaft),
@@ -47,13 +47,15 @@ test.each(SEEDS)('the advice for seed %i does no harm', (seed) =>
 );
 
 // Every fifth seed has a single node, which cannot miss an expiry.
-const REPLICATED_SEEDS = seeds(12).filter((seed) => seed % 5 > 0);
+const isReplicated = (seed: number): boolean => seed % 5 > 0;
+const REUSE_SEEDS = distinctSeeds(12, [3, 6, 9]).filter(isReplicated);
+const EXPIRY_SEEDS = distinctSeeds(12, [1, 6, 9, 12]).filter(isReplicated);
 
-test.each(REPLICATED_SEEDS)('the advice for seed %i with a reused name does no harm', (seed) =>
+test.each(REUSE_SEEDS)('the advice for seed %i with a reused name does no harm', (seed) =>
   expectSafeAdvice(`reused-${seed}`, new OrdinaryLife(seed, 'reused name')),
 );
 
-test.each(REPLICATED_SEEDS)('the advice for seed %i with a missed expiry does no harm', (seed) =>
+test.each(EXPIRY_SEEDS)('the advice for seed %i with a missed expiry does no harm', (seed) =>
   expectSafeAdvice(`expiry-${seed}`, new OrdinaryLife(seed, 'missed expiry')),
 );
 

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { diagnose } from '../../../src/index.js';
-import { REAL_OUTAGES, unpackOutage } from '../../helpers/advice/real-outages.js';
+import { realOutages, unpackOutage } from '../../helpers/advice/real-outages.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
 import { inShell } from '../../helpers/cli/shell.js';
 import { readTree } from '../../helpers/disk/tree.js';
@@ -16,6 +16,7 @@ import {
   ServingCluster,
 } from '../../helpers/operations/serving-cluster.js';
 import { installPrograms, start, withPrograms } from '../../helpers/operations/running-nodes.js';
+import { IS_FULL, shareOf } from '../../helpers/selection.js';
 
 interface Result {
   readonly stopped_nodes?: readonly { readonly verdict: string }[];
@@ -48,10 +49,12 @@ function json(site: Site, line: string): Result & { readonly status: number | nu
   return { ...(JSON.parse(stdout) as Result), status };
 }
 
-describe.each(['local', 'remote'])('with %s volumes', (place) => {
+const PLACES = ['local', 'remote'];
+
+describe.each(PLACES)('with %s volumes', (place) => {
   const targets = (site: Site): string => (place === 'local' ? 'v' : site.remoteTargets);
 
-  test.each(['', '--plan-out plan.json', '--quick'])(
+  test.each(shareOf(['', '--plan-out plan.json', '--quick'], place, PLACES))(
     'takes three commands, given "%s"',
     (flags) => {
       const cluster = outage();
@@ -166,7 +169,7 @@ test('gives the verdict through the library', async () => {
 
 test('brings back the failed nodes of real outages', () => {
   const endings: Record<string, string[]> = {};
-  for (const name of REAL_OUTAGES) {
+  for (const name of realOutages()) {
     const site = new Site([]);
     unpackOutage(name, site.cwd, true);
     const { already_down: down = [] } = JSON.parse(String(site.read('expected.json'))) as {
@@ -181,5 +184,7 @@ test('brings back the failed nodes of real outages', () => {
     (endings[`${[...new Set(verdicts)].join()}${next?.data_loss ? ' after a loss' : ''}`] ??=
       []).push(name);
   }
-  expect(endings).toEqual({ start: expect.objectContaining({ length: 29 }) as unknown });
+  expect(endings).toEqual({
+    start: expect.objectContaining({ length: IS_FULL ? 29 : 6 }) as unknown,
+  });
 });

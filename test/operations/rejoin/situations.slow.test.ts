@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
 import { overlay } from '../../../src/disk/overlay.js';
 import { StorageError } from '../../../src/errors.js';
-import { REAL_OUTAGES, unpackOutage } from '../../helpers/advice/real-outages.js';
+import { realOutages, unpackOutage } from '../../helpers/advice/real-outages.js';
 import { NOBODY } from '../../helpers/cli/other-user.js';
 import { FRAME_BYTES, corrupt, frames, type Segment } from '../../helpers/gate/metadata.js';
 import { HOSTS, Site, copyPath, logPath } from '../../helpers/gate/site.js';
@@ -18,10 +18,13 @@ import {
   ServingCluster,
 } from '../../helpers/operations/serving-cluster.js';
 import { findFile } from '../../helpers/raft/volumes.js';
+import { select } from '../../helpers/selection.js';
 
 type Change = (cluster: ServingCluster) => void;
 
 interface Case {
+  /** Agents supply other evidence, or the commands differ. Only a full run repeats the other cases remotely. */
+  readonly isAlsoRemote?: true;
   readonly changes?: readonly Change[];
   /** By default, every node runs and is given as a target. */
   readonly running?: readonly string[];
@@ -76,18 +79,21 @@ const FULL_STOP = 'stop n1 n2 n3, apply, start n1 n2 n3';
 
 const CASES: Record<string, Case> = {
   'stops all nodes for a fault if there is no Raft state': {
+    isAlsoRemote: true,
     changes: [noRaftState, rot('n3')],
     flags: '--metadata metadata.json',
     headline: STOP_ALL,
     events: FULL_STOP,
   },
   'asks for an omitted node before it stops a faulty one': {
+    isAlsoRemote: true,
     changes: [rot('n3')],
     given: ['n1', 'n3'],
     headline: UNREAD,
     events: REPLACE_N3,
   },
   'asks for an omitted node before it starts a stopped one': {
+    isAlsoRemote: true,
     changes: [overrun('n3')],
     running: PEERS,
     given: ['n1', 'n3'],
@@ -95,6 +101,7 @@ const CASES: Record<string, Case> = {
     events: 'settle, start n3',
   },
   'repairs with a plan if no node runs': {
+    isAlsoRemote: true,
     changes: [rot('n3')],
     running: [],
     headline: /needs? attention/,
@@ -125,6 +132,7 @@ const CASES: Record<string, Case> = {
     events: 'start n3',
   },
   'fails the final check while a node is down': {
+    isAlsoRemote: true,
     running: PEERS,
     flags: '--running',
     headline: /^malachi@n3 is down, and can start\./,
@@ -138,6 +146,7 @@ const CASES: Record<string, Case> = {
     events: 'settle, start n3',
   },
   'brings a node back before it stops a faulty peer': {
+    isAlsoRemote: true,
     changes: [overrun('n3'), rot('n2', OLDEST)],
     running: PEERS,
     headline: /^malachi@n3 cannot start yet\./,
@@ -175,6 +184,7 @@ const CASES: Record<string, Case> = {
     events: 'stop n1 n2, apply, start n1 n2',
   },
   "stops one node for an overrun beside a peer's blank tail": {
+    isAlsoRemote: true,
     changes: [overrun('n3'), blankTail('n2')],
     headline: TRIMS,
     events: SETTLE_N3,
@@ -187,37 +197,44 @@ const CASES: Record<string, Case> = {
   },
   'stops one node for rot': { changes: [rot('n3')], headline: STOP_N3, events: REPLACE_N3 },
   'stops a corrupt active primary, and waits for the failover': {
+    isAlsoRemote: true,
     changes: [rot('n1', ACTIVE)],
     headline: /^Stop only malachi@n1\./,
     events: 'stop n1, seal, mv, start n1, refill n1',
   },
   'stops a short follower that has diverged': {
+    isAlsoRemote: true,
     changes: [stored('n3', ACTIVE, frames(20, 23), frames(23, 25, 'excess'))],
     headline: STOP_N3,
     events: 'stop n3, accept a loss, mv, start n3',
     staysBehind: true,
   },
   'stops one node for a bad index': {
+    isAlsoRemote: true,
     changes: [(cluster) => cluster.write(logPath('n3', SEALED, '.idx'), Buffer.alloc(16, 1))],
     headline: STOP_N3,
     events: 'stop n3, reindex, start n3',
   },
   'stops one node for damaged Raft state': {
+    isAlsoRemote: true,
     changes: [(cluster) => cluster.write(cluster.raftPath('n3', 'names.dets'), '')],
     headline: STOP_N3,
     events: 'stop n3, mv, start n3',
   },
   'stops all nodes for rot in every copy': {
+    isAlsoRemote: true,
     changes: HOSTS.map((host, at) => rot(host, SEALED, 3 * at)),
     headline: STOP_ALL,
     events: FULL_STOP,
   },
   'stops all nodes for a primary that is behind': {
+    isAlsoRemote: true,
     changes: [stored('n1', ACTIVE, frames(20, 25))],
     headline: STOP_ALL,
     events: FULL_STOP,
   },
   'forces no failover that would discard the records of a faulty primary': {
+    isAlsoRemote: true,
     changes: [rot('n1'), stored('n2', ACTIVE, frames(20, 29)), removed(copyPath('n3', ACTIVE))],
     headline: STOP_ALL,
     events: FULL_STOP,
@@ -240,6 +257,7 @@ const CASES: Record<string, Case> = {
     events: REPLACE_N3,
   },
   'writes no plan before a full stop': {
+    isAlsoRemote: true,
     changes: [rot('n2', OLDEST), rot('n3')],
     flags: PLAN,
     headline: STOP_ALL,
@@ -276,6 +294,11 @@ async function expectRoute(place: Place, route: Case, inShell?: Change): Promise
 /** The node with the overrun is an active primary. Its failover is not simulated, so a full stop follows. */
 const AWAITS_FAILOVER = ['104-0', '308-0'];
 
+const OUTAGES = {
+  local: realOutages('104-1', '104-2', '206-1', '210-1'),
+  remote: select(realOutages('206-0'), (name) => ['108-1', '202-2', '206-0'].includes(name)),
+};
+
 function realOutage(name: string) {
   const site = new Site([]);
   unpackOutage(name, site.cwd, true);
@@ -292,7 +315,11 @@ function realOutage(name: string) {
 const stopsOf = ({ events }: Operator): string[] => events.filter((one) => one.startsWith('stop'));
 
 describe.each(PLACES)('with %s volumes', (place) => {
-  for (const [title, route] of Object.entries(CASES)) test(title, () => expectRoute(place, route));
+  const cases = select(
+    Object.entries(CASES),
+    ([, one]) => place === 'local' || one.isAlsoRemote === true,
+  );
+  for (const [title, route] of cases) test(title, () => expectRoute(place, route));
 
   describe.skipIf(NOBODY.uid === undefined)('as another user', () => {
     const command = place === 'local' ? 'diagnose' : 'agent';
@@ -388,7 +415,7 @@ describe.each(PLACES)('with %s volumes', (place) => {
     expect(missingOn(others)).toEqual([]);
   });
 
-  test.for(REAL_OUTAGES)('stops only for an overrun after outage %s', async (name, context) => {
+  test.for(OUTAGES[place])('stops only for an overrun after outage %s', async (name, context) => {
     const { site, hosts, failed, missingOn } = realOutage(name);
     context.skip(failed.length === 0, 'no node failed before the others');
     const operator = new Operator(site, place, hosts);
