@@ -10,6 +10,7 @@ import { NODES, outage, type Outage } from '../helpers/remote/outage.js';
 import { powerCut } from '../helpers/remote/power-cut.js';
 import { readTree } from '../helpers/disk/tree.js';
 import { unpackVolumes } from '../helpers/raft/real-volumes.js';
+import { shareOf } from '../helpers/selection.js';
 
 const ext4 = (size: string, reservePercent: number): string =>
   `truncate -s ${size} image && mkfs.ext4 -q -b 4096 -m ${reservePercent} image && mount -o loop image v`;
@@ -73,7 +74,7 @@ const COMMANDS = [
 ] as const;
 
 describe.each(Object.entries(MOUNTS))('%s', (_, mount) => {
-  test.for(COMMANDS)(
+  test.for(shareOf(COMMANDS, mount, Object.values(MOUNTS)))(
     '%s succeeds with the bytes that it asks for',
     async ([, make, earlier, command], context) => {
       const { malachi, logs, fill, free } = await mounted(context, mount, make());

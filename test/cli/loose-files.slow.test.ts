@@ -5,19 +5,20 @@ import { logName } from '../helpers/clusters/log-files.js';
 import { damagedSite, LOG, SEALED } from '../helpers/gate/hazards.js';
 import { corrupt, frames } from '../helpers/gate/metadata.js';
 import { logPath, METADATA, type Site } from '../helpers/gate/site.js';
+import { withVariants } from '../helpers/selection.js';
 
 const FORMAT = 'v/n1/log/malachi.format';
 const LEVELS = ['v', 'v/n1', 'v/n1/ra', 'v/n1/log', 'v/saved'];
+/** These can make a directory look like a copy or a log directory, so they are saved at every level. */
+const MARKS = [logName(0), 'malachi.format'];
 const NAMES = [
-  logName(0),
   logName(0, '.log.bak'),
   logName(0, '.idx'),
-  logName(0, '.idx.bak'),
-  'run.log',
-  'SEALED',
-  'malachi.format',
-  'orders-r0-s7',
   'names.dets',
+  'run.log',
+  logName(0, '.idx.bak'),
+  'SEALED',
+  'orders-r0-s7',
 ];
 
 /** The copy on n1 is corrupt, overrun and sealed, and has a bad index. */
@@ -54,7 +55,8 @@ function commandsOf(site: Site): [line: string, finding: RegExp][] {
 }
 
 const paths = [
-  ...LEVELS.flatMap((level) => NAMES.map((name) => `${level}/${name}`)),
+  ...LEVELS.flatMap((level) => MARKS.map((name) => `${level}/${name}`)),
+  ...withVariants(NAMES, LEVELS).map(([name, level]) => `${level}/${name}`),
   ...['v', 'v/n1'].map((level) => `${level}/orders-r0-s0/${logName(0)}`),
   ...[logName(0, '.log.bak'), logName(0, '.idx.bak'), 'malachi.format'].map(
     (name) => `${dirname(LOG)}/${name}`,

@@ -8,40 +8,38 @@ import type { Fault } from '../helpers/disk/faulty-disk.js';
 import { readTree } from '../helpers/disk/tree.js';
 import { damagedHost } from '../helpers/remote/damaged-host.js';
 import { powerCut } from '../helpers/remote/power-cut.js';
+import { withVariants } from '../helpers/selection.js';
 
 /** A write is interrupted halfway. Any other change does not begin. */
 const CRASH: Fault = { kind: 'crash', when: 'halfway' };
 
-describe.each(['process killed', 'unsynced writes lost', 'unsynced truncations lost'] as const)(
-  '%s',
-  (name) => {
-    const loss = LOSSES[name] ?? undefined;
+const MODELS = ['process killed', 'unsynced writes lost', 'unsynced truncations lost'] as const;
+/** An interrupted apply is either resumed or undone. */
+const APPLY_CASES = withVariants(MODELS, ['apply', 'undo'] as const);
 
-    test.each([
-      ['apply', 'apply'],
-      ['apply', 'undo'],
-      ['undo', 'undo'],
-    ] as const)(
-      'during %s keeps every old record, and %s then completes',
-      async (first, second) => {
-        const cluster = powerCut();
-        const { run, fail, repaired, root, volume } = await damagedHost(cluster);
-        const before = readTree(root);
-        const oldRecords = cluster.segments.map(({ truth }) => Buffer.concat(truth.slice(0, 5)));
-        if (first === 'undo') await run('apply');
-        const crashAt = (nth: number) => fail(first, CRASH, nth, loss);
-        const changes = await forEachCrashState({ volume, crashAt }, async (nth) => {
-          for (const [range, bytes] of oldRecords.entries()) {
-            const log = readFileSync(join(cluster.copy(1, range), logName(0)));
-            expect(log.subarray(0, bytes.length), `change ${nth}`).toEqual(bytes);
-          }
-          await run(second);
-          expect(readTree(root), `change ${nth}`).toEqual(second === 'apply' ? repaired : before);
-          // The recovered volume must also accept the opposite run.
-          if (first === second) await run(first === 'apply' ? 'undo' : 'apply');
-        });
-        expect(changes).toBeGreaterThan(30);
-      },
-    );
-  },
-);
+describe.each(MODELS)('%s', (name) => {
+  const loss = LOSSES[name] ?? undefined;
+
+  test.each([
+    ...APPLY_CASES.filter(([model]) => model === name).map(([, next]) => ['apply', next] as const),
+    ['undo', 'undo'],
+  ] as const)('during %s keeps every old record, and %s then completes', async (first, second) => {
+    const cluster = powerCut();
+    const { run, fail, repaired, root, volume } = await damagedHost(cluster);
+    const before = readTree(root);
+    const oldRecords = cluster.segments.map(({ truth }) => Buffer.concat(truth.slice(0, 5)));
+    if (first === 'undo') await run('apply');
+    const crashAt = (nth: number) => fail(first, CRASH, nth, loss);
+    const changes = await forEachCrashState({ volume, crashAt }, async (nth) => {
+      for (const [range, bytes] of oldRecords.entries()) {
+        const log = readFileSync(join(cluster.copy(1, range), logName(0)));
+        expect(log.subarray(0, bytes.length), `change ${nth}`).toEqual(bytes);
+      }
+      await run(second);
+      expect(readTree(root), `change ${nth}`).toEqual(second === 'apply' ? repaired : before);
+      // The recovered volume must also accept the opposite run.
+      if (first === second) await run(first === 'apply' ? 'undo' : 'apply');
+    });
+    expect(changes).toBeGreaterThan(30);
+  });
+});

@@ -12,6 +12,7 @@ import { readTree } from '../helpers/disk/tree.js';
 import { N1, N2, N3, pathsBelow } from '../helpers/raft/real-volumes.js';
 import { remoteVolumes } from '../helpers/raft/rebuild.js';
 import { quietDisk } from '../helpers/remote/memory-hosts.js';
+import { shareOf } from '../helpers/selection.js';
 
 /** `read` affects the first sector, `open` the whole file, and `stat` even its size. */
 type Failure = 'read' | 'open' | 'stat';
@@ -69,53 +70,58 @@ const refusal = (code: string, text: string) => ({
   errors: [{ code, message: expect.stringContaining(text) as string }],
 });
 
-describe.each(['local', 'remote'])('on %s volumes', (route) => {
-  describe.each(['read', 'open'] as const)('a file that fails to %s', (failure) => {
-    test('is replaced from the other replicas if it is a segment', async () => {
-      const { hosts, plan, run, log, fail } = cluster(route);
-      fail(log('n2'), failure);
-      await plan();
-      expect(schemaViolations(readFileSync(hosts.planPath, 'utf8'))).toEqual([]);
-      expect(await run('apply')).toMatchObject(HEALTHY);
-      expect(readFileSync(log('n2'))).toEqual(readFileSync(log('n1')));
-      expect((await run('undo')).errors).toEqual([]);
-    });
+const ROUTES = ['local', 'remote'];
 
-    test('is reported with its host and range if a plan copies from it, and a new plan succeeds', async () => {
-      const { plan, run, log, fail } = cluster(route);
-      const [source, missing] = [log('n1'), log('n3')];
-      rmSync(dirname(missing), { recursive: true });
-      await plan();
-      fail(source, failure);
-      expect(await run('apply')).toMatchObject({
-        ...refusal('ESOURCE', `cannot copy from ${N1}: ${source}: cannot read bytes 0-`),
-        next: [{ command: expect.stringMatching(/diagnose .*--plan-out/) as string }],
-      });
-      await plan();
-      expect(await run('apply')).toMatchObject(HEALTHY);
-      for (const path of [source, missing])
-        expect(readFileSync(path)).toEqual(readFileSync(log('n2')));
-    });
-
-    test.each([/\.wal$/, /names\.dets$/, /config$/])(
-      'is rebuilt if it is the Raft file %s, and the undo accepts the backup when it reads again',
-      async (pattern) => {
-        const { hosts, plan, run, raft, raftFile, fail, recover } = cluster(route);
-        const [original, path] = [raft(), raftFile(pattern)];
-        fail(path, failure);
-        await plan(REBUILD);
-        const traffic = Buffer.concat(hosts.exchanges.flatMap(({ received }) => received));
-        expect(traffic.includes(Buffer.alloc(64, FILLER))).toBe(false);
-        expect(hosts.notes.join()).toMatch(RegExp(`${N2}: cannot read bytes 0-\\d+ of ${path}`));
+describe.each(ROUTES)('on %s volumes', (route) => {
+  describe.each(shareOf(['open', 'read'] as const, route, ROUTES))(
+    'a file that fails to %s',
+    (failure) => {
+      test('is replaced from the other replicas if it is a segment', async () => {
+        const { hosts, plan, run, log, fail } = cluster(route);
+        fail(log('n2'), failure);
+        await plan();
         expect(schemaViolations(readFileSync(hosts.planPath, 'utf8'))).toEqual([]);
         expect(await run('apply')).toMatchObject(HEALTHY);
-        recover();
+        expect(readFileSync(log('n2'))).toEqual(readFileSync(log('n1')));
         expect((await run('undo')).errors).toEqual([]);
-        expect(raft()).toEqual(original);
-        expect((await run('undo')).errors).toEqual([]);
-      },
-    );
-  });
+      });
+
+      test('is reported with its host and range if a plan copies from it, and a new plan succeeds', async () => {
+        const { plan, run, log, fail } = cluster(route);
+        const [source, missing] = [log('n1'), log('n3')];
+        rmSync(dirname(missing), { recursive: true });
+        await plan();
+        fail(source, failure);
+        expect(await run('apply')).toMatchObject({
+          ...refusal('ESOURCE', `cannot copy from ${N1}: ${source}: cannot read bytes 0-`),
+          next: [{ command: expect.stringMatching(/diagnose .*--plan-out/) as string }],
+        });
+        await plan();
+        expect(await run('apply')).toMatchObject(HEALTHY);
+        for (const path of [source, missing])
+          expect(readFileSync(path)).toEqual(readFileSync(log('n2')));
+      });
+
+      test.each([/\.wal$/, /names\.dets$/, /config$/])(
+        'is rebuilt if it is the Raft file %s, and the undo accepts the backup when it reads again',
+        async (pattern) => {
+          const { hosts, plan, run, raft, raftFile, fail, recover } = cluster(route);
+          const [original, path] = [raft(), raftFile(pattern)];
+          fail(path, failure);
+          await plan(REBUILD);
+          const traffic = Buffer.concat(hosts.exchanges.flatMap(({ received }) => received));
+          expect(traffic.includes(Buffer.alloc(64, FILLER))).toBe(false);
+          expect(hosts.notes.join()).toMatch(RegExp(`${N2}: cannot read bytes 0-\\d+ of ${path}`));
+          expect(schemaViolations(readFileSync(hosts.planPath, 'utf8'))).toEqual([]);
+          expect(await run('apply')).toMatchObject(HEALTHY);
+          recover();
+          expect((await run('undo')).errors).toEqual([]);
+          expect(raft()).toEqual(original);
+          expect((await run('undo')).errors).toEqual([]);
+        },
+      );
+    },
+  );
 
   test('a rebuild is stale if the sector reads again before it is applied', async () => {
     const { plan, run, raftFile, fail, recover } = cluster(route);

@@ -10,16 +10,16 @@ import {
   unassignReplicas,
   type FaultyCluster,
 } from '../helpers/clusters/faulty-cluster.js';
-import { MISHAPS, type MishapName } from '../helpers/clusters/mishaps.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
-import { clusterAfter, type FaultScenario } from '../helpers/operations/both-ways.js';
+import { clusterAfter } from '../helpers/operations/both-ways.js';
+import { SINGLE_FAULTS } from '../helpers/operations/single-faults.js';
 import { randomFrom } from '../helpers/records/random.js';
 import { hostsOf } from '../helpers/remote/memory-hosts.js';
 import { commandArgv } from '../../src/policy/common/command-call.js';
 import { usesPlan } from '../../src/output/diagnosis/plan-steps.js';
-import { FIRST_SEED, seedCount } from '../helpers/seeds.js';
+import { distinctSeeds, seeds } from '../helpers/seeds.js';
 
-const CLUSTERS = seedCount(10);
+const CLUSTERS = 10;
 const MAX_ROUNDS = 4;
 
 /** Runs the printed commands that change copies. Accepts the first choice of each step. */
@@ -91,18 +91,12 @@ async function expectSameAsLocal(make: () => FaultyCluster, stagingBytes = 2 ** 
   expect(hosts.volumes()).toEqual(original);
 }
 
-const SCENARIOS = (Object.keys(MISHAPS) as MishapName[]).flatMap((name) =>
-  (['sealed', 'active'] as const).flatMap((state) =>
-    ['n1', 'n1 n2 n3'].map((nodes): FaultScenario => [state, [name, nodes]]),
-  ),
-);
-
-test.each(SCENARIOS.map((scenario) => [scenario.join('; '), scenario] as const))(
+test.each(SINGLE_FAULTS.map((scenario) => [scenario.join('; '), scenario] as const))(
   'apply equals a local repair, and undo equals the original: %s',
   (_, scenario) => expectSameAsLocal(() => clusterAfter(scenario)),
 );
 
-test.each(Array.from({ length: CLUSTERS }, (_, index) => FIRST_SEED + index))(
+test.each(seeds(CLUSTERS))(
   'apply equals a local repair, and undo equals the original: random cluster %i',
   (seed) =>
     expectSameAsLocal(
@@ -118,7 +112,7 @@ test.each(Array.from({ length: CLUSTERS }, (_, index) => FIRST_SEED + index))(
     ),
 );
 
-test.each(Array.from({ length: CLUSTERS }, (_, index) => FIRST_SEED + index))(
+test.each(distinctSeeds(CLUSTERS, [1, 3, 8]))(
   'undoes successive plans newest first: random cluster %i',
   async (seed) => {
     const random = randomFrom(seed);

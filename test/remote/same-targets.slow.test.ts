@@ -24,7 +24,7 @@ import { intactVolumes } from '../helpers/raft/rebuild.js';
 import { MemoryHosts } from '../helpers/remote/memory-hosts.js';
 import { flatStep } from '../../src/output/diagnosis/step-document.js';
 import { FIRST_SEED, seedCount } from '../helpers/seeds.js';
-import { withPairs } from '../helpers/disk/directory-pairs.js';
+import { withEitherPair } from '../helpers/disk/directory-pairs.js';
 
 const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
 
@@ -119,7 +119,7 @@ const layouts = fc.record({
 });
 const numRuns = seedCount(80);
 
-test.each(withPairs(fc.sample(layouts, { seed: FIRST_SEED, numRuns })))(
+test.each(withEitherPair(fc.sample(layouts, { seed: FIRST_SEED, numRuns })))(
   '%j with %s',
   async ({ cluster, form, changes }, _, pair) => {
     const root = CLUSTERS[cluster]();

@@ -1,4 +1,4 @@
-/* `diagnose`, `plan-overrun` and `settle` on every state of an active segment with 1 to 5 replicas. */
+/* `diagnose`, `plan-overrun` and `settle` on the states of an active segment with 1 to 5 replicas. */
 import { expect, test } from 'vitest';
 import {
   isFenced,
@@ -8,6 +8,7 @@ import {
 } from '../../helpers/clusters/replica-states.js';
 import { frames, nodeOf, type Segment } from '../../helpers/gate/metadata.js';
 import { copyPath, logPath, METADATA, Site } from '../../helpers/gate/site.js';
+import { select } from '../../helpers/selection.js';
 
 const OLDER: Segment = { seq: 0, start: 0, length: 10 };
 const ACTIVE: Segment = { seq: 1, start: 10, length: null };
@@ -41,29 +42,36 @@ function siteWith(states: readonly ReplicaState[]): Site {
   return site;
 }
 
-test.each(STATES.map((states) => [states]))('all follow the server for %j', (states) => {
-  const site = siteWith(states);
-  const run = (command: string) => {
-    const { status, stdout } = site.run(`${command} ${METADATA} v --json`);
-    const result = JSON.parse(stdout) as Result;
-    const { segments = [], orphaned_fences: orphans = [] } = result;
-    const isOrphaned =
-      (typeof orphans === 'number' ? orphans : orphans.length) > 0 ||
-      segments.some(({ copies }) => copies.some((copy) => copy.orphaned_fence));
-    const isBlocked = [result, ...segments].some((one) => one.fenced_followers);
-    // Records beyond the fences may be an overrun, so they put the snapshot in doubt.
-    const isDoubted = result.errors.some(({ code }) => code === 'EMETADATA');
-    if (command.startsWith('settle')) expect(status).toBe(isOrphaned || isDoubted ? 1 : 0);
-    else if (isOrphaned || isBlocked) expect(status).toBe(1);
-    return { isOrphaned, isBlocked };
-  };
-  const outlook = serverOutlook(states);
-  const expected = { isOrphaned: outlook === 'finishes_seal', isBlocked: outlook === 'blocked' };
-  const without = states.flatMap((state, at) =>
-    state === 'lost' ? ` --without ${nodeOf(`n${at + 1}`)}` : [],
-  );
-  expect(run(`diagnose${without.join('')}`)).toEqual(expected);
-  // Only diagnose can be told that a node is lost.
-  expect(run('plan-overrun')).toEqual(without.length > 0 ? run('diagnose') : expected);
-  expect(run('settle --partial')).toEqual(run('plan-overrun'));
-});
+/** More followers only change the quorum, which counts an empty copy like any other. */
+const isDistinct = (states: readonly ReplicaState[]): boolean =>
+  states.length <= 3 || !states.some((state) => state.endsWith('empty'));
+
+test.each(select(STATES, isDistinct).map((states) => [states]))(
+  'all follow the server for %j',
+  (states) => {
+    const site = siteWith(states);
+    const run = (command: string) => {
+      const { status, stdout } = site.run(`${command} ${METADATA} v --json`);
+      const result = JSON.parse(stdout) as Result;
+      const { segments = [], orphaned_fences: orphans = [] } = result;
+      const isOrphaned =
+        (typeof orphans === 'number' ? orphans : orphans.length) > 0 ||
+        segments.some(({ copies }) => copies.some((copy) => copy.orphaned_fence));
+      const isBlocked = [result, ...segments].some((one) => one.fenced_followers);
+      // Records beyond the fences may be an overrun, so they put the snapshot in doubt.
+      const isDoubted = result.errors.some(({ code }) => code === 'EMETADATA');
+      if (command.startsWith('settle')) expect(status).toBe(isOrphaned || isDoubted ? 1 : 0);
+      else if (isOrphaned || isBlocked) expect(status).toBe(1);
+      return { isOrphaned, isBlocked };
+    };
+    const outlook = serverOutlook(states);
+    const expected = { isOrphaned: outlook === 'finishes_seal', isBlocked: outlook === 'blocked' };
+    const without = states.flatMap((state, at) =>
+      state === 'lost' ? ` --without ${nodeOf(`n${at + 1}`)}` : [],
+    );
+    expect(run(`diagnose${without.join('')}`)).toEqual(expected);
+    // Only diagnose can be told that a node is lost.
+    expect(run('plan-overrun')).toEqual(without.length > 0 ? run('diagnose') : expected);
+    expect(run('settle --partial')).toEqual(run('plan-overrun'));
+  },
+);

@@ -3,9 +3,10 @@ import { execSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { unpackOutage } from '../../helpers/advice/real-outages.js';
-import { withPairs } from '../../helpers/disk/directory-pairs.js';
+import { PAIRS, withPairs } from '../../helpers/disk/directory-pairs.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { Site } from '../../helpers/gate/site.js';
+import { shareOf } from '../../helpers/selection.js';
 
 const HOSTS = ['n1', 'n2', 'n3'];
 
@@ -31,28 +32,35 @@ function repair(site: Site, targets: string, option: string): void {
 }
 
 describe.each(withPairs(['local', 'remote']))('%s volumes with %s', (access, _, pair) => {
-  test.each([
+  // Each loss occurs with both pairs: with one locally, and with the other remotely.
+  const pairs = access === 'local' ? PAIRS : PAIRS.toReversed();
+  const losses: [script: string, option: string][] = [
     ['rm -r v/n3/ra', '--rebuild-raft'],
     ['rm -r v/n3/log', '--rebuild-raft'],
     ['rm -r v/n3/*', '--rebuild-raft'],
     ['find v/n3 -type f -delete', '--rebuild-raft'],
     ['rm -r v/*/ra', '--salvage-raft'],
-  ])('keep their names after %s, and the plan can be undone', (script, option) => {
-    const site = healthyCluster();
-    pair.renameIn(site.at('v'));
-    execSync(pair.named(script), { cwd: site.cwd });
-    const targets =
-      access === 'local' ? 'v' : HOSTS.map((host) => `${host}:${site.at(`v/${host}`)}`).join(' ');
-    const names = () =>
-      readdirSync(site.at('v/n3')).filter((name) => name !== 'malachi-quarantine');
-    const before = names();
-    expect(site.run(`diagnose ${targets}`).stdout).toContain(option);
-    repair(site, targets, option);
-    expect(names()).toEqual([pair.log, pair.ra]);
-    expect(site.run(`diagnose ${targets}`).status).toBe(0);
-    expect(site.run(`restore plan.json ${targets} --apply --yes`).status).toBe(0);
-    expect(names()).toEqual(before);
-  });
+  ];
+
+  test.each(shareOf(losses, pair, pairs))(
+    'keep their names after %s, and the plan can be undone',
+    (script, option) => {
+      const site = healthyCluster();
+      pair.renameIn(site.at('v'));
+      execSync(pair.named(script), { cwd: site.cwd });
+      const targets =
+        access === 'local' ? 'v' : HOSTS.map((host) => `${host}:${site.at(`v/${host}`)}`).join(' ');
+      const names = () =>
+        readdirSync(site.at('v/n3')).filter((name) => name !== 'malachi-quarantine');
+      const before = names();
+      expect(site.run(`diagnose ${targets}`).stdout).toContain(option);
+      repair(site, targets, option);
+      expect(names()).toEqual([pair.log, pair.ra]);
+      expect(site.run(`diagnose ${targets}`).status).toBe(0);
+      expect(site.run(`restore plan.json ${targets} --apply --yes`).status).toBe(0);
+      expect(names()).toEqual(before);
+    },
+  );
 });
 
 test('leaves the default directories alone if both pairs have data', () => {

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { Log } from '../../../src/store/log/log.js';
 import { frames, type MadeCopy } from '../../helpers/clusters/copies.js';
@@ -12,6 +12,7 @@ import {
   repairScenarioCopy,
 } from '../../helpers/operations/repair-scenarios.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
+import { withVariants } from '../../helpers/selection.js';
 
 /** Simulates a node that starts after a killed run, backfills missing records and stops. */
 function runNode({ directory }: MadeCopy, end: number, more: number): void {
@@ -30,26 +31,26 @@ function runNode({ directory }: MadeCopy, end: number, more: number): void {
   log.close();
 }
 
-describe.each(Object.entries(REPAIR_SCENARIOS))('%s', (_, scenario) => {
-  test.each([1, 100])(
-    'finishes on a rerun after any crash and a backfill of up to %i records',
-    (more) => {
-      let startedBefore = 0;
-      forEachCrash<MadeCopy>({
-        prepare: () => makeBroken(tempDirectory(), scenario),
-        root: ({ root }) => root,
-        losses: ['process killed', 'unsynced lost'],
-        work: (disk, copy) => repairScenarioCopy(disk, copy, scenario),
-        check: (copy, where) => {
-          runNode(copy, scenario.end, more);
-          const { begun } = repairScenarioCopy(nodeDisk, copy, scenario);
-          if (begun) startedBefore++;
-          const logs = Buffer.concat([...logsOf(copy).values()]);
-          expect(logs.equals(frames(0, scenario.end)), where).toBe(true);
-          expect(repairScenarioCopy(nodeDisk, copy, scenario).entry).toBe(null);
-        },
-      });
-      expect(startedBefore).toBeGreaterThan(0);
-    },
-  );
-});
+const CASES = withVariants(Object.entries(REPAIR_SCENARIOS), [1, 100]);
+
+test.each(CASES.map(([[name, scenario], more]) => [name, more, scenario] as const))(
+  '%s: finishes on a rerun after any crash and a backfill of up to %i records',
+  (_, more, scenario) => {
+    let startedBefore = 0;
+    forEachCrash<MadeCopy>({
+      prepare: () => makeBroken(tempDirectory(), scenario),
+      root: ({ root }) => root,
+      losses: ['process killed', 'unsynced lost'],
+      work: (disk, copy) => repairScenarioCopy(disk, copy, scenario),
+      check: (copy, where) => {
+        runNode(copy, scenario.end, more);
+        const { begun } = repairScenarioCopy(nodeDisk, copy, scenario);
+        if (begun) startedBefore++;
+        const logs = Buffer.concat([...logsOf(copy).values()]);
+        expect(logs.equals(frames(0, scenario.end)), where).toBe(true);
+        expect(repairScenarioCopy(nodeDisk, copy, scenario).entry).toBe(null);
+      },
+    });
+    expect(startedBefore).toBeGreaterThan(0);
+  },
+);

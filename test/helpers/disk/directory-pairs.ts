@@ -1,6 +1,7 @@
 /* Runs a test that is written for `log/` and `ra/` with the server's default names too. */
 import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
+import { withVariants } from '../selection.js';
 
 export interface Pair {
   readonly log: string;
@@ -27,4 +28,9 @@ export const PAIRS = ['', 'malachi_'].map((prefix): Pair => ({
 /** Each case with each pair. */
 export function withPairs<T>(cases: readonly T[]): [T, string, Pair][] {
   return PAIRS.flatMap((pair) => cases.map((item): [T, string, Pair] => [item, pair.log, pair]));
+}
+
+/** Like `withPairs`, but in the default run the cases alternate between the pairs. */
+export function withEitherPair<T>(cases: readonly T[]): [T, string, Pair][] {
+  return withVariants(cases, PAIRS).map(([item, pair]) => [item, pair.log, pair]);
 }

@@ -24,6 +24,7 @@ import {
   type MishapName,
 } from '../../helpers/clusters/mishaps.js';
 import { isQuarantined } from '../../helpers/ledger/ledger.js';
+import { SINGLE_FAULTS } from '../../helpers/operations/single-faults.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import { commandArgv } from '../../../src/policy/common/command-call.js';
 import { FIRST_SEED, seedCount } from '../../helpers/seeds.js';
@@ -115,9 +116,7 @@ const STORIES: FaultScenario[] = [
     ['a linked file', 'n3'],
     ['a blank tail in the last file', 'n1 n2'],
   ],
-  ...NAMES.flatMap((name) =>
-    STATES.flatMap((state) => ['n1', ALL].map((nodes): FaultScenario => [state, [name, nodes]])),
-  ),
+  ...SINGLE_FAULTS,
   ...Array.from({ length: CLUSTERS }, (_, n) => randomStory(FIRST_SEED + n)),
 ];
 

@@ -5,6 +5,7 @@ import { encodeFrame } from '../../../src/index.js';
 import { ACCESSES, ACTIVE, ServingCluster } from '../../helpers/operations/serving-cluster.js';
 import { seal } from '../../helpers/raft/volumes.js';
 import { randomFrom } from '../../helpers/records/random.js';
+import { distinctSeeds } from '../../helpers/seeds.js';
 
 const frameAt = (at: number, size: number, fill = 1): Uint8Array =>
   encodeFrame({
@@ -15,7 +16,7 @@ const frameAt = (at: number, size: number, fill = 1): Uint8Array =>
     headers: [],
   });
 
-test.each(Array.from({ length: 100 }, (_, seed) => seed + 1))(
+test.each(distinctSeeds(100, [1, 2, 3, 7, 13, 14, 15, 18, 24, 49, 51, 56, 62, 86]))(
   'judges the copy of seed %i',
   async (seed) => {
     const random = randomFrom(seed);

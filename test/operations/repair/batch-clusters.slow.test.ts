@@ -15,16 +15,20 @@ import { batchOffsets, batches, isPlaceholder, logPaths } from '../../helpers/le
 import { checkSeed, isListed } from '../../helpers/ledger/ledger.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import { readableFrames } from '../../helpers/operations/repairing.js';
-import { FIRST_SEED, seedCount } from '../../helpers/seeds.js';
+import { distinctSeeds, seedCount, seeds } from '../../helpers/seeds.js';
 
-const CLUSTERS = seedCount(30);
+const CLUSTERS = 30;
 
-const VARIANTS = { corruption: CLUSTERS, 'added faults': CLUSTERS, reconstruction: CLUSTERS / 3 };
+const VARIANTS = {
+  corruption: distinctSeeds(CLUSTERS, [1, 2, 3, 8, 17, 19, 20, 21, 29]),
+  'added faults': distinctSeeds(CLUSTERS, [2, 11, 14, 15]),
+  reconstruction: seeds(CLUSTERS).slice(0, seedCount(CLUSTERS) / 3),
+};
 /** Regression seeds: a misdirected write can add foreign records or hide intact records. */
 const MISDIRECTED = [43000049, 43000100, 43000149, 43000178, 43000200, 43000432, 43001168];
 const CASES = [
-  ...Object.entries(VARIANTS).flatMap(([variant, length]) =>
-    Array.from({ length }, (_, n) => [variant, FIRST_SEED + n] as const),
+  ...Object.entries(VARIANTS).flatMap(([variant, own]) =>
+    own.map((seed) => [variant, seed] as const),
   ),
   ...MISDIRECTED.map((seed) => ['added faults', seed] as const),
 ];

@@ -24,6 +24,7 @@ import {
   captureBaseline,
 } from '../../helpers/records/sidecar-consistency.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
+import { select } from '../../helpers/selection.js';
 
 function run(
   disk: Disk,
@@ -139,7 +140,8 @@ it.each<[string, string | null]>([
     rmSync(place, { recursive: true, force: true });
     cpSync(original, place, { recursive: true });
   };
-  for (const first of ['kept', null]) {
+  // A first run without a quarantine leaves no backup for the rerun to find or miss.
+  for (const first of select(['kept', null], (one) => one === 'kept' || next === null)) {
     reset();
     const counting = new FaultyDisk();
     expect((await run(counting, place, true, first)).summary.mended).toBe(2);

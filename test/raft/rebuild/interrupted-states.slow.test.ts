@@ -7,6 +7,7 @@ import { follow, runInProcess } from '../../helpers/cli/in-process.js';
 import { CrashError, FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { pathsBelow, remove, unpackVolumes } from '../../helpers/raft/real-volumes.js';
+import { IS_FULL } from '../../helpers/selection.js';
 
 const RENAMES = ['a', 'b', 'c'].flatMap((host, at) => [
   '--rename-node',
@@ -50,6 +51,13 @@ const EVENTS: Record<string, (work: string) => boolean> = {
     return directory !== undefined;
   },
 };
+
+/** Every event, beginning with another one for each of four consecutive states. */
+function eventsFrom(state: number) {
+  const events = Object.entries(EVENTS);
+  const first = state % events.length;
+  return [...events.slice(first), ...events.slice(0, first)];
+}
 
 /** The lock of a dead process would be taken over. This process is still alive. */
 function removeLocks(directory: string): void {
@@ -144,8 +152,8 @@ test.each(Object.keys(PLANS) as (keyof typeof PLANS)[])(
     const applying = await outage.crashStates('apply', 'planned');
     const undoing = await outage.crashStates('restore', 'apply-done');
     expect(Math.min(applying.length, undoing.length)).toBeGreaterThan(2);
-    for (const state of [...applying, ...undoing])
-      for (const [event, happen] of Object.entries(EVENTS)) {
+    for (const [at, state] of [...applying, ...undoing].entries())
+      for (const [event, happen] of eventsFrom(at)) {
         // The other events treat both directions alike.
         if (undoing.includes(state) && event !== 'nothing') continue;
         outage.load(state);
@@ -174,6 +182,8 @@ test.each(Object.keys(PLANS) as (keyof typeof PLANS)[])(
         ).toEqual([]);
         for (const volume of readdirSync(outage.volumes))
           expect(existsSync(join(outage.volumes, volume, 'ra')), where).toBe(true);
+        // Each of these nodes repeats the states of a single renamed node, so one event per state is enough.
+        if (!IS_FULL && name === 'a renaming of three nodes') break;
       }
   },
 );

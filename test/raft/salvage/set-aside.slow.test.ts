@@ -6,16 +6,18 @@ import { Console } from '../../helpers/advice/console.js';
 import { followNext } from '../../helpers/advice/follow.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { pathsBelow, realVolumes } from '../../helpers/raft/real-volumes.js';
+import { withVariants } from '../../helpers/selection.js';
 
 const shell = new Console();
 afterAll(() => shell.close());
 
-const ROUTES = [
-  ['single-ra', 'v'],
-  ['single-ra', 'n1:v/n1'],
-  ['no-raft-split-merged', 'v'],
-  ['no-raft-split-merged', 'n1:v/n1 n2:v/n2 n3:v/n3'],
-] as const;
+const REMOTE_TARGETS = {
+  'single-ra': 'n1:v/n1',
+  'no-raft-split-merged': 'n1:v/n1 n2:v/n2 n3:v/n3',
+};
+const ROUTES = withVariants(Object.entries(REMOTE_TARGETS), ['local', 'remote']).map(
+  ([[name, targets], place]) => [name, place === 'local' ? 'v' : targets] as const,
+);
 
 test.each(ROUTES)('sets aside the topics whose keys fit no history (%s, %s)', (name, targets) => {
   const { cwd, root } = realVolumes(name);

@@ -17,6 +17,7 @@ import {
   type ShownDiagnosis,
 } from '../../helpers/raft/real-volumes.js';
 import { VOLUMES, nodeName } from '../../helpers/raft/volumes.js';
+import { shareOf } from '../../helpers/selection.js';
 
 function clusterFile(cwd: string, host: object = {}): string {
   const program = fixturePath('../bin/malachi.js');
@@ -28,7 +29,9 @@ function clusterFile(cwd: string, host: object = {}): string {
   return '--cluster cluster.json';
 }
 
-describe.each(['local', 'remote'])('%s volumes', (access) => {
+const ACCESSES = ['local', 'remote'];
+
+describe.each(ACCESSES)('%s volumes', (access) => {
   const open = (name: string) => {
     const volumes = realVolumes(name);
     if (name === 'volume-lost') mkdirSync(join(volumes.root, 'n3/log'));
@@ -36,11 +39,17 @@ describe.each(['local', 'remote'])('%s volumes', (access) => {
     return { ...volumes, cluster, target: cluster.trim() || 'v' };
   };
 
-  test.each([
-    ['raft-names-gone', 'names.dets'],
-    ['raft-users-corrupt', '0000000000000001.segment'],
-    ['raft-wal-corrupt', '0000000000000002.wal'],
-  ])('%s: the intact majority starts first', (name, file) => {
+  test.each(
+    shareOf<[string, string], string>(
+      [
+        ['raft-names-gone', 'names.dets'],
+        ['raft-users-corrupt', '0000000000000001.segment'],
+        ['raft-wal-corrupt', '0000000000000002.wal'],
+      ],
+      access,
+      ACCESSES,
+    ),
+  )('%s: the intact majority starts first', (name, file) => {
     const { cwd, target, diagnose, follow } = open(name);
     const diagnosis = diagnose(target);
     expect(startsOf(diagnosis)).toEqual([[N1, N2], [N3]]);
@@ -54,7 +63,7 @@ describe.each(['local', 'remote'])('%s volumes', (access) => {
     expect(diagnose(target)).toMatchObject({ without_raft_state: [N3], errors: [] });
   });
 
-  test.each(['raft-all-corrupt', 'raft-replaced', 'two-raft-lost'])(
+  test.each(shareOf(['raft-all-corrupt', 'raft-replaced', 'two-raft-lost'], access, ACCESSES))(
     '%s: no node starts',
     (name) => {
       const { root, target, cluster, run, diagnose, follow } = open(name);
