@@ -31,7 +31,7 @@ function chosen() {
   }
   // At this point the copy is already intact. Only the inventory shows the interrupted repair.
   const halfRepaired = { command: 'repair', change: 13 };
-  return [[halfRepaired, { event: 1 + Math.floor(Math.random() * EVENTS) }]];
+  return [[halfRepaired, { event: EVENTS / 2 }]];
 }
 
 async function kill({ event, command, change }) {
