@@ -10,15 +10,13 @@ import { withVariants } from '../helpers/selection.js';
 const FORMAT = 'v/n1/log/malachi.format';
 const LEVELS = ['v', 'v/n1', 'v/n1/ra', 'v/n1/log', 'v/saved'];
 /** These can make a directory look like a copy or a log directory, so they are saved at every level. */
-const MARKS = [logName(0), 'malachi.format'];
+const MARKS = [logName(0), 'SEALED', 'malachi.format', 'orders-r0-s7'];
 const NAMES = [
   logName(0, '.log.bak'),
   logName(0, '.idx'),
   'names.dets',
   'run.log',
   logName(0, '.idx.bak'),
-  'SEALED',
-  'orders-r0-s7',
 ];
 
 /** The copy on n1 is corrupt, overrun and sealed, and has a bad index. */

@@ -5,6 +5,7 @@ const { TEST_SEEDS, TEST_FIRST_SEED } = process.env;
 
 /** Whether the caller chose the number of seeds. Some tests then skip their fixed cases and print counts. */
 export const IS_BATCH = TEST_SEEDS !== undefined;
+export const HAS_CHOSEN_SEEDS = IS_BATCH || TEST_FIRST_SEED !== undefined;
 export const FIRST_SEED = Number(TEST_FIRST_SEED ?? 1);
 
 export function seedCount(usual: number): number {
@@ -21,6 +22,5 @@ export function seeds(usualCount: number, usualFirst = 1): number[] {
  * Seeds that the caller chose all run.
  */
 export function distinctSeeds(fullCount: number, distinct: readonly number[]): number[] {
-  const isChosen = IS_BATCH || TEST_FIRST_SEED !== undefined;
-  return select(seeds(fullCount), (seed) => isChosen || distinct.includes(seed));
+  return select(seeds(fullCount), (seed) => HAS_CHOSEN_SEEDS || distinct.includes(seed));
 }

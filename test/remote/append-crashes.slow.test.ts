@@ -14,8 +14,12 @@ import { withVariants } from '../helpers/selection.js';
 const CRASH: Fault = { kind: 'crash', when: 'halfway' };
 
 const MODELS = ['process killed', 'unsynced writes lost', 'unsynced truncations lost'] as const;
-/** An interrupted apply is either resumed or undone. */
-const APPLY_CASES = withVariants(MODELS, ['apply', 'undo'] as const);
+/** An interrupted apply is either resumed or undone. Only a kill is sure to leave half an append, so it has both. */
+const APPLY_CASES = [
+  ['process killed', 'apply'],
+  ['process killed', 'undo'],
+  ...withVariants(MODELS.slice(1), ['undo', 'apply'] as const),
+] as const;
 
 describe.each(MODELS)('%s', (name) => {
   const loss = LOSSES[name] ?? undefined;

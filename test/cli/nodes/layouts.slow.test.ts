@@ -12,7 +12,7 @@ import { Site } from '../../helpers/gate/site.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import { distinctSeeds } from '../../helpers/seeds.js';
 import { pathsBelow } from '../../helpers/raft/real-volumes.js';
-import { withEitherPair, type Pair } from '../../helpers/disk/directory-pairs.js';
+import { withPairs, type Pair } from '../../helpers/disk/directory-pairs.js';
 
 const MARKER = 'format=1\nwritten_by=0.28.4\nrequires=0.12.0\n';
 const VOLUME_NAMES = ['n#', 'data-malachi-#', 'pvc-0#', 'cold#', 'snap-0#', 'restored#', 'log#'];
@@ -113,7 +113,7 @@ function resultsOf(seed: number, clutter: number, pair: Pair) {
   return { results, logs: tree().filter((entry) => isLive(entry) && entry[0].endsWith('.log')) };
 }
 
-test.each(withEitherPair(distinctSeeds(32, [1, 2, 3, 4, 6, 7, 13, 14, 17, 21, 24])))(
+test.each(withPairs(distinctSeeds(32, [1, 2, 3, 4, 6, 7, 13, 14, 17, 21, 24])))(
   'saved data changes no finding and no write (seed %i, %s)',
   (seed, _, pair) => {
     const expected = resultsOf(seed, 0, pair);
@@ -122,7 +122,7 @@ test.each(withEitherPair(distinctSeeds(32, [1, 2, 3, 4, 6, 7, 13, 14, 17, 21, 24
   },
 );
 
-test.each(withEitherPair(distinctSeeds(64, [2, 3, 4, 6, 8, 15, 17, 29, 33, 57, 61])))(
+test.each(withPairs(distinctSeeds(64, [2, 3, 4, 6, 8, 15, 17, 29, 33, 57, 61])))(
   'data that was moved away allows no start (seed %i, %s)',
   (seed, _, pair) => {
     const { site, pick, hasRaft, volumes, paths, inputs, backupName } = arrange(

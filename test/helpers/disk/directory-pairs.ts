@@ -1,6 +1,7 @@
 /* Runs a test that is written for `log/` and `ra/` with the server's default names too. */
 import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
+import { HAS_CHOSEN_SEEDS } from '../seeds.js';
 import { withVariants } from '../selection.js';
 
 export interface Pair {
@@ -30,7 +31,8 @@ export function withPairs<T>(cases: readonly T[]): [T, string, Pair][] {
   return PAIRS.flatMap((pair) => cases.map((item): [T, string, Pair] => [item, pair.log, pair]));
 }
 
-/** Like `withPairs`, but in the default run the cases alternate between the pairs. */
+/** Like `withPairs`, but in the default run the cases alternate between the pairs, unless the caller chose the seeds. */
 export function withEitherPair<T>(cases: readonly T[]): [T, string, Pair][] {
+  if (HAS_CHOSEN_SEEDS) return withPairs(cases);
   return withVariants(cases, PAIRS).map(([item, pair]) => [item, pair.log, pair]);
 }

@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { serialize } from 'node:v8';
 import type * as library from '../../../src/index.js';
 import { bareEnvironment, malachiInNewProcess } from '../cli/cli.js';
+import { requireOwnServer } from '../cli/own-server.js';
 import { Standby, type CliResult } from '../cli/standby.js';
 import { logName } from '../clusters/log-files.js';
 import { tempDirectory } from '../disk/temp.js';
@@ -27,6 +28,7 @@ let standby: Standby | null = null;
 
 /** Runs the CLI in a reused process. Its agents run in that process too, behind the real protocol. */
 export function runInOneProcess(words: readonly string[], cwd: string): CliResult {
+  requireOwnServer(words);
   standby ??= new Standby(ENVIRONMENT);
   return standby.run(words, cwd);
 }

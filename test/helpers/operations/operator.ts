@@ -59,7 +59,7 @@ export class Operator {
   /** What has happened, in order, such as `stop n3`, `settle` or `refill n3`. */
   readonly events: string[] = [];
   readonly diagnoses: Diagnosis[] = [];
-  /** Runs each command and agent in a process of its own. Only those notice a failed `ssh` or a change of user. */
+  /** Gives each command and agent a process while `#needsShell` holds. Only those notice a failed `ssh` or a change of user. */
   usesShell = false;
   readonly #site: Site;
   readonly #place: Place;

@@ -1,4 +1,4 @@
-/* One roll or expiry, at any moment of a diagnosis, changes neither its findings nor its advice. */
+/* One roll or expiry, at each selected moment of a diagnosis, changes neither its findings nor its advice. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { corrupt, frames } from '../../helpers/gate/metadata.js';
 import { HOSTS } from '../../helpers/gate/site.js';
