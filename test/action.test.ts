@@ -24,10 +24,11 @@ interface Action {
 const root = fileURLToPath(new URL('..', import.meta.url));
 const action = parse(readFileSync(join(root, 'action.yml'), 'utf8')) as Action;
 
-/** Returns the first code block of this language in docs/programs.md. */
-function documented(language: string): string {
-  const text = readFileSync(join(root, 'docs', 'programs.md'), 'utf8');
-  return new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\`$`, 'ms').exec(text)?.[1] ?? '';
+/** Returns a code block of this language, by its index, from docs/fixtures.md. */
+function documented(language: string, index = 0): string {
+  const text = readFileSync(join(root, 'docs', 'fixtures.md'), 'utf8');
+  const blocks = text.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\`$`, 'gms'));
+  return [...blocks][index]?.[1] ?? '';
 }
 
 /** The inputs that the documented workflow passes to the action. */
@@ -64,7 +65,7 @@ test("the documented workflow runs a project's cases and fails if a case fails",
   const place = join(project, inputs['cases'] ?? '', 'torn');
   const report = join(project, inputs['report'] ?? '');
   cpSync(join(fixtures, 'golden', 'torn-payload'), join(place, 'data'), { recursive: true });
-  writeFileSync(join(place, 'case.json'), documented('json'));
+  writeFileSync(join(place, 'case.json'), documented('json', 1));
   expect(runAction(inputs, project)).toBe(0);
   expect(readFileSync(report, 'utf8')).toContain('failures="0"');
   rmSync(join(place, 'data'), { recursive: true });
@@ -76,7 +77,7 @@ test("the documented case passes on the sample spec in fixture's help", () => {
   const cwd = tempDirectory();
   const [spec = ''] = /^ {2}\{"copies".*?\n\n/ms.exec(malachi(['help', 'fixture']).stdout) ?? [];
   writeFileSync(join(cwd, 'spec.json'), spec);
-  writeFileSync(join(cwd, 'case.json'), documented('json'));
+  writeFileSync(join(cwd, 'case.json'), documented('json', 1));
   expect(malachi(['fixture', 'spec.json', '--out', 'data'], { cwd }).status).toBe(0);
   expect(malachi(['check', '.'], { cwd }).stdout).toContain('1 passed');
 });

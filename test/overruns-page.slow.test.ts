@@ -16,7 +16,8 @@ function blocksOf(language: string, name = 'overruns.md'): string[] {
 
 const [makeDemo = '', settling = '', , undoLoop = '', savedBatch = ''] = blocksOf('sh');
 const [snapshot = ''] = blocksOf('json');
-const [, spec = '', settleCase = '', planCase = ''] = blocksOf('json', 'programs.md');
+const [tornSpec = '', tornCase = '', copyCase = '', spec = '', settleCase = '', planCase = ''] =
+  blocksOf('json', 'fixtures.md');
 const [loop = ''] = blocksOf('bash');
 
 function withDemo(): string {
@@ -69,6 +70,16 @@ test.skipIf(!hasJq).each(['', 'not JSON'])(
     expect(inShell(`${crashing}\n${loop}`, tempDirectory()).status).toBe(3);
   },
 );
+
+test('the first fixture passes its own case, and the case that copies it', () => {
+  const cwd = tempDirectory();
+  const [generate = '', check = ''] = blocksOf('sh', 'fixtures.md');
+  writeFileSync(join(cwd, 'torn.json'), tornSpec);
+  expect(inShell(`${generate}mkdir cases/recover`, cwd).status).toBe(0);
+  writeFileSync(join(cwd, 'cases/torn/case.json'), tornCase);
+  writeFileSync(join(cwd, 'cases/recover/case.json'), copyCase);
+  expect(inShell(check, cwd)).toMatchObject({ status: 0, stdout: '2 cases: 2 passed.\n' });
+});
 
 test.each([
   ['settle', settleCase],
