@@ -124,11 +124,11 @@ test('undoes successive changes to a copy although the clock was set back, and c
   expect(logsOf(cluster)).toEqual(original);
 });
 
-test("the runbook's script produces the discarded records again", () => {
+test('the documented script produces the discarded records again', () => {
   const cluster = diverged();
   cluster.text(PREFER);
-  const runbook = readFileSync(new URL('../../../docs/recovery.md', import.meta.url), 'utf8');
-  const script = /```js\n(.*?)```/s.exec(runbook)?.[1];
+  const page = readFileSync(new URL('../../../docs/finding-records.md', import.meta.url), 'utf8');
+  const script = /```js\n(.*?)```/s.exec(page)?.[1];
   const client = 'const produce = ({ topic, key, value }) => console.log(topic, key, `${value}`);';
   writeFileSync(join(cluster.cwd, 'replay.mjs'), `${client}\n${script}`);
   const lines = execFileSync(process.execPath, ['replay.mjs'], {
