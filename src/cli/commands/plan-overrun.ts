@@ -42,8 +42,8 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
     '$ malachi plan-overrun … --down malachi@n4  # also list nodes to keep up',
   ],
   exitCodes: {
-    0: 'every measured copy matches its sealed size',
-    1: 'unsettled or short copies, orphaned fences, fenced followers, or copies for which a Raft minority has no seal',
+    0: 'every compared copy matches its sealed size, and no overrun waits for another replica',
+    1: 'overruns (even if skipped because a replica was not read), short copies, orphaned fences, fenced followers, copies for which a Raft minority has no seal, or no copy could be compared',
     2: 'invalid input',
     3: 'a copy could not be measured, or a host could not be reached',
     4: 'unknown log directory format',
@@ -56,14 +56,15 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
     await import('../../engine/assess/plan-overrun.js');
   const { renderOverrunPlan } = await import('../../output/pages/plan-overrun.js');
   const { disk, output } = context;
-  const { metadata, snapshot, answer } = await overrunPlanFromInputs(
+  const planned = await overrunPlanFromInputs(
     disk,
     isRemote(options.cluster) ? await measureRemotely(context, options) : options,
     context.progress(options),
   );
+  const { metadata, snapshot, answer } = planned;
   const keepUp = options.down.length > 0 ? await requiredNodes(snapshot, options.down) : undefined;
   warnOfEmptyLogDirs(context, options.cluster);
-  if (needsAttention(answer)) context.raise(1);
+  if (needsAttention(planned)) context.raise(1);
   const peers = await missingTargets(context, options.cluster, answer);
   const result = completeResult({ ...answer, keepUp }, (batch, view) =>
     renderOverrunPlan(batch, { ...view, peers }),

@@ -42,7 +42,7 @@ import {
   type OverrunPlanOptions,
 } from '../../policy/seal/overrun-plan.js';
 import type { SettlingCopy } from '../../policy/seal/select-copies.js';
-import { blockedByUncertainty, type SkippedCopy } from '../../policy/seal/skipped-copies.js';
+import { blockedByUncertainty } from '../../policy/seal/skipped-copies.js';
 import {
   metadataProblem,
   withLocalFiles,
@@ -70,6 +70,7 @@ import {
   expiryFindings,
   withoutExpired,
 } from '../../policy/metadata/expiry.js';
+import { countWaitingOverruns, isWorkLeft } from '../../policy/seal/remaining-work.js';
 
 export interface OverrunInputs extends RootOptions, StateSources {
   readonly nodes: readonly NodeRoot[];
@@ -133,6 +134,8 @@ export interface Measured {
 
 export interface PlannedFrom extends Measured {
   readonly answer: OverrunPlanResult;
+  /** The overruns that were skipped because a replica was not read. */
+  readonly waitingOverruns: number;
 }
 
 /**
@@ -148,7 +151,12 @@ export async function overrunPlanFromInputs(
 ): Promise<PlannedFrom> {
   const measures = await measureInputs(disk, inputs, progress);
   const overruns: SavedOverrun[] = [];
-  const batch = planMeasured(measures, { ...inputs, onUnsettled: (copy) => overruns.push(copy) });
+  const skippedOverruns: CopyName[] = [];
+  const batch = planMeasured(measures, {
+    ...inputs,
+    onUnsettled: (copy) => overruns.push(copy),
+    onSkippedOverrun: (copy) => skippedOverruns.push(copy),
+  });
   const { metadata } = measures;
   const segments = segmentsOf(batch.actions);
   const { refusals, seals, doubts, findings } = await judge(disk, inputs, measures, (evidence) => {
@@ -177,7 +185,8 @@ export async function overrunPlanFromInputs(
     ...(refused.length > 0 && { refused }),
     ...findings,
   };
-  return { ...measures, answer };
+  const waitingOverruns = countWaitingOverruns(skippedOverruns, batch.skipped);
+  return { ...measures, answer, waitingOverruns };
 }
 
 function refusalsOf(
@@ -419,33 +428,18 @@ function listedCopies({ copies }: NodeCopies, { byName }: Snapshot): NodeCopies[
   return new Map([...copies].filter(([segment]) => byName.has(segment)));
 }
 
-/** Whether the plan found a problem. Being unable to measure any copy counts as a problem. */
-export function needsAttention(batch: OverrunPlanResult): boolean {
-  return (
-    batch.unsettled > 0 ||
-    batch.short.length > 0 ||
-    batch.orphanedFences.length > 0 ||
-    batch.fencedFollowers !== undefined ||
-    batch.unverifiedCopies !== undefined ||
-    batch.unreached.length > 0 ||
-    measuredNothing(batch)
-  );
-}
-
 /**
- * Whether no copy was compared with its sealed size although some should have been: replicas of
- * sealed segments were not supplied, or the metadata lists none of the copies.
+ * Whether `plan-overrun` exits 1, apart from its errors. Scripts rely on two differences from `settle`:
+ * fenced followers count, and the overruns that `--replication-factor` excludes do not.
  */
-export function measuredNothing({
-  measured,
-  skipped,
-  leftovers = [],
-}: Pick<OverrunPlanResult, 'skipped' | 'leftovers'> & {
-  readonly measured: number | null;
-}): boolean {
-  const hasNoSeal = ({ segment, reason }: SkippedCopy): boolean =>
-    reason === 'active' || reason === 'not_a_replica' || leftovers.includes(segment);
-  return measured === 0 && !skipped.every(hasNoSeal);
+export function needsAttention({ answer, waitingOverruns }: PlannedFrom): boolean {
+  if (answer.fencedFollowers) return true;
+  return isWorkLeft({
+    ...answer,
+    skippedOverruns: waitingOverruns,
+    shortCopies: answer.short.length,
+    orphanedFences: answer.orphanedFences.length,
+  });
 }
 
 /** Whether the metadata may hide an overrun. */

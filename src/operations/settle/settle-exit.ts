@@ -1,7 +1,7 @@
 import type { ExitCode } from '../../errors.js';
 import type { SealOutcome } from '../../policy/seal/seal-decision.js';
 import type { SettleResult } from './settle.js';
-import { measuredNothing } from '../../engine/assess/plan-overrun.js';
+import { isWorkLeft } from '../../policy/seal/remaining-work.js';
 
 const CODE_OF: Readonly<Record<SealOutcome, ExitCode>> = {
   trimmed: 0,
@@ -16,15 +16,11 @@ const CODE_OF: Readonly<Record<SealOutcome, ExitCode>> = {
 
 /** Remaining work, including the changes planned by a dry run, yields exit code 1. */
 export function settleExitCodes(result: SettleResult): ExitCode[] {
-  const { applied, results, remaining, skippedOverruns, errors } = result;
-  const { shortCopies, orphanedFences, unreached, unverifiedCopies } = result;
-  const hasPendingChanges = !applied && results.some(({ changedFiles }) => changedFiles > 0);
-  const isWorkLeft =
-    hasPendingChanges || remaining > 0 || skippedOverruns > 0 || measuredNothing(result);
+  const { applied, results, remaining, errors } = result;
+  const pending = applied ? [] : results.filter(({ changedFiles }) => changedFiles > 0);
   // Fenced followers are only reported: exit code 0 means that no overrun remains.
-  const findings = [shortCopies, orphanedFences, unreached?.length, unverifiedCopies?.length];
   return [
-    isWorkLeft || findings.some(Boolean) ? 1 : 0,
+    isWorkLeft({ ...result, unsettled: pending.length + remaining }) ? 1 : 0,
     ...results.map(({ outcome }) => CODE_OF[outcome]),
     ...errors.map(({ exitCode }) => exitCode),
   ];

@@ -1,5 +1,5 @@
 import { groupBy } from '../../basics/lists.js';
-import { measuredNothing, type OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
+import type { OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
 import { hasOption, type CommandCall } from '../../policy/common/command-call.js';
 import { segmentsOf } from '../../policy/metadata/batch-findings.js';
 import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
@@ -17,6 +17,7 @@ import {
   sentenceList,
   shortList,
 } from '../words.js';
+import { measuredNothing, type Coverage } from '../../policy/seal/remaining-work.js';
 
 /** Limit for text output. JSON output lists every segment. */
 const SHOWN = 10;
@@ -107,8 +108,7 @@ export function renderCopyTable(
 }
 
 export function nothingMeasuredSentences(
-  result: Parameters<typeof measuredNothing>[0] &
-    Pick<OverrunPlanResult, 'skippedByReason' | 'unverifiedCopies'>,
+  result: Coverage & Pick<OverrunPlanResult, 'skippedByReason' | 'unverifiedCopies'>,
 ): string[] {
   const needsPeers = result.skippedByReason.replica_not_supplied ?? result.unverifiedCopies;
   return measuredNothing(result) && !needsPeers

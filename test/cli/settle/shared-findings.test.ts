@@ -1,3 +1,4 @@
+import { readdirSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { unpackOutage } from '../../helpers/advice/real-outages.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
@@ -40,5 +41,45 @@ describe.each(['plan-overrun', 'settle'])('%s', (command) => {
         is_last: false,
       });
     }
+  });
+});
+
+describe('plan-overrun and a dry run of settle', () => {
+  const exitCodes = (site: Site, inputs: string) =>
+    ['plan-overrun', 'settle'].map((command) => site.run(`${command} ${inputs}`).status);
+
+  // Only n1 is overrun in 104-0, and only n2 in 206-1. Without that n2, no copy can be compared.
+  test.each([
+    ['104-0', { none: 1, n1: 0, n2: 1, n3: 1, n4: 1 }],
+    ['206-1', { none: 1, n1: 1, n2: 1, n3: 1 }],
+  ])('agree on outage %s, whichever volume is omitted', (outage, expected) => {
+    const site = new Site([]);
+    unpackOutage(outage, site.cwd, true);
+    for (const [omitted, code] of Object.entries(expected)) {
+      const hosts = readdirSync(site.at('v')).filter((host) => host !== omitted);
+      const local = hosts.map((host) => `v/${host}`).join(' ');
+      const remote = hosts.map((host) => `${host}:${site.at(`v/${host}`)}`).join(' ');
+      for (const inputs of [local, `${remote} --metadata current.json`])
+        expect(exitCodes(site, inputs), inputs).toEqual([code, code]);
+    }
+  });
+
+  test('differ if an old snapshot lacks a roll, but hides no overrun', () => {
+    expect(exitCodes(finishedFailover(true), 'v --metadata old.json')).toEqual([0, 1]);
+  });
+
+  test.each([
+    ['--failed orders-r0-s0/malachi@n1', [0, 0]],
+    ['--replication-factor 3', [0, 1]],
+  ])('exit for an overrun that %s excludes with %j', (option, codes) => {
+    const site = new Site();
+    const next = { seq: 1, start: 10, length: 10 };
+    site.writeMetadata([SEALED, next]);
+    // The first segment has only two replicas.
+    site.write('metadata.json', String(site.read('metadata.json')).replace(',"malachi@n3"', ''));
+    site.write(logPath('n1', SEALED), frames(0, 12));
+    site.write(logPath('n2', SEALED), frames(0, 10));
+    for (const host of site.hosts) site.write(logPath(host, next), frames(10, 20));
+    expect(exitCodes(site, `v ${METADATA} ${option}`)).toEqual(codes);
   });
 });
