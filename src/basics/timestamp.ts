@@ -22,3 +22,30 @@ export function rfc3339(epochMs: bigint): string | null {
 export function utc(milliseconds: number): string {
   return `${new Date(milliseconds).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 }
+
+const ISO_TIME =
+  /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?:(:\d\d)(?:[.,](\d+))?)?(Z|([+-]\d\d)(?::?(\d\d))?)?)?$/i;
+
+export interface IsoTime {
+  readonly epochMs: bigint;
+  /** Without a zone, the time was read as UTC. */
+  readonly hasZone: boolean;
+}
+
+/**
+ * Parses ISO 8601, and returns `null` for any other text. Fractions of a millisecond round up, which
+ * keeps both `>=` and `<` comparisons exact.
+ */
+export function parseIsoTime(text: string): IsoTime | null {
+  const match = ISO_TIME.exec(text);
+  if (!match) return null;
+  const [date, time = '00:00', seconds = ':00', fraction = ''] = match.slice(1);
+  const [zone, hours = '+00', minutes = '00'] = match.slice(5);
+  const ms = Date.parse(`${date}T${time}${seconds}${hours}:${minutes}`);
+  // Date.parse accepts days such as February 30 and moves them into the next month.
+  if (Number.isNaN(ms) || new Date(`${date}T00:00Z`).toISOString().slice(0, 10) !== date)
+    return null;
+  const roundUp = /[1-9]/.test(fraction.slice(3)) ? 1 : 0;
+  const epochMs = BigInt(ms + Number(fraction.slice(0, 3).padEnd(3, '0')) + roundUp);
+  return { epochMs, hasZone: zone !== undefined };
+}

@@ -29,14 +29,24 @@ export function topicDocuments(
 }
 
 function segmentDocument(entry: ListedSegment): object {
-  const { segment: seq, state, startOffset, primary, replicaSet, uncertain } = entry;
-  const { length, byteSize } = entry.state === 'sealed' ? entry : { length: null, byteSize: null };
+  const {
+    segment: seq,
+    state,
+    startOffset,
+    openedAt = null,
+    primary,
+    replicaSet,
+    uncertain,
+  } = entry;
+  const { length = null, byteSize = null, sealedAt = null } = entry.state === 'sealed' ? entry : {};
   return {
     seq,
     state,
     startOffset,
     length,
     byteSize,
+    ...(openedAt !== null && { openedAt }),
+    ...(sealedAt !== null && { sealedAt }),
     primary,
     replicaSet,
     ...(uncertain && { uncertain }),

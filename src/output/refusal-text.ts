@@ -31,9 +31,10 @@ export function renderRefusals(
   return [...groupBy(refusals, ({ wayOut }) => wayOut)]
     .flatMap(([wayOut, group]) => {
       const findings = new Set(group.map(({ finding }) => `malachi: ${finding}.`));
+      const hints = new Set(group.flatMap(({ hint }) => (hint ? `${hint}.` : [])));
       const offers = offersFor(wayOut, new Set(group.map(({ segment }) => segment)), call);
       return [
-        paragraphs([...findings], style),
+        paragraphs([...findings, ...hints], style),
         ...offers.map(([purpose, command]) =>
           command === null
             ? paragraphs([`${purpose}.`], style)

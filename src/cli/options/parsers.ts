@@ -3,6 +3,7 @@ import { MAX_U64 } from '../../basics/bigints.js';
 import type { Rules } from '../../format/frame-format.js';
 import type { SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
 import type { HistoryChoice } from '../../policy/plan/plan.js';
+import { parseIsoTime } from '../../basics/timestamp.js';
 
 const BYTE_UNITS: Readonly<Record<string, number>> = {
   '': 1,
@@ -62,9 +63,6 @@ export function parseOffset(text: string): bigint {
   return offset;
 }
 
-const ISO_TIME =
-  /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?:(:\d\d)(?:[.,](\d+))?)?(?:Z|([+-]\d\d)(?::?(\d\d))?)?)?$/i;
-
 /** The years 2000 to 2100, in epoch milliseconds. */
 const PLAUSIBLE_MS = { from: 946_684_800_000n, to: 4_133_980_800_000n };
 /** From `YYYY` to `YYYYMMDDHHMMSS`. */
@@ -83,27 +81,20 @@ function suggestsOtherUnit(digits: string): boolean {
   return !isPlausible(number) && (COMPACT_DATE.test(digits) || inOtherUnits.some(isPlausible));
 }
 
-/**
- * Parses ISO 8601 or an epoch time, in epoch milliseconds. A time without a zone is UTC.
- * Fractions of a millisecond round up, which keeps both `>=` and `<` comparisons exact.
- */
+/** Parses ISO 8601 or an epoch time, in epoch milliseconds. A time without a zone is UTC. */
 export function parseTime(text: string): bigint {
   const [, digits, unit] = /^(\d+)(m?s)?$/.exec(text) ?? [];
   if (digits !== undefined && (unit !== undefined || !suggestsOtherUnit(digits)))
     return BigInt(digits) * (unit === 's' ? 1000n : 1n);
-  const [, date, time = '00:00', seconds = ':00', fraction = '', hours = '+00', minutes = '00'] =
-    ISO_TIME.exec(text) ?? [];
-  const ms = date === undefined ? NaN : Date.parse(`${date}T${time}${seconds}${hours}:${minutes}`);
-  // Date.parse accepts days such as February 30 and moves them into the next month.
-  if (Number.isNaN(ms) || new Date(`${date}T00:00Z`).toISOString().slice(0, 10) !== date) {
+  const time = parseIsoTime(text);
+  if (time === null) {
     throw new InvalidArgumentError(
       digits === undefined
         ? 'Expected ISO 8601, such as 2026-01-31T09:30:00Z, or epoch milliseconds.'
         : `Expected ISO 8601, such as 2026-01-31T09:30:00Z, or an epoch time with its unit: ${digits}s or ${digits}ms.`,
     );
   }
-  const roundUp = /[1-9]/.test(fraction.slice(3)) ? 1 : 0;
-  return BigInt(ms + Number(fraction.slice(0, 3).padEnd(3, '0')) + roundUp);
+  return time.epochMs;
 }
 
 export function parseSegmentRange(text: string): SegmentOffsetRange {

@@ -2,6 +2,7 @@ import { stringify } from 'lossless-json';
 import { addTo } from '../../basics/lists.js';
 import { parseJson, type JsonNode } from '../json-node.js';
 import { decodeUtf8 } from '../document-text.js';
+import { parseIsoTime } from '../../basics/timestamp.js';
 
 /**
  * Extracts the topic names from the dashboard's `/metrics` response.
@@ -47,6 +48,8 @@ function pageFacts(root: JsonNode): Pick<ConsolePage<never>, 'nextToken' | 'samp
 }
 
 const SAME_KEYS = ['state', 'start_offset', 'length', 'byte_size', 'primary', 'replica_set'];
+/** The console has dates for these keys, and `/topic` has milliseconds. They reveal a reused segment name. */
+const TIME_KEYS = ['opened_at', 'sealed_at'];
 
 /** Converts the console's segment list to an equivalent `/topic` response. */
 export function topicOfSegments(name: string, segments: readonly JsonNode[]): string {
@@ -56,9 +59,19 @@ export function topicOfSegments(name: string, segments: readonly JsonNode[]): st
 
     const fields: Record<string, unknown> = { seq: segment.field('segment').value };
     for (const key of SAME_KEYS) fields[key] = segment.field(key).value ?? null;
+    for (const key of TIME_KEYS) {
+      const time = epochMsOf(segment.field(key));
+      if (time !== null) fields[key] = time;
+    }
     addTo(ranges, range, fields);
   }
   const rangeList = [...ranges].map(([seq, of]) => ({ seq, segments: of }));
   // `stringify` never returns `undefined` for an object.
   return stringify({ name, ranges: rangeList }) as string;
+}
+
+/** Returns `null` unless the value is a date with a zone. A guessed time could refuse a correct seal, or accept a stale one. */
+function epochMsOf({ value }: JsonNode): bigint | null {
+  const time = typeof value === 'string' ? parseIsoTime(value) : null;
+  return time?.hasZone && time.epochMs >= 0n ? time.epochMs : null;
 }

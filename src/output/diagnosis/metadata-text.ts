@@ -65,9 +65,13 @@ function refreshText(segments: string, step: Step<'refresh_metadata'>): string {
     return `${NEWER_TOOL}: ${segments} ${UNKNOWN_RULES_TEXT} and cannot be changed until then.`;
   if (doubt === 'uncertain')
     return `${MORE_METADATA}: ${segments} ${STALENESS_TEXT.uncertain} and cannot be changed until then.`;
+  const sealTime =
+    doubt === 'reused' && !raftState
+      ? ' The time of a seal is its sealed_at, in milliseconds since 1970.'
+      : '';
   if (doubt)
     return (
-      `${REFRESH}, then run malachi diagnose again: ${segments} ${STALENESS_TEXT[doubt]}. ` +
+      `${REFRESH}, then run malachi diagnose again: ${segments} ${STALENESS_TEXT[doubt]}.${sealTime} ` +
       `If the result is the same, continue with the next step.${raftState ? '' : ` ${NO_NODE}`}`
     );
   if (cause === 'outdated' && raftState)

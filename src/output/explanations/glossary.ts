@@ -6,7 +6,7 @@ const SNAPSHOT_EXAMPLE = `{
     "seq": 0,
     "segments": [
       {"seq": 0, "state": "sealed", "start_offset": 0,
-       "length": 30, "byte_size": 1520, "sealed_at": 1700000000000,
+       "length": 30, "byte_size": 1520,
        "replica_set": ["malachi@n1", "malachi@n2", "malachi@n3"]},
       {"seq": 1, "state": "active", "start_offset": 30,
        "replica_set": ["malachi@n1", "malachi@n2", "malachi@n3"]}
@@ -111,8 +111,9 @@ export const glossary: ExplanationGroup = {
       summary: 'a JSON file with the metadata, for --metadata',
       what:
         'It lists the segments of each topic, with their replicas and sealed lengths. Save one with ' +
-        '"malachi metadata", or write one like the example. Only sealed_at is optional: the time of the seal, ' +
-        'in milliseconds since 1970. Include it, because it shows when a segment name has been reused.\n' +
+        '"malachi metadata", or write one like the example. All its keys are required.\n' +
+        'If you know the time of a seal, add it as sealed_at, in milliseconds since 1970. It shows when a segment name has been reused. ' +
+        'Never guess it: settle can refuse a seal that is older than the first record.\n' +
         'The name and the two seq numbers identify a directory: orders-r0-s1 is segment 1 of range 0. length counts ' +
         'records. byte_size is the total size of their frames, including frame headers. The first replica is the primary.\n' +
         "Take the lengths from the cluster's metadata, never from a copy, and list every segment of each range. " +

@@ -195,10 +195,19 @@ function laterSegment(
     seal,
     copiesOf(successorOf(segment)),
   );
-  const detail =
-    `${source} describes it as of ${timeText(context.sealedAt ?? context.currentAt)}, ` +
-    `but its first record on ${first.copy.node} is from ${timeText(first.writtenAt)}`;
-  return isConfirmed ? null : { reason: 'reused', detail };
+  if (isConfirmed) return null;
+  const { sealedAt, currentAt } = context;
+  const conflict = `but its first record on ${first.copy.node} is from ${timeText(first.writtenAt)}`;
+  if (sealedAt === null)
+    return {
+      reason: 'reused',
+      detail: `${source} describes it as of ${timeText(currentAt)}, ${conflict}`,
+    };
+  return {
+    reason: 'reused',
+    detail: `sealed_at in ${source} is ${timeText(sealedAt)}, ${conflict}`,
+    restsOnSealedAt: true,
+  };
 }
 
 /**

@@ -19,12 +19,17 @@ export interface Doubt {
   readonly detail?: string;
   /** For `expired`: a Raft majority has committed the deletion. */
   readonly isProven?: boolean;
+  /** For `reused`: a wrong `sealed_at` would raise the same doubt. */
+  readonly restsOnSealedAt?: true;
 }
 
 export const TRUST_FLAG = '--trust-metadata';
 
 export const OMIT_METADATA =
   'Run the command again without --metadata and --ra-dir, or their keys in a cluster file';
+
+export const CHECK_SEALED_AT =
+  'If the snapshot was written by hand, copy sealed_at from the cluster, in milliseconds since 1970';
 
 /** Each text follows the name of one or more segments. */
 export const STALENESS_TEXT: Readonly<Record<StalenessReason, string>> = {
@@ -95,11 +100,13 @@ export interface RefusalAdvice {
   readonly segment: string;
   readonly finding: string;
   readonly wayOut: WayOut;
+  /** A mistake to rule out first. */
+  readonly hint?: string;
 }
 
 export function adviceAbout(
   segment: string,
-  { reason, detail, isProven }: Doubt,
+  { reason, detail, isProven, restsOnSealedAt }: Doubt,
   snapshot: Snapshot | null,
   standing: RaftStanding = 'unknown',
 ): RefusalAdvice {
@@ -115,7 +122,12 @@ export function adviceAbout(
       wayOut: 'own_state',
     };
   const doubt = reason === 'contradicted' ? 'is not changed' : STALENESS_TEXT[reason];
-  const refusal = { segment, finding: `${segment} ${doubt}${detail ? `: ${detail}` : ''}` };
+  const mayBeMistyped = restsOnSealedAt && !isRaftState(snapshot);
+  const refusal = {
+    segment,
+    finding: `${segment} ${doubt}${detail ? `: ${detail}` : ''}`,
+    ...(mayBeMistyped && { hint: CHECK_SEALED_AT }),
+  };
   if (reason === 'contradicted') return { ...refusal, wayOut: 'overrule' };
   if (standing === 'superseded') return { ...refusal, wayOut: 'own_state' };
   if (standing === 'same' && doubtsSeal(reason)) return { ...refusal, wayOut: 'salvage' };
@@ -124,8 +136,11 @@ export function adviceAbout(
 
 /** A refresh needs a running node. If the outdated metadata is the nodes' Raft state, none may start. */
 export function wayToNewerMetadata(snapshot: Snapshot | null): 'diagnose' | 'refresh' {
-  const isRaftState = snapshot?.isCurrent !== undefined;
-  return isRaftState ? 'diagnose' : 'refresh';
+  return isRaftState(snapshot) ? 'diagnose' : 'refresh';
+}
+
+function isRaftState(snapshot: Snapshot | null): boolean {
+  return snapshot?.isCurrent !== undefined;
 }
 
 export const NEWER_METADATA_TEXT = {
@@ -135,7 +150,7 @@ export const NEWER_METADATA_TEXT = {
 
 /** The refusal in one line, for JSON and for errors of the library. */
 export function refusalText(
-  { segment, finding, wayOut }: RefusalAdvice,
+  { segment, finding, wayOut, hint }: RefusalAdvice,
   snapshot: Snapshot | null,
 ): string {
   const override = `${TRUST_FLAG} ${segment}`;
@@ -151,7 +166,7 @@ export function refusalText(
     all_raft: 'Run "malachi diagnose" with the Raft directories of all nodes',
     upgrade: `Upgrade malachi, or fetch the metadata from a running node with ${FETCH_COMMAND}`,
   };
-  return `${finding}. ${texts[wayOut]}`;
+  return [finding, ...(hint ? [hint] : []), texts[wayOut]].join('. ');
 }
 
 export function legalHoldText(topic: string): string {

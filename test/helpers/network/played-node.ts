@@ -138,7 +138,14 @@ export class FakeNode {
     if (topic === undefined) return this.refuse(answer, 404, 'topics.not_found', { topic: name });
     const { ranges } = topic as { ranges: { seq: number; segments: Json[] }[] };
     const segments = ranges.flatMap(({ seq: range, segments: of }) =>
-      of.map(({ seq: segment, ...rest }) => ({ range, segment, ...rest, copies: [] })),
+      of.map(({ seq: segment, ...rest }) => ({
+        range,
+        segment,
+        ...rest,
+        opened_at: dateOf(rest['opened_at']),
+        sealed_at: dateOf(rest['sealed_at']),
+        copies: [],
+      })),
     );
     this.#page(answer, parameters, 'segments', segments);
   }
@@ -150,6 +157,11 @@ export class FakeNode {
     const page = { [key]: all.slice(from, from + size), next_page_token: next, complete: true };
     send(answer, 200, { ...page, sampled_at: this.sampledAt(), stale: false });
   }
+}
+
+/** The console has dates where the dashboard has milliseconds. */
+function dateOf(time: unknown): string | null {
+  return time === undefined || time === null ? null : new Date(Number(time)).toISOString();
 }
 
 export function send(answer: ServerResponse, status: number, body: Json | string): void {

@@ -500,7 +500,7 @@ describe('a reused name', () => {
     [2 ** 60, `${2n ** 60n} ms`],
   ])('a refusal names both times', (time, text) => {
     expect(messageOf({ copies: [{ ...OVERRUN, time }] })).toContain(
-      `as of 1970-01-01T00:16:40.000Z, but its first record on ${N1} is from ${text}`,
+      `sealed_at in the metadata is 1970-01-01T00:16:40.000Z, but its first record on ${N1} is from ${text}`,
     );
   });
 });

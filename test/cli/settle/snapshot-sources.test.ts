@@ -1,0 +1,67 @@
+import { expect, test } from 'vitest';
+import { readSnapshot } from '../../../src/control-plane/snapshot.js';
+import { fetchMetadata } from '../../../src/operations/metadata/fetch-metadata.js';
+import { frames, WRITTEN_AT } from '../../helpers/gate/metadata.js';
+import { logPath, METADATA, Site } from '../../helpers/gate/site.js';
+import { startFakeNode } from '../../helpers/network/played-node.js';
+import { requestOf } from '../../helpers/network/taking.js';
+
+const OLD = { seq: 0, start: 0, length: 10, sealedAt: WRITTEN_AT - 60 * 86_400_000 };
+
+/** The range has expired since `OLD` was sealed, and a new segment of that name has 60 records. */
+function reusedName(snapshot: string): Site {
+  const site = new Site();
+  site.write('metadata.json', snapshot);
+  for (const host of site.hosts) site.write(logPath(host, OLD), frames(0, 60));
+  return site;
+}
+
+/** The cluster at the time of `OLD`, with a snapshot of its Raft state. */
+function earlierCluster(): Site {
+  const site = new Site();
+  site.writeRaft([OLD]);
+  for (const host of site.hosts) site.write(logPath(host, OLD), frames(0, host === 'n3' ? 12 : 10));
+  site.run(`metadata --ra-dir ${site.raDirs.join(' --ra-dir ')} --out metadata.json`);
+  return site;
+}
+
+const saved = (site: Site): string => String(site.read('metadata.json'));
+const segmentsIn = (text: string) => readSnapshot([{ name: 'snapshot', text }]).segments;
+
+async function fetched(site: Site, hasDashboard: boolean): Promise<string> {
+  const { topics } = JSON.parse(saved(site)) as { topics: Record<string, unknown>[] };
+  const node = await startFakeNode(topics);
+  node.hasDashboard = hasDashboard;
+  return String((await fetchMetadata(requestOf(node))).topics[0]?.text);
+}
+
+test.each<[string, (site: Site) => string | Promise<string>]>([
+  ['the Raft state', saved],
+  ['the dashboard', (site) => fetched(site, true)],
+  ['the console', (site) => fetched(site, false)],
+  ['compare', (site) => site.run('compare v --json').stdout],
+])('a snapshot from %s has every field, and protects a reused name', async (_, snapshotOf) => {
+  const earlier = earlierCluster();
+  const snapshot = await snapshotOf(earlier);
+  expect(segmentsIn(snapshot)).toEqual(segmentsIn(saved(earlier)));
+  expect(segmentsIn(snapshot)[0]?.openedAt).toBeTypeOf('bigint');
+
+  const site = reusedName(snapshot);
+  const { status, stderr } = site.run(`settle v ${METADATA} --all --apply --yes`);
+  expect([status, stderr]).toEqual([4, expect.stringContaining(new Date(OLD.sealedAt).toJSON())]);
+  for (const host of site.hosts) expect(site.read(logPath(host, OLD))).toEqual(frames(0, 60));
+});
+
+test('the refusal of a sealed_at in seconds names the key, the date and the unit', () => {
+  const site = new Site(['n1']);
+  site.write(logPath('n1', OLD), frames(0, 12));
+  site.writeMetadata([{ ...OLD, sealedAt: Math.ceil(WRITTEN_AT / 1000) }]);
+  for (const command of ['plan-overrun', 'settle', 'settle --json'])
+    expect(site.run(`${command} v ${METADATA}`).stderr.replaceAll('\n', ' ')).toMatch(
+      /sealed_at in the metadata is 1970-01-.*copy sealed_at from the cluster, in milliseconds/,
+    );
+  expect(site.run(`diagnose v ${METADATA}`).stdout).toContain('sealed_at');
+
+  site.writeMetadata([{ ...OLD, sealedAt: WRITTEN_AT }]);
+  expect(site.run(`settle v ${METADATA} --apply --yes`).status).toBe(0);
+});
