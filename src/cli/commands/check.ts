@@ -43,7 +43,8 @@ export const checkCommand: CommandSpec<typeof OPTIONS> = {
     'The command runs in that directory. Its exit code must equal "exit", and its output must ' +
       'contain "json": objects may have extra keys, but arrays must have the same length. A ' +
       'command that can write runs on a temporary copy of the directory and of the paths listed ' +
-      'in "copy". Any change outside that copy is refused, as is --apply on other hosts.',
+      'in "copy". A copied path keeps only its last component: with "copy": ["../data"], write "data" in "args". ' +
+      'Any change outside that copy is refused, as is --apply on other hosts.',
     '--update changes "exit" and the values of the keys that a case already has, and prints the ' +
       'differences. An empty array receives complete objects. A case stays unchanged if it would ' +
       'lose a key, adopt exit code 2 or 3, or fail a second run, or if it has no log file.',

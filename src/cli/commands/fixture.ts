@@ -33,7 +33,7 @@ export const fixtureCommand: CommandSpec<typeof OPTIONS> = {
     ],
     'That spec yields a torn write. This step yields rot instead:',
     ['{"step": "flip", "at": {"frame": 1, "part": "crc"}, "bit": 3}'],
-    'Steps: cut, flip, zero, garbage, torn, frame, payload, remove, mark. Use "cluster" ' +
+    'Steps: cut, flip, zero, garbage, torn, frame, payload, remove, mark. docs/fixtures.md lists their keys. Use "cluster" ' +
       'instead of "copies" to describe nodes and segments; this also generates metadata.json. ' +
       'See schemas/fixture-spec.schema.json for the full format.',
     'Limits: 64 GiB and 50,000,000 records in all copies together, and 1 GiB per record.',

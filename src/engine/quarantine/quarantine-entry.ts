@@ -14,7 +14,7 @@ import type { PresentFile } from '../copies/copy-directory.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import { copyRange, digestOf, digestPadded, type Digested } from './file-pieces.js';
 import { entryName } from './quarantine-name.js';
-import { makeQuarantine } from './quarantine-place.js';
+import { accessQuarantine, makeQuarantine } from './quarantine-place.js';
 import {
   MANIFEST_NAME,
   pieceName,
@@ -60,10 +60,12 @@ export function quarantineCopy(
 ): string {
   requireSidecarSizes(copy);
   const backups = planFiles(disk, copy);
-  makeQuarantine(disk, quarantine);
   const { fromByte, toByte } = removedRange(backups);
   const { operation, node, segment, logRoot, directory } = copy;
-  const entry = makeEntry(disk, quarantine, entryName({ node, segment, fromByte, toByte, now }));
+  const entry = accessQuarantine(quarantine, () => {
+    makeQuarantine(disk, quarantine);
+    return makeEntry(disk, quarantine, entryName({ node, segment, fromByte, toByte, now }));
+  });
   try {
     const files = backups.map((backup) => backUpFile(disk, entry, backup));
     const head = { operation, createdAt: now.toISOString(), node, segment, logRoot, directory };

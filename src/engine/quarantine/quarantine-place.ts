@@ -19,7 +19,7 @@ export const QUARANTINE_ADVICE = 'choose another location with --quarantine DIR'
 export function resolveQuarantine(disk: Disk, path: string, logRoots: readonly string[]): string {
   const missingPaths: string[] = [];
   let ancestor = resolve(path);
-  while (!pathExists(disk, ancestor)) {
+  while (!accessQuarantine(path, () => pathExists(disk, ancestor))) {
     missingPaths.unshift(ancestor);
     ancestor = dirname(ancestor);
   }
@@ -76,9 +76,36 @@ function resolveAncestor(
     throw new InvalidInputError(`${ancestor}: expected a directory for the quarantine`, 'ENOTDIR');
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
-    const message = `${path}: cannot be used as the quarantine (${error.code}): ${QUARANTINE_ADVICE}`;
-    throw new StorageError(error.code, path, message);
+    throw unusableQuarantine(path, error);
   }
+}
+
+/** By errno name, the failures that only another location or another user avoids. */
+const DENIALS: Readonly<Record<string, string>> = {
+  EACCES: 'this user lacks permission',
+  EPERM: 'this user lacks permission',
+  EROFS: 'the file system is read-only',
+};
+
+/**
+ * Runs `access`, and says what to do if it is denied. The default quarantine is in the working
+ * directory, which belongs to another user after `sudo -u`.
+ */
+export function accessQuarantine<T>(path: string, access: () => T): T {
+  try {
+    return access();
+  } catch (error) {
+    throw error instanceof StorageError && error.code in DENIALS
+      ? unusableQuarantine(path, error)
+      : error;
+  }
+}
+
+function unusableQuarantine(path: string, cause: StorageError): StorageError {
+  const { code } = cause;
+  const reason = code in DENIALS ? `, because ${DENIALS[code]}` : '';
+  const message = `${path}: cannot be used as the quarantine (${code})${reason}: ${QUARANTINE_ADVICE}`;
+  return new StorageError(code, path, message, { cause });
 }
 
 /** Durably creates the quarantine directory and any missing parents, with owner-only access. */

@@ -1,4 +1,4 @@
-import { isAbsolute, normalize, sep } from 'node:path';
+import { basename, isAbsolute, join, normalize, sep } from 'node:path';
 import { documentText } from '../../control-plane/document-text.js';
 import { parseJson, type JsonNode } from '../../control-plane/json-node.js';
 import { DuplicateKey } from '../../control-plane/json-text.js';
@@ -70,7 +70,8 @@ export function parseCase(
   const inCopy = copy.length > 0 || writes === 'anywhere';
   const outputs = inCopy ? [] : outputsAmong(args, writes);
   for (const [index, element] of [...node.field('args').elements('an array')].entries())
-    if (inCopy || outputs.some((output) => output.index === index)) rejectEscapingPath(element);
+    if (inCopy || outputs.some((output) => output.index === index))
+      rejectEscapingPath(element, copy);
   return {
     text,
     args,
@@ -101,12 +102,29 @@ function outputsAmong(args: readonly string[], flags: readonly string[]): Output
 }
 
 /** Rejects an argument that leads out of the temporary copy. */
-function rejectEscapingPath(argument: JsonNode): void {
-  for (const part of String(argument.value).split('=')) {
-    if (isAbsolute(part) || normalize(part).split(sep).includes('..')) {
-      throw argument.error('a path inside the case directory (use "copy" to add other files)');
-    }
-  }
+function rejectEscapingPath(argument: JsonNode, copy: readonly string[]): void {
+  const path = String(argument.value).split('=').find(escapes);
+  if (path === undefined) return;
+  const copied = pathInCopy(path, copy);
+  const advice =
+    copied === null
+      ? 'to add other files, set "copy": ["../data"] and write "data"'
+      : `"copy" puts it there: write ${JSON.stringify(copied)}`;
+  throw argument.error(`a path inside the case directory (${advice})`);
+}
+
+function escapes(path: string): boolean {
+  return isAbsolute(path) || normalize(path).split(sep).includes('..');
+}
+
+/** Where `copy` puts a path: `../data/n1` becomes `data/n1`. Returns `null` if the path is not copied. */
+function pathInCopy(path: string, copy: readonly string[]): string | null {
+  const source = copy
+    .map((entry) => join(entry, sep))
+    .find((entry) => join(path, sep).startsWith(entry));
+  if (source === undefined) return null;
+  const copied = join(basename(source), normalize(path).slice(source.length));
+  return escapes(copied) ? null : copied;
 }
 
 /** Deeper than any command's output, but shallow enough for safe recursion. */

@@ -1,10 +1,11 @@
-import { dirname, join, sep } from 'node:path';
+import { basename, dirname, join, sep } from 'node:path';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
 import { realDirectory } from '../../disk/durable.js';
 import { InvalidInputError, unlessMissing } from '../../errors.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import { isLockName } from '../../disk/lock.js';
+import { renderCommand } from '../../policy/common/command-call.js';
 
 export const CASE_FILE = 'case.json';
 
@@ -28,7 +29,7 @@ export function findCases(
   const cases = new Map<string, FoundCase>();
   for (const directory of directories) {
     if (realDirectory(disk, directory) === null)
-      throw new InvalidInputError(`${directory}: no such directory`, 'ENOENT');
+      throw new InvalidInputError(`${directory}: ${whyNoDirectory(disk, directory)}`, 'ENOENT');
     const name = directories.length > 1 ? join(directory, '.').replace(/(.)\/$/, '$1') : '.';
     const inTree = search(disk, { name, directory }, problems);
     if (inTree.size === 0 && problems.length === 0) {
@@ -39,6 +40,15 @@ export function findCases(
   }
   const keyOf = ({ name }: FoundCase): string => name.replaceAll(sep, '\0');
   return [...cases.values()].sort((a, b) => compareUtf8(keyOf(a), keyOf(b)));
+}
+
+function whyNoDirectory(disk: Disk, path: string): string {
+  if (unlessMissing(() => disk.stat(path)) === null) return 'no such directory';
+  const advice =
+    basename(path) === CASE_FILE
+      ? `To run this case, use: ${renderCommand({ name: 'check', operands: [dirname(path)] })}`
+      : `Save each case as ${CASE_FILE} in its own directory, and pass that directory`;
+  return `expected a directory, found a file. ${advice}`;
 }
 
 /** Returns the cases by real path. Follows links last, so that a case keeps its own name. */

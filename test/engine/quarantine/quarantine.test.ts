@@ -41,7 +41,7 @@ describe('the quarantine directory', () => {
         return nodeDisk.lstat(path);
       },
     };
-    const message = `${place}: cannot be used as the quarantine (EACCES): choose another location with --quarantine DIR`;
+    const message = `${place}: cannot be used as the quarantine (EACCES), because this user lacks permission: choose another location with --quarantine DIR`;
     const refused = expect.objectContaining({ code: 'EACCES', message }) as Error;
     expect(() => resolveQuarantine(disk, place, [])).toThrow(refused);
   });
