@@ -18,6 +18,7 @@ import {
 import { METADATA_LINE, diagnoseCommandLine } from './command-line.js';
 import type { RunView } from './page.js';
 import { paragraphs, suggestCommand } from './prose.js';
+import { shortenedLines } from './long-lists.js';
 
 type Offer = readonly [purpose: string, command: string | null];
 
@@ -34,7 +35,7 @@ export function renderRefusals(
       const hints = new Set(group.flatMap(({ hint }) => (hint ? `${hint}.` : [])));
       const offers = offersFor(wayOut, new Set(group.map(({ segment }) => segment)), call);
       return [
-        paragraphs([...findings, ...hints], style),
+        paragraphs([...shortenedLines([...findings], 'refusals'), ...hints], style),
         ...offers.map(([purpose, command]) =>
           command === null
             ? paragraphs([`${purpose}.`], style)

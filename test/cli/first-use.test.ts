@@ -2,8 +2,11 @@ import { readdirSync } from 'node:fs';
 import { basename } from 'node:path';
 import { expect, test } from 'vitest';
 import { fixtures } from '../helpers/clusters/golden.js';
-import { FRAME_BYTES, frames } from '../helpers/gate/metadata.js';
+import { FRAME_BYTES, frames, corrupt } from '../helpers/gate/metadata.js';
 import { logPath, METADATA, Site } from '../helpers/gate/site.js';
+import { runInProcess } from '../helpers/cli/in-process.js';
+import { nodeDisk } from '../../src/disk/node-disk.js';
+import { StorageError } from '../../src/errors.js';
 
 const FIRST = { seq: 0, start: 0, length: 10 };
 const SECOND = { seq: 1, start: 10, length: 10 };
@@ -47,4 +50,91 @@ test('inspect asks to repair a corrupt last record, but not an interrupted write
   site.write(logPath('n1', FIRST), log);
   site.write(logPath('n1', SECOND), frames(10, 20).subarray(0, -Math.floor(FRAME_BYTES / 2)));
   expect(site.run('inspect v/n1').stdout).toContain('To repair orders-r0-s0, diagnose');
+});
+
+const TORN = frames(0, 10).subarray(0, -9);
+
+test.each(['v', 'v/n1/log/orders-r0-s0', logPath('n1', FIRST)])(
+  'inspect %s suggests a recover that discards the torn tail',
+  (target) => {
+    const site = new Site(['n1']);
+    site.write(logPath('n1', FIRST), TORN);
+    const [recover] = /(?<=malachi )recover .*/.exec(site.run(`inspect ${target}`).stdout) ?? [];
+    expect(site.run(`${recover} --apply --yes`).status).toBe(0);
+    expect(site.read(logPath('n1', FIRST))).toEqual(frames(0, 9));
+  },
+);
+
+test('the suggested recover runs on the host, with the same rules', () => {
+  const site = new Site(['n1']);
+  site.write(logPath('n1', FIRST), TORN);
+  expect(site.run(`inspect ${site.remoteTargets} --release 0.22.0`).stdout).toMatch(
+    /ssh .*n1 .*malachi recover \/\S+\/v\/n1\/log --release 0\.22\.0/,
+  );
+});
+
+test.each([
+  ['rot elsewhere', logPath('n1', SECOND), corrupt(frames(10, 20))],
+  ['a tail that may be a corrupt record', logPath('n1', SECOND), corrupt(frames(10, 12))],
+  ['a sealed file', logPath('n1', FIRST, '.sealed'), ''],
+  ['a file that was not read', logPath('n1', FIRST, '.old.log'), 'x'],
+])('inspect does not suggest recover with %s', (_, path, contents) => {
+  const site = new Site(['n1']);
+  site.write(logPath('n1', FIRST), TORN);
+  site.write(path, contents);
+  const { stdout } = site.run('inspect v');
+  expect(stdout).toContain('torn');
+  expect(stdout).not.toContain('recover');
+});
+
+test('inspect says how to read a folder of freely named files, which recover refuses', () => {
+  const site = new Site([]);
+  site.write('samples/torn.log', TORN);
+  expect(site.run('inspect samples').stderr).toContain('pass the file itself to malachi inspect');
+  expect(site.run('inspect samples/torn.log').stdout).toMatch(
+    /recover .* only in a segment directory[^]*1 torn/,
+  );
+});
+
+test('the errors of check lead from a case file with an outside path to a passing case', () => {
+  const site = new Site(['n1']);
+  site.write(logPath('n1', FIRST), TORN);
+  const writeCase = (path: string, copy: string[]) =>
+    site.write('ci/case.json', JSON.stringify({ args: ['recover', path], exit: 1, copy }));
+  writeCase('../v/n1', []);
+  expect(site.run('check ci/case.json').stderr).toMatch(/found a file.* malachi check ci\n/);
+  expect(site.run('check local.json').stderr).toContain('Save each case as case.json');
+  expect(site.run('check ci').stderr).toContain('set "copy": ["../data"] and write "data"');
+  writeCase('../v/n1', ['../v/']);
+  expect(site.run('check ci').stderr).toContain('write "v/n1"');
+  writeCase('v/n1', ['../v/']);
+  expect(site.run('check ci').status).toBe(0);
+});
+
+test.each([
+  ['cannot be created', 'makeDirectory', /\/denied$/],
+  ['belongs to another user', 'makeDirectory', /\/denied\//],
+  ['is in a private directory', 'lstat', /\/denied$/],
+] as const)('settle asks once for another quarantine if it %s', async (_, call, denied) => {
+  const site = new Site();
+  site.writeRaft([FIRST, SECOND]);
+  for (const host of site.hosts)
+    for (const segment of [FIRST, SECOND])
+      site.write(
+        logPath(host, segment),
+        frames(segment.start, segment.start + (host === 'n1' ? 12 : 10)),
+      );
+  const deny = (path: string) => {
+    if (denied.test(path)) throw new StorageError('EACCES', path, `${path}: permission denied`);
+    return nodeDisk[call](path);
+  };
+  const settle = (quarantine: string) =>
+    runInProcess(
+      ['settle', site.at('v'), '--apply', '--yes', '--quarantine', site.at(quarantine)],
+      { ...nodeDisk, [call]: deny },
+    );
+  const { exitCode, stderr } = await settle('denied');
+  expect([exitCode, site.read(logPath('n1', FIRST))]).toEqual([3, frames(0, 12)]);
+  expect(stderr.match(/lacks permission: .* --quarantine DIR/g)).toHaveLength(1);
+  expect((await settle('allowed')).exitCode).toBe(0);
 });

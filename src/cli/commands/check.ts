@@ -17,6 +17,8 @@ import {
   type ValuesOf,
 } from '../options/kinds.js';
 import { parseSeconds } from '../options/parsers.js';
+import { shortenedErrors } from '../../output/error-list.js';
+import { shortenedLines } from '../../output/long-lists.js';
 
 const OPTIONS = {
   ...PROGRESS_OPTIONS,
@@ -114,9 +116,13 @@ async function runCheck(
   );
   if (result.summary.failed > 0) context.raise(1);
   await printResult(context, options, completeResult(result, renderCheck, checkDocument));
-  for (const { name, warning } of result.cases)
-    if (warning !== undefined) context.output.error(`warning: ${name}: ${warning}`);
-  reportProblems(context, result.errors);
+  const { cases, errors } = result;
+  const warnings = cases.flatMap(({ name, warning }) =>
+    warning ? `warning: ${name}: ${warning}` : [],
+  );
+  for (const line of options.json ? warnings : shortenedLines(warnings, 'warnings'))
+    context.output.error(line);
+  reportProblems(context, errors, options.json ? errors : shortenedErrors(errors));
   if (junit !== null) writeJunit(disk, junit, renderJunit(result, directories.join(', ')));
 }
 

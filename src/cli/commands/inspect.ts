@@ -13,6 +13,7 @@ import { NODES } from '../options/nodes.js';
 import { hasRemotePath, openPlaces, requirePaths } from '../places.js';
 import { flagOption } from '../options/kinds.js';
 import { surveyOperands } from '../path-notes.js';
+import { shortenedErrors } from '../../output/error-list.js';
 
 const OPTIONS = {
   map: flagOption(
@@ -93,7 +94,7 @@ async function runInspect(context: Context, options: Options, paths: string[]): 
   const { foldersByMessage } = await import('../../engine/copies/scan-coverage.js');
   const shown = foldersByMessage(options.json ? [] : end.unreadFolders);
   const unlisted = end.errors.filter(({ message }) => !shown.has(message));
-  reportProblems(context, end.errors, unlisted);
+  reportProblems(context, end.errors, options.json ? unlisted : shortenedErrors(unlisted));
 }
 
 async function startInspection(context: Context, options: Options, paths: readonly string[]) {

@@ -10,6 +10,7 @@ import { listOption } from '../options/kinds.js';
 import { OVERRUN_OPTIONS } from '../options/overrun.js';
 import { completeResult, printResult, reportProblemsAndRefusals } from '../print-result.js';
 import { warnOfEmptyLogDirs } from '../warnings.js';
+import { shortenedErrors } from '../../output/error-list.js';
 
 const OPTIONS = {
   ...OVERRUN_OPTIONS,
@@ -70,7 +71,8 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
     renderOverrunPlan(batch, { ...view, peers }),
   );
   await printResult(context, options, result);
-  await reportProblemsAndRefusals(context, options, answer.errors);
+  const listed = options.json ? answer.errors : shortenedErrors(answer.errors);
+  await reportProblemsAndRefusals(context, options, answer.errors, listed);
   if (keepUp && !options.json) output.note(keepUpText(keepUp));
   const { unmatchedOptions } = await import('../../policy/metadata/unmatched-options.js');
   for (const { message } of unmatchedOptions(metadata, options.failed, options.trustMetadata))

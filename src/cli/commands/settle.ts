@@ -18,6 +18,7 @@ import { OVERRUN_OPTIONS } from '../options/overrun.js';
 import { completeResult, reportProblemsAndRefusals } from '../print-result.js';
 import { startRun } from '../quarantine/start-run.js';
 import { warnOfEmptyLogDirs } from '../warnings.js';
+import { errorsByCause, shortenedErrors } from '../../output/error-list.js';
 
 /** Planning options, which conflict with a saved batch (`--plan`). */
 const PLANNING = [
@@ -116,11 +117,13 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     changes: ({ results }) => results.filter(({ changedFiles }) => changedFiles > 0).length,
     question: (copies) =>
       `The affected nodes must be stopped. Settle ${count(copies, 'copy', 'copies')} (${describeBackup(options)})?`,
+    errorsBesideText: ({ errors }) => shortenedErrors(errors),
     exitCodes: settleExitCodes,
   });
   if (!end) return;
   const problems = end.results.flatMap(({ error }) => error ?? []);
-  await reportProblemsAndRefusals(context, options, problems);
+  const listed = options.json ? problems : shortenedErrors(errorsByCause(end.results));
+  await reportProblemsAndRefusals(context, options, problems, listed);
 }
 
 async function settleAnywhere(context: Context, options: Options, request: SettleRequest) {

@@ -20,13 +20,12 @@ import { commandWithOptions, inputsOf } from '../command-line.js';
 import type { RunView } from '../page.js';
 import { indented, paragraphs, suggestCommand, suggestCommands } from '../prose.js';
 import type { Style } from '../style.js';
-import { count, sentenceList, shortList } from '../words.js';
+import { count, sentenceList } from '../words.js';
 import { expiredSentences } from '../expiry-text.js';
+import { namesText } from '../long-lists.js';
 
 export type BatchView = RunView & { readonly peers?: GuessedTargets | undefined };
 type Findings = BatchFindings & { readonly skipped: readonly SkippedCopy[] };
-
-const SHOWN_SEGMENTS = 5;
 
 /** The part of the verdict that limits what it claims. */
 export function unverifiedSentences({ unverifiedCopies }: BatchFindings): string[] {
@@ -42,15 +41,15 @@ export function findingSentences(findings: Findings, call: CommandCall): string[
   const { skippedExpired } = findings;
   if (skippedExpired)
     sentences.push(
-      `Skipped ${count(skippedExpired.length, 'expired segment')}: ${shortList(skippedExpired, SHOWN_SEGMENTS)}.`,
+      `Skipped ${count(skippedExpired.length, 'expired segment')}: ${namesText(skippedExpired)}.`,
     );
   if (exceededSeals)
     sentences.push(
-      `WARNING: every replica of ${shortList(exceededSeals, SHOWN_SEGMENTS)} exceeds the seal. A failover leaves at least one at the sealed length, so the extra records may have been acknowledged. Check that the metadata is current and correct.`,
+      `WARNING: every replica of ${namesText(exceededSeals)} exceeds the seal. A failover leaves at least one at the sealed length, so the extra records may have been acknowledged. Check that the metadata is current and correct.`,
     );
   if (unverifiedCopies)
     sentences.push(
-      `The metadata comes from a Raft minority, which may have missed a failover. It has no seal for ${shortList(segmentsOf(unverifiedCopies), SHOWN_SEGMENTS)}.`,
+      `The metadata comes from a Raft minority, which may have missed a failover. It has no seal for ${namesText(segmentsOf(unverifiedCopies))}.`,
     );
   else if (reliesOnSnapshot(findings, call))
     sentences.push(

@@ -3,40 +3,60 @@ import type { CaseReport, CheckResult } from '../../operations/check/check.js';
 import type { Difference } from '../../policy/common/json-containment.js';
 import { jsonValuesOf } from '../labels.js';
 import type { RunView } from '../page.js';
-import { breakdown, indented, joinSections } from '../prose.js';
+import { breakdown, indented, joinSections, paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import { safeText } from '../../basics/safe-text.js';
 import { count, number } from '../words.js';
+import { shortened, shortenedLines } from '../long-lists.js';
 
 /** Text output of `check`: the totals, then the failed and updated cases. */
 export function renderCheck({ cases, summary }: CheckResult, view: RunView): string {
   const { green, red, yellow, bold } = view.style.chalk;
   const colors = { passed: green, updated: yellow, failed: red, invalid: red };
+  const { shown, rest } = shortened(
+    cases.filter(({ status }) => status === 'failed'),
+    'failed cases',
+  );
   const blocks = cases.map((report) => {
-    if (report.status !== 'failed' && report.status !== 'updated') return '';
+    // An update is shown in full, because another run would no longer find its differences.
+    const isUpdated = report.status === 'updated';
+    if (!isUpdated && !shown.includes(report)) return '';
+    const lines = isUpdated ? failureLines(report) : failureLines(report, shortenedLines);
     const title = `${colors[report.status](report.status)} ${bold(safeText(report.name))}`;
-    return `${title}\n${indented(failureLines(report).map(safeText))}`;
+    return `${title}\n${indented(lines.map(safeText))}`;
   });
   const outcome = breakdown(['passed', 'updated', 'failed', 'invalid'], summary, (amount, status) =>
     colors[status](`${amount} ${status}`),
   );
   const skipped = summary.skipped > 0 ? `; ${number(summary.skipped)} skipped by --filter` : '';
   const verdict = `${count(summary.cases, 'case')}${outcome}${skipped}.`;
-  return renderResult({ verdict, rows: joinSections(blocks) }, view);
+  return renderResult(
+    { verdict, rows: joinSections([...blocks, paragraphs(rest, view.style)]) },
+    view,
+  );
 }
 
 /** Returns one line per mismatch in a test case, followed by the command's stderr. */
-export function failureLines(report: Omit<CaseReport, 'error'>): string[] {
+export function failureLines(
+  report: Omit<CaseReport, 'error'>,
+  shorten: typeof shortenedLines = (lines) => [...lines],
+): string[] {
   const { exit, differences = [], stderr = '', notUpdated } = report;
   const lines: string[] = [];
   if (exit && exit.expected !== exit.found) {
     const ending = exit.found === null ? 'termination by a signal' : exit.found;
     lines.push(`exit code: expected ${exit.expected}, found ${ending}`);
   }
-  lines.push(...differences.map(differenceLine));
+  lines.push(...shorten(differences.map(differenceLine), 'differences'));
   if (notUpdated !== undefined) lines.push(`not updated: ${notUpdated}`);
   const messages = stderr.split('\n').filter((line) => line !== '');
-  return [...lines, ...messages.map((line) => `stderr: ${line}`)];
+  return [
+    ...lines,
+    ...shorten(
+      messages.map((line) => `stderr: ${line}`),
+      'lines',
+    ),
+  ];
 }
 
 function differenceLine({ pointer, expected, found }: Difference): string {

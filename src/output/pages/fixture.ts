@@ -5,21 +5,19 @@ import type { RunView } from '../page.js';
 import { renderResult } from '../result-page.js';
 import { renderTable, type Column } from '../table.js';
 import { count, number } from '../words.js';
-import { renderCopyTable } from './seal-lines.js';
+import { SHOWN_ITEMS, shortened } from '../long-lists.js';
+import { paragraphs } from '../prose.js';
 
 interface Fixture {
   readonly out: string;
   readonly files: readonly MadeFile[];
 }
 
-/** The most rows that fit one screen. JSON output lists every file. */
-const SHOWN_FILES = 20;
-
 const BYTES: Column = { head: 'BYTES', align: 'right' };
 
 /** Text output of `fixture SPEC`: the generated files, or their totals if there are many. */
 export function renderFixture(fixture: Fixture, view: RunView): string {
-  const render = fixture.files.length > SHOWN_FILES ? renderTotals : renderFiles;
+  const render = fixture.files.length > SHOWN_ITEMS ? renderTotals : renderFiles;
   return renderResult({ verdict: verdictOf(fixture), rows: render(fixture, view) }, view);
 }
 
@@ -38,7 +36,8 @@ function renderTotals({ files }: Fixture, { style }: RunView): string {
     { head: 'FILES', align: 'right' },
     BYTES,
   ];
-  return renderCopyTable(columns, rows, style, SHOWN_FILES);
+  const { shown, rest } = shortened(rows, 'paths');
+  return renderTable(columns, shown, style) + paragraphs(rest, style);
 }
 
 /** Text output of `fixture --example`, whose files are always the same. */

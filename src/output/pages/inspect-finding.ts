@@ -8,9 +8,10 @@ import { findingsIn } from '../../policy/findings/kinds.js';
 import { gapText } from '../../policy/findings/logs.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { renderHexView } from '../hex-view.js';
-import { paragraph, indented } from '../prose.js';
+import { paragraph, indented, paragraphs } from '../prose.js';
 import { proseColumns, type Style } from '../style.js';
 import { wrap } from '../words.js';
+import { restLine, shortened } from '../long-lists.js';
 
 /** Returns the colour for a tail class. Callers also print the class name. */
 export function paintState(
@@ -30,8 +31,25 @@ export function mayBeUnrelated(file: FileReport): boolean {
 const UNRELATED =
   'This may not be a Malachi log: it has no intact record, and a node names its files <20 digits>.log.';
 
+/** The paragraph about one file or gap. */
+export interface DescribedFinding {
+  readonly kind: string;
+  readonly text: string;
+  /** It warns of a loss of records, or has a hex dump that was asked for. */
+  readonly isAlwaysShown?: boolean;
+}
+
+export function renderFindings(findings: readonly DescribedFinding[], style: Style): string {
+  const routine = findings.filter(({ isAlwaysShown }) => !isAlwaysShown);
+  const sample = shortened(routine, 'findings', ({ kind }) => kind).shown;
+  const shown = findings.filter((finding) => finding.isAlwaysShown || sample.includes(finding));
+  const rest =
+    shown.length < findings.length ? [restLine(shown.length, findings.length, 'findings')] : [];
+  return shown.map(({ text }) => text).join('') + paragraphs(rest, style);
+}
+
 /** Describes a file that needs attention: the problem, and the effect of a restart. */
-export function renderFinding(file: FileReport, style: Style): string {
+export function describeFinding(file: FileReport, style: Style): DescribedFinding {
   const paint = paintState(file.classification, style);
   const findings = findingsIn(file);
   const heading = findings[0] ? displayName(findings[0]) : file.classification;
@@ -50,7 +68,11 @@ export function renderFinding(file: FileReport, style: Style): string {
     ),
   );
   const hex = file.hex ? `\n${renderHexView(file.hex, style)}` : '';
-  return `${paint(heading)} ${style.chalk.bold(safeText(file.path))}\n${indented(lines)}${hex}\n`;
+  return {
+    kind: heading,
+    text: `${paint(heading)} ${style.chalk.bold(safeText(file.path))}\n${indented(lines)}${hex}\n`,
+    isAlwaysShown: hex !== '' || sentences.some((text) => text.startsWith(WARNING)),
+  };
 }
 
 /** Describes a gap or overlap between consecutive log files of a segment. */

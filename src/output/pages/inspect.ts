@@ -25,9 +25,17 @@ import {
   sentenceList,
   shortList,
 } from '../words.js';
-import { mayBeUnrelated, paintState, renderFinding, renderGap } from './inspect-finding.js';
+import {
+  describeFinding,
+  mayBeUnrelated,
+  paintState,
+  renderFindings,
+  renderGap,
+  type DescribedFinding,
+} from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
 import { SEARCH_LIMIT } from '../../policy/naming/unread-folders.js';
+import { SHOWN_ITEMS, shortened, shortenedLines } from '../long-lists.js';
 
 const COLUMNS: readonly Column[] = [
   ...FILE_COLUMNS,
@@ -57,11 +65,13 @@ export class InspectionPage {
   readonly #tables: RootTables<FileReport> | null;
   readonly #mapped: FileReport[] = [];
   readonly #placeholders: PlaceholderRange[] = [];
-  #findings = '';
+  readonly #findings: DescribedFinding[] = [];
   /** The segments with missing or corrupt records that must come from another copy. */
   readonly #toRepair = new Set<string>();
   readonly #salvageLines: string[] = [];
-  readonly #reindexLines: string[] = [];
+  readonly #toReindex: string[] = [];
+  /** The files whose only finding is a torn tail that every server release discards. */
+  readonly #toRecover: string[] = [];
   #hasSegments = false;
   readonly #roots = new Set<string>();
   /** Whether an operand is a file or a copy, which `diagnose` does not accept. */
@@ -108,12 +118,13 @@ export class InspectionPage {
   }
 
   #addFinding(file: FileReport): void {
-    this.#findings += renderFinding(file, this.#view.style);
+    this.#findings.push(describeFinding(file, this.#view.style));
     if (mayBeUnrelated(file)) return;
     const remedies = findingsIn(file).map((kind) => kind.remedy(file));
     if (remedies.includes('repair')) this.#toRepair.add(file.segment);
-    if (remedies.includes('reindex'))
-      this.#reindexLines.push(this.#render({ name: 'reindex', operands: [file.path] }));
+    if (remedies.includes('reindex')) this.#toReindex.push(file.path);
+    const isDiscarded = file.action === 'discard_tail' && !file.otherRules;
+    if (isDiscarded && remedies.every((remedy) => remedy === null)) this.#toRecover.push(file.path);
     if (hasRecordsAfterCorruption(file))
       this.#salvageLines.push(salvageLine(file.path, this.#salvageDirectory, this.#render));
   }
@@ -124,12 +135,18 @@ export class InspectionPage {
     const remarks = [
       ...placeholderLines(this.#placeholders),
       ...ignoredFilesRemarks(end.ignoredFiles),
-      ...unsearchedRemarks(end),
+      ...shortenedLines(unsearchedRemarks(end), 'such directories'),
       ...(hasVolumes ? [UNCHECKED] : []),
     ];
     for (const { before } of end.gaps) this.#toRepair.add(basename(dirname(before)));
-    const gaps = end.gaps.map((gap) => renderGap(gap, style)).join('');
-    const exceptions = this.#findings + gaps + this.#unreadText(end) + paragraphs(remarks, style);
+    const gaps = end.gaps.map((gap) => ({ kind: gap.kind, text: renderGap(gap, style) }));
+    const findings = [...this.#findings, ...gaps];
+    const isOnlyTorn = findings.length + end.errors.length === this.#toRecover.length;
+    const exceptions =
+      renderFindings(findings, style) +
+      (isOnlyTorn ? this.#recoverText(hasVolumes) : '') +
+      this.#unreadText(end) +
+      paragraphs(remarks, style);
     return (
       (this.#tables ? this.#tables.end() : '') +
       renderTopics(end.topics ?? [], style) +
@@ -137,6 +154,29 @@ export class InspectionPage {
       renderStreamEnd({ verdict: verdictOf(end, style), exceptions }, { style }) +
       this.#nextStep(hasVolumes)
     );
+  }
+
+  #recoverText(hasVolumes: boolean): string {
+    const { call, style } = this.#view;
+    const files = this.#toRecover;
+    if (files.some((path) => parseLogName(basename(path)) === null))
+      return paragraph(RECOVER_NEEDS_NAME, style);
+    const options = inputsOf(call, READING_FLAGS);
+    const lines = (hasVolumes ? logDirectoriesOf(files) : files).map((path) =>
+      this.#render({ name: 'recover', operands: [path], options }),
+    );
+    return suggestFirst(
+      'To back up and discard the torn tails of a stopped node, first as a dry run',
+      lines,
+      style,
+    );
+  }
+
+  #reindexText(hasVolumes: boolean): string {
+    const files = this.#toReindex;
+    const paths = hasVolumes && files.length > SHOWN_ITEMS ? logDirectoriesOf(files) : files;
+    const lines = paths.map((path) => this.#render({ name: 'reindex', operands: [path] }));
+    return suggestFirst('To rebuild the indexes', lines, this.#view.style);
   }
 
   /** A folder with many targets gets the command that lists them, so that the result fits a screen. */
@@ -154,8 +194,8 @@ export class InspectionPage {
       else nested.push(lineFor([path]));
     }
     return (
-      suggestCommands('Some folders were not read. To read their log files', direct, style) +
-      suggestCommands(
+      suggestFirst('Some folders were not read. To read their log files', direct, style) +
+      suggestFirst(
         'Some folders have unread log files in many subfolders. To list those',
         nested,
         style,
@@ -168,19 +208,15 @@ export class InspectionPage {
     const { call, style, lacksMetadata = false } = this.#view;
     const segments = safeText(shortList([...this.#toRepair], SHOWN_SEGMENTS));
     const needsRepair = this.#toRepair.size > 0;
-    if (!needsRepair && (this.#reindexLines.length > 0 || !hasVolumes))
-      return suggestCommands('To rebuild the indexes', this.#reindexLines, style);
+    if (!needsRepair && (this.#toReindex.length > 0 || !hasVolumes))
+      return this.#reindexText(hasVolumes);
     if (!hasVolumes)
       return (
         paragraph(
           `To repair ${segments} from intact records on other replicas, inspect the volumes of all nodes.`,
           style,
         ) +
-        suggestCommands(
-          'Without another copy, extract the intact records',
-          this.#salvageLines,
-          style,
-        )
+        suggestFirst('Without another copy, extract the intact records', this.#salvageLines, style)
       );
     const purpose = needsRepair ? `To repair ${segments}` : 'To compare the replicas';
     // Without Raft state, only the operator knows where a snapshot is.
@@ -194,11 +230,23 @@ export class InspectionPage {
 }
 
 const UNCHECKED = 'Sealed sizes were not checked: plan-overrun finds overrun and short copies.';
-/** Limit for the repair advice. Every finding is listed above it. */
+const RECOVER_NEEDS_NAME =
+  'malachi recover discards torn tails, but only in a segment directory whose log files are named <20 digits>.log.';
+/** Limit for the repair advice. */
 const SHOWN_SEGMENTS = 10;
 const SHOWN_TARGETS = 3;
 /** The options that decide how a file is classified, and whether it is shown. */
 const READING_FLAGS = ['--prealloc-bytes', '--release', '--ignore-format', '--only-findings'];
+
+/** Like `suggestCommands`, for one command per path. */
+function suggestFirst(purpose: string, lines: readonly string[], style: Style): string {
+  const { shown, rest } = shortened(lines, 'paths');
+  return suggestCommands(purpose, shown, style) + paragraphs(rest, style);
+}
+
+function logDirectoriesOf(files: readonly string[]): string[] {
+  return [...new Set(files.map((path) => dirname(dirname(path))))];
+}
 
 function unsearchedRemarks({ unsearchedDirectories = [] }: InspectionEnd): string[] {
   return unsearchedDirectories.map(

@@ -4,10 +4,10 @@ import { doubtsMetadata, type OverrunPlanResult } from '../../engine/assess/plan
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import { nextBatchLine, planCommandLine, settleCommandLine } from '../command-line.js';
 import type { RunView } from '../page.js';
-import { paragraph, paragraphs, suggestCommand } from '../prose.js';
+import { joinSections, paragraph, paragraphs, suggestCommand } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import type { Style } from '../style.js';
-import { COPY_COLUMN, type Column, type Row } from '../table.js';
+import { COPY_COLUMN, renderTable, type Column, type Row } from '../table.js';
 import { count, number, sentenceList } from '../words.js';
 import {
   LAST_BATCH,
@@ -15,8 +15,9 @@ import {
   SEAL_LEGEND,
   confirmedSentences,
   nothingMeasuredSentences,
-  renderCopyTable,
+  renderOtherCopies,
   singleRunText,
+  skippedOverrunSentences,
   skippedSentences,
   unreachedText,
 } from './seal-lines.js';
@@ -28,14 +29,22 @@ import {
   type BatchView,
 } from './batch-findings.js';
 import { possiblyExpiredSentences } from '../expiry-text.js';
+import { namesText, restLine } from '../long-lists.js';
+import { beforeStartText } from './change-lines.js';
 
+const SIZE_COLUMNS: readonly Column[] = [
+  { group: 'BYTES', head: 'SEALED', align: 'right' },
+  { group: 'BYTES', head: 'STORED', align: 'right' },
+];
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
   { head: 'STATE' },
   ...SEAL_COLUMNS,
-  { group: 'BYTES', head: 'SEALED', align: 'right' },
-  { group: 'BYTES', head: 'STORED', align: 'right' },
+  ...SIZE_COLUMNS,
 ];
+
+/** The batch is what the operator reviews, and `--batch-size` sets its length. This only limits a huge one. */
+const SHOWN_ACTIONS = 1000;
 
 /** Text output of `plan-overrun`. */
 export function renderOverrunPlan(batch: OverrunPlanResult, view: BatchView): string {
@@ -43,7 +52,7 @@ export function renderOverrunPlan(batch: OverrunPlanResult, view: BatchView): st
   return renderResult(
     {
       verdict: verdictOf(batch, style),
-      rows: renderCopies(batch, style),
+      rows: joinSections([renderBatch(batch, style), renderOthers(batch, style)]),
       exceptions:
         paragraphs(possiblyExpiredSentences(batch), style) +
         unreachedText(batch.unreached, style) +
@@ -79,15 +88,16 @@ function verdictOf(batch: OverrunPlanResult, { chalk }: Style): string {
   return [
     `${count(measured, 'copy', 'copies')} compared with the sealed size${outcome}${failures}.`,
     ...(remaining > 0 ? [size, ...(batch.isLast ? [LAST_BATCH] : [])] : []),
+    ...skippedOverrunSentences(skippedOverruns),
     ...unverifiedSentences(batch),
     ...(doubtsMetadata(batch) ? ['The metadata is in doubt: see below.'] : []),
   ].join(' ');
 }
 
-/** Only an action has offsets, and a fence has no sizes either. */
+/** A refused copy may lack offsets and sizes. */
 type ListedCopy = CopyName & Partial<PlannedAction>;
 
-function renderCopies(batch: OverrunPlanResult, style: Style): string {
+function renderBatch(batch: OverrunPlanResult, style: Style): string {
   const { yellow, red } = style.chalk;
   const rowsOf = (copies: readonly ListedCopy[], text: string, paint = red): Row[] =>
     copies.map((copy) => [
@@ -103,31 +113,53 @@ function renderCopies(batch: OverrunPlanResult, style: Style): string {
   const rows = [
     ...rowsOf(batch.actions, 'overrun', yellow),
     ...rowsOf(batch.refused ?? [], 'refused'),
-    ...rowsOf(batch.short, 'short'),
-    ...rowsOf(batch.orphanedFences, 'orphaned fence'),
-    ...rowsOf(batch.fencedFollowers ?? [], 'fenced follower'),
   ];
   if (rows.length === 0) return '';
-  const legend = batch.actions.length > 0 || batch.refused ? paragraph(SEAL_LEGEND, style) : '';
-  return renderCopyTable(COLUMNS, rows, style) + legend;
+  const rest = rows.length > SHOWN_ACTIONS ? [restLine(SHOWN_ACTIONS, rows.length, 'copies')] : [];
+  return (
+    renderTable(COLUMNS, rows.slice(0, SHOWN_ACTIONS), style) +
+    paragraphs([...rest, SEAL_LEGEND], style)
+  );
 }
 
-const SHORT =
-  'settle cannot fix short copies. Before you start a stopped node, run malachi diagnose on all volumes with --plan-out plan.json.';
+function renderOthers(
+  { short, orphanedFences, fencedFollowers = [] }: OverrunPlanResult,
+  style: Style,
+): string {
+  const others = [
+    ...short.map(({ segment, replica, recordedBytes, storedBytes }) => ({
+      segment,
+      replica,
+      state: 'short',
+      cells: [number(recordedBytes), number(storedBytes)],
+    })),
+    ...orphanedFences.map((copy) => ({ ...copy, state: 'orphaned fence' })),
+    ...fencedFollowers.map((copy) => ({ ...copy, state: 'fenced follower' })),
+  ];
+  return renderOtherCopies(others, style, short.length > 0 ? SIZE_COLUMNS : []);
+}
+
+const SHORT = 'settle cannot fix short copies.';
+const DIAGNOSE_FIRST =
+  'Before you start a stopped node, run malachi diagnose on all volumes with --plan-out plan.json.';
 const ORPHANED =
   'A fenced primary rejects every append until the control plane seals its segment. Only then can its copies be settled.';
 
-function exceptionsOf(batch: OverrunPlanResult, { call }: RunView): string[] {
+function exceptionsOf(batch: OverrunPlanResult, view: BatchView): string[] {
+  const { call } = view;
   const { actions, short, unreached, orphanedFences, measured } = batch;
   const lostSegments = new Set(unreached.map(({ segment }) => segment));
   const interrupted = actions.filter(({ surplusBytes }) => surplusBytes === 0n).map(copyName);
+  const shortAdvice = isRepairNext(batch, view) ? SHORT : `${SHORT} ${DIAGNOSE_FIRST}`;
   return [
     ...nothingMeasuredSentences(batch),
-    ...interrupted.map(
-      (name) => `${name}: settle was interrupted after truncating the copy but before fencing it.`,
-    ),
+    ...(interrupted.length > 0
+      ? [
+          `${namesText(interrupted)}: settle was interrupted after truncating the copy but before fencing it.`,
+        ]
+      : []),
     ...wrapAroundSentences(batch),
-    ...(short.some(({ segment }) => !lostSegments.has(segment)) ? [SHORT] : []),
+    ...(short.some(({ segment }) => !lostSegments.has(segment)) ? [shortAdvice] : []),
     ...(orphanedFences.length > 0 ? [ORPHANED] : []),
     ...findingSentences(batch, call),
     ...confirmedSentences(batch.confirmed.length),
@@ -151,7 +183,19 @@ function wrapAroundSentences({ after, actions }: OverrunPlanResult): string[] {
   ];
 }
 
+/** Whether only short copies are left to act on, and the inputs suffice to plan their repair. */
+function isRepairNext(batch: OverrunPlanResult, view: BatchView): boolean {
+  return (
+    batch.short.length > 0 &&
+    batch.unsettled === 0 &&
+    !batch.missingNodes &&
+    missingInputText(batch, view) === '' &&
+    planCommandLine(view.call) !== null
+  );
+}
+
 function nextText(batch: OverrunPlanResult, view: BatchView): string {
+  if (isRepairNext(batch, view)) return beforeStartText(view);
   const { remaining, isLast, nextAfter } = batch;
   const missingInput = missingInputText(batch, view);
   let text = missingInput;

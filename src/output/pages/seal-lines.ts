@@ -2,26 +2,20 @@ import { groupBy } from '../../basics/lists.js';
 import type { OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
 import { hasOption, type CommandCall } from '../../policy/common/command-call.js';
 import { segmentsOf } from '../../policy/metadata/batch-findings.js';
+import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
 import type { SkippedCopy, SkipReason } from '../../policy/seal/skipped-copies.js';
 import type { RunView } from '../page.js';
 import { paragraph, paragraphs } from '../prose.js';
 import { type Style } from '../style.js';
-import { renderTable, type Column, type Row } from '../table.js';
-import {
-  count,
-  number,
-  firstOf,
-  numberOr,
-  leftoversText,
-  sentenceList,
-  shortList,
-} from '../words.js';
+import { COPY_COLUMN, renderTable, type Column, type Row } from '../table.js';
+import { count, number, firstOf, numberOr, leftoversText, sentenceList } from '../words.js';
 import { measuredNothing, type Coverage } from '../../policy/seal/remaining-work.js';
+import { namesText, shortened } from '../long-lists.js';
+import { copyName } from '../../control-plane/copy-key.js';
 
 /** Limit for text output. JSON output lists every segment. */
 const SHOWN = 10;
-const SHOWN_SKIPS = 5;
 const ALARM = 'NO COMPLETE COPY';
 
 /**
@@ -42,7 +36,7 @@ function undecidedSentences(segments: readonly UnreachedSegment[]): string[] {
   if (segments.length === 0) return [];
   const nodes = [...new Set(segments.flatMap(({ unknown }) => unknown))].sort();
   return [
-    `Incomplete on the nodes that were read: ${shortList(segmentsOf(segments), SHOWN_SKIPS)}. ${sentenceList(nodes)} may have every record.`,
+    `Incomplete on the nodes that were read: ${namesText(segmentsOf(segments))}. ${sentenceList(nodes)} may have every record.`,
   ];
 }
 
@@ -51,7 +45,7 @@ function alarmText(segments: readonly UnreachedSegment[], style: Style): string 
   const heads = firstOf(
     segments.map(headOf),
     SHOWN,
-    (rest) => `${ALARM} of ${count(rest, 'more segment')}.`,
+    (rest) => `${ALARM} of ${count(rest, 'more segment')}: see --json.`,
   );
   const advice =
     'Backfill needs a complete copy, so it cannot fix this. Back up every copy. Do not start the nodes: they may ' +
@@ -79,7 +73,7 @@ const SKIP_TEXTS: Readonly<
   not_a_replica: (amount) => `${copies(amount)} on a node outside the replica set`,
 };
 
-function copies(amount: number): string {
+export function copies(amount: number): string {
   return count(amount, 'copy', 'copies');
 }
 
@@ -93,18 +87,30 @@ export const SEAL_COLUMNS: readonly Column[] = [
 
 export const SEAL_LEGEND = 'START and END are offsets; END is exclusive.';
 
-/** Row limit for text output. JSON output lists every row. */
-const SHOWN_ROWS = 1000;
+/** A copy that no batch settles. */
+export interface OtherCopy extends CopyName {
+  readonly state: string;
+  /** For the extra columns. */
+  readonly cells?: readonly string[];
+}
 
-export function renderCopyTable(
-  columns: readonly Column[],
-  rows: readonly Row[],
+/** Every batch repeats this table, and after a long outage it has each segment that a node has missed. */
+export function renderOtherCopies(
+  others: readonly OtherCopy[],
   style: Style,
-  limit = SHOWN_ROWS,
+  extraColumns: readonly Column[] = [],
 ): string {
-  const rest = rows.length - limit;
-  const more = rest > 0 ? `And ${number(rest)} more: see --json.\n` : '';
-  return renderTable(columns, rows.slice(0, limit), style) + more;
+  if (others.length === 0) return '';
+  const { shown, rest } = shortened(others, 'copies', ({ state }) => state);
+  const rows = shown.map((copy): Row => [
+    copyName(copy),
+    { text: copy.state, paint: style.chalk.red },
+    ...(copy.cells ?? extraColumns.map(() => '')),
+  ]);
+  return (
+    renderTable([COPY_COLUMN, { head: 'STATE' }, ...extraColumns], rows, style) +
+    paragraphs(rest, style)
+  );
 }
 
 export function nothingMeasuredSentences(
@@ -116,13 +122,17 @@ export function nothingMeasuredSentences(
     : [];
 }
 
-/** Offers a single run instead of further batches. `--all` cannot be combined with `--plan`. */
+/** Offers a single run, on the first of several batches. A saved batch can be any of them. */
 export function singleRunText({ call, style }: RunView): string {
-  const condition = hasOption(call, '--plan') ? ' without --plan' : '';
+  if (['--after', '--all', '--plan'].some((flag) => hasOption(call, flag))) return '';
   return paragraph(
-    `Each batch reads the entire cluster again. To avoid that, use settle --all${condition}.`,
+    'Each batch reads the entire cluster again. To avoid that, use settle --all.',
     style,
   );
+}
+
+export function skippedOverrunSentences(amount: number): string[] {
+  return amount > 0 ? [`${count(amount, 'skipped copy is', 'skipped copies are')} overrun.`] : [];
 }
 
 export function confirmedSentences(amount: number): string[] {
@@ -134,11 +144,7 @@ export function confirmedSentences(amount: number): string[] {
 
 /** Counts what was not compared with a seal, by reason. An active segment has no seal, so it is no exception. */
 export function skippedSentences(
-  {
-    skipped,
-    leftovers = [],
-    skippedOverruns,
-  }: Pick<OverrunPlanResult, 'skipped' | 'leftovers' | 'skippedOverruns'>,
+  { skipped, leftovers = [] }: Pick<OverrunPlanResult, 'skipped' | 'leftovers'>,
   call: CommandCall,
 ): string[] {
   const expired = new Set(leftovers);
@@ -153,11 +159,9 @@ export function skippedSentences(
     if (reason === 'replica_not_supplied') sentences.push(unreadNodesSentence(skips, isPartial));
     else
       sentences.push(
-        `Skipped ${SKIP_TEXTS[reason](skips.length, isPartial)} (${reason}). Affected: ${shortList(segmentsOf(skips), SHOWN_SKIPS)}.`,
+        `Skipped ${SKIP_TEXTS[reason](skips.length, isPartial)} (${reason}). Affected: ${namesText(segmentsOf(skips))}.`,
       );
   }
-  if (skippedOverruns > 0)
-    sentences.push(`${count(skippedOverruns, 'skipped copy is', 'skipped copies are')} overrun.`);
   if (leftovers.length > 0) sentences.push(leftoversText(leftovers));
   return sentences;
 }
@@ -167,7 +171,7 @@ function unreadNodesSentence(skips: readonly SkippedCopy[], isPartial: boolean):
   const cause = `because ${sentenceList(nodes)} ${nodes.length === 1 ? 'was' : 'were'} not read (replica_not_supplied)`;
   if (isPartial) return `Skipped ${copies(skips.length)}, ${cause}.`;
   const segments = segmentsOf(skips);
-  return `Skipped ${count(segments.length, 'segment')}, ${cause}: ${shortList(segments, SHOWN_SKIPS)}.`;
+  return `Skipped ${count(segments.length, 'segment')}, ${cause}: ${namesText(segments)}.`;
 }
 
 function headOf({ segment, length, byteSize, best }: UnreachedSegment): string {

@@ -113,7 +113,7 @@ export function renderRecordLosses(plan: ClusterPlan, view: ReviewView): string 
 }
 
 const PRODUCE_AGAIN =
-  'To produce a record again, send its JSON line through your client once the nodes run. See "Producing records again" in docs/recovery.md.';
+  'To produce a record again, send its JSON line through your client once the nodes run. See "Producing records again" in docs/finding-records.md.';
 
 function expiredSentence(expired: readonly NodeOffsets[], showsAll: boolean): string {
   const places = expired.map(

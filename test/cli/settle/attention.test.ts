@@ -23,12 +23,13 @@ function startN1(site: Site): void {
 }
 
 test.each([
-  ['a short copy', 'v', 'n3', 'short'],
-  ['a skipped overrun', 'v/n1 v/n2', 'n1', 'overrun'],
-])('names %s once', (_, targets, host, finding) => {
+  ['a short copy', 'v', 'n3', 'short', '1 short copy'],
+  ['a skipped overrun', 'v/n1 v/n2', 'n1', 'overrun', '1 skipped copy is overrun'],
+])('names %s once', (_, targets, host, finding, total) => {
   const site = siteWith(8, 5, 3);
   const text = site.run(`settle ${targets}`).stdout;
-  expect(text).toContain('1 copy needs attention');
+  expect(text.split('\n')[0]).toContain(total);
+  expect(text.split(total)).toHaveLength(2);
   expect(text.split('\n').filter((line) => line.includes(`/malachi@${host}`))).toEqual([
     expect.stringContaining(finding),
   ]);

@@ -44,15 +44,11 @@ test('fits the golden cluster in 80 columns', () => {
   expect(lines.join(' ')).toMatch(
     /^\d+ copies compared .*: 68 overrun.* This batch has 64 of the overruns/,
   );
-  // The cluster has 16-digit offsets, so each name is printed above its row.
-  const row =
-    /^events-r0-s0\/n2\n +overrun +9007199254740995 +9007199254741003 +(\d+) +(\d+)$/m.exec(
-      lines.join('\n').replaceAll(',', ''),
-    );
-  expect(Number(row?.[2]) - Number(row?.[1])).toBe(300);
-  expect(lines.join('\n')).toMatch(
-    /^Z-r1-s6\/n1\n +orphaned fence\nFull node names: malachi@NAME$/m,
+  const row = /^events-r0-s0\/n2 +overrun +9007199254740995 +9007199254741003 +(\d+) +(\d+)$/m.exec(
+    lines.join('\n').replaceAll(',', ''),
   );
+  expect(Number(row?.[2]) - Number(row?.[1])).toBe(300);
+  expect(lines.join('\n')).toMatch(/^Z-r1-s6\/malachi@n1 +orphaned fence$/m);
   expect(lines.join(' ')).toMatch(
     /Before you start a stopped node, run malachi diagnose on all volumes with --plan-out/,
   );
@@ -107,6 +103,10 @@ test('shows the offsets of each action, and offers --all only beside a next batc
   expect(renderOverrunPlan({ ...plan, unsettled: 2, remaining: 1 }, { call, style })).toContain(
     'use settle --all.\nNext batch:',
   );
+  const later = { ...call, options: [{ flag: '--after', value: 'a-r0-s0/n1' }] };
+  expect(
+    renderOverrunPlan({ ...plan, unsettled: 2, remaining: 1 }, { call: later, style }),
+  ).not.toContain('--all');
 });
 
 test('summarizes an empty plan, including paths that could not be measured', () => {
@@ -133,7 +133,7 @@ test('counts the skips by reason, except for active segments', () => {
   ]);
 });
 
-test('prints the first 1,000 rows and counts the rest', () => {
+test('lists 20 short copies, counts the rest, and advises diagnose once', () => {
   const short = Array.from({ length: 200_001 }, (_, at) => ({
     segment: `a-r0-s${at}`,
     replica: 'n1',
@@ -141,7 +141,8 @@ test('prints the first 1,000 rows and counts the rest', () => {
     storedBytes: 1n,
   }));
   const text = renderOverrunPlan({ ...nothing, short }, { call, style });
-  expect(text).toContain('a-r0-s999/');
-  expect(text).not.toContain('a-r0-s1000/');
-  expect(text).toContain('And 199,001 more: see --json.\n');
+  expect(text).toContain('a-r0-s19/');
+  expect(text).not.toContain('a-r0-s20/');
+  expect(text).toContain('And 199,981 more, of 200,001 copies: see --json.\n');
+  expect(text.match(/diagnose|START/g)).toEqual(['diagnose']);
 });

@@ -99,7 +99,7 @@ describe('settle output', () => {
     ]);
   });
 
-  test('shows the seal, the offsets and the size of each truncation within 80 columns', () => {
+  test('shows the seal and the size of each truncation within 80 columns', () => {
     const text = renderSettling(resultWith([trimmed]), { call, style });
     const row = text.split('\n').find((line) => line.startsWith('events-r0-s1'));
     expect(row?.split(/ {2,}/)).toEqual([
@@ -107,7 +107,6 @@ describe('settle output', () => {
       'would truncate',
       '3',
       '6',
-      'from 6',
       '1',
       '1,041',
     ]);
@@ -118,27 +117,64 @@ describe('settle output', () => {
   });
 
   test.each<[string, Partial<SealResult>, string]>([
-    ['is only fenced', { outcome: 'fenced', droppedRecords: 0, cut: null }, 'none'],
-    ['is short and loses a torn tail', { outcome: 'short', droppedRecords: 0 }, 'none'],
+    ['is only fenced', { outcome: 'fenced', droppedRecords: 0, cut: null }, '0'],
+    ['is short and loses a torn tail', { outcome: 'short', droppedRecords: 0 }, '0'],
     ['was not read', { outcome: 'refused', droppedRecords: null, cut: null }, '?'],
-  ])('claims no removed offsets for a copy that %s', (_, copy, offsets) => {
+  ])('claims no removed records for a copy that %s', (_, copy, records) => {
     const text = renderSettling(resultWith([{ ...trimmed, ...copy }]), { call, style });
     const row = text.split('\n').find((line) => line.startsWith('events-r0-s1'));
-    expect(row?.split(/ {2,}/).slice(2, 5)).toEqual(['3', '6', offsets]);
+    expect(row?.split(/ {2,}/).slice(2, 5)).toEqual(['3', '6', records]);
   });
 
-  test('shows long names and ten-digit offsets in full within 80 columns', () => {
-    const offsets = { startOffset: 4_000_000_000n, endOffset: 4_000_500_000n };
-    const copy = { ...trimmed, ...offsets, segment: 'payment-events-r12-s3456' };
-    const text = renderSettling(resultWith([copy]), { call, style });
-    expect(text.split('\n').slice(3, 9)).toEqual([
-      '                  SEAL AT --------------  REMOVED -----------------------',
-      'COPY',
-      '  OUTCOME              START         END  OFFSETS          RECORDS  BYTES',
-      'payment-events-r12-s3456/n3',
-      '  would truncate  4000000000  4000500000  from 4000500000        1  1,041',
-      'Full node names: malachi@NAME',
-    ]);
+  test.each([
+    [
+      'payments-r0-s120',
+      'malachi@broker-3',
+      48_213_000n,
+      'payments-r0-s120/broker-3  would truncate  48213000  48713000        1  1,041',
+    ],
+    [
+      'payment-events-r12-s3456',
+      'malachi@n3',
+      4_000_000_000n,
+      'payment-…ts-r12-s3456/n3  would truncate  4000000000  4000500000        1  1,041',
+    ],
+  ])('gives %s one row at 80 columns', (segment, replica, startOffset, row) => {
+    const copy = { ...trimmed, segment, replica, startOffset, endOffset: startOffset + 500_000n };
+    expect(renderSettling(resultWith([copy]), { call, style }).split('\n')).toContain(row);
+  });
+
+  const untouched = { changedFiles: 0, cut: null };
+  test.each<[Partial<SealResult>, string]>([
+    [{ outcome: 'short' }, 'Found 1 short copy, which settle cannot fix.'],
+    [{ outcome: 'damaged', heldRecords: 1 }, 'Found 1 corrupt copy, which settle cannot fix.'],
+    [{ outcome: 'damaged' }, 'Found 1 size mismatch, which settle cannot fix.'],
+    [{ outcome: 'refused' }, '1 copy is refused.'],
+    [{ outcome: 'stale' }, '1 copy is stale.'],
+    [{ outcome: 'failed' }, '1 copy failed.'],
+  ])('names %j in the headline', (copy, sentence) => {
+    const text = renderSettling(resultWith([{ ...trimmed, ...untouched, ...copy }]), {
+      call,
+      style,
+    });
+    expect(text.split('\n')[0]).toBe(`No copy would be settled. ${sentence}`);
+  });
+
+  const cursor = [{ flag: '--after', value: 'a-r0-s0/n' }];
+  test.each([
+    ['1 overrun is left for the next batch.', { remaining: 1 }, []],
+    ['2 overruns are left for other batches.', { remaining: 2 }, []],
+    [
+      'This is the last batch. 1 overrun is left before --after.',
+      { remaining: 1, isLast: true },
+      cursor,
+    ],
+  ])('says "%s"', (sentence, counts, options) => {
+    const text = renderSettling(resultWith([trimmed], counts), {
+      call: { ...call, options },
+      style,
+    });
+    expect(text.replaceAll('\n', ' ')).toContain(`record). ${sentence} Dry run`);
   });
 
   test('mentions --all in a dry run only if another batch follows', () => {
@@ -188,14 +224,12 @@ describe('settle output', () => {
     const appliedCall = { ...call, options };
     const text = renderSettling(applied, { call: appliedCall, style });
     expect(text).toMatch(
-      /^Truncated 1 copy \(1 intact record\)\. 1 copy needs attention\. 7 other copies are\snot settled yet\.\n/,
+      /^Truncated 1 copy \(1 intact record\)\. 7 overruns are left for other batches\. 1\sskipped copy is overrun\.\n/,
     );
     const wanted = [
       'Skipped 1 segment, because n4 and n5 were not read (replica_not_supplied):',
       'events-r0-s2.',
-      '1 skipped copy is overrun.',
       'Copies without an overrun were checked by size only, so they can be corrupt.',
-      'Each batch reads the entire cluster again. To avoid that, use settle --all.',
       'Next batch:',
       "  malachi settle --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --apply --no-wrap --after events-r0-s1/malachi@n3",
     ];
@@ -208,7 +242,7 @@ describe('settle output', () => {
     const followed = { name: 'settle', options };
     const text = renderSettling(applied, { call: followed, style });
     expect(text).toContain(
-      'use settle --all\nwithout --plan.\nFor the next batch, plan again with --no-wrap --after events-r0-s1/malachi@n3.\n',
+      '\n\nFor the next batch, plan again with --no-wrap --after events-r0-s1/malachi@n3.\n',
     );
   });
 
@@ -217,7 +251,7 @@ describe('settle output', () => {
     const followed = { name: 'settle', options: [{ flag: '--plan', value: 'plan.json' }] };
     const text = renderSettling(resultWith([trimmed], last), { call: followed, style });
     expect(text.replaceAll('\n', ' ')).toMatch(
-      /1 other copy outside it is not settled yet\..*add the --metadata of the batch:/,
+      /1 overrun is left outside this batch\..*add the --metadata of the batch:/,
     );
   });
 
@@ -250,14 +284,15 @@ describe('settle output', () => {
       { call, style },
     );
     expect(text.split('\n')).toEqual([
-      'No copy would be settled. 1,201 copies need attention.',
+      'No copy would be settled. Found 1,200 short copies and 1 orphaned fence, which',
+      'settle cannot fix.',
       'Dry run: nothing was changed.',
       '',
       'COPY           STATE',
-      ...short.slice(0, 1000).map(({ segment }) => `${segment}/n1  short`),
-      'And 201 more: see --json.',
+      ...short.slice(0, 19).map(({ segment }) => `${segment}/n1  short`),
+      'b-r0-s0/n1     orphaned fence',
+      'And 1,181 more, of 1,201 copies: see --json.',
       '',
-      'Found 1,200 short copies and 1 orphaned fence, which settle cannot fix.',
       '5 planned copies are on nodes that were not given: 4 on malachi@n1 and 1 on',
       'malachi@n3. Settle them on their hosts.',
       'The copies were checked by size only, so they can still be corrupt.',

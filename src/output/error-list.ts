@@ -1,0 +1,35 @@
+/* Chooses the errors that the text output of the core commands prints. */
+import { groupBy, itemAt } from '../basics/lists.js';
+import { count } from '../basics/counting.js';
+import { adviceOf, type Problem } from '../engine/runtime/problem.js';
+import type { SealResult } from '../operations/settle/seal-result.js';
+import { shortened } from './long-lists.js';
+
+type ListedError = Pick<Problem, 'code' | 'message'>;
+
+/** Keeps every refusal of the write gate, because `renderRefusals` builds its commands from all of them. */
+export function shortenedErrors(errors: readonly ListedError[]): Pick<Problem, 'message'>[] {
+  const refusals = errors.filter((error) => adviceOf(error));
+  const others = new Map(
+    errors.filter((error) => !adviceOf(error)).map((error) => [error.message, error]),
+  );
+  const { shown, rest } = shortened([...others.values()], 'errors', ({ code }) => code);
+  return [...shown, ...rest.map((message) => ({ message })), ...refusals];
+}
+
+/** Reports a cause once for each node. A running node or an unwritable quarantine stops every copy alike. */
+export function errorsByCause(
+  results: readonly Pick<SealResult, 'segment' | 'error'>[],
+): ListedError[] {
+  const failures = results.flatMap(({ segment, error }) => (error ? { segment, error } : []));
+  // Such a message starts with the directory of its copy.
+  const causes = groupBy(failures, ({ segment, error }) =>
+    error.message.replace(`/${segment}: `, '/: '),
+  );
+  return [...causes.values()].map((group) => {
+    const { error } = itemAt(group, 0);
+    if (group.every((other) => other.error.message === error.message)) return error;
+    const others = count(group.length - 1, 'other copy', 'other copies');
+    return { ...error, message: `${error.message} (the same for ${others})` };
+  });
+}

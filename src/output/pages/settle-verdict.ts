@@ -1,0 +1,138 @@
+/* The headline of `settle`: what the batch changes, and what remains. */
+import { groupBy, sumOf } from '../../basics/lists.js';
+import type { SealResult } from '../../operations/settle/seal-result.js';
+import { settleExitCodes } from '../../operations/settle/settle-exit.js';
+import type { SettleResult } from '../../operations/settle/settle.js';
+import { hasOption } from '../../policy/common/command-call.js';
+import type { SealOutcome } from '../../policy/seal/seal-decision.js';
+import type { ChangeView } from '../page.js';
+import { count, sentenceList, upperFirst } from '../words.js';
+import { unverifiedSentences } from './batch-findings.js';
+import {
+  LAST_BATCH,
+  copies,
+  nothingMeasuredSentences,
+  skippedOverrunSentences,
+} from './seal-lines.js';
+
+/** The other outcomes are findings. */
+const SETTLED_OUTCOMES: readonly SealOutcome[] = ['trimmed', 'fenced', 'confirmed'];
+
+export const isSettled = ({ outcome }: SealResult): boolean => SETTLED_OUTCOMES.includes(outcome);
+
+/** The text names the effect on the files: every cut is a truncation, and a confirmation is a fence. */
+export function shownOutcome(copy: SealResult): string {
+  if (copy.outcomeUnknown) return 'unknown';
+  if (isSettled(copy))
+    return copy.changedFiles === 0 ? 'unchanged' : copy.cut ? 'trimmed' : 'fenced';
+  return copy.outcome === 'damaged' && isSizeMismatch(copy) ? 'size mismatch' : copy.outcome;
+}
+
+/** The records may be intact, and the sealed size wrong. */
+function isSizeMismatch({
+  heldRecords,
+  startOffset,
+  endOffset,
+  changedFiles,
+}: SealResult): boolean {
+  return changedFiles === 0 && heldRecords !== null && heldRecords >= endOffset - startOffset;
+}
+
+/** Counts everything that makes the exit code non-zero, and any fenced followers. */
+export function settleVerdict(result: SettleResult, view: ChangeView): string {
+  const { errors, fencedFollowers, skippedOverruns, blankTails = [] } = result;
+  return [
+    changesSentence(result, view),
+    ...failureSentences(result),
+    ...otherBatchSentences(result, view),
+    ...unfixableSentences(result),
+    ...skippedOverrunSentences(skippedOverruns - blankTails.length),
+    ...(blankTails.length > 0
+      ? [
+          `Skipped the blank space of ${copies(blankTails.length)} on running nodes, which is harmless.`,
+        ]
+      : []),
+    ...unverifiedSentences(result),
+    ...(fencedFollowers ? [`Found ${count(fencedFollowers.length, 'fenced follower')}.`] : []),
+    ...(errors.length > 0 ? [`See the ${errors.length === 1 ? 'error' : 'errors'} below.`] : []),
+  ].join(' ');
+}
+
+const NOT_COMPARED = 'No copy was compared with a sealed size.';
+
+function changesSentence(result: SettleResult, { applied, call }: ChangeView): string {
+  const { trimmed = [], fenced = [] } = Object.fromEntries(groupBy(result.results, shownOutcome));
+  const records = sumOf(trimmed, ({ droppedRecords }) => Number(droppedRecords));
+  const [truncate, fence] = applied ? ['truncated', 'fenced'] : ['truncate', 'fence'];
+  const changes = [
+    ...(trimmed.length > 0
+      ? [`${truncate} ${copies(trimmed.length)} (${count(records, 'intact record')})`]
+      : []),
+    ...(fenced.length > 0 ? [`${fence} ${copies(fenced.length)}`] : []),
+  ].join(' and ');
+  if (changes !== '') return applied ? `${upperFirst(changes)}.` : `Would ${changes}.`;
+  if (result.results.some(({ outcomeUnknown }) => outcomeUnknown))
+    return 'No copy is known to be settled.';
+  if (nothingMeasuredSentences(result).length > 0) return NOT_COMPARED;
+  if (settleExitCodes(result).some((code) => code !== 0))
+    return `No copy ${applied ? 'was' : 'would be'} settled.`;
+  if (result.measured === 0 && result.leftovers) return NOT_COMPARED;
+  // Copies in inventories are measured, but their overruns are not part of the result.
+  if (hasOption(call, '--inventory')) return 'Nothing to settle on the given nodes.';
+  if (!result.measured || result.confirmedCopies) return 'Nothing to settle.';
+  return `Nothing to settle: ${copies(result.measured)} compared with the sealed size, none overrun.`;
+}
+
+/** By outcome or finding, the words that follow a count. */
+type Wording = Readonly<Record<string, readonly [one: string, many: string]>>;
+
+const FAILURES: Wording = {
+  refused: ['copy is refused', 'copies are refused'],
+  stale: ['copy is stale', 'copies are stale'],
+  failed: ['copy failed', 'copies failed'],
+  unknown: ['outcome is unknown', 'outcomes are unknown'],
+};
+
+const UNFIXABLE: Wording = {
+  short: ['short copy', 'short copies'],
+  damaged: ['corrupt copy', 'corrupt copies'],
+  'size mismatch': ['size mismatch', 'size mismatches'],
+  orphaned_fence: ['orphaned fence', 'orphaned fences'],
+};
+
+function countsText(states: readonly string[], wording: Wording): string {
+  const counts = Object.entries(wording).flatMap(([state, [one, many]]) => {
+    const { length } = states.filter((other) => other === state);
+    return length > 0 ? count(length, one, many) : [];
+  });
+  return sentenceList(counts);
+}
+
+function failureSentences({ results }: SettleResult): string[] {
+  const failures = countsText(results.map(shownOutcome), FAILURES);
+  return failures === '' ? [] : [`${failures}.`];
+}
+
+function unfixableSentences({ results, unresolvedCopies = [] }: SettleResult): string[] {
+  const states = [...results.map(shownOutcome), ...unresolvedCopies.map(({ finding }) => finding)];
+  const findings = countsText(states, UNFIXABLE);
+  return findings === '' ? [] : [`Found ${findings}, which settle cannot fix.`];
+}
+
+function otherBatchSentences(result: SettleResult, { call }: ChangeView): string[] {
+  const { results, remaining, isLast } = result;
+  const hasCursor = hasOption(call, '--after');
+  const endsLoop = isLast && (remaining > 0 || hasCursor) && results.length > 0;
+  const left = `${count(remaining, 'overrun is', 'overruns are')} left ${placeOfRemaining(result, hasCursor)}.`;
+  return [...(endsLoop ? [LAST_BATCH] : []), ...(remaining > 0 ? [left] : [])];
+}
+
+/** `remaining` includes the overruns before the cursor, which no later batch reaches. */
+function placeOfRemaining(
+  { results, remaining, isLast, measured }: SettleResult,
+  hasCursor: boolean,
+): string {
+  if (measured === null) return 'outside this batch';
+  if (isLast) return 'before --after';
+  return hasCursor || remaining > results.length ? 'for other batches' : 'for the next batch';
+}
