@@ -6,6 +6,7 @@ import { expect, test } from 'vitest';
 import { bareEnvironment } from './helpers/cli/cli.js';
 import { withCurrentOutput } from './helpers/cli/readme.js';
 import { tempDirectory } from './helpers/disk/temp.js';
+import { Site } from './helpers/gate/site.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const { files: packaged } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
@@ -38,6 +39,8 @@ test('the README shows the core commands before the outage commands, with their 
     'inspect',
     'plan-overrun',
     'settle',
+    'restore',
+    'settle',
     'settle',
     'check',
   ]);
@@ -63,6 +66,17 @@ test("the README's first commands settle a cluster, with malachi on the document
   });
   expect(stdout).toMatch(/1 torn and 1 rot.*: 2 overrun.*Truncated 2 copies/s);
   expect(status).toBe(0);
+});
+
+test("the README's snapshot describes the first overrun of the example", () => {
+  const [, snapshot = ''] =
+    /^```json\n(.*?)^```$/ms.exec(readFileSync(join(root, 'README.md'), 'utf8')) ?? [];
+  const site = new Site([]);
+  site.run('fixture --example --out demo');
+  site.write('mine.json', snapshot);
+  expect(site.run('settle demo --metadata mine.json').stdout).toMatch(
+    /^Would truncate 1 copy \(3 intact/,
+  );
 });
 
 test.each(
