@@ -1,17 +1,18 @@
 /* The one decision on whether work remains, for which `plan-overrun` and `settle` exit 1. */
-import type { BatchFindings } from '../metadata/batch-findings.js';
 import type { CopyName } from './orphaned-fence.js';
 import type { UnreachedSegment } from './seal-standing.js';
 import type { SkippedCopy } from './skipped-copies.js';
 
-export interface Coverage extends Pick<BatchFindings, 'leftovers'> {
+export interface Coverage {
   /** The number of copies compared with their seal; `null` with a saved batch. */
   readonly measured: number | null;
   readonly skipped: readonly SkippedCopy[];
+  /** The skipped segments that have expired or were deleted. */
+  readonly leftovers?: readonly string[];
 }
 
 /** A run of a saved batch has `null` for the findings that it does not look for. */
-export interface SharedFindings extends Coverage, Pick<BatchFindings, 'unverifiedCopies'> {
+export interface SharedFindings extends Coverage {
   /** The copies that are still to be settled, in this batch or in another. */
   readonly unsettled: number;
   /** The overruns that no batch covers. */
@@ -19,6 +20,7 @@ export interface SharedFindings extends Coverage, Pick<BatchFindings, 'unverifie
   readonly shortCopies: number | null;
   readonly orphanedFences: number | null;
   readonly unreached: readonly UnreachedSegment[] | null;
+  readonly unverifiedCopies?: readonly CopyName[];
 }
 
 export function isWorkLeft(findings: SharedFindings): boolean {
