@@ -19,12 +19,15 @@ export function shortenedErrors(errors: readonly ListedError[]): Pick<Problem, '
 
 /** Reports a cause once for each node. A running node or an unwritable quarantine stops every copy alike. */
 export function errorsByCause(
-  results: readonly Pick<SealResult, 'segment' | 'error'>[],
+  results: readonly Pick<SealResult, 'replica' | 'segment' | 'error'>[],
 ): ListedError[] {
-  const failures = results.flatMap(({ segment, error }) => (error ? { segment, error } : []));
-  // Such a message starts with the directory of its copy.
-  const causes = groupBy(failures, ({ segment, error }) =>
-    error.message.replace(`/${segment}: `, '/: '),
+  const failures = results.flatMap(({ replica, segment, error }) =>
+    error ? { replica, segment, error } : [],
+  );
+  // The cause follows the directory of the copy, if the message has one.
+  const causes = groupBy(
+    failures,
+    ({ replica, segment, error }) => `${replica} ${error.message.split(`/${segment}: `).at(-1)}`,
   );
   return [...causes.values()].map((group) => {
     const { error } = itemAt(group, 0);

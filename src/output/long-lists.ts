@@ -43,7 +43,7 @@ export function shortenedLines(lines: readonly string[], noun: string): string[]
 }
 
 export function restLine(shown: number, total: number, noun: string): string {
-  return `And ${number(total - shown)} more, of ${number(total)} ${noun}: see --json.`;
+  return `And ${number(total - shown)} more (${number(total)} ${noun} in all): see --json.`;
 }
 
 /** Lists a few names within a sentence. */

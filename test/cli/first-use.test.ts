@@ -65,10 +65,24 @@ test.each(['v', 'v/n1/log/orders-r0-s0', logPath('n1', FIRST)])(
   },
 );
 
+test('the suggested recover leaves a saved copy alone', () => {
+  const site = new Site(['n1']);
+  const live = logPath('n1', FIRST);
+  const saved = live.replace('-s0/', '-s0.bak/');
+  for (const path of [live, saved]) site.write(path, TORN);
+  for (const line of site.run('inspect v').stdout.match(/(?<=malachi )recover .*/g) ?? [])
+    site.run(`${line} --apply --yes`);
+  expect([site.read(live), site.read(saved)]).toEqual([frames(0, 9), TORN]);
+});
+
 test('the suggested recover runs on the host, with the same rules', () => {
   const site = new Site(['n1']);
   site.write(logPath('n1', FIRST), TORN);
-  expect(site.run(`inspect ${site.remoteTargets} --release 0.22.0`).stdout).toMatch(
+  site.write(
+    'old.json',
+    JSON.stringify({ nodes: site.nodes, hosts: site.remoteHosts, release: '0.22.0' }),
+  );
+  expect(site.run('inspect --cluster old.json').stdout).toMatch(
     /ssh .*n1 .*malachi recover \/\S+\/v\/n1\/log --release 0\.22\.0/,
   );
 });
@@ -76,6 +90,7 @@ test('the suggested recover runs on the host, with the same rules', () => {
 test.each([
   ['rot elsewhere', logPath('n1', SECOND), corrupt(frames(10, 20))],
   ['a tail that may be a corrupt record', logPath('n1', SECOND), corrupt(frames(10, 12))],
+  ['a later file in the copy', logPath('n1', { ...FIRST, start: 9 }), frames(9, 12)],
   ['a sealed file', logPath('n1', FIRST, '.sealed'), ''],
   ['a file that was not read', logPath('n1', FIRST, '.old.log'), 'x'],
 ])('inspect does not suggest recover with %s', (_, path, contents) => {

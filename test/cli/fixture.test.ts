@@ -308,5 +308,5 @@ test('limits the totals of many separate copies to one screen', () => {
   writeFileSync(join(cwd, 'spec.json'), JSON.stringify({ copies }));
   const { stdout } = malachi(['fixture', 'spec.json', '--out', 'out'], { cwd });
   expect(stdout.match(/^orders/gm)).toHaveLength(20);
-  expect(stdout).toContain('And 30 more, of 50 paths: see --json.');
+  expect(stdout).toContain('And 30 more (50 paths in all): see --json.');
 });

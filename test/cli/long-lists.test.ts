@@ -17,8 +17,22 @@ test('inspect describes 20 findings, or all with --hex, and has a row for every 
   const { stdout } = site.run('inspect v');
   expect(stdout.match(/^orders\S+ +\d+ +rot /gm)).toHaveLength(25);
   expect(stdout.match(/^rot /gm)).toHaveLength(20);
-  expect(stdout).toContain('And 5 more, of 25 findings: see --json.');
+  expect(stdout).toContain('And 5 more (25 findings in all): see --json.');
   expect(site.run('inspect v --hex').stdout.match(/^rot /gm)).toHaveLength(25);
+});
+
+test('rot after many seals takes one sentence of settle, and hides no other rot from inspect', () => {
+  // orders-r0-s9 comes last in the order of paths.
+  const site = siteWith((start) =>
+    start === 90
+      ? corrupt(frames(90, 100))
+      : Buffer.concat([frames(start, start + 10), Buffer.alloc(50, 'X')]),
+  );
+  site.writeMetadata(SEGMENTS);
+  expect(site.run(`settle v ${METADATA} --apply --yes`).stdout).toContain(
+    '24 copies of this batch keep rot',
+  );
+  expect(site.run('inspect v').stdout).toMatch(/^rot \S+orders-r0-s9\//m);
 });
 
 test('inspect omits no warning of a loss', () => {
@@ -49,7 +63,7 @@ test.each(['inspect v', `plan-overrun v ${METADATA}`, `settle v ${METADATA}`])(
     }
     const [text, json] = [site.run(line), site.run(`${line} --json`)];
     expect([text, json].map(({ stderr }) => stderr.match(/ELOOP/g)?.length)).toEqual([20, 25]);
-    expect(text.stderr).toContain('And 5 more, of 25 errors');
+    expect(text.stderr).toContain('And 5 more (25 errors in all)');
     expect(text.status).toBe(json.status);
   },
 );
@@ -60,6 +74,6 @@ test('settle explains 20 refusals, and its commands cover all of them', () => {
   site.writeMetadata(SEGMENTS.map((segment) => ({ ...segment, length: 9 })));
   const { stderr } = site.run(`settle v ${METADATA}`);
   expect(stderr.match(/^malachi: orders/gm)).toHaveLength(20);
-  expect(stderr).toContain('And 5 more, of 25 refusals');
+  expect(stderr).toContain('And 5 more (25 refusals in all)');
   expect(stderr.match(/--trust-metadata/g)).toHaveLength(25);
 });

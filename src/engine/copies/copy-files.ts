@@ -25,6 +25,7 @@ import {
 import { isStrayName } from './stray-files.js';
 
 const NOTES = [...INTENT_MARKERS];
+const MISNAMED_LOG_ADVICE = `${LOG_NAME_ADVICE}. To read it, pass the file itself to malachi inspect`;
 
 /** A `.log` file, and which of its sidecars and markers exist. */
 export interface LogFile {
@@ -84,7 +85,7 @@ export function listCopyFiles(
     const filePath = childPath(path, name);
     const baseOffset = parseLogName(name);
     if (baseOffset === null) {
-      problems.push(toProblem(filePath, badName(filePath, LOG_NAME_ADVICE)));
+      problems.push(toProblem(filePath, badName(filePath, MISNAMED_LOG_ADVICE)));
       continue;
     }
     const stem = name.slice(0, -LOG_SUFFIX.length);

@@ -58,7 +58,7 @@ export function badName(path: string, pattern: string): StorageError {
 
 /** The expected name of a `.log` file in a segment's directory, and what to do about any other name. */
 export const LOG_NAME_ADVICE =
-  '<20 digits>.log. If the file is unrelated, move it out of the log directory. To read it, pass the file itself to malachi inspect';
+  '<20 digits>.log. If the file is unrelated, move it out of the log directory';
 
 /** The problem code for temporary files left by an interrupted run. */
 export const LEFT_OVER = 'ELEFTOVER';

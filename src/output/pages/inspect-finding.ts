@@ -69,7 +69,8 @@ export function describeFinding(file: FileReport, style: Style): DescribedFindin
   );
   const hex = file.hex ? `\n${renderHexView(file.hex, style)}` : '';
   return {
-    kind: heading,
+    // Rot that is settled must not hide rot that needs a repair.
+    kind: [heading, ...findings.map((kind) => kind.remedy(file))].join(),
     text: `${paint(heading)} ${style.chalk.bold(safeText(file.path))}\n${indented(lines)}${hex}\n`,
     isAlwaysShown: hex !== '' || sentences.some((text) => text.startsWith(WARNING)),
   };

@@ -73,6 +73,8 @@ export class InspectionPage {
   /** The files whose only finding is a torn tail that every server release discards. */
   readonly #toRecover: string[] = [];
   #hasSegments = false;
+  /** Whether a directory has no segment's name, such as a saved copy. */
+  #hasOtherDirectories = false;
   readonly #roots = new Set<string>();
   /** Whether an operand is a file or a copy, which `diagnose` does not accept. */
   #hasPartialOperand = false;
@@ -101,7 +103,12 @@ export class InspectionPage {
   }
 
   #addPlace(file: FileReport): void {
-    this.#hasSegments ||= parseSegmentName(file.segment) !== null;
+    const isCopy = parseSegmentName(file.segment) !== null;
+    if (isCopy) this.#hasSegments = true;
+    else this.#hasOtherDirectories = true;
+    // Only the last file of a copy is recovered.
+    const torn = this.#toRecover.at(-1);
+    if (torn !== undefined && isCopy && dirname(torn) === dirname(file.path)) this.#toRecover.pop();
     const path = resolve(file.path);
     const copy = dirname(path);
     this.#hasPartialOperand ||= this.#operands.has(path) || this.#operands.has(copy);
@@ -158,11 +165,18 @@ export class InspectionPage {
 
   #recoverText(hasVolumes: boolean): string {
     const { call, style } = this.#view;
-    const files = this.#toRecover;
+    // A saved copy in a log directory stays as it is.
+    const files = this.#toRecover.filter(
+      (path) => !hasVolumes || parseSegmentName(basename(dirname(path))) !== null,
+    );
     if (files.some((path) => parseLogName(basename(path)) === null))
       return paragraph(RECOVER_NEEDS_NAME, style);
-    const options = inputsOf(call, READING_FLAGS);
-    const lines = (hasVolumes ? logDirectoriesOf(files) : files).map((path) =>
+    // The command may run on a host that lacks the cluster file.
+    const options = inputsOf(call, READING_FLAGS).map(({ flag, value }) => ({
+      flag,
+      ...(value !== undefined && { value }),
+    }));
+    const lines = this.#pathsCovering(files, hasVolumes).map((path) =>
       this.#render({ name: 'recover', operands: [path], options }),
     );
     return suggestFirst(
@@ -174,9 +188,15 @@ export class InspectionPage {
 
   #reindexText(hasVolumes: boolean): string {
     const files = this.#toReindex;
-    const paths = hasVolumes && files.length > SHOWN_ITEMS ? logDirectoriesOf(files) : files;
+    const paths = files.length > SHOWN_ITEMS ? this.#pathsCovering(files, hasVolumes) : files;
     const lines = paths.map((path) => this.#render({ name: 'reindex', operands: [path] }));
     return suggestFirst('To rebuild the indexes', lines, this.#view.style);
+  }
+
+  /** Replaces the files with their log directories, if those were read completely and have only live copies. */
+  #pathsCovering(files: readonly string[], hasVolumes: boolean): readonly string[] {
+    if (!hasVolumes || this.#hasOtherDirectories) return files;
+    return [...new Set(files.map((path) => dirname(dirname(path))))];
   }
 
   /** A folder with many targets gets the command that lists them, so that the result fits a screen. */
@@ -242,10 +262,6 @@ const READING_FLAGS = ['--prealloc-bytes', '--release', '--ignore-format', '--on
 function suggestFirst(purpose: string, lines: readonly string[], style: Style): string {
   const { shown, rest } = shortened(lines, 'paths');
   return suggestCommands(purpose, shown, style) + paragraphs(rest, style);
-}
-
-function logDirectoriesOf(files: readonly string[]): string[] {
-  return [...new Set(files.map((path) => dirname(dirname(path))))];
 }
 
 function unsearchedRemarks({ unsearchedDirectories = [] }: InspectionEnd): string[] {

@@ -93,7 +93,8 @@ function exceptionsText(result: SettleResult, view: ChangeView): string {
     paragraphs(
       [
         ...(isUnprotected ? [noBackupWarning('the truncated data')] : []),
-        ...reasonSentences(results, view),
+        ...keptRotSentences(result),
+        ...reasonSentences(result, view),
         ...nothingMeasuredSentences(result),
         ...confirmedSentences(confirmedCopies),
         ...findingSentences(result, view.call),
@@ -107,18 +108,28 @@ function exceptionsText(result: SettleResult, view: ChangeView): string {
   );
 }
 
-function reasonSentences(results: readonly SealResult[], view: ChangeView): string[] {
+function keptRotSentences({ results }: SettleResult): string[] {
+  const names = results.filter(({ outcome }) => outcome === 'confirmed').map(copyName);
+  if (names.length === 0) return [];
+  const subject =
+    names.length === 1
+      ? `${sentenceList(names)} keeps`
+      : `${number(names.length)} copies of this batch keep`;
+  return [`${subject} rot after the seal. To truncate it, add --drop-rot.`];
+}
+
+function reasonSentences({ results }: SettleResult, view: ChangeView): string[] {
   const explained = results.filter(
-    ({ outcome, reason }) => outcome === 'confirmed' || reason !== null,
+    ({ outcome, reason }) => outcome !== 'confirmed' && reason !== null,
   );
+  // After a change, another run may no longer select these copies.
+  if (view.applied) return explained.map((copy) => reasonSentence(copy, view));
   const { shown, rest } = shortened(explained, 'such copies', shownOutcome);
   return [...shown.map((copy) => reasonSentence(copy, view)), ...rest];
 }
 
 function reasonSentence(copy: SealResult, { applied }: ChangeView): string {
-  const { outcome, reason, fenced, changedFiles, cut } = copy;
-  if (outcome === 'confirmed')
-    return `${copyName(copy)} keeps rot after the seal. To truncate it, add --drop-rot.`;
+  const { reason, fenced, changedFiles, cut } = copy;
   const effect = `The copy ${applied ? 'was' : 'would be'} fenced, ${cut ? 'and its tail truncated' : 'but not truncated'}.`;
   return `${copyName(copy)}: ${reason}.${fenced && changedFiles > 0 ? ` ${effect}` : ''}`;
 }

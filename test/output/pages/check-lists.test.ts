@@ -22,5 +22,5 @@ test.each([
   };
   const text = renderCheck({ cases, errors: [], summary }, view);
   expect(text.match(/expected 1, found 2/g)).toHaveLength(shown * shown);
-  expect(text.endsWith('And 5 more, of 25 failed cases: see --json.\n')).toBe(shown < 25);
+  expect(text.endsWith('And 5 more (25 failed cases in all): see --json.\n')).toBe(shown < 25);
 });

@@ -143,6 +143,6 @@ test('lists 20 short copies, counts the rest, and advises diagnose once', () => 
   const text = renderOverrunPlan({ ...nothing, short }, { call, style });
   expect(text).toContain('a-r0-s19/');
   expect(text).not.toContain('a-r0-s20/');
-  expect(text).toContain('And 199,981 more, of 200,001 copies: see --json.\n');
+  expect(text).toContain('And 199,981 more (200,001 copies in all): see --json.\n');
   expect(text.match(/diagnose|START/g)).toEqual(['diagnose']);
 });

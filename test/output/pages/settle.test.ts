@@ -291,7 +291,7 @@ describe('settle output', () => {
       'COPY           STATE',
       ...short.slice(0, 19).map(({ segment }) => `${segment}/n1  short`),
       'b-r0-s0/n1     orphaned fence',
-      'And 1,181 more, of 1,201 copies: see --json.',
+      'And 1,181 more (1,201 copies in all): see --json.',
       '',
       '5 planned copies are on nodes that were not given: 4 on malachi@n1 and 1 on',
       'malachi@n3. Settle them on their hosts.',
