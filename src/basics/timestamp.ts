@@ -49,3 +49,9 @@ export function parseIsoTime(text: string): IsoTime | null {
   const epochMs = BigInt(ms + Number(fraction.slice(0, 3).padEnd(3, '0')) + roundUp);
   return { epochMs, hasZone: zone !== undefined };
 }
+
+/** Converts a JSON value without guessing. Returns `null` unless it is an ISO 8601 time with a zone, from 1970 on. */
+export function epochMsOfDate(value: unknown): bigint | null {
+  const time = typeof value === 'string' ? parseIsoTime(value) : null;
+  return time?.hasZone && time.epochMs >= 0n ? time.epochMs : null;
+}

@@ -10,6 +10,7 @@ import type {
   RaftFacts,
   RangeId,
 } from './listed-segment.js';
+import { epochMsOfDate } from '../basics/timestamp.js';
 
 /** A segment and its location in the source document, for error messages. */
 export interface PlacedSegment {
@@ -192,10 +193,11 @@ function entryOf(facts: Omit<ActiveSegment, 'state'>, seal: Seal): ListedSegment
   };
 }
 
-/** Times are only hints, so a missing or malformed value counts as unknown. */
+/** Accepts milliseconds, or a date as the console shows it. Times are only hints, so any other value counts as unknown. */
 function readTime(node: JsonNode, key: string): bigint | null {
-  const text = String(node.field(key).value);
-  return /^\d{1,20}$/.test(text) ? BigInt(text) : null;
+  const { value } = node.field(key);
+  const text = String(value);
+  return /^\d{1,20}$/.test(text) ? BigInt(text) : epochMsOfDate(value);
 }
 
 /** The number of a range or a segment; `null` for a foreign id. */

@@ -2,7 +2,7 @@ import { stringify } from 'lossless-json';
 import { addTo } from '../../basics/lists.js';
 import { parseJson, type JsonNode } from '../json-node.js';
 import { decodeUtf8 } from '../document-text.js';
-import { parseIsoTime } from '../../basics/timestamp.js';
+import { epochMsOfDate } from '../../basics/timestamp.js';
 
 /**
  * Extracts the topic names from the dashboard's `/metrics` response.
@@ -60,7 +60,7 @@ export function topicOfSegments(name: string, segments: readonly JsonNode[]): st
     const fields: Record<string, unknown> = { seq: segment.field('segment').value };
     for (const key of SAME_KEYS) fields[key] = segment.field(key).value ?? null;
     for (const key of TIME_KEYS) {
-      const time = epochMsOf(segment.field(key));
+      const time = epochMsOfDate(segment.field(key).value);
       if (time !== null) fields[key] = time;
     }
     addTo(ranges, range, fields);
@@ -68,10 +68,4 @@ export function topicOfSegments(name: string, segments: readonly JsonNode[]): st
   const rangeList = [...ranges].map(([seq, of]) => ({ seq, segments: of }));
   // `stringify` never returns `undefined` for an object.
   return stringify({ name, ranges: rangeList }) as string;
-}
-
-/** Returns `null` unless the value is a date with a zone. A guessed time could refuse a correct seal, or accept a stale one. */
-function epochMsOf({ value }: JsonNode): bigint | null {
-  const time = typeof value === 'string' ? parseIsoTime(value) : null;
-  return time?.hasZone && time.epochMs >= 0n ? time.epochMs : null;
 }

@@ -51,6 +51,7 @@ import { strayFileProblems } from '../../engine/copies/stray-files.js';
 import type { LocatedStrayFile } from '../../policy/model/stray-file.js';
 import { strayFilesOf } from '../../policy/assess/stray-files.js';
 import { expiredAmong, withoutExpired, type ExpiryFindings } from '../../policy/metadata/expiry.js';
+import { excerptEntry } from './excerpt-entry.js';
 
 /** A range to export, with the receiving node's log directory (`null` if unknown). */
 export type PlacedPiece = SegmentExport & { readonly logRoot: string | null };
@@ -94,9 +95,14 @@ export interface Comparison extends ComparisonEnd {
  *   incompatible inventory, or if no given node is in any replica set.
  */
 export function compareStream(
-  ...request: Parameters<typeof examineStream>
+  disk: Disk,
+  roots: readonly NodeRoot[],
+  snapshot: Snapshot | null,
+  options: ListOptions,
+  runner: JobRunner,
 ): AnswerStream<ComparedSegment, ComparisonEnd> {
-  return mapStream(examineStream(...request), ({ segment }) => segment);
+  const examined = examineStream(disk, roots, snapshot, { ...options, withExcerpt: true }, runner);
+  return mapStream(examined, ({ segment }) => segment);
 }
 
 /** Like `compareStream`, and also fails if the metadata hides a difference that the nodes' Raft state shows. */
@@ -139,12 +145,16 @@ export interface ExaminedSegment {
   readonly problems: readonly Problem[];
 }
 
-/** Like `compareStream`, but includes the details that `diagnose` and `report` need. */
+/**
+ * Like `compareStream`, but includes the details that `diagnose` and `report` need.
+ *
+ * @param options `withExcerpt` fills `topics`, which takes further reads.
+ */
 export async function* examineStream(
   disk: Disk,
   roots: readonly NodeRoot[],
   snapshot: Snapshot | null,
-  options: ListOptions,
+  options: ListOptions & { readonly withExcerpt?: true },
   runner: JobRunner,
 ): AnswerStream<ExaminedSegment, ComparisonEnd> {
   const cluster = await listNodes(disk, roots, options);
@@ -167,9 +177,7 @@ export async function* examineStream(
       : runEachInProcess(disk, compareJob, selection, jobOf);
   for await (const [{ entry, stray, input }, outcome] of outcomes) {
     const { segment: name, copies, target } = input;
-    const result: CopiesCompared = outcome.ok
-      ? outcome.value
-      : { readings: copies.map(({ place }) => unreadAt(place, [outcome.problem])), differs: [] };
+    const result = outcome.ok ? outcome.value : failedComparison(input, outcome.problem);
     const { differs, repairPreview = EMPTY_REPAIR_PREVIEW, problems = [] } = result;
     const readings = new Map(copies.map(({ node }, at) => [node, itemAt(result.readings, at)]));
     for (const reading of result.readings) errors.push(...reading.problems);
@@ -188,7 +196,8 @@ export async function* examineStream(
     const shortfall =
       target.seal && segment.seal && unreachedSegment(name, target.seal, segment.seal);
     if (shortfall) unreached.push(shortfall);
-    if (entry && !isSound(segment)) unsoundEntries.push(entry);
+    if (options.withExcerpt && entry && !isSound(segment))
+      unsoundEntries.push(excerptEntry(disk, entry, copies, result.readings));
     tally.add(segment);
     strayFiles.push(...strayFilesOf(segment, readings, repairPreview));
     yield { segment, readings, copies, repairPreview, problems };
@@ -342,4 +351,8 @@ function locate(
     return { kind: 'missing', path: nodes.placeFor(node, segment) };
   const readError = problems.find(({ path }) => basename(path) === segment) ?? problems[0] ?? null;
   return { kind: 'unreadable', readError };
+}
+
+function failedComparison({ copies }: CopiesToCompare, problem: Problem): CopiesCompared {
+  return { readings: copies.map(({ place }) => unreadAt(place, [problem])), differs: [] };
 }

@@ -3,8 +3,6 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import type { ClusterState } from '../../engine/cluster/cluster-state.js';
 import { probeCopy } from '../../engine/cluster/probe-copy.js';
-import type { CopyReading } from '../../engine/reading/copy-reading.js';
-import { isDamage } from '../../format/scan/tail.js';
 import {
   isMissingEverywhere,
   type SegmentDiagnosis,
@@ -17,14 +15,13 @@ import {
 } from '../../policy/metadata/authorize.js';
 import {
   NO_FILES,
-  recordBytesOf,
   type ClusterFiles,
   type CopyProbe,
 } from '../../policy/metadata/cluster-files.js';
 import { ownEntryOf } from '../../policy/metadata/contradictions.js';
 import type { StalenessReason } from '../../policy/metadata/staleness.js';
 import type { Unlisted } from '../../policy/metadata/unlisted.js';
-import { intactEndOf, isMeasured } from '../../policy/model/copy-holding.js';
+import { isMeasured } from '../../policy/model/copy-holding.js';
 import type { BackupRecords } from '../../policy/runbook/backups.js';
 import { isOfEarlierSegment } from '../../policy/runbook/earlier-backup.js';
 import type { ExaminedSegment } from '../compare/compare.js';
@@ -33,6 +30,7 @@ import { endOf } from './observations.js';
 import type { LocatedSegment } from './recheck.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import type { Expiry } from '../../policy/metadata/expiry.js';
+import { probeReading } from '../../engine/reading/probe-reading.js';
 
 export interface MetadataFindings {
   readonly staleness: Map<string, StalenessReason>;
@@ -141,7 +139,7 @@ export class MetadataReview {
     const probeOf = (segment: string, copy: CopyToCompare): CopyProbe => {
       const reading = this.#segments.get(segment)?.readings.get(copy.node);
       return reading && copy.place.kind === 'inventory'
-        ? probeInventory(copy.node, reading)
+        ? probeReading(copy.node, reading)
         : probeCopy(disk, copy.node, directoriesOf([copy])[0] ?? null);
     };
     return {
@@ -159,30 +157,6 @@ export class MetadataReview {
         ),
     };
   }
-}
-
-function probeInventory(
-  node: string,
-  { holding, scanned, firstTimestamp }: CopyReading,
-): CopyProbe {
-  const bytes = isMeasured(holding)
-    ? BigInt(sumOf(holding.files, ({ size, logicalBytes }) => logicalBytes ?? size))
-    : null;
-  const end = intactEndOf(holding);
-  const tail = scanned?.at(-1)?.classification;
-  const endsCorrupt =
-    tail && isDamage(tail) && end === holding.nextOffset && !holding.unfinishedWrite;
-  return {
-    node,
-    baseOffset: () => holding.firstOffset,
-    corruptTailOffset: () => (endsCorrupt ? end : null),
-    endOffset: () => end,
-    fencedBytes: () => (holding.fenced ? bytes : null),
-    firstIntactTimestamp: () => firstTimestamp ?? null,
-    firstTimestamp: () => (holding.files[0]?.records ? (firstTimestamp ?? null) : null),
-    logicalBytes: () => bytes,
-    recordBytes: () => scanned && BigInt(sumOf(scanned, recordBytesOf)),
-  };
 }
 
 function exists({ place }: CopyToCompare): boolean {

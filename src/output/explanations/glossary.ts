@@ -108,6 +108,7 @@ export const glossary: ExplanationGroup = {
     },
     {
       term: 'snapshot',
+      aliases: ['sealed_at'],
       summary: 'a JSON file with the metadata, for --metadata',
       what:
         'It lists the segments of each topic, with their replicas and sealed lengths. Save one with ' +

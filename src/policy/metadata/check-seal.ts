@@ -8,7 +8,7 @@ import type { SealContext } from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, segmentName } from '../../format/layout/names.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
-import type { Seal } from '../seal/seal-decision.js';
+import { sealOf, type Seal } from '../seal/seal-decision.js';
 import { recordSizesOf, type CopyProbe } from './cluster-files.js';
 import { ownEntryOf, type OwnState } from './contradictions.js';
 import type { Doubt } from './staleness.js';
@@ -39,6 +39,22 @@ export function sealContextOf(
 export function withConfirmation(context: SealContext, copiesOf: CopiesOf): SealContext {
   const times = newerCopies(context, copiesOf).map(({ writtenAt }) => writtenAt);
   return times.length > 0 ? { ...context, confirmedUntil: times.reduce(larger) } : context;
+}
+
+/**
+ * Like `withConfirmation`, for an excerpt of the metadata: drops the time of a seal that a newer copy has confirmed.
+ * Example: a producer's clock is five minutes fast, n1 has exactly the sealed size, and n3 is short. The host
+ * of n3 cannot see n1, so it would take its copy for a later segment of the same name, and refuse the repair.
+ */
+export function withoutMisleadingTime(
+  entry: ListedSegment,
+  copies: readonly CopyProbe[],
+): ListedSegment {
+  if (entry.state !== 'sealed') return entry;
+  const { sealedAt = null } = entry;
+  if (sealedAt === null) return entry;
+  const newer = writtenAfter(sealedAt, copies).map(({ copy }) => copy);
+  return confirmsSeal(newer, sealOf(entry), []) ? { ...entry, sealedAt: null } : entry;
 }
 
 /**
@@ -275,10 +291,11 @@ function confirmsSeal(
 /** The copies whose first record is newer than anything that is known about the seal. */
 function newerCopies(context: SealContext, copiesOf: CopiesOf) {
   const knownUntil = context.confirmedUntil ?? context.sealedAt ?? context.currentAt;
-  if (knownUntil === null) return [];
-  return datedCopies(copiesOf(context.segment)).filter(
-    ({ writtenAt }) => writtenAt > knownUntil + CLOCK_SKEW_MS,
-  );
+  return knownUntil === null ? [] : writtenAfter(knownUntil, copiesOf(context.segment));
+}
+
+function writtenAfter(time: bigint, copies: readonly CopyProbe[]) {
+  return datedCopies(copies).filter(({ writtenAt }) => writtenAt > time + CLOCK_SKEW_MS);
 }
 
 function datedCopies(copies: readonly CopyProbe[]) {

@@ -17,10 +17,11 @@ function reusedName(snapshot: string): Site {
 }
 
 /** The cluster at the time of `OLD`, with a snapshot of its Raft state. */
-function earlierCluster(): Site {
+function earlierCluster(writtenAt = OLD.sealedAt): Site {
   const site = new Site();
   site.writeRaft([OLD]);
-  for (const host of site.hosts) site.write(logPath(host, OLD), frames(0, host === 'n3' ? 12 : 10));
+  for (const host of site.hosts)
+    site.write(logPath(host, OLD), frames(0, host === 'n3' ? 12 : 10, 'stored', writtenAt));
   site.run(`metadata --ra-dir ${site.raDirs.join(' --ra-dir ')} --out metadata.json`);
   return site;
 }
@@ -39,6 +40,10 @@ test.each<[string, (site: Site) => string | Promise<string>]>([
   ['the Raft state', saved],
   ['the dashboard', (site) => fetched(site, true)],
   ['the console', (site) => fetched(site, false)],
+  [
+    'an editor, with a date',
+    (site) => saved(site).replace(String(OLD.sealedAt), JSON.stringify(new Date(OLD.sealedAt))),
+  ],
   ['compare', (site) => site.run('compare v --json').stdout],
 ])('a snapshot from %s has every field, and protects a reused name', async (_, snapshotOf) => {
   const earlier = earlierCluster();
@@ -50,6 +55,24 @@ test.each<[string, (site: Site) => string | Promise<string>]>([
   const { status, stderr } = site.run(`settle v ${METADATA} --all --apply --yes`);
   expect([status, stderr]).toEqual([4, expect.stringContaining(new Date(OLD.sealedAt).toJSON())]);
   for (const host of site.hosts) expect(site.read(logPath(host, OLD))).toEqual(frames(0, 60));
+});
+
+test.each(['v', '--inventory all.json'])(
+  "after compare %s, one host settles despite a producer's fast clock",
+  (inputs) => {
+    const site = earlierCluster(OLD.sealedAt + 300_000);
+    site.run('inventory --records --cluster local.json --out all.json');
+    site.write('excerpt.json', site.run(`compare ${inputs} ${METADATA} --json`).stdout);
+    site.remove('v/n3/ra');
+    expect(site.run('settle v/n3 --metadata excerpt.json --partial --apply --yes').status).toBe(0);
+    expect(site.read(logPath('n3', OLD))).toEqual(site.read(logPath('n1', OLD)));
+  },
+);
+
+test('compare keeps the time of a seal that the newer copies do not confirm', () => {
+  const site = reusedName(saved(earlierCluster()));
+  site.write('excerpt.json', site.run(`compare v ${METADATA} --json`).stdout);
+  expect(site.run('settle v --metadata excerpt.json --apply --yes').status).toBe(4);
 });
 
 test('the refusal of a sealed_at in seconds names the key, the date and the unit', () => {

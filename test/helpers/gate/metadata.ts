@@ -30,9 +30,14 @@ export const nodeOf = (host: string): string => `malachi@${host}`;
 export const nameOf = ({ seq }: Pick<Segment, 'seq'>): string => `orders-r0-s${seq}`;
 
 /** The frames of the offsets in [first, end). All frames have the same size. */
-export function frames(first: number, end: number, value: 'stored' | 'excess' = 'stored'): Buffer {
+export function frames(
+  first: number,
+  end: number,
+  value: 'stored' | 'excess' = 'stored',
+  writtenAt = WRITTEN_AT,
+): Buffer {
   const record = {
-    timestamp: BigInt(WRITTEN_AT),
+    timestamp: BigInt(writtenAt),
     key: null,
     value: Buffer.from(value),
     headers: [],

@@ -1,0 +1,30 @@
+import { sumOf } from '../../basics/lists.js';
+import { isDamage } from '../../format/scan/tail.js';
+import { recordBytesOf, type CopyProbe } from '../../policy/metadata/cluster-files.js';
+import { intactEndOf, isMeasured } from '../../policy/model/copy-holding.js';
+import type { CopyReading } from './copy-reading.js';
+
+/** Describes a copy that has been read already, or is in an inventory. Opens no file. */
+export function probeReading(
+  node: string,
+  { holding, scanned, firstTimestamp }: CopyReading,
+): CopyProbe {
+  const bytes = isMeasured(holding)
+    ? BigInt(sumOf(holding.files, ({ size, logicalBytes }) => logicalBytes ?? size))
+    : null;
+  const end = intactEndOf(holding);
+  const tail = scanned?.at(-1)?.classification;
+  const endsCorrupt =
+    tail && isDamage(tail) && end === holding.nextOffset && !holding.unfinishedWrite;
+  return {
+    node,
+    baseOffset: () => holding.firstOffset,
+    corruptTailOffset: () => (endsCorrupt ? end : null),
+    endOffset: () => end,
+    fencedBytes: () => (holding.fenced ? bytes : null),
+    firstIntactTimestamp: () => firstTimestamp ?? null,
+    firstTimestamp: () => (holding.files[0]?.records ? (firstTimestamp ?? null) : null),
+    logicalBytes: () => bytes,
+    recordBytes: () => scanned && BigInt(sumOf(scanned, recordBytesOf)),
+  };
+}
