@@ -18,10 +18,7 @@ test('repairs a cluster in a single run, one host at a time', async () => {
     check.text,
     /malachi salvage \S+n2\/data\/bills-r0-s0 --from-offset 4 --to-offset 4/,
   );
-  assert.match(
-    check.text,
-    /bills-r0-s2\/malachi@n4 +would truncate +\d+ +(\d+) +from \1 +3 +7,112/,
-  );
+  assert.match(check.text, /bills-r0-s2\/malachi@n4 +would truncate +50 +65 +3 +7,112/);
   assert.equal(bed.hash(), broken, 'a check changes nothing');
 
   // Both hosts export and receive records.
