@@ -53,22 +53,19 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
 };
 
 async function runPlanOverrun(context: Context, options: Options): Promise<void> {
-  const { needsAttention, overrunPlanFromInputs } =
+  const { isEveryNodeRunning, needsAttention, overrunPlanFromInputs } =
     await import('../../engine/assess/plan-overrun.js');
   const { renderOverrunPlan } = await import('../../output/pages/plan-overrun.js');
   const { disk, output } = context;
-  const planned = await overrunPlanFromInputs(
-    disk,
-    isRemote(options.cluster) ? await measureRemotely(context, options) : options,
-    context.progress(options),
-  );
+  const inputs = isRemote(options.cluster) ? await measureRemotely(context, options) : options;
+  const planned = await overrunPlanFromInputs(disk, inputs, context.progress(options));
   const { metadata, snapshot, answer } = planned;
   const keepUp = options.down.length > 0 ? await requiredNodes(snapshot, options.down) : undefined;
   warnOfEmptyLogDirs(context, options.cluster);
   if (needsAttention(planned)) context.raise(1);
   const peers = await missingTargets(context, options.cluster, answer);
   const result = completeResult({ ...answer, keepUp }, (batch, view) =>
-    renderOverrunPlan(batch, { ...view, peers }),
+    renderOverrunPlan(batch, { ...view, peers, isLive: isEveryNodeRunning(disk, inputs, planned) }),
   );
   await printResult(context, options, result);
   const listed = options.json ? answer.errors : shortenedErrors(answer.errors);

@@ -63,7 +63,7 @@ import { ANY_FORMAT, measureRoot } from '../inventory/take-inventory.js';
 import { withAdvice, type Problem } from '../runtime/problem.js';
 import type { Progress } from '../runtime/progress.js';
 import { observeNodes, situationFacts } from '../cluster/running-nodes.js';
-import { situationOf, type Activities } from '../../policy/rejoin/situation.js';
+import { situationOf, type Activities, type Situation } from '../../policy/rejoin/situation.js';
 import {
   deletionOfNamed,
   expiredAmong,
@@ -359,17 +359,35 @@ export async function measureNode(
   return [{ node, copies, settling, complete: listing.complete, errors }, listing];
 }
 
-/** Lists the running nodes if they are a majority that serves while other nodes are stopped. */
-export function servingPeers(
+function situationOfInputs(
   disk: Disk,
   { measured, nodes }: OverrunInputs,
   state: ClusterState,
-): readonly string[] {
-  if (state.own.kind !== 'majority') return [];
+): Situation {
   const facts = situationFacts(state, measured?.activities ?? observeNodes(disk, nodes));
   // The given nodes can serve without the others, as they do after the loss of a host.
-  const { kind, running } = situationOf({ ...facts, replicas: [] });
+  return situationOf({ ...facts, replicas: [] });
+}
+
+/** Lists the running nodes if they are a majority that serves while other nodes are stopped. */
+export function servingPeers(
+  disk: Disk,
+  inputs: OverrunInputs,
+  state: ClusterState,
+): readonly string[] {
+  if (state.own.kind !== 'majority') return [];
+  const { kind, running } = situationOfInputs(disk, inputs, state);
   return kind === 'serving' ? running : [];
+}
+
+/** Whether every measured node is seen running. An inventory file does not show that. */
+export function isEveryNodeRunning(
+  disk: Disk,
+  inputs: OverrunInputs,
+  { state, supplied }: Measured,
+): boolean {
+  const { running } = situationOfInputs(disk, inputs, state);
+  return running.length > 0 && supplied.every(({ node }) => running.includes(node));
 }
 
 /** Applies `--segment`. If every named segment has expired, no segment is selected. */

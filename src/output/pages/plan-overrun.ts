@@ -2,7 +2,12 @@ import { compareCopyKeys, copyName, parseCopyKey } from '../../control-plane/cop
 import type { PlannedAction } from '../../control-plane/overrun-plan-document.js';
 import { doubtsMetadata, type OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
-import { nextBatchLine, planCommandLine, settleCommandLine } from '../command-line.js';
+import {
+  nextBatchLine,
+  planCommandLine,
+  settleCommandLine,
+  diagnoseCommandLine,
+} from '../command-line.js';
 import type { RunView } from '../page.js';
 import { joinSections, paragraph, paragraphs, suggestCommand } from '../prose.js';
 import { renderResult } from '../result-page.js';
@@ -46,16 +51,21 @@ const COLUMNS: readonly Column[] = [
 /** The batch is what the operator reviews, and `--batch-size` sets its length. This only limits a huge one. */
 const SHOWN_ACTIONS = 1000;
 
+interface PlanView extends BatchView {
+  /** Every node that was read is running, so sizes alone cannot tell a fault from normal work. */
+  readonly isLive?: boolean;
+}
+
 /** Text output of `plan-overrun`. */
-export function renderOverrunPlan(batch: OverrunPlanResult, view: BatchView): string {
+export function renderOverrunPlan(batch: OverrunPlanResult, view: PlanView): string {
   const { style } = view;
   return renderResult(
     {
-      verdict: verdictOf(batch, style),
+      verdict: verdictOf(batch, view),
       rows: joinSections([renderBatch(batch, style), renderOthers(batch, style)]),
       exceptions:
         paragraphs(possiblyExpiredSentences(batch), style) +
-        unreachedText(batch.unreached, style) +
+        (view.isLive ? '' : unreachedText(batch.unreached, style)) +
         paragraphs(exceptionsOf(batch, view), style),
       next: nextText(batch, view),
     },
@@ -63,7 +73,10 @@ export function renderOverrunPlan(batch: OverrunPlanResult, view: BatchView): st
   );
 }
 
-function verdictOf(batch: OverrunPlanResult, { chalk }: Style): string {
+const WHILE_RUNNING =
+  'The nodes are running, so preallocated space, a roll or an expiry can explain this.';
+
+function verdictOf(batch: OverrunPlanResult, { style: { chalk }, isLive }: PlanView): string {
   const { measured, unsettled, remaining, short, orphanedFences, skippedOverruns } = batch;
   const paths = batch.errors.filter(({ exitCode }) => exitCode > 1).length;
   const findings = [
@@ -87,6 +100,7 @@ function verdictOf(batch: OverrunPlanResult, { chalk }: Style): string {
   const size = `This batch has ${number(unsettled - remaining)} of the overruns.`;
   return [
     `${count(measured, 'copy', 'copies')} compared with the sealed size${outcome}${failures}.`,
+    ...(isLive && findings.length > 0 ? [WHILE_RUNNING] : []),
     ...(remaining > 0 ? [size, ...(batch.isLast ? [LAST_BATCH] : [])] : []),
     ...skippedOverrunSentences(skippedOverruns),
     ...unverifiedSentences(batch),
@@ -145,8 +159,8 @@ const DIAGNOSE_FIRST =
 const ORPHANED =
   'A fenced primary rejects every append until the control plane seals its segment. Only then can its copies be settled.';
 
-function exceptionsOf(batch: OverrunPlanResult, view: BatchView): string[] {
-  const { call } = view;
+function exceptionsOf(batch: OverrunPlanResult, view: PlanView): string[] {
+  const { call, isLive } = view;
   const { actions, short, unreached, orphanedFences, measured } = batch;
   const lostSegments = new Set(unreached.map(({ segment }) => segment));
   const interrupted = actions.filter(({ surplusBytes }) => surplusBytes === 0n).map(copyName);
@@ -159,7 +173,12 @@ function exceptionsOf(batch: OverrunPlanResult, view: BatchView): string[] {
         ]
       : []),
     ...wrapAroundSentences(batch),
-    ...(short.some(({ segment }) => !lostSegments.has(segment)) ? [shortAdvice] : []),
+    ...(!isLive && short.some(({ segment }) => !lostSegments.has(segment)) ? [shortAdvice] : []),
+    ...(isLive && lostSegments.size > 0
+      ? [
+          `Expired during the scan, or short on every node that was read: ${namesText([...lostSegments])}.`,
+        ]
+      : []),
     ...(orphanedFences.length > 0 ? [ORPHANED] : []),
     ...findingSentences(batch, call),
     ...confirmedSentences(batch.confirmed.length),
@@ -194,18 +213,31 @@ function isRepairNext(batch: OverrunPlanResult, view: BatchView): boolean {
   );
 }
 
-function nextText(batch: OverrunPlanResult, view: BatchView): string {
-  if (isRepairNext(batch, view)) return beforeStartText(view);
-  const { remaining, isLast, nextAfter } = batch;
+function nextText(batch: OverrunPlanResult, view: PlanView): string {
   const missingInput = missingInputText(batch, view);
-  let text = missingInput;
-  if (remaining > 0 && !isLast && nextAfter !== null)
-    text +=
-      singleRunText(view) +
-      suggestCommand('Next batch', nextBatchLine(view.call, nextAfter), view.style);
+  const nextBatch = nextBatchText(batch, view);
+  if (view.isLive) return nextBatch + (missingInput || diagnosingText(view));
+  if (isRepairNext(batch, view)) return beforeStartText(view);
+  const text = missingInput + (nextBatch === '' ? '' : singleRunText(view) + nextBatch);
   if (batch.actions.length > 0) return text + settlingText(view);
   if (batch.measured === 0 || missingInput !== '') return text;
   return text + (diagnosingPeersText(batch, view) || verifyingText(view));
+}
+
+function nextBatchText(
+  { remaining, isLast, nextAfter }: OverrunPlanResult,
+  { call, style }: RunView,
+): string {
+  if (remaining === 0 || isLast || nextAfter === null) return '';
+  return suggestCommand('Next batch', nextBatchLine(call, nextAfter), style);
+}
+
+function diagnosingText({ call, style }: RunView): string {
+  return suggestCommand(
+    'To check for faults, with the nodes running',
+    diagnoseCommandLine(call),
+    style,
+  );
 }
 
 function settlingText({ call, style }: RunView): string {
