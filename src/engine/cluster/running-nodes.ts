@@ -6,6 +6,7 @@ import { orProblem } from '../runtime/problem.js';
 import type { ClusterState } from './cluster-state.js';
 import type { NodeRoot } from './nodes.js';
 import type { NodeVolume } from '../../policy/start/assess-volumes.js';
+import { nodesBehind } from '../../policy/start/raft-groups.js';
 
 export function activityOn(disk: Disk, volume: NodeRoot): Activity {
   const observe = () => (pathExists(disk, volume.root) ? observeNode(disk, volume) : 'stopped');
@@ -28,6 +29,7 @@ export function situationFacts(
   return {
     activities,
     writers: [],
+    behind: [],
     withLocalWal: volumes.flatMap(({ node, hasLocalWal }) => (hasLocalWal ? node : [])),
     unprivileged: volumes.flatMap(({ node, lacksPrivileges }) => (lacksPrivileges ? node : [])),
     replicas: [...(snapshot?.nodes ?? [])],
@@ -37,4 +39,11 @@ export function situationFacts(
     assumesRunning: false,
     without: [],
   };
+}
+
+/** Applies `nodesBehind` to the nodes' own Raft state. Without `later`, the result needs a reread to confirm it. */
+export function behindIn(earlier: ClusterState, later = earlier): string[] {
+  const ownNodes = ({ own, separate, raft }: ClusterState) =>
+    own.kind === 'absent' ? [] : ((separate ?? raft)?.nodes ?? []);
+  return nodesBehind(ownNodes(earlier), ownNodes(later));
 }

@@ -40,7 +40,7 @@ import { comparableWith, type RereadContext } from './reread.js';
 import { confirmFindings, type RunningState } from './running-cluster.js';
 import { survey, type DiagnoseRequest, type Survey } from './survey.js';
 import { confirmWhileServing } from './serving-cluster.js';
-import { observeNodes, situationFacts } from '../../engine/cluster/running-nodes.js';
+import { observeNodes, situationFacts, behindIn } from '../../engine/cluster/running-nodes.js';
 import type { LiveFindings } from '../../policy/rejoin/decide-rejoin.js';
 import { situationOf, type SituationFacts } from '../../policy/rejoin/situation.js';
 import {
@@ -183,18 +183,16 @@ async function readCopies(
   const writers = [...scanned.seenRunning].filter((node) => activities.get(node) !== 'running');
   const { down } = situationOf({ ...facts, writers });
   const cluster = { ...scanned, running: scanned.running.filter((node) => !down.includes(node)) };
-  if (situation.kind === 'serving' && snapshot && writers.length === 0) {
-    const first = { cluster, state: { ...state, snapshot } };
-    return {
-      situationFacts: facts,
-      ...(await confirmWhileServing(
-        { ...context, request, returning, peers: situation, volumes: context.request.nodes },
-        first,
-      )),
-    };
-  }
-  const confirmed = await confirmFindings({ ...context, request }, cluster, state);
-  return { situationFacts: { ...facts, writers }, live: null, ...confirmed };
+  const confirmed =
+    situation.kind === 'serving' && snapshot && writers.length === 0
+      ? await confirmWhileServing(
+          { ...context, request, returning, peers: situation, volumes: context.request.nodes },
+          { cluster, state: { ...state, snapshot } },
+        )
+      : { live: null, ...(await confirmFindings({ ...context, request }, cluster, state)) };
+  // Inventory files come with copies of the Raft directories, which a reread cannot bring up to date.
+  const behind = facts.evidence === 'partial' ? [] : behindIn(state, confirmed.state);
+  return { situationFacts: { ...facts, writers, behind }, ...confirmed };
 }
 
 function withOptions(facts: SituationFacts, request: DiagnoseRequest): SituationFacts {

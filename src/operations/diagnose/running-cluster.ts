@@ -26,6 +26,7 @@ import { spotCheck } from './spot-checks.js';
 import type { Survey, SurveyScope } from './survey.js';
 import { readingsOf, withLaterSurvey, withoutSegments } from './survey-updates.js';
 import { provenExpiries } from '../../policy/metadata/expiry.js';
+import { behindIn } from '../../engine/cluster/running-nodes.js';
 
 /** A roll that begins during the last reading of a real fault gets as much time as an earlier one. */
 const ROUNDS = [...PAUSES_MS, ...PAUSES_MS];
@@ -92,31 +93,36 @@ export async function confirmFindings(
   );
   // A node creates the files of a new segment shortly after the control plane has listed it.
   const fileless = nodes.some(wasReread) ? scanned.placement.fileless : [];
+  // The copies may be the result of an entry that was still in flight.
+  const hasEntryInFlight = raft?.uncertainties.some(({ kind }) => kind === 'uncommitted') === true;
+  const looksBehind = behindIn(state).some((node) => scanned.running.includes(node));
   const latest = await readUntilSteady(context, first, watch, {
     segments: fileless.map(({ segment }) => segment),
-    // The copies may be the result of an entry that was still in flight.
-    readsRaft: usesRaft && raft.uncertainties.some(({ kind }) => kind === 'uncommitted'),
+    readsRaft: usesRaft && (hasEntryInFlight || looksBehind),
   });
   const cluster = withoutExplained(context, first.cluster, latest.cluster, watch);
   const isFile = !usesRaft && canReplay && own.kind === 'majority';
-  const findings = isFile ? watch.segments.filter(isSealedFinding) : [];
+  const findings = watch.segments.filter(isSealedFinding);
+  const needsOwnState = isFile && (findings.length > 0 || looksBehind);
+  const reading = { ...latest, cluster };
   return {
     ...activityIn(watch),
     assumedRunning: unseenIn(cluster),
-    ...(await withLatestDeletions(context, { ...latest, cluster }, findings)),
+    ...(needsOwnState ? await withLatestOwnState(context, reading, findings) : reading),
   };
 }
 
 /**
- * A metadata file still lists a segment that has expired during the scan, so only the nodes can show the deletion.
+ * Rereads the nodes' own Raft state beside a metadata file.
+ *
+ * The file still lists a segment that has expired during the scan, so only the nodes can show the deletion.
  * The result is then the same as for an earlier expiry: the file is outdated, and no record is lost.
  */
-async function withLatestDeletions(
+async function withLatestOwnState(
   context: RereadContext,
   earlier: ClusterReading,
   findings: readonly WatchedSegment[],
 ): Promise<ClusterReading> {
-  if (findings.length === 0) return earlier;
   const { state } = await reread(context, { segments: [], readsRaft: true }, earlier.state);
   if (!state) return earlier;
   const { cluster } = earlier;

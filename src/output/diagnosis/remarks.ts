@@ -28,7 +28,7 @@ import { excludedNodeWarnings } from './step-text.js';
 import { rejoinRemarks } from './rejoin-text.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
 import { expiredSentences } from '../expiry-text.js';
-import { situationRemarks } from './situation-text.js';
+import { situationRemarks, behindRemarks } from './situation-text.js';
 import { isMisnamed } from '../../format/layout/names.js';
 
 const MAX_LISTED_BACKUPS = 3;
@@ -192,6 +192,7 @@ export function nodeRemarks(diagnosis: Diagnosis): string[] {
     ...tornRemarks(diagnosis),
   ];
   remarks.push(...(rejoin ? rejoinRemarks(rejoin, diagnosis) : situationRemarks(diagnosis)));
+  remarks.push(...behindRemarks(diagnosis));
   if (lagging.length > 0 && !rejoin)
     remarks.push(
       `The copies of ${count(lagging.length, 'active segment')} end at different offsets, which is normal while nodes are writing.`,

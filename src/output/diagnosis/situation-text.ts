@@ -13,6 +13,9 @@ import { WITH_SUDO } from '../../policy/next/after-diagnosis.js';
 
 const SHOWN = 3;
 const IN_USE = 'A copy cannot be changed while its node is running.';
+/** A hang during which nothing was committed leaves no trace in the files. */
+const CONFIRM_PEERS =
+  'First confirm that the other nodes answer: a majority must keep working, and the files do not show every hang.';
 
 const namesOf = (nodes: readonly string[]): string => shortList([...new Set(nodes)], SHOWN);
 
@@ -23,12 +26,15 @@ interface Action {
 
 export const SITUATION_TEXT = {
   stop: ({ obstacles, keepRunning }, { nodes }) => {
-    if (keepRunning) return `Stop only ${nodes}, and keep it from restarting by itself.`;
+    if (keepRunning)
+      return `${CONFIRM_PEERS} Stop only ${nodes}, and keep it from restarting by itself.`;
     // A primary that stops before its peers fails over. The seal then excludes the records that no follower has.
     if (obstacles)
       return `Stop all nodes at the same time, so that no failover runs. ${obstacles.join('. ')}.`;
     return `Stop ${nodes} and any other running node at the same time. ${IN_USE}`;
   },
+  revive_nodes: (_, { nodes }) =>
+    `Check ${nodes}. If a node has just started, let it catch up. If it is cut off, restore its network. If it hangs, stop it, and keep it from restarting by itself.`,
   reindex: (_, { segments, at }) => `Rebuild the indexes of ${segments}${at}.`,
   observe_nodes: (_, { nodes }) =>
     `Run malachi as root or as the node's user on the host of ${nodes} (over SSH, use --sudo). Without that, --running can check nodes that all run. For a repair, you must then ${FULL_STOP}.`,
@@ -62,6 +68,11 @@ export function situationHeadline(diagnosis: Diagnosis, findings: string): Actio
     return {
       tone: 'bad',
       verdict: `Do not stop a node yet: ${namesOf(situation.nodes)} cannot write`,
+    };
+  if (situation.kind === 'behind')
+    return {
+      tone: 'bad',
+      verdict: `Check ${namesOf(situation.nodes)} first. Do not stop another node yet`,
     };
   const raftAction = running.length > 0 && raftHeadline(diagnosis);
   if (raftAction) return { tone: 'bad', verdict: `${raftAction}. ${findings}` };
@@ -138,6 +149,10 @@ function openQuestion({ situation, steps, unobservedNodes, privileges }: Diagnos
 /** For running nodes that have only their own work left. */
 function waitingHeadline(diagnosis: Diagnosis): Action | null {
   const { sealed, active } = laggingNodes(diagnosis);
+  const behind = diagnosis.situation?.behind ?? [];
+  // A node that hangs never finishes that work.
+  if (behind.length > 0)
+    return { tone: 'work', verdict: `Check ${namesOf(behind)}. No copy needs a repair` };
   if (diagnosis.steps.some(does('seal')))
     return { tone: 'work', verdict: 'Wait for the server to finish a seal. No node has to stop' };
   if (sealed.length > 0)
@@ -212,7 +227,7 @@ function catchUpRemarks(diagnosis: Diagnosis): string[] {
   const { sealed, active } = laggingNodes(diagnosis);
   if (sealed.length + active.length === 0) return [];
   const lag = `${catchUpText([...sealed, ...active])}.`;
-  if (diagnosis.steps.some(does('stop'))) return [lag];
+  if (diagnosis.steps.some(does('stop')) || diagnosis.situation?.behind.length) return [lag];
   const sentences = [
     lag,
     diagnosis.without.length > 0 && sealed.length > 0
@@ -242,4 +257,16 @@ function unwritableRemarks({ situation }: Diagnosis): string[] {
         `The Raft majority needs ${namesOf(situation.nodes)} while the faulty node is stopped. If the volume cannot be made writable, ${FULL_STOP}.`,
       ]
     : [];
+}
+
+/** Names the running nodes that may hang, even if nothing else is wrong. */
+export function behindRemarks({ situation, steps }: Diagnosis): string[] {
+  if (!situation?.behind.length) return [];
+  const finding = `The Raft log is behind on ${namesOf(situation.behind)}. Such a node has just started, is cut off or hangs.`;
+  if (situation.kind === 'behind')
+    return [`${finding} Until it is back, stopping the faulty node would end the majority.`];
+  // Any other step has its own conditions on which nodes may stop.
+  if (situation.kind === 'all_running' && steps.every(does('seal', 'check')))
+    return [`${finding} If it hangs, stop only that node, and diagnose again.`];
+  return [finding];
 }

@@ -24,7 +24,7 @@ export function keepsServing({ situation, rejoin, steps }: Outcome): boolean {
   if (rejoin) return rejoin.verdict !== 'stop_cluster';
   if (situation?.kind === 'stop_one') return steps.some(does('stop'));
   if (situation?.kind === 'stale_metadata') return steps.some(does('omit_metadata'));
-  return steps.some(does('observe_nodes', 'make_writable'));
+  return steps.some(does('observe_nodes', 'make_writable', 'revive_nodes'));
 }
 
 /** `operatorSteps` has every step, with commands that the operator can run on this host. */

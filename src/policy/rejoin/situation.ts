@@ -18,6 +18,8 @@ export interface SituationFacts {
   readonly withLocalWal: readonly string[];
   /** The nodes that were read neither as root nor as the node's user. */
   readonly unprivileged: readonly string[];
+  /** The nodes that lack a Raft entry which a peer has applied, even on a reread. */
+  readonly behind: readonly string[];
   /** The nodes in any replica set. */
   readonly replicas: readonly string[];
   /** The voters of each Raft group. */
@@ -78,23 +80,32 @@ export type StopReason =
  * - `offline`: the rules for a stopped cluster apply, and no running node's copy must change
  * - `unread`, `unobserved`: a majority may be serving, so the state of `nodes` must be found out first
  * - `unwritable`: the majority would survive the stop of the faulty node if `nodes` could write
+ * - `behind`: the majority would survive that stop if `nodes` kept up with the Raft log
  * - `serving`: a majority runs, and each stopped node gets a verdict
  * - `all_running`: no node has to stop
  * - `stale_metadata`: the faults must first be confirmed with the nodes' own Raft state
  */
 type Row =
   | { readonly kind: 'offline'; readonly reason: OfflineReason }
-  | { readonly kind: 'unread' | 'unobserved' | 'unwritable'; readonly nodes: readonly string[] }
+  | {
+      readonly kind: 'unread' | 'unobserved' | 'unwritable' | 'behind';
+      readonly nodes: readonly string[];
+    }
   | { readonly kind: 'serving' | 'all_running' | 'stale_metadata' }
   | { readonly kind: 'stop_one'; readonly node: string }
   | { readonly kind: 'stop_all'; readonly reason: OfflineReason | StopReason };
 
-export type Situation = NodeStates & Row;
+export type Situation = NodeStates &
+  Row & {
+    /** The running nodes that do not keep up with the Raft log. They hang, are cut off, or have just started. */
+    readonly behind: readonly string[];
+  };
 
 /** @param faults unknown until the copies are read. They decide only whether to stop a node. */
 export function situationOf(facts: SituationFacts, faults = NO_FAULTS): Situation {
   const states = statesOf(facts);
-  return { ...states, ...rowOf(states, facts, faults) };
+  const behind = facts.behind.filter((node) => states.running.includes(node));
+  return { ...states, behind, ...rowOf(states, facts, faults) };
 }
 
 function statesOf(facts: SituationFacts): NodeStates {
@@ -184,15 +195,21 @@ function rowOfFaults(
   const writable = peers.filter((one) => !blocked.includes(one));
   if (!canCommit(writable, facts)) return { kind: 'unwritable', nodes: blocked };
   if (soleHolders.some((one) => faulty.has(one))) return stopAll('sole_holder');
+  // A node that hangs keeps its files open, but commits nothing. Example: while n3 is frozen, stopping n1 ends all writes.
+  const behind = writable.filter((one) => facts.behind.includes(one));
+  const working = writable.filter((one) => !behind.includes(one));
+  const ifMajorityWorks = (row: Row): Row =>
+    canCommit(working, facts) ? row : { kind: 'behind', nodes: behind };
   // The steps for damaged Raft state restart each such node, and need no verdict on its copies.
-  if (faulty.size > 1) return { kind: 'all_running' };
+  if (faulty.size > 1) return ifMajorityWorks({ kind: 'all_running' });
   // A peer that is only assumed to run may be down, and the stop would then end the majority.
   const hidden = hiddenByPrivileges(facts);
   if (hidden.length > 0) return { kind: 'unobserved', nodes: hidden };
   const hasJustStarted = (one: string): boolean =>
     facts.writers.includes(one) && facts.withLocalWal.includes(one);
-  if (unseenAmong(running, facts).every(hasJustStarted)) return { kind: 'stop_one', node };
-  return segments.length > 0 ? stopAll('assumed') : { kind: 'all_running' };
+  if (unseenAmong(running, facts).every(hasJustStarted))
+    return ifMajorityWorks({ kind: 'stop_one', node });
+  return segments.length > 0 ? stopAll('assumed') : ifMajorityWorks({ kind: 'all_running' });
 }
 
 /** The nodes that root could observe, although this user cannot. */

@@ -25,6 +25,9 @@ export function addSituationSteps(
     case 'unwritable':
       steps.add({ action: 'make_writable', nodes: situation.nodes });
       return true;
+    case 'behind':
+      steps.add({ action: 'revive_nodes', nodes: situation.nodes });
+      return true;
     case 'stale_metadata':
       addRaftMetadataStep(steps, { ...inputs, prefersOwnState: true });
       return true;
@@ -53,7 +56,8 @@ export function addSituationSteps(
 export function situationFlags({ situation: { kind }, needsSudo, isQuick }: StepInputs): string[] {
   const quick = isQuick ? ['--quick'] : [];
   // Without that option, nodes that are only assumed to run would count as stopped.
-  if (kind === 'stale_metadata' || kind === 'unwritable') return [...quick, '--running'];
+  if (kind === 'stale_metadata' || kind === 'unwritable' || kind === 'behind')
+    return [...quick, '--running'];
   if (kind !== 'unobserved' && kind !== 'stop_one') return [];
   return [...quick, ...(needsSudo ? ['--sudo'] : [])];
 }

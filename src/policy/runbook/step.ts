@@ -17,6 +17,7 @@ export const ACTIONS_OF = {
     'add_nodes',
     'reach_hosts',
     'observe_nodes',
+    'revive_nodes',
     'confirm_stopped',
     'fix_errors',
     'fix_markers',

@@ -248,6 +248,9 @@ function conditionsOf(steps: StepList, inputs: StepInputs): StartConditions {
   if (!mayStart(inputs)) return { keepStopped: [...nodes.keys()] };
   const stop = steps.all.find(does('stop'));
   if (stop?.keepRunning) return { keepStopped: stop.nodes, keepRunning: stop.keepRunning };
+  // The operator may have to stop a node that hangs.
+  if (situation.kind === 'behind')
+    return { keepRunning: running.filter((node) => !situation.nodes.includes(node)) };
   const isUndecided =
     ['unread', 'unobserved', 'unwritable', 'stale_metadata'].includes(situation.kind) ||
     steps.all.some(does('reach_hosts'));

@@ -51,10 +51,14 @@ interface Peer extends Omit<MemberState, 'log'> {
   readonly home: RaftNode;
 }
 
-export function compareGroups(nodes: readonly RaftNode[]): GroupComparison {
-  const peers = nodes.flatMap((home) =>
-    home.members.map((member): Peer => ({ ...member, log: MemberLog.from(member.log), home })),
+function membersOn(nodes: readonly RaftNode[]): Peer[] {
+  return nodes.flatMap((home) =>
+    home.members.map((member) => ({ ...member, log: MemberLog.from(member.log), home })),
   );
+}
+
+export function compareGroups(nodes: readonly RaftNode[]): GroupComparison {
+  const peers = membersOn(nodes);
   const { faults, omittedGroups } = checkAbsentMembers(nodes);
   const groups: GroupState[] = [];
   const conflicts: RaftConflict[] = [];
@@ -205,11 +209,34 @@ function replacedMembers(members: readonly Peer[], registered: readonly Peer[]):
   });
 }
 
-function lackingVoters(members: readonly Peer[]): GroupState['lacking'] {
+/**
+ * Lists the voters that, in the `later` reading, still lack an entry that a peer had applied in the `earlier` one.
+ *
+ * One reading proves nothing on a busy cluster, however often it is repeated. Example: n1 is read at entry 10 and n3
+ * at entry 12. On the reread, n1 is at 14 and n3 at 16. n1 trails both times, but has entry 12, so it keeps up.
+ */
+export function nodesBehind(earlier: readonly RaftNode[], later: readonly RaftNode[]): string[] {
+  // A damaged log can look short, and is a finding of its own.
+  const isComparable = ({ isRegistered, home }: Peer): boolean =>
+    isRegistered && home.faults.length === 0;
+  const groupsOn = (nodes: readonly RaftNode[]) =>
+    groupBy(membersOn(nodes).filter(isComparable), ({ group }) => group);
+  const earlierGroups = groupsOn(earlier);
+  const behind = [...groupsOn(later)].flatMap(([name, members]) => {
+    const { voters } = newest(members);
+    return lackingVoters(earlierGroups.get(name) ?? [], members)
+      .flatMap(({ nodes }) => nodes)
+      .filter((node) => voters.includes(node));
+  });
+  return [...new Set(behind)].sort();
+}
+
+/** Looks in `others` for the last entry that each of `members` has applied. */
+function lackingVoters(members: readonly Peer[], others = members): GroupState['lacking'] {
   return members.flatMap((member) => {
     const { applied, log, group } = member;
     if (applied > log.lastIndex) return [];
-    const nodes = members
+    const nodes = others
       .filter((other) => other.log.base < applied && !areUnrelated(member, other))
       .filter((other) => other.log.termAt(applied) !== log.termAt(applied))
       .map(({ home }) => home.node);

@@ -47,6 +47,7 @@ function factsOf(states: readonly State[], assumesRunning = false): SituationFac
   return {
     activities,
     writers: [],
+    behind: [],
     withLocalWal: nodesIn(states, 'running', 'stopped', 'hidden'),
     unprivileged: nodesIn(states, 'hidden'),
     replicas: nodes,
