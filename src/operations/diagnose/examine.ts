@@ -190,8 +190,9 @@ async function readCopies(
           { cluster, state: { ...state, snapshot } },
         )
       : { live: null, ...(await confirmFindings({ ...context, request }, cluster, state)) };
-  // Inventory files come with copies of the Raft directories, which a reread cannot bring up to date.
-  const behind = facts.evidence === 'partial' ? [] : behindIn(state, confirmed.state);
+  // Otherwise the Raft state may have been read only once, which shows lag on any busy cluster. No single stop follows then.
+  const wasReread = facts.evidence === 'majority' && !confirmed.live?.doubt;
+  const behind = wasReread ? behindIn(state, confirmed.state) : [];
   return { situationFacts: { ...facts, writers, behind }, ...confirmed };
 }
 

@@ -142,7 +142,7 @@ function unseenIn({ running, seenRunning }: Survey): string[] {
   return running.filter((node) => !seenRunning.has(node));
 }
 
-/** @param once what the first round reads in any case. */
+/** @param once what is read again in any case. */
 async function readUntilSteady(
   context: RereadContext,
   first: ClusterReading,
@@ -157,7 +157,8 @@ async function readUntilSteady(
     asked.push(...openQuestions(context, cluster));
     const extra = isFirst ? [...once.segments, ...asked.map(({ segment }) => segment)] : [];
     const requested = new Set([...next.segments, ...extra]);
-    const readsRaft = next.readsRaft || (isFirst && once.readsRaft);
+    // A replay can fail while a node replaces its files.
+    const readsRaft = next.readsRaft || (once.readsRaft && state === first.state);
     if (requested.size === 0 && !readsRaft) break;
     if (pause > 0) await sleep(pause);
     const exact = asked.filter(({ segment }) => requested.has(segment));

@@ -104,8 +104,20 @@ export type Situation = NodeStates &
 /** @param faults unknown until the copies are read. They decide only whether to stop a node. */
 export function situationOf(facts: SituationFacts, faults = NO_FAULTS): Situation {
   const states = statesOf(facts);
-  const behind = facts.behind.filter((node) => states.running.includes(node));
-  return { ...states, behind, ...rowOf(states, facts, faults) };
+  const behind = facts.behind.filter(
+    (node) => states.running.includes(node) && !isSeenClosed(node, facts),
+  );
+  return { ...states, behind, ...rowOf(states, { ...facts, behind }, faults) };
+}
+
+/** With `--running`, such a volume is a copy. Copies are taken at different times, so their Raft logs differ. */
+function isSeenClosed(
+  node: string,
+  { activities, withLocalWal, writers }: SituationFacts,
+): boolean {
+  return (
+    activities.get(node) === 'stopped' && withLocalWal.includes(node) && !writers.includes(node)
+  );
 }
 
 function statesOf(facts: SituationFacts): NodeStates {

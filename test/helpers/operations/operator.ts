@@ -11,6 +11,7 @@ import { Standby } from '../cli/standby.js';
 import { readTree } from '../disk/tree.js';
 import { FRAME_BYTES } from '../gate/metadata.js';
 import { logPath, type Site } from '../gate/site.js';
+import { copyLongestRaftLog } from '../raft/catch-up.js';
 import { seal } from '../raft/volumes.js';
 import { holdOpen, installPrograms, start, withPrograms } from './running-nodes.js';
 import { ACTIVE, OLDEST, SEALED, ServingCluster } from './serving-cluster.js';
@@ -61,6 +62,8 @@ export class Operator {
   readonly diagnoses: Diagnosis[] = [];
   /** Gives each command and agent a process while `#needsShell` holds. Only those notice a failed `ssh` or a change of user. */
   usesShell = false;
+  /** The hosts that hang until they are stopped. Any other node that is behind has just started. */
+  hung: readonly string[] = [];
   readonly #site: Site;
   readonly #place: Place;
   readonly #running = new Map<string, () => Promise<unknown>>();
@@ -193,6 +196,11 @@ export class Operator {
       next: [next],
       text,
     } = diagnosis;
+    const behind = /^Check [^.]*/.exec(text)?.[0].match(/(?<=@)\w+/g);
+    if (behind) {
+      await this.#revive(behind);
+      return lastDiagnosisIn(text);
+    }
     const stop = steps.find(({ kind }) => kind === 'stop');
     if (stop) {
       expect.soft(text).toMatch(/^.*\bstop (only|all) /i);
@@ -243,16 +251,34 @@ export class Operator {
     for (const host of hosts) {
       await this.#running.get(host)?.();
       this.#running.delete(host);
+      this.hung = this.hung.filter((one) => one !== host);
     }
+  }
+
+  async #revive(hosts: readonly string[]): Promise<void> {
+    for (const host of hosts) {
+      if (this.hung.includes(host)) await this.#stop([host]);
+      else {
+        // The stand-in for the node must hold the new WAL.
+        await this.#running.get(host)?.();
+        this.#catchUp(host);
+        this.#boot(host);
+        this.events.push(`catch up ${host}`);
+      }
+    }
+  }
+
+  /** The leader sends the Raft log to a node that lags. */
+  #catchUp(host: string): void {
+    if (this.#site instanceof ServingCluster) this.#site.commit([], [host]);
+    else copyLongestRaftLog(this.#site, host);
   }
 
   #start(hosts: readonly string[]): void {
     const stopped = hosts.filter((host) => !this.#running.has(host));
     this.events.push(`start ${stopped.join(' ')}`);
     for (const host of stopped) {
-      // The leader sends the Raft log to a node that lags or has none.
-      if (this.#site instanceof ServingCluster && this.#hasRaft(host))
-        this.#site.commit([], [host]);
+      if (this.#hasRaft(host)) this.#catchUp(host);
       this.#boot(host);
     }
   }

@@ -17,6 +17,7 @@ import {
   SEALED,
   ServingCluster,
 } from '../../helpers/operations/serving-cluster.js';
+import { noop } from '../../helpers/raft/encoder.js';
 import { findFile } from '../../helpers/raft/volumes.js';
 import { select } from '../../helpers/selection.js';
 
@@ -30,6 +31,7 @@ interface Case {
   readonly running?: readonly string[];
   readonly given?: readonly string[];
   readonly flags?: string;
+  readonly hung?: readonly string[];
   /** Of the first diagnosis. The default status is 1. */
   readonly headline: RegExp;
   readonly status?: number;
@@ -60,6 +62,7 @@ const rot = (host: string, segment = SEALED, skipped = 0): Change => {
   );
 };
 const lag = stored('n3', SEALED, frames(10, 15));
+const missedEntry: Change = (cluster) => cluster.commit([noop(12)], PEERS);
 const noRaftState: Change = (cluster) => {
   for (const host of HOSTS) cluster.remove(cluster.raDir(host));
   cluster.writeMetadata([OLDEST, SEALED, ACTIVE]);
@@ -72,6 +75,7 @@ const IDLE = /^Nothing to do: .* will catch up with the next\swrites/;
 const UNREAD = /^Do not start or stop a node yet: (malachi@)?n2 could not be checked/;
 const TRIMS = /^The server normally trims overruns\. If these remain, stop only malachi@n3\./;
 const STOP_N3 = /^Stop only malachi@n3\. Keep malachi@n1 and malachi@n2 running\./;
+const CHECK_N3 = /^Check malachi@n3 first\. Do not stop another node yet\./;
 const STOP_ALL = /^Stop all nodes together/;
 const SETTLE_N3 = 'stop n3, settle, start n3';
 const REPLACE_N3 = 'stop n3, mv, start n3, refill n3';
@@ -151,6 +155,25 @@ const CASES: Record<string, Case> = {
     running: PEERS,
     headline: /^malachi@n3 cannot start yet\./,
     events: 'settle, start n3, stop n2, mv, start n2, refill n2',
+  },
+  'brings a hung node back before it stops a faulty peer': {
+    isAlsoRemote: true,
+    changes: [missedEntry, rot('n2')],
+    hung: ['n3'],
+    headline: CHECK_N3,
+    events: 'stop n3, start n3, stop n2, mv, start n2, refill n2',
+  },
+  'lets a restarted node catch up before it stops a peer with damaged Raft state': {
+    changes: [missedEntry, (cluster) => cluster.write(cluster.raftPath('n2', 'names.dets'), '')],
+    flags: PLAN,
+    headline: CHECK_N3,
+    events: 'catch up n3, stop n2, mv, start n2',
+  },
+  'does not wait for a hung node to fetch a copy': {
+    changes: [missedEntry, lag],
+    hung: ['n3'],
+    headline: /^Check malachi@n3\. No copy needs a repair\./,
+    events: 'stop n3, start n3, refill n3',
   },
   'leaves a healthy cluster alone': { headline: HEALTHY, status: 0, events: '' },
   'waits for a lagging sealed copy': {
@@ -271,6 +294,7 @@ async function expectRoute(place: Place, route: Case, inShell?: Change): Promise
   const cluster = new ServingCluster();
   for (const change of changes) change(cluster);
   const operator = new Operator(cluster, place, running);
+  operator.hung = route.hung ?? [];
   operator.usesShell = inShell !== undefined;
   inShell?.(cluster);
   await operator.follow(given, route.flags);
@@ -293,6 +317,9 @@ async function expectRoute(place: Place, route: Case, inShell?: Change): Promise
 
 /** The node with the overrun is an active primary. Its failover is not simulated, so a full stop follows. */
 const AWAITS_FAILOVER = ['104-0', '308-0'];
+
+/** The overrun is not on the failed node, and the majority needs that node. It still hangs, so it is stopped first. */
+const BESIDE_HUNG_NODE = ['104-0', '302-1', '308-0'];
 
 const OUTAGES = {
   local: realOutages('104-1', '104-2', '206-1', '210-1'),
@@ -419,6 +446,8 @@ describe.each(PLACES)('with %s volumes', (place) => {
     const { site, hosts, failed, missingOn } = realOutage(name);
     context.skip(failed.length === 0, 'no node failed before the others');
     const operator = new Operator(site, place, hosts);
+    const hung = BESIDE_HUNG_NODE.includes(name) ? failed : [];
+    operator.hung = hung;
     await operator.follow(hosts);
     const faulty = hosts.filter((host) =>
       new RegExp(`@${host} .* overrun `).test(operator.diagnoses[0]?.text ?? ''),
@@ -426,7 +455,7 @@ describe.each(PLACES)('with %s volumes', (place) => {
     const others = AWAITS_FAILOVER.includes(name)
       ? hosts.filter((host) => !faulty.includes(host))
       : [];
-    const stops = [faulty, others].filter((group) => group.length > 0);
+    const stops = [hung, faulty, others].filter((group) => group.length > 0);
     expect(stopsOf(operator)).toEqual(stops.map((group) => `stop ${group.join(' ')}`));
     expect(operator.events).not.toContain('accept a loss');
     expect(operator.diagnoses.at(-1)?.text).toMatch(/^(Healthy|Nothing to do|No corruption)/);

@@ -368,6 +368,44 @@ test.each<[string, State[], Partial<SituationFacts>, Partial<RunningFaults>, Par
     { ...ON_A, unwritable: ['b'] },
     { node: 'a' },
   ],
+  [
+    'a peer that is behind',
+    ALL,
+    { behind: ['c'] },
+    ON_A,
+    { kind: 'behind', nodes: ['c'], behind: ['c'] },
+  ],
+  ['a faulty node that is behind', ALL, { behind: ['a'] }, ON_A, { node: 'a', behind: ['a'] }],
+  ['lag without a fault', ALL, { behind: ['c'] }, {}, { kind: 'all_running', behind: ['c'] }],
+  ['a stopped node that is behind', ONE_DOWN, { behind: ['c'] }, {}, { behind: [] }],
+  [
+    'a node that is behind after its start during the scan',
+    ONE_DOWN,
+    { behind: ['c'], writers: ['c'] },
+    ON_A,
+    { kind: 'behind' },
+  ],
+  [
+    'copies that were taken at different times',
+    ['stopped', 'stopped', 'stopped'],
+    { assumesRunning: true, behind: ['c'] },
+    { raft: ['a'] },
+    { kind: 'all_running', behind: [] },
+  ],
+  [
+    'damaged Raft state beside an unseen peer that is behind',
+    ['running', 'running', 'shared'],
+    { assumesRunning: true, behind: ['c'] },
+    { raft: ['a'] },
+    { kind: 'behind', nodes: ['c'] },
+  ],
+  [
+    'damaged Raft state on two of five nodes, and a third that is behind',
+    FIVE,
+    { behind: ['c'] },
+    { raft: ['a', 'b'] },
+    { kind: 'behind', nodes: ['c'] },
+  ],
   ['a healthy cluster', ALL, {}, {}, { kind: 'all_running' }],
   [
     'a group without a majority',
@@ -485,3 +523,50 @@ test.each<[State[], RunningFaults, Situation['kind']]>([
     expect(situationOf(facts, faults).kind).toBe(kind);
   },
 );
+
+const CONDITIONS = ['current', 'behind', 'unwritable', 'stopped'] as const;
+type Condition = (typeof CONDITIONS)[number];
+
+function mixesOf(size: number): Condition[][] {
+  if (size === 0) return [[]];
+  return mixesOf(size - 1).flatMap((mix) => CONDITIONS.map((condition) => [...mix, condition]));
+}
+
+describe.each([3, 4, 5])('with %i nodes, of which the first is faulty', (size) => {
+  const cases = mixesOf(size)
+    .filter(([first]) => first !== 'stopped')
+    .flatMap((mix) => {
+      const having = (wanted: Condition): string[] =>
+        mix.flatMap((condition, at) => (condition === wanted ? nameOf(at) : []));
+      const states = mix.map((condition): State =>
+        condition === 'stopped' ? condition : 'running',
+      );
+      const facts = { ...factsOf(states), behind: having('behind') };
+      const hasMajority = 2 * having('current').filter((node) => node !== 'a').length > size;
+      return [{ segments: ['a'] }, { raft: ['a'] }].map((fault) => {
+        const faults = { ...NO_FAULTS, ...fault, unwritable: having('unwritable') };
+        const situation = situationOf(facts, faults);
+        const ifCurrent = situationOf({ ...facts, behind: [] }, faults);
+        return { mix, hasMajority, situation, ifCurrent, having };
+      });
+    });
+
+  test('stops a single node exactly if no node is stopped, and a working majority remains', () => {
+    for (const { mix, hasMajority, situation } of cases)
+      expect(situation.kind === 'stop_one', mix.join()).toBe(
+        hasMajority && !mix.includes('stopped'),
+      );
+  });
+
+  test('only postpones that stop for the peers that are behind, and names them', () => {
+    for (const { mix, hasMajority, situation, ifCurrent, having } of cases) {
+      const behind = having('behind');
+      const postponed = { kind: 'behind', nodes: behind.filter((node) => node !== 'a') };
+      expect(situation, mix.join()).toMatchObject(
+        ifCurrent.kind === 'stop_one' && !hasMajority
+          ? { ...postponed, behind }
+          : { ...ifCurrent, behind },
+      );
+    }
+  });
+});

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ACLS_GROUP, USERS_GROUP } from '../../../src/format/raft/groups.js';
-import { compareGroups } from '../../../src/policy/start/raft-groups.js';
+import { compareGroups, nodesBehind } from '../../../src/policy/start/raft-groups.js';
 import { raftNodes, type ClusterSpec, type MemberSpec } from '../../helpers/raft/node-states.js';
 
 const compare = (specs: ClusterSpec) => compareGroups(raftNodes(specs));
@@ -204,5 +204,34 @@ describe('the last applied entry', () => {
   test('is missing on the log, not the snapshot, if their terms contradict', () => {
     const { groups } = compareMembers([{ ...AHEAD, log: 'AaB' }, { log: '___' }]);
     expect(groups[0]?.lacking).toMatchObject([{ member: { node: 'n2' }, nodes: ['n1'] }]);
+  });
+});
+
+describe('a node that is behind', () => {
+  /** A member that has applied its whole log. */
+  const at = (index: number): MemberSpec[] => [{ log: 'A'.padEnd(index, 'a'), applied: index }];
+  const FIRST = [at(2), at(3), at(4)];
+
+  test.each<[string, ClusterSpec, ClusterSpec, string[]]>([
+    ['still lacks the entry', FIRST, [at(2), at(6), at(6)], ['n1']],
+    ['has advanced, but not to the entry', FIRST, [at(3), at(3), at(4)], ['n1', 'n2']],
+    ['is not one that trails in both readings', FIRST, [at(4), at(5), at(6)], []],
+    ['lacks more than an uncommitted entry', [{}, [{ log: 'Aaa' }]], [{}, [{ log: 'Aaa' }]], []],
+    ['has no damaged log', FIRST, [{ members: at(2), damaged: ['1.wal'] }, at(4), at(4)], []],
+    [
+      'is a voter',
+      FIRST,
+      [at(2), ...[4, 4].map((index) => at(index).map((one) => ({ ...one, voters: ['n2', 'n3'] })))],
+      [],
+    ],
+    [
+      'is not judged by an unused member',
+      [at(4), at(4)],
+      [[...at(4), { ...UNUSED, log: 'Aa' }], at(4)],
+      [],
+    ],
+    ['is not judged by another group', [at(4), at(4)], [[...at(4), USERS], at(4)], []],
+  ])('%s', (_, earlier, later, nodes) => {
+    expect(nodesBehind(raftNodes(earlier), raftNodes(later))).toEqual(nodes);
   });
 });
