@@ -1,0 +1,37 @@
+import { describe, expect, test } from 'vitest';
+import { HOSTS, copyPath } from '../../helpers/gate/site.js';
+import { BLANK } from '../../helpers/operations/busy-sweep.js';
+import { start } from '../../helpers/operations/running-nodes.js';
+import { OLDEST, PEERS, SEALED, ServingCluster } from '../../helpers/operations/serving-cluster.js';
+
+describe.each(['local', 'remote'])(
+  'with %s volumes, a blank tail and a vanished segment',
+  (place) => {
+    function planWhile(running: readonly string[]) {
+      const cluster = new ServingCluster();
+      cluster.append(['n2', 'n3'], SEALED, BLANK);
+      for (const host of HOSTS) cluster.remove(copyPath(host, OLDEST));
+      start(cluster, running);
+      const line = `plan-overrun ${place === 'local' ? 'v' : cluster.remoteTargets}`;
+      const { status, stdout } = cluster.run(line);
+      const { actions, unreached } = JSON.parse(cluster.run(`${line} --json`).stdout) as Record<
+        'actions' | 'unreached',
+        unknown[]
+      >;
+      expect([status, actions.length, unreached.length]).toEqual([1, 2, 1]);
+      return { stdout, commands: stdout.match(/(?<=^ +malachi )\S+/gm) };
+    }
+
+    test('leads only to diagnose while every node runs', () => {
+      const { stdout, commands } = planWhile(HOSTS);
+      expect(commands).toEqual(['diagnose']);
+      expect(stdout).not.toMatch(/NO COMPLETE COPY|--plan-out/);
+    });
+
+    test('raises the alarm and advises settle if a node is stopped', () => {
+      const { stdout, commands } = planWhile(PEERS);
+      expect(commands).toContain('settle');
+      expect(stdout).toContain('NO COMPLETE COPY');
+    });
+  },
+);
