@@ -176,6 +176,12 @@ export function isMisnamed(name: string): boolean {
   return parseSegmentName(name) === null && !isForeignName(name);
 }
 
+/** The segment whose name a directory extends with any suffix, as `orders-r0-s0.bak` does; otherwise `null`. */
+export function originalSegmentOf(name: string): string | null {
+  if (!isMisnamed(name)) return null;
+  return /^[A-Za-z0-9._-]+-r\d+-s\d+/.exec(name)?.[0] ?? null;
+}
+
 export function shardName(shard: bigint): string {
   return `shard_${shard}`;
 }

@@ -171,8 +171,8 @@ export const SKIP_TERMS = {
   not_in_metadata: {
     term: 'not_in_metadata',
     summary: 'a copy whose segment the metadata does not list',
-    what: 'The metadata is stale or omits the topic, or the segment was deleted.',
-    node: 'The node deletes unlisted directories after about ten minutes.',
+    what: 'The metadata is stale or omits the topic, or the segment was deleted. A saved copy such as SEGMENT.bak is never listed.',
+    node: 'The node deletes unlisted directories after about ten minutes, unless no segment can have their name.',
     next: `Refresh the metadata of all topics with ${FETCH_COMMAND}.`,
   },
   not_a_replica: {

@@ -4,12 +4,24 @@ import { hasOption, type CommandCall } from '../../policy/common/command-call.js
 import { segmentsOf } from '../../policy/metadata/batch-findings.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
-import type { SkippedCopy, SkipReason } from '../../policy/seal/skipped-copies.js';
+import {
+  isSavedDirectory,
+  type SkippedCopy,
+  type SkipReason,
+} from '../../policy/seal/skipped-copies.js';
 import type { RunView } from '../page.js';
 import { paragraph, paragraphs } from '../prose.js';
 import { type Style } from '../style.js';
 import { COPY_COLUMN, renderTable, type Column, type Row } from '../table.js';
-import { count, number, firstOf, numberOr, leftoversText, sentenceList } from '../words.js';
+import {
+  count,
+  number,
+  firstOf,
+  ignoredFilesRemarks,
+  numberOr,
+  leftoversText,
+  sentenceList,
+} from '../words.js';
 import { measuredNothing, type Coverage } from '../../policy/seal/remaining-work.js';
 import { namesText, shortened } from '../long-lists.js';
 import { copyName } from '../../control-plane/copy-key.js';
@@ -149,7 +161,7 @@ export function skippedSentences(
 ): string[] {
   const expired = new Set(leftovers);
   const groups = groupBy(
-    skipped.filter(({ segment }) => !expired.has(segment)),
+    skipped.filter((skip) => !expired.has(skip.segment) && !isSavedDirectory(skip)),
     ({ reason }) => reason,
   );
   const isPartial = hasOption(call, '--partial');
@@ -163,7 +175,7 @@ export function skippedSentences(
       );
   }
   if (leftovers.length > 0) sentences.push(leftoversText(leftovers));
-  return sentences;
+  return [...sentences, ...ignoredFilesRemarks(segmentsOf(skipped.filter(isSavedDirectory)))];
 }
 
 function unreadNodesSentence(skips: readonly SkippedCopy[], isPartial: boolean): string {

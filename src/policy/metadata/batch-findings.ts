@@ -4,7 +4,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { CopyName } from '../seal/orphaned-fence.js';
 import { sealOf } from '../seal/seal-decision.js';
-import type { SkippedCopy } from '../seal/skipped-copies.js';
+import { isSavedDirectory, type SkippedCopy } from '../seal/skipped-copies.js';
 import type { SealEvidence } from './authorize.js';
 import { mayExceed } from './check-seal.js';
 import { blockingFollowers } from './blocking-followers.js';
@@ -39,7 +39,8 @@ export interface BatchFacts {
 
 export function batchFindings(evidence: SealEvidence, facts: BatchFacts): BatchFindings {
   const { own, check } = evidence;
-  const { snapshot, supplied, actions, skipped } = facts;
+  const { snapshot, supplied, actions } = facts;
+  const skipped = facts.skipped.filter((skip) => !isSavedDirectory(skip));
   const nodes = new Map(supplied.map((copies) => [copies.node, copies]));
   const unlisted = segmentsOf(skipped.filter(({ reason }) => reason === 'not_in_metadata'));
   const leftovers = unlisted.filter((segment) => check?.classify(segment) === 'leftover');
@@ -55,7 +56,9 @@ export function batchFindings(evidence: SealEvidence, facts: BatchFacts): BatchF
     metadataFromMinority &&
     own.kind !== 'majority' &&
     (missingNodes.length > 0 || unlisted.length > leftovers.length);
-  const unverifiedCopies = mayLackSeals ? copiesWithoutSeal(facts, new Set(leftovers)) : [];
+  const unverifiedCopies = mayLackSeals
+    ? copiesWithoutSeal({ ...facts, skipped }, new Set(leftovers))
+    : [];
   return {
     ...(leftovers.length > 0 && { leftovers }),
     ...(fencedFollowers.length > 0 && { fencedFollowers }),

@@ -1,7 +1,7 @@
 /* The one decision on whether work remains, for which `plan-overrun` and `settle` exit 1. */
 import type { CopyName } from './orphaned-fence.js';
 import type { UnreachedSegment } from './seal-standing.js';
-import type { SkippedCopy } from './skipped-copies.js';
+import { isSavedDirectory, type SkippedCopy } from './skipped-copies.js';
 
 export interface Coverage {
   /** The number of copies compared with their seal; `null` with a saved batch. */
@@ -42,7 +42,7 @@ export function isWorkLeft(findings: SharedFindings): boolean {
 export function measuredNothing({ measured, skipped, leftovers = [] }: Coverage): boolean {
   const hasNoSeal = ({ segment, reason }: SkippedCopy): boolean =>
     reason === 'active' || reason === 'not_a_replica' || leftovers.includes(segment);
-  return measured === 0 && !skipped.every(hasNoSeal);
+  return measured === 0 && !skipped.every((skip) => hasNoSeal(skip) || isSavedDirectory(skip));
 }
 
 /**

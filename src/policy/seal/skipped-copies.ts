@@ -2,7 +2,7 @@ import { compareSegmentNames, type NamedSegment } from '../../control-plane/copy
 import type { NodeCopies } from '../../control-plane/inventory.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
-import { isForeignName, parseSegmentName } from '../../format/layout/names.js';
+import { isForeignName, originalSegmentOf, parseSegmentName } from '../../format/layout/names.js';
 import { probeIntegrity, type ProbeSkip, type ProbeSkipReason } from './integrity-probe.js';
 import { groupBy } from '../../basics/lists.js';
 
@@ -19,6 +19,11 @@ export interface SkippedCopy {
   /** `null` if the reason applies to the entire segment. */
   readonly replica: string | null;
   readonly reason: SkipReason;
+}
+
+/** Whether the directory is a backup such as `orders-r0-s0.bak`. No metadata lists it, and no seal applies to it. */
+export function isSavedDirectory({ segment, reason }: SkippedCopy): boolean {
+  return reason === 'not_in_metadata' && originalSegmentOf(segment) !== null;
 }
 
 /** Omits the reasons that do not occur. */

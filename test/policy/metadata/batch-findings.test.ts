@@ -57,6 +57,8 @@ describe('metadata from a minority', () => {
     ['an active copy', on(N1, S0, S1), [S1]],
     ['an unlisted copy', on(N1, S0, S2), [S2]],
     ['only sealed copies', on(N1, S0), undefined],
+    ['a saved copy', on(N1, S0, `${S1}.bak`), undefined],
+    ['every node, and a saved copy', [...everywhere(S0, S1), ...on(N1, `${S0}.bak`)], undefined],
     ['every node', everywhere(S0, S1), undefined],
     [
       'every node, and a newer segment',

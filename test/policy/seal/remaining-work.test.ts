@@ -39,6 +39,12 @@ test.each<[string, boolean, Partial<SharedFindings>]>([
     false,
     { measured: 0, skipped: skip('not_in_metadata'), leftovers: [segment] },
   ],
+  ['only unlisted segments', true, { measured: 0, skipped: skip('not_in_metadata') }],
+  [
+    'only a saved copy',
+    false,
+    { measured: 0, skipped: [{ ...COPY, segment: `${segment}.bak`, reason: 'not_in_metadata' }] },
+  ],
   [
     'a finished saved batch',
     false,
