@@ -21,10 +21,13 @@ import { supportsBatches } from '../copies/root-release.js';
 import { checkStrayFiles, strayFileProblems } from '../copies/stray-files.js';
 import { OpenFiles } from '../reading/open-files.js';
 import { readCopiesSteps, type CopiesRead } from '../reading/read-copies.js';
-import type { Problem } from '../runtime/problem.js';
+import { orProblem, type Problem } from '../runtime/problem.js';
 import { gatherSourcesSteps, readablePaths } from './gather-sources.js';
 import type { RepairTask } from './repair-task.js';
 import { NOTHING_TO_REBUILD, type SegmentRebuild, type AssessedCopy } from './segment-rebuild.js';
+import { checkSavedFiles } from '../copies/saved-copies.js';
+import { listCopyFiles } from '../copies/copy-files.js';
+import type { StrayFile } from '../../policy/model/stray-file.js';
 
 /**
  * Reads a segment's copies and donors and plans each copy's repair. Yields the total bytes read.
@@ -45,7 +48,13 @@ export function* readAndAssessSteps(disk: Disk, task: RepairTask): Interruptible
     refuseChanged(result.problems);
     if (task.seal && result.missing.length === 0 && !result.copies.some(isFilled)) return result;
     const paths = segmentRead.copies.flatMap(({ listing }) => listing?.strayPaths ?? []);
-    return withoutLosses(result, strayFileProblems(checkStrayFiles(disk, paths)));
+    const problems = strayFileProblems(checkStrayFiles(disk, paths));
+    if (result.copies.some(givesUpRecords)) {
+      // A stray file may have those records.
+      const [first] = [...problems, ...strayFileProblems(unusedSavedFiles(disk, task))];
+      if (first) throw new RefusedError(first.code, first.message);
+    }
+    return { ...result, problems: [...result.problems, ...problems] };
   } finally {
     files.close();
   }
@@ -53,15 +62,21 @@ export function* readAndAssessSteps(disk: Disk, task: RepairTask): Interruptible
 
 const isFilled = ({ assessment }: AssessedCopy): boolean => assessment?.outcome === 'filled';
 
-/** Refuses a repair that gives up records while a stray file may have them. */
-function withoutLosses(result: SegmentRebuild, strayFiles: readonly Problem[]): SegmentRebuild {
-  const [first] = strayFiles;
-  if (!first) return result;
-  const discards = ({ assessment }: AssessedCopy): boolean =>
-    assessment?.reasonCode === 'data_loss';
-  if (result.copies.some((copy) => isFilled(copy) || discards(copy)))
-    throw new RefusedError(first.code, first.message);
-  return { ...result, problems: [...result.problems, ...strayFiles] };
+function givesUpRecords(copy: AssessedCopy): boolean {
+  return isFilled(copy) || copy.assessment?.reasonCode === 'data_loss';
+}
+
+/** The files of the segment's saved copies, unless they were given as donors. */
+function unusedSavedFiles(
+  disk: Disk,
+  { segment, savedCopies = [], donors }: RepairTask,
+): StrayFile[] {
+  const identityOf = ({ path }: { readonly path: string }) =>
+    orProblem(path, [], () => disk.stat(path).identity) ?? path;
+  const used = new Set(donors.flatMap(({ files }) => files.map(identityOf)));
+  return savedCopies
+    .flatMap((path) => checkSavedFiles(disk, listCopyFiles(disk, path), segment))
+    .filter((file) => !used.has(identityOf(file)));
 }
 
 /** Aborts if a file changed during the read: ignoring the file could hide a conflict. */

@@ -43,6 +43,8 @@ export interface RepairTask extends SegmentTarget {
   readonly segment: string;
   readonly copies: readonly TaskCopy[];
   readonly donors: readonly Donor[];
+  /** Directories such as `orders-r0-s0.bak`. They supply no records, but can prevent giving some up. */
+  readonly savedCopies?: readonly string[];
   readonly prefer: string | null;
   readonly reconstruction: ReconstructionOptions;
   readonly unproven?: UnprovenChoice | undefined;

@@ -34,6 +34,7 @@ import { listingOf } from './find-volumes.js';
 import { findLogRoots, skippedVolume } from './find-log-roots.js';
 import { findLogFiles } from '../../policy/naming/other-data.js';
 import type { ScanCoverage } from './scan-coverage.js';
+import { isSavedCopy } from './saved-copies.js';
 
 /** A log file without sidecars and markers. */
 export const NO_SIDECARS = { sealed: false, indexed: false, manifested: false };
@@ -67,6 +68,8 @@ export interface TargetOptions {
 
 interface ScanOptions extends TargetOptions {
   readonly coverage?: ScanCoverage | undefined;
+  /** For a command that writes. A saved copy is then included only if it is one of the paths. */
+  readonly skipsSavedCopies?: true;
 }
 
 /**
@@ -157,10 +160,11 @@ function isInside(path: string, directory: string): boolean {
 function* targetsBelow(
   disk: Disk,
   path: string,
-  { ignoreFormat = false, coverage }: ScanOptions,
+  options: ScanOptions,
   problems: Problem[],
   passedOver: Set<string>,
 ): Generator<FileTarget> {
+  const { ignoreFormat = false, coverage, skipsSavedCopies } = options;
   const entries = disk.readDirectory(path);
   const absolute = resolve(path);
   const name = basename(absolute);
@@ -182,6 +186,7 @@ function* targetsBelow(
   const ownCopies = function* (): Generator<FileTarget> {
     for (const copy of copyFilesBelow(disk, path, problems, ownEntries)) {
       hasCopies = true;
+      if (skipsSavedCopies && isSavedCopy(disk, copy.path)) continue;
       coverage?.addCopy(copy, true);
       yield* targetsOf(disk, copy, basename(copy.path), problems);
     }
@@ -190,7 +195,7 @@ function* targetsBelow(
   yield* inPathOrder([
     { lowerBound: '', files: ownCopies() },
     ...roots.map((root) => {
-      const files = targetsBelow(disk, root, { ignoreFormat, coverage }, problems, passedOver);
+      const files = targetsBelow(disk, root, options, problems, passedOver);
       return { lowerBound: `${root}/`, files: untilProblem(root, problems, files) };
     }),
   ]);

@@ -16,6 +16,7 @@ import {
   parseSegmentName,
   shardName,
   shardOf,
+  originalSegmentOf,
 } from '../../format/layout/names.js';
 import { yieldToEventLoop } from '../runtime/event-loop.js';
 import { badName, orProblem, toProblem, type Problem } from '../runtime/problem.js';
@@ -26,6 +27,7 @@ import { checkFormat, readFormat } from './log-root.js';
 import { supportsBatches } from './root-release.js';
 import { kindAt } from './find-volumes.js';
 import { hasMarker } from '../../policy/naming/classify-directory.js';
+import { addTo } from '../../basics/lists.js';
 
 /** A segment directory. The parent is a log directory or a shard. */
 interface CopyEntry {
@@ -130,6 +132,7 @@ export class RootListing {
   mayHoldBatches = true;
   readonly #parents = new Map<string, string>();
   readonly #obstacles = new Map<string, Problem>();
+  readonly #savedCopies = new Map<string, string[]>();
   /** The shard number of each topic. */
   readonly #shards = new Map<string, bigint>();
   #hasShards = false;
@@ -193,6 +196,11 @@ export class RootListing {
     return childPath(this.#parents.get(segment) ?? this.root, segment);
   }
 
+  /** Returns the directories that extend a segment's name, such as `orders-r0-s0.bak`. */
+  savedCopiesOf(segment: string): readonly string[] {
+    return this.#savedCopies.get(segment) ?? [];
+  }
+
   /**
    * Chooses the directory for a missing copy. A sharded node stores each topic in a single shard.
    *
@@ -221,6 +229,8 @@ export class RootListing {
   }
 
   #add({ parent, name }: CopyEntry): void {
+    const original = originalSegmentOf(name);
+    if (original !== null) addTo(this.#savedCopies, original, childPath(parent, name));
     if (!this.has(name)) {
       this.#parents.set(name, parent);
       const shard = parent === this.root ? null : shardOf(childPath(parent, name));

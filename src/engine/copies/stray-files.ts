@@ -27,28 +27,37 @@ export function isStrayName(name: string): boolean {
  * Compares stray files with the log files that they are named after. Omits empty files.
  *
  * @param ignoresOverrun for a fenced copy whose seal is unknown: records after the end of a log file do not count.
+ * @param copy the directory of the log files, unless they are beside the stray files.
  */
 export function checkStrayFiles(
   disk: Disk,
   paths: readonly string[],
   ignoresOverrun = false,
+  copy?: string,
 ): StrayFile[] {
   return paths.flatMap((path) => {
     // A file that cannot be read or compared counts as one that may have records, which is a finding.
     const size = orProblem(path, [], () => unlessMissing(() => disk.stat(path).size) ?? 'gone');
     if (size === 0 || size === 'gone') return [];
-    const isRedundant = orProblem(path, [], () => hasNoOtherRecords(disk, path, ignoresOverrun));
+    const isRedundant = orProblem(path, [], () =>
+      hasNoOtherRecords(disk, path, copy ?? dirname(path), ignoresOverrun),
+    );
     return { path, mayHaveRecords: isRedundant !== true };
   });
 }
 
-function hasNoOtherRecords(disk: Disk, path: string, ignoresOverrun: boolean): boolean {
+function hasNoOtherRecords(
+  disk: Disk,
+  path: string,
+  copy: string,
+  ignoresOverrun: boolean,
+): boolean {
   const logName = logNameIn(basename(path));
   const original = parseCopyFileName(basename(path).replace(/(\.[a-z]+).*/, '$1'));
   // A backup of an index or a manifest has no records.
   if (logName === null || (original && original.kind !== 'log')) return true;
   return withFile(disk, path, (stray) =>
-    withFile(disk, join(dirname(path), logName), (log) =>
+    withFile(disk, join(copy, logName), (log) =>
       isContainedIn(ignoresOverrun && log.size > 0 ? prefixSource(stray, log.size) : stray, log),
     ),
   );

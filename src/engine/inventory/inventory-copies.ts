@@ -55,6 +55,7 @@ export interface InventoriedCopy extends Measured {
   /** Why commands would refuse to change the copy; absent if it can be changed. */
   readonly refusal?: string;
   readonly strayFiles?: readonly StrayFile[];
+  readonly differsFromLive?: true;
   readonly log: InventoriedLog;
   readonly errors: readonly Problem[];
 }
@@ -130,6 +131,7 @@ export function* inventoryCopiesSteps(
         ...measure(disk, copy.path, reading),
         ...(refusal !== null && { refusal }),
         ...(reading.strayFiles && { strayFiles: reading.strayFiles }),
+        ...(reading.differsFromLive && { differsFromLive: true }),
         log,
         errors: reading.problems,
       });

@@ -94,6 +94,7 @@ function readInventoryEntry(
       ...(shard !== null && { shard }),
       ...readSettledClaim(copy),
       ...(copy.has('stray_files') && { strayFiles: readStrayFiles(copy.field('stray_files')) }),
+      ...(copy.has('differs_from_live') && { differsFromLive: true }),
       ...(copy.has('unfinished') && { unfinished: copy.field('unfinished').text('a command') }),
     },
     digests: {

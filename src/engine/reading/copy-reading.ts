@@ -11,6 +11,8 @@ export interface CopyReading extends SettledClaim {
   /** Read errors and other problems in the copy's directory. */
   readonly problems: readonly Problem[];
   readonly strayFiles?: readonly StrayFile[];
+  /** Only for a saved copy. See `differsFromLiveCopy`. */
+  readonly differsFromLive?: true;
   /** Per-file scan results, for comparison with the seal; `null` if the copy is unreadable. */
   readonly scanned: readonly ScannedLogFile[] | null;
   /** The command that was interrupted while changing the copy, if any. */

@@ -27,6 +27,7 @@ import type { ReadCopy } from './read-copies.js';
 import type { ReadFile } from './read-in-lockstep.js';
 import { isBadSector } from '../runtime/bad-sectors.js';
 import { checkStrayFiles } from '../copies/stray-files.js';
+import { differsFromLiveCopy } from '../copies/saved-copies.js';
 
 /**
  * Summarises a copy in the form that inventories use. The copy must have been read with digests.
@@ -75,6 +76,7 @@ export function sumUpCopy(
   return {
     holding,
     ...(strayFiles.length > 0 && { strayFiles }),
+    ...(differsFromLiveCopy(disk, listing) && { differsFromLive: true as const }),
     problems: [...listing.problems, ...errors],
     scanned: readings.map(({ scanned }) => scanned),
     ...claim,

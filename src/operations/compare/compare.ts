@@ -52,6 +52,7 @@ import type { LocatedStrayFile } from '../../policy/model/stray-file.js';
 import { strayFilesOf } from '../../policy/assess/stray-files.js';
 import { expiredAmong, withoutExpired, type ExpiryFindings } from '../../policy/metadata/expiry.js';
 import { excerptEntry } from './excerpt-entry.js';
+import { SavedCopies } from './saved-copies.js';
 
 /** A range to export, with the receiving node's log directory (`null` if unknown). */
 export type PlacedPiece = SegmentExport & { readonly logRoot: string | null };
@@ -158,9 +159,7 @@ export async function* examineStream(
   runner: JobRunner,
 ): AnswerStream<ExaminedSegment, ComparisonEnd> {
   const cluster = await listNodes(disk, roots, options);
-  const names = cluster.nodes.map(({ node }) => node);
-  if (options.refusesMisnamed === true) refuseMisnamed(names, snapshot);
-  const unrecognizedNodes = unknownNodes(names, snapshot);
+  const unrecognizedNodes = checkNodeNames(cluster, snapshot, options);
   const errors = cluster.nodes.flatMap(({ problems }) => problems);
   const skipped = options.segments ? [] : foreignSegments(snapshot);
   const unreached: UnreachedSegment[] = [];
@@ -169,15 +168,17 @@ export async function* examineStream(
   const unsoundEntries: ListedSegment[] = [];
   const strayFiles: LocatedStrayFile[] = [];
   const tally = new ComparisonTally(snapshot !== null);
-  const selection = chooseSegments(cluster, snapshot, options, (other) => skipped.push(other));
-  const jobOf = (segment: ChosenSegment) => jobFor(disk, segment);
-  const outcomes =
-    roots.length > 0
-      ? runEach(runner, compareJob, selection, jobOf)
-      : runEachInProcess(disk, compareJob, selection, jobOf);
-  for await (const [{ entry, stray, input }, outcome] of outcomes) {
+  const saved = new SavedCopies(cluster.segments(), snapshot, options);
+  const skip = (other: UncomparedSegment) => skipped.push(other);
+  const selection = chooseSegments(cluster, snapshot, saved.including(options), skip);
+  for await (const [{ entry, stray, input }, outcome] of runJobs(disk, roots, selection, runner)) {
     const { segment: name, copies, target } = input;
     const result = outcome.ok ? outcome.value : failedComparison(input, outcome.problem);
+    const savedFiles = saved.strayFilesIn(input, result.readings);
+    if (savedFiles) {
+      strayFiles.push(...savedFiles);
+      continue;
+    }
     const { differs, repairPreview = EMPTY_REPAIR_PREVIEW, problems = [] } = result;
     const readings = new Map(copies.map(({ node }, at) => [node, itemAt(result.readings, at)]));
     for (const reading of result.readings) errors.push(...reading.problems);
@@ -199,13 +200,12 @@ export async function* examineStream(
     if (options.withExcerpt && entry && !isSound(segment))
       unsoundEntries.push(excerptEntry(disk, entry, copies, result.readings));
     tally.add(segment);
+    saved.addSegment(segment, repairPreview);
     strayFiles.push(...strayFilesOf(segment, readings, repairPreview));
     yield { segment, readings, copies, repairPreview, problems };
   }
   errors.push(...strayFileProblems(strayFiles));
-  // A log directory without Malachi files may be an unmounted volume.
-  const isMounted =
-    cluster.segments().next().done !== true || emptyRoots(disk, roots).length < roots.length;
+  const isMounted = hasMountedVolume(disk, roots, cluster);
   const summary = tally.summary(isMounted && skipped.length === 0 && errors.length === 0);
   return {
     skipped,
@@ -219,6 +219,30 @@ export async function* examineStream(
     errors,
     summary,
   };
+}
+
+/** Returns the nodes that are in no replica set. */
+function checkNodeNames({ nodes }: ComparedNodes, snapshot: Snapshot | null, options: ListOptions) {
+  const names = nodes.map(({ node }) => node);
+  if (options.refusesMisnamed === true) refuseMisnamed(names, snapshot);
+  return unknownNodes(names, snapshot);
+}
+
+function runJobs(
+  disk: Disk,
+  roots: readonly NodeRoot[],
+  selection: Iterable<ChosenSegment>,
+  runner: JobRunner,
+) {
+  const jobOf = (segment: ChosenSegment) => jobFor(disk, segment);
+  return roots.length > 0
+    ? runEach(runner, compareJob, selection, jobOf)
+    : runEachInProcess(disk, compareJob, selection, jobOf);
+}
+
+/** A log directory without Malachi files may be an unmounted volume. */
+function hasMountedVolume(disk: Disk, roots: readonly NodeRoot[], nodes: ComparedNodes): boolean {
+  return nodes.segments().next().done !== true || emptyRoots(disk, roots).length < roots.length;
 }
 
 function foreignSegments(snapshot: Snapshot | null): UncomparedSegment[] {

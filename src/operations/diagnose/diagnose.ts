@@ -114,7 +114,7 @@ export interface Diagnosis extends ClusterNotices, ExpiryFindings, SituationFind
   readonly hasOutdatedMetadata?: true;
   /** Backup directories that probably belong to a deleted segment of the same name. */
   readonly earlierBackups?: readonly string[];
-  /** Files beside the log files that no node reads; absent if there are none. */
+  /** Rotated files and the files of saved copies, which no node reads; absent if there are none. */
   readonly strayFiles?: readonly LocatedStrayFile[];
   /** Consumer positions from which a group would skip records; absent if there are none. */
   readonly consumerGroups?: readonly ConsumerGap[];
@@ -354,7 +354,6 @@ function stepInputs(
     strayFiles: neededStrayFiles(comparison),
     misplaced: shards.misplaced(),
     badMarkers: badMarkersIn(cluster),
-    hasFilelessSegment: cluster.placement.fileless.length > 0,
     isQuick: typeof request.unread?.sizeOnly === 'number',
     situation: situationOf(examination.situationFacts),
     needsSudo: hiddenByPrivileges(examination.situationFacts).some((node) =>

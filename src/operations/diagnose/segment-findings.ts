@@ -18,6 +18,7 @@ import { readingsOf } from './survey-updates.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import { hasLogFile } from '../../policy/assess/copy-state.js';
 import { hasLiveSegment } from '../../policy/runbook/outdated-metadata.js';
+import { neededStrayFiles } from '../../policy/model/stray-file.js';
 
 export interface SegmentFindings {
   /** Most severe first. */
@@ -118,6 +119,7 @@ function rejoinOf({
     ...review,
     readings: readingsOf(cluster),
     hasVolumeFault: volumeFaults.length > 0,
+    strayFiles: neededStrayFiles(cluster.comparison),
     stranded: strandedNodes(start),
     unwritable: start.unwritable ?? [],
   });

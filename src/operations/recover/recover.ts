@@ -68,7 +68,7 @@ export async function* recoverStream(
   runner: JobRunner = inProcessRunner(disk),
 ): AnswerStream<RecoveredFileReport, RecoveryEnd> {
   const { apply, preallocBytes, discardRecoverable, rules } = request;
-  const targets = resolveTargets(disk, paths, request);
+  const targets = resolveTargets(disk, paths, { ...request, skipsSavedCopies: true });
   const gaps: SegmentGap[] = [];
   const errors: Problem[] = [];
   const summary = {

@@ -58,7 +58,7 @@ export async function reindex(
   paths: readonly string[],
   request: ReindexRequest,
 ): Promise<ReindexResult> {
-  const targets = resolveTargets(disk, paths, request);
+  const targets = resolveTargets(disk, paths, { ...request, skipsSavedCopies: true });
   const allFiles = [...targets.files];
   const errors: Problem[] = [...targets.problems];
   const files: ReindexedFile[] = [];

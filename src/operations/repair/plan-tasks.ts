@@ -18,6 +18,7 @@ import { isAllZero, readBytes } from '../../format/scan/byte-source.js';
 import { segmentTargetOf, whySkipped } from '../../policy/model/assessment-request.js';
 import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
 import { unprovenChoice } from '../../policy/model/unproven.js';
+import { isSavedCopy } from '../../engine/copies/saved-copies.js';
 
 /** A node to repair, with the listing of its log directory. */
 export interface NodeToRepair {
@@ -101,19 +102,26 @@ export function chooseNames({ nodes, snapshot, segments }: TaskInputs): string[]
 function taskOf(
   disk: Disk,
   segment: string,
-  { nodes, snapshot, without, prefer, reconstruction, out, shard, discardUnproven }: TaskInputs,
+  inputs: TaskInputs,
   donors: readonly Donor[],
 ): RepairTask {
+  const { nodes, snapshot, without, prefer, reconstruction, out, shard, discardUnproven } = inputs;
   const entry = snapshot?.byName.get(segment) ?? null;
-  const isLeftOut = isUnlisted(segment, snapshot);
   const nodeNames = nodes.map(({ access }) => access.node);
   const listings = nodes.flatMap((node) => node.listing ?? []);
+  const isBackup =
+    listings.some((listing) => isSavedCopy(disk, listing.directoryOf(segment))) &&
+    !inputs.segments.includes(segment);
+  const leftOut =
+    whySkipped(isUnlisted(segment, snapshot), false) ??
+    (isBackup ? 'the directory is a saved copy' : null);
   const placeIn = (listing: RootListing) => listing.placeFor(segment, listings, shard);
   return {
     segment,
     ...segmentTargetOf(entry, nodeNames, without, snapshot),
-    copies: nodes.flatMap((node) => copyOf(disk, segment, node, entry, isLeftOut, placeIn) ?? []),
+    copies: nodes.flatMap((node) => copyOf(disk, segment, node, entry, leftOut, placeIn) ?? []),
     donors,
+    savedCopies: listings.flatMap((listing) => listing.savedCopiesOf(segment)),
     prefer,
     reconstruction,
     unproven: unprovenChoice(segment, discardUnproven),
@@ -125,13 +133,17 @@ function taskOf(
   };
 }
 
-/** Returns `null` if the node has no copy and is not expected to have one. */
+/**
+ * Returns `null` if the node has no copy and is not expected to have one.
+ *
+ * @param leftOut why every copy of the segment is skipped, if that is so.
+ */
 function copyOf(
   disk: Disk,
   segment: string,
   { access, listing }: NodeToRepair,
   entry: ListedSegment | null,
-  isLeftOut: boolean,
+  leftOut: string | null,
   placeIn: (listing: RootListing) => string | null,
 ): TaskCopy | null {
   const { node, realRoot } = access;
@@ -145,7 +157,7 @@ function copyOf(
     ? listing.obstacleOf(segment)
     : access.accessError && toProblem(directory, access.accessError);
   const cachedListing = exists && !readError ? prefetchListing(disk, directory) : null;
-  const skipped = whySkipped(isLeftOut, entry !== null && !isReplica);
+  const skipped = leftOut ?? whySkipped(false, entry !== null && !isReplica);
   const refusal =
     (access.readable ? access.accessError : null) ??
     (listing && place === null ? unknownShardError(directory) : null);

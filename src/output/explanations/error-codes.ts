@@ -62,7 +62,8 @@ export const errorCodes: ExplanationGroup = {
     code(
       'EROTATED',
       'a stray file may have records that the log lacks',
-      'Nodes only read NAME.log. Never replace that file, which may have newer records. With the nodes ' +
+      'Nodes only read SEGMENT/NAME.log, and neither NAME.log.1 nor a directory such as SEGMENT.bak. ' +
+        'Never replace the log file, which may have newer records. With the nodes ' +
         'stopped, "malachi diagnose" prints the commands that make the stray file a --donor. If you do not ' +
         'need the file, move it out of the log directory. Until then, repairs that give up records are refused.',
     ),

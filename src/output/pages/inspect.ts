@@ -2,7 +2,12 @@ import { basename, dirname, relative, resolve } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
-import { parseLogName, parseSegmentName } from '../../format/layout/names.js';
+import {
+  isMisnamed,
+  originalSegmentOf,
+  parseLogName,
+  parseSegmentName,
+} from '../../format/layout/names.js';
 import { hasFinding, type InspectionEnd } from '../../operations/inspect/inspect.js';
 import type { TopicTotal } from '../../operations/inspect/topic-totals.js';
 import { renderCommand } from '../../policy/common/command-call.js';
@@ -72,9 +77,9 @@ export class InspectionPage {
   readonly #toReindex: string[] = [];
   /** The files whose only finding is a torn tail that every server release discards. */
   readonly #toRecover: string[] = [];
+  /** The directories such as `orders-r0-s0.bak` that have a finding. */
+  readonly #savedCopies = new Set<string>();
   #hasSegments = false;
-  /** Whether a directory has no segment's name, such as a saved copy. */
-  #hasOtherDirectories = false;
   readonly #roots = new Set<string>();
   /** Whether an operand is a file or a copy, which `diagnose` does not accept. */
   #hasPartialOperand = false;
@@ -105,7 +110,6 @@ export class InspectionPage {
   #addPlace(file: FileReport): void {
     const isCopy = parseSegmentName(file.segment) !== null;
     if (isCopy) this.#hasSegments = true;
-    else this.#hasOtherDirectories = true;
     // Only the last file of a copy is recovered.
     const torn = this.#toRecover.at(-1);
     if (torn !== undefined && isCopy && dirname(torn) === dirname(file.path)) this.#toRecover.pop();
@@ -127,6 +131,7 @@ export class InspectionPage {
   #addFinding(file: FileReport): void {
     this.#findings.push(describeFinding(file, this.#view.style));
     if (mayBeUnrelated(file)) return;
+    if (originalSegmentOf(file.segment) !== null) this.#savedCopies.add(file.segment);
     const remedies = findingsIn(file).map((kind) => kind.remedy(file));
     if (remedies.includes('repair')) this.#toRepair.add(file.segment);
     if (remedies.includes('reindex')) this.#toReindex.push(file.path);
@@ -141,6 +146,7 @@ export class InspectionPage {
     const hasVolumes = this.#hasSegments && !this.#hasPartialOperand;
     const remarks = [
       ...placeholderLines(this.#placeholders),
+      ...(hasVolumes ? savedCopyRemarks([...this.#savedCopies]) : []),
       ...ignoredFilesRemarks(end.ignoredFiles),
       ...shortenedLines(unsearchedRemarks(end), 'such directories'),
       ...(hasVolumes ? [UNCHECKED] : []),
@@ -165,10 +171,7 @@ export class InspectionPage {
 
   #recoverText(hasVolumes: boolean): string {
     const { call, style } = this.#view;
-    // A saved copy in a log directory stays as it is.
-    const files = this.#toRecover.filter(
-      (path) => !hasVolumes || parseSegmentName(basename(dirname(path))) !== null,
-    );
+    const files = liveFiles(this.#toRecover, hasVolumes);
     if (files.some((path) => parseLogName(basename(path)) === null))
       return paragraph(RECOVER_NEEDS_NAME, style);
     // The command may run on a host that lacks the cluster file.
@@ -187,15 +190,15 @@ export class InspectionPage {
   }
 
   #reindexText(hasVolumes: boolean): string {
-    const files = this.#toReindex;
+    const files = liveFiles(this.#toReindex, hasVolumes);
     const paths = files.length > SHOWN_ITEMS ? this.#pathsCovering(files, hasVolumes) : files;
     const lines = paths.map((path) => this.#render({ name: 'reindex', operands: [path] }));
     return suggestFirst('To rebuild the indexes', lines, this.#view.style);
   }
 
-  /** Replaces the files with their log directories, if those were read completely and have only live copies. */
+  /** Replaces the files with their log directories, if those were read completely. */
   #pathsCovering(files: readonly string[], hasVolumes: boolean): readonly string[] {
-    if (!hasVolumes || this.#hasOtherDirectories) return files;
+    if (!hasVolumes) return files;
     return [...new Set(files.map((path) => dirname(dirname(path))))];
   }
 
@@ -226,9 +229,12 @@ export class InspectionPage {
   /** The one step that matters most: restoring records, then rebuilding indexes, then checking the sizes. */
   #nextStep(hasVolumes: boolean): string {
     const { call, style, lacksMetadata = false } = this.#view;
-    const segments = safeText(shortList([...this.#toRepair], SHOWN_SEGMENTS));
-    const needsRepair = this.#toRepair.size > 0;
-    if (!needsRepair && (this.#toReindex.length > 0 || !hasVolumes))
+    const toRepair = [...this.#toRepair].filter(
+      (name) => !hasVolumes || originalSegmentOf(name) === null,
+    );
+    const segments = safeText(shortList(toRepair, SHOWN_SEGMENTS));
+    const needsRepair = toRepair.length > 0;
+    if (!needsRepair && (liveFiles(this.#toReindex, hasVolumes).length > 0 || !hasVolumes))
       return this.#reindexText(hasVolumes);
     if (!hasVolumes)
       return (
@@ -247,6 +253,18 @@ export class InspectionPage {
       : 'Add the volumes of any other nodes';
     return suggestCommands(`${purpose}, diagnose the cluster. ${request}`, [line], style);
   }
+}
+
+/** A saved copy in a log directory stays as it is. */
+function liveFiles(paths: readonly string[], hasVolumes: boolean): string[] {
+  return paths.filter((path) => !hasVolumes || !isMisnamed(basename(dirname(path))));
+}
+
+function savedCopyRemarks(names: readonly string[]): string[] {
+  if (names.length === 0) return [];
+  return [
+    `No node reads ${safeText(shortList(names, SHOWN_SEGMENTS))}, so the findings there affect no restart and need no repair.`,
+  ];
 }
 
 const UNCHECKED = 'Sealed sizes were not checked: plan-overrun finds overrun and short copies.';

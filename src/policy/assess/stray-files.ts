@@ -1,21 +1,82 @@
 import type { ComparedSegment } from '../model/compare-verdict.js';
-import type { LocatedStrayFile, StrayFile } from '../model/stray-file.js';
+import { directorySuffixOf, type LocatedStrayFile, type StrayFile } from '../model/stray-file.js';
 import type { RepairPreview } from './repair-preview.js';
+import { mergeRanges, subtractRanges } from '../common/offset-ranges.js';
+import { inSequenceRangesOf, readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
 
-/** Lists the stray files of a segment. None can add to a sealed segment whose replicas have every record. */
-export function strayFilesOf(
-  { segment, seal }: ComparedSegment,
-  readings: ReadonlyMap<string, { readonly strayFiles?: readonly StrayFile[] }>,
+/** Whether the segment is sealed and its replicas have every record. No stray file can add to it. */
+export function isComplete(
+  { seal }: ComparedSegment,
   { copies, lost, unsure }: RepairPreview,
+): boolean {
+  return seal !== null && (seal.reached || (copies.size > 0 && lost.length + unsure.length === 0));
+}
+
+/** Lists the stray files in the copies of a segment. */
+export function strayFilesOf(
+  compared: ComparedSegment,
+  readings: ReadonlyMap<string, { readonly strayFiles?: readonly StrayFile[] }>,
+  preview: RepairPreview,
 ): LocatedStrayFile[] {
-  const isComplete =
-    seal && (seal.reached || (copies.size > 0 && lost.length + unsure.length === 0));
   return [...readings].flatMap(([node, { strayFiles = [] }]) =>
     strayFiles.map((file) => ({
       node,
-      segment,
+      segment: compared.segment,
       ...file,
-      ...(isComplete && { mayHaveRecords: false }),
+      ...(isComplete(compared, preview) && { mayHaveRecords: false }),
     })),
   );
+}
+
+export interface SavedCopy {
+  readonly node: string;
+  readonly holding: CopyHolding;
+  /** Its files have frames that the live copy on the same node lacks. */
+  readonly differsFromLive?: true;
+}
+
+/**
+ * Whether a saved copy may have records that the replicas of its segment lack.
+ *
+ * Equal offsets are not enough. Example: the only copy of s0 was renamed to s0.bak, and the node has since given
+ * its offsets to new records. Only the saved copy's own host can compare the bytes. While the live copy there is
+ * short, the offsets of its peers decide, so that a node can start and fetch a copy that was renamed.
+ *
+ * @param replicas by node.
+ */
+export function mayAddRecords(
+  { node, holding, differsFromLive }: SavedCopy,
+  replicas: ReadonlyMap<string, CopyHolding>,
+): boolean {
+  const saved = mergeRanges([...readableRangesOf(holding), ...(holding.behindDamage ?? [])]);
+  const stored = mergeRanges(
+    [...replicas.values()].flatMap((copy) => [
+      ...inSequenceRangesOf(copy),
+      ...(copy.behindDamage ?? []),
+    ]),
+  );
+  // A corrupt record may be reconstructed. A torn one was never acknowledged.
+  if (saved.length === 0) return holding.status === 'rot' && stored.length === 0;
+  if (subtractRanges(saved, stored).length > 0) return true;
+  const live = replicas.get(node);
+  if (!live || !differsFromLive) return false;
+  return subtractRanges(saved, readableRangesOf(live)).length === 0;
+}
+
+/**
+ * Of the files that may have records, lists those that keep a stopped node from starting beside running ones.
+ * A primary would give their offsets to new records. A saved copy counts on any node, because it was compared with
+ * every replica. A follower's rotated file does not: it was compared only with its own log, which the node refills.
+ */
+export function strayFilesBeforeStart(
+  files: readonly LocatedStrayFile[],
+  stopped: readonly string[],
+  snapshot: Snapshot | null,
+): LocatedStrayFile[] {
+  return files.filter((file) => {
+    const entry = snapshot?.byName.get(file.segment);
+    const isOnPrimary = entry?.state === 'active' && entry.primary === file.node;
+    return stopped.includes(file.node) && (isOnPrimary || directorySuffixOf(file) !== '');
+  });
 }

@@ -1,4 +1,6 @@
-/** A non-empty file in a copy's directory that is named after a base offset, but that no node reads. */
+import { basename, dirname } from 'node:path';
+
+/** A non-empty file that is named after a base offset, but that no node reads. It is in a copy, or in a saved copy. */
 export interface StrayFile {
   readonly path: string;
   /** The file may have records that the log files lack. */
@@ -8,6 +10,11 @@ export interface StrayFile {
 export interface LocatedStrayFile extends StrayFile {
   readonly node: string;
   readonly segment: string;
+}
+
+/** The `.bak` of `orders-r0-s0.bak/NAME.log`. Empty for a file in the live copy. */
+export function directorySuffixOf({ path, segment }: LocatedStrayFile): string {
+  return basename(dirname(path)).slice(segment.length);
 }
 
 /** The files that block lossy steps. */

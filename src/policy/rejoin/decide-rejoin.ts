@@ -24,6 +24,8 @@ import {
 import { parseSegmentName } from '../../format/layout/names.js';
 import { futureNames } from '../metadata/future-names.js';
 import type { StartDecision } from '../start/decide-start.js';
+import { strayFilesBeforeStart } from '../assess/stray-files.js';
+import type { LocatedStrayFile } from '../model/stray-file.js';
 
 /** What the repeated readings of a serving cluster have established. */
 export interface LiveFindings extends LiveContext, Pick<ServingPeers, 'stopped'> {
@@ -45,6 +47,8 @@ export interface RejoinFacts extends LiveFindings {
   readonly unwritable: NonNullable<StartDecision['unwritable']>;
   /** The nodes that have lost the Raft state of a vnode group. */
   readonly stranded: readonly string[];
+  /** The stray files that may have records. */
+  readonly strayFiles: readonly LocatedStrayFile[];
 }
 
 export interface Rejoin extends Pick<ServingPeers, 'running' | 'stopped'> {
@@ -83,6 +87,10 @@ export function decideRejoin(facts: RejoinFacts): Rejoin {
     const diagnosis = diagnoseLiveSegment(reading, judgement, stopped);
     if (diagnosis) segments.push(diagnosis);
   }
+  // These come last, because a seal can make the files needless, and a full stop makes them donors.
+  if (obstacles.length === 0)
+    for (const { node, segment } of strayFilesBeforeStart(facts.strayFiles, stopped, snapshot))
+      obstacles.push({ node, cause: 'stray_files', segment });
   return { running, stopped, verdict: verdictOf(obstacles), obstacles, segments, leftovers };
 }
 

@@ -33,6 +33,8 @@ const REASONS: Readonly<Record<Cause | 'misnamed', (nodes: string, segments: str
     `The metadata does not list ${segments} on ${nodes}, so a start would delete the files. Nothing shows that their records have expired`,
   misnamed: (nodes, segments) =>
     `After a start, ${nodes} would ignore ${segments}, because no segment has such a name. A renamed copy may have records that the cluster needs`,
+  stray_files: (nodes, segments) =>
+    `After a start, ${nodes} would ignore saved or rotated files of ${segments}, which may have records that the replicas lack`,
   vnode_member: (nodes) =>
     `The Raft state of ${nodes} is unusable, and only a rebuild restores a member of a vnode group`,
   diverged: (nodes, segments) =>

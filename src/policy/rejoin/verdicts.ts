@@ -25,6 +25,7 @@ export const VERDICT_OF = {
   unreadable: 'unknown',
   interrupted: 'unknown',
   unlisted: 'unknown',
+  stray_files: 'unknown',
   failover: 'wait',
   unfit_primary: 'stop_cluster',
   ahead: 'stop_cluster',

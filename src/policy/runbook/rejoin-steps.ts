@@ -16,6 +16,7 @@ import { StepList } from './step-list.js';
 import { does, type Choice, type Step } from './step.js';
 import { copiesWhere, obstaclesTo, type TargetCopy } from './target-copies.js';
 import { addMountCheck } from './volume-steps.js';
+import { addStrayFileReview } from './stray-file-steps.js';
 
 /** Returns no steps if the cluster is healthy. */
 export function rejoinSteps(rejoin: Rejoin, inputs: StepInputs): Step[] {
@@ -77,6 +78,7 @@ function addClarifications(steps: StepList, rejoin: Rejoin, inputs: StepInputs):
   if (having('unreadable').length > 0)
     steps.addFor(unread, { action: 'fix_errors', obstacles: obstaclesTo(unread) });
   addResumeSteps(steps, copiesWith(having('interrupted'), rejoin), inputs);
+  if (having('stray_files').length > 0) addStrayFileReview(steps, inputs);
   const unlisted = copiesWith(having('unlisted'), rejoin);
   const choices = [...groupBy(unlisted, ({ copy }) => copy.node)].flatMap(
     ([node, copies]): Choice[] => {

@@ -91,8 +91,6 @@ export interface StepInputs extends BackupLocation {
   readonly isPartial: boolean;
   /** Old sealed segments were checked by size only. */
   readonly isQuick: boolean;
-  /** Some active segment has no log file on any replica. */
-  readonly hasFilelessSegment?: boolean;
   readonly unlisted: ReadonlyMap<string, Unlisted>;
   /** Segments that running nodes opened after the metadata was read. */
   readonly opened: ReadonlySet<string>;

@@ -22,6 +22,7 @@ export const ACTIONS_OF = {
     'fix_errors',
     'fix_markers',
     'review_unlisted',
+    'review_stray_files',
     'use_stray_files',
     'move_copies',
     'grant_access',

@@ -14,7 +14,7 @@ import { copiesToBackUp } from './backups.js';
 import { addRepairSteps, addRewindStep, convergingSegments } from './repair-steps.js';
 import { deferredSegments } from './outdated-metadata.js';
 import { addSituationSteps, situationFlags } from './situation-steps.js';
-import { startLosses, withoutIgnored, type StartLoss } from '../start/start-losses.js';
+import { startLosses, type StartLoss } from '../start/start-losses.js';
 import { addForeignCopySteps, foreignCopiesToMove } from './foreign-copy-steps.js';
 import { guardStep, markUnknownRules } from './guard-steps.js';
 import { byHost, type StepInputs } from './step-inputs.js';
@@ -29,7 +29,7 @@ import { addMountCheck } from './volume-steps.js';
 import { smaller } from '../../basics/bigints.js';
 import { addCorrections, addMoves, addResumeSteps } from './correction-steps.js';
 import { lacksLogDirectory } from '../start/assess-volumes.js';
-import { addStrayFileSteps, awaitsStrayFile } from './stray-file-steps.js';
+import { addStrayFileSteps, awaitsStrayFile, addStrayFileReview } from './stray-file-steps.js';
 
 /**
  * Plans the recovery steps: collect missing inputs, resume interrupted commands, back up, repair,
@@ -116,7 +116,8 @@ function addRecovery(
 ): Step[] {
   const { steps, inputs, diagnoses } = runbook;
   if (!isForbidden(inputs)) addMountCheck(steps, inputs);
-  if (inputs.running.length === 0 && !savesRaftState) addStrayFileSteps(steps, inputs);
+  if (inputs.running.length > 0) addStrayFileReview(steps, inputs);
+  else if (!savesRaftState) addStrayFileSteps(steps, inputs);
   addReplaySteps(steps, inputs);
   addRewindStep(steps, inputs);
   const { situation } = inputs;
@@ -162,11 +163,7 @@ function addRecovery(
     addSealing(steps, inputs.isPartial ? segments : [], inputs);
     return steps.all;
   }
-  return addStart(
-    runbook,
-    segments,
-    withoutIgnored(loses, segments, inputs.hasFilelessSegment === true),
-  );
+  return addStart(runbook, segments, loses);
 }
 
 function addStart(

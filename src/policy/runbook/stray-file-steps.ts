@@ -6,7 +6,7 @@ import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { optionsOf, type Command } from '../common/command-call.js';
 import { metadataToCopy, stagingDirectoryOf } from '../digests/export-commands.js';
 import { truncatesCorruption } from '../findings/segments.js';
-import type { LocatedStrayFile } from '../model/stray-file.js';
+import { directorySuffixOf, type LocatedStrayFile } from '../model/stray-file.js';
 import { BACKUP_DIRECTORY } from './backups.js';
 import {
   APPLY,
@@ -17,6 +17,7 @@ import {
   type StepInputs,
 } from './step-inputs.js';
 import type { StepList } from './step-list.js';
+import { strayFilesBeforeStart } from '../assess/stray-files.js';
 
 /** By extension. This only chooses a command: `--donor` checks the result. */
 const DECOMPRESSORS = new Map([
@@ -42,8 +43,7 @@ export function addStrayFileSteps(steps: StepList, inputs: StepInputs): void {
   const listed = strayFiles.filter(({ segment }) => snapshot?.byName.has(segment));
   for (const [host, files] of groupBy(listed, ({ node }) => (isRemote ? node : null))) {
     const donors = files.map((file) => donorOf(file, host, inputs));
-    const segments = [...new Set(files.map(({ segment }) => segment))];
-    const scope = { host, segments, nodes: [...new Set(files.map(({ node }) => node))] };
+    const scope = { host, ...subjectsOf(files) };
     const commands = donors.flatMap((donor) => donor.commands);
     // With inventories there is no plan, so each host repairs its own copies.
     if (host !== null && !hasAgents) {
@@ -56,7 +56,7 @@ export function addStrayFileSteps(steps: StepList, inputs: StepInputs): void {
       });
       const options = [
         ...optionsOn(host, inputs),
-        ...optionsOf('--segment', segments),
+        ...optionsOf('--segment', scope.segments),
         ...optionsOf(
           '--donor',
           donors.map(({ from }) => from),
@@ -64,30 +64,43 @@ export function addStrayFileSteps(steps: StepList, inputs: StepInputs): void {
       ];
       commands.push({ name: 'repair', options: [...options, APPLY] });
     }
+    const moves = new Map(donors.map(({ move }) => [move.sources.join(), move]));
     const when = 'Once a repair with these donors has restored the records, move the files aside';
     steps.add({
       action: 'use_stray_files',
       ...scope,
       commands,
       donors: donors.map(({ from, to }) => ({ from, to })),
-      choices: [{ when, host, commands: donors.map(({ move }) => move) }],
+      choices: [{ when, host, commands: [...moves.values()] }],
     });
   }
 }
 
+/** Donors need a plan, and so a full stop. The operator decides whether the records are worth one. */
+export function addStrayFileReview(steps: StepList, inputs: StepInputs): void {
+  const { strayFiles = [], situation, snapshot } = inputs;
+  const files = strayFilesBeforeStart(strayFiles, situation.stopped, snapshot);
+  if (files.length > 0) steps.add({ action: 'review_stray_files', ...subjectsOf(files) });
+}
+
+function subjectsOf(files: readonly LocatedStrayFile[]) {
+  return {
+    segments: [...new Set(files.map(({ segment }) => segment))],
+    nodes: [...new Set(files.map(({ node }) => node))],
+  };
+}
+
 /** Each file gets a backup directory of its own, in which later diagnoses find it. */
-function donorOf(
-  { node, segment, path }: LocatedStrayFile,
-  host: string | null,
-  inputs: StepInputs,
-) {
+function donorOf(file: LocatedStrayFile, host: string | null, inputs: StepInputs) {
+  const { node, segment, path } = file;
+  const suffix = directorySuffixOf(file);
   const name = basename(path);
   const root = host === null ? null : rootOf(host, inputs);
   // An inventory's paths can be relative to the directory in which it was taken.
   const depth = shardOf(dirname(path)) === null ? 2 : 3;
   const source = root === null ? path : join(root, ...path.split('/').slice(-depth));
   const log = logNameIn(name) ?? name;
-  const place = join(node + name.slice(log.indexOf('.')), segment, log);
+  const place = join(node + suffix + name.slice(log.indexOf('.')), segment, log);
   const from = join(backupLocationOn(host, inputs).outside, BACKUP_DIRECTORY, inputs.run, place);
   const to =
     host === null ? from : join(inputs.outside, BACKUP_DIRECTORY, `${inputs.run}.fetched`, place);
@@ -107,6 +120,10 @@ function donorOf(
     from,
     to,
     commands,
-    move: { sources: [source], destination: `${dirname(dirname(from))}/` },
+    // A saved copy stays in one piece.
+    move: {
+      sources: [suffix === '' ? source : dirname(source)],
+      destination: `${dirname(dirname(from))}/`,
+    },
   };
 }

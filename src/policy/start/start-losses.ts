@@ -6,8 +6,6 @@ import {
   type SegmentDiagnosis,
 } from '../assess/diagnose-segment.js';
 import { withinSeal } from '../assess/stray-copies.js';
-import { hasLogFile } from '../assess/copy-state.js';
-import { isMisnamed } from '../../format/layout/names.js';
 
 /** Intact records that a copy loses when the nodes start. */
 export interface StartLoss extends OffsetRange {
@@ -53,23 +51,6 @@ export function startLosses(
         .map((range) => ({ segment, node, ...range }));
     });
   });
-}
-
-/**
- * Drops the losses in misnamed directories, which a node ignores. They stay if an active copy is missing, because the
- * directory may be that copy. Example: the only copy of s0 was renamed to s0.bak, so new records would reuse its offsets.
- */
-export function withoutIgnored(
-  losses: readonly StartLoss[],
-  segments: readonly SegmentDiagnosis[],
-  hasFilelessSegment: boolean,
-): StartLoss[] {
-  const active = segments.flatMap(({ control, copies }) =>
-    control?.state === 'active' ? copies : [],
-  );
-  const mayBeRenamed = (node: string): boolean =>
-    hasFilelessSegment || active.some((copy) => copy.node === node && !hasLogFile(copy));
-  return losses.filter(({ segment, node }) => !isMisnamed(segment) || mayBeRenamed(node));
 }
 
 interface StartedCopy extends CopyDiagnosis {

@@ -1,10 +1,11 @@
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { copyFileSync, cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { parseResult } from '../../helpers/cli/cli.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
+import { frames } from '../../helpers/gate/metadata.js';
 import { volumes } from '../../helpers/remote/ssh-volumes.js';
 
 const METADATA = '--metadata c/metadata.json';
@@ -52,6 +53,13 @@ function cluster(state: 'active' | 'sealed', hosts = ['n1', 'n2', 'n3']) {
     targets: { local: 'c', remote: hosts.map((host) => `${host}:c/${host}`).join(' ') },
     shell: (line: string) => spawnSync('sh', ['-c', line], { cwd, env, encoding: 'utf8' }),
     isIntact: () => logs.every((log) => intact.equals(readFileSync(log))),
+    /** Saves the directory on each host, and then truncates the live log. */
+    save: (suffix: string, records: number) => {
+      for (const log of logs) {
+        cpSync(dirname(log), dirname(log) + suffix, { recursive: true });
+        writeFileSync(log, intact.subarray(0, (intact.length / RECORDS) * records));
+      }
+    },
     /** Like logrotate's copytruncate. A node writes at explicit positions, so later records follow a hole. */
     rotate: (suffix: string, records: number) => {
       const end = (intact.length / RECORDS) * records;
@@ -118,11 +126,38 @@ test('the advice restores log files that were renamed', () => {
 });
 
 test.each([
-  ['.log.1', 2],
-  ['.log.gz', RECORDS],
-])('the steps for inventories restore the records from NAME%s', (suffix, records) => {
-  const { cwd, run, shell, hosts, rotate, isIntact } = cluster('active');
-  rotate(suffix, records);
+  ['local', 'active', ['n1']],
+  ['remote', 'sealed', ['n1', 'n2', 'n3']],
+] as const)('the advice restores a %s, %s segment from two saved copies', (place, state, hosts) => {
+  const site = cluster(state, [...hosts]);
+  site.save('.bak', 6);
+  site.save(' (copy)', 2);
+  follow(site, site.targets[place]);
+});
+
+test.each(['active', 'sealed'] as const)(
+  'a saved copy with other records overwrites no replica of a segment that is %s',
+  (state) => {
+    const site = cluster(state);
+    site.save('.bak', 4);
+    for (const log of site.logs)
+      writeFileSync(log.replace(SEGMENT, `${SEGMENT}.bak`), frames(0, RECORDS, 'excess'));
+    const before = site.logs.map((log) => readFileSync(log));
+    const [next] = parseResult<Result>(site.run(`diagnose c ${METADATA} --json`).stdout).next;
+    expect(site.shell(`${next?.command}`).stdout).toMatch(/records that they lack|diverged/);
+    site.run('apply plan.json c --apply --yes');
+    expect(site.logs.map((log) => readFileSync(log))).toEqual(before);
+  },
+);
+
+test.each([
+  ['NAME.log.1', 'rotate', '.log.1', 2],
+  ['NAME.log.gz', 'rotate', '.log.gz', RECORDS],
+  ['SEGMENT.bak', 'save', '.bak', 2],
+] as const)('the steps for inventories restore the records from %s', (_, how, suffix, records) => {
+  const site = cluster('active');
+  const { cwd, run, shell, hosts, isIntact } = site;
+  site[how](suffix, records);
   for (const host of hosts)
     run(`inventory --records --node malachi@${host}=c/${host}/log --out ${host}.json`);
   expect(schemaViolations(readFileSync(join(cwd, 'n1.json'), 'utf8'))).toEqual([]);
@@ -138,15 +173,21 @@ test.each([
   expect(run(`diagnose c ${METADATA}`)).toMatchObject({ status: 0 });
 });
 
-test.each(['active', 'sealed'] as const)(
-  'no command gives up the rotated records of a segment that is %s',
-  (state) => {
-    const { run, logs, targets, rotate } = cluster(state);
-    rotate('.log.1', 2);
+test.each([
+  ['active', 'rotate', '.log.1'],
+  ['sealed', 'rotate', '.log.1'],
+  ['sealed', 'save', '.bak'],
+] as const)(
+  'no command gives up the records of a segment that is %s, after a %s to %s',
+  (state, how, suffix) => {
+    const site = cluster(state);
+    const { run, logs, targets } = site;
+    site[how](suffix, 2);
     const before = logs.map((log) => readFileSync(log));
     expect(run(`repair c ${METADATA} --fill-lost --apply --yes`)).toMatchObject({ status: 4 });
     for (const target of Object.values(targets)) {
-      expect(run(`inspect ${target}`).stderr).toContain('.log.1');
+      const listing = run(`inspect ${target}`);
+      expect(how === 'save' ? listing.stdout : listing.stderr).toContain(suffix);
       const plan = `diagnose ${target} ${METADATA} --plan-out plan.json`;
       expect(run(plan).stdout).not.toMatch(/DATA LOSS|--fill-lost/);
       expect(run(`${plan} --fill-lost ${SEGMENT}`)).toMatchObject({ status: 1 });

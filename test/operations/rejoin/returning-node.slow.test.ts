@@ -177,10 +177,16 @@ const CASES: readonly [name: string, cause: Cause | null, actions: string, ...Ch
     (cluster) => cluster.store(N3, UNLISTED, frames(30, 32)),
   ],
   [
-    'a renamed copy',
+    'a copy that was renamed with a suffix',
+    null,
+    'start check',
+    (cluster) => cluster.move(copyPath('n3', ACTIVE), `${copyPath('n3', ACTIVE)}.bak`),
+  ],
+  [
+    'a copy with an unrelated name',
     'unlisted',
     'review_unlisted diagnose',
-    (cluster) => cluster.move(copyPath('n3', ACTIVE), `${copyPath('n3', ACTIVE)}.bak`),
+    (cluster) => cluster.move(copyPath('n3', ACTIVE), 'v/n3/log/broken'),
   ],
   [
     'an unknown topic',

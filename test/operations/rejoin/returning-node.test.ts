@@ -4,11 +4,9 @@ import { overlay } from '../../../src/disk/overlay.js';
 import { diagnose } from '../../../src/operations/diagnose/diagnose.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
 import { withInventories } from '../../../src/operations/hosts/diagnose-hosts.js';
-import { remarksOf } from '../../../src/output/diagnosis/remarks.js';
-import { reasonsFor } from '../../../src/policy/rejoin/reasons.js';
 import type { Cause } from '../../../src/policy/rejoin/verdicts.js';
 import { FRAME_BYTES, corrupt, frames, type Segment } from '../../helpers/gate/metadata.js';
-import { HOSTS, copyPath, logPath } from '../../helpers/gate/site.js';
+import { logPath } from '../../helpers/gate/site.js';
 import { expectVerdict } from '../../helpers/operations/advice.js';
 import { BLANK, skipPauses } from '../../helpers/operations/busy-sweep.js';
 import {
@@ -18,7 +16,6 @@ import {
   ServingCluster,
 } from '../../helpers/operations/serving-cluster.js';
 import { seal } from '../../helpers/raft/volumes.js';
-import { does } from '../../../src/policy/runbook/step.js';
 
 const ASIDE = 'set_aside diagnose';
 const SETTLE = 'settle diagnose';
@@ -89,37 +86,5 @@ test.each(['commit', 'propose'] as const)(
     });
     const { rejoin, segments } = await cluster.diagnose('log directories');
     expect([rejoin?.verdict, segments[0]?.control?.state]).toEqual(['start', 'active']);
-  },
-);
-
-test('does not say that a start deletes a misnamed directory', async () => {
-  const cluster = new ServingCluster();
-  cluster.move(copyPath('n3', SEALED), `${copyPath('n3', SEALED)}.bak`);
-  cluster.store(['n3'], SEALED, frames(10, 20));
-  const { rejoin } = await cluster.diagnose('log directories');
-  expect(reasonsFor(rejoin?.obstacles ?? [])).toEqual([expect.stringContaining('would ignore')]);
-  cluster.running = [];
-  const offline = await cluster.diagnose('log directories');
-  expect(offline.steps.filter(does('start'))).toMatchObject([{ loses: [] }]);
-  expect(remarksOf(offline).join()).toContain('The nodes ignore orders-r0-s1.bak');
-});
-
-test.each([[HOSTS], [['n1']]])(
-  'still warns before a start if the active copy was renamed on %j',
-  async (hosts) => {
-    const cluster = new ServingCluster();
-    cluster.running = [];
-    cluster.append(['n1'], ACTIVE, frames(30, 31));
-    for (const host of hosts) cluster.move(copyPath(host, ACTIVE), `${copyPath(host, ACTIVE)}.bak`);
-    const { disk } = cluster;
-    const { nodes, metadata } = cluster.connect('log directories').request;
-    const { steps } = await diagnose(
-      disk,
-      { nodes, metadata, ignoreFormat: false },
-      inProcessRunner(disk),
-    );
-    expect(steps.find(does('start'))?.loses).toContainEqual(
-      expect.objectContaining({ node: 'malachi@n1', last: 30n }),
-    );
   },
 );

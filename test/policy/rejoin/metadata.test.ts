@@ -280,6 +280,7 @@ test.each<[string, Partial<RejoinFacts>, string]>([
     unlisted: new Map(),
     hasVolumeFault: false,
     stranded: [],
+    strayFiles: [],
     unwritable: [],
     ...findings,
   });

@@ -1,0 +1,147 @@
+/* Directories such as `orders-r0-s0.bak`, on real files. `stray-files.slow.test.ts` follows the advice. */
+import { cpSync } from 'node:fs';
+import { relative } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
+import { diagnose, type Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
+import { remarksOf } from '../../../src/output/diagnosis/remarks.js';
+import { does } from '../../../src/policy/runbook/step.js';
+import { readTree } from '../../helpers/disk/tree.js';
+import { corrupt, frames, type Segment } from '../../helpers/gate/metadata.js';
+import { HOSTS, copyPath, logPath } from '../../helpers/gate/site.js';
+import { actionsOf } from '../../helpers/operations/advice.js';
+import { skipPauses } from '../../helpers/operations/busy-sweep.js';
+import {
+  ACCESSES,
+  ACTIVE,
+  OLDEST,
+  PEERS,
+  SEALED,
+  ServingCluster,
+} from '../../helpers/operations/serving-cluster.js';
+
+/** Copies a segment's directory, and returns the path of the new log file. */
+function save(cluster: ServingCluster, host: string, segment: Segment, suffix = '.bak'): string {
+  const copy = copyPath(host, segment);
+  cpSync(cluster.at(copy), cluster.at(copy + suffix), { recursive: true });
+  return logPath(host, segment).replace(copy, copy + suffix);
+}
+
+function clusterWith(running: readonly string[]): ServingCluster {
+  skipPauses();
+  const cluster = new ServingCluster();
+  cluster.running = running;
+  return cluster;
+}
+
+function filesIn(cluster: ServingCluster, { strayFiles = [] }: Diagnosis, areNeeded: boolean) {
+  return strayFiles
+    .filter(({ mayHaveRecords }) => mayHaveRecords === areNeeded)
+    .map(({ path }) => relative(cluster.cwd, path))
+    .sort();
+}
+
+describe.each(ACCESSES)('through %s', (access) => {
+  test.each([[[]], [PEERS], [HOSTS]])('only mentions backups while %j run', async (running) => {
+    const cluster = clusterWith(running);
+    const saved = [
+      ...HOSTS.map((host) => save(cluster, host, ACTIVE)),
+      ...['~', ' (copy)', '.corrupt', '.other'].map((end) => save(cluster, 'n3', SEALED, end)),
+      save(cluster, 'n3', OLDEST),
+    ];
+    cluster.write(save(cluster, 'n3', SEALED, '.corrupt'), corrupt(frames(10, 20)));
+    cluster.write(save(cluster, 'n3', SEALED, '.other'), frames(10, 23, 'excess'));
+    cluster.append(HOSTS, ACTIVE, frames(30, 32));
+    cluster.expire(OLDEST);
+    cluster.remove(copyPath('n3', OLDEST));
+    cluster.commit([], HOSTS);
+    const diagnosis = await cluster.diagnose(access);
+    expect([diagnosis.summary.isHealthy, diagnosis.errors]).toEqual([true, []]);
+    expect(filesIn(cluster, diagnosis, false)).toEqual(saved.sort());
+    expect(remarksOf(diagnosis).join()).toContain('Found but not read as live data');
+  });
+
+  describe.each([
+    ['more records', frames(20, 31)],
+    ['other records', frames(20, 25, 'excess')],
+  ])('a backup with %s', (_, log) => {
+    test.each([
+      [[], 'use_stray_files diagnose'],
+      [PEERS, 'review_stray_files diagnose'],
+      [['n1'], 'review_stray_files diagnose'],
+      [HOSTS, 'fix_errors diagnose'],
+    ])('allows no start while %j run', async (running, actions) => {
+      const cluster = clusterWith(running);
+      const saved = save(cluster, 'n3', ACTIVE);
+      cluster.write(saved, log);
+      const diagnosis = await cluster.diagnose(access);
+      expect([actionsOf(diagnosis), filesIn(cluster, diagnosis, true)]).toEqual([actions, [saved]]);
+    });
+  });
+
+  test('starts a node whose peers have the records of its renamed copy', async () => {
+    const cluster = clusterWith(PEERS);
+    for (const segment of [SEALED, ACTIVE])
+      cluster.move(copyPath('n3', segment), `${copyPath('n3', segment)}.bak`);
+    expect((await cluster.diagnose(access)).rejoin?.verdict).toBe('start');
+  });
+});
+
+test.each(['broken', 'old-orders-r0-s2.bak', 'orders-r0-s3.bak'])(
+  'counts the records in %s as lost by a start, because their segment is unknown',
+  async (name) => {
+    const cluster = clusterWith([]);
+    cluster.append(['n3'], ACTIVE, frames(30, 31));
+    cluster.move(copyPath('n3', ACTIVE), `v/n3/log/${name}`);
+    const { disk } = cluster;
+    const { nodes, metadata } = cluster.connect('log directories').request;
+    const request = { nodes, metadata, ignoreFormat: false };
+    const { steps } = await diagnose(disk, request, inProcessRunner(disk));
+    expect(steps.find(does('start'))?.loses).toMatchObject([{ segment: name, last: 30n }]);
+    cluster.running = PEERS;
+    expect((await cluster.diagnose('log directories')).rejoin?.verdict).toBe('unknown');
+  },
+);
+
+describe('a backup with a torn tail and a bad index', () => {
+  function prepare() {
+    const cluster = new ServingCluster();
+    const log = save(cluster, 'n3', SEALED, '.before-repair');
+    cluster.write(log, frames(10, 23).subarray(0, -5));
+    cluster.write(log.replace(/log$/, 'idx'), Buffer.alloc(16, 1));
+    return { cluster, directory: `${copyPath('n3', SEALED)}.before-repair` };
+  }
+  const WITHOUT_METADATA = HOSTS.map((host) => `--node malachi@${host}=v/${host}/log`).join(' ');
+
+  test.each(['recover v', 'reindex v/n3/log', 'settle v --all', 'repair v', 'repair NODES'])(
+    'is left alone by %s',
+    (line) => {
+      const { cluster, directory } = prepare();
+      if (line.includes('NODES')) for (const host of HOSTS) cluster.remove(cluster.raDir(host));
+      const before = readTree(cluster.at(directory));
+      const { status } = cluster.run(`${line.replace('NODES', WITHOUT_METADATA)} --apply --yes`);
+      expect([status, readTree(cluster.at(directory))]).toEqual([0, before]);
+      expect(() => readTree(cluster.at(directory.replace('/n3/', '/n1/')))).toThrow('ENOENT');
+    },
+  );
+
+  test('is recovered if it is the target', () => {
+    const { cluster, directory } = prepare();
+    expect(cluster.run(`recover ${directory} --apply --yes`).status).toBe(0);
+    expect(cluster.read(`${directory}/00000000000000000010.log`)).toEqual(frames(10, 22));
+  });
+
+  test('is read by inspect, which advises no change to it', () => {
+    const { status, stdout } = prepare().cluster.run('inspect v');
+    expect(status).toBe(1);
+    expect(stdout).toContain('No node reads orders-r0-s1.before-repair');
+    expect(stdout).not.toMatch(/malachi (recover|reindex)|To repair/);
+  });
+
+  test('does not make plan-overrun doubt the metadata', () => {
+    const { status, stdout } = prepare().cluster.run('plan-overrun v');
+    expect(status).toBe(0);
+    expect(stdout).toContain('Found but not read as live data: orders-r0-s1.before-repair.');
+    expect(stdout).not.toContain('It may be old');
+  });
+});

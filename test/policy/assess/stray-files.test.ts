@@ -1,0 +1,73 @@
+import { expect, test } from 'vitest';
+import { originalSegmentOf } from '../../../src/format/layout/names.js';
+import { mayAddRecords, strayFilesBeforeStart } from '../../../src/policy/assess/stray-files.js';
+import {
+  unmeasured,
+  type CopyHolding,
+  type MeasuredHolding,
+} from '../../../src/policy/model/copy-holding.js';
+import { N1, N2, N3 } from '../../helpers/clusters/small-cluster.js';
+import { activeJson, sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
+
+test.each([
+  ['t-r0-s1.bak', 't-r0-s1'],
+  ['t-r0-s12~', 't-r0-s12'],
+  ['t-r0-s1 (copy)', 't-r0-s1'],
+  ['t-r0-s1.2', 't-r0-s1'],
+  ['t-r0-s1-2027-01-02', 't-r0-s1'],
+  ['t-r0-s1old', 't-r0-s1'],
+  ['a-r1-s2-r0-s1.bak', 'a-r1-s2-r0-s1'],
+  ['t-r0-s1', null],
+  ['old-t-r0-s1', null],
+  ['broken', null],
+  // This can be a Base64-encoded ID, which the nodes sweep.
+  ['gym-r0-s1_bak1', null],
+])('the directory %s is a saved copy of %s', (name, segment) => {
+  expect(originalSegmentOf(name)).toBe(segment);
+});
+
+/** A copy whose first `records` offsets are readable. */
+function copy(records: number, others: Partial<MeasuredHolding> = {}): CopyHolding {
+  const files = [{ baseOffset: 0n, records, size: 9, valid: 9, md5: '' }];
+  return { ...unmeasured('missing'), status: 'ok', files, ...others } as CopyHolding;
+}
+
+const hidden = (first: bigint, last: bigint): Partial<MeasuredHolding> => ({
+  status: 'rot',
+  behindDamage: [{ first, last, discarded: false, doubtful: false }],
+});
+const MISSING = unmeasured('missing');
+
+// The first replica is on the node of the saved copy.
+test.each<[string, CopyHolding, CopyHolding[], boolean, 'differs'?]>([
+  ['the same offsets', copy(5), [copy(5)], false],
+  ['fewer offsets', copy(4), [copy(5)], false],
+  ['one more offset', copy(6), [copy(5), copy(5)], true],
+  ['offsets that only a peer has', copy(5), [copy(2), copy(5)], false, 'differs'],
+  ['a renamed copy whose peer is complete', copy(5), [MISSING, copy(5)], false],
+  ['a renamed only copy', copy(5), [MISSING], true],
+  ['an unreadable replica', copy(5), [unmeasured('unreadable')], true],
+  ['other records at the same offsets', copy(5), [copy(5)], true, 'differs'],
+  ['more records after its corruption', copy(1, hidden(2n, 5n)), [copy(5)], true],
+  ['a record that is corrupt in the replica', copy(5), [copy(1, hidden(2n, 4n))], true],
+  ["the replica's own corruption", copy(1, hidden(2n, 4n)), [copy(1, hidden(2n, 4n))], false],
+  ['only a torn write', copy(0, { status: 'torn' }), [MISSING], false],
+  ['only a corrupt record, which no replica has', copy(0, { status: 'rot' }), [MISSING], true],
+  ['only a corrupt record, beside a replica', copy(0, { status: 'rot' }), [copy(5)], false],
+])('decides whether a saved copy adds records: %s', (_, holding, replicas, expected, differs?) => {
+  const saved = { node: 'n0', holding, ...(differs && { differsFromLive: true as const }) };
+  expect(mayAddRecords(saved, new Map(replicas.map((one, at) => [`n${at}`, one])))).toBe(expected);
+});
+
+test.each([
+  ["a stopped follower's saved copy", N2, 't-r0-s1.bak/0.log', true],
+  ['a saved copy of a sealed segment', N2, 't-r0-s0.bak/0.log', true],
+  ["a running node's saved copy", N3, 't-r0-s1.bak/0.log', false],
+  ["an active primary's rotated file", N1, 't-r0-s1/0.log.1', true],
+  ["a follower's rotated file", N2, 't-r0-s1/0.log.1', false],
+  ["a former primary's rotated file", N1, 't-r0-s0/0.log.1', false],
+])('decides whether a start waits for %s', (_, node, path, waits) => {
+  const snapshot = snapshotOf(topicJson('t', [sealedJson(0), activeJson(1, { start_offset: 3 })]));
+  const file = { node, path, segment: path.slice(0, 't-r0-s0'.length), mayHaveRecords: true };
+  expect(strayFilesBeforeStart([file], [N1, N2], snapshot)).toEqual(waits ? [file] : []);
+});
