@@ -260,11 +260,13 @@ function unwritableRemarks({ situation }: Diagnosis): string[] {
 }
 
 /** Names the running nodes that may hang, even if nothing else is wrong. */
-export function behindRemarks({ situation, steps }: Diagnosis): string[] {
+export function behindRemarks({ situation, steps, rejoin }: Diagnosis): string[] {
   if (!situation?.behind.length) return [];
   const finding = `The Raft log is behind on ${namesOf(situation.behind)}. Such a node has just started, is cut off or hangs.`;
   if (situation.kind === 'behind')
     return [`${finding} Until it is back, stopping the faulty node would end the majority.`];
+  if (rejoin?.verdict === 'wait')
+    return [`${finding} If the majority needs it, no seal can finish until it is back.`];
   // Any other step has its own conditions on which nodes may stop.
   if (situation.kind === 'all_running' && steps.every(does('seal', 'check')))
     return [`${finding} If it hangs, stop only that node, and diagnose again.`];

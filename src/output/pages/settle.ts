@@ -152,7 +152,7 @@ function runningSentences({ runningNodes }: SettleResult): string[] {
   if (!runningNodes) return [];
   const [verb, nodes] = runningNodes.length === 1 ? ['is', 'that node'] : ['are', 'those nodes'];
   return [
-    `${sentenceList(runningNodes)} ${verb} running, so --apply would refuse until you stop ${nodes}.`,
+    `${sentenceList(runningNodes)} ${verb} running, so --apply would refuse until you stop ${nodes}. If the cluster serves, ask diagnose before any stop.`,
   ];
 }
 
