@@ -145,7 +145,11 @@ export function stepsWithPlan(
   const again = closing.find(does('diagnose'));
   for (const step of decisions) list.add(step, []);
   if (!isPending) {
-    for (const step of closing) list.add(step === again ? withPlanOut(again, commands) : step);
+    // The export ends by renaming a backup. As a donor it has added nothing, and its path would be invalid.
+    const exports = outcome !== null && list.all.some(does('export_backups'));
+    const planOptions = commands.planOptions.filter(({ flag }) => !exports || flag !== '--donor');
+    for (const step of closing)
+      list.add(step === again ? withPlanOut(again, { ...commands, planOptions }) : step);
   } else if (!outcome) {
     const step =
       again && !again.commands.some(isRunningCheck)
