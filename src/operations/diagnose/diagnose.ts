@@ -354,6 +354,7 @@ function stepInputs(
     strayFiles: neededStrayFiles(comparison),
     misplaced: shards.misplaced(),
     badMarkers: badMarkersIn(cluster),
+    files: examination.review.files,
     isQuick: typeof request.unread?.sizeOnly === 'number',
     situation: situationOf(examination.situationFacts),
     needsSudo: hiddenByPrivileges(examination.situationFacts).some((node) =>

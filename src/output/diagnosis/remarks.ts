@@ -66,7 +66,7 @@ function misnamedRemarks({ segments, rejoin }: Diagnosis): string[] {
     .filter((name) => isMisnamed(name) && !explained.has(name));
   if (names.length === 0) return [];
   return [
-    `The nodes ignore ${shortList(names, SHOWN_NAMES)}, because no segment has such a name. The records there count as lost, because their segment is unknown. Move a backup out of the log directory. If a copy was renamed, restore its name while its node is stopped.`,
+    `The nodes ignore ${shortList(names, SHOWN_NAMES)}, because no segment has such a name. Move a backup out of the log directory. If a copy was renamed, restore its name while its node is stopped.`,
   ];
 }
 

@@ -1,3 +1,4 @@
+import type { ClusterFiles } from '../metadata/cluster-files.js';
 import { join } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
@@ -91,6 +92,8 @@ export interface StepInputs extends BackupLocation {
   readonly isPartial: boolean;
   /** Old sealed segments were checked by size only. */
   readonly isQuick: boolean;
+  /** Has the unhealthy and the active segments. */
+  readonly files: ClusterFiles;
   readonly unlisted: ReadonlyMap<string, Unlisted>;
   /** Segments that running nodes opened after the metadata was read. */
   readonly opened: ReadonlySet<string>;

@@ -14,7 +14,7 @@ import { copiesToBackUp } from './backups.js';
 import { addRepairSteps, addRewindStep, convergingSegments } from './repair-steps.js';
 import { deferredSegments } from './outdated-metadata.js';
 import { addSituationSteps, situationFlags } from './situation-steps.js';
-import { startLosses, type StartLoss } from '../start/start-losses.js';
+import { startLosses, withoutIgnored, type StartLoss } from '../start/start-losses.js';
 import { addForeignCopySteps, foreignCopiesToMove } from './foreign-copy-steps.js';
 import { guardStep, markUnknownRules } from './guard-steps.js';
 import { byHost, type StepInputs } from './step-inputs.js';
@@ -163,7 +163,7 @@ function addRecovery(
     addSealing(steps, inputs.isPartial ? segments : [], inputs);
     return steps.all;
   }
-  return addStart(runbook, segments, loses);
+  return addStart(runbook, segments, withoutIgnored(loses, inputs.snapshot, inputs.files));
 }
 
 function addStart(

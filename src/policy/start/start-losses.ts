@@ -6,6 +6,10 @@ import {
   type SegmentDiagnosis,
 } from '../assess/diagnose-segment.js';
 import { withinSeal } from '../assess/stray-copies.js';
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import { isMisnamed } from '../../format/layout/names.js';
+import type { ClusterFiles, CopyProbe } from '../metadata/cluster-files.js';
 
 /** Intact records that a copy loses when the nodes start. */
 export interface StartLoss extends OffsetRange {
@@ -51,6 +55,34 @@ export function startLosses(
         .map((range) => ({ segment, node, ...range }));
     });
   });
+}
+
+/**
+ * Drops the losses in directories without a segment's name, which a node ignores. They stay if such a directory may
+ * continue an active segment. Example: the only copy of s0 was renamed to `broken`, so new records would reuse its offsets.
+ */
+export function withoutIgnored(
+  losses: readonly StartLoss[],
+  snapshot: Snapshot | null,
+  files: ClusterFiles,
+): StartLoss[] {
+  const mayContinue = (copy: CopyProbe, { name, startOffset }: ListedSegment): boolean => {
+    const [time, end] = [copy.firstTimestamp(), copy.endOffset()];
+    const rulesOut = (replica: CopyProbe): boolean => {
+      const [ownTime, ownEnd] = [replica.firstTimestamp(), replica.endOffset()];
+      if (time !== null && ownTime !== null && time !== ownTime) return true;
+      return end !== null && ownEnd !== null && end <= ownEnd;
+    };
+    return (
+      (copy.baseOffset() ?? startOffset) === startOffset && !files.copiesOf(name).some(rulesOut)
+    );
+  };
+  const active = (snapshot?.segments ?? []).filter(({ state }) => state === 'active');
+  return losses.filter(
+    ({ segment }) =>
+      !isMisnamed(segment) ||
+      files.copiesOf(segment).some((copy) => active.some((entry) => mayContinue(copy, entry))),
+  );
 }
 
 interface StartedCopy extends CopyDiagnosis {

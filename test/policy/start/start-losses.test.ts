@@ -3,7 +3,9 @@ import type {
   CopyDiagnosis,
   SegmentDiagnosis,
 } from '../../../src/policy/assess/diagnose-segment.js';
-import { startLosses } from '../../../src/policy/start/start-losses.js';
+import { startLosses, withoutIgnored } from '../../../src/policy/start/start-losses.js';
+import { probedFiles, type ProbedCopy } from '../../helpers/clusters/probes.js';
+import { activeJson, sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
 
 /**
  * `records` has one letter for each offset: `r` is readable and `.` is lost. `u` follows corruption,
@@ -103,4 +105,30 @@ test.each<[string, Copy[], Segment, string[]]>([
   expect(
     losses.map(({ segment, node, first, last }) => `${segment} ${node} ${first}-${last}`),
   ).toEqual(expected.map((loss) => `s ${loss}`));
+});
+
+const RENAMED = { base: 3n, end: 9n, time: 1 };
+
+// The active segment starts at offset 3.
+test.each<[string, ProbedCopy, ProbedCopy[], boolean]>([
+  ['may be the only active copy', RENAMED, [], true],
+  ['continues an active copy', RENAMED, [{ end: 8n, time: 1 }], true],
+  ['ends with the longest active copy', RENAMED, [{ end: 8n }, { end: 9n, time: 1 }], false],
+  ['has another first record', RENAMED, [{ end: 8n, time: 2 }], false],
+  ['starts like a sealed segment', { ...RENAMED, base: 0n }, [], false],
+  ['is unreadable', {}, [{ end: 9n, time: 1 }], true],
+  ['is beside an unreadable copy', RENAMED, [{}], true],
+])('a directory without a segment name that %s', (_, directory, replicas, isLoss) => {
+  const snapshot = snapshotOf(topicJson('t', [sealedJson(0), activeJson(1, { start_offset: 3 })]));
+  const files = probedFiles([
+    { ...directory, segment: 'broken' },
+    ...replicas.map((copy) => ({ ...copy, segment: 't-r0-s1' })),
+  ]);
+  const losses = ['t-r0-s0', 'broken'].map((segment) => ({
+    segment,
+    node: 'a',
+    first: 3n,
+    last: 8n,
+  }));
+  expect(withoutIgnored(losses, snapshot, files)).toEqual(losses.slice(0, isLoss ? 2 : 1));
 });
