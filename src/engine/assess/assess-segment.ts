@@ -21,12 +21,12 @@ import { supportsBatches } from '../copies/root-release.js';
 import { checkStrayFiles, strayFileProblems } from '../copies/stray-files.js';
 import { OpenFiles } from '../reading/open-files.js';
 import { readCopiesSteps, type CopiesRead } from '../reading/read-copies.js';
-import { orProblem, type Problem } from '../runtime/problem.js';
+import type { Problem } from '../runtime/problem.js';
 import { gatherSourcesSteps, readablePaths } from './gather-sources.js';
 import type { RepairTask } from './repair-task.js';
 import { NOTHING_TO_REBUILD, type SegmentRebuild, type AssessedCopy } from './segment-rebuild.js';
-import { checkSavedFiles } from '../copies/saved-copies.js';
-import { listCopyFiles } from '../copies/copy-files.js';
+import { searchSavedCopy } from '../copies/saved-copies.js';
+import type { OffsetRange } from '../../policy/common/offset-ranges.js';
 import type { StrayFile } from '../../policy/model/stray-file.js';
 
 /**
@@ -51,7 +51,7 @@ export function* readAndAssessSteps(disk: Disk, task: RepairTask): Interruptible
     const problems = strayFileProblems(checkStrayFiles(disk, paths));
     if (result.copies.some(givesUpRecords)) {
       // A stray file may have those records.
-      const [first] = [...problems, ...strayFileProblems(unusedSavedFiles(disk, task))];
+      const [first] = [...problems, ...strayFileProblems(searchSavedCopies(disk, task, result))];
       if (first) throw new RefusedError(first.code, first.message);
     }
     return { ...result, problems: [...result.problems, ...problems] };
@@ -66,17 +66,16 @@ function givesUpRecords(copy: AssessedCopy): boolean {
   return isFilled(copy) || copy.assessment?.reasonCode === 'data_loss';
 }
 
-/** The files of the segment's saved copies, unless they were given as donors. */
-function unusedSavedFiles(
+/** Searches the saved copies for the offsets that no source of the repair has. */
+function searchSavedCopies(
   disk: Disk,
-  { segment, savedCopies = [], donors }: RepairTask,
+  { segment, seal, savedCopies = [] }: RepairTask,
+  { missing, filled, endOffset }: SegmentRebuild,
 ): StrayFile[] {
-  const identityOf = ({ path }: { readonly path: string }) =>
-    orProblem(path, [], () => disk.stat(path).identity) ?? path;
-  const used = new Set(donors.flatMap(({ files }) => files.map(identityOf)));
-  return savedCopies
-    .flatMap((path) => checkSavedFiles(disk, listCopyFiles(disk, path), segment))
-    .filter((file) => !used.has(identityOf(file)));
+  const isLacking = ({ first, last }: OffsetRange): boolean =>
+    (!seal && last >= (endOffset ?? first)) ||
+    [...missing, ...filled].some((gap) => gap.first <= last && first <= gap.last);
+  return savedCopies.flatMap((path) => searchSavedCopy(disk, path, segment, isLacking));
 }
 
 /** Aborts if a file changed during the read: ignoring the file could hide a conflict. */

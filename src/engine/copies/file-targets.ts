@@ -186,9 +186,9 @@ function* targetsBelow(
   const ownCopies = function* (): Generator<FileTarget> {
     for (const copy of copyFilesBelow(disk, path, problems, ownEntries)) {
       hasCopies = true;
-      if (skipsSavedCopies && isSavedCopy(disk, copy.path)) continue;
       coverage?.addCopy(copy, true);
-      yield* targetsOf(disk, copy, basename(copy.path), problems);
+      if (skipsSavedCopies && isSavedCopy(disk, copy.path)) passedOver.add(copy.path);
+      else yield* targetsOf(disk, copy, basename(copy.path), problems);
     }
   };
   // A folder of log files can be beside log directories, so both are read.

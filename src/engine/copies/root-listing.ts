@@ -27,12 +27,15 @@ import { checkFormat, readFormat } from './log-root.js';
 import { supportsBatches } from './root-release.js';
 import { kindAt } from './find-volumes.js';
 import { hasMarker } from '../../policy/naming/classify-directory.js';
+import { hasOtherSavedFiles } from './saved-copies.js';
 import { addTo } from '../../basics/lists.js';
 
 /** A segment directory. The parent is a log directory or a shard. */
 interface CopyEntry {
   readonly parent: string;
   readonly name: string;
+  /** A saved copy that matters only as a source of records. */
+  readonly isIrregular?: true;
 }
 
 /**
@@ -70,6 +73,7 @@ export function* copiesBelow(
     if (content === null) continue;
     if (!isShard && isShardName(name)) yield* copiesBelow(disk, path, problems, content, true);
     else if (kindAt(disk, path, content) === 'copy') yield { parent, name };
+    else if (isRoot && hasOtherSavedFiles(name, content)) yield { parent, name, isIrregular: true };
   }
 }
 
@@ -80,7 +84,8 @@ export function* copyFilesBelow(
   problems: Problem[],
   entries?: readonly DirectoryEntry[],
 ): Generator<CopyFiles> {
-  for (const { parent, name } of copiesBelow(disk, root, problems, entries)) {
+  for (const { parent, name, isIrregular } of copiesBelow(disk, root, problems, entries)) {
+    if (isIrregular) continue;
     const path = childPath(parent, name);
     const copy = orProblem(path, problems, () => listCopyFiles(disk, path));
     if (copy) yield copy;

@@ -1,20 +1,17 @@
 /* Segment directories that an operator has copied or renamed inside a log directory. No node reads or deletes them. */
 import { basename, dirname, join, resolve } from 'node:path';
-import type { Disk } from '../../disk/disk.js';
-import {
-  FENCE_MARKER,
-  FORMAT_MARKER,
-  isMisnamed,
-  originalSegmentOf,
-} from '../../format/layout/names.js';
+import type { DirectoryEntry, Disk } from '../../disk/disk.js';
+import { pathExists } from '../../disk/durable.js';
+import { withFile } from '../../disk/file-source.js';
+import { FORMAT_MARKER, isMisnamed, originalSegmentOf } from '../../format/layout/names.js';
+import { isLogDirectoryName } from '../../format/layout/volume-names.js';
+import type { OffsetRange } from '../../policy/common/offset-ranges.js';
 import type { StrayFile } from '../../policy/model/stray-file.js';
 import { backupMark } from '../../policy/naming/directory-names.js';
 import { orProblem } from '../runtime/problem.js';
-import type { CopyFiles } from './copy-files.js';
+import { listCopyFiles, type CopyFiles } from './copy-files.js';
 import { logRootOfCopy } from './log-root.js';
-import { checkStrayFiles } from './stray-files.js';
-import { pathExists } from '../../disk/durable.js';
-import { raftParentsOf } from './find-volumes.js';
+import { checkStrayFiles, intactFramesIn, isStrayName } from './stray-files.js';
 
 /**
  * Whether a directory of log files is a backup, which a command changes only if it is the target.
@@ -27,25 +24,63 @@ export function isSavedCopy(disk: Disk, path: string): boolean {
   if (segment !== null && backupMark(name, segment) !== null) return true;
   const root = logRootOfCopy(resolve(path));
   // Malachi 0.7.8 writes no format marker.
-  return [join(root, FORMAT_MARKER), ...raftParentsOf(disk, root)].some((one) => exists(disk, one));
+  return isLogDirectoryName(basename(root)) || exists(disk, join(root, FORMAT_MARKER));
 }
 
-/** Compares the files of a saved copy, as stray files, with the live copy beside it. */
-export function checkSavedFiles(disk: Disk, saved: CopyFiles, segment: string): StrayFile[] {
-  const paths = saved.logFiles.map(({ path }) => path);
-  return checkStrayFiles(disk, paths, false, join(dirname(saved.path), segment));
+/** Whether a saved copy has files that do not make it look like a copy: compressed logs, or those of `innerFiles`. */
+export function hasOtherSavedFiles(name: string, entries: readonly DirectoryEntry[]): boolean {
+  const segment = originalSegmentOf(name);
+  return segment !== null && entries.some((one) => one.name === segment || isStrayName(one.name));
+}
+
+/** A second `cp -a SEG SEG.bak` creates `SEG.bak/SEG`. Returns its log files. */
+function innerFiles(disk: Disk, { path, hasFolders }: CopyFiles, segment: string): string[] {
+  const inner = join(path, segment);
+  return hasFolders && exists(disk, inner) ? logPaths(listCopyFiles(disk, inner)) : [];
 }
 
 /**
- * Whether this is a saved copy with frames that the live copy beside it lacks. A fenced copy is not read for this,
- * because the seal shows whether its segment is complete.
+ * Compares a saved copy with the live copy beside it. Returns `null` for any other directory.
+ *
+ * `differs` concerns its own log files, whose offsets are later compared with those of every replica.
  */
-export function differsFromLiveCopy(disk: Disk, copy: CopyFiles): boolean {
+export function compareWithLiveCopy(
+  disk: Disk,
+  copy: CopyFiles,
+): { readonly differs: boolean; readonly innerFiles: StrayFile[] } | null {
   const segment = originalSegmentOf(basename(copy.path));
-  if (segment === null) return false;
-  const live = join(dirname(copy.path), segment);
-  if (!exists(disk, live) || exists(disk, join(live, FENCE_MARKER))) return false;
-  return checkSavedFiles(disk, copy, segment).some(({ mayHaveRecords }) => mayHaveRecords);
+  if (segment === null) return null;
+  const check = (paths: readonly string[]) =>
+    checkStrayFiles(disk, paths, false, join(dirname(copy.path), segment));
+  return {
+    differs: check(logPaths(copy)).some(({ mayHaveRecords }) => mayHaveRecords),
+    innerFiles: check(innerFiles(disk, copy, segment)),
+  };
+}
+
+/** Finds out which files of a saved copy may have a record that `isWanted` selects. */
+export function searchSavedCopy(
+  disk: Disk,
+  directory: string,
+  segment: string,
+  isWanted: (offsets: OffsetRange) => boolean,
+): StrayFile[] {
+  const hasRecord = (path: string): boolean =>
+    withFile(disk, path, (file) => {
+      for (const { offset, records = 1 } of intactFramesIn(file))
+        if (isWanted({ first: offset, last: offset + BigInt(records - 1) })) return true;
+      return false;
+    });
+  const copy = listCopyFiles(disk, directory);
+  const logs = [...logPaths(copy), ...innerFiles(disk, copy, segment)].map((path) => ({
+    path,
+    mayHaveRecords: orProblem(path, [], () => hasRecord(path)) !== false,
+  }));
+  return [...logs, ...checkStrayFiles(disk, copy.strayPaths)];
+}
+
+function logPaths({ logFiles }: CopyFiles): string[] {
+  return logFiles.map(({ path }) => path);
 }
 
 function exists(disk: Disk, path: string): boolean {

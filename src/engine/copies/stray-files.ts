@@ -11,7 +11,7 @@ import {
   readInChunks,
   type ByteSource,
 } from '../../format/scan/byte-source.js';
-import { findFrames } from '../../format/scan/find-frames.js';
+import { findFrames, type FoundFrame } from '../../format/scan/find-frames.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import type { StrayFile } from '../../policy/model/stray-file.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
@@ -67,15 +67,18 @@ function hasNoOtherRecords(
 export function isContainedIn(stray: ByteSource, log: ByteSource): boolean {
   if (isSameRange(stray, log, 0, writtenEnd(stray, 0))) return true;
   let hasFrames = false;
-  for (const search of [findFrames, findBatches]) {
-    for (const frame of search(stray, 0)) {
-      if (typeof frame === 'number') continue;
-      if (!isSameRange(stray, log, frame.position, frame.position + frame.bytes)) return false;
-      hasFrames = true;
-    }
+  for (const { position, bytes } of intactFramesIn(stray)) {
+    if (!isSameRange(stray, log, position, position + bytes)) return false;
+    hasFrames = true;
   }
   // A file without frames may be compressed.
   return hasFrames;
+}
+
+/** Searches for the frames of both formats, at any position. */
+export function* intactFramesIn(file: ByteSource): Generator<FoundFrame> {
+  for (const search of [findFrames, findBatches])
+    for (const frame of search(file, 0)) if (typeof frame !== 'number') yield frame;
 }
 
 function isSameRange(stray: ByteSource, log: ByteSource, from: number, to: number): boolean {

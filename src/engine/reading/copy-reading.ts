@@ -11,7 +11,7 @@ export interface CopyReading extends SettledClaim {
   /** Read errors and other problems in the copy's directory. */
   readonly problems: readonly Problem[];
   readonly strayFiles?: readonly StrayFile[];
-  /** Only for a saved copy. See `differsFromLiveCopy`. */
+  /** Only for a saved copy. See `compareWithLiveCopy`. */
   readonly differsFromLive?: true;
   /** Per-file scan results, for comparison with the seal; `null` if the copy is unreadable. */
   readonly scanned: readonly ScannedLogFile[] | null;

@@ -27,7 +27,7 @@ import type { ReadCopy } from './read-copies.js';
 import type { ReadFile } from './read-in-lockstep.js';
 import { isBadSector } from '../runtime/bad-sectors.js';
 import { checkStrayFiles } from '../copies/stray-files.js';
-import { differsFromLiveCopy } from '../copies/saved-copies.js';
+import { compareWithLiveCopy } from '../copies/saved-copies.js';
 
 /**
  * Summarises a copy in the form that inventories use. The copy must have been read with digests.
@@ -72,11 +72,12 @@ export function sumUpCopy(
     ...(isUnfinished && { unfinishedWrite: true as const }),
     ...(behindDamage.length > 0 && { behindDamage }),
   };
-  const strayFiles = checkStrayFiles(disk, listing.strayPaths);
+  const saved = compareWithLiveCopy(disk, listing);
+  const strayFiles = [...checkStrayFiles(disk, listing.strayPaths), ...(saved?.innerFiles ?? [])];
   return {
     holding,
     ...(strayFiles.length > 0 && { strayFiles }),
-    ...(differsFromLiveCopy(disk, listing) && { differsFromLive: true as const }),
+    ...(saved?.differs && { differsFromLive: true as const }),
     problems: [...listing.problems, ...errors],
     scanned: readings.map(({ scanned }) => scanned),
     ...claim,

@@ -6,10 +6,17 @@ import type { RepairPreview } from '../../policy/assess/repair-preview.js';
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
 import type { ListOptions } from './compared-nodes.js';
 import { itemAt } from '../../basics/lists.js';
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { UnlistedSegments } from '../../policy/metadata/unlisted.js';
-import { originalSegmentOf, fileStem, LOG_SUFFIX } from '../../format/layout/names.js';
-import { mayAddRecords, isComplete } from '../../policy/assess/stray-files.js';
+import {
+  originalSegmentOf,
+  fileStem,
+  LOG_SUFFIX,
+  parseSegmentName,
+  rangeKey,
+} from '../../format/layout/names.js';
+import { mayAddRecords, isComplete, startsLikeAnother } from '../../policy/assess/stray-files.js';
 import type { CopiesToCompare } from './compare-copies.js';
 
 /** Relies on the order of a comparison, which reads every segment before any directory with another name. */
@@ -18,6 +25,9 @@ export class SavedCopies {
   readonly #originals = new Map<string, string>();
   /** The replicas of each such segment, until it is known to be complete. */
   readonly #incomplete = new Map<string, ComparedSegment['copies']>();
+
+  /** The segments of each range that has a saved copy, by the name of that copy. */
+  readonly #ranges = new Map<string, readonly ListedSegment[]>();
 
   /**
    * Accepts only the backups of segments that the metadata lists or shows to have expired. Any other directory stays
@@ -35,13 +45,15 @@ export class SavedCopies {
     for (const name of names) {
       const segment = originalSegmentOf(name);
       if (segment === null || segments?.includes(segment) === false) continue;
+      unlisted ??= new UnlistedSegments(snapshot);
+      const id = parseSegmentName(segment);
+      this.#ranges.set(name, (id && unlisted.listedIn(rangeKey(id))) ?? []);
       if (snapshot.byName.has(segment)) {
         this.#originals.set(name, segment);
         // A segment is left out only if every replica has the sealed size.
         if (!except?.has(segment)) this.#incomplete.set(segment, new Map());
         continue;
       }
-      unlisted ??= new UnlistedSegments(snapshot);
       const kind = unlisted.classify(segment);
       if (kind === 'leftover' || kind === 'older') this.#originals.set(name, segment);
     }
@@ -67,6 +79,8 @@ export class SavedCopies {
   ): LocatedStrayFile[] | null {
     const segment = this.#originals.get(name);
     if (segment === undefined) return null;
+    const range = this.#ranges.get(name) ?? [];
+    if (readings.some(({ holding }) => startsLikeAnother(holding, segment, range))) return null;
     const replicas = this.#incomplete.get(segment);
     if (replicas && readings.some(({ holding }) => holding.status === 'unreadable')) return null;
     return copies.flatMap(({ node, root, place }, at) => {

@@ -39,6 +39,7 @@ import { recordsOnlyInBackups } from './recheck.js';
 import { comparableWith, type RereadContext } from './reread.js';
 import { confirmFindings, type RunningState } from './running-cluster.js';
 import { survey, type DiagnoseRequest, type Survey } from './survey.js';
+import { withExpiredStrayFiles } from './survey-updates.js';
 import { confirmWhileServing } from './serving-cluster.js';
 import { observeNodes, situationFacts, behindIn } from '../../engine/cluster/running-nodes.js';
 import type { LiveFindings } from '../../policy/rejoin/decide-rejoin.js';
@@ -193,7 +194,14 @@ async function readCopies(
   // Otherwise the Raft state may have been read only once, which shows lag on any busy cluster. No single stop follows then.
   const wasReread = facts.evidence === 'majority' && !confirmed.live?.doubt;
   const behind = wasReread ? behindIn(state, confirmed.state) : [];
-  return { situationFacts: { ...facts, writers, behind }, ...confirmed };
+  const hasExpired = (segment: string): boolean =>
+    snapshot?.byName.has(segment) === true &&
+    confirmed.state.snapshot?.byName.has(segment) === false;
+  return {
+    ...confirmed,
+    cluster: withExpiredStrayFiles(confirmed.cluster, hasExpired),
+    situationFacts: { ...facts, writers, behind },
+  };
 }
 
 function withOptions(facts: SituationFacts, request: DiagnoseRequest): SituationFacts {

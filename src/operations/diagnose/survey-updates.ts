@@ -1,6 +1,7 @@
 /* Corrects a survey with what later readings of running nodes have shown. */
 import { EMPTY_REPAIR_PREVIEW } from '../../policy/assess/repair-preview.js';
 import type { SegmentReading } from '../../policy/assess/running-copies.js';
+import { neededStrayFiles } from '../../policy/model/stray-file.js';
 import type { Survey } from './survey.js';
 
 /** The unhealthy segments, or those of them that `names` has. */
@@ -34,6 +35,23 @@ export function withoutSegments(survey: Survey, segments: readonly string[]): Su
   const names = new Set(segments);
   const unhealthy = survey.unhealthy.filter(({ segment }) => !names.has(segment));
   return { ...withoutProblemsOf(survey, segments), unhealthy };
+}
+
+/** The saved copy of a segment outlives its replicas. If those expired during the scan, it is not needed. */
+export function withExpiredStrayFiles(
+  survey: Survey,
+  hasExpired: (segment: string) => boolean,
+): Survey {
+  const { comparison } = survey;
+  const expired = neededStrayFiles(comparison).filter(({ segment }) => hasExpired(segment));
+  if (expired.length === 0) return survey;
+  const strayFiles = (comparison.strayFiles ?? []).map((file) =>
+    expired.includes(file) ? { ...file, mayHaveRecords: false } : file,
+  );
+  const errors = comparison.errors.filter(
+    ({ path }) => !expired.some((file) => file.path === path),
+  );
+  return { ...survey, comparison: { ...comparison, strayFiles, errors } };
 }
 
 /** Replaces the findings on `names` with those of `later`. */

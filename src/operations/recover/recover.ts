@@ -35,6 +35,8 @@ import { recoverJob } from './recover-job.js';
 export interface RecoveryEnd {
   /** Offset discontinuities between files. Not checked for files passed individually. */
   readonly gaps: readonly SegmentGap[];
+  /** The saved copies and backups that were skipped. Absent if there are none. */
+  readonly ignoredFiles?: readonly string[];
   /** Paths that could not be read or changed. */
   readonly errors: readonly Problem[];
   /** Absent if no backup was made or reused. */
@@ -125,6 +127,7 @@ export async function* recoverStream(
   if (!apply) errors.push(...forecastObstacles(disk, roots, forecast));
   return {
     gaps,
+    ...(targets.ignored.size > 0 && { ignoredFiles: [...targets.ignored] }),
     errors: [...targets.problems, ...errors],
     summary: { ...summary, gaps: gaps.length },
     ...request.run?.result(),

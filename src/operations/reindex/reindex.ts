@@ -37,6 +37,8 @@ export interface ReindexResult {
   readonly applied: boolean;
   /** The files that are sealed or already indexed, sorted by path. */
   readonly files: readonly ReindexedFile[];
+  /** The saved copies and backups that were skipped. Absent if there are none. */
+  readonly ignoredFiles?: readonly string[];
   /** Paths that could not be read or changed. */
   readonly errors: readonly Problem[];
   readonly summary: Readonly<Record<IndexState, number>> & {
@@ -89,7 +91,13 @@ export async function reindex(
     session.close();
   }
   const unsealedFiles = allFiles.length - indexedFiles.length;
-  return { applied: request.apply, files, errors, summary: summarise(files, unsealedFiles) };
+  return {
+    applied: request.apply,
+    files,
+    ...(targets.ignored.size > 0 && { ignoredFiles: [...targets.ignored] }),
+    errors,
+    summary: summarise(files, unsealedFiles),
+  };
 }
 
 /** Approximate log bytes per group. Bounds the memory used by pending sidecars. */

@@ -6,6 +6,7 @@ import { scopeOfLoss } from '../../policy/findings/segments.js';
 import { raftVerdict, startWarning } from './start-text.js';
 import { shortList, upperFirst } from '../words.js';
 import { does, correctsLayout } from '../../policy/runbook/step.js';
+import { neededStrayFiles } from '../../policy/model/stray-file.js';
 import { rejoinVerdict } from './rejoin-text.js';
 import { situationHeadline } from './situation-text.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
@@ -84,6 +85,10 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
     };
   if (kept.length > 0)
     return inconclusive(`The copies of ${total} agree, but backups contain records that they lack`);
+  if (neededStrayFiles(diagnosis).length > 0)
+    return inconclusive(
+      `The copies of ${total} agree, but stray files may have records that they lack`,
+    );
   const fix = steps.find((step) => step.action === 'fix_markers' || correctsLayout(step));
   if (fix)
     return {
@@ -107,7 +112,7 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
   if (summary.isHealthy)
     return {
       tone: 'good',
-      verdict: `Healthy${summary.sizeOnly || diagnosis.unreadHolders ? ' as far as checked' : ''}: ${total}, nothing to repair${diagnosis.assumedRunning ? '. Not every node was seen running' : ''}`,
+      verdict: `Healthy${summary.sizeOnly || diagnosis.unreadHolders ? ' as far as checked' : ''}: ${total}, nothing to repair${diagnosis.assumedRunning ? '. Not every node was seen running' : ''}${behindSuffix(diagnosis)}`,
     };
   if (summary.segments === 0)
     return { tone: 'bad', verdict: 'No segment copies were found, so nothing was checked' };
@@ -127,6 +132,11 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
 function failedHostsText({ steps }: Diagnosis): string | null {
   const step = steps.find(does('reach_hosts'));
   return step ? `, and ${shortList(step.nodes, MAX_LISTED_HOSTS)} could not be checked` : null;
+}
+
+function behindSuffix({ situation }: Diagnosis): string {
+  const nodes = situation?.behind ?? [];
+  return nodes.length > 0 ? `. Check ${shortList(nodes, MAX_LISTED_HOSTS)}` : '';
 }
 
 function errorSuffix(errors: Diagnosis['errors']): string {

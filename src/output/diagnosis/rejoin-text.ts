@@ -21,7 +21,7 @@ export const REJOIN_TEXT = {
   review_unlisted: (_, { segments, nodes }) =>
     `Review ${segments} on ${nodes} with malachi dump. If a directory was renamed, restore its name. If the metadata should list the records, ${FULL_STOP}.`,
   review_stray_files: (_, { segments, nodes }) =>
-    `Review the stray files of ${segments} on ${nodes} with malachi dump. To restore their records, ${FULL_STOP}. ${DATA_LOSS}to start without those records, move the files out of the log directory.`,
+    `Review the stray files of ${segments} on ${nodes} with malachi dump. To restore their records, ${FULL_STOP}. ${DATA_LOSS}to go on without those records, move the files out of the log directory.`,
   make_writable: (_, { nodes }) => `Make the volume of ${nodes} writable.`,
   set_aside: ({ lostRecords }, { segments, at }) =>
     (lostRecords

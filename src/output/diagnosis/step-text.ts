@@ -58,7 +58,7 @@ const TEXT_OF: StepTexts = {
   fix_markers: ({ obstacles }) => `Correct the marker files. ${abbreviatedList(obstacles)}.`,
   use_stray_files: (_, { segments, nodes }) =>
     `Use the stray files of ${segments} on ${nodes} as donors: they may have records that the replicas lack. ` +
-    'Do not replace a log file with one. Until then, no step that gives up these records is offered.',
+    'Do not replace a log file with one. Until then, no step that discards these records is offered.',
   move_copies: (_, { nodes, segments }) =>
     `Move ${segments} into the topic's shard directory before you start ${nodes}. The node ignores copies outside that directory.`,
   resume: ({ obstacles }, { segments, at }) =>

@@ -64,8 +64,8 @@ export const errorCodes: ExplanationGroup = {
       'a stray file may have records that the log lacks',
       'Nodes only read SEGMENT/NAME.log, and neither NAME.log.1 nor a directory such as SEGMENT.bak. ' +
         'Never replace the log file, which may have newer records. With the nodes ' +
-        'stopped, "malachi diagnose" prints the commands that make the stray file a --donor. If you do not ' +
-        'need the file, move it out of the log directory. Until then, repairs that give up records are refused.',
+        'stopped, "malachi diagnose" prints the commands that make the stray file a --donor. Until then, repairs ' +
+        'that accept a loss are refused. DATA LOSS: to go on without its records, move the file out of the log directory.',
     ),
     code('EEXTRALOG', 'a stray file, in an inventory of version 0.4.0', 'Take a new inventory.'),
     code(

@@ -263,7 +263,7 @@ function liveFiles(paths: readonly string[], hasVolumes: boolean): string[] {
 function savedCopyRemarks(names: readonly string[]): string[] {
   if (names.length === 0) return [];
   return [
-    `No node reads ${safeText(shortList(names, SHOWN_SEGMENTS))}, so the findings there affect no restart and need no repair.`,
+    `No node reads ${safeText(shortList(names, SHOWN_SEGMENTS))}. A restart acts on those files only if you restore the segment's name.`,
   ];
 }
 

@@ -11,7 +11,7 @@ import { breakdown, paragraph, paragraphs, suggestCommands } from '../prose.js';
 import { renderStreamEnd } from '../result-page.js';
 import { salvageLine } from '../salvage-line.js';
 import { FILE_COLUMNS, type Column, type Row } from '../table.js';
-import { count, number, offsetsNote } from '../words.js';
+import { count, ignoredFilesRemarks, number, offsetsNote } from '../words.js';
 import { applyText, noBackupWarning, failedPathsText } from './change-lines.js';
 import { paintState, renderGap } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
@@ -98,8 +98,11 @@ function exceptionText(file: RecoveredFileReport, { applied, style }: ChangeView
 }
 
 /** The sentences that apply to every file with the same outcome. */
-function remarks({ summary }: RecoveryEnd, { quarantineDisabled }: ChangeView): string[] {
-  const lines: string[] = [];
+function remarks(
+  { summary, ignoredFiles }: RecoveryEnd,
+  { quarantineDisabled }: ChangeView,
+): string[] {
+  const lines = ignoredFilesRemarks(ignoredFiles);
   if (quarantineDisabled && summary.discarded > 0)
     lines.push(noBackupWarning('the discarded data'));
   if (summary.preserved > 0)

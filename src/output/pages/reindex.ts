@@ -1,13 +1,13 @@
 import type { ReindexedFile } from '../../operations/reindex/reindex-file.js';
 import type { ReindexResult } from '../../operations/reindex/reindex.js';
 import type { RunView } from '../page.js';
-import { breakdown, paragraph } from '../prose.js';
+import { breakdown, paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import { FILE_COLUMNS, type Column, type Row } from '../table.js';
 import { applyText, failedPathsText } from './change-lines.js';
 import { RootTables } from './root-tables.js';
 import { type Style } from '../style.js';
-import { count, number, numberOr } from '../words.js';
+import { count, ignoredFilesRemarks, number, numberOr } from '../words.js';
 import { labelOf } from '../labels.js';
 
 const COLUMNS: readonly Column[] = [
@@ -31,7 +31,10 @@ export function renderReindex(result: ReindexResult, view: RunView): string {
   const parts = {
     verdict: verdictOf(result),
     rows: rows.replace(/\n$/, ''),
-    exceptions: summary.lost_end > 0 ? paragraph(PRESERVED, style) : '',
+    exceptions: paragraphs(
+      [...(summary.lost_end > 0 ? [PRESERVED] : []), ...ignoredFilesRemarks(result.ignoredFiles)],
+      style,
+    ),
     next: applyText(run, summary.rebuilt > 0, errors),
   };
   return renderResult(parts, run);

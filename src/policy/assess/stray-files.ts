@@ -1,8 +1,9 @@
 import type { ComparedSegment } from '../model/compare-verdict.js';
-import { directorySuffixOf, type LocatedStrayFile, type StrayFile } from '../model/stray-file.js';
+import { savedDirectoryOf, type LocatedStrayFile, type StrayFile } from '../model/stray-file.js';
 import type { RepairPreview } from './repair-preview.js';
 import { mergeRanges, subtractRanges } from '../common/offset-ranges.js';
 import { inSequenceRangesOf, readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 
 /** Whether the segment is sealed and its replicas have every record. No stray file can add to it. */
@@ -19,14 +20,30 @@ export function strayFilesOf(
   readings: ReadonlyMap<string, { readonly strayFiles?: readonly StrayFile[] }>,
   preview: RepairPreview,
 ): LocatedStrayFile[] {
+  const needsNone = isComplete(compared, preview);
   return [...readings].flatMap(([node, { strayFiles = [] }]) =>
     strayFiles.map((file) => ({
       node,
       segment: compared.segment,
       ...file,
-      ...(isComplete(compared, preview) && { mayHaveRecords: false }),
+      ...(needsNone && { mayHaveRecords: false }),
     })),
   );
+}
+
+/**
+ * Whether the offsets of a directory contradict its name, which is only a hint.
+ * Example: after `mv s5 s4.new`, the directory has the only records of s5, however complete s4 is.
+ *
+ * @param range the listed segments of the range of `segment`.
+ */
+export function startsLikeAnother(
+  { firstOffset }: CopyHolding,
+  segment: string,
+  range: readonly Pick<ListedSegment, 'name' | 'startOffset'>[],
+): boolean {
+  const candidates = range.filter(({ startOffset }) => startOffset === firstOffset);
+  return candidates.length > 0 && candidates.every(({ name }) => name !== segment);
 }
 
 export interface SavedCopy {
@@ -65,18 +82,18 @@ export function mayAddRecords(
 }
 
 /**
- * Of the files that may have records, lists those that keep a stopped node from starting beside running ones.
+ * Of the files that may have records, lists those that the operator must review before `nodes` start or go on writing.
  * A primary would give their offsets to new records. A saved copy counts on any node, because it was compared with
  * every replica. A follower's rotated file does not: it was compared only with its own log, which the node refills.
  */
-export function strayFilesBeforeStart(
+export function strayFilesToReview(
   files: readonly LocatedStrayFile[],
-  stopped: readonly string[],
+  nodes: readonly string[],
   snapshot: Snapshot | null,
 ): LocatedStrayFile[] {
   return files.filter((file) => {
     const entry = snapshot?.byName.get(file.segment);
     const isOnPrimary = entry?.state === 'active' && entry.primary === file.node;
-    return stopped.includes(file.node) && (isOnPrimary || directorySuffixOf(file) !== '');
+    return nodes.includes(file.node) && (isOnPrimary || savedDirectoryOf(file) !== null);
   });
 }

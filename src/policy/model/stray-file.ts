@@ -1,4 +1,5 @@
 import { basename, dirname } from 'node:path';
+import { originalSegmentOf } from '../../format/layout/names.js';
 
 /** A non-empty file that is named after a base offset, but that no node reads. It is in a copy, or in a saved copy. */
 export interface StrayFile {
@@ -12,9 +13,10 @@ export interface LocatedStrayFile extends StrayFile {
   readonly segment: string;
 }
 
-/** The `.bak` of `orders-r0-s0.bak/NAME.log`. Empty for a file in the live copy. */
-export function directorySuffixOf({ path, segment }: LocatedStrayFile): string {
-  return basename(dirname(path)).slice(segment.length);
+/** The directory such as `orders-r0-s0.bak` that contains the file; `null` for a file in the live copy. */
+export function savedDirectoryOf({ path, segment }: LocatedStrayFile): string | null {
+  const parents = [dirname(path), dirname(dirname(path))];
+  return parents.find((one) => originalSegmentOf(basename(one)) === segment) ?? null;
 }
 
 /** The files that block lossy steps. */

@@ -24,7 +24,7 @@ import {
 import { parseSegmentName } from '../../format/layout/names.js';
 import { futureNames } from '../metadata/future-names.js';
 import type { StartDecision } from '../start/decide-start.js';
-import { strayFilesBeforeStart } from '../assess/stray-files.js';
+import { strayFilesToReview } from '../assess/stray-files.js';
 import type { LocatedStrayFile } from '../model/stray-file.js';
 
 /** What the repeated readings of a serving cluster have established. */
@@ -89,7 +89,7 @@ export function decideRejoin(facts: RejoinFacts): Rejoin {
   }
   // These come last, because a seal can make the files needless, and a full stop makes them donors.
   if (obstacles.length === 0)
-    for (const { node, segment } of strayFilesBeforeStart(facts.strayFiles, stopped, snapshot))
+    for (const { node, segment } of strayFilesToReview(facts.strayFiles, stopped, snapshot))
       obstacles.push({ node, cause: 'stray_files', segment });
   return { running, stopped, verdict: verdictOf(obstacles), obstacles, segments, leftovers };
 }

@@ -1,12 +1,12 @@
 /* Makes donors of the stray files that may have records. No log file is ever replaced with one. */
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
 import { logNameIn, shardOf } from '../../format/layout/names.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { optionsOf, type Command } from '../common/command-call.js';
 import { metadataToCopy, stagingDirectoryOf } from '../digests/export-commands.js';
 import { truncatesCorruption } from '../findings/segments.js';
-import { directorySuffixOf, type LocatedStrayFile } from '../model/stray-file.js';
+import { savedDirectoryOf, type LocatedStrayFile } from '../model/stray-file.js';
 import { BACKUP_DIRECTORY } from './backups.js';
 import {
   APPLY,
@@ -17,7 +17,7 @@ import {
   type StepInputs,
 } from './step-inputs.js';
 import type { StepList } from './step-list.js';
-import { strayFilesBeforeStart } from '../assess/stray-files.js';
+import { strayFilesToReview } from '../assess/stray-files.js';
 
 /** By extension. This only chooses a command: `--donor` checks the result. */
 const DECOMPRESSORS = new Map([
@@ -79,7 +79,9 @@ export function addStrayFileSteps(steps: StepList, inputs: StepInputs): void {
 /** Donors need a plan, and so a full stop. The operator decides whether the records are worth one. */
 export function addStrayFileReview(steps: StepList, inputs: StepInputs): void {
   const { strayFiles = [], situation, snapshot } = inputs;
-  const files = strayFilesBeforeStart(strayFiles, situation.stopped, snapshot);
+  const { stopped, running } = situation;
+  // As with any fault, the files of a running node wait until the stopped nodes are back.
+  const files = strayFilesToReview(strayFiles, stopped.length > 0 ? stopped : running, snapshot);
   if (files.length > 0) steps.add({ action: 'review_stray_files', ...subjectsOf(files) });
 }
 
@@ -93,13 +95,16 @@ function subjectsOf(files: readonly LocatedStrayFile[]) {
 /** Each file gets a backup directory of its own, in which later diagnoses find it. */
 function donorOf(file: LocatedStrayFile, host: string | null, inputs: StepInputs) {
   const { node, segment, path } = file;
-  const suffix = directorySuffixOf(file);
+  const saved = savedDirectoryOf(file);
+  const copy = saved ?? dirname(path);
   const name = basename(path);
   const root = host === null ? null : rootOf(host, inputs);
   // An inventory's paths can be relative to the directory in which it was taken.
-  const depth = shardOf(dirname(path)) === null ? 2 : 3;
-  const source = root === null ? path : join(root, ...path.split('/').slice(-depth));
+  const depth = shardOf(copy) === null ? 1 : 2;
+  const directory = root === null ? copy : join(root, ...copy.split('/').slice(-depth));
+  const source = join(directory, relative(copy, path));
   const log = logNameIn(name) ?? name;
+  const suffix = basename(copy).slice(segment.length) + (copy === dirname(path) ? '' : '.inner');
   const place = join(node + suffix + name.slice(log.indexOf('.')), segment, log);
   const from = join(backupLocationOn(host, inputs).outside, BACKUP_DIRECTORY, inputs.run, place);
   const to =
@@ -122,7 +127,7 @@ function donorOf(file: LocatedStrayFile, host: string | null, inputs: StepInputs
     commands,
     // A saved copy stays in one piece.
     move: {
-      sources: [suffix === '' ? source : dirname(source)],
+      sources: [saved === null ? source : directory],
       destination: `${dirname(dirname(from))}/`,
     },
   };

@@ -128,12 +128,17 @@ test('the advice restores log files that were renamed', () => {
 test.each([
   ['local', 'active', ['n1']],
   ['remote', 'sealed', ['n1', 'n2', 'n3']],
-] as const)('the advice restores a %s, %s segment from two saved copies', (place, state, hosts) => {
-  const site = cluster(state, [...hosts]);
-  site.save('.bak', 6);
-  site.save(' (copy)', 2);
-  follow(site, site.targets[place]);
-});
+] as const)(
+  'the advice restores a %s, %s segment from three saved copies',
+  (place, state, hosts) => {
+    const site = cluster(state, [...hosts]);
+    // A second cp -a with the same target makes the inner one.
+    site.save(`.bak/${SEGMENT}`, 8);
+    site.save('.bak', 6);
+    site.save(' (copy)', 2);
+    follow(site, site.targets[place]);
+  },
+);
 
 test.each(['active', 'sealed'] as const)(
   'a saved copy with other records overwrites no replica of a segment that is %s',
@@ -149,6 +154,23 @@ test.each(['active', 'sealed'] as const)(
     expect(site.logs.map((log) => readFileSync(log))).toEqual(before);
   },
 );
+
+test('the steps that export a diverged saved copy end with a healthy cluster', () => {
+  const site = cluster('active', ['n1']);
+  site.save('.bak', 4);
+  writeFileSync(site.logOf('n1').replace(SEGMENT, `${SEGMENT}.bak`), frames(0, RECORDS, 'excess'));
+  const [next] = parseResult<Result>(site.run(`diagnose c ${METADATA} --json`).stdout).next;
+  const [exporting, again] = parseResult<Result>(
+    site.shell(`${next?.command} --json`).stdout,
+  ).steps;
+  const lines = [exporting, ...(exporting?.choices?.slice(-1) ?? []), again].flatMap(
+    (step) => step?.commands ?? [],
+  );
+  expect(site.shell(lines.join(' && '))).toMatchObject({
+    status: 0,
+    stdout: expect.stringMatching(/excess[^]*Healthy/) as string,
+  });
+});
 
 test.each([
   ['NAME.log.1', 'rotate', '.log.1', 2],

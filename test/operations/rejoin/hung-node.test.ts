@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { overlay } from '../../../src/disk/overlay.js';
 import { StorageError } from '../../../src/errors.js';
+import { headlineOf } from '../../../src/output/diagnosis/headline.js';
 import { remarksOf } from '../../../src/output/diagnosis/remarks.js';
 import { corrupt, frames } from '../../helpers/gate/metadata.js';
 import { HOSTS } from '../../helpers/gate/site.js';
@@ -55,6 +56,7 @@ describe.each(ACCESSES)('through %s', (access) => {
     cluster.commit([noop(12)], PEERS);
     const diagnosis = await cluster.diagnose(access);
     expect([diagnosis.summary.isHealthy, diagnosis.steps]).toEqual([true, []]);
+    expect(headlineOf(diagnosis).verdict).toMatch(/^Healthy: .*\. Check malachi@n3$/);
     expect(remarksOf(diagnosis).join()).toContain('The Raft log is behind on malachi@n3.');
   });
 

@@ -1,16 +1,19 @@
 /* Directories such as `orders-r0-s0.bak`, on real files. `stray-files.slow.test.ts` follows the advice. */
 import { cpSync } from 'node:fs';
 import { relative } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
 import { diagnose, type Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
 import { remarksOf } from '../../../src/output/diagnosis/remarks.js';
+import { reasonsFor } from '../../../src/policy/rejoin/reasons.js';
 import { does } from '../../../src/policy/runbook/step.js';
+import { schemaViolations } from '../../helpers/cli/schema.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { corrupt, frames, type Segment } from '../../helpers/gate/metadata.js';
 import { HOSTS, copyPath, logPath } from '../../helpers/gate/site.js';
 import { actionsOf } from '../../helpers/operations/advice.js';
-import { skipPauses } from '../../helpers/operations/busy-sweep.js';
+import { expiryOf, skipPauses, watchPaths } from '../../helpers/operations/busy-sweep.js';
 import {
   ACCESSES,
   ACTIVE,
@@ -69,7 +72,7 @@ describe.each(ACCESSES)('through %s', (access) => {
       [[], 'use_stray_files diagnose'],
       [PEERS, 'review_stray_files diagnose'],
       [['n1'], 'review_stray_files diagnose'],
-      [HOSTS, 'fix_errors diagnose'],
+      [HOSTS, 'review_stray_files diagnose'],
     ])('allows no start while %j run', async (running, actions) => {
       const cluster = clusterWith(running);
       const saved = save(cluster, 'n3', ACTIVE);
@@ -77,6 +80,49 @@ describe.each(ACCESSES)('through %s', (access) => {
       const diagnosis = await cluster.diagnose(access);
       expect([actionsOf(diagnosis), filesIn(cluster, diagnosis, true)]).toEqual([actions, [saved]]);
     });
+  });
+
+  test.each<[string, (cluster: ServingCluster) => string]>([
+    [
+      'a second backup inside the first',
+      (cluster) => {
+        const inner = save(cluster, 'n3', ACTIVE, '.bak/orders-r0-s2');
+        save(cluster, 'n3', ACTIVE);
+        cluster.write(inner, frames(20, 31));
+        return inner;
+      },
+    ],
+    [
+      'the first of those two backups',
+      (cluster) => {
+        const outer = save(cluster, 'n3', ACTIVE);
+        save(cluster, 'n3', ACTIVE, '.bak/orders-r0-s2');
+        cluster.write(outer, frames(20, 31));
+        return outer;
+      },
+    ],
+    [
+      'a compressed backup',
+      (cluster) => {
+        const log = save(cluster, 'n3', ACTIVE);
+        cluster.remove(log);
+        cluster.write(`${log}.gz`, gzipSync(frames(20, 31)));
+        return `${log}.gz`;
+      },
+    ],
+    [
+      'the backup of a fenced follower',
+      (cluster) => {
+        const log = save(cluster, 'n3', ACTIVE);
+        cluster.write(log, frames(20, 25, 'excess'));
+        cluster.fence(['n3'], ACTIVE);
+        return log;
+      },
+    ],
+  ])('finds the records in %s', async (_, plant) => {
+    const cluster = clusterWith([]);
+    const path = plant(cluster);
+    expect(filesIn(cluster, await cluster.diagnose(access), true)).toEqual([path]);
   });
 
   test('starts a node whose peers have the records of its renamed copy', async () => {
@@ -87,21 +133,78 @@ describe.each(ACCESSES)('through %s', (access) => {
   });
 });
 
-test.each(['broken', 'old-orders-r0-s2.bak', 'orders-r0-s3.bak'])(
-  'counts the records in %s as lost by a start, because their segment is unknown',
+test.each([[PEERS], [HOSTS]])('accepts an expiry during the scan while %j run', async (running) => {
+  const cluster = clusterWith(running);
+  const saved = save(cluster, 'n3', OLDEST);
+  cluster.remove(copyPath('n3', OLDEST));
+  const stages = expiryOf(OLDEST).stagesOn(cluster);
+  cluster.disk = watchPaths(cluster.disk, /n1.log.orders-r0-s0$/, () =>
+    stages.splice(0).forEach((stage) => stage()),
+  );
+  const diagnosis = await cluster.diagnose('log directories');
+  expect([stages, diagnosis.errors, filesIn(cluster, diagnosis, false)]).toEqual([[], [], [saved]]);
+  expect(diagnosis.summary.isHealthy).toBe(true);
+});
+
+test('reports a needed backup once, although its segment is read again', async () => {
+  const cluster = clusterWith(HOSTS);
+  cluster.write(save(cluster, 'n3', ACTIVE), frames(20, 31));
+  cluster.store(['n1'], ACTIVE, frames(20, 25));
+  expect((await cluster.diagnose('log directories')).errors).toMatchObject([{ code: 'EROTATED' }]);
+});
+
+/** Without the offer of a plan, the steps end with a start. */
+async function lossesOfStart(cluster: ServingCluster) {
+  const { disk } = cluster;
+  const { nodes, metadata } = cluster.connect('log directories').request;
+  const request = { nodes, metadata, ignoreFormat: false };
+  const { steps } = await diagnose(disk, request, inProcessRunner(disk));
+  return steps.find(does('start'))?.loses;
+}
+
+test.each(['broken', 'old-orders-r0-s2.bak', 'orders-r0-s3.bak', 'orders-r0-s1.new'])(
+  'warns before a start if the active copy was renamed to %s',
   async (name) => {
     const cluster = clusterWith([]);
     cluster.append(['n3'], ACTIVE, frames(30, 31));
     cluster.move(copyPath('n3', ACTIVE), `v/n3/log/${name}`);
-    const { disk } = cluster;
-    const { nodes, metadata } = cluster.connect('log directories').request;
-    const request = { nodes, metadata, ignoreFormat: false };
-    const { steps } = await diagnose(disk, request, inProcessRunner(disk));
-    expect(steps.find(does('start'))?.loses).toMatchObject([{ segment: name, last: 30n }]);
+    expect(await lossesOfStart(cluster)).toMatchObject([{ segment: name, last: 30n }]);
     cluster.running = PEERS;
-    expect((await cluster.diagnose('log directories')).rejoin?.verdict).toBe('unknown');
+    const { rejoin } = await cluster.diagnose('log directories');
+    expect(reasonsFor(rejoin?.obstacles ?? [])).toEqual([expect.stringContaining('would ignore')]);
   },
 );
+
+test('does not say that a start loses a backup with an unrelated name', async () => {
+  const cluster = clusterWith([]);
+  cluster.write('v/n3/log/backup/00000000000000000010.log', frames(10, 20));
+  expect(await lossesOfStart(cluster)).toEqual([]);
+  const diagnosis = await cluster.diagnose('log directories');
+  expect(remarksOf(diagnosis).join()).toContain('The nodes ignore backup');
+});
+
+test.each([
+  ['refuses', 16, 4],
+  ['allows', 15, 0],
+])('%s placeholders after offset 14 if a renamed copy ends at %i', (_, end, status) => {
+  const cluster = new ServingCluster();
+  cluster.store(PEERS, SEALED, frames(10, 15));
+  cluster.store(['n3'], SEALED, frames(10, end));
+  cluster.move(copyPath('n3', SEALED), `${copyPath('n3', SEALED)}.bak`);
+  expect(cluster.run('repair v --fill-lost --apply --yes').status).toBe(status);
+});
+
+test('recovers fixtures beside the Raft directory, and lists those that it skips', () => {
+  const cluster = new ServingCluster();
+  for (const suffix of ['', '-torn', '-old'])
+    cluster.write(`v/n1/samples/t-r0-s0${suffix}/00000000000000000000.log`, frames(0, 2));
+  const { stdout } = cluster.run('recover v/n1/samples --json');
+  expect(schemaViolations(stdout)).toEqual([]);
+  expect(JSON.parse(stdout)).toMatchObject({
+    summary: { files: 2 },
+    ignored_files: ['v/n1/samples/t-r0-s0-old'],
+  });
+});
 
 describe('a backup with a torn tail and a bad index', () => {
   function prepare() {
@@ -119,7 +222,10 @@ describe('a backup with a torn tail and a bad index', () => {
       const { cluster, directory } = prepare();
       if (line.includes('NODES')) for (const host of HOSTS) cluster.remove(cluster.raDir(host));
       const before = readTree(cluster.at(directory));
-      const { status } = cluster.run(`${line.replace('NODES', WITHOUT_METADATA)} --apply --yes`);
+      const { status, stdout } = cluster.run(
+        `${line.replace('NODES', WITHOUT_METADATA)} --apply --yes`,
+      );
+      expect(stdout).toContain('orders-r0-s1.before-repair');
       expect([status, readTree(cluster.at(directory))]).toEqual([0, before]);
       expect(() => readTree(cluster.at(directory.replace('/n3/', '/n1/')))).toThrow('ENOENT');
     },

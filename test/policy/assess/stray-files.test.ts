@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest';
 import { originalSegmentOf } from '../../../src/format/layout/names.js';
-import { mayAddRecords, strayFilesBeforeStart } from '../../../src/policy/assess/stray-files.js';
+import {
+  mayAddRecords,
+  startsLikeAnother,
+  strayFilesToReview,
+} from '../../../src/policy/assess/stray-files.js';
 import {
   unmeasured,
   type CopyHolding,
@@ -62,6 +66,7 @@ test.each<[string, CopyHolding, CopyHolding[], boolean, 'differs'?]>([
 test.each([
   ["a stopped follower's saved copy", N2, 't-r0-s1.bak/0.log', true],
   ['a saved copy of a sealed segment', N2, 't-r0-s0.bak/0.log', true],
+  ['a backup inside a saved copy', N2, 't-r0-s1.bak/t-r0-s1/0.log', true],
   ["a running node's saved copy", N3, 't-r0-s1.bak/0.log', false],
   ["an active primary's rotated file", N1, 't-r0-s1/0.log.1', true],
   ["a follower's rotated file", N2, 't-r0-s1/0.log.1', false],
@@ -69,5 +74,16 @@ test.each([
 ])('decides whether a start waits for %s', (_, node, path, waits) => {
   const snapshot = snapshotOf(topicJson('t', [sealedJson(0), activeJson(1, { start_offset: 3 })]));
   const file = { node, path, segment: path.slice(0, 't-r0-s0'.length), mayHaveRecords: true };
-  expect(strayFilesBeforeStart([file], [N1, N2], snapshot)).toEqual(waits ? [file] : []);
+  expect(strayFilesToReview([file], [N1, N2], snapshot)).toEqual(waits ? [file] : []);
+});
+
+test.each([
+  ['its own start', 's1', 5n, false],
+  ["the next segment's start", 's0', 5n, true],
+  ['a start that an empty segment shares', 's2', 5n, false],
+  ['the start of an expired segment of that name', 's1', 3n, false],
+  ['no log file', 's1', null, false],
+])('decides whether a name is contradicted by %s', (_, segment, firstOffset, expected) => {
+  const range = [0n, 5n, 5n].map((startOffset, seq) => ({ name: `s${seq}`, startOffset }));
+  expect(startsLikeAnother(copy(1, { firstOffset }), segment, range)).toBe(expected);
 });
