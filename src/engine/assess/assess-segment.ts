@@ -3,6 +3,7 @@
  * into a catalogue of intact records, the catalogue is assessed, and each copy gets a repair plan.
  * Nothing here writes; rebuild/ carries out the plans.
  */
+import { resolve } from 'node:path';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
@@ -66,16 +67,19 @@ function givesUpRecords(copy: AssessedCopy): boolean {
   return isFilled(copy) || copy.assessment?.reasonCode === 'data_loss';
 }
 
-/** Searches the saved copies for the offsets that no source of the repair has. */
+/** Searches the saved copies for the offsets that no source of the repair has. Omits the donors. */
 function searchSavedCopies(
   disk: Disk,
-  { segment, seal, savedCopies = [] }: RepairTask,
+  { segment, seal, donors, savedCopies = [] }: RepairTask,
   { missing, filled, endOffset }: SegmentRebuild,
 ): StrayFile[] {
   const isLacking = ({ first, last }: OffsetRange): boolean =>
     (!seal && last >= (endOffset ?? first)) ||
     [...missing, ...filled].some((gap) => gap.first <= last && first <= gap.last);
-  return savedCopies.flatMap((path) => searchSavedCopy(disk, path, segment, isLacking));
+  const used = new Set(donors.flatMap(({ files }) => files.map(({ path }) => resolve(path))));
+  return savedCopies
+    .flatMap((path) => searchSavedCopy(disk, path, segment, isLacking))
+    .filter(({ path }) => !used.has(resolve(path)));
 }
 
 /** Aborts if a file changed during the read: ignoring the file could hide a conflict. */

@@ -3,6 +3,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
+import { unlessMissing } from '../../errors.js';
 import { FORMAT_MARKER, isMisnamed, originalSegmentOf } from '../../format/layout/names.js';
 import { isLogDirectoryName } from '../../format/layout/volume-names.js';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
@@ -10,6 +11,7 @@ import type { StrayFile } from '../../policy/model/stray-file.js';
 import { backupMark } from '../../policy/naming/directory-names.js';
 import { orProblem } from '../runtime/problem.js';
 import { listCopyFiles, type CopyFiles } from './copy-files.js';
+import { raftParentsOf } from './find-volumes.js';
 import { logRootOfCopy } from './log-root.js';
 import { checkStrayFiles, intactFramesIn, isStrayName } from './stray-files.js';
 
@@ -23,20 +25,23 @@ export function isSavedCopy(disk: Disk, path: string): boolean {
   const segment = originalSegmentOf(name);
   if (segment !== null && backupMark(name, segment) !== null) return true;
   const root = logRootOfCopy(resolve(path));
+  if (exists(disk, join(root, FORMAT_MARKER))) return true;
   // Malachi 0.7.8 writes no format marker.
-  return isLogDirectoryName(basename(root)) || exists(disk, join(root, FORMAT_MARKER));
+  const hasRaftState = () => raftParentsOf(disk, root).some((one) => exists(disk, one));
+  return isLogDirectoryName(basename(root)) && (segment !== null || hasRaftState());
 }
 
-/** Whether a saved copy has files that do not make it look like a copy: compressed logs, or those of `innerFiles`. */
+/** Whether a saved copy has files that do not make it look like a copy: compressed logs, or a second backup. */
 export function hasOtherSavedFiles(name: string, entries: readonly DirectoryEntry[]): boolean {
   const segment = originalSegmentOf(name);
   return segment !== null && entries.some((one) => one.name === segment || isStrayName(one.name));
 }
 
-/** A second `cp -a SEG SEG.bak` creates `SEG.bak/SEG`. Returns its log files. */
-function innerFiles(disk: Disk, { path, hasFolders }: CopyFiles, segment: string): string[] {
-  const inner = join(path, segment);
-  return hasFolders && exists(disk, inner) ? logPaths(listCopyFiles(disk, inner)) : [];
+/** A second `cp -a SEG SEG.bak` creates `SEG.bak/SEG`. Returns both directories. */
+function withInnerCopy(disk: Disk, copy: CopyFiles, segment: string): CopyFiles[] {
+  const inner = join(copy.path, segment);
+  const isDirectory = copy.hasFolders && unlessMissing(() => disk.stat(inner).kind) === 'directory';
+  return isDirectory ? [copy, listCopyFiles(disk, inner)] : [copy];
 }
 
 /**
@@ -47,18 +52,22 @@ function innerFiles(disk: Disk, { path, hasFolders }: CopyFiles, segment: string
 export function compareWithLiveCopy(
   disk: Disk,
   copy: CopyFiles,
-): { readonly differs: boolean; readonly innerFiles: StrayFile[] } | null {
+): { readonly differs: boolean; readonly otherFiles: StrayFile[] } | null {
   const segment = originalSegmentOf(basename(copy.path));
   if (segment === null) return null;
   const check = (paths: readonly string[]) =>
     checkStrayFiles(disk, paths, false, join(dirname(copy.path), segment));
+  const others = withInnerCopy(disk, copy, segment).flatMap((one) => [
+    ...(one === copy ? [] : logPaths(one)),
+    ...one.strayPaths,
+  ]);
   return {
     differs: check(logPaths(copy)).some(({ mayHaveRecords }) => mayHaveRecords),
-    innerFiles: check(innerFiles(disk, copy, segment)),
+    otherFiles: check(others),
   };
 }
 
-/** Finds out which files of a saved copy may have a record that `isWanted` selects. */
+/** Lists the files of a saved copy that the live copy does not contain, and that may have a record which `isWanted` selects. */
 export function searchSavedCopy(
   disk: Disk,
   directory: string,
@@ -71,12 +80,12 @@ export function searchSavedCopy(
         if (isWanted({ first: offset, last: offset + BigInt(records - 1) })) return true;
       return false;
     });
-  const copy = listCopyFiles(disk, directory);
-  const logs = [...logPaths(copy), ...innerFiles(disk, copy, segment)].map((path) => ({
-    path,
-    mayHaveRecords: orProblem(path, [], () => hasRecord(path)) !== false,
-  }));
-  return [...logs, ...checkStrayFiles(disk, copy.strayPaths)];
+  // Any other file may be compressed, which hides its frames.
+  const paths = withInnerCopy(disk, listCopyFiles(disk, directory), segment).flatMap((copy) => [
+    ...logPaths(copy).filter((path) => orProblem(path, [], () => hasRecord(path)) !== false),
+    ...copy.strayPaths,
+  ]);
+  return checkStrayFiles(disk, paths, false, join(dirname(directory), segment));
 }
 
 function logPaths({ logFiles }: CopyFiles): string[] {

@@ -73,7 +73,7 @@ export function sumUpCopy(
     ...(behindDamage.length > 0 && { behindDamage }),
   };
   const saved = compareWithLiveCopy(disk, listing);
-  const strayFiles = [...checkStrayFiles(disk, listing.strayPaths), ...(saved?.innerFiles ?? [])];
+  const strayFiles = saved?.otherFiles ?? checkStrayFiles(disk, listing.strayPaths);
   return {
     holding,
     ...(strayFiles.length > 0 && { strayFiles }),

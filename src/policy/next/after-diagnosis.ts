@@ -2,7 +2,7 @@
  * Decides the next command after a diagnosis. The text, the JSON, the library and the HTML report all show this
  * decision. It starts from the recovery steps for a plan, and leaves to the operator only what no command can do.
  */
-import { dirname } from 'node:path';
+import { dirname, relative } from 'node:path';
 import { sentenceList } from '../../basics/counting.js';
 import type { NextCommand } from '../../basics/next-command.js';
 import {
@@ -279,6 +279,20 @@ function correctingCommands(step: Step, facts: NextFacts): Command[] {
   return [...runnable(step, facts), ...fetches, ...choices.flatMap((one) => runnable(one, facts))];
 }
 
+/** The operator may have named a stray file as a donor. Its copy replaces it, because the file itself is moved aside. */
+function withoutMovedDonors(call: CommandCall, steps: readonly Step[]): CommandCall {
+  const moved = steps
+    .filter(does('use_stray_files'))
+    .flatMap(({ choices = [] }) => choices.filter(({ host }) => host === null))
+    .flatMap(({ commands }) => commands.flatMap((one) => ('sources' in one ? one.sources : [])));
+  const isMoved = (path: string): boolean =>
+    moved.some((one) => !relative(one, path).startsWith('..'));
+  const options = (call.options ?? []).filter(
+    ({ flag, value }) => flag !== '--donor' || value === undefined || !isMoved(value),
+  );
+  return { ...call, options };
+}
+
 function corrections(facts: NextFacts): Candidate[] {
   const steps = facts.steps.filter(correctionOf);
   if (steps.length === 0) return [];
@@ -287,7 +301,7 @@ function corrections(facts: NextFacts): Candidate[] {
   const donors = steps
     .filter(does('use_stray_files'))
     .flatMap((step) => step.donors.map(({ to }) => to));
-  const plan = facts.commands.diagnose(optionsOf('--donor', donors));
+  const plan = withoutMovedDonors(facts.commands.diagnose(optionsOf('--donor', donors)), steps);
   const commands = [...steps.flatMap((step) => correctingCommands(step, facts)), plan];
   return [lossless(commands, `First ${actionsOf(steps)}, and then plan the repair.`)];
 }

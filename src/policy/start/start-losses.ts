@@ -66,23 +66,36 @@ export function withoutIgnored(
   snapshot: Snapshot | null,
   files: ClusterFiles,
 ): StartLoss[] {
-  const mayContinue = (copy: CopyProbe, { name, startOffset }: ListedSegment): boolean => {
-    const [time, end] = [copy.firstTimestamp(), copy.endOffset()];
-    const rulesOut = (replica: CopyProbe): boolean => {
-      const [ownTime, ownEnd] = [replica.firstTimestamp(), replica.endOffset()];
-      if (time !== null && ownTime !== null && time !== ownTime) return true;
-      return end !== null && ownEnd !== null && end <= ownEnd;
-    };
-    return (
-      (copy.baseOffset() ?? startOffset) === startOffset && !files.copiesOf(name).some(rulesOut)
-    );
-  };
   const active = (snapshot?.segments ?? []).filter(({ state }) => state === 'active');
   return losses.filter(
     ({ segment }) =>
       !isMisnamed(segment) ||
-      files.copiesOf(segment).some((copy) => active.some((entry) => mayContinue(copy, entry))),
+      files
+        .copiesOf(segment)
+        .some((copy) =>
+          active.some((entry) => mayContinue(copy, entry, files.copiesOf(entry.name))),
+        ),
   );
+}
+
+function mayContinue(
+  directory: CopyProbe,
+  { startOffset, replicaSet }: ListedSegment,
+  replicas: readonly CopyProbe[],
+): boolean {
+  const { node } = directory;
+  const [base, end] = [directory.baseOffset() ?? startOffset, directory.endOffset()];
+  const isRenamed =
+    replicaSet.includes(node) &&
+    replicas.every((one) => one.node !== node || one.baseOffset() === null);
+  // The directory may have lost its first file too.
+  if (base !== startOffset && !(base > startOffset && isRenamed)) return false;
+  const time = base === startOffset ? directory.firstTimestamp() : null;
+  return !replicas.some((replica) => {
+    const [ownTime, ownEnd] = [replica.firstTimestamp(), replica.endOffset()];
+    if (time !== null && ownTime !== null && time !== ownTime) return true;
+    return end !== null && ownEnd !== null && end <= ownEnd;
+  });
 }
 
 interface StartedCopy extends CopyDiagnosis {

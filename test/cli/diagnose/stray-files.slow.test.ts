@@ -95,7 +95,7 @@ function follow(
     ({ stdout } = site.shell(`${next?.command} --json${expected === '--apply' ? ' --yes' : ''}`));
   }
   expect(site.isIntact()).toBe(true);
-  expect(site.run(diagnose)).toMatchObject({ status: 0 });
+  expect(site.run(diagnose.replace(/ --donor \S+/, ''))).toMatchObject({ status: 0 });
 }
 
 test.each([
@@ -154,6 +154,12 @@ test.each(['active', 'sealed'] as const)(
     expect(site.logs.map((log) => readFileSync(log))).toEqual(before);
   },
 );
+
+test('the advice works if the operator has already named the saved copy as a donor', () => {
+  const site = cluster('active', ['n1']);
+  site.save('.bak', 4);
+  follow(site, `c --plan-out plan.json --donor c/n1/log/${SEGMENT}.bak`);
+});
 
 test('the steps that export a diverged saved copy end with a healthy cluster', () => {
   const site = cluster('active', ['n1']);

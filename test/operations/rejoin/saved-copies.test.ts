@@ -3,6 +3,7 @@ import { cpSync } from 'node:fs';
 import { relative } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
+import { itemAt } from '../../../src/basics/lists.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
 import { diagnose, type Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
 import { remarksOf } from '../../../src/output/diagnosis/remarks.js';
@@ -10,7 +11,7 @@ import { reasonsFor } from '../../../src/policy/rejoin/reasons.js';
 import { does } from '../../../src/policy/runbook/step.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
 import { readTree } from '../../helpers/disk/tree.js';
-import { corrupt, frames, type Segment } from '../../helpers/gate/metadata.js';
+import { FRAME_BYTES, corrupt, frames, type Segment } from '../../helpers/gate/metadata.js';
 import { HOSTS, copyPath, logPath } from '../../helpers/gate/site.js';
 import { actionsOf } from '../../helpers/operations/advice.js';
 import { expiryOf, skipPauses, watchPaths } from '../../helpers/operations/busy-sweep.js';
@@ -51,7 +52,9 @@ describe.each(ACCESSES)('through %s', (access) => {
       ...HOSTS.map((host) => save(cluster, host, ACTIVE)),
       ...['~', ' (copy)', '.corrupt', '.other'].map((end) => save(cluster, 'n3', SEALED, end)),
       save(cluster, 'n3', OLDEST),
+      `${copyPath('n2', ACTIVE)}.files/00000000000000000020.log.orig`,
     ];
+    cluster.write(itemAt(saved, saved.length - 1), frames(20, 25));
     cluster.write(save(cluster, 'n3', SEALED, '.corrupt'), corrupt(frames(10, 20)));
     cluster.write(save(cluster, 'n3', SEALED, '.other'), frames(10, 23, 'excess'));
     cluster.append(HOSTS, ACTIVE, frames(30, 32));
@@ -108,6 +111,14 @@ describe.each(ACCESSES)('through %s', (access) => {
         cluster.remove(log);
         cluster.write(`${log}.gz`, gzipSync(frames(20, 31)));
         return `${log}.gz`;
+      },
+    ],
+    [
+      'a compressed backup inside another',
+      (cluster) => {
+        const path = save(cluster, 'n3', ACTIVE).replace('.bak/', '.bak/orders-r0-s2/') + '.gz';
+        cluster.write(path, gzipSync(frames(20, 31)));
+        return path;
       },
     ],
     [
@@ -192,6 +203,21 @@ test.each([
   cluster.store(['n3'], SEALED, frames(10, end));
   cluster.move(copyPath('n3', SEALED), `${copyPath('n3', SEALED)}.bak`);
   expect(cluster.run('repair v --fill-lost --apply --yes').status).toBe(status);
+});
+
+test('discards unproven records although an identical backup has them', () => {
+  const cluster = new ServingCluster();
+  cluster.store(HOSTS, ACTIVE, frames(20, 30).fill('?', FRAME_BYTES + 2, 3 * FRAME_BYTES - 2));
+  save(cluster, 'n1', ACTIVE);
+  const line = 'repair v --segment orders-r0-s2 --discard-unproven orders-r0-s2 --apply --yes';
+  expect(cluster.run(line).status).toBe(0);
+  expect(cluster.read(logPath('n1', ACTIVE))).toEqual(frames(20, 21));
+});
+
+test('recovers a fixture in a folder that is only named like a log directory', () => {
+  const cluster = new ServingCluster();
+  cluster.write('samples/log/first/00000000000000000000.log', frames(0, 2).subarray(0, -5));
+  expect(cluster.run('recover samples/log').status).toBe(1);
 });
 
 test('recovers fixtures beside the Raft directory, and lists those that it skips', () => {

@@ -116,6 +116,15 @@ test.each<[string, ProbedCopy, ProbedCopy[], boolean]>([
   ['ends with the longest active copy', RENAMED, [{ end: 8n }, { end: 9n, time: 1 }], false],
   ['has another first record', RENAMED, [{ end: 8n, time: 2 }], false],
   ['starts like a sealed segment', { ...RENAMED, base: 0n }, [], false],
+  ['may be the later files of a missing copy', { ...RENAMED, base: 5n }, [], true],
+  [
+    "may continue a peer's copy",
+    { ...RENAMED, base: 5n },
+    [{ node: 'b', base: 3n, end: 8n, time: 2 }],
+    true,
+  ],
+  ["starts after the node's own copy", { ...RENAMED, base: 5n }, [{ base: 3n, end: 4n }], false],
+  ['starts later, outside the replica set', { ...RENAMED, node: 'b', base: 5n }, [], false],
   ['is unreadable', {}, [{ end: 9n, time: 1 }], true],
   ['is beside an unreadable copy', RENAMED, [{}], true],
 ])('a directory without a segment name that %s', (_, directory, replicas, isLoss) => {
