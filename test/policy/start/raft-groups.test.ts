@@ -215,6 +215,7 @@ describe('a node that is behind', () => {
   test.each<[string, ClusterSpec, ClusterSpec, string[]]>([
     ['still lacks the entry', FIRST, [at(2), at(6), at(6)], ['n1']],
     ['has advanced, but not to the entry', FIRST, [at(3), at(3), at(4)], ['n1', 'n2']],
+    ['is listed once, in order', FIRST, [at(3), at(2), at(4)], ['n1', 'n2']],
     ['is not one that trails in both readings', FIRST, [at(4), at(5), at(6)], []],
     ['lacks more than an uncommitted entry', [{}, [{ log: 'Aaa' }]], [{}, [{ log: 'Aaa' }]], []],
     ['has no damaged log', FIRST, [{ members: at(2), damaged: ['1.wal'] }, at(4), at(4)], []],

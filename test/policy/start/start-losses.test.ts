@@ -125,6 +125,7 @@ test.each<[string, ProbedCopy, ProbedCopy[], boolean]>([
   ],
   ["starts after the node's own copy", { ...RENAMED, base: 5n }, [{ base: 3n, end: 4n }], false],
   ['starts later, outside the replica set', { ...RENAMED, node: 'b', base: 5n }, [], false],
+  ['may be the later files of an emptied copy', { ...RENAMED, base: 5n }, [{}], true],
   ['is unreadable', {}, [{ end: 9n, time: 1 }], true],
   ['is beside an unreadable copy', RENAMED, [{}], true],
 ])('a directory without a segment name that %s', (_, directory, replicas, isLoss) => {
@@ -140,4 +141,18 @@ test.each<[string, ProbedCopy, ProbedCopy[], boolean]>([
     last: 8n,
   }));
   expect(withoutIgnored(losses, snapshot, files)).toEqual(losses.slice(0, isLoss ? 2 : 1));
+});
+
+test('warns if one directory of that name may continue one active segment', () => {
+  const snapshot = snapshotOf(
+    topicJson('t', [activeJson(1, { start_offset: 3 })]),
+    topicJson('u', [activeJson(1, { start_offset: 20 })]),
+  );
+  const files = probedFiles([
+    { ...RENAMED, segment: 'broken' },
+    { segment: 'broken', node: 'b', base: 0n },
+  ]);
+  const losses = [{ segment: 'broken', node: 'a', first: 3n, last: 8n }];
+  expect(withoutIgnored(losses, snapshot, files)).toEqual(losses);
+  expect(withoutIgnored(losses, null, files)).toEqual([]);
 });
