@@ -27,7 +27,7 @@ import { gatherSourcesSteps, readablePaths } from './gather-sources.js';
 import type { RepairTask } from './repair-task.js';
 import { NOTHING_TO_REBUILD, type SegmentRebuild, type AssessedCopy } from './segment-rebuild.js';
 import { searchSavedCopy } from '../copies/saved-copies.js';
-import type { OffsetRange } from '../../policy/common/offset-ranges.js';
+import { intersectRanges, type OffsetRange } from '../../policy/common/offset-ranges.js';
 import type { StrayFile } from '../../policy/model/stray-file.js';
 
 /**
@@ -50,7 +50,7 @@ export function* readAndAssessSteps(disk: Disk, task: RepairTask): Interruptible
     if (task.seal && result.missing.length === 0 && !result.copies.some(isFilled)) return result;
     const paths = segmentRead.copies.flatMap(({ listing }) => listing?.strayPaths ?? []);
     const problems = strayFileProblems(checkStrayFiles(disk, paths));
-    if (result.copies.some(givesUpRecords)) {
+    if (result.copies.some(losesRecords)) {
       // A stray file may have those records.
       const [first] = [...problems, ...strayFileProblems(searchSavedCopies(disk, task, result))];
       if (first) throw new RefusedError(first.code, first.message);
@@ -63,7 +63,7 @@ export function* readAndAssessSteps(disk: Disk, task: RepairTask): Interruptible
 
 const isFilled = ({ assessment }: AssessedCopy): boolean => assessment?.outcome === 'filled';
 
-function givesUpRecords(copy: AssessedCopy): boolean {
+function losesRecords(copy: AssessedCopy): boolean {
   return isFilled(copy) || copy.assessment?.reasonCode === 'data_loss';
 }
 
@@ -73,9 +73,10 @@ function searchSavedCopies(
   { segment, seal, donors, savedCopies = [] }: RepairTask,
   { missing, filled, endOffset }: SegmentRebuild,
 ): StrayFile[] {
-  const isLacking = ({ first, last }: OffsetRange): boolean =>
-    (!seal && last >= (endOffset ?? first)) ||
-    [...missing, ...filled].some((gap) => gap.first <= last && first <= gap.last);
+  const gaps = [...missing, ...filled];
+  const isLacking = (offsets: OffsetRange): boolean =>
+    (!seal && offsets.last >= (endOffset ?? offsets.first)) ||
+    intersectRanges(gaps, offsets).length > 0;
   const used = new Set(donors.flatMap(({ files }) => files.map(({ path }) => resolve(path))));
   return savedCopies
     .flatMap((path) => searchSavedCopy(disk, path, segment, isLacking))

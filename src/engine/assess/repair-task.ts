@@ -43,7 +43,7 @@ export interface RepairTask extends SegmentTarget {
   readonly segment: string;
   readonly copies: readonly TaskCopy[];
   readonly donors: readonly Donor[];
-  /** Directories such as `orders-r0-s0.bak`. They supply no records, but can prevent giving some up. */
+  /** Directories such as `orders-r0-s0.bak`. They are not donors, but a repair that would lose their records is refused. */
   readonly savedCopies?: readonly string[];
   readonly prefer: string | null;
   readonly reconstruction: ReconstructionOptions;

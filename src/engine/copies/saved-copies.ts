@@ -31,7 +31,7 @@ export function isSavedCopy(disk: Disk, path: string): boolean {
   return isLogDirectoryName(basename(root)) && (segment !== null || hasRaftState());
 }
 
-/** Whether a saved copy has files that do not make it look like a copy: compressed logs, or a second backup. */
+/** Whether a directory such as `SEG.bak` contains compressed logs or a nested `SEG`. `classifyDirectory` recognizes neither as a copy. */
 export function hasOtherSavedFiles(name: string, entries: readonly DirectoryEntry[]): boolean {
   const segment = originalSegmentOf(name);
   return segment !== null && entries.some((one) => one.name === segment || isStrayName(one.name));

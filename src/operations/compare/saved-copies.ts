@@ -19,15 +19,18 @@ import {
 import { mayAddRecords, isComplete, startsLikeAnother } from '../../policy/assess/stray-files.js';
 import type { CopiesToCompare } from './compare-copies.js';
 
-/** Relies on the order of a comparison, which reads every segment before any directory with another name. */
-export class SavedCopies {
-  /** By directory name, the segment that it is a backup of. */
-  readonly #originals = new Map<string, string>();
-  /** The replicas of each such segment, until it is known to be complete. */
-  readonly #incomplete = new Map<string, ComparedSegment['copies']>();
+interface Original {
+  readonly segment: string;
+  /** The listed segments in the same range. */
+  readonly range: readonly ListedSegment[];
+}
 
-  /** The segments of each range that has a saved copy, by the name of that copy. */
-  readonly #ranges = new Map<string, readonly ListedSegment[]>();
+/** Relies on the order of a comparison: every segment is read before any saved copy. */
+export class SavedCopies {
+  /** Maps the name of each saved copy to its original segment. */
+  readonly #originals = new Map<string, Original>();
+  /** Maps each original segment to its replicas. A complete sealed segment is removed. */
+  readonly #incomplete = new Map<string, ComparedSegment['copies']>();
 
   /**
    * Accepts only the backups of segments that the metadata lists or shows to have expired. Any other directory stays
@@ -46,16 +49,13 @@ export class SavedCopies {
       const segment = originalSegmentOf(name);
       if (segment === null || segments?.includes(segment) === false) continue;
       unlisted ??= new UnlistedSegments(snapshot);
-      const id = parseSegmentName(segment);
-      this.#ranges.set(name, (id && unlisted.listedIn(rangeKey(id))) ?? []);
-      if (snapshot.byName.has(segment)) {
-        this.#originals.set(name, segment);
-        // A segment is left out only if every replica has the sealed size.
-        if (!except?.has(segment)) this.#incomplete.set(segment, new Map());
-        continue;
-      }
+      const isListed = snapshot.byName.has(segment);
       const kind = unlisted.classify(segment);
-      if (kind === 'leftover' || kind === 'older') this.#originals.set(name, segment);
+      if (!isListed && kind !== 'leftover' && kind !== 'older') continue;
+      const id = parseSegmentName(segment);
+      this.#originals.set(name, { segment, range: (id && unlisted.listedIn(rangeKey(id))) ?? [] });
+      // A segment is left out only if every replica has the sealed size.
+      if (isListed && !except?.has(segment)) this.#incomplete.set(segment, new Map());
     }
   }
 
@@ -72,14 +72,14 @@ export class SavedCopies {
     else this.#incomplete.set(segment, copies);
   }
 
-  /** Returns `null` if the directories are no saved copies, or if one that may be needed could not be read. */
+  /** Returns `null` if the directories are not saved copies, or if a copy that may be needed is unreadable. */
   strayFilesIn(
     { segment: name, copies }: CopiesToCompare,
     readings: readonly CopyReading[],
   ): LocatedStrayFile[] | null {
-    const segment = this.#originals.get(name);
-    if (segment === undefined) return null;
-    const range = this.#ranges.get(name) ?? [];
+    const original = this.#originals.get(name);
+    if (!original) return null;
+    const { segment, range } = original;
     if (readings.some(({ holding }) => startsLikeAnother(holding, segment, range))) return null;
     const replicas = this.#incomplete.get(segment);
     if (replicas && readings.some(({ holding }) => holding.status === 'unreadable')) return null;

@@ -191,7 +191,7 @@ async function readCopies(
           { cluster, state: { ...state, snapshot } },
         )
       : { live: null, ...(await confirmFindings({ ...context, request }, cluster, state)) };
-  // Otherwise the Raft state may have been read only once, which shows lag on any busy cluster. No single stop follows then.
+  // A single reading shows lag on any busy cluster. Situations without a reread never advise stopping one node.
   const wasReread = facts.evidence === 'majority' && !confirmed.live?.doubt;
   const behind = wasReread ? behindIn(state, confirmed.state) : [];
   const hasExpired = (segment: string): boolean =>

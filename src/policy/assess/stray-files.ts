@@ -32,10 +32,10 @@ export function strayFilesOf(
 }
 
 /**
- * Whether the offsets of a directory contradict its name, which is only a hint.
+ * Whether a directory starts at the first offset of a different segment than its name suggests.
  * Example: after `mv s5 s4.new`, the directory has the only records of s5, however complete s4 is.
  *
- * @param range the listed segments of the range of `segment`.
+ * @param range the listed segments in the same range as `segment`.
  */
 export function startsLikeAnother(
   { firstOffset }: CopyHolding,
@@ -57,8 +57,8 @@ export interface SavedCopy {
  * Whether a saved copy may have records that the replicas of its segment lack.
  *
  * Equal offsets are not enough. Example: the only copy of s0 was renamed to s0.bak, and the node has since given
- * its offsets to new records. Only the saved copy's own host can compare the bytes. While the live copy there is
- * short, the offsets of its peers decide, so that a node can start and fetch a copy that was renamed.
+ * its offsets to new records. Only the saved copy's own host can compare the bytes. If the live copy on that host is
+ * short or missing, only offsets are compared. Otherwise a node could never start and refetch a renamed copy.
  *
  * @param replicas by node.
  */

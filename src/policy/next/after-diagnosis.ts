@@ -2,7 +2,8 @@
  * Decides the next command after a diagnosis. The text, the JSON, the library and the HTML report all show this
  * decision. It starts from the recovery steps for a plan, and leaves to the operator only what no command can do.
  */
-import { dirname, relative } from 'node:path';
+import { dirname, resolve } from 'node:path';
+import { containsPath } from '../../basics/paths.js';
 import { sentenceList } from '../../basics/counting.js';
 import type { NextCommand } from '../../basics/next-command.js';
 import {
@@ -286,7 +287,7 @@ function withoutMovedDonors(call: CommandCall, steps: readonly Step[]): CommandC
     .flatMap(({ choices = [] }) => choices.filter(({ host }) => host === null))
     .flatMap(({ commands }) => commands.flatMap((one) => ('sources' in one ? one.sources : [])));
   const isMoved = (path: string): boolean =>
-    moved.some((one) => !relative(one, path).startsWith('..'));
+    moved.some((one) => containsPath(resolve(one), resolve(path)));
   const options = (call.options ?? []).filter(
     ({ flag, value }) => flag !== '--donor' || value === undefined || !isMoved(value),
   );

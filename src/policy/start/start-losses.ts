@@ -66,16 +66,16 @@ export function withoutIgnored(
   snapshot: Snapshot | null,
   files: ClusterFiles,
 ): StartLoss[] {
-  const active = (snapshot?.segments ?? []).filter(({ state }) => state === 'active');
-  return losses.filter(
-    ({ segment }) =>
-      !isMisnamed(segment) ||
-      files
-        .copiesOf(segment)
-        .some((copy) =>
-          active.some((entry) => mayContinue(copy, entry, files.copiesOf(entry.name))),
-        ),
-  );
+  const misnamed = new Set(losses.map(({ segment }) => segment).filter(isMisnamed));
+  if (misnamed.size === 0) return [...losses];
+  // A probe reads its copy on demand, so all directories share the same probes.
+  const active = (snapshot?.segments ?? [])
+    .filter(({ state }) => state === 'active')
+    .map((entry) => ({ entry, replicas: files.copiesOf(entry.name) }));
+  const mayBeNeeded = (directory: CopyProbe): boolean =>
+    active.some(({ entry, replicas }) => mayContinue(directory, entry, replicas));
+  const ignored = [...misnamed].filter((name) => !files.copiesOf(name).some(mayBeNeeded));
+  return losses.filter(({ segment }) => !ignored.includes(segment));
 }
 
 function mayContinue(
