@@ -61,6 +61,17 @@ async function recordDocuments() {
   await save('empty-sealed-records.json', 'inventory', '--records', '--node', 'malachi@n1=emptied');
 }
 
+/** Both copies have the same offsets, so only `differs_from_live` shows that the saved copy is needed. */
+async function recordSavedCopy() {
+  const copies = [
+    { path: 'events-r0-s0', records: [{ value: 'new' }] },
+    { path: 'events-r0-s0.bak', records: [{ value: 'old' }] },
+  ];
+  writeFileSync(join(cwd, 'spec.json'), JSON.stringify({ copies }));
+  await run('fixture', 'spec.json', '--out', 'saved');
+  await save('saved-copy-records.json', 'inventory', '--records', '--node', 'malachi@n1=saved');
+}
+
 /** Records the documents whose keys only Raft state produces. */
 async function recordRaftDocuments() {
   const saveFile = async (name, ...args) => {
@@ -81,6 +92,7 @@ async function recordRaftDocuments() {
   await saveFile('expired-cluster-plan.json', 'diagnose', 'expired/v', '--plan-out');
   const outdated = ['outdated/v', '--metadata', 'outdated/old.json'];
   await save('outdated-plan.json', 'plan-overrun', '--json', ...outdated);
+  await save('outdated-comparison.json', 'compare', '--json', 'outdated/v');
 }
 
 /** Serves the fixture's topics from a mock dashboard. */
@@ -133,6 +145,7 @@ async function recordPlaceholders() {
 try {
   cpSync(join(root, 'fixtures/incident'), cwd, { recursive: true });
   await recordDocuments();
+  await recordSavedCopy();
   await recordRaftDocuments();
   await recordMetadata();
   await recordPlaceholders();

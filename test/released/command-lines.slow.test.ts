@@ -40,6 +40,7 @@ const COMMITS = [
   'ac6370ce',
   'b8c38239',
   'e2e5bbf4',
+  '6f418982',
 ];
 
 test.each(COMMITS)('supports every command and flag of %s', (commit) => {

@@ -1,9 +1,10 @@
-import { cpSync, readFileSync, truncateSync } from 'node:fs';
+import { cpSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { unpackOutage } from '../helpers/advice/real-outages.js';
 import { malachi } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
+import { activeJson, topicJson } from '../helpers/clusters/snapshots.js';
 import { resetTimes } from '../helpers/disk/crash-states.js';
 import { tempCopy } from '../helpers/disk/temp.js';
 
@@ -23,7 +24,7 @@ const BATCHES = [
   'ac6370ce',
   'b8c38239',
 ];
-const SIZES = [...BATCHES, 'e2e5bbf4'];
+const SIZES = [...BATCHES, 'e2e5bbf4', '6f418982'];
 const RECORDS = [
   '964bf3d',
   '00fbef0',
@@ -37,6 +38,7 @@ const RECORDS = [
   'ac6370ce',
   'b8c38239',
   'e2e5bbf4',
+  '6f418982',
 ];
 const STATES = [
   ['f1a6d56', '2026-12-19T00:34'],
@@ -51,6 +53,7 @@ const STATES = [
   ['ac6370ce', '2026-12-31T08'],
   ['b8c38239', '2027-01-01T04'],
   ['e2e5bbf4', '2027-01-02T02'],
+  ['6f418982', '2027-01-02T15'],
 ];
 
 const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
@@ -120,6 +123,7 @@ test.each([
   ['batch', 'b8c38239', ['--plan', 'b8c38239-minority-plan.json']],
   ['snapshot', 'b8c38239', ['--metadata', 'b8c38239-minority-metadata.json', '--partial']],
   ['snapshot', 'e2e5bbf4', ['--metadata', 'e2e5bbf4-minority-metadata.json', '--partial']],
+  ['snapshot', '6f418982', ['--metadata', '6f418982-minority-metadata.json', '--partial']],
 ])(
   'reports unverified copies from a %s that %s saved from a minority',
   (_kind, _commit, source) => {
@@ -132,7 +136,7 @@ test.each([
   },
 );
 
-test.each(['b8c38239', 'e2e5bbf4'])(
+test.each(['b8c38239', 'e2e5bbf4', '6f418982'])(
   'reads an expired consumer position from a snapshot and a plan of %s',
   (commit) => {
     const cwd = prepareCluster();
@@ -158,17 +162,47 @@ test('applies a batch with expired segments, saved by e2e5bbf4', () => {
   });
 });
 
-test('compares an empty sealed file in an inventory of e2e5bbf4 like the file itself', () => {
+test.each(['e2e5bbf4', '6f418982'])(
+  'compares an empty sealed file in an inventory of %s like the file itself',
+  (commit) => {
+    const cwd = prepareCluster();
+    const inventory = `${commit}-empty-sealed-records.json`;
+    expect(readFileSync(join(cwd, inventory), 'utf8')).toContain('"tail":{"sealed":true');
+    truncateSync(join(cwd, 'n1/orders-r0-s0/00000000000000000000.log'));
+    const firstSegment = (...given: string[]) =>
+      runJson<Segments>(cwd, 'compare', ...metadata, ...given).segments[0];
+    expect(firstSegment('--inventory', inventory, 'n2', 'n3')).toMatchObject({
+      segment: 'orders-r0-s0',
+      verdict: firstSegment(...nodes)?.verdict,
+    });
+  },
+);
+
+test('reports a saved copy that differs from the live copy in an inventory of 6f418982', () => {
   const cwd = prepareCluster();
-  const inventory = 'e2e5bbf4-empty-sealed-records.json';
-  expect(readFileSync(join(cwd, inventory), 'utf8')).toContain('"tail":{"sealed":true');
-  truncateSync(join(cwd, 'n1/orders-r0-s0/00000000000000000000.log'));
-  const firstSegment = (...given: string[]) =>
-    runJson<Segments>(cwd, 'compare', ...metadata, ...given).segments[0];
-  expect(firstSegment('--inventory', inventory, 'n2', 'n3')).toMatchObject({
-    segment: 'orders-r0-s0',
-    verdict: firstSegment(...nodes)?.verdict,
+  const inventory = '6f418982-saved-copy-records.json';
+  expect(readFileSync(join(cwd, inventory), 'utf8')).toContain('"differs_from_live":true');
+  const active = {
+    ...activeJson(0),
+    start_offset: 0,
+    primary: 'malachi@n1',
+    replica_set: ['malachi@n1'],
+  };
+  writeFileSync(join(cwd, 'metadata.json'), JSON.stringify(topicJson('events', [active])));
+  expect(runJson(cwd, 'compare', ...metadata, '--inventory', inventory)).toMatchObject({
+    stray_files: [{ may_have_records: true }],
+    errors: [{ code: 'EROTATED' }],
   });
+});
+
+test('reads a comparison of 6f418982 as a snapshot, with its times', () => {
+  const cwd = prepareCluster();
+  unpackOutage('302-0', cwd, false);
+  const snapshot = '6f418982-outdated-comparison.json';
+  const text = readFileSync(join(cwd, snapshot), 'utf8');
+  expect(text).toMatch(/"opened_at": \d+,\s+"sealed_at": \d+/);
+  const { topics } = JSON.parse(text) as { topics: unknown };
+  expect(runJson(cwd, 'compare', 'v', '--metadata', snapshot)).toMatchObject({ topics });
 });
 
 test.each(RECORDS)('compares a record inventory of %s like the log directories', (commit) => {
@@ -208,6 +242,7 @@ const SINCE_METADATA = [
   'ac6370ce',
   'b8c38239',
   'e2e5bbf4',
+  '6f418982',
 ];
 
 test.each(SINCE_METADATA)('reads a metadata file saved by %s', (commit) => {
