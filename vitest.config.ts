@@ -53,6 +53,7 @@ const ALL = ['test/**/*.test.ts'];
 const SLOW = ['test/**/*.slow.test.ts'];
 /** These tests mock modules or timers, so they must not share a process with other files. */
 const MOCKING = [
+  'basics/timer',
   'disk/node-disk',
   'format/batch/zstd',
   'format/digest/md5-refused',

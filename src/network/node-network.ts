@@ -2,6 +2,7 @@ import { request as requestPlain, type ClientRequest, type IncomingMessage } fro
 import { request as requestSecure } from 'node:https';
 import { isIP, type LookupFunction } from 'node:net';
 import { isError } from '../basics/realms.js';
+import { startTimer } from '../basics/timer.js';
 import { StorageError } from '../errors.js';
 import type { HttpResponse, HttpRequest, Network } from './network.js';
 
@@ -55,11 +56,11 @@ async function sendRequest(request: HttpRequest, timeouts: Timeouts): Promise<Ht
     state.timeoutError ??= createTimeoutError(url, state.isConnected);
     call.destroy(state.timeoutError);
   };
-  const silence = setTimeout(onTimeout, timeouts.idleMs);
-  const end = setTimeout(onTimeout, timeouts.totalMs);
+  const silence = startTimer(onTimeout, timeouts.idleMs);
+  const end = startTimer(onTimeout, timeouts.totalMs);
   try {
     const response = await awaitResponse(call, body);
-    const bytes = await bodyOf(response, request, () => silence.refresh());
+    const bytes = await bodyOf(response, request, () => silence.restart());
     const { statusCode: status = 0, headers: responseHeaders } = response;
     return { status, headers: responseHeaders, body: bytes, address: state.address };
   } catch (error) {
@@ -67,8 +68,8 @@ async function sendRequest(request: HttpRequest, timeouts: Timeouts): Promise<Ht
     if (state.timeoutError) throw state.timeoutError;
     throw error instanceof StorageError ? error : networkError(url, error);
   } finally {
-    clearTimeout(silence);
-    clearTimeout(end);
+    silence.cancel();
+    end.cancel();
     call.destroy();
   }
 }

@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '../../basics/timer.js';
 import { InvalidInputError, MalachiError } from '../../errors.js';
 import type { Credentials } from '../../operations/metadata/access.js';
 import type { MetadataResult } from '../../operations/metadata/save-metadata.js';
@@ -25,7 +25,7 @@ import {
 import { parseSeconds } from '../options/parsers.js';
 import { RA_DIRS } from '../options/nodes.js';
 
-/** Time limit per response, generous enough for a large cluster on a slow link. */
+/** Time limit per response, generous enough for a large cluster on a slow link. A longer `--timeout` replaces it. */
 const RESPONSE_TIMEOUT_MS = 600_000;
 
 const OPTIONS = {
@@ -129,7 +129,8 @@ async function fetchAndSave(
   const { topics, nodeName, out, timeout } = options;
   const { saveMetadata } = await import('../../operations/metadata/save-metadata.js');
   const { nodeNetwork } = await import('../../network/node-network.js');
-  const network = nodeNetwork({ idleMs: timeout * 1000, totalMs: RESPONSE_TIMEOUT_MS });
+  const idleMs = timeout * 1000;
+  const network = nodeNetwork({ idleMs, totalMs: Math.max(idleMs, RESPONSE_TIMEOUT_MS) });
   const { onInterrupt } = context;
   const connection = { url, access, network, sleep, now: Date.now };
   const request = { ...connection, topics, nodeName, out, onInterrupt };
