@@ -13,3 +13,10 @@ export function childPath(directory: string, name: string): string {
 export function containsPath(directory: string, path: string): boolean {
   return join(path, '/').startsWith(join(directory, '/'));
 }
+
+export const STDIN_PATHS: readonly string[] = ['/dev/stdin', '/dev/fd/0', '/proc/self/fd/0'];
+
+/** Whether a path names descriptor 0 of this process. */
+export function isStdinPath(path: string): boolean {
+  return STDIN_PATHS.includes(path);
+}

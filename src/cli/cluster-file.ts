@@ -5,8 +5,9 @@ import { itemAt } from '../basics/lists.js';
 import type { ClusterFile } from '../control-plane/cluster-file.js';
 import { InvalidInputError } from '../errors.js';
 import { parseSegmentName } from '../format/layout/names.js';
-import type { GivenOption } from '../policy/common/command-call.js';
+import { isPipePath, type GivenOption } from '../policy/common/command-call.js';
 import type { Context } from './context.js';
+import { documentPath } from './documents.js';
 import { requireLocalEntries } from './local-options.js';
 import type { PlanContents } from '../policy/plan/plan.js';
 import { GROUPS } from './options/kinds.js';
@@ -57,12 +58,18 @@ export function addClusterOption(command: Command): void {
  *   Raft directories, and how to reach the remote nodes; `null` if no cluster file applies.
  */
 export async function readClusterOptions(context: Context, command: ClusterCommand) {
-  const path = command.getOptionValue('cluster') as string | undefined;
-  if (path === undefined || path === '' || !needsClusterFile(command)) return null;
+  const given = command.getOptionValue('cluster') as string | undefined;
+  if (given === undefined || given === '' || !needsClusterFile(command)) return null;
+  // MALACHI_CLUSTER can name a pipe too.
+  const path = documentPath(given);
+  await context.bufferPipes([path]);
   const { readClusterFile } = await import('../control-plane/cluster-file.js');
   const { readText } = await import('../engine/cluster/metadata.js');
   const file = readClusterFile({ name: path, text: readText(context.disk, path) });
-  const cluster = resolvePaths(file, context.isPipe(path) ? '.' : dirname(path));
+  const cluster = resolvePaths(
+    file,
+    context.isPipe(path) || isPipePath(path) ? '.' : dirname(path),
+  );
   const hasTargets = command.targets().length > 0 || command.hasPaths();
   if (!isOverridden(command, 'node', hasTargets)) requireLocalEntries(context.disk, path, file);
   const options: GivenOption[] = (context.call.options ?? []).filter(

@@ -1,4 +1,5 @@
 import { availableParallelism } from 'node:os';
+import { isStdinPath, STDIN_PATHS } from '../basics/paths.js';
 import type { Disk, FileStat } from '../disk/disk.js';
 import { isStorageError, orNull, type ExitCode } from '../errors.js';
 import { autoRunner } from '../engine/runtime/auto-runner.js';
@@ -41,11 +42,14 @@ export class Context {
   /** Buffers each path that is a pipe, so that it can be read like a regular file. */
   async bufferPipes(paths: readonly string[]): Promise<void> {
     for (const path of paths) {
-      if (this.#bufferedPipes.has(path) || statOf(this.disk, path)?.kind !== 'other') continue;
+      if (this.#bufferedPipes.has(path)) continue;
+      const isStdin = isStdinPath(path);
+      if (!isStdin && statOf(this.disk, path)?.kind !== 'other') continue;
       const { spoolPipe, withSpooledPipes } = await import('../disk/spooled-pipe.js');
       const copyPath = await spoolPipe(this.disk, path, MAX_PIPED_BYTES);
       if (copyPath === null) continue;
-      this.#bufferedPipes.set(path, copyPath);
+      // Standard input can be read only once, so all of its names share the copy.
+      for (const name of isStdin ? STDIN_PATHS : [path]) this.#bufferedPipes.set(name, copyPath);
       this.disk = withSpooledPipes(this.disk, this.#bufferedPipes);
     }
   }

@@ -15,18 +15,23 @@ const DOCUMENTS: ReadonlyMap<string, string> = new Map([
 /** Repeatable options that accept a shell glob. */
 const REPEATED = ['--metadata', '--inventory', '--donor'];
 
+/** Maps the JSON input `-` to /dev/stdin. */
+export function documentPath(word: string): string {
+  return word === '-' ? '/dev/stdin' : word;
+}
+
 /** Paths of the JSON input files on a command line. */
 export function documentsOf({ name, operands = [], options = [] }: CommandCall): string[] {
   const documents = options.filter(({ flag }) => DOCUMENTS.has(flag));
   return [
     ...documents.flatMap(({ value }) => value ?? []),
-    ...(name === 'fixture' ? operands : []),
+    ...(name === 'fixture' ? operands.map(documentPath) : []),
   ];
 }
 
 /**
  * Supports globs such as `--metadata *.json` by repeating the flag before each following file that
- * has the same extension as the first. Also maps the JSON input `-` to /dev/stdin.
+ * has the same extension as the first. Also applies `documentPath` to `--flag -` and `--flag=-`.
  */
 export function expandFileOptions(disk: Disk, argv: readonly string[]): string[] {
   const words: string[] = [];
@@ -42,7 +47,10 @@ export function expandFileOptions(disk: Disk, argv: readonly string[]): string[]
         words.push(flag);
       else flag = undefined;
     }
-    words.push(word === '-' && previousWord && DOCUMENTS.has(previousWord) ? '/dev/stdin' : word);
+    if (previousWord && DOCUMENTS.has(previousWord)) words.push(documentPath(word));
+    else if (word.endsWith('=-') && DOCUMENTS.has(word.slice(0, -2)))
+      words.push(word.replace(/-$/, documentPath));
+    else words.push(word);
   }
   return words;
 }

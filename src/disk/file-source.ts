@@ -133,3 +133,10 @@ export function readSmallFile(disk: Disk, path: string, limit: number): Buffer {
     return bytes;
   });
 }
+
+/** Whether this process can open a path for reading. */
+export function canOpen(disk: Disk, path: string): boolean {
+  const fd = orNull(() => disk.open(path, 'read'), isStorageError);
+  if (fd !== null) disk.close(fd);
+  return fd !== null;
+}

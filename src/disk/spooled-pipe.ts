@@ -1,17 +1,22 @@
-import { createWriteStream } from 'node:fs';
+import { createReadStream, createWriteStream } from 'node:fs';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
+import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { isStdinPath } from '../basics/paths.js';
 import { InvalidInputError } from '../errors.js';
 import type { Disk } from './disk.js';
 import { pathExists } from './durable.js';
+import { canOpen } from './file-source.js';
 import { removeTree, makeTemporaryDirectory } from './tree.js';
 
+const STDIN = 0;
+
 /**
- * Spools a pipe, such as a shell's `<(…)`, to an unlinked temporary file so that the contents can
- * be read more than once.
+ * Spools a pipe, such as a shell's `<(…)` or standard input, to an unlinked temporary file so that
+ * the contents can be read more than once.
  *
- * @returns a path valid in this process; `null` if `path` is a device rather than a pipe.
+ * @returns a path valid in this process; `null` if `path` is not a pipe, and the caller must open it.
  * @throws InvalidInputError `EFBIG` if the input exceeds `limit` bytes.
  * @throws StorageError
  */
@@ -33,7 +38,7 @@ export async function spoolPipe(disk: Disk, path: string, limit: number): Promis
  * @throws StorageError
  */
 export async function readPipe(disk: Disk, path: string, limit: number): Promise<Buffer | null> {
-  const pipe = isOther(disk, path) ? openPipe(disk, path) : null;
+  const pipe = openPipe(disk, path);
   if (!pipe) return null;
   const pieces: Buffer[] = [];
   for await (const piece of limitBytes(path, limit, pipe)) pieces.push(piece);
@@ -70,8 +75,37 @@ function openUnlinkedFile(disk: Disk): { readonly toWrite: number; readonly toRe
   }
 }
 
+function openPipe(disk: Disk, path: string): Readable | null {
+  if (isStdinPath(path)) return openStdin(disk, path);
+  return isOther(disk, path) ? openAsSocket(disk, path) : null;
+}
+
+/**
+ * Uses the inherited descriptor. On Linux, opening /dev/stdin fails for a socket, which Node's
+ * `spawn` passes, and for the pipe or private file of another user, which `sudo -u` passes.
+ *
+ * @returns `null` for a file that can be opened by path. It needs no copy, and keeps its modification time.
+ * @throws InvalidInputError `ENOTREG` for a terminal or another device.
+ */
+function openStdin(disk: Disk, path: string): Readable | null {
+  const { kind } = disk.fstat(STDIN);
+  if (kind === 'file' && !canOpen(disk, path))
+    return createReadStream('', { fd: STDIN, start: 0, autoClose: false });
+  if (kind !== 'other') return null;
+  const { stdin } = process;
+  // A terminal truncates long lines, and could not confirm a change after the end of the input.
+  const { isTTY } = stdin;
+  if (!isTTY && stdin instanceof Socket) return stdin;
+  // Node replaces a closed descriptor with /dev/null.
+  const found = isTTY ? 'a terminal' : 'closed, or a device such as /dev/null';
+  throw new InvalidInputError(
+    `${path}: standard input is ${found}. Pipe the input to malachi, or name a file`,
+    'ENOTREG',
+  );
+}
+
 /** Wraps the pipe in a socket. A blocking read would stop an interrupted process from exiting. */
-function openPipe(disk: Disk, path: string): Socket | null {
+function openAsSocket(disk: Disk, path: string): Socket | null {
   const fd = disk.open(path, 'read');
   try {
     return new Socket({ fd, readable: true, writable: false });

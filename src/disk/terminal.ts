@@ -1,14 +1,13 @@
 import { isatty, WriteStream } from 'node:tty';
 import { isStorageError, orNull } from '../errors.js';
 import type { Disk } from './disk.js';
+import { canOpen } from './file-source.js';
 import { childProcess } from './interpreter.js';
 import { readStatFields } from './process-identity.js';
 
 /** Whether this process has a controlling terminal, which `ssh` and `sudo` use for their questions. */
 export function hasTerminal(disk: Disk): boolean {
-  const fd = orNull(() => disk.open('/dev/tty', 'read'), isStorageError);
-  if (fd !== null) disk.close(fd);
-  return fd !== null || [0, 1, 2].some((descriptor) => isatty(descriptor));
+  return canOpen(disk, '/dev/tty') || [0, 1, 2].some((descriptor) => isatty(descriptor));
 }
 
 /** Opens the controlling terminal. Returns `null` in a background job, which a question would stop. */

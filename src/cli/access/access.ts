@@ -1,3 +1,4 @@
+import { isStdinPath } from '../../basics/paths.js';
 import { InvalidInputError, MalachiError } from '../../errors.js';
 import type { Credentials } from '../../operations/metadata/access.js';
 import { askLine, canPrompt } from '../confirm.js';
@@ -89,13 +90,14 @@ const MAX_SECRET_BYTES = 4096;
  * @param flag the option to name in error messages, which never include the secret.
  */
 async function readSecret({ disk, output }: Context, flag: string, path: string): Promise<string> {
-  if (path === '-' && canPrompt()) return requireSecret(flag, await askSecret('Password: '));
+  const isStdin = path === '-' || isStdinPath(path);
+  if (isStdin && canPrompt()) return requireSecret(flag, await askSecret('Password: '));
   const bytes =
     path === '-'
       ? await readStdin(flag)
       : ((await readPipe(disk, path, MAX_SECRET_BYTES)) ??
         withNamedFile(path, () => readSmallFile(disk, path, MAX_SECRET_BYTES)));
-  if (path !== '-' && isWorldReadable(disk.stat(path))) {
+  if (!isStdin && isWorldReadable(disk.stat(path))) {
     output.note(`${path}: readable by all users of this host. Run:`, `chmod go= ${path}`);
   }
   return requireSecret(flag, bytes.toString('utf8'));

@@ -3,6 +3,7 @@ import { sumOf } from '../../basics/lists.js';
 import { InvalidInputError } from '../../errors.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
+import { documentPath } from '../documents.js';
 import { OUTPUT_OPTIONS } from '../options/common.js';
 import { flagOption, requiredOption, type ValuesOf } from '../options/kinds.js';
 import { printResult, completeResult } from '../print-result.js';
@@ -64,7 +65,7 @@ async function runFixture(context: Context, options: Options, specPath?: string)
   const spec =
     specPath === undefined
       ? readFixtureSpec(disk, '--example', EXAMPLE_SPEC)
-      : readFixtureSpec(disk, specPath);
+      : readFixtureSpec(disk, documentPath(specPath));
   const files = await makeNewDirectory(disk, out, onInterrupt, (directory) =>
     makeFixture(disk, directory, spec),
   );
