@@ -4,7 +4,7 @@ import { RefusedError, type ExitCode } from '../errors.js';
 import { isRemote, type Cluster } from '../operations/cluster/cluster.js';
 import { BufferedResult } from '../output/result-writer.js';
 import { renderCommand } from '../policy/common/command-call.js';
-import { warnOfVolatileQuarantine } from './change-warnings.js';
+import { warnOfVolatileQuarantine } from '../output/write-warnings.js';
 import { ask, confirmingTerminal } from './confirm.js';
 import type { Context } from './context.js';
 import type { ApplyOptions, QuarantineOptions } from './options/changing.js';
@@ -64,7 +64,11 @@ export async function confirmAndRun<End extends WithProblems>(
   const { writes = options.apply, logPaths = nodes.map(({ root }) => root) } = command;
   // Hosts check their own quarantines.
   if (options.apply && typeof quarantine === 'string' && !isRemote(options.cluster))
-    warnOfVolatileQuarantine(context, quarantine, logPaths);
+    warnOfVolatileQuarantine(
+      { disk: context.disk, note: (text) => context.output.note(text) },
+      quarantine,
+      logPaths,
+    );
   const { preview, text } =
     options.apply && !options.yes ? await confirm(context, options, command) : {};
   const shown = { ...options, previewText: process.stdout.isTTY ? text : undefined };

@@ -3,7 +3,7 @@ import { sumOf } from '../basics/lists.js';
 import type { NodeRoot } from '../engine/cluster/nodes.js';
 import { InvalidInputError } from '../errors.js';
 import { clusterInputs, namedCluster, type Cluster } from '../operations/cluster/cluster.js';
-import type { MetadataSearch } from '../operations/cluster/metadata-source.js';
+import { metadataSearch, type MetadataSearch } from '../operations/cluster/metadata-search.js';
 import { remoteTargetOf } from '../operations/cluster/remote-target.js';
 import { readClusterOptions, type ClusterCommand } from './cluster-file.js';
 import { statOf, type Context } from './context.js';
@@ -13,6 +13,7 @@ import { requireLocalOptions } from './local-options.js';
 import { PROGRESS_OPTIONS } from './options/common.js';
 import { HOST_OPTIONS } from './options/hosts.js';
 import { readOptions } from './options/kinds.js';
+import { resolverOf } from './resolver.js';
 import { bindHostOptions } from '../policy/common/command-call.js';
 import type { NodeRename } from '../policy/plan/plan.js';
 
@@ -68,27 +69,22 @@ async function resolve(
 ): Promise<Cluster> {
   const [targets, search] = [command.targets(), searchOf(command, values)];
   if (targets.length === 0 && !search) return named;
-  const { disk, output } = context;
+  const { disk } = context;
   const remote = targets.find((text) => remoteTargetOf(disk, text));
   if (remote !== undefined && !command.reachesHosts)
     throw new InvalidInputError(
       `${command.name()}: expected a local directory, found the remote target ${remote}. To repair other hosts, use malachi diagnose --plan-out and malachi apply`,
     );
   const { resolveCluster } = await import('../operations/cluster/resolve-cluster.js');
-  const controller = async () =>
-    (await import('./remote/controller.js')).controllerOf(
-      context,
-      readOptions({ ...HOST_OPTIONS, ...PROGRESS_OPTIONS }, values),
-    );
   const plan = targets.length > 0 ? await command.plan() : undefined;
   const cluster = await resolveCluster(
-    { disk, note: (text) => output.note(text), controller },
+    resolverOf(context, readOptions({ ...HOST_OPTIONS, ...PROGRESS_OPTIONS }, values)),
     {
       given: named,
       targets,
       search,
       plan,
-      batchNodes: targets.length > 0 ? await batchNodesOf(context, values) : undefined,
+      batch: values.plan,
       renames: values.renameNode,
       without: values.without,
       invents: values['salvageRaft'] === true,
@@ -120,27 +116,12 @@ async function withNamedRaft(
   return { ...cluster, nodes: withRaftDirectories(disk, described, raDirs), knownNodes };
 }
 
-async function batchNodesOf(
-  { disk }: Context,
-  { plan }: InputValues,
-): Promise<readonly string[] | undefined> {
-  if (plan === undefined) return undefined;
-  const { parseOverrunPlan } = await import('../control-plane/overrun-plan-document.js');
-  const { readText } = await import('../engine/cluster/metadata.js');
-  return parseOverrunPlan({ name: plan, text: readText(disk, plan) }).nodes;
-}
-
 function searchOf(command: ClusterCommand, values: InputValues): MetadataSearch | null {
   const { raDir: raDirs, metadata, inventory = [], plan } = values;
   // A rebuild derives the metadata itself.
   if (!raDirs || !metadata || values['rebuildRaft'] === true) return null;
-  if (raDirs.length > 0 && inventory.length > 0)
-    throw new InvalidInputError(
-      '--ra-dir: cannot be combined with --inventory, because each host needs the metadata as a file. Save it with "malachi metadata --ra-dir DIR --out FILE"',
-    );
   return {
-    raDirs,
-    usesVolumes: inventory.length === 0 && plan === undefined,
+    ...metadataSearch(raDirs, inventory, plan),
     listsFaults: ['diagnose', 'report'].includes(command.name()),
   };
 }

@@ -1,6 +1,3 @@
-import type { Snapshot } from '../../control-plane/snapshot.js';
-import { InvalidInputError } from '../../errors.js';
-import { isRemote } from '../../operations/cluster/cluster.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { missingTargets } from '../missing-targets.js';
@@ -9,7 +6,7 @@ import { HOST_OPTIONS } from '../options/hosts.js';
 import { listOption } from '../options/kinds.js';
 import { OVERRUN_OPTIONS } from '../options/overrun.js';
 import { completeResult, printResult, reportProblemsAndRefusals } from '../print-result.js';
-import { warnOfEmptyLogDirs } from '../warnings.js';
+import { resolverOf } from '../resolver.js';
 import { shortenedErrors } from '../../output/error-list.js';
 
 const OPTIONS = {
@@ -53,45 +50,24 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
 };
 
 async function runPlanOverrun(context: Context, options: Options): Promise<void> {
-  const { isEveryNodeRunning, needsAttention, overrunPlanFromInputs } =
-    await import('../../engine/assess/plan-overrun.js');
+  const { planBatch } = await import('../../operations/hosts/overruns.js');
   const { renderOverrunPlan } = await import('../../output/pages/plan-overrun.js');
-  const { disk, output } = context;
-  const inputs = isRemote(options.cluster) ? await measureRemotely(context, options) : options;
-  const planned = await overrunPlanFromInputs(disk, inputs, context.progress(options));
-  const { metadata, snapshot, answer } = planned;
-  const keepUp = options.down.length > 0 ? await requiredNodes(snapshot, options.down) : undefined;
-  warnOfEmptyLogDirs(context, options.cluster);
-  if (needsAttention(planned)) context.raise(1);
-  const peers = await missingTargets(context, options.cluster, answer);
-  const result = completeResult({ ...answer, keepUp }, (batch, view) =>
-    renderOverrunPlan(batch, { ...view, peers, isLive: isEveryNodeRunning(disk, inputs, planned) }),
+  const { result, exitCodes, isLive } = await planBatch(
+    resolverOf(context, options),
+    options.cluster,
+    options,
+    context.progress(options),
   );
-  await printResult(context, options, result);
-  const listed = options.json ? answer.errors : shortenedErrors(answer.errors);
-  await reportProblemsAndRefusals(context, options, answer.errors, listed);
-  if (keepUp && !options.json) output.note(keepUpText(keepUp));
-  const { unmatchedOptions } = await import('../../policy/metadata/unmatched-options.js');
-  for (const { message } of unmatchedOptions(metadata, options.failed, options.trustMetadata))
-    output.note(message);
-}
-
-async function measureRemotely(context: Context, options: Options) {
-  const { measureHosts } = await import('../../operations/hosts/measure-hosts.js');
-  const { controllerOf } = await import('../remote/controller.js');
-  const { hosts, failedHosts } = options.cluster;
-  const request = { ...options, hosts, failedHosts };
-  return (await measureHosts(controllerOf(context, options), request)).inputs;
-}
-
-/** @throws InvalidInputError if a node appears in no replica set, which suggests a typo. */
-async function requiredNodes(snapshot: Snapshot, down: readonly string[]): Promise<string[]> {
-  const { nodesToKeepUp } = await import('../../policy/runbook/keep-up.js');
-  const { unknownNodeText } = await import('../../policy/seal/overrun-plan.js');
-  const unknownNode = down.find((node) => !snapshot.nodes.has(node));
-  if (unknownNode !== undefined)
-    throw new InvalidInputError(unknownNodeText(snapshot, unknownNode));
-  return nodesToKeepUp(snapshot, new Set(down));
+  const { errors, keepUp } = result;
+  context.raise(...new Set(exitCodes));
+  const peers = await missingTargets(context, options.cluster, result);
+  const printable = completeResult(result, (batch, view) =>
+    renderOverrunPlan(batch, { ...view, peers, isLive: isLive() }),
+  );
+  await printResult(context, options, printable);
+  const listed = options.json ? errors : shortenedErrors(errors);
+  await reportProblemsAndRefusals(context, options, errors, listed);
+  if (keepUp && !options.json) context.output.note(keepUpText(keepUp));
 }
 
 function keepUpText(nodes: readonly string[]): string {

@@ -1,7 +1,6 @@
 import { InvalidInputError } from '../../errors.js';
-import { isRemote } from '../../operations/cluster/cluster.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
-import type { SettleRequest } from '../../operations/settle/settle.js';
+import { PLANNING_FLAGS } from '../../operations/settle/planning-flags.js';
 import { inputsOf } from '../../output/command-line.js';
 import { count } from '../../output/words.js';
 import { hasOption } from '../../policy/common/command-call.js';
@@ -17,20 +16,8 @@ import { flagOption, textOption } from '../options/kinds.js';
 import { OVERRUN_OPTIONS } from '../options/overrun.js';
 import { completeResult, reportProblemsAndRefusals } from '../print-result.js';
 import { startRun } from '../quarantine/start-run.js';
-import { warnOfEmptyLogDirs } from '../warnings.js';
+import { resolverOf } from '../resolver.js';
 import { errorsByCause, shortenedErrors } from '../../output/error-list.js';
-
-/** Planning options, which conflict with a saved batch (`--plan`). */
-const PLANNING = [
-  '--inventory',
-  '--segment',
-  '--after',
-  '--no-wrap',
-  '--replication-factor',
-  '--partial',
-  '--failed',
-  '--all',
-];
 
 const OPTIONS = {
   ...OVERRUN_OPTIONS,
@@ -83,12 +70,13 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     throw new InvalidInputError(
       'missing target: give the volumes to settle, as in "malachi settle /var/lib/malachi"',
     );
-  const [planning] = inputsOf(context.call, PLANNING);
+  const [planning] = inputsOf(context.call, Object.values(PLANNING_FLAGS));
   if (planning && options.plan !== null) {
     throw new InvalidInputError(
       `${planning.flag}: cannot be combined with --plan, which already defines the batch`,
     );
   }
+  const { settleBatch } = await import('../../operations/hosts/overruns.js');
   const { renderSettling } = await import('../../output/pages/settle.js');
   const currentRun = startRun(context, options.cluster, {
     nodes: options.nodes,
@@ -96,7 +84,6 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     metadata: [...options.metadata, ...(options.plan === null ? [] : [options.plan])],
   });
   const planLimit = hasOption(context.call, '--batch-size') ? options.batchSize : undefined;
-  if (options.all && planLimit !== undefined) context.output.note('--all overrides --batch-size.');
   const request = {
     plan: options.plan,
     all: options.all,
@@ -110,7 +97,12 @@ async function runSettle(context: Context, options: Options): Promise<void> {
   const end = await confirmAndRun(context, options, {
     currentRun,
     run: async (apply, preview) => {
-      const result = await settleAnywhere(context, options, { ...request, apply, preview });
+      const result = await settleBatch(
+        resolverOf(context, options),
+        options.cluster,
+        { ...request, apply, preview },
+        listenerFor(context, options),
+      );
       const peers = await missingTargets(context, options.cluster, result);
       return completeResult(result, (_, view) => renderSettling(result, { ...view, peers }));
     },
@@ -124,25 +116,4 @@ async function runSettle(context: Context, options: Options): Promise<void> {
   const problems = end.results.flatMap(({ error }) => error ?? []);
   const listed = options.json ? problems : shortenedErrors(errorsByCause(end.results));
   await reportProblemsAndRefusals(context, options, problems, listed);
-}
-
-async function settleAnywhere(context: Context, options: Options, request: SettleRequest) {
-  const { hosts, failedHosts } = options.cluster;
-  const listener = {
-    ...listenerFor(context, options),
-    note: (text: string) => context.output.note(text),
-  };
-  if (!isRemote(options.cluster)) {
-    const { settle } = await import('../../operations/settle/settle.js');
-    const result = await settle(context.disk, request, listener);
-    warnOfEmptyLogDirs(context, options.cluster);
-    return result;
-  }
-  const { settleHosts } = await import('../../operations/hosts/settle-hosts.js');
-  const { controllerOf } = await import('../remote/controller.js');
-  const inputs = { ...options, hosts, failedHosts };
-  const remoteQuarantine =
-    options.quarantine && (options.cluster.remoteQuarantine ?? options.quarantine);
-  const controller = controllerOf(context, options);
-  return settleHosts(controller, { ...request, inputs, remoteQuarantine }, listener);
 }

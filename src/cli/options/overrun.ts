@@ -1,4 +1,5 @@
 import { parseCopyKey } from '../../control-plane/copy-key.js';
+import { DEFAULT_BATCH_SIZE } from '../../policy/common/plan-defaults.js';
 import { IGNORE_FORMAT } from './common.js';
 import {
   defaultOption,
@@ -13,7 +14,12 @@ import { integerParser } from './parsers.js';
 
 const BATCH_OPTIONS = optionGroup(GROUPS.batch, {
   segments: listOption('--segment <name>', 'only this segment', String),
-  batchSize: defaultOption('--batch-size <n>', 'maximum copies per batch', integerParser(1), '64'),
+  batchSize: defaultOption(
+    '--batch-size <n>',
+    'maximum copies per batch',
+    integerParser(1),
+    `${DEFAULT_BATCH_SIZE}`,
+  ),
   after: parsedOption(
     '--after <segment/node>',
     'start after this copy, and wrap around to the start of the list unless --no-wrap is given. Pass next_after of the previous batch, until is_last is true',

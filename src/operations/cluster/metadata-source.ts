@@ -13,16 +13,8 @@ import { InvalidInputError, isExpected } from '../../errors.js';
 import type { NewerSource } from '../../policy/metadata/compare-age.js';
 import type { Controller } from '../../remote/transport/host.js';
 import type { Cluster } from './cluster.js';
+import type { MetadataSearch } from './metadata-search.js';
 import type { RaftReplays } from '../../engine/raft/raft-replays.js';
-
-export interface MetadataSearch {
-  /** The Raft directories that the operator has named. */
-  readonly raDirs: readonly string[];
-  /** Whether to use the Raft state on the volumes if `raDirs` is empty. */
-  readonly usesVolumes: boolean;
-  /** The command's result lists the faults of the Raft state, so they need no note. */
-  readonly listsFaults: boolean;
-}
 
 type Services = Pick<Controller, 'disk' | 'note'> & { readonly replays: RaftReplays };
 type Source = Pick<Cluster, 'metadata' | 'metadataSource' | 'isMetadataStale'>;

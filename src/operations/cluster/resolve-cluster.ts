@@ -3,8 +3,9 @@
  * directory of volumes, or one of these on another host.
  */
 import { sentenceList } from '../../basics/counting.js';
+import { parseOverrunPlan } from '../../control-plane/overrun-plan-document.js';
 import { describeTarget, knownNodes } from '../../engine/cluster/describe-target.js';
-import { readMetadata } from '../../engine/cluster/metadata.js';
+import { readMetadata, readText } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { foreignVolumeWarnings } from '../../engine/cluster/volumes.js';
 import {
@@ -16,7 +17,8 @@ import {
 import type { Controller } from '../../remote/transport/host.js';
 import { isRemote, localNodes, type Cluster } from './cluster.js';
 import type { RemoteVolume } from './locate-targets.js';
-import { chooseMetadata, type MetadataSearch } from './metadata-source.js';
+import type { MetadataSearch } from './metadata-search.js';
+import { chooseMetadata } from './metadata-source.js';
 import { remoteTargetOf } from './remote-target.js';
 import { swapMark } from '../../engine/raft/sibling-directories.js';
 import type { NodeRename, PlanContents } from '../../policy/plan/plan.js';
@@ -39,8 +41,8 @@ export interface ClusterSpec {
   readonly search: MetadataSearch | null;
   /** The plan to apply or undo. Its nodes take the place of those in the metadata. */
   readonly plan?: PlanContents | undefined;
-  /** The nodes of a saved batch. They take the place of those in the metadata, if there is none. */
-  readonly batchNodes?: readonly string[] | undefined;
+  /** The path of a saved batch. Its nodes take the place of those in the metadata, if there is none. */
+  readonly batch?: string | undefined;
   /** The renames of the plan to create. */
   readonly renames?: readonly NodeRename[] | undefined;
   /** Raft state will be written for the nodes, so a volume that nothing names still gets a full node name. */
@@ -89,7 +91,7 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
     const listed =
       metadata.length > 0
         ? [...readMetadata(disk, metadata, replays).nodes]
-        : (spec.batchNodes ?? []);
+        : batchNodes(disk, spec);
     if (metadataSource === 'volumes' || volumes.every(({ owner }) => owner !== null)) return listed;
     // A metadata file omits the members that have no replica.
     const owned = local.filter(({ owner }) => owner !== null);
@@ -122,6 +124,12 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
     isMetadataStale: source.isMetadataStale === true,
     replays,
   };
+}
+
+function batchNodes(disk: Disk, { batch }: ClusterSpec): readonly string[] {
+  return batch === undefined
+    ? []
+    : parseOverrunPlan({ name: batch, text: readText(disk, batch) }).nodes;
 }
 
 /**

@@ -12,3 +12,6 @@ export const REPLACED_PLAN = 'EREPLACED';
 export function appliedFileOf(planPath: string): string {
   return `${planPath}.applied`;
 }
+
+/** The number of copies in a batch of `plan-overrun` or `settle`. */
+export const DEFAULT_BATCH_SIZE = 64;

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { warnOfUncheckedProcesses } from '../../src/cli/change-warnings.js';
-import type { Context } from '../../src/cli/context.js';
+import { nodeDisk } from '../../src/disk/node-disk.js';
+import { sessionWarnings } from '../../src/output/write-warnings.js';
 
 /** Returns the notes printed for this number of inaccessible processes. */
 function notes(processes: number): string[] {
   const lines: string[] = [];
-  const output = { note: (line: string) => void lines.push(line) };
+  const { unseen } = sessionWarnings({ disk: nodeDisk, note: (line) => void lines.push(line) });
   const names = Array.from({ length: processes }, (_, n) => ({ pid: n + 2, name: 'beam.smp' }));
-  warnOfUncheckedProcesses({ output } as unknown as Context, [...names, { pid: 1, name: 'init' }]);
+  unseen([...names, { pid: 1, name: 'init' }]);
   return lines;
 }
 

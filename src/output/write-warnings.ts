@@ -1,0 +1,65 @@
+/* The warnings about the surroundings of a write, for the commands and the library. */
+import type { Disk } from '../disk/disk.js';
+import { mayBeNode, type FileHolder, type NamedProcess } from '../disk/file-holders.js';
+import { sharedVolumeWarner } from '../engine/commit/shared-volume.js';
+import type { SessionListener } from '../engine/commit/write-session.js';
+import { volatileQuarantine } from '../engine/quarantine/quarantine-durability.js';
+import { shortList } from './words.js';
+
+interface Services {
+  readonly disk: Disk;
+  readonly note: (text: string) => void;
+}
+
+/** Turns the events of a write session into warnings. */
+export function sessionWarnings(
+  services: Services,
+): Required<Pick<SessionListener, 'onLocked' | 'unseen' | 'reading'>> {
+  return {
+    onLocked: sharedVolumeWarner(services.disk, services.note),
+    unseen: (processes) => warnOfUncheckedProcesses(services, processes),
+    reading: (processes) => warnOfReaders(services, processes),
+  };
+}
+
+/** Maximum number of unchecked processes to list by name. */
+const MAX_LISTED_PROCESSES = 3;
+
+/** Warns about processes whose open files could not be checked. */
+function warnOfUncheckedProcesses({ note }: Services, unseen: readonly NamedProcess[]): void {
+  // An operator cannot act on a report about any other program.
+  const processes = unseen.filter(mayBeNode);
+  if (processes.length === 0) return;
+  const names = processes.map(({ pid, name }) => `${pid} (${name})`);
+  const list = shortList(names, MAX_LISTED_PROCESSES);
+  const noun = processes.length === 1 ? 'Process' : 'Processes';
+  note(
+    `${noun} ${list} could not be checked for open files. This matters only if a node is running.`,
+  );
+}
+
+/** Warns about processes that are reading files about to change. Readers do not block changes. */
+function warnOfReaders({ note }: Services, processes: readonly FileHolder[]): void {
+  for (const { pid, name, path } of processes) {
+    note(`Process ${pid} (${name}) is reading ${path} and may see files change.`);
+  }
+}
+
+const VOLATILE_STORAGE = {
+  memory: 'is in memory (tmpfs) and will be lost when the host or container stops',
+  container: "is in a container's writable layer and will be lost with the container",
+};
+
+/** Warns if the quarantine is less durable than the logs that it backs up. */
+export function warnOfVolatileQuarantine(
+  { disk, note }: Services,
+  quarantine: string,
+  logPaths: readonly string[],
+): void {
+  const kind = volatileQuarantine(disk, quarantine, logPaths);
+  if (kind === null) return;
+  note(
+    `Warning: the quarantine ${quarantine} ${VOLATILE_STORAGE[kind]}. ` +
+      'Use --quarantine DIR on persistent storage, or copy the quarantine there after this run.',
+  );
+}
