@@ -1,6 +1,6 @@
 /**
- * Public library API: cluster diagnosis, comparison and repair, the segment store, the server's
- * recovery rules, and `seal_at` planning.
+ * Public library API: planning and settling overruns, cluster diagnosis, comparison and repair, the
+ * segment store, and the server's recovery rules.
  */
 export { InvalidInputError, MalachiError, RefusedError, StorageError } from './errors.js';
 export type { DirectoryEntry, FileKind, OpenMode } from './disk/disk.js';
@@ -72,6 +72,14 @@ export { readAnswer } from './engine/runtime/stream.js';
 export type { CopyToSeal } from './operations/settle/plan-copy.js';
 export type { SealOptions } from './operations/settle/seal-at.js';
 export type { SealResult } from './operations/settle/seal-result.js';
+
+export type {
+  OverrunOptions,
+  PlanOverrunOptions,
+  SettleOptions,
+} from './library/overrun-options.js';
+export type { OverrunBatch, Settlement } from './library/overruns.js';
+export { planOverrun, settle } from './library/overruns.js';
 
 export type { ClusterOptions, ReadingOptions, TargetOptions } from './library/cluster-options.js';
 export type { Problem } from './engine/runtime/problem.js';

@@ -11,7 +11,7 @@ const manual = readFileSync(join(fixtures, '../docs/library.md'), 'utf8');
 const examples = [...manual.matchAll(/```ts\n(.*?)```/gs)].map(([, code = '']) => code);
 
 test("the manual's examples compile against the package and print the documented output", () => {
-  expect(examples).toHaveLength(6);
+  expect(examples).toHaveLength(7);
   const { problems, emitted } = compile(
     Object.fromEntries(examples.map((code, at) => [`${at}.ts`, code])),
   );

@@ -1,10 +1,11 @@
 import { isNodeName } from '../control-plane/copy-key.js';
 import { nodeDisk } from '../disk/node-disk.js';
-import { InvalidInputError } from '../errors.js';
+import { InvalidInputError, RefusedError } from '../errors.js';
 import { autoRunner } from '../engine/runtime/auto-runner.js';
 import type { NodeRoot } from '../engine/cluster/nodes.js';
 import type { JobRunner } from '../engine/runtime/jobs.js';
 import type { Progress } from '../engine/runtime/progress.js';
+import { DEFAULT_QUARANTINE } from '../policy/common/plan-defaults.js';
 
 /** One path or name, or several. */
 export type OneOrMore = string | readonly string[];
@@ -92,6 +93,34 @@ export function parseClusterOptions(
 
 export function runnerOf({ jobs = 1, progress }: ClusterOptions): JobRunner {
   return autoRunner(nodeDisk, requireInteger('jobs', jobs, 1), progress);
+}
+
+/**
+ * Returns `null` if backups are disabled.
+ *
+ * @throws RefusedError if the call would then discard data without `yes`.
+ */
+export function quarantineOf(options: {
+  readonly quarantine?: string | false;
+  readonly apply?: boolean;
+  readonly yes?: boolean;
+}): string | null {
+  const { quarantine = DEFAULT_QUARANTINE, apply, yes } = options;
+  if (quarantine !== false) return textOf('quarantine', quarantine);
+  if (apply !== true || yes === true) return null;
+  throw new RefusedError(
+    'EWANTSYES',
+    'refused: without a quarantine, removed data is lost permanently; set yes: true to confirm',
+  );
+}
+
+/** Passes each text to `onNote` once, as a command prints it once. */
+export function distinctNotes({ onNote }: TargetOptions): (text: string) => void {
+  const reported = new Set<string>();
+  return (text) => {
+    if (!reported.has(text)) onNote?.(text);
+    reported.add(text);
+  };
 }
 
 export function listOf(option: string, value: OneOrMore = []): string[] {

@@ -12,6 +12,7 @@ import { AgentPool } from '../remote/transport/agent-pool.js';
 import type { Controller } from '../remote/transport/host.js';
 import {
   atExit,
+  distinctNotes,
   listOf,
   nodeRoots,
   requireInteger,
@@ -26,7 +27,12 @@ import {
   namedCluster,
   type Cluster,
 } from '../operations/cluster/cluster.js';
-import { resolveCluster, type ClusterSpec } from '../operations/cluster/resolve-cluster.js';
+import {
+  resolveCluster,
+  type ClusterSpec,
+  type Resolver,
+} from '../operations/cluster/resolve-cluster.js';
+import type { MetadataSearch } from '../operations/cluster/metadata-search.js';
 import { optionsOf, type GivenOption } from '../policy/common/command-call.js';
 import { remoteTargetOf } from '../operations/cluster/remote-target.js';
 import { InvalidInputError } from '../errors.js';
@@ -48,21 +54,53 @@ export async function resolveOptions(
   options: Options,
   spec: Pick<ClusterSpec, 'search' | 'plan' | 'renames' | 'without' | 'invents'>,
 ): Promise<Cluster & Pick<ClusterRequest, 'inputs'>> {
-  const { hosts = {}, nodes = {} } = options;
-  const metadata = listOf('metadata', options.metadata);
-  const explicit = namedCluster({
-    nodes: withRaftDirectories(controller.disk, nodeRoots(nodes), metadata),
-    hosts: readHosts(new JsonNode(hosts, 'hosts', null, ''), Object.keys(nodes)),
-    metadata,
-  });
+  const explicit = explicitCluster(options);
   const targets = listOf('targets', options.targets);
   if (targets.length === 0 && !isRemote(explicit)) return explicit;
-  const resolver = { ...controller, controller: () => Promise.resolve(controller) };
   const cluster =
     targets.length > 0
-      ? await resolveCluster(resolver, { ...spec, given: explicit, targets })
+      ? await resolveCluster(resolverOf(controller), { ...spec, given: explicit, targets })
       : explicit;
   return { ...cluster, inputs: inputsOf(options, explicit, cluster) };
+}
+
+export type ResolvedCluster = Cluster & { readonly inputs: readonly GivenOption[] };
+
+/**
+ * Runs one library call on the cluster that a command would resolve. Unlike `resolveOptions`, this also takes the
+ * metadata from the Raft state beside the log directories in `nodes`.
+ *
+ * @throws the errors of `resolveOptions`.
+ */
+export function withCluster<T>(
+  options: Options,
+  spec: Pick<ClusterSpec, 'batch'> & { readonly search: MetadataSearch },
+  work: (services: Resolver, cluster: ResolvedCluster) => Promise<T>,
+): Promise<T> {
+  return withController({ ...options, onNote: distinctNotes(options) }, async (controller) => {
+    const services = resolverOf(controller);
+    const given = explicitCluster(options);
+    const targets = listOf('targets', options.targets);
+    const cluster = await resolveCluster(services, { ...spec, given, targets });
+    const raDirs = [...spec.search.raDirs, ...given.metadata];
+    const nodes = withRaftDirectories(nodeDisk, cluster.nodes, raDirs);
+    return work(services, { ...cluster, nodes, inputs: inputsOf(options, given, cluster) });
+  });
+}
+
+function explicitCluster(options: Options): Cluster {
+  const { hosts = {}, nodes = {} } = options;
+  const metadata = listOf('metadata', options.metadata);
+  const roots = nodeRoots(nodes);
+  return namedCluster({
+    hosts: readHosts(new JsonNode(hosts, 'hosts', null, ''), Object.keys(nodes)),
+    nodes: withRaftDirectories(nodeDisk, roots, metadata),
+    metadata,
+  });
+}
+
+function resolverOf(controller: Controller): Resolver {
+  return { ...controller, controller: () => Promise.resolve(controller) };
 }
 
 /**

@@ -2,7 +2,7 @@ import type { NamedProcess } from '../disk/file-holders.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import { CurrentRun } from '../engine/quarantine/current-run.js';
 import { libraryRunRecord } from '../engine/quarantine/run-record.js';
-import { InvalidInputError, RefusedError } from '../errors.js';
+import { InvalidInputError } from '../errors.js';
 import {
   countCopies,
   exitCodesOf,
@@ -13,6 +13,8 @@ import type { RepairRequest } from '../operations/repair/repair-request.js';
 import { legalHoldText } from '../policy/metadata/staleness.js';
 import {
   atExit,
+  distinctNotes,
+  quarantineOf,
   parseClusterOptions,
   requireKnownOptions,
   listOf,
@@ -91,8 +93,7 @@ export async function repair(options: Options): Promise<Repair> {
   const request = { ...explicit, nodes, metadata, isMetadataImplicit };
   const operation = await import('../operations/repair/repair.js');
   const unseenProcesses: NamedProcess[] = [];
-  const { onNote: note = () => undefined } = options;
-  const heldTopics = new Set<string>();
+  const note = distinctNotes(options);
   const restoreOptions = request.ignoreFormat ? [{ flag: '--ignore-format' }] : [];
   const run = new CurrentRun(libraryRunRecord('repair', request), restoreOptions);
   const result = await operation.repair(
@@ -100,10 +101,7 @@ export async function repair(options: Options): Promise<Repair> {
     { ...request, run },
     {
       note,
-      legalHold: (topic) => {
-        if (!heldTopics.has(topic)) note(`Warning: ${legalHoldText(topic)}.`);
-        heldTopics.add(topic);
-      },
+      legalHold: (topic) => note(`Warning: ${legalHoldText(topic)}.`),
       onInterrupt: atExit,
       unseen: (processes) => unseenProcesses.push(...processes),
       progress: options.progress,
@@ -123,7 +121,7 @@ const KNOWN_OPTIONS: readonly string[] = [
 
 function requestOf(options: Options): RepairRequest {
   requireKnownOptions(options, KNOWN_OPTIONS);
-  const { out, prefer, maxMend, quarantine = './malachi-quarantine' } = options;
+  const { out, prefer, maxMend } = options;
   const {
     nodes,
     metadata,
@@ -137,12 +135,7 @@ function requestOf(options: Options): RepairRequest {
       'out: cannot be combined with apply, because out leaves the original copies unchanged',
     );
   }
-  if (apply && quarantine === false && !yes) {
-    throw new RefusedError(
-      'EWANTSYES',
-      'refused: without a quarantine, removed data is lost permanently; set yes: true to confirm',
-    );
-  }
+  const quarantine = quarantineOf(options);
   return {
     nodes,
     metadata,
@@ -162,7 +155,7 @@ function requestOf(options: Options): RepairRequest {
     },
     shard: options.shard === undefined ? null : BigInt(requireInteger('shard', options.shard, 0)),
     maxMend: maxMend === undefined ? null : requireInteger('maxMend', maxMend, 0),
-    quarantine: quarantine === false ? null : textOf('quarantine', quarantine),
+    quarantine,
     out: out === undefined ? null : textOf('out', out),
   };
 }

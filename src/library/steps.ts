@@ -55,6 +55,9 @@ const replays = new RaftReplays();
  * Like the server's `seal_at`: truncates one copy to its sealed length and fences it, or returns
  * the reason why it cannot. Locks the log directory while it writes. Paths may be relative, and
  * `logRoot` may be a symbolic link.
+ *
+ * DATA LOSS: this sees neither the other replicas nor the time of the seal, so an old seal can truncate live
+ * records under a reused segment name. Prefer `settle`, which checks both.
  */
 export function sealAtSteps(
   disk: OwnDisk,

@@ -14,7 +14,7 @@ const COMMANDS_WITHOUT_ROW = {
 const EXPORTS_WITHOUT_ROW = {
   'write as a node does': 'Log SegmentStore',
   'is the file system itself': 'nodeDisk',
-  'only read': `compare compareStream diagnose FileSource inspect inspectStream readPlan
+  'only read': `compare compareStream diagnose FileSource inspect inspectStream planOverrun readPlan
     readRaftMetadata SegmentReader withFile`,
   'open no file': `actionFor beyondSteps classifyTail createKernel decodePayload decodeSidecar
     encodeFrame fileStem findFrames IntegrityProbe integrityVerdict InvalidInputError MalachiError

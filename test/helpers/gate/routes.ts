@@ -88,7 +88,7 @@ function resumed(line: string, marker: string, earlier?: string): Pick<Route, 'p
   return { prepare, write: run(line) };
 }
 
-/** The library takes Raft directories as `metadata`, and has no other way to name local ones. */
+/** These functions take Raft directories as `metadata`, and have no other way to name local ones. */
 const local = (site: Site) => ({
   nodes: site.nodes,
   metadata: site.hasRaftElsewhere ? site.raDirs : 'metadata.json',
@@ -163,6 +163,18 @@ function libraryRoutes(where: 'local' | 'remote'): Record<string, Route> {
     site.call(name, 'plan.json', { ...inputs(site), apply: true });
   const damage = 'overrun';
   return {
+    [`settle, library, ${where}`]: {
+      damage,
+      write: (site) => {
+        const raDirs = where === 'local' && site.hasRaftElsewhere ? site.raDirs : [];
+        return site.call('settle', {
+          ...inputs(site),
+          metadata: 'metadata.json',
+          raDirs,
+          apply: true,
+        });
+      },
+    },
     [`createPlan, ${where}`]: { damage, write: create, writesPlan: true, exempt: PLANNING },
     [`applyPlan, ${where}`]: { damage, prepare: create, write: write('applyPlan') },
     [`restorePlan, ${where}`]: {

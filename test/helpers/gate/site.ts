@@ -21,7 +21,9 @@ export const METADATA = '--metadata metadata.json';
 
 type Library = typeof library;
 type Arguments = {
-  [Name in 'repair' | 'createPlan' | 'applyPlan' | 'restorePlan']: Parameters<Library[Name]>;
+  [
+    Name in 'planOverrun' | 'settle' | 'repair' | 'createPlan' | 'applyPlan' | 'restorePlan'
+  ]: Parameters<Library[Name]>;
 } & { sealAtSteps: [library.CopyToSeal, library.SealOptions] };
 
 let standby: Standby | null = null;

@@ -1,0 +1,105 @@
+import { CurrentRun } from '../engine/quarantine/current-run.js';
+import { libraryRunRecord } from '../engine/quarantine/run-record.js';
+import type { ExitCode } from '../errors.js';
+import { isRemote, type Cluster } from '../operations/cluster/cluster.js';
+import type { BatchResult } from '../operations/hosts/overruns.js';
+import { settleExitCodes } from '../operations/settle/settle-exit.js';
+import type { SettleResult } from '../operations/settle/settle.js';
+import { sessionWarnings, warnOfVolatileQuarantine } from '../output/write-warnings.js';
+import type { GivenOption } from '../policy/common/command-call.js';
+import { legalHoldText } from '../policy/metadata/staleness.js';
+import { atExit } from './cluster-options.js';
+import type { ResolvedCluster } from './hosts.js';
+import {
+  parsePlanOverrunOptions,
+  parseSettleOptions,
+  type PlanOverrunOptions,
+  type SettleOptions,
+} from './overrun-options.js';
+
+export interface OverrunBatch extends BatchResult {
+  /** True if nothing needs attention, so that the command would exit with 0. */
+  readonly isDone: boolean;
+}
+
+export interface Settlement extends SettleResult {
+  /** True if no work remains in this batch or any other, so that the command would exit with 0. */
+  readonly isDone: boolean;
+}
+
+/**
+ * Compares each copy with its sealed size and plans one batch of overruns, like `malachi plan-overrun`.
+ * Changes nothing.
+ *
+ * @throws InvalidInputError for invalid options or input files. Unreadable copies, failed hosts and doubts
+ *   about the metadata are reported in the result's `errors`.
+ */
+export async function planOverrun(options: PlanOverrunOptions): Promise<OverrunBatch> {
+  const { inputs, spec, down } = parsePlanOverrunOptions(options);
+  const { withCluster } = await import('./hosts.js');
+  const { planBatch } = await import('../operations/hosts/overruns.js');
+  return withCluster(options, spec, async (services, cluster) => {
+    const request = { ...inputs, ...cluster, down };
+    const { result, exitCodes } = await planBatch(services, cluster, request, options.progress);
+    return { ...result, isDone: isDone(cluster, exitCodes) };
+  });
+}
+
+/**
+ * Backs up, truncates and fences one batch of overrun copies, with every check of `malachi settle`.
+ * Without `apply`, this is a dry run. A copy that is in use, or whose seal the volumes contradict, has the
+ * outcome `refused`.
+ *
+ * @throws InvalidInputError for invalid options or input files.
+ * @throws RefusedError if a safety check rejects the entire run.
+ */
+export async function settle(options: SettleOptions): Promise<Settlement> {
+  const { inputs, spec, request, runner } = parseSettleOptions(options);
+  const { apply, quarantine, plan } = request;
+  const { withCluster } = await import('./hosts.js');
+  const { settleBatch } = await import('../operations/hosts/overruns.js');
+  return withCluster(options, spec, async (services, cluster) => {
+    const { nodes, metadata } = cluster;
+    const record = libraryRunRecord('settle', {
+      nodes,
+      paths: inputs.inventories,
+      metadata: [...metadata, ...(plan === null ? [] : [plan])],
+    });
+    const run = new CurrentRun(record, undoOptions(cluster, options));
+    const roots = nodes.map(({ root }) => root);
+    // Hosts check their own quarantines.
+    if (apply && quarantine !== null && !isRemote(cluster))
+      warnOfVolatileQuarantine(services, quarantine, roots);
+    const result = await settleBatch(
+      services,
+      cluster,
+      { ...request, run, inputs: { ...inputs, ...cluster } },
+      {
+        ...sessionWarnings(services),
+        legalHold: (topic) => services.note(`Warning: ${legalHoldText(topic)}.`),
+        onInterrupt: atExit,
+        progress: options.progress,
+        runner,
+      },
+    );
+    return { ...result, isDone: isDone(cluster, settleExitCodes(result)) };
+  });
+}
+
+function isDone({ hasOnlyUnusedCopies }: Cluster, exitCodes: readonly ExitCode[]): boolean {
+  return !hasOnlyUnusedCopies && exitCodes.every((code) => code === 0);
+}
+
+/** `restore` finds the backups of a remote cluster through its nodes. */
+function undoOptions(
+  cluster: ResolvedCluster,
+  { quarantine, ignoreFormat }: SettleOptions,
+): GivenOption[] {
+  const format = ignoreFormat ? [{ flag: '--ignore-format' }] : [];
+  if (!isRemote(cluster)) return format;
+  return [
+    ...cluster.inputs.filter(({ flag }) => flag === '--node'),
+    ...(quarantine ? [{ flag: '--quarantine', value: quarantine }] : []),
+    ...format,
+  ];
+}
