@@ -8,11 +8,7 @@ import { legalHoldText } from '../policy/metadata/staleness.js';
 
 /** Returns a function that warns once for each topic, even with --quiet. */
 export function legalHoldWarner({ output }: Context): (topic: string) => void {
-  const warned = new Set<string>();
-  return (topic) => {
-    if (!warned.has(topic)) output.error(`warning: ${legalHoldText(topic)}`);
-    warned.add(topic);
-  };
+  return (topic) => output.warn(legalHoldText(topic));
 }
 
 /** Returns an `onLocked` listener that warns of log directories on a shared file system. */

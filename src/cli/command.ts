@@ -17,6 +17,7 @@ import type { PlanContents } from '../policy/plan/plan.js';
 export type CommandOptions<Table> = ValuesOf<Table> & {
   readonly cluster: Cluster;
   readonly replays: Cluster['replays'];
+  readonly warn: (text: string) => void;
 };
 
 /** Defines a command. Its parser, help, completions and man page are generated from this. */
@@ -111,7 +112,12 @@ export class MalachiCommand extends Command implements ClusterCommand {
     this.addHelpText('after', () => guideText(spec, this.createHelp()));
     this.action(async (operand: unknown) => {
       const { cluster, values } = await resolveInputs(context, this);
-      const options = { ...readOptions(spec.options, values), cluster, replays: cluster.replays };
+      const options = {
+        ...readOptions(spec.options, values),
+        cluster,
+        replays: cluster.replays,
+        warn: context.output.warn,
+      };
       await spec.run(context, options, operand, program);
     });
   }

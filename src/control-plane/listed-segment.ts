@@ -32,6 +32,11 @@ export interface SealedSegment extends SegmentFacts {
   readonly byteSize: bigint;
   /** Milliseconds since the Unix epoch, if known. */
   readonly sealedAt?: bigint | null;
+  /**
+   * In place of `sealedAt`, the latest instant that a date without a zone can mean. Only the check for a reused name
+   * may use it. Elsewhere a late time is unsafe: it would make a new segment look expired, and an expired one lost.
+   */
+  readonly sealedBefore?: bigint;
 }
 
 export interface ActiveSegment extends SegmentFacts {

@@ -41,6 +41,8 @@ export interface Snapshot {
   readonly deleted?: ReadonlyMap<string, readonly DeletedSegment[]>;
   /** Set only for Raft state: the time of its last change, in epoch milliseconds; `null` if unknown. */
   readonly changedAt?: bigint | null;
+  /** One message for each source that has an unreadable `sealed_at`. Absent if there is none. */
+  readonly warnings?: readonly string[];
   /** @deprecated Never set. */
   readonly contradicted?: ReadonlySet<string>;
 }
@@ -66,6 +68,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
   const positions: PlacedPosition[] = [];
   const retiredRanges = new Set<string>();
   const emptyRanges: RangeId[] = [];
+  const warnings: string[] = [];
   let isExcerpt = false;
   let isIncomplete = false;
   let isFromMinority = false;
@@ -74,6 +77,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
       topicsOf(name, typeof text === 'string' ? Buffer.from(text) : text),
       replicaSets,
     );
+    if (parsed.warning !== undefined) warnings.push(parsed.warning);
     isIncomplete ||= parsed.isIncomplete === true;
     isFromMinority ||= parsed.isFromMinority === true;
     isExcerpt ||= parsed.nodes.length > 0;
@@ -101,6 +105,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
     byName,
     foreign: [...foreign.values()],
     nodes,
+    ...(warnings.length > 0 && { warnings }),
     ...(isIncomplete && { isCurrent: false }),
     ...(isFromMinority && { isFromMinority }),
     ...(isExcerpt && { isExcerpt }),

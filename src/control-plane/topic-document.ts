@@ -38,7 +38,12 @@ function segmentDocument(entry: ListedSegment): object {
     replicaSet,
     uncertain,
   } = entry;
-  const { length = null, byteSize = null, sealedAt = null } = entry.state === 'sealed' ? entry : {};
+  const {
+    length = null,
+    byteSize = null,
+    sealedAt = null,
+    sealedBefore,
+  } = entry.state === 'sealed' ? entry : {};
   return {
     seq,
     state,
@@ -47,6 +52,7 @@ function segmentDocument(entry: ListedSegment): object {
     byteSize,
     ...(openedAt !== null && { openedAt }),
     ...(sealedAt !== null && { sealedAt }),
+    ...(sealedBefore !== undefined && { sealedBefore }),
     primary,
     replicaSet,
     ...(uncertain && { uncertain }),

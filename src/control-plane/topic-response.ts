@@ -10,7 +10,7 @@ import type {
   RaftFacts,
   RangeId,
 } from './listed-segment.js';
-import { epochMsOfDate } from '../basics/timestamp.js';
+import { exactTimeOf, sealTimeOf, unreadableTimeText, type SealTime } from './seal-time.js';
 
 /** A segment and its location in the source document, for error messages. */
 export interface PlacedSegment {
@@ -29,6 +29,8 @@ export interface ParsedTopics {
   /** The Raft state that the topics were saved from may have omitted segments. */
   isIncomplete?: true;
   isFromMinority?: true;
+  /** Set if a `sealed_at` is unreadable. */
+  warning?: string;
 }
 
 /** Interned replica sets, keyed by their node names. Many segments share a few sets. */
@@ -141,7 +143,9 @@ function readSegment(node: JsonNode, context: SegmentContext): void {
     answers.foreign.push({ label: name, replicaSet });
     return;
   }
-  const openedAt = readTime(node, 'opened_at');
+  if (seal.state === 'sealed' && seal.time.kind === 'unreadable')
+    answers.warning ??= unreadableTimeText(node.field('sealed_at'));
+  const openedAt = exactTimeOf(node.field('opened_at').value);
   const facts = {
     topic,
     range: rangeSeq,
@@ -176,8 +180,8 @@ function entryOf(facts: Omit<ActiveSegment, 'state'>, seal: Seal): ListedSegment
   if (state === 'active') {
     return { topic, range, segment, name, startOffset, primary, replicaSet, openedAt, state };
   }
-  const { length, byteSize, sealedAt } = seal;
-  return {
+  const { length, byteSize, time } = seal;
+  const entry = {
     topic,
     range,
     segment,
@@ -189,15 +193,9 @@ function entryOf(facts: Omit<ActiveSegment, 'state'>, seal: Seal): ListedSegment
     state,
     length,
     byteSize,
-    sealedAt,
+    sealedAt: time.kind === 'exact' ? time.epochMs : null,
   };
-}
-
-/** Accepts milliseconds, or a date as the console shows it. Times are only hints, so any other value counts as unknown. */
-function readTime(node: JsonNode, key: string): bigint | null {
-  const { value } = node.field(key);
-  const text = String(value);
-  return /^\d{1,20}$/.test(text) ? BigInt(text) : epochMsOfDate(value);
+  return time.kind === 'latest' ? Object.assign(entry, { sealedBefore: time.epochMs }) : entry;
 }
 
 /** The number of a range or a segment; `null` for a foreign id. */
@@ -211,7 +209,7 @@ type Seal =
       readonly state: 'sealed';
       readonly length: bigint;
       readonly byteSize: bigint;
-      readonly sealedAt: bigint | null;
+      readonly time: SealTime;
     };
 
 function readSeal(node: JsonNode, startOffset: bigint): Seal {
@@ -233,7 +231,14 @@ function readSeal(node: JsonNode, startOffset: bigint): Seal {
   if (startOffset + length > MAX_U64) {
     throw lengthNode.error(`start_offset + length of at most ${MAX_U64}`);
   }
-  return { state: 'sealed', length, byteSize, sealedAt: readTime(node, 'sealed_at') };
+  return { state: 'sealed', length, byteSize, time: readSealTime(node) };
+}
+
+/** The excerpt that `compare` prints has `sealed_before` in place of a date without a zone. */
+function readSealTime(node: JsonNode): SealTime {
+  const time = sealTimeOf(node.field('sealed_at').value);
+  const epochMs = time.kind === 'absent' ? exactTimeOf(node.field('sealed_before').value) : null;
+  return epochMs === null ? time : { kind: 'latest', epochMs };
 }
 
 function readReplicaSet(node: JsonNode, ranges: readonly JsonNode[]): readonly string[] {

@@ -64,12 +64,11 @@ interface ReadRequest {
   readonly metadata: readonly string[];
   readonly segments?: readonly string[];
   readonly ignoreFormat: boolean;
+  readonly warn: (text: string) => void;
 }
 
 /** @throws InvalidInputError */
-export function parseClusterOptions(
-  options: ReadingOptions & Pick<HostOptions, 'targets'>,
-): ReadRequest {
+export function parseClusterOptions(options: ReadingOptions & TargetOptions): ReadRequest {
   const nodes = nodeRoots(options.nodes ?? {});
   const inventories = listOf('inventories', options.inventories);
   if (nodes.length + inventories.length + listOf('targets', options.targets).length === 0) {
@@ -88,6 +87,7 @@ export function parseClusterOptions(
     metadata: listOf('metadata', options.metadata),
     ...(segments.length > 0 && { segments }),
     ignoreFormat: options.ignoreFormat === true,
+    warn: warnerOf(options),
   };
 }
 
@@ -121,6 +121,12 @@ export function distinctNotes({ onNote }: TargetOptions): (text: string) => void
     if (!reported.has(text)) onNote?.(text);
     reported.add(text);
   };
+}
+
+/** Passes each warning to `onNote` once. */
+export function warnerOf(options: TargetOptions): (text: string) => void {
+  const note = distinctNotes(options);
+  return (text) => note(`Warning: ${text}.`);
 }
 
 export function listOf(option: string, value: OneOrMore = []): string[] {

@@ -29,7 +29,10 @@ export async function* compareStream(
   const { resolveLocalTargets } = await import('./hosts.js');
   const request = parseClusterOptions(options);
   const { nodes, metadata } = (await resolveLocalTargets(options)) ?? request;
-  const state = metadata.length > 0 ? readClusterState(nodeDisk, { metadata }, nodes) : NO_STATE;
+  const state =
+    metadata.length > 0
+      ? readClusterState(nodeDisk, { metadata, warn: request.warn }, nodes)
+      : NO_STATE;
   const listing = { ...request, progress: options.progress };
   return yield* operation.compareCluster(nodeDisk, nodes, state, listing, runnerOf(options));
 }

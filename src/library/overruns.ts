@@ -76,7 +76,7 @@ export async function settle(options: SettleOptions): Promise<Settlement> {
       { ...request, run, inputs: { ...inputs, ...cluster } },
       {
         ...sessionWarnings(services),
-        legalHold: (topic) => services.note(`Warning: ${legalHoldText(topic)}.`),
+        legalHold: (topic) => inputs.warn(legalHoldText(topic)),
         onInterrupt: atExit,
         progress: options.progress,
         runner,

@@ -12,6 +12,7 @@ import {
   requireInteger,
   requireKnownOptions,
   textOf,
+  warnerOf,
   type ClusterOptions,
   type HostOptions,
   type OneOrMore,
@@ -244,6 +245,7 @@ async function run(
       metadata: cluster.metadata,
       ...(cluster.inputs && { inputs: cluster.inputs }),
       replays: cluster.replays ?? new RaftReplays(),
+      warn: warnerOf(options),
       hasExplicitMetadata: options.metadata !== undefined,
       quarantine: { local: resolve(quarantine), remote: quarantine },
       confirmedVolumes: yes

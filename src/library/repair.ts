@@ -127,6 +127,7 @@ function requestOf(options: Options): RepairRequest {
     metadata,
     segments = [],
     ignoreFormat,
+    warn,
   } = parseClusterOptions({ ...options, inventories: [] });
   const apply = options.apply === true;
   const yes = options.yes === true;
@@ -141,6 +142,7 @@ function requestOf(options: Options): RepairRequest {
     metadata,
     segments,
     ignoreFormat,
+    warn,
     apply,
     yes,
     donors: listOf('donors', options.donors),

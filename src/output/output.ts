@@ -10,6 +10,7 @@ export class Output {
   readonly #stderr: NodeJS.WriteStream;
   #quiet = false;
   readonly #notes = new Set<string>();
+  readonly #warnings = new Set<string>();
   #failure: StorageError | null = null;
   #readerGone = false;
   #isEmpty = true;
@@ -72,6 +73,12 @@ export class Output {
     const message = this.fitMessage(`malachi: ${safeText(text)}`);
     this.aroundMessage(() => this.#stderr.write(`${message}\n`));
   }
+
+  /** Prints a warning once, even under `--quiet`. */
+  readonly warn = (text: string): void => {
+    if (!this.#warnings.has(text)) this.error(`warning: ${text}`);
+    this.#warnings.add(text);
+  };
 
   /** Wraps an escaped message if stderr is a terminal. */
   fitMessage(text: string): string {

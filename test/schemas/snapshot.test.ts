@@ -28,7 +28,12 @@ function expectValid(text: string): void {
   expect(validateDocument('snapshot', JSON.parse(text))).toEqual([]);
 }
 
-const sealed = sealedJson(0, { opened_at: 1, format: 'batch', uncertain: 'uncommitted' });
+const sealed = sealedJson(0, {
+  sealed_before: 1,
+  opened_at: 1,
+  format: 'batch',
+  uncertain: 'uncommitted',
+});
 const topic = {
   ...topicJson('events', [sealed, activeJson(1, { start_offset: 9 })], {
     state: 'active',

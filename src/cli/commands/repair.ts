@@ -140,6 +140,7 @@ async function repairWith(
     nodes: options.nodes,
     metadata: options.metadata,
     replays: options.replays,
+    warn: options.warn,
     segments: options.segments,
     trustMetadata: options.trustMetadata,
     donors: options.donors,

@@ -71,6 +71,7 @@ export async function runPlanCommand(
     inputs: inputsOf(context.call),
     call: context.call,
     replays: cluster.replays ?? new RaftReplays(),
+    warn: context.output.warn,
     legalHold: legalHoldWarner(context),
   };
   const controller = controllerOf(context, options);

@@ -33,6 +33,8 @@ export interface StateSources {
   readonly state?: ClusterState | undefined;
   /** The replays that this command has already made. */
   readonly replays?: RaftReplays | undefined;
+  /** Receives the warnings about the metadata files, again with each reading. */
+  readonly warn?: ((text: string) => void) | undefined;
 }
 
 export const NO_STATE: ClusterState = {
@@ -49,12 +51,13 @@ export const NO_STATE: ClusterState = {
  */
 export function readClusterState(
   disk: Disk,
-  { metadata, state, replays = new RaftReplays() }: StateSources,
+  { metadata, state, replays = new RaftReplays(), warn }: StateSources,
   nodes: readonly NodeRoot[],
 ): ClusterState {
   if (state) return state;
   const { snapshot = null, raft = null } =
     metadata.length > 0 ? readSupplied(disk, metadata, replays) : {};
+  for (const warning of snapshot?.warnings ?? []) warn?.(warning);
   const identify = (path: string): string => realPathOf(disk, path);
   const own = ownRaftOf(disk, nodes).map((directory) => ({ node: basename(directory), directory }));
   const candidates = raft?.nodes ?? [];

@@ -4,7 +4,7 @@ import { itemAt } from '../../basics/lists.js';
 import { shellWord } from '../../basics/safe-text.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
-import type { ClusterState } from '../../engine/cluster/cluster-state.js';
+import type { ClusterState, StateSources } from '../../engine/cluster/cluster-state.js';
 import type { RunRecord } from '../../engine/quarantine/run-record.js';
 import type { RaftReplays } from '../../engine/raft/raft-replays.js';
 import { findRaftDirectories, withRaftDirectories } from '../../engine/raft/raft-sources.js';
@@ -64,6 +64,7 @@ export interface PlanRunRequest extends Omit<ClusterHosts, 'ignoreFormat'> {
   /** Options that select the cluster, for the commands in the final diagnosis. */
   readonly inputs?: readonly GivenOption[];
   readonly replays?: RaftReplays | undefined;
+  readonly warn?: StateSources['warn'];
   /** Called before a topic under legal hold is changed. By default, the warning is a note. */
   readonly legalHold?: (topic: string) => void;
   /** The command of this run, for the next command. */
@@ -183,9 +184,14 @@ export async function checkHosts(
   const permits: Permit[] = [];
   if (goal === 'apply' && errors.length === 0) {
     const local = usesRaft && !readsRaft ? cluster.nodes : [];
-    const { state } = loadMetadata(controller, { metadata, replays: request.replays }, hosts, {
-      localNodes: local,
-    });
+    const { state } = loadMetadata(
+      controller,
+      { metadata, replays: request.replays, warn: request.warn },
+      hosts,
+      {
+        localNodes: local,
+      },
+    );
     for (const { host, quarantine, volatileQuarantine, unfinished } of hosts)
       if (unfinished > 0)
         warnOfVolatileHostQuarantines(controller, host, quarantine, volatileQuarantine);

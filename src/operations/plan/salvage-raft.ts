@@ -69,6 +69,7 @@ export async function salvageRaft(
   const hosts = await listCopiesOnHosts(controller, request, fetched);
   const { metadata, replays } = request;
   const snapshot = metadata.length > 0 ? readMetadata(controller.disk, metadata, replays) : null;
+  for (const warning of snapshot?.warnings ?? []) request.warn?.(warning);
   const now = BigInt(Date.now());
   const cluster = remainsOf({
     ...merging,

@@ -171,6 +171,7 @@ function* doubtsAbout(
     endOfCopies,
     agreeingSizes,
     replicas: sealed && sealed.replicaSet.length,
+    isTimeInexact: sealed?.sealedBefore !== undefined,
     isLeftover: (name: string) => check?.classify(name) === 'leftover',
   };
   yield checkSeal(claim.seal, context ?? null, facts, files.copiesOf);

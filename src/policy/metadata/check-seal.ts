@@ -24,7 +24,8 @@ export function sealContextOf(
   copiesOf: CopiesOf,
 ): SealContext {
   const { byName, isCurrent, changedAt } = snapshot;
-  const { name, sealedAt = null } = entry;
+  const { name } = entry;
+  const sealedAt = latestSealTime(entry);
   return {
     segment: name,
     sealedAt: isCurrent ? null : sealedAt,
@@ -51,10 +52,17 @@ export function withoutMisleadingTime(
   copies: readonly CopyProbe[],
 ): ListedSegment {
   if (entry.state !== 'sealed') return entry;
-  const { sealedAt = null } = entry;
+  const sealedAt = latestSealTime(entry);
   if (sealedAt === null) return entry;
   const newer = writtenAfter(sealedAt, copies).map(({ copy }) => copy);
-  return confirmsSeal(newer, sealOf(entry), []) ? { ...entry, sealedAt: null } : entry;
+  if (!confirmsSeal(newer, sealOf(entry), [])) return entry;
+  const undated = { ...entry, sealedAt: null };
+  delete undated.sealedBefore;
+  return undated;
+}
+
+function latestSealTime({ sealedAt, sealedBefore }: SealedSegment): bigint | null {
+  return sealedAt ?? sealedBefore ?? null;
 }
 
 /**
@@ -97,6 +105,8 @@ export interface SealFacts {
   readonly own: OwnState;
   /** The size of the replica set; `null` if unknown. */
   readonly replicas: number | null;
+  /** For messages: the time of the seal is an upper bound. */
+  readonly isTimeInexact?: boolean;
   readonly isLeftover: (segment: string) => boolean;
   /** `null` if the copies were not read. */
   readonly endOfCopies: bigint | null;
@@ -198,7 +208,7 @@ function gapAfter(
 function laterSegment(
   seal: Seal,
   context: SealContext,
-  { segment, source, replicas }: SealFacts,
+  { segment, source, replicas, isTimeInexact }: SealFacts,
   copiesOf: CopiesOf,
 ): Doubt | null {
   const newer = newerCopies(context, copiesOf);
@@ -221,7 +231,7 @@ function laterSegment(
     };
   return {
     reason: 'reused',
-    detail: `sealed_at in ${source} is ${timeText(sealedAt)}, ${conflict}`,
+    detail: `sealed_at in ${source} is ${timeText(sealedAt)}${isTimeInexact ? ' at the latest' : ''}, ${conflict}`,
     restsOnSealedAt: true,
   };
 }

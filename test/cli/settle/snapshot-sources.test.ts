@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import { readSnapshot } from '../../../src/control-plane/snapshot.js';
 import { fetchMetadata } from '../../../src/operations/metadata/fetch-metadata.js';
-import { frames, WRITTEN_AT } from '../../helpers/gate/metadata.js';
-import { logPath, METADATA, Site } from '../../helpers/gate/site.js';
+import { schemaViolations } from '../../helpers/cli/schema.js';
+import { frames, metadataText, WRITTEN_AT } from '../../helpers/gate/metadata.js';
+import { HOSTS, logPath, LOCAL, METADATA, REMOTE, Site } from '../../helpers/gate/site.js';
 import { startFakeNode } from '../../helpers/network/played-node.js';
 import { requestOf } from '../../helpers/network/taking.js';
 
@@ -87,4 +88,64 @@ test('the refusal of a sealed_at in seconds names the key, the date and the unit
 
   site.writeMetadata([{ ...OLD, sealedAt: WRITTEN_AT }]);
   expect(site.run(`settle v ${METADATA} --apply --yes`).status).toBe(0);
+});
+
+const withSealTime = (time: string): string =>
+  metadataText(HOSTS, [OLD], false).replace(String(OLD.sealedAt), JSON.stringify(time));
+const withoutZone = (epochMs: number): string =>
+  new Date(epochMs).toJSON().slice(0, 19).replace('T', ' ');
+
+test.each([withoutZone(OLD.sealedAt), `${withoutZone(OLD.sealedAt)} UTC`])(
+  'the typed time %s protects a reused name, also through a batch and through compare',
+  (time) => {
+    const site = reusedName(withSealTime(time));
+    site.saveBatch(`v ${METADATA}`);
+    const excerpt = site.run(`compare v ${METADATA} --json`).stdout;
+    expect(schemaViolations(excerpt)).toEqual([]);
+    expect(segmentsIn(excerpt)).toEqual(segmentsIn(saved(site)));
+    for (const inputs of [`v ${METADATA}`, `${REMOTE} ${METADATA}`, 'v --plan batch.json'])
+      expect(site.run(`settle ${inputs} --apply --yes`).status).toBe(4);
+    expect(site.run(`repair v ${METADATA} --apply --yes`).status).toBe(1);
+    for (const host of site.hosts) expect(site.read(logPath(host, OLD))).toEqual(frames(0, 60));
+  },
+);
+
+test('a true seal in the local time of the last zone is not refused', () => {
+  const site = reusedName(withSealTime(withoutZone(WRITTEN_AT - 12 * 3_600_000)));
+  expect(site.run(`settle v ${METADATA} --apply --yes`).status).toBe(0);
+});
+
+test('every command and function that checks a seal warns once of an unreadable time', () => {
+  const site = new Site();
+  site.write('metadata.json', withSealTime('25/02/2026'));
+  for (const host of site.hosts) site.write(logPath(host, OLD), frames(0, 10));
+  const options = { nodes: site.nodes, metadata: 'metadata.json' };
+  const commands = [
+    'plan-overrun',
+    'settle',
+    'compare',
+    'diagnose',
+    'diagnose --plan-out plan.json',
+  ];
+  const lines = [
+    ...commands.flatMap((line) => [`${line} ${LOCAL}`, `${line} ${REMOTE}`]),
+    'repair v',
+    'report v --out report.html',
+  ];
+  const results = [
+    ...lines.map((line) => ({ line, ...site.run(`${line} ${METADATA} --quiet`) })),
+    ...(['planOverrun', 'settle', 'repair'] as const).map((line) => ({
+      line,
+      ...site.call(line, options),
+    })),
+    { line: 'createPlan', ...site.call('createPlan', { ...options, out: 'plan.json' }) },
+  ];
+  site.write(logPath('n3', OLD), frames(0, 12));
+  site.run(`diagnose v ${METADATA} --plan-out plan.json`);
+  results.push(
+    { line: 'applyPlan', ...site.call('applyPlan', 'plan.json', { yes: true }) },
+    { line: 'apply', ...site.run('apply plan.json v --apply --yes') },
+  );
+  for (const { line, status, stderr } of results)
+    expect.soft([status, stderr.match(/sealed_at: expected/g)?.length], line).toEqual([0, 1]);
 });

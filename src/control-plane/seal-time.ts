@@ -1,0 +1,45 @@
+/* Reads the times of a segment in a snapshot, which a person may have typed. */
+import { END_MS, epochMsOfDate, parseIsoTime } from '../basics/timestamp.js';
+import type { JsonNode } from './json-node.js';
+
+export type SealTime =
+  | { readonly kind: 'exact' | 'latest'; readonly epochMs: bigint }
+  | { readonly kind: 'absent' | 'unreadable' };
+
+const HOUR_MS = 3_600_000n;
+const DAY_MS = 24n * HOUR_MS;
+/** The last time zone is UTC-12. */
+const MAX_ZONE_LAG_MS = 12n * HOUR_MS;
+
+/** Accepts milliseconds, or a date as the console shows it. Returns `null` for any other value. */
+export function exactTimeOf(value: unknown): bigint | null {
+  const text = String(value);
+  return /^\d{1,20}$/.test(text) ? BigInt(text) : epochMsOfDate(value);
+}
+
+/**
+ * A date without a zone counts as the latest instant that it can mean. Example: an operator in Honolulu types
+ * 18:04 for a seal at 04:04 UTC on the next day. Read as UTC, that true seal would predate its records, and be
+ * refused. Ignored, it would no longer protect the records that reuse the name months later.
+ */
+export function sealTimeOf(value: unknown): SealTime {
+  if (value === null || value === undefined) return { kind: 'absent' };
+  const exact = exactTimeOf(value);
+  // Microseconds would put the seal after every record, and so disable the check.
+  if (exact !== null)
+    return exact < END_MS ? { kind: 'exact', epochMs: exact } : { kind: 'unreadable' };
+  if (typeof value !== 'string') return { kind: 'unreadable' };
+  const text = value.replace(/ UTC$/i, '');
+  const time = parseIsoTime(text);
+  if (!time || time.hasZone || time.epochMs < 0n) return { kind: 'unreadable' };
+  const margin = (text === value ? MAX_ZONE_LAG_MS : 0n) + (text.includes(':') ? 0n : DAY_MS);
+  return { kind: margin === 0n ? 'exact' : 'latest', epochMs: time.epochMs + margin };
+}
+
+/** @param field the first unreadable `sealed_at` of a file. */
+export function unreadableTimeText(field: JsonNode): string {
+  const { message } = field.error(
+    'milliseconds since 1970 or a date such as "2026-09-21T14:13:20Z"',
+  );
+  return `${message}. Each such sealed_at is ignored, so its seal is not checked for a reused segment name, and an old seal can truncate live records`;
+}

@@ -1,0 +1,55 @@
+import { expect, test } from 'vitest';
+import { sealTimeOf } from '../../src/control-plane/seal-time.js';
+import { activeJson, sealedJson, snapshotOf, topicJson } from '../helpers/clusters/snapshots.js';
+
+test.each([
+  [1_772_000_000_000, 'exact', '2026-02-25T06:13:20Z'],
+  ['1772000000000', 'exact', '2026-02-25T06:13:20Z'],
+  ['2026-02-25T08:13:20+02:00', 'exact', '2026-02-25T06:13:20Z'],
+  ['2026-02-25 06:13:20 UTC', 'exact', '2026-02-25T06:13:20Z'],
+  ['2026-02-25 06:13:20', 'latest', '2026-02-25T18:13:20Z'],
+  ['2026-02-25T06:13', 'latest', '2026-02-25T18:13:00Z'],
+  ['2026-02-25 UTC', 'latest', '2026-02-26T00:00:00Z'],
+  ['2026-02-25', 'latest', '2026-02-26T12:00:00Z'],
+])('reads %j as the %s time %s', (value, kind, time) => {
+  expect(sealTimeOf(value)).toEqual({ kind, epochMs: BigInt(Date.parse(time)) });
+});
+
+test.each([
+  '25/02/2026',
+  '2026-02-30',
+  '2026-02-25 06:13:20 CET',
+  '2026-02-25 06:13:20+02:00 UTC',
+  '1969-12-31',
+  '',
+  -1,
+  1.5,
+  1_772_000_000_000_000,
+  true,
+  {},
+])('cannot read %j', (value) => {
+  expect(sealTimeOf(value)).toEqual({ kind: 'unreadable' });
+});
+
+test('a date without a zone is no time for the rules that need an exact one', () => {
+  const { segments } = snapshotOf(topicJson('t', [sealedJson(0, { sealed_at: '1970-01-01' })]));
+  expect(segments).toMatchObject([{ sealedAt: null, sealedBefore: 129_600_000n }]);
+});
+
+test.each([
+  [sealedJson(0, { sealed_at: null })],
+  [sealedJson(0, { sealed_at: undefined })],
+  [sealedJson(0, { sealed_at: '2026-02-25' })],
+  [activeJson(0, { sealed_at: '-' })],
+])('does not warn of a time that is readable, absent or unused (%#)', (segment) => {
+  expect(snapshotOf(topicJson('t', [segment])).warnings).toBeUndefined();
+});
+
+test('warns once for a file, with the key, an accepted form and the lost check', () => {
+  const topics = ['a', 'b'].map((name) => topicJson(name, [sealedJson(0, { sealed_at: 'May' })]));
+  expect(snapshotOf(...topics).warnings).toEqual([
+    expect.stringMatching(
+      /^metadata.json: .*sealed_at: expected milliseconds .*found "May".*reused segment name/,
+    ),
+  ]);
+});
