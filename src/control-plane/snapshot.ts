@@ -3,6 +3,7 @@
  * at what length they were sealed. This module merges and validates saved `/topic` responses. It
  * performs no I/O.
  */
+import { smaller } from '../basics/bigints.js';
 import { InvalidInputError } from '../errors.js';
 import { positionsBySegment, type PlacedPosition } from './consumer-positions.js';
 import { compareSegmentIds } from './copy-key.js';
@@ -41,6 +42,8 @@ export interface Snapshot {
   readonly deleted?: ReadonlyMap<string, readonly DeletedSegment[]>;
   /** Set only for Raft state: the time of its last change, in epoch milliseconds; `null` if unknown. */
   readonly changedAt?: bigint | null;
+  /** The earliest fetch time of a topic in the first source, in epoch milliseconds. Absent if any is unknown. */
+  readonly takenAt?: bigint;
   /** One message for each source that has an unreadable `sealed_at`. Absent if there is none. */
   readonly warnings?: readonly string[];
   /** @deprecated Never set. */
@@ -69,6 +72,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
   const retiredRanges = new Set<string>();
   const emptyRanges: RangeId[] = [];
   const warnings: string[] = [];
+  let fetchTimes: readonly (bigint | null)[] | undefined;
   let isExcerpt = false;
   let isIncomplete = false;
   let isFromMinority = false;
@@ -78,6 +82,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
       replicaSets,
     );
     if (parsed.warning !== undefined) warnings.push(parsed.warning);
+    fetchTimes ??= parsed.fetchTimes;
     isIncomplete ||= parsed.isIncomplete === true;
     isFromMinority ||= parsed.isFromMinority === true;
     isExcerpt ||= parsed.nodes.length > 0;
@@ -106,6 +111,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
     foreign: [...foreign.values()],
     nodes,
     ...(warnings.length > 0 && { warnings }),
+    ...takenAtOf(fetchTimes),
     ...(isIncomplete && { isCurrent: false }),
     ...(isFromMinority && { isFromMinority }),
     ...(isExcerpt && { isExcerpt }),
@@ -116,6 +122,12 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
       positions: positionsBySegment(positions, segments, emptyRanges),
     }),
   };
+}
+
+function takenAtOf(times: readonly (bigint | null)[] = []): Pick<Snapshot, 'takenAt'> {
+  return times.length > 0 && times.every((time) => time !== null)
+    ? { takenAt: times.reduce(smaller) }
+    : {};
 }
 
 function merge(entries: Map<string, PlacedSegment>, segment: PlacedSegment): void {

@@ -29,6 +29,8 @@ export interface ParsedTopics {
   /** The Raft state that the topics were saved from may have omitted segments. */
   isIncomplete?: true;
   isFromMinority?: true;
+  /** The `taken_at` of each topic; `null` if it is unknown. */
+  readonly fetchTimes: (bigint | null)[];
   /** Set if a `sealed_at` is unreadable. */
   warning?: string;
 }
@@ -45,6 +47,7 @@ export function readTopics(topics: Iterable<JsonNode>, replicaSets: ReplicaSets)
     foreign: [],
     nodes: [],
     positions: [],
+    fetchTimes: [],
   };
   for (const topic of topics) readTopic(topic, parsed, replicaSets);
   return parsed;
@@ -56,6 +59,7 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
     .object('a /topic response, an object with "name" and "ranges"')
     .field('name')
     .text("the topic's name");
+  parsed.fetchTimes.push(readFetchTime(node));
   if (node.field('incomplete').value === true) parsed.isIncomplete = true;
   if (node.field('from_minority').value === true) parsed.isFromMinority = true;
   if (node.has('known_nodes')) {
@@ -96,6 +100,12 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
     if (range.field('state').value === 'sealed') parsed.retiredRanges.push(id);
     if (labels.size === segmentsBefore) parsed.emptyRanges.push(id);
   }
+}
+
+function readFetchTime(topic: JsonNode): bigint | null {
+  const { value } = topic.field('taken_at');
+  const time = new Date(Number(value)).getTime();
+  return time > 0 ? BigInt(time) : null;
 }
 
 const SEGMENT_KEYS = ['seq', 'state', 'start_offset', 'replica_set'];

@@ -1,6 +1,5 @@
 import { MAX_DOCUMENT_BYTES, documentText } from '../../control-plane/document-text.js';
 import { readSnapshot, type Snapshot, type SourceText } from '../../control-plane/snapshot.js';
-import { topicsOf } from '../../control-plane/topic-texts.js';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { InvalidInputError, StorageError, isMissing } from '../../errors.js';
@@ -63,18 +62,6 @@ function withFormatAdvice(read: () => Snapshot): Snapshot {
     if (!(error instanceof InvalidInputError) || error.code !== 'EINVALID') throw error;
     throw new InvalidInputError(`${error.message}. For the format, run "malachi explain snapshot"`);
   }
-}
-
-/** Returns the earliest fetch time of any topic in Unix milliseconds; `null` if one is unknown. */
-export function metadataTakenAt(disk: Disk, path: string): bigint | null {
-  if (isRaftDirectory(disk, path)) return null;
-  let oldest = Infinity;
-  for (const topic of topicsOf(path, readBytes(disk, path))) {
-    const time = Number(topic.field('taken_at').value);
-    if (!(time > 0) || Number.isNaN(new Date(time).getTime())) return null;
-    oldest = Math.min(oldest, Math.trunc(time));
-  }
-  return oldest === Infinity ? null : BigInt(oldest);
 }
 
 function* textsOf(

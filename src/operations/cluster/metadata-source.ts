@@ -2,7 +2,6 @@
 import { basename } from 'node:path';
 import { sentenceList } from '../../basics/counting.js';
 import { readMetadata, snapshotOf } from '../../engine/cluster/metadata.js';
-import { compareWithRaft } from '../../engine/raft/compare-file.js';
 import {
   findRaftDirectories,
   isRaftDirectory,
@@ -10,7 +9,7 @@ import {
   raftWarnings,
 } from '../../engine/raft/raft-sources.js';
 import { InvalidInputError, isExpected } from '../../errors.js';
-import type { NewerSource } from '../../policy/metadata/compare-age.js';
+import { compareWithRaft, type NewerSource } from '../../policy/metadata/compare-age.js';
 import type { Controller } from '../../remote/transport/host.js';
 import type { Cluster } from './cluster.js';
 import type { MetadataSearch } from './metadata-search.js';
@@ -78,7 +77,7 @@ export function chooseMetadata(
   const { raft, snapshot } = source;
   const faults = listsFaults ? [] : raft.faults;
   if (files.length > 0) {
-    const newer = compareWithRaft(disk, files, readMetadata(disk, files, replays), snapshot);
+    const newer = compareWithRaft(readMetadata(disk, files, replays), snapshot);
     const usesFile = !isExplicit || newer !== 'raft';
     const action = usesFile
       ? ` Using the file.${newer === 'file' ? '' : ' Omit --metadata to use the Raft state.'}`

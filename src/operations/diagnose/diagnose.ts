@@ -316,7 +316,7 @@ function stepInputs(
   const hasAllExpired = snapshot?.emptyRanges !== undefined && cluster.bareNodes.length === 0;
   return {
     ...cluster,
-    prefersOwnState: shouldOmitMetadata(disk, request, examination, segments),
+    prefersOwnState: shouldOmitMetadata(request, examination, segments),
     boot,
     dangerous: examination.dangerous,
     start: start ?? NOT_EXAMINED,

@@ -1,8 +1,6 @@
 /* Compares the supplied metadata and the disks with the Raft state that the nodes would boot from. */
-import type { Disk } from '../../disk/disk.js';
 import type { ClusterState } from '../../engine/cluster/cluster-state.js';
-import { compareWithRaft } from '../../engine/raft/compare-file.js';
-import { isExpected, orNull } from '../../errors.js';
+import { compareWithRaft } from '../../policy/metadata/compare-age.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import {
   NO_BOOT_FINDINGS,
@@ -84,7 +82,6 @@ interface Findings extends ClusterState {
 
 /** Whether the next diagnosis should omit the supplied metadata. */
 export function shouldOmitMetadata(
-  disk: Disk,
   request: DiagnoseRequest,
   {
     own,
@@ -101,9 +98,8 @@ export function shouldOmitMetadata(
     return false;
   const hasFindings =
     segments.length + staleness.size + boot.forgotten.length + cluster.emptyNodes.length > 0;
-  const compare = () => compareWithRaft(disk, request.metadata, snapshot, own.snapshot);
   return prefersOwnState({
-    newer: hasFindings && own.kind === 'majority' ? orNull(compare, isExpected) : null,
+    newer: hasFindings && own.kind === 'majority' ? compareWithRaft(snapshot, own.snapshot) : null,
     isOwnComplete: own.snapshot.isCurrent === true,
     isQuestioned: segments.some(
       ({ segment, copies }) =>

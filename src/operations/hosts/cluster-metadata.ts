@@ -13,7 +13,7 @@ import {
 } from '../../engine/cluster/cluster-state.js';
 import { snapshotOf } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
-import { compareWithRaft } from '../../engine/raft/compare-file.js';
+import { compareWithRaft } from '../../policy/metadata/compare-age.js';
 import { combineRaftReports, type NodeRaft } from '../../engine/raft/node-report.js';
 import { raftWarnings } from '../../engine/raft/raft-sources.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
@@ -65,7 +65,7 @@ export function loadMetadata(
     const state = withOwnState(disk, supplied, raft);
     const { snapshot, own } = state;
     const isFile = snapshot && !state.raft && own.kind !== 'absent';
-    if (isFile && compareWithRaft(disk, paths, snapshot, own.snapshot) === 'raft')
+    if (isFile && compareWithRaft(snapshot, own.snapshot) === 'raft')
       note(
         'The Raft state on the hosts is newer than the metadata file. Using the file. To use the Raft state, omit --metadata and the "metadata" key of the cluster file.',
       );

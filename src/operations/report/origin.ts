@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import type { InventoryHead } from '../../control-plane/inventory-head.js';
 import type { Disk } from '../../disk/disk.js';
-import { withNamedFile, metadataTakenAt } from '../../engine/cluster/metadata.js';
+import { withNamedFile, readMetadata } from '../../engine/cluster/metadata.js';
 import { atRealRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { compareClusters } from '../../engine/cluster/one-cluster.js';
 import { isRaftDirectory } from '../../engine/raft/raft-sources.js';
@@ -48,7 +48,7 @@ export function metadataOrigins(
     const { mtimeNs, linkCount } = withNamedFile(path, () => disk.stat(path));
     // Piped input is spooled to an unlinked file.
     const writtenAt = linkCount === 0 ? null : mtimeNs / 1_000_000n;
-    return { path, takenAt: metadataTakenAt(disk, path), writtenAt };
+    return { path, takenAt: readMetadata(disk, [path]).takenAt ?? null, writtenAt };
   });
 }
 

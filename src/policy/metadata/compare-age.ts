@@ -36,6 +36,14 @@ export function newerSource(
   return times.raft > times.file || isSubset ? 'raft' : 'file';
 }
 
+/** Determines whether the supplied metadata or a Raft state is newer, with the times that they record. */
+export function compareWithRaft(supplied: Snapshot, raft: Snapshot): NewerSource {
+  return newerSource(supplied, raft, {
+    file: supplied.takenAt ?? null,
+    raft: raft.changedAt ?? null,
+  });
+}
+
 function compareProgress(a: readonly ListedSegment[], b: readonly ListedSegment[]): number {
   const [lastA, lastB] = [itemAt(a, a.length - 1), itemAt(b, b.length - 1)];
   return (
