@@ -43,6 +43,8 @@ interface PreviewableRun<End> {
   readonly question: (changes: number, preview: End) => string;
   /** The errors that the text does not show. By default, all. */
   readonly errorsBesideText?: (result: End) => WithProblems['errors'];
+  /** Whether the text has the command that fetches a snapshot. */
+  readonly offersSnapshot?: (result: End) => boolean;
   /** Exit codes in addition to those for errors and for a dry run with pending changes. */
   readonly exitCodes?: (result: End) => readonly ExitCode[];
 }
@@ -100,6 +102,7 @@ export async function confirmAndRun<End extends WithProblems>(
     options,
     end.errors,
     options.json ? undefined : command.errorsBesideText?.(end),
+    command.offersSnapshot?.(end),
   );
   return end;
 }

@@ -130,6 +130,7 @@ export async function reportProblemsAndRefusals(
   options: OutputOptions,
   problems: readonly ItemProblem[],
   unlisted = problems,
+  isSnapshotOffered = false,
 ): Promise<void> {
   const refusals = options.json ? [] : unlisted.flatMap((problem) => adviceOf(problem) ?? []);
   if (refusals.length === 0) return reportProblems(context, problems, unlisted);
@@ -140,6 +141,6 @@ export async function reportProblemsAndRefusals(
   );
   const { renderRefusals } = await import('../output/refusal-text.js');
   context.output.errorPage(
-    renderRefusals(refusals, await viewOf(context, options, process.stderr)),
+    renderRefusals(refusals, await viewOf(context, options, process.stderr), isSnapshotOffered),
   );
 }

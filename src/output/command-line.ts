@@ -160,3 +160,22 @@ export function inputsOf(
 ): GivenOption[] {
   return options.filter(({ flag }) => flags.includes(flag));
 }
+
+/** Fetches a snapshot from one of `nodes`, and repeats the call with it. */
+export function snapshotLines(call: CommandCall, nodes: readonly string[]): string[] {
+  const fetch = metadataCall(nodes);
+  // A named Raft directory also shows whether its node is running.
+  const options = call.options?.filter(
+    ({ flag, spelling }) => flag !== '--metadata' || spelling === '--ra-dir',
+  );
+  const repeated = withOptions(
+    { ...call, ...(options && { options }) },
+    optionsOf('--metadata', valuesOf(fetch, '--out')),
+  );
+  return [fetch, repeated].map(renderCommand);
+}
+
+/** Other inputs show other copies, so a command with them is a dry run from the first batch, without overrides. */
+export function freshDryRun(call: CommandCall): CommandCall {
+  return withoutOptions(call, ['--apply', '--yes', '--after', '--trust-metadata']);
+}

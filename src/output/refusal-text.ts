@@ -11,77 +11,98 @@ import {
 } from '../policy/common/command-call.js';
 import {
   OMIT_METADATA,
-  TRUST_FLAG,
+  withOneSource,
   type RefusalAdvice,
   type WayOut,
-} from '../policy/metadata/staleness.js';
-import { METADATA_LINE, diagnoseCommandLine } from './command-line.js';
+} from '../policy/metadata/remedies.js';
+import { TRUST_FLAG } from '../policy/metadata/staleness.js';
+import { diagnoseCommandLine, freshDryRun, snapshotLines } from './command-line.js';
 import type { RunView } from './page.js';
-import { paragraphs, suggestCommand } from './prose.js';
+import { paragraphs, suggestCommands } from './prose.js';
 import { shortenedLines } from './long-lists.js';
 
-type Offer = readonly [purpose: string, command: string | null];
+type Offer = readonly [purpose: string, ...commands: string[]];
 
 const SALVAGE = [{ flag: '--plan-out', value: 'plan.json' }, { flag: '--salvage-raft' }];
 
-/** Segments with the same way out share its commands. */
+/**
+ * Segments with the same way out share its commands.
+ *
+ * @param isSnapshotOffered the result has already printed the command that fetches a snapshot.
+ */
 export function renderRefusals(
   refusals: readonly RefusalAdvice[],
   { call, style }: RunView,
+  isSnapshotOffered = false,
 ): string {
-  return [...groupBy(refusals, ({ wayOut }) => wayOut)]
+  return [...groupBy(withOneSource(refusals), ({ wayOut }) => wayOut)]
     .flatMap(([wayOut, group]) => {
       const findings = new Set(group.map(({ finding }) => `malachi: ${finding}.`));
       const hints = new Set(group.flatMap(({ hint }) => (hint ? `${hint}.` : [])));
-      const offers = offersFor(wayOut, new Set(group.map(({ segment }) => segment)), call);
+      const offers = [
+        remedyFor(wayOut, group, call, isSnapshotOffered),
+        ...overridesFor(wayOut, group, call),
+      ];
       return [
         paragraphs([...shortenedLines([...findings], 'refusals'), ...hints], style),
-        ...offers.map(([purpose, command]) =>
-          command === null
+        ...offers.map(([purpose, ...commands]) =>
+          commands.length === 0
             ? paragraphs([`${purpose}.`], style)
-            : suggestCommand(purpose, command, style),
+            : suggestCommands(purpose, commands, style),
         ),
       ];
     })
     .join('');
 }
 
-function offersFor(wayOut: WayOut, segments: ReadonlySet<string>, call: CommandCall): Offer[] {
-  // The operator has not yet seen what these commands would change, so they are dry runs.
-  const dryRun = withoutOptions(call, ['--apply', '--yes']);
-  const trusting = renderCommand(withOptions(dryRun, optionsOf(TRUST_FLAG, segments)));
-  const ifCurrent: Offer = ['If the metadata is current', trusting];
+function remedyFor(
+  wayOut: WayOut,
+  group: readonly RefusalAdvice[],
+  call: CommandCall,
+  isSnapshotOffered: boolean,
+): Offer {
+  const nodes = group.flatMap((advice) => advice.nodes ?? []);
+  const fetching = isSnapshotOffered ? [] : snapshotLines(freshDryRun(call), nodes);
   switch (wayOut) {
     case 'own_state':
-      return [usingRaftState(dryRun)];
     case 'overrule':
-      return [usingRaftState(dryRun), [`${DATA_LOSS}to overrule the Raft state`, trusting]];
+      return usingRaftState(dryRunOf(call));
     case 'salvage':
       return [
-        [
-          'The Raft state has this seal, and may be an old backup. To keep the records',
-          diagnoseCommandLine(call, SALVAGE),
-        ],
-        [`${DATA_LOSS}to enforce the seal`, trusting],
+        'The Raft state has this seal, and may be an old backup. To keep the records',
+        diagnoseCommandLine(call, SALVAGE),
       ];
     case 'diagnose':
       return [
-        [
-          'The Raft state may be old. Start no node, and check all volumes',
-          diagnoseCommandLine(call),
-        ],
-        ifCurrent,
+        'The Raft state may be old. Start no node, and check all volumes',
+        diagnoseCommandLine(call),
       ];
     case 'refresh':
       return [
-        ['Refresh the metadata, if a node is running or a diagnosis allows a start', METADATA_LINE],
-        ifCurrent,
+        'Refresh the metadata, if a node is running or a diagnosis allows a start',
+        ...fetching,
       ];
     case 'all_raft':
-      return [['Diagnose with the Raft directories of all nodes', diagnoseCommandLine(call)]];
+      return ['Diagnose with the Raft directories of all nodes', diagnoseCommandLine(call)];
     case 'upgrade':
-      return [['Upgrade malachi, or fetch the metadata from a running node', METADATA_LINE]];
+      return ['Upgrade malachi, or fetch the metadata from a running node', ...fetching];
   }
+}
+
+function overridesFor(wayOut: WayOut, group: readonly RefusalAdvice[], call: CommandCall): Offer[] {
+  const segments = new Set(group.map(({ segment }) => segment));
+  const trusting = renderCommand(withOptions(dryRunOf(call), optionsOf(TRUST_FLAG, segments)));
+  if (wayOut === 'overrule') return [[`${DATA_LOSS}to overrule the Raft state`, trusting]];
+  if (wayOut === 'salvage') return [[`${DATA_LOSS}to enforce the seal`, trusting]];
+  // One outdated entry shows that the metadata is not current.
+  const mayBeCurrent =
+    (wayOut === 'diagnose' || wayOut === 'refresh') && !group.some(({ isOutdated }) => isOutdated);
+  return mayBeCurrent ? [['If the metadata is current', trusting]] : [];
+}
+
+/** The operator has not yet seen what a suggested command would change. */
+function dryRunOf(call: CommandCall): CommandCall {
+  return withoutOptions(call, ['--apply', '--yes']);
 }
 
 function usingRaftState(call: CommandCall): Offer {
@@ -90,7 +111,7 @@ function usingRaftState(call: CommandCall): Offer {
     hasOption(call, '--inventory') ||
     call.options?.some(({ flag, cluster }) => flag === '--metadata' && cluster);
   return isFixed
-    ? [OMIT_METADATA, null]
+    ? [OMIT_METADATA]
     : [
         "To use the nodes' Raft state",
         renderCommand(withoutOptions(call, ['--metadata', '--ra-dir', '--plan'])),

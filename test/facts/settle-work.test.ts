@@ -208,7 +208,7 @@ describe('following a saved batch', () => {
       successorFollows: false,
       currentAt: null,
     };
-    expect(result.copies).toEqual([{ copy, saved: { ...copy, context } }]);
+    expect(result.copies).toEqual([{ copy, saved: { ...copy, context, peers: [N1] } }]);
     expect([...result.listings.keys()]).toEqual([N1]);
     expect(result.counts).toEqual({
       nextAfter: null,

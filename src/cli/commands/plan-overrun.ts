@@ -51,6 +51,7 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
 
 async function runPlanOverrun(context: Context, options: Options): Promise<void> {
   const { planBatch } = await import('../../operations/hosts/overruns.js');
+  const { offersSnapshot } = await import('../../output/pages/batch-findings.js');
   const { renderOverrunPlan } = await import('../../output/pages/plan-overrun.js');
   const { result, exitCodes, isLive } = await planBatch(
     resolverOf(context, options),
@@ -66,7 +67,13 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
   );
   await printResult(context, options, printable);
   const listed = options.json ? errors : shortenedErrors(errors);
-  await reportProblemsAndRefusals(context, options, errors, listed);
+  await reportProblemsAndRefusals(
+    context,
+    options,
+    errors,
+    listed,
+    offersSnapshot(result, context.call),
+  );
   if (keepUp && !options.json) context.output.note(keepUpText(keepUp));
 }
 

@@ -14,7 +14,7 @@ import { RUNNER_OPTIONS } from '../options/common.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
 import { flagOption, textOption } from '../options/kinds.js';
 import { OVERRUN_OPTIONS } from '../options/overrun.js';
-import { completeResult, reportProblemsAndRefusals } from '../print-result.js';
+import { completeResult, reportProblems } from '../print-result.js';
 import { startRun } from '../quarantine/start-run.js';
 import { resolverOf } from '../resolver.js';
 import { errorsByCause, shortenedErrors } from '../../output/error-list.js';
@@ -77,6 +77,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     );
   }
   const { settleBatch } = await import('../../operations/hosts/overruns.js');
+  const { offersSnapshot } = await import('../../output/pages/batch-findings.js');
   const { renderSettling } = await import('../../output/pages/settle.js');
   const currentRun = startRun(context, options.cluster, {
     nodes: options.nodes,
@@ -109,11 +110,16 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     changes: ({ results }) => results.filter(({ changedFiles }) => changedFiles > 0).length,
     question: (copies) =>
       `The affected nodes must be stopped. Settle ${count(copies, 'copy', 'copies')} (${describeBackup(options)})?`,
-    errorsBesideText: ({ errors }) => shortenedErrors(errors),
+    errorsBesideText: ({ errors, results }) => [
+      ...shortenedErrors(errors),
+      ...shortenedErrors(errorsByCause(results)),
+    ],
+    offersSnapshot: (result) => offersSnapshot(result, context.call),
     exitCodes: settleExitCodes,
   });
-  if (!end) return;
-  const problems = end.results.flatMap(({ error }) => error ?? []);
-  const listed = options.json ? problems : shortenedErrors(errorsByCause(end.results));
-  await reportProblemsAndRefusals(context, options, problems, listed);
+  if (end && options.json)
+    reportProblems(
+      context,
+      end.results.flatMap(({ error }) => error ?? []),
+    );
 }

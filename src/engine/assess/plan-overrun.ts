@@ -28,12 +28,9 @@ import {
 } from '../../policy/metadata/batch-findings.js';
 import { sealContextOf, withConfirmation } from '../../policy/metadata/check-seal.js';
 import { hiddenBySnapshot } from '../../policy/metadata/hidden-findings.js';
-import {
-  adviceAbout,
-  isTrusted,
-  refusalText,
-  type StalenessReason,
-} from '../../policy/metadata/staleness.js';
+import { NO_FILES } from '../../policy/metadata/cluster-files.js';
+import { adviceAbout } from '../../policy/metadata/remedies.js';
+import { isTrusted, type StalenessReason } from '../../policy/metadata/staleness.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import {
   planOverrun,
@@ -44,6 +41,7 @@ import {
 import type { SettlingCopy } from '../../policy/seal/select-copies.js';
 import { blockedByUncertainty } from '../../policy/seal/skipped-copies.js';
 import {
+  advisedProblem,
   metadataProblem,
   withLocalFiles,
   hiddenFindingProblems,
@@ -257,11 +255,9 @@ export function planMeasured(
 ): OverrunPlanResult {
   const failedCopies = new Set(inputs.failed.map(renderCopyKey));
   const batch = planOverrun(snapshot, supplied, { ...inputs, failed: failedCopies });
-  const refusals = blockedByUncertainty(snapshot, supplied, failedCopies).map((segment) =>
-    metadataProblem(
-      segment,
-      refusalText(adviceAbout(segment, { reason: 'uncertain' }, snapshot), snapshot),
-    ),
+  const refusals = uncertaintyProblems(
+    state,
+    blockedByUncertainty(snapshot, supplied, failedCopies),
   );
   const hidden = hiddenBySnapshot(state, inputs.segments, supplied, failedCopies);
   return {
@@ -271,6 +267,14 @@ export function planMeasured(
     ...expiredAmong([...batch.short, ...batch.unreached], state),
     errors: [...errors, ...refusals, ...hiddenFindingProblems(hidden)],
   };
+}
+
+function uncertaintyProblems(state: ClusterState, segments: readonly string[]): Problem[] {
+  if (segments.length === 0) return [];
+  const sources = evidenceOf(state, NO_FILES);
+  return segments.map((segment) =>
+    advisedProblem(adviceAbout(segment, { reason: 'uncertain' }, sources), state.snapshot),
+  );
 }
 
 /** Loads the metadata and measures every copy. Throws the same errors as `overrunPlanFromInputs`. */

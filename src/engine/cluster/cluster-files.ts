@@ -1,10 +1,12 @@
+import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
 import type { Refusal } from '../../policy/metadata/authorize.js';
 import type { ClusterFiles } from '../../policy/metadata/cluster-files.js';
 import { hiddenFindingsText } from '../../policy/metadata/hidden-findings.js';
+import { refusalText, type RefusalAdvice } from '../../policy/metadata/remedies.js';
 import { RootListing } from '../copies/root-listing.js';
-import type { Problem } from '../runtime/problem.js';
+import { withAdvice, type Problem } from '../runtime/problem.js';
 import type { NodeRoot } from './nodes.js';
 import { probeCopy } from './probe-copy.js';
 
@@ -56,7 +58,15 @@ export function metadataProblem(path: string, message: string): Problem {
   return { path, code: 'EMETADATA', message, exitCode: 1 };
 }
 
+/** Like `metadataProblem`. Text output prints the remedy once for all problems that share it. */
+export function advisedProblem(advice: RefusalAdvice, snapshot: Snapshot | null): Problem {
+  return withAdvice(metadataProblem(advice.segment, refusalText(advice, snapshot)), advice);
+}
+
 export function hiddenFindingProblems(segments: readonly string[]): Problem[] {
-  const [first] = segments;
-  return first === undefined ? [] : [metadataProblem(first, hiddenFindingsText(segments))];
+  const [segment] = segments;
+  if (segment === undefined) return [];
+  return [
+    advisedProblem({ segment, finding: hiddenFindingsText(segments), wayOut: 'own_state' }, null),
+  ];
 }

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { LockWriteError, MalachiError, StorageError } from '../../errors.js';
-import type { RefusalAdvice } from '../../policy/metadata/staleness.js';
+import type { RefusalAdvice } from '../../policy/metadata/remedies.js';
 
 /** An error or finding that affects one item and does not stop the rest of the run. */
 export interface Problem {

@@ -87,8 +87,7 @@ export async function createPlan(
     request.out,
     roots.flatMap((root) => root ?? []),
   );
-  makeDirectories(disk, dirname(place.path));
-  const lock = lockFile(disk, place.path);
+  const lock = lockPlan(controller, place.path, request.out);
   const unregister = onInterrupt(() => lock.release());
   try {
     return await withScratch(controller, `${place.path}.malachi-staging`, async (scratch) => {
@@ -111,6 +110,18 @@ export async function createPlan(
   } finally {
     unregister();
     lock.release();
+  }
+}
+
+/** The lock is the first write beside the plan, so it finds an unwritable directory. */
+function lockPlan({ disk }: Controller, path: string, typedPath: string) {
+  try {
+    makeDirectories(disk, dirname(path));
+    return lockFile(disk, path);
+  } catch (error) {
+    if (!isStorageError(error)) throw error;
+    const message = `cannot write the plan ${typedPath}: ${error.message}. To write it elsewhere, change --plan-out`;
+    throw new StorageError(error.code, error.path, message, { cause: error });
   }
 }
 

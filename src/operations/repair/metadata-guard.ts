@@ -9,13 +9,7 @@ import { withAdvice, type Problem } from '../../engine/runtime/problem.js';
 import { authorize, type SealEvidence, type KnownState } from '../../policy/metadata/authorize.js';
 import { ownEntryOf } from '../../policy/metadata/contradictions.js';
 import { differingSegments } from '../../policy/metadata/hidden-findings.js';
-import {
-  NEWER_METADATA_TEXT,
-  OMIT_METADATA,
-  refusalText,
-  wayToNewerMetadata,
-  type RefusalAdvice,
-} from '../../policy/metadata/staleness.js';
+import { adviceToUpdate, refusalText, type RefusalAdvice } from '../../policy/metadata/remedies.js';
 import { segmentTargetOf } from '../../policy/model/assessment-request.js';
 import { chooseNames, tasksOf, type TaskInputs } from './plan-tasks.js';
 import { jobFor, repairJob } from './repair-job.js';
@@ -43,10 +37,11 @@ export function guardRepair(
   };
   const unlisted = check?.classify(segment);
   if (unlisted && unlisted !== 'leftover') {
-    const advice = ownEntryOf(segment, own)
-      ? OMIT_METADATA
-      : NEWER_METADATA_TEXT[wayToNewerMetadata(snapshot)];
-    return withheld(pending, `${segment} is not in the metadata and was not checked. ${advice}`);
+    const finding = `${segment} is not in the metadata and was not checked`;
+    const advice: RefusalAdvice = ownEntryOf(segment, own)
+      ? { segment, finding, wayOut: 'own_state' }
+      : adviceToUpdate(segment, finding, evidence);
+    return withheld(pending, refusalText(advice, snapshot), advice);
   }
   if (entry && unlisted) return skip('all of its records were purged');
   const { copies, conflictRecords } = pending.segment;
@@ -78,7 +73,8 @@ export function guardRepair(
   const isOverruled = task.donors.length > 0 || evidence.trusted.includes(segment);
   if (!isOverruled && expiry.of(segment) === 'outdated') {
     const finding = `${segment} is on no node, and may have expired: the metadata is outdated`;
-    const advice = { segment, finding, wayOut: wayToNewerMetadata(snapshot) };
+    // The segment can be lost although the metadata is old, so the override stays available.
+    const advice = { ...adviceToUpdate(segment, finding, evidence), isOutdated: false };
     return withheld(skip('the metadata may be stale'), refusalText(advice, snapshot), advice);
   }
   if (verdict.legalHold !== null && hasChanges) legalHold?.(verdict.legalHold);

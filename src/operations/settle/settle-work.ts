@@ -156,6 +156,8 @@ export async function workFromOverrunPlan(
     );
   const { nextAfter, isLast } = batch;
   const selected = copies.map(({ copy }) => copy);
+  // The given nodes are likely to be stopped.
+  const peers = [...batch.nodes.filter((node) => !accessByNode.has(node)), ...accessByNode.keys()];
   const contexts = new Map(batch.seals?.map((context) => [context.segment, context]));
   const refusals = withoutSeal.map(({ segment, message }) => ({
     path: segment,
@@ -164,7 +166,7 @@ export async function workFromOverrunPlan(
   return {
     copies: copies.map(({ copy, refusal }) => ({
       copy,
-      saved: { ...copy, context: contexts.get(copy.segment) ?? null },
+      saved: { ...copy, context: contexts.get(copy.segment) ?? null, peers },
       ...(refusal !== undefined && { refusal: savedRefusal(refusal) }),
     })),
     state,

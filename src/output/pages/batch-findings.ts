@@ -3,10 +3,7 @@ import { listOrCount } from '../../basics/counting.js';
 import {
   hasNodesFromClusterFile,
   hasOption,
-  metadataCall,
-  optionsOf,
   renderCommand,
-  valuesOf,
   withOptions,
   withoutOptions,
   type CommandCall,
@@ -16,7 +13,7 @@ import { carriedInputs } from '../../policy/common/carried-inputs.js';
 import type { Candidate } from '../../policy/next/candidates.js';
 import { addingTargets, type GuessedTargets } from '../../policy/next/missing-nodes.js';
 import type { SkippedCopy } from '../../policy/seal/skipped-copies.js';
-import { commandWithOptions, inputsOf } from '../command-line.js';
+import { commandWithOptions, freshDryRun, inputsOf, snapshotLines } from '../command-line.js';
 import type { RunView } from '../page.js';
 import { indented, paragraphs, suggestCommand, suggestCommands } from '../prose.js';
 import type { Style } from '../style.js';
@@ -85,10 +82,9 @@ const REPAIR_FENCES =
 export function missingInputText(findings: Findings, view: BatchView): string {
   const { missingNodes = [], unverifiedCopies, fencedFollowers = [], skipped } = findings;
   const { style } = view;
-  // Other inputs show other copies, so these commands are dry runs from the first batch, without overrides.
-  const call = withoutOptions(view.call, ['--apply', '--yes', '--after', '--trust-metadata']);
+  const call = freshDryRun(view.call);
   if (hasOption(call, '--plan')) return unverifiedCopies ? paragraphs([PLAN_AGAIN], style) : '';
-  if (unverifiedCopies && missingNodes.length > 0) {
+  if (needsPeers(findings)) {
     const partial = withOptions(withoutOptions(call, ['--partial']), [PARTIAL]);
     return (
       includingRaftText(call, missingNodes, view) +
@@ -116,6 +112,17 @@ export function missingInputText(findings: Findings, view: BatchView): string {
       commandWithOptions(call, [PARTIAL]),
       style,
     )
+  );
+}
+
+function needsPeers({ unverifiedCopies, missingNodes }: BatchFindings): boolean {
+  return unverifiedCopies !== undefined && missingNodes !== undefined;
+}
+
+/** Whether `missingInputText` has the command that fetches a snapshot, which the refusals then omit. */
+export function offersSnapshot(findings: BatchFindings, call: CommandCall): boolean {
+  return (
+    !hasOption(call, '--plan') && (needsPeers(findings) || findings.fencesUnconfirmed === true)
   );
 }
 
@@ -170,18 +177,4 @@ export function diagnosingPeersText(
 
 function candidateText({ reason, commands }: Candidate, style: Style): string {
   return paragraphs([reason], style) + indented(commands.map(renderCommand));
-}
-
-/** Fetches a snapshot from one of `nodes`, and repeats the call with it. */
-function snapshotLines(call: CommandCall, nodes: readonly string[]): string[] {
-  const fetch = metadataCall(nodes);
-  // A named Raft directory also shows whether its node is running.
-  const options = call.options?.filter(
-    ({ flag, spelling }) => flag !== '--metadata' || spelling === '--ra-dir',
-  );
-  const repeated = withOptions(
-    { ...call, ...(options && { options }) },
-    optionsOf('--metadata', valuesOf(fetch, '--out')),
-  );
-  return [fetch, repeated].map(renderCommand);
 }

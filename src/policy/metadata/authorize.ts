@@ -5,7 +5,6 @@
  */
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { SealContext } from '../../control-plane/overrun-plan-document.js';
-import type { Snapshot } from '../../control-plane/snapshot.js';
 import { sealOf, type Seal } from '../seal/seal-decision.js';
 import { isPurged, MetadataCheck } from './check-metadata.js';
 import { checkSeal, sealContextOf, checkFences } from './check-seal.js';
@@ -15,30 +14,18 @@ import {
   contradiction,
   ownEntryOf,
   sealedElsewhere,
-  raftStanding,
   type Claim,
-  type OwnState,
 } from './contradictions.js';
-import {
-  adviceAbout,
-  isTrusted,
-  refusalText,
-  type Doubt,
-  type RefusalAdvice,
-  type StalenessReason,
-} from './staleness.js';
+import { compareWithRaft, type NewerSource } from './compare-age.js';
+import { adviceAbout, refusalText, type MetadataSources, type RefusalAdvice } from './remedies.js';
+import { isTrusted, type Doubt, type StalenessReason } from './staleness.js';
 import { ExpiryCheck } from './expiry.js';
 
 /** Everything that is known about the volumes that are to change. */
-export interface SealEvidence {
-  /** The supplied metadata; `null` if there is none. */
-  readonly snapshot: Snapshot | null;
-  readonly own: OwnState;
+export interface SealEvidence extends MetadataSources {
   readonly files: ClusterFiles;
   /** The segments of `--trust-metadata`. */
   readonly trusted: readonly string[];
-  /** Set together with `snapshot`. */
-  readonly check: MetadataCheck | null;
   readonly expiry: ExpiryCheck;
 }
 
@@ -60,7 +47,12 @@ export function evidenceOf(
   const files = { ...listed, copiesOf };
   const check = snapshot && new MetadataCheck(snapshot, files);
   const expiry = new ExpiryCheck({ snapshot, own }, files, check);
-  return { snapshot, own, files, trusted, check, expiry };
+  let newer: NewerSource | undefined;
+  const newerSource = () =>
+    snapshot && own.kind === 'majority'
+      ? (newer ??= compareWithRaft(snapshot, own.snapshot))
+      : null;
+  return { snapshot, own, files, trusted, check, expiry, newerSource };
 }
 
 /** A change to the copies of one segment. Unless it is `saved`, it relies on the supplied metadata. */
@@ -85,6 +77,8 @@ export interface SavedSeal {
   readonly seal: Seal;
   /** `null` if nothing more was saved. */
   readonly context: SealContext | null;
+  /** The nodes of the batch that could supply a newer snapshot, best first. */
+  readonly peers?: readonly string[];
 }
 
 declare const authorized: unique symbol;
@@ -125,7 +119,7 @@ export function authorize(evidence: SealEvidence, change: Change): Verdict {
   const doubts = isTrusted(segment, trusted, snapshot) ? [] : doubtsAbout(evidence, change, entry);
   for (const doubt of doubts)
     if (doubt && !ignores?.includes(doubt.reason)) {
-      const advice = adviceAbout(segment, doubt, snapshot, raftStanding(segment, entry, own));
+      const advice = adviceAbout(segment, doubt, evidence, saved?.peers);
       return {
         kind: 'refused',
         reason: doubt.reason,

@@ -3,7 +3,6 @@ import { listOrCount } from '../../basics/counting.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import { isSameSegment, type Snapshot } from '../../control-plane/snapshot.js';
 import type { KnownState } from './authorize.js';
-import { OMIT_METADATA } from './staleness.js';
 import { UnlistedSegments } from './unlisted.js';
 import type { NodeCopies } from '../../control-plane/inventory.js';
 import { probeIntegrity } from '../seal/integrity-probe.js';
@@ -75,5 +74,5 @@ export function hiddenBySnapshot(
 }
 
 export function hiddenFindingsText(segments: readonly string[]): string {
-  return `the nodes' Raft state shows a problem in ${listOrCount(segments, 'segment')} that the supplied metadata hides. ${OMIT_METADATA}`;
+  return `the nodes' Raft state shows a problem in ${listOrCount(segments, 'segment')} that the supplied metadata hides`;
 }

@@ -1,6 +1,5 @@
 import type { RaftFacts } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { FETCH_COMMAND } from '../common/command-call.js';
 
 /** Why the metadata entry of a segment may be stale. */
 export type StalenessReason =
@@ -24,12 +23,6 @@ export interface Doubt {
 }
 
 export const TRUST_FLAG = '--trust-metadata';
-
-export const OMIT_METADATA =
-  'Run the command again without --metadata and --ra-dir, or their keys in a cluster file';
-
-export const CHECK_SEALED_AT =
-  'If the snapshot was written by hand, copy sealed_at from the cluster, in milliseconds since 1970';
 
 /** Each text follows the name of one or more segments. */
 export const STALENESS_TEXT: Readonly<Record<StalenessReason, string>> = {
@@ -81,92 +74,6 @@ export type RaftStanding = 'same' | 'superseded' | 'unknown';
 /** Whether the files question the seal itself. If the nodes' Raft state has that seal, no refresh can help. */
 export function doubtsSeal(reason: StalenessReason): boolean {
   return reason === 'exceeded' || reason === 'unowned' || reason === 'reused';
-}
-
-/**
- * How to get past a refusal.
- *
- * - `own_state`: use the nodes' Raft state, which is newer than the supplied metadata
- * - `overrule`: the same, or else enforce the supplied metadata against that state
- * - `salvage`: the Raft state itself has the doubted seal
- * - `diagnose`: the Raft state is older than the files, so a start could delete segments
- * - `refresh`: fetch a newer snapshot
- * - `all_raft`, `upgrade`: the replay needs more Raft directories, or newer rules
- */
-export type WayOut =
-  'own_state' | 'overrule' | 'salvage' | 'diagnose' | 'refresh' | 'all_raft' | 'upgrade';
-
-export interface RefusalAdvice {
-  readonly segment: string;
-  readonly finding: string;
-  readonly wayOut: WayOut;
-  /** A mistake to rule out first. */
-  readonly hint?: string;
-}
-
-export function adviceAbout(
-  segment: string,
-  { reason, detail, isProven, restsOnSealedAt }: Doubt,
-  snapshot: Snapshot | null,
-  standing: RaftStanding = 'unknown',
-): RefusalAdvice {
-  if (reason === 'uncertain') {
-    const needsUpgrade = dependsOnUnknownRules([segment], snapshot);
-    const finding = `${segment} ${needsUpgrade ? UNKNOWN_RULES_TEXT : STALENESS_TEXT.uncertain}, so it is not changed`;
-    return { segment, finding, wayOut: needsUpgrade ? 'upgrade' : 'all_raft' };
-  }
-  if (isProven)
-    return {
-      segment,
-      finding: `${segment} has expired since the metadata was saved`,
-      wayOut: 'own_state',
-    };
-  const doubt = reason === 'contradicted' ? 'is not changed' : STALENESS_TEXT[reason];
-  const mayBeMistyped = restsOnSealedAt && !isRaftState(snapshot);
-  const refusal = {
-    segment,
-    finding: `${segment} ${doubt}${detail ? `: ${detail}` : ''}`,
-    ...(mayBeMistyped && { hint: CHECK_SEALED_AT }),
-  };
-  if (reason === 'contradicted') return { ...refusal, wayOut: 'overrule' };
-  if (standing === 'superseded') return { ...refusal, wayOut: 'own_state' };
-  if (standing === 'same' && doubtsSeal(reason)) return { ...refusal, wayOut: 'salvage' };
-  return { ...refusal, wayOut: wayToNewerMetadata(snapshot) };
-}
-
-/** A refresh needs a running node. If the outdated metadata is the nodes' Raft state, none may start. */
-export function wayToNewerMetadata(snapshot: Snapshot | null): 'diagnose' | 'refresh' {
-  return isRaftState(snapshot) ? 'diagnose' : 'refresh';
-}
-
-function isRaftState(snapshot: Snapshot | null): boolean {
-  return snapshot?.isCurrent !== undefined;
-}
-
-export const NEWER_METADATA_TEXT = {
-  diagnose: 'Start no node, and run "malachi diagnose" on all volumes',
-  refresh: `Refresh the metadata with ${FETCH_COMMAND}, but start no node for that unless "malachi diagnose" allows it`,
-};
-
-/** The refusal in one line, for JSON and for errors of the library. */
-export function refusalText(
-  { segment, finding, wayOut, hint }: RefusalAdvice,
-  snapshot: Snapshot | null,
-): string {
-  const override = `${TRUST_FLAG} ${segment}`;
-  const options = snapshot ? '--metadata and --ra-dir, and their keys in a cluster file' : '--plan';
-  const texts: Record<WayOut, string> = {
-    own_state: OMIT_METADATA,
-    overrule: `To use the Raft state, omit ${options}. DATA LOSS: to overrule it, add ${override}`,
-    salvage:
-      `The nodes' Raft state has this seal, and may be an old backup. To keep the records, run ` +
-      `"malachi diagnose" on the same volumes with --plan-out plan.json --salvage-raft. DATA LOSS: to enforce the seal, add ${override}`,
-    diagnose: `${NEWER_METADATA_TEXT.diagnose}. If the metadata is current, add ${override}`,
-    refresh: `${NEWER_METADATA_TEXT.refresh}. If the metadata is current, add ${override}`,
-    all_raft: 'Run "malachi diagnose" with the Raft directories of all nodes',
-    upgrade: `Upgrade malachi, or fetch the metadata from a running node with ${FETCH_COMMAND}`,
-  };
-  return [finding, ...(hint ? [hint] : []), texts[wayOut]].join('. ');
 }
 
 export function legalHoldText(topic: string): string {

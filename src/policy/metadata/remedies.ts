@@ -1,0 +1,176 @@
+/* Chooses the remedy for metadata that is in doubt. One cause gets one remedy. */
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import { metadataCall, renderCommand } from '../common/command-call.js';
+import type { MetadataCheck } from './check-metadata.js';
+import type { NewerSource } from './compare-age.js';
+import { ownEntryOf, raftStanding, type OwnState } from './contradictions.js';
+import {
+  dependsOnUnknownRules,
+  doubtsSeal,
+  STALENESS_TEXT,
+  TRUST_FLAG,
+  UNKNOWN_RULES_TEXT,
+  type Doubt,
+} from './staleness.js';
+
+export const OMIT_METADATA =
+  'Run the command again without --metadata and --ra-dir, or their keys in a cluster file';
+
+const CHECK_SEALED_AT =
+  'If the snapshot was written by hand, copy sealed_at from the cluster, in milliseconds since 1970';
+
+/**
+ * How to get past a refusal.
+ *
+ * - `own_state`: use the nodes' Raft state, which is newer than the supplied metadata
+ * - `overrule`: the same, or else enforce the supplied metadata against that state
+ * - `salvage`: the Raft state itself has the doubted seal
+ * - `diagnose`: the Raft state is older than the files, so a start could delete segments
+ * - `refresh`: fetch a newer snapshot
+ * - `all_raft`, `upgrade`: the replay needs more Raft directories, or newer rules
+ */
+export type WayOut =
+  'own_state' | 'overrule' | 'salvage' | 'diagnose' | 'refresh' | 'all_raft' | 'upgrade';
+
+export interface RefusalAdvice {
+  readonly segment: string;
+  readonly finding: string;
+  readonly wayOut: WayOut;
+  /** A mistake to rule out first. */
+  readonly hint?: string;
+  /** The nodes to ask for a snapshot, best first. */
+  readonly nodes?: readonly string[];
+  /** The entry cannot be current, so `--trust-metadata` is not offered. */
+  readonly isOutdated?: boolean;
+}
+
+export interface MetadataSources {
+  /** The supplied metadata; `null` if there is none. */
+  readonly snapshot: Snapshot | null;
+  readonly own: OwnState;
+  /** Set together with `snapshot`. */
+  readonly check: MetadataCheck | null;
+  /** Compares `snapshot` with the Raft majority on the volumes; `null` without either. */
+  readonly newerSource: () => NewerSource | null;
+}
+
+/** @param peers the nodes of a saved batch. */
+export function adviceAbout(
+  segment: string,
+  doubt: Doubt,
+  sources: MetadataSources,
+  peers: readonly string[] = [],
+): RefusalAdvice {
+  const { snapshot, check } = sources;
+  const wayOut = wayOutOf(segment, doubt, sources);
+  const mayBeMistyped = doubt.restsOnSealedAt && !isRaftState(snapshot) && wayOut !== 'own_state';
+  // A seal stays valid in an old snapshot, but the claim that a segment is active does not.
+  const isActive = snapshot?.byName.get(segment)?.state === 'active';
+  return {
+    segment,
+    finding: `${segment} ${findingOf(segment, doubt, snapshot)}`,
+    wayOut,
+    nodes: [...nodesToAsk(segment, snapshot), ...peers],
+    isOutdated: isActive && check?.isOutdated() === true,
+    ...(mayBeMistyped && { hint: CHECK_SEALED_AT }),
+  };
+}
+
+/** The advice for a finding that only newer metadata can resolve. */
+export function adviceToUpdate(
+  segment: string,
+  finding: string,
+  sources: MetadataSources,
+): RefusalAdvice {
+  const nodes = nodesToAsk(segment, sources.snapshot);
+  return {
+    segment,
+    finding,
+    wayOut: wayToNewerMetadata(segment, sources),
+    nodes,
+    isOutdated: true,
+  };
+}
+
+function findingOf(
+  segment: string,
+  { reason, detail, isProven }: Doubt,
+  snapshot: Snapshot | null,
+): string {
+  if (reason === 'uncertain')
+    return `${dependsOnUnknownRules([segment], snapshot) ? UNKNOWN_RULES_TEXT : STALENESS_TEXT.uncertain}, so it is not changed`;
+  if (isProven) return 'has expired since the metadata was saved';
+  const doubt = reason === 'contradicted' ? 'is not changed' : STALENESS_TEXT[reason];
+  return detail ? `${doubt}: ${detail}` : doubt;
+}
+
+/**
+ * A newer Raft majority answers every doubt, even about a segment that it lists unchanged. Example: r3 has split
+ * since the snapshot, which questions the active segments of r2 and r4 too. A refresh would need a running node,
+ * and trusting the snapshot would hide the overrun in r3.
+ */
+function wayOutOf(segment: string, { reason, isProven }: Doubt, sources: MetadataSources): WayOut {
+  const { snapshot, own } = sources;
+  if (isProven || sources.newerSource() === 'raft') return 'own_state';
+  if (reason === 'uncertain')
+    return dependsOnUnknownRules([segment], snapshot) ? 'upgrade' : 'all_raft';
+  if (reason === 'contradicted') return 'overrule';
+  const standing = raftStanding(segment, snapshot?.byName.get(segment), own);
+  if (standing === 'superseded') return 'own_state';
+  return standing === 'same' && doubtsSeal(reason)
+    ? 'salvage'
+    : wayToNewerMetadata(segment, sources);
+}
+
+/** A refresh needs a running node. If the outdated metadata is the nodes' Raft state, none may start. */
+function wayToNewerMetadata(
+  segment: string,
+  { snapshot, own, newerSource }: MetadataSources,
+): WayOut {
+  const newer = newerSource();
+  if (newer === 'raft' || (newer === 'unknown' && ownEntryOf(segment, own))) return 'own_state';
+  return isRaftState(snapshot) ? 'diagnose' : 'refresh';
+}
+
+function isRaftState(snapshot: Snapshot | null): boolean {
+  return snapshot?.isCurrent !== undefined;
+}
+
+/** The followers come first, because the primary is the node that a failover has lost. */
+function nodesToAsk(segment: string, snapshot: Snapshot | null): string[] {
+  const followers = snapshot?.byName.get(segment)?.replicaSet.slice(1) ?? [];
+  return [...followers, ...(snapshot?.nodes ?? [])];
+}
+
+/** If some finding needs a new snapshot, that snapshot also resolves those that the Raft state or an upgrade would. */
+export function withOneSource(refusals: readonly RefusalAdvice[]): readonly RefusalAdvice[] {
+  if (!refusals.some(({ wayOut }) => wayOut === 'refresh')) return refusals;
+  return refusals.map((advice) =>
+    advice.wayOut === 'own_state' || advice.wayOut === 'upgrade'
+      ? { ...advice, wayOut: 'refresh', isOutdated: true }
+      : advice,
+  );
+}
+
+/** The refusal in one line, for JSON and for errors of the library. */
+export function refusalText(
+  { segment, finding, wayOut, hint, nodes, isOutdated }: RefusalAdvice,
+  snapshot: Snapshot | null,
+): string {
+  const override = `${TRUST_FLAG} ${segment}`;
+  const options = snapshot ? '--metadata and --ra-dir, and their keys in a cluster file' : '--plan';
+  const fetch = `"${renderCommand(metadataCall(nodes))}"`;
+  const ifCurrent = isOutdated ? '' : `. If the metadata is current, add ${override}`;
+  const texts: Record<WayOut, string> = {
+    own_state: OMIT_METADATA,
+    overrule: `To use the Raft state, omit ${options}. DATA LOSS: to overrule it, add ${override}`,
+    salvage:
+      `The nodes' Raft state has this seal, and may be an old backup. To keep the records, run ` +
+      `"malachi diagnose" on the same volumes with --plan-out plan.json --salvage-raft. DATA LOSS: to enforce the seal, add ${override}`,
+    diagnose: `Start no node, and run "malachi diagnose" on all volumes${ifCurrent}`,
+    refresh: `Refresh the metadata with ${fetch}, but start no node for that unless "malachi diagnose" allows it${ifCurrent}`,
+    all_raft: 'Run "malachi diagnose" with the Raft directories of all nodes',
+    upgrade: `Upgrade malachi, or fetch the metadata from a running node with ${fetch}`,
+  };
+  return [finding, ...(hint ? [hint] : []), texts[wayOut]].join('. ');
+}
