@@ -65,6 +65,7 @@ export interface SavedOverrunPlan {
   readonly fencedFollowers: readonly Pick<PlannedAction, 'replica' | 'segment'>[];
   readonly exceededSeals: readonly string[];
   readonly unverifiedCopies: readonly Pick<PlannedAction, 'replica' | 'segment'>[];
+  readonly hiddenOverruns?: readonly Pick<PlannedAction, 'replica' | 'segment'>[];
   /** Every unsettled copy, including this batch. Absent in plans from earlier releases. */
   readonly overruns?: readonly SavedOverrun[];
   /** Total number of unsettled copies, including this batch. */
@@ -107,6 +108,7 @@ export function parseOverrunPlan({ name, text }: SourceText): SavedOverrunPlan {
     exceededSeals: list('exceeded_seals').map((node) => node.text("a segment's name")),
     unverifiedCopies: copies('unverified_copies'),
     fencedFollowers: copies('fenced_followers'),
+    ...(root.has('hidden_overruns') && { hiddenOverruns: copies('hidden_overruns') }),
     ...(root.has('overruns') && { overruns: list('overruns').map(readOverrun) }),
   };
 }

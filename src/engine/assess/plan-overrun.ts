@@ -1,5 +1,5 @@
 import { groupBy } from '../../basics/lists.js';
-import { renderCopyKey, type CopyKey } from '../../control-plane/copy-key.js';
+import { copyName, renderCopyKey, type CopyKey } from '../../control-plane/copy-key.js';
 import {
   readInventory,
   type NodeCopies,
@@ -24,12 +24,18 @@ import {
 import {
   batchFindings,
   segmentsOf,
+  unsealedSegments,
   type BatchFindings,
 } from '../../policy/metadata/batch-findings.js';
 import { sealContextOf, withConfirmation } from '../../policy/metadata/check-seal.js';
 import { hiddenBySnapshot } from '../../policy/metadata/hidden-findings.js';
 import { NO_FILES } from '../../policy/metadata/cluster-files.js';
-import { adviceAbout } from '../../policy/metadata/remedies.js';
+import {
+  findHiddenOverruns,
+  hiddenOverrunText,
+  type HiddenOverrun,
+} from '../../policy/metadata/hidden-overruns.js';
+import { adviceAbout, adviceToUpdate } from '../../policy/metadata/remedies.js';
 import { isTrusted, type StalenessReason } from '../../policy/metadata/staleness.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import {
@@ -167,7 +173,11 @@ export async function overrunPlanFromInputs(
       // A batch does not record --trust-metadata.
       return evidence.trusted.includes(name) ? context : withConfirmation(context, copiesOf);
     });
-    return { refusals, seals, ...reviewBatch(evidence, measures, batch, ['rolled']) };
+    return {
+      refusals,
+      seals,
+      ...reviewBatch(evidence, measures, batch, inputs.failed, ['rolled']),
+    };
   });
   const refused = batch.actions.flatMap((action) => {
     const refusal = refusals.get(action.segment);
@@ -208,7 +218,7 @@ function refusalProblems(refusals: ReadonlyMap<string, Refusal>): Problem[] {
 
 export interface BatchReview {
   readonly findings: BatchFindings;
-  /** The active segments that may have been sealed since the metadata was saved. */
+  /** The segments that may have been sealed since the metadata was saved. */
   readonly doubts: readonly Problem[];
 }
 
@@ -217,9 +227,17 @@ export function reviewBatch(
   evidence: SealEvidence,
   { snapshot, supplied, skippedExpired }: Measured,
   { actions, skipped, short, unreached, expiredSegments = [] }: OverrunPlanResult,
+  failed: readonly CopyKey[],
   ignores: readonly StalenessReason[] = [],
 ): BatchReview {
-  const active = segmentsOf(skipped.filter(({ reason }) => reason === 'active'));
+  const excluded = new Set(failed.map(renderCopyKey));
+  const hidden = findHiddenOverruns(evidence, unsealedSegments(skipped)).filter(
+    (copy) => !excluded.has(copyName(copy)),
+  );
+  const overrun = new Set(segmentsOf(hidden));
+  const active = segmentsOf(
+    skipped.filter(({ segment, reason }) => reason === 'active' && !overrun.has(segment)),
+  );
   const incomplete = [
     ...skippedExpired,
     ...expiredSegments,
@@ -228,13 +246,24 @@ export function reviewBatch(
   return {
     findings: {
       ...batchFindings(evidence, { snapshot, supplied, actions, skipped }),
+      ...(hidden.length > 0 && {
+        hiddenOverruns: hidden.map(({ replica, segment }) => ({ replica, segment })),
+      }),
       ...(skippedExpired.length > 0 && { skippedExpired }),
       ...expiryFindings(incomplete.map((segment) => [segment, evidence.expiry.of(segment)])),
     },
-    doubts: refusalProblems(
-      refusalsOf(evidence, active, [...ignores, 'uncertain', 'contradicted']),
-    ),
+    doubts: [
+      ...hidden.map((copy) => hiddenOverrunProblem(copy, evidence)),
+      ...refusalProblems(refusalsOf(evidence, active, [...ignores, 'uncertain', 'contradicted'])),
+    ],
   };
+}
+
+function hiddenOverrunProblem(copy: HiddenOverrun, evidence: SealEvidence): Problem {
+  const advice = adviceToUpdate(copy.segment, hiddenOverrunText(copy), evidence);
+  // The nodes with the next segment have outlived the failover.
+  const nodes = evidence.files.copiesOf(copy.next).map(({ node }) => node);
+  return advisedProblem({ ...advice, nodes }, evidence.snapshot);
 }
 
 /** Runs `decide`, which must be pure, on the evidence of the local or remote nodes. */

@@ -269,7 +269,7 @@ export async function workFromInputs(
       ),
       elsewhere: [],
     },
-    review: (evidence) => reviewBatch(evidence, measurement, result),
+    review: (evidence) => reviewBatch(evidence, measurement, result, inputs.failed),
     unreached: (results) => {
       const nodes = new Map(supplied.map((copies) => [copies.node, copies]));
       const unreached = findUnreached(snapshot, nodes, settledStates(snapshot, results));

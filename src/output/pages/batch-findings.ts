@@ -25,11 +25,21 @@ export type BatchView = RunView & { readonly peers?: GuessedTargets | undefined 
 type Findings = BatchFindings & { readonly skipped: readonly SkippedCopy[] };
 
 /** The part of the verdict that limits what it claims. */
-export function unverifiedSentences({ unverifiedCopies }: BatchFindings): string[] {
-  if (!unverifiedCopies) return [];
-  return [
-    `${count(unverifiedCopies.length, 'copy has', 'copies have')} no known seal, and may be overrun.`,
-  ];
+export function unverifiedSentences({ unverifiedCopies, hiddenOverruns }: BatchFindings): string[] {
+  const sentences: string[] = [];
+  if (hiddenOverruns)
+    sentences.push(
+      `Found ${count(hiddenOverruns.length, 'overrun')} for which the metadata has no seal.`,
+    );
+  if (unverifiedCopies)
+    sentences.push(
+      `${count(unverifiedCopies.length, 'copy has', 'copies have')} no known seal, and may be overrun.`,
+    );
+  return sentences;
+}
+
+export function hiddenOverrunRows({ hiddenOverruns = [] }: BatchFindings) {
+  return hiddenOverruns.map((copy) => ({ ...copy, state: 'overrun, no seal' }));
 }
 
 export function findingSentences(findings: Findings, call: CommandCall): string[] {
@@ -83,7 +93,8 @@ export function missingInputText(findings: Findings, view: BatchView): string {
   const { missingNodes = [], unverifiedCopies, fencedFollowers = [], skipped } = findings;
   const { style } = view;
   const call = freshDryRun(view.call);
-  if (hasOption(call, '--plan')) return unverifiedCopies ? paragraphs([PLAN_AGAIN], style) : '';
+  if (hasOption(call, '--plan'))
+    return (unverifiedCopies ?? findings.hiddenOverruns) ? paragraphs([PLAN_AGAIN], style) : '';
   if (needsPeers(findings)) {
     const partial = withOptions(withoutOptions(call, ['--partial']), [PARTIAL]);
     return (

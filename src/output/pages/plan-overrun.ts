@@ -29,6 +29,7 @@ import {
 import {
   diagnosingPeersText,
   findingSentences,
+  hiddenOverrunRows,
   missingInputText,
   unverifiedSentences,
   type BatchView,
@@ -136,11 +137,10 @@ function renderBatch(batch: OverrunPlanResult, style: Style): string {
   );
 }
 
-function renderOthers(
-  { short, orphanedFences, fencedFollowers = [] }: OverrunPlanResult,
-  style: Style,
-): string {
+function renderOthers(batch: OverrunPlanResult, style: Style): string {
+  const { short, orphanedFences, fencedFollowers = [] } = batch;
   const others = [
+    ...hiddenOverrunRows(batch),
     ...short.map(({ segment, replica, recordedBytes, storedBytes }) => ({
       segment,
       replica,

@@ -25,6 +25,7 @@ import {
 import {
   diagnosingPeersText,
   findingSentences,
+  hiddenOverrunRows,
   missingInputText,
   type BatchView,
 } from './batch-findings.js';
@@ -63,9 +64,10 @@ const FINDING_LABELS = {
   overrun: 'overrun, skipped',
 };
 
-function renderUnresolved({ unresolvedCopies = [] }: SettleResult, style: Style): string {
+function renderUnresolved(result: SettleResult, style: Style): string {
+  const { unresolvedCopies = [] } = result;
   const others = unresolvedCopies.map((copy) => ({ ...copy, state: FINDING_LABELS[copy.finding] }));
-  return renderOtherCopies(others, style);
+  return renderOtherCopies([...hiddenOverrunRows(result), ...others], style);
 }
 
 function rowOf(copy: SealResult, { applied, style }: ChangeView): Row {

@@ -27,6 +27,8 @@ export interface BatchFindings extends ExpiryFindings {
   readonly metadataFromMinority?: true;
   /** The copies for which that minority may lack a seal. They can be overrun. */
   readonly unverifiedCopies?: readonly CopyName[];
+  /** The copies that have records at the offsets of the next segment, but no seal in the metadata. */
+  readonly hiddenOverruns?: readonly CopyName[];
 }
 
 export interface BatchFacts {
@@ -72,7 +74,8 @@ export function batchFindings(evidence: SealEvidence, facts: BatchFacts): BatchF
 
 /** The findings of a saved batch that still concern the given nodes. */
 export function savedFindings(
-  saved: Required<Pick<BatchFindings, 'exceededSeals' | 'fencedFollowers' | 'unverifiedCopies'>>,
+  saved: Required<Pick<BatchFindings, 'exceededSeals' | 'fencedFollowers' | 'unverifiedCopies'>> &
+    Pick<BatchFindings, 'hiddenOverruns'>,
   selected: readonly CopyName[],
   isGiven: (copy: CopyName) => boolean,
 ): BatchFindings {
@@ -81,7 +84,9 @@ export function savedFindings(
   );
   const unverifiedCopies = saved.unverifiedCopies.filter(isGiven);
   const fencedFollowers = saved.fencedFollowers.filter(isGiven);
+  const hiddenOverruns = saved.hiddenOverruns?.filter(isGiven) ?? [];
   return {
+    ...(hiddenOverruns.length > 0 && { hiddenOverruns }),
     ...(fencedFollowers.length > 0 && { fencedFollowers, fencesUnconfirmed: true }),
     ...(exceededSeals.length > 0 && { exceededSeals }),
     ...(unverifiedCopies.length > 0 && { metadataFromMinority: true, unverifiedCopies }),
@@ -93,6 +98,13 @@ export function segmentsOf(copies: readonly Pick<CopyName, 'segment'>[]): string
   return [...new Set(copies.map(({ segment }) => segment))];
 }
 
+/** The skipped segments for which the metadata has no seal. */
+export function unsealedSegments(skipped: readonly SkippedCopy[]): string[] {
+  return segmentsOf(
+    skipped.filter(({ reason }) => reason === 'active' || reason === 'not_in_metadata'),
+  );
+}
+
 /**
  * A failed node's Raft state ends before its failover. Example: n1 dies with offsets 0 to 46, and n2 and n3
  * seal the segment at 44. The state of n1 still lists it as active, so it shows no overrun.
@@ -101,10 +113,7 @@ function copiesWithoutSeal(
   { skipped, supplied }: BatchFacts,
   leftovers: ReadonlySet<string>,
 ): CopyName[] {
-  const unsealed = skipped.filter(
-    ({ reason }) => reason === 'active' || reason === 'not_in_metadata',
-  );
-  return segmentsOf(unsealed)
+  return unsealedSegments(skipped)
     .filter((segment) => !leftovers.has(segment))
     .flatMap((segment) =>
       supplied

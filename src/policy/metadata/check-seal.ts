@@ -168,7 +168,7 @@ function isExceededEverywhere(
  * Whether the copy has a record beyond the seal, intact or not. Otherwise one flipped bit on n3 would
  * make its copy appear to end at the seal, and permit truncating the only intact copy on n2.
  */
-export function mayExceed(copy: CopyProbe, { endOffset: end }: Seal): boolean {
+export function mayExceed(copy: CopyProbe, { endOffset: end }: Pick<Seal, 'endOffset'>): boolean {
   return exceeds(copy.endOffset(), end) || copy.corruptTailOffset() === end;
 }
 

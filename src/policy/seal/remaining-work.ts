@@ -21,6 +21,7 @@ export interface SharedFindings extends Coverage {
   readonly orphanedFences: number | null;
   readonly unreached: readonly UnreachedSegment[] | null;
   readonly unverifiedCopies?: readonly CopyName[];
+  readonly hiddenOverruns?: readonly CopyName[];
 }
 
 export function isWorkLeft(findings: SharedFindings): boolean {
@@ -31,6 +32,7 @@ export function isWorkLeft(findings: SharedFindings): boolean {
     findings.orphanedFences,
     findings.unreached?.length,
     findings.unverifiedCopies?.length,
+    findings.hiddenOverruns?.length,
   ];
   return counts.some(Boolean) || measuredNothing(findings);
 }

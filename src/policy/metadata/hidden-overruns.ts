@@ -1,0 +1,98 @@
+/*
+ * Finds the overruns that the files show although the metadata has no seal for them. Example: a snapshot from before
+ * a failover lists s3 as active. n1 and n2 have it up to offset 73, where an unlisted s4 starts, and n3 has it up to 76.
+ * Only the seal can justify a truncation, so such a copy is reported, but never planned.
+ */
+import { compareBigints, larger, smaller } from '../../basics/bigints.js';
+import { groupBy } from '../../basics/lists.js';
+import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
+import { parseSegmentName, rangeKey } from '../../format/layout/names.js';
+import type { CopyName } from '../seal/orphaned-fence.js';
+import type { SealEvidence } from './authorize.js';
+import { mayExceed } from './check-seal.js';
+import { mayEndAt, type CopyProbe } from './cluster-files.js';
+
+export interface HiddenOverrun extends CopyName {
+  /** The next segment on disk, and its first offset. */
+  readonly next: string;
+  readonly offset: bigint;
+}
+
+/** @param unsealed the segments to check, which the metadata lists as active or not at all. */
+export function findHiddenOverruns(
+  { snapshot, own, check, files, trusted }: SealEvidence,
+  unsealed: readonly string[],
+): HiddenOverrun[] {
+  // A Raft majority has the seals themselves, which `hiddenBySnapshot` compares.
+  if (own.kind === 'majority' || !check?.isOutdated()) return [];
+  // A current snapshot or an excerpt omits a topic on purpose. An outdated snapshot may predate it.
+  const isNewer = (segment: string): boolean => {
+    const kind = check.classify(segment);
+    return kind === 'newer' || (kind === 'topic' && !snapshot?.isExcerpt);
+  };
+  const newer = [...new Set(files.segments)].filter(isNewer).flatMap(withId);
+  const byRange = groupBy(
+    newer.sort((a, b) => compareBigints(a.segment, b.segment)),
+    rangeKey,
+  );
+  const startsOf = (segment: string) =>
+    files.copiesOf(segment).flatMap((copy) => copy.baseOffset() ?? []);
+  return unsealed
+    .filter((name) => !trusted.includes(name) && (check.classify(name) === null || isNewer(name)))
+    .flatMap(withId)
+    .flatMap(({ name, ...id }) => {
+      // A segment that was sealed without records has no log file, and so no start.
+      const next = byRange
+        .get(rangeKey(id))
+        ?.find((other) => other.segment > id.segment && startsOf(other.name).length > 0);
+      if (!next) return [];
+      return overlapping(files.copiesOf(name), startsOf(next.name)).map((copy) => ({
+        ...copy,
+        segment: name,
+        next: next.name,
+      }));
+    });
+}
+
+function withId(name: string) {
+  const id = parseSegmentName(name);
+  return id ? [{ ...id, name }] : [];
+}
+
+/**
+ * A seal takes its length from a replica, so some copy of the same history must stay below the next segment.
+ * Otherwise the two segments are unrelated. Example: a range has begun again, and its active s0 has 60 records on n1
+ * and n2. n3 was down, and still has the expired s0 and an s1 that starts at offset 10.
+ *
+ * @param starts of the next segment's copies. They differ if one is a leftover, or has lost its first file.
+ */
+function overlapping(copies: readonly CopyProbe[], starts: readonly bigint[]) {
+  if (!mayDiffer(copies)) return [];
+  return copies.flatMap((copy) => {
+    const [base, time] = [copy.baseOffset(), copy.firstTimestamp()];
+    const related = copies.filter(
+      (other) => time === null || (other.firstTimestamp() ?? time) === time,
+    );
+    const exact = starts.filter((start) => related.some((other) => mayEndAt(other, start)));
+    const offset = (exact.length > 0 ? exact : starts).reduce(larger);
+    const exceeds = (other: CopyProbe): boolean => mayExceed(other, { endOffset: offset });
+    const isOverrun = base !== null && base <= offset && exceeds(copy) && !related.every(exceeds);
+    return isOverrun ? { replica: copy.node, offset } : [];
+  });
+}
+
+/** Saves a full read of the usual copies, which differ at most in preallocated space. */
+function mayDiffer(copies: readonly CopyProbe[]): boolean {
+  const sizes = copies.flatMap((copy) => copy.logicalBytes() ?? []);
+  if (sizes.length < 2) return false;
+  const size = sizes.reduce(smaller);
+  // If even the smallest copy ends in blank space, the sizes say nothing about the records.
+  const nearEnd = larger(0n, size - BigInt(FRAME_HEADER_BYTES));
+  return copies.some((copy) =>
+    copy.logicalBytes() === size ? copy.looksBlankFrom?.(nearEnd) : !copy.looksBlankFrom?.(size),
+  );
+}
+
+export function hiddenOverrunText({ segment, replica, next, offset }: HiddenOverrun): string {
+  return `${segment}/${replica} has records from offset ${offset}, where ${next} starts, but the metadata has no seal for it`;
+}

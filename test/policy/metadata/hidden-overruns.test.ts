@@ -1,0 +1,85 @@
+import { expect, test } from 'vitest';
+import { copyName } from '../../../src/control-plane/copy-key.js';
+import { evidenceOf } from '../../../src/policy/metadata/authorize.js';
+import type { OwnState } from '../../../src/policy/metadata/contradictions.js';
+import { findHiddenOverruns } from '../../../src/policy/metadata/hidden-overruns.js';
+import { probedFiles, type ProbedCopy } from '../../helpers/clusters/probes.js';
+import { activeJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
+
+const [S0, S1, S2] = ['t-r0-s0', 't-r0-s1', 't-r0-s2'];
+const snapshot = snapshotOf(topicJson('t', [activeJson(0)]));
+
+/** One copy for each end, on n1, n2 and so on. `changes` applies to the last copy. */
+function stored(
+  segment: string,
+  base: number,
+  ends: number[],
+  changes: ProbedCopy = {},
+): ProbedCopy[] {
+  return ends.map((end, at) => ({
+    segment,
+    node: `malachi@n${at + 1}`,
+    base: BigInt(base),
+    end: BigInt(end),
+    bytes: BigInt(40 * (end - base)),
+    time: 100,
+    ...(at === ends.length - 1 && changes),
+  }));
+}
+
+function found(copies: ProbedCopy[][], own: OwnState = { kind: 'absent' }, trusted: string[] = []) {
+  const files = probedFiles(copies.flat());
+  const evidence = evidenceOf({ snapshot, own }, files, trusted);
+  return findHiddenOverruns(evidence, [...new Set(files.segments)]).map(copyName);
+}
+
+const OVERRUN = stored(S0, 0, [10, 10, 11]);
+const NEXT = stored(S1, 10, [15, 15]);
+const OTHER_TOPIC = [stored('u-r0-s0', 0, [5, 5, 6]), stored('u-r0-s1', 5, [6, 6])];
+const onlyFences = (segment: string) =>
+  ['malachi@n1', 'malachi@n2'].map((node) => ({ segment, node, bytes: 0n }));
+
+test.each<[string, ProbedCopy[][], string]>([
+  ['one record in the next segment', [OVERRUN, NEXT], S0],
+  [
+    'a corrupt record there',
+    [stored(S0, 0, [10, 10, 10], { bytes: 440n, corrupt: 'tail' }), NEXT],
+    S0,
+  ],
+  ['a corrupt first record', [stored(S0, 0, [10, 10, 11], { corrupt: 'first record' }), NEXT], S0],
+  ['only short peers', [stored(S0, 0, [8, 9, 11]), NEXT], S0],
+  ['peers without a record', [onlyFences(S0), OVERRUN.slice(2), stored(S1, 0, [5, 5])], S0],
+  ['a next segment without records', [OVERRUN, onlyFences(S1), stored(S2, 10, [15, 15])], S0],
+  [
+    'a next copy that has lost its first file',
+    [OVERRUN, stored(S1, 10, [15, 15], { base: 13n })],
+    S0,
+  ],
+  ['an unlisted segment', [stored(S1, 10, [15, 15, 16]), stored(S2, 15, [16, 16])], S1],
+  ['a topic that an outdated snapshot lacks', [NEXT, ...OTHER_TOPIC], 'u-r0-s0'],
+])('finds the overrun with %s', (_, copies, segment) => {
+  expect(found(copies)).toEqual([`${segment}/malachi@n3`]);
+});
+
+test.each<[string, ProbedCopy[][]]>([
+  ['copies that end at the next segment', [stored(S0, 0, [10, 10, 10]), NEXT]],
+  ['a shorter copy', [stored(S0, 0, [10, 10, 7]), NEXT]],
+  ['a blank tail', [stored(S0, 0, [10, 10, 10], { allocated: 4096n }), NEXT]],
+  ['no next segment', [OVERRUN]],
+  ['a next segment that is presumed expired', [stored(S0, 0, [3, 11, 11]), stored(S1, 5, [9])]],
+  ['a longer copy of another history', [stored(S0, 0, [10, 10, 30], { time: 1 }), NEXT]],
+  ['a next segment that follows another history', [stored(S0, 0, [60, 60, 10], { time: 1 }), NEXT]],
+  [
+    'an old copy of the next name',
+    [stored(S0, 0, [10, 10, 4]), stored(S1, 10, [15, 15], { base: 4n })],
+  ],
+  ['a topic that a current snapshot omits', OTHER_TOPIC],
+])('finds nothing with %s', (_, copies) => {
+  expect(found(copies)).toEqual([]);
+});
+
+test('only a Raft majority or --trust-metadata replaces the check', () => {
+  expect(found([OVERRUN, NEXT], { kind: 'minority', snapshot })).toHaveLength(1);
+  expect(found([OVERRUN, NEXT], { kind: 'majority', snapshot })).toEqual([]);
+  expect(found([OVERRUN, NEXT], undefined, [S0])).toEqual([]);
+});
