@@ -3,7 +3,7 @@
  * writes, because cluster files, plans, quarantine entries and links also name paths.
  */
 import { basename, dirname, join, sep } from 'node:path';
-import { RefusedError } from '../errors.js';
+import { RefusedError, isStorageError, orNull } from '../errors.js';
 import type { Disk } from './disk.js';
 
 /** Names the only directory in which this process may change files. If empty, there is none. */
@@ -20,15 +20,17 @@ export function outsideCopy(subject: string): RefusedError {
 }
 
 /**
- * Returns a disk that refuses every change outside a directory.
+ * Returns a disk that refuses every change outside a directory, and takes the files in it for unused.
  *
  * @param directory a path without links, or `''` to refuse every change.
  */
 export function confinedDisk(disk: Disk, directory: string): Disk {
+  const contains = (real: string | null): boolean =>
+    directory !== '' && real !== null && real.startsWith(directory + sep);
   // No call that changes a file follows a link in the last component of its path.
   const inside = (path: string): string => {
     const real = join(disk.realPath(dirname(path)), basename(path));
-    if (directory === '' || !real.startsWith(directory + sep)) throw outsideCopy(path);
+    if (!contains(real)) throw outsideCopy(path);
     return path;
   };
   return {
@@ -40,5 +42,12 @@ export function confinedDisk(disk: Disk, directory: string): Disk {
     unlink: (path) => disk.unlink(inside(path)),
     makeDirectory: (path, permissions) => disk.makeDirectory(inside(path), permissions),
     removeDirectory: (path) => disk.removeDirectory(inside(path)),
+    // `check` has just created the directory, so no node uses it, even where leases cannot prove that.
+    // Any other file may belong to a node, such as a Raft WAL that the case's cluster file names.
+    whoHolds: (paths, by) =>
+      disk.whoHolds(
+        paths.filter((path) => !contains(orNull(() => disk.realPath(path), isStorageError))),
+        by,
+      ),
   };
 }

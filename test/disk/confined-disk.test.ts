@@ -40,3 +40,24 @@ describe.each(Object.entries(CHANGES))('%s', (_, change) => {
     expect(treeState(other)).toEqual(before);
   });
 });
+
+test('without leases, only the files inside the directory are known to be unused', () => {
+  const { copy, other } = directories();
+  symlinkSync(`${other}/file`, `${copy}/file-link`);
+  const withoutLeases: Disk = {
+    ...nodeDisk,
+    whoHolds: (paths) =>
+      paths.length === 0 ? { kind: 'free' } : { kind: 'unknown', reason: 'no perl' },
+  };
+  const verdict = (directory: string, ...paths: string[]) =>
+    confinedDisk(withoutLeases, directory).whoHolds([`${copy}/file`, ...paths], 'writers').kind;
+  expect(verdict(copy)).toBe('free');
+  expect(verdict('')).toBe('unknown');
+  for (const path of [
+    `${other}/file`,
+    `${copy}/../copy-2/file`,
+    `${copy}/link/file`,
+    `${copy}/file-link`,
+  ])
+    expect(verdict(copy, path), path).toBe('unknown');
+});
