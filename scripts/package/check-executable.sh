@@ -36,6 +36,16 @@ inside() { "$host/inside" "$@"; }
 inside check fixtures/cases
 inside --version --verbose | grep -q 'single executable'
 
+# An unfinished run must not pass. This case waits on a pipe, and expects the exit code of its timeout.
+mkdir "$host/unfinished"
+mkfifo "$host/unfinished/pipe"
+echo '{"args": ["plan-overrun", "/fixtures/incident", "--metadata", "pipe"], "exit": 143}' >"$host/unfinished/case.json"
+if inside check unfinished --timeout 1s 9<>"$host/unfinished/pipe" >"$host/tmp/answer" 2>&1; then
+  echo 'malachi check: an unfinished run passed' >&2
+  exit 1
+fi
+grep -q 'timed out' "$host/tmp/answer"
+
 # Output and exit codes must match the regular build.
 for words in 'help' 'help settle' 'inspect --json fixtures/golden -j 2' 'explain rot' 'completion bash' \
   'inspect nowhere' 'nonsense'; do

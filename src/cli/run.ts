@@ -6,6 +6,7 @@
 import type { CommanderError } from 'commander';
 import { nodeDisk } from '../disk/node-disk.js';
 import { packageVersion } from '../disk/package-files.js';
+import { SIGNAL_EXIT, takeCompletionReporter } from '../disk/run-completion.js';
 import {
   MalachiError,
   MultipleErrors,
@@ -18,8 +19,6 @@ import { Output } from '../output/output.js';
 import { Context } from './context.js';
 import { asksForBuildFacts, asksForVersion } from './version-flags.js';
 
-/** 128 plus the signal number, as in shells. */
-const SIGNAL_EXIT = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 } as const;
 const STDIO_DESCRIPTORS = [0, 1, 2];
 
 /**
@@ -29,6 +28,7 @@ const STDIO_DESCRIPTORS = [0, 1, 2];
  * @returns the exit code, once all output is written.
  */
 export async function run(argv: readonly string[]): Promise<number> {
+  const reportCompletion = takeCompletionReporter();
   const output = new Output(process.stdout, process.stderr);
   const context = new Context(nodeDisk, output);
   handleSignals(context);
@@ -64,6 +64,7 @@ export async function run(argv: readonly string[]): Promise<number> {
   // Yield once so that a signal received during synchronous work is handled before returning.
   await nextEventLoopTurn();
   for (const error of [failure, outputFailure]) if (error) context.raise(error.exitCode);
+  if (!failure?.isCrash && !outputFailure?.isCrash) reportCompletion?.(context.exitCode);
   return context.exitCode;
 }
 
@@ -94,7 +95,8 @@ function closeStdio({ disk }: Context): void {
   for (const fd of STDIO_DESCRIPTORS) orNull(() => disk.close(fd), isStorageError);
 }
 
-type Failure = Pick<MalachiError, 'code' | 'message' | 'exitCode'> & Pick<RefusedError, 'next'>;
+type Failure = Pick<MalachiError, 'code' | 'message' | 'exitCode'> &
+  Pick<RefusedError, 'next'> & { readonly isCrash?: true };
 
 /** Runs `work`. If it throws, prints the error and returns it. */
 async function runAndReport(output: Output, work: () => Promise<void>): Promise<Failure | null> {
@@ -135,5 +137,5 @@ function reportUnexpected(output: Output, error: unknown): Failure {
     ? `system error: ${error.message.split('\n')[0]}`
     : `internal error, please report it: ${text}`;
   output.error(message);
-  return { code: 'EIO', message, exitCode: 3 };
+  return { code: 'EIO', message, exitCode: 3, isCrash: true };
 }

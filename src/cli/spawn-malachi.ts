@@ -1,10 +1,11 @@
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcessByStdio } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { CONFINEMENT_VARIABLE } from '../disk/confined-disk.js';
+import { COMPLETION_FD, COMPLETION_VARIABLE } from '../disk/run-completion.js';
 import { InvalidInputError, StorageError } from '../errors.js';
 import { isExecutable } from '../executable.js';
-import type { ConfinedRun, FinishedRun } from '../operations/check/run-case.js';
+import type { ConfinedRun, ProcessResult } from '../operations/check/run-case.js';
 import type { Context } from './context.js';
 
 /** Recursion limit, because a case may itself run `check`. */
@@ -25,6 +26,7 @@ const entry = isExecutable ? [] : [fileURLToPath(new URL('../../bin/malachi.js',
  * Runs `malachi` in a child process, without color, stdin or the caller's settings.
  *
  * @param timeoutSeconds after this time the child is terminated and a note is added to its stderr.
+ * @param nodeOptions the child's `NODE_OPTIONS`.
  * @throws InvalidInputError if `check` runs are nested too deeply.
  * @throws StorageError if the process cannot be started.
  */
@@ -32,7 +34,8 @@ export async function spawnMalachi(
   context: Context,
   { args, directory, temporary, clusterFile }: ConfinedRun,
   timeoutSeconds: number,
-): Promise<FinishedRun> {
+  nodeOptions: string | undefined,
+): Promise<ProcessResult> {
   const depth = Number(process.env[DEPTH_VARIABLE] ?? OUTERMOST) + 1;
   if (depth > MAX_DEPTH) {
     throw new InvalidInputError(
@@ -50,7 +53,7 @@ export async function spawnMalachi(
   let release = (): void => undefined;
   let timer: NodeJS.Timeout | undefined;
   try {
-    return await new Promise<FinishedRun>((resolve, reject) => {
+    return await new Promise<ProcessResult>((resolve, reject) => {
       const child = spawn(process.execPath, [...entry, ...args], {
         cwd: directory,
         env: {
@@ -59,14 +62,17 @@ export async function spawnMalachi(
           ),
           ...(clusterFile !== null && { MALACHI_CLUSTER: clusterFile }),
           FORCE_COLOR: '0',
+          NODE_OPTIONS: nodeOptions,
+          [COMPLETION_VARIABLE]: '1',
           [DEPTH_VARIABLE]: String(depth),
           ...(temporary === null
             ? { [CONFINEMENT_VARIABLE]: '' }
             : { [CONFINEMENT_VARIABLE]: temporary, TMPDIR: temporary }),
         },
-        stdio: ['ignore', 'pipe', 'pipe'],
-      });
+        stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+      }) as ChildProcessByStdio<null, Readable, Readable>;
       child.on('error', (error) => reject(startFailure(error)));
+      const completion = collect(child.stdio?.[COMPLETION_FD] as Readable | undefined);
       release = context.onInterrupt(() => child.kill('SIGKILL'));
       const [stdout, stderr] = [collect(child.stdout), collect(child.stderr)];
       timer = setTimeout(() => {
@@ -80,7 +86,12 @@ export async function spawnMalachi(
         }, GRACE_MS);
       }, timeoutSeconds * 1000);
       child.on('close', (exitCode) =>
-        resolve({ exitCode, stdout: textOf(stdout), stderr: textOf(stderr) }),
+        resolve({
+          exitCode,
+          isFinished: textOf(completion) === String(exitCode),
+          stdout: textOf(stdout),
+          stderr: textOf(stderr),
+        }),
       );
     });
   } catch (error) {

@@ -38,7 +38,7 @@ function renderSuite(cases: readonly TestCase[], suite: string): string {
 function caseElement(report: TestCase): string {
   const start = `    <testcase classname="malachi" name="${escapeXml(report.name)}" time="${seconds(report.elapsedMs)}"`;
   if (report.status === 'passed' || report.status === 'updated') return `${start}/>\n`;
-  const lines = report.error ? [report.error.message] : failureLines(report);
+  const lines = [...(report.error ? [report.error.message] : []), ...failureLines(report)];
   const element = report.status === 'failed' ? 'failure' : 'error';
   const message = escapeXml(itemAt(lines, 0));
   const text = escapeXml(lines.join('\n'));

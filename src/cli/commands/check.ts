@@ -62,7 +62,7 @@ export const checkCommand: CommandSpec<typeof OPTIONS> = {
     0: 'every case passed or was updated',
     1: 'a case failed',
     2: 'a case is invalid, a link is broken, or a directory or filter has no case',
-    3: 'a case could not be run',
+    3: 'a case could not be run, or crashed',
     4: 'the --junit path is taken by another file',
   },
   run: runCheck,
@@ -91,12 +91,14 @@ async function runCheck(
   const { check } = await import('../../operations/check/check.js');
   const { checkDocument, renderCheck } = await import('../../output/pages/check.js');
   const { spawnMalachi } = await import('../spawn-malachi.js');
+  const { absoluteNodeOptions } = await import('../../disk/preloads.js');
   const { disk, onInterrupt } = context;
   const { filters, update, junit, timeoutSeconds } = options;
   const { writeJunit } = await import('../../operations/check/write-junit.js');
   const { renderJunit, renderJunitError } = await import('../../output/junit.js');
   // This report remains if the run is killed.
   if (junit !== null) writeJunit(disk, junit, renderJunitError('malachi check did not finish'));
+  const nodeOptions = absoluteNodeOptions();
   const result = await check(
     {
       disk,
@@ -104,7 +106,7 @@ async function runCheck(
       sleep,
       clusterFile: process.env['MALACHI_CLUSTER'],
       writesOf: (name) => writesOf(program, name),
-      run: (run) => spawnMalachi(context, run, timeoutSeconds),
+      run: (run) => spawnMalachi(context, run, timeoutSeconds, nodeOptions),
     },
     directories,
     {

@@ -19,11 +19,11 @@ import { withProgress, type Progress } from '../../engine/runtime/progress.js';
 import { parseCase, readCase, type CheckCase } from './case-file.js';
 import { lacksLogFiles } from './case-inputs.js';
 import { CASE_FILE, findCases, type FoundCase } from './find-cases.js';
-import { runCase, type CaseRun, type CheckTools } from './run-case.js';
+import { UnfinishedRunError, runCase, type CaseRun, type CheckTools } from './run-case.js';
 
 export interface CaseReport extends Partial<CaseRun> {
   readonly name: string;
-  /** `invalid` means that the case could not be run. */
+  /** `invalid` means that the case could not be run, or crashed. */
   readonly status: 'passed' | 'updated' | 'failed' | 'invalid';
   /** Why `update` left a failed case unchanged. */
   readonly notUpdated?: string;
@@ -124,7 +124,13 @@ async function runOne(tools: CheckTools, place: FoundCase, update: boolean): Pro
     if (notUpdated !== null) return { ...report, status: 'failed', notUpdated };
     return { ...report, status: 'updated' };
   } catch (error) {
-    return { name, status: 'invalid', elapsedMs: elapsedMs(), error: toProblem(directory, error) };
+    return {
+      name,
+      status: 'invalid',
+      elapsedMs: elapsedMs(),
+      error: toProblem(directory, error),
+      ...(error instanceof UnfinishedRunError && { stderr: error.stderr }),
+    };
   }
 }
 

@@ -2,8 +2,9 @@ import { basename, join } from 'node:path';
 import { parseJson } from '../../control-plane/json-node.js';
 import type { Disk } from '../../disk/disk.js';
 import { bestEffort, pathExists } from '../../disk/durable.js';
+import { SIGNAL_EXIT } from '../../disk/run-completion.js';
 import { copyTree, makeTemporaryDirectory, removeTree } from '../../disk/tree.js';
-import { InvalidInputError, isStorageError, orNull } from '../../errors.js';
+import { InvalidInputError, MalachiError, isStorageError, orNull } from '../../errors.js';
 import { missingFrom, type Difference } from '../../policy/common/json-containment.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import type { CheckCase, CommandWrites } from './case-file.js';
@@ -11,9 +12,11 @@ import { isFileOfCase } from './case-inputs.js';
 import { CASE_FILE, type FoundCase } from './find-cases.js';
 
 /** The output of one `malachi` invocation. */
-export interface FinishedRun {
+export interface ProcessResult {
   /** `null` if the process was killed by a signal. */
   readonly exitCode: number | null;
+  /** Whether the command ran to its end, and chose this exit code itself. */
+  readonly isFinished: boolean;
   readonly stdout: string;
   readonly stderr: string;
 }
@@ -32,7 +35,7 @@ export interface CheckTools {
   readonly disk: Disk;
   readonly writesOf: (command: string) => CommandWrites;
   /** Runs `malachi` and waits for it to exit. */
-  readonly run: (run: ConfinedRun) => Promise<FinishedRun>;
+  readonly run: (run: ConfinedRun) => Promise<ProcessResult>;
   readonly onInterrupt: OnInterrupt;
   /** The caller's `MALACHI_CLUSTER`. A case inherits it only if it names a file of that case. */
   readonly clusterFile: string | undefined;
@@ -46,7 +49,24 @@ export interface CaseRun {
   readonly stderr: string;
 }
 
-/** @throws InvalidInputError or StorageError if the case cannot be set up. */
+/** The process of a case exited, but its exit code is not the result of the command. */
+export class UnfinishedRunError extends MalachiError {
+  readonly exitCode = 3;
+  readonly stderr: string;
+
+  constructor({ exitCode, stderr }: ProcessResult) {
+    super(
+      'ECRASHED',
+      `the command did not finish normally (exit code ${String(exitCode)}): check its stderr and any preload in NODE_OPTIONS`,
+    );
+    this.stderr = stderr;
+  }
+}
+
+/**
+ * @throws InvalidInputError or StorageError if the case cannot be set up.
+ * @throws UnfinishedRunError
+ */
 export async function runCase(
   tools: CheckTools,
   place: FoundCase,
@@ -94,7 +114,17 @@ function copyInto(
   copyTree(disk, from, to);
 }
 
-function evaluateRun(checkCase: CheckCase, run: FinishedRun): CaseRun {
+/**
+ * An unfinished run must neither pass nor be adopted: a crash exits with 1, as a finding does.
+ * A signal or a timeout fails the comparison by itself, unless the case expects a code such as 143.
+ */
+function isComparable({ exit }: CheckCase, { exitCode, isFinished }: ProcessResult): boolean {
+  const isSignal = exitCode === null || Object.values<number>(SIGNAL_EXIT).includes(exitCode);
+  return isFinished || (isSignal && exitCode !== exit);
+}
+
+function evaluateRun(checkCase: CheckCase, run: ProcessResult): CaseRun {
+  if (!isComparable(checkCase, run)) throw new UnfinishedRunError(run);
   return {
     exit: { expected: checkCase.exit, found: run.exitCode },
     differences: checkCase.json === undefined ? [] : compareOutput(checkCase.json, run.stdout),

@@ -219,6 +219,11 @@ export const errorCodes: ExplanationGroup = {
         'belong to another node: check that the right volume is mounted, then add --confirm-volume NODE.',
     ),
     code(
+      'ECRASHED',
+      'the command of a test case did not finish normally, so it has no result',
+      'Read the stderr of the case, and check any preload in NODE_OPTIONS.',
+    ),
+    code(
       'ECHANGED',
       'a file was written to while it was read',
       'Stop the node, or look at a copy of the file.',

@@ -9,12 +9,12 @@ import { safeText } from '../../basics/safe-text.js';
 import { count, number } from '../words.js';
 import { shortened, shortenedLines } from '../long-lists.js';
 
-/** Text output of `check`: the totals, then the failed and updated cases. */
+/** Text output of `check`: the totals, then the failed, crashed and updated cases. */
 export function renderCheck({ cases, summary }: CheckResult, view: RunView): string {
   const { green, red, yellow, bold } = view.style.chalk;
   const colors = { passed: green, updated: yellow, failed: red, invalid: red };
   const { shown, rest } = shortened(
-    cases.filter(({ status }) => status === 'failed'),
+    cases.filter(({ status, stderr }) => status === 'failed' || (status === 'invalid' && stderr)),
     'failed cases',
   );
   const blocks = cases.map((report) => {

@@ -8,7 +8,7 @@ import { commandTable } from '../../../src/cli/command-table.js';
 import { isObject } from '../../../src/control-plane/json-node.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { check } from '../../../src/operations/check/check.js';
-import type { FinishedRun } from '../../../src/operations/check/run-case.js';
+import type { ProcessResult } from '../../../src/operations/check/run-case.js';
 import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
@@ -36,7 +36,7 @@ const LINES = [
   'check .',
 ];
 
-function recordRuns(): FinishedRun[] {
+function recordRuns(): ProcessResult[] {
   const cwd = tempCopy(join(fixtures, 'incident'));
   mkdirSync(join(cwd, 'raft'));
   execFileSync('tar', [
@@ -50,7 +50,7 @@ function recordRuns(): FinishedRun[] {
   return LINES.map((line) => {
     const { status, stdout, stderr } = malachi([...line.split(' '), '--json'], { cwd });
     expect([0, 1], `${line}: ${stderr}`).toContain(status);
-    return { exitCode: status, stdout, stderr };
+    return { exitCode: status, isFinished: true, stdout, stderr };
   });
 }
 
@@ -76,7 +76,7 @@ function pointersOf(value: unknown, pointer = ''): string[] {
 /** Runs `check` on one case, whose command gives the recorded results in turn. */
 async function checkWith(
   directory: string,
-  runs: FinishedRun[],
+  runs: ProcessResult[],
   update: boolean,
   sleep = () => undefined as void,
 ) {
@@ -133,7 +133,7 @@ test('an update does not overwrite an edit that was made during the run', async 
   const path = join(directory, 'case.json');
   writeFileSync(path, '{"args":["inspect"],"exit":0}');
   const edited = '{"args":["recover"],"exit":0}';
-  const run = { exitCode: 1, stdout: '', stderr: '' };
+  const run = { exitCode: 1, isFinished: true, stdout: '', stderr: '' };
   const report = await checkWith(directory, [run, run], true, () => writeFileSync(path, edited));
   expect(report?.notUpdated).toBe('case.json was edited during the run');
   expect(readFileSync(path, 'utf8')).toBe(edited);
