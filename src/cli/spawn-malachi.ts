@@ -1,6 +1,7 @@
 import { spawn, type ChildProcessByStdio } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
+import { startTimer, type Timer } from '../basics/timer.js';
 import { CONFINEMENT_VARIABLE } from '../disk/confined-disk.js';
 import { COMPLETION_FD, COMPLETION_VARIABLE } from '../disk/run-completion.js';
 import { InvalidInputError, StorageError } from '../errors.js';
@@ -51,7 +52,7 @@ export async function spawnMalachi(
     );
   };
   let release = (): void => undefined;
-  let timer: NodeJS.Timeout | undefined;
+  let timer: Timer | undefined;
   try {
     return await new Promise<ProcessResult>((resolve, reject) => {
       const child = spawn(process.execPath, [...entry, ...args], {
@@ -75,14 +76,13 @@ export async function spawnMalachi(
       const completion = collect(child.stdio?.[COMPLETION_FD] as Readable | undefined);
       release = context.onInterrupt(() => child.kill('SIGKILL'));
       const [stdout, stderr] = [collect(child.stdout), collect(child.stderr)];
-      timer = setTimeout(() => {
+      timer = startTimer(() => {
         stderr.push(Buffer.from(`\ntimed out after ${timeoutSeconds} s: see --timeout\n`));
         child.kill('SIGTERM');
         // Kill a child that ignores SIGTERM, and close the pipes, which its children may keep open.
-        timer = setTimeout(() => {
+        timer = startTimer(() => {
           child.kill('SIGKILL');
-          child.stdout.destroy();
-          child.stderr.destroy();
+          for (const pipe of child.stdio) pipe?.destroy();
         }, GRACE_MS);
       }, timeoutSeconds * 1000);
       child.on('close', (exitCode) =>
@@ -97,7 +97,7 @@ export async function spawnMalachi(
   } catch (error) {
     throw error instanceof StorageError ? error : startFailure(error);
   } finally {
-    clearTimeout(timer);
+    timer?.cancel();
     release();
   }
 }

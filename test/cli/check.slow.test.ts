@@ -414,3 +414,11 @@ test('updates a case that keeps its inventories in a folder', () => {
     answer: { cases: [{ status: 'updated' }] },
   });
 });
+
+test('honors a timeout that is too long for one timer of Node.js', () => {
+  const cwd = casesOf({ help: { args: ['inspect', '--help'], exit: 0 } });
+  expect(malachi(['check', '.', '--timeout', '30d'], { cwd })).toMatchObject({
+    status: 0,
+    stderr: '',
+  });
+});
