@@ -1,5 +1,5 @@
 /** Start of the year 10000, which RFC 3339's four-digit years cannot represent. */
-export const END_MS = 253_402_300_800_000n;
+const END_MS = 253_402_300_800_000n;
 
 /** Caches the last formatted second, which consecutive records usually share. */
 let lastSecond = 0;

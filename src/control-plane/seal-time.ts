@@ -1,11 +1,16 @@
 /* Reads the times of a segment in a snapshot, which a person may have typed. */
-import { END_MS, epochMsOfDate, parseIsoTime } from '../basics/timestamp.js';
+import { epochMsOfDate, parseIsoTime } from '../basics/timestamp.js';
 import type { JsonNode } from './json-node.js';
 
 export type SealTime =
   | { readonly kind: 'exact' | 'latest'; readonly epochMs: bigint }
   | { readonly kind: 'absent' | 'unreadable' };
 
+/**
+ * A time in milliseconds has 13 digits until the year 2286. A longer number is in microseconds, or is a date such
+ * as 20260225061320. It would put the seal after every record, and so disable the check in silence.
+ */
+const END_MS = 10n ** 13n;
 const HOUR_MS = 3_600_000n;
 const DAY_MS = 24n * HOUR_MS;
 /** The last time zone is UTC-12. */
@@ -25,7 +30,6 @@ export function exactTimeOf(value: unknown): bigint | null {
 export function sealTimeOf(value: unknown): SealTime {
   if (value === null || value === undefined) return { kind: 'absent' };
   const exact = exactTimeOf(value);
-  // Microseconds would put the seal after every record, and so disable the check.
   if (exact !== null)
     return exact < END_MS ? { kind: 'exact', epochMs: exact } : { kind: 'unreadable' };
   if (typeof value !== 'string') return { kind: 'unreadable' };
