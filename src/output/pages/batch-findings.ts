@@ -73,14 +73,19 @@ export function findingSentences(findings: Findings, call: CommandCall): string[
   return sentences;
 }
 
-/** Without the peers, neither their fences nor their newer segments can show that a snapshot is old. */
+/**
+ * Without the peers, neither their fences nor their newer segments can show that a snapshot is old. Inventories
+ * show the newer segments, but not the overruns before them.
+ */
 function reliesOnSnapshot({ missingNodes, skipped }: Findings, call: CommandCall): boolean {
+  const hasUnreadSegments =
+    hasOption(call, '--inventory') && skipped.some(({ reason }) => reason === 'not_in_metadata');
   const hasSnapshot = call.options?.some(
     ({ flag, spelling }) => flag === '--metadata' && spelling === undefined,
   );
   return (
     hasSnapshot === true &&
-    missingNodes !== undefined &&
+    (missingNodes !== undefined || hasUnreadSegments) &&
     skipped.some(({ reason }) => reason === 'active')
   );
 }

@@ -20,7 +20,7 @@ export interface HiddenOverrun extends CopyName {
 
 /** @param unsealed the segments to check, which the metadata lists as active or not at all. */
 export function findHiddenOverruns(
-  { snapshot, own, check, files, trusted }: SealEvidence,
+  { snapshot, own, check, files }: SealEvidence,
   unsealed: readonly string[],
 ): HiddenOverrun[] {
   // A Raft majority has the seals themselves, which `hiddenBySnapshot` compares.
@@ -35,23 +35,27 @@ export function findHiddenOverruns(
     newer.sort((a, b) => compareBigints(a.segment, b.segment)),
     rangeKey,
   );
-  const startsOf = (segment: string) =>
-    files.copiesOf(segment).flatMap((copy) => copy.baseOffset() ?? []);
   return unsealed
-    .filter((name) => !trusted.includes(name) && (check.classify(name) === null || isNewer(name)))
+    .filter((name) => check.classify(name) === null || isNewer(name))
     .flatMap(withId)
     .flatMap(({ name, ...id }) => {
       // A segment that was sealed without records has no log file, and so no start.
       const next = byRange
         .get(rangeKey(id))
-        ?.find((other) => other.segment > id.segment && startsOf(other.name).length > 0);
+        ?.find(
+          (other) => other.segment > id.segment && startsOf(files.copiesOf(other.name)).length > 0,
+        );
       if (!next) return [];
-      return overlapping(files.copiesOf(name), startsOf(next.name)).map((copy) => ({
+      return overlapping(files.copiesOf(name), files.copiesOf(next.name)).map((copy) => ({
         ...copy,
         segment: name,
         next: next.name,
       }));
     });
+}
+
+function startsOf(copies: readonly CopyProbe[]): bigint[] {
+  return copies.flatMap((copy) => copy.baseOffset() ?? []);
 }
 
 function withId(name: string) {
@@ -60,14 +64,14 @@ function withId(name: string) {
 }
 
 /**
- * A seal takes its length from a replica, so some copy of the same history must stay below the next segment.
- * Otherwise the two segments are unrelated. Example: a range has begun again, and its active s0 has 60 records on n1
- * and n2. n3 was down, and still has the expired s0 and an s1 that starts at offset 10.
- *
- * @param starts of the next segment's copies. They differ if one is a leftover, or has lost its first file.
+ * Names are reused, so the next segment must continue the copy's history: either a copy of that history stays
+ * below it, or the segment has one history and the next one is no older. Example: a range has begun again, and its
+ * active s0 has 60 records on n1 and n2. n3 still has the expired s0, and an s1 from offset 10. Nothing is overrun.
  */
-function overlapping(copies: readonly CopyProbe[], starts: readonly bigint[]) {
+function overlapping(copies: readonly CopyProbe[], next: readonly CopyProbe[]) {
   if (!mayDiffer(copies)) return [];
+  // The starts differ if a copy is a leftover, or has lost its first file.
+  const starts = startsOf(next);
   return copies.flatMap((copy) => {
     const [base, time] = [copy.baseOffset(), copy.firstTimestamp()];
     const related = copies.filter(
@@ -76,8 +80,14 @@ function overlapping(copies: readonly CopyProbe[], starts: readonly bigint[]) {
     const exact = starts.filter((start) => related.some((other) => mayEndAt(other, start)));
     const offset = (exact.length > 0 ? exact : starts).reduce(larger);
     const exceeds = (other: CopyProbe): boolean => mayExceed(other, { endOffset: offset });
-    const isOverrun = base !== null && base <= offset && exceeds(copy) && !related.every(exceeds);
-    return isOverrun ? { replica: copy.node, offset } : [];
+    if (base === null || base > offset || !exceeds(copy)) return [];
+    const isLater = (other: CopyProbe): boolean => {
+      const nextTime = other.firstIntactTimestamp();
+      return time !== null && nextTime !== null && nextTime >= time;
+    };
+    const isContinued =
+      !related.every(exceeds) || (related.length === copies.length && next.every(isLater));
+    return isContinued ? { replica: copy.node, offset } : [];
   });
 }
 

@@ -78,8 +78,14 @@ test.each<[string, ProbedCopy[][]]>([
   expect(found(copies)).toEqual([]);
 });
 
-test('only a Raft majority or --trust-metadata replaces the check', () => {
+test('only a Raft majority replaces the check, and --trust-metadata does not', () => {
   expect(found([OVERRUN, NEXT], { kind: 'minority', snapshot })).toHaveLength(1);
   expect(found([OVERRUN, NEXT], { kind: 'majority', snapshot })).toEqual([]);
-  expect(found([OVERRUN, NEXT], undefined, [S0])).toEqual([]);
+  expect(found([OVERRUN, NEXT], undefined, [S0])).toHaveLength(1);
+});
+
+test('if every copy overlaps the next segment, that segment must not be older', () => {
+  const copies = stored(S0, 0, [13, 12, 11]);
+  expect(found([copies, NEXT])).toHaveLength(3);
+  expect(found([copies, NEXT.map((copy) => ({ ...copy, time: 99 }))])).toEqual([]);
 });
