@@ -269,6 +269,7 @@ describe('options are checked before any path is read', () => {
     ['hosts', { 'malachi@n1': { ssh: 'n1' } }],
     ['parallel', 0],
     ['onNote', true],
+    ['progress', {}],
     ['apply', 'true'],
     ['quarantine', ''],
     ['jobs', 0],

@@ -132,7 +132,10 @@ export function parseSettleOptions(options: SettleOptions) {
 }
 
 function parseSelection(options: OverrunOptions, batch?: string) {
-  const { batchSize = DEFAULT_BATCH_SIZE, after = null, replicationFactor } = options;
+  const { batchSize = DEFAULT_BATCH_SIZE, after = null, replicationFactor, progress } = options;
+  if (progress)
+    for (const method of ['begin', 'know', 'advance', 'end'])
+      requireType(`progress: ${method}`, Reflect.get(progress, method), 'function');
   const inputs = {
     ...parseClusterOptions(options),
     batchSize: requireInteger('batchSize', batchSize, 1),
