@@ -1,8 +1,8 @@
 /* Lays out the refusals of the write gate: the reasons first, and then each command on its own line. */
-import { groupBy } from '../basics/lists.js';
 import { DATA_LOSS } from '../basics/next-command.js';
 import {
   hasOption,
+  hasSnapshotFile,
   optionsOf,
   renderCommand,
   withOptions,
@@ -11,7 +11,7 @@ import {
 } from '../policy/common/command-call.js';
 import {
   OMIT_METADATA,
-  withOneSource,
+  groupByRemedy,
   type RefusalAdvice,
   type WayOut,
 } from '../policy/metadata/remedies.js';
@@ -26,7 +26,7 @@ type Offer = readonly [purpose: string, ...commands: string[]];
 const SALVAGE = [{ flag: '--plan-out', value: 'plan.json' }, { flag: '--salvage-raft' }];
 
 /**
- * Segments with the same way out share its commands.
+ * Segments with the same remedy share its commands.
  *
  * @param isSnapshotOffered the result has already printed the command that fetches a snapshot.
  */
@@ -35,7 +35,7 @@ export function renderRefusals(
   { call, style }: RunView,
   isSnapshotOffered = false,
 ): string {
-  return [...groupBy(withOneSource(refusals), ({ wayOut }) => wayOut)]
+  return [...groupByRemedy(refusals)]
     .flatMap(([wayOut, group]) => {
       const findings = new Set(group.map(({ finding }) => `malachi: ${finding}.`));
       const hints = new Set(group.flatMap(({ hint }) => (hint ? `${hint}.` : [])));
@@ -62,7 +62,9 @@ function remedyFor(
   isSnapshotOffered: boolean,
 ): Offer {
   const nodes = group.flatMap((advice) => advice.nodes ?? []);
-  const fetching = isSnapshotOffered ? [] : snapshotLines(freshDryRun(call), nodes);
+  // A saved batch keeps its old seals, so the new snapshot replaces it.
+  const repeated = withoutOptions(freshDryRun(call), ['--plan']);
+  const fetching = isSnapshotOffered ? [] : snapshotLines(repeated, nodes);
   switch (wayOut) {
     case 'own_state':
     case 'overrule':
@@ -90,14 +92,23 @@ function remedyFor(
 }
 
 function overridesFor(wayOut: WayOut, group: readonly RefusalAdvice[], call: CommandCall): Offer[] {
-  const segments = new Set(group.map(({ segment }) => segment));
-  const trusting = renderCommand(withOptions(dryRunOf(call), optionsOf(TRUST_FLAG, segments)));
-  if (wayOut === 'overrule') return [[`${DATA_LOSS}to overrule the Raft state`, trusting]];
-  if (wayOut === 'salvage') return [[`${DATA_LOSS}to enforce the seal`, trusting]];
-  // One outdated entry shows that the metadata is not current.
+  const trusting = (purpose: string, refusals: readonly RefusalAdvice[]): Offer[] => {
+    const options = optionsOf(TRUST_FLAG, new Set(refusals.map(({ segment }) => segment)));
+    return options.length > 0
+      ? [[purpose, renderCommand(withOptions(dryRunOf(call), options))]]
+      : [];
+  };
+  if (wayOut === 'salvage') return trusting(`${DATA_LOSS}to enforce the seal`, group);
+  if (wayOut === 'own_state')
+    return trusting(
+      `${DATA_LOSS}to overrule the Raft state`,
+      group.filter((advice) => advice.wayOut === 'overrule'),
+    );
+  // One outdated or contradicted entry shows that the metadata is not current.
   const mayBeCurrent =
-    (wayOut === 'diagnose' || wayOut === 'refresh') && !group.some(({ isOutdated }) => isOutdated);
-  return mayBeCurrent ? [['If the metadata is current', trusting]] : [];
+    (wayOut === 'diagnose' || wayOut === 'refresh') &&
+    group.every((advice) => advice.wayOut === wayOut && !advice.isOutdated);
+  return mayBeCurrent ? trusting('If the metadata is current', group) : [];
 }
 
 /** The operator has not yet seen what a suggested command would change. */
@@ -113,7 +124,7 @@ function usingRaftState(call: CommandCall): Offer {
   return isFixed
     ? [OMIT_METADATA]
     : [
-        "To use the nodes' Raft state",
+        `To use the nodes' Raft state${hasSnapshotFile(call) ? ', without --metadata' : ''}`,
         renderCommand(withoutOptions(call, ['--metadata', '--ra-dir', '--plan'])),
       ];
 }

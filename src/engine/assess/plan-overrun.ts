@@ -294,7 +294,7 @@ export function planMeasured(
     short: withoutExpired(batch.short, state),
     unreached: withoutExpired(batch.unreached, state),
     ...expiredAmong([...batch.short, ...batch.unreached], state),
-    errors: [...errors, ...refusals, ...hiddenFindingProblems(hidden)],
+    errors: [...errors, ...refusals, ...hiddenFindingProblems(hidden, state)],
   };
 }
 

@@ -1,10 +1,14 @@
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
-import type { Refusal } from '../../policy/metadata/authorize.js';
+import type { KnownState, Refusal } from '../../policy/metadata/authorize.js';
 import type { ClusterFiles } from '../../policy/metadata/cluster-files.js';
 import { hiddenFindingsText } from '../../policy/metadata/hidden-findings.js';
-import { refusalText, type RefusalAdvice } from '../../policy/metadata/remedies.js';
+import {
+  adviceFromOwnState,
+  refusalText,
+  type RefusalAdvice,
+} from '../../policy/metadata/remedies.js';
 import { RootListing } from '../copies/root-listing.js';
 import { withAdvice, type Problem } from '../runtime/problem.js';
 import type { NodeRoot } from './nodes.js';
@@ -63,10 +67,13 @@ export function advisedProblem(advice: RefusalAdvice, snapshot: Snapshot | null)
   return withAdvice(metadataProblem(advice.segment, refusalText(advice, snapshot)), advice);
 }
 
-export function hiddenFindingProblems(segments: readonly string[]): Problem[] {
+export function hiddenFindingProblems(segments: readonly string[], state: KnownState): Problem[] {
   const [segment] = segments;
   if (segment === undefined) return [];
   return [
-    advisedProblem({ segment, finding: hiddenFindingsText(segments), wayOut: 'own_state' }, null),
+    advisedProblem(
+      adviceFromOwnState(segment, hiddenFindingsText(segments), state),
+      state.snapshot,
+    ),
   ];
 }

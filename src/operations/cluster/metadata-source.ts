@@ -80,7 +80,7 @@ export function chooseMetadata(
     const newer = compareWithRaft(readMetadata(disk, files, replays), snapshot);
     const usesFile = !isExplicit || newer !== 'raft';
     const action = usesFile
-      ? ` Using the file.${newer === 'file' ? '' : ' Omit --metadata to use the Raft state.'}`
+      ? ` Using the file.${newer === 'file' || snapshot.isFromMinority ? '' : ' Omit --metadata to use the Raft state.'}`
       : '';
     if (newer !== 'neither') note(COMPARISON[newer] + action);
     if (usesFile) {

@@ -132,7 +132,7 @@ export async function* compareCluster(
   ))
     if (!isSound(compared) || compared.notSupplied.length > 0) hidden.push(compared.segment);
   const summary = { ...end.summary, passed: hidden.length === 0 };
-  return { ...end, summary, errors: hiddenFindingProblems(hidden) };
+  return { ...end, summary, errors: hiddenFindingProblems(hidden, state) };
 }
 
 /** A compared segment, with the details gathered while reading its copies. */

@@ -67,7 +67,10 @@ export function loadMetadata(
     const isFile = snapshot && !state.raft && own.kind !== 'absent';
     if (isFile && compareWithRaft(snapshot, own.snapshot) === 'raft')
       note(
-        'The Raft state on the hosts is newer than the metadata file. Using the file. To use the Raft state, omit --metadata and the "metadata" key of the cluster file.',
+        'The Raft state on the hosts is newer than the metadata file. Using the file.' +
+          (own.kind === 'majority'
+            ? ' To use the Raft state, omit --metadata and the "metadata" key of the cluster file.'
+            : ''),
       );
     return { paths, state, raftNodes };
   }

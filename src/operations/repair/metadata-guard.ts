@@ -9,7 +9,12 @@ import { withAdvice, type Problem } from '../../engine/runtime/problem.js';
 import { authorize, type SealEvidence, type KnownState } from '../../policy/metadata/authorize.js';
 import { ownEntryOf } from '../../policy/metadata/contradictions.js';
 import { differingSegments } from '../../policy/metadata/hidden-findings.js';
-import { adviceToUpdate, refusalText, type RefusalAdvice } from '../../policy/metadata/remedies.js';
+import {
+  adviceFromOwnState,
+  adviceToUpdate,
+  refusalText,
+  type RefusalAdvice,
+} from '../../policy/metadata/remedies.js';
 import { segmentTargetOf } from '../../policy/model/assessment-request.js';
 import { chooseNames, tasksOf, type TaskInputs } from './plan-tasks.js';
 import { jobFor, repairJob } from './repair-job.js';
@@ -38,8 +43,8 @@ export function guardRepair(
   const unlisted = check?.classify(segment);
   if (unlisted && unlisted !== 'leftover') {
     const finding = `${segment} is not in the metadata and was not checked`;
-    const advice: RefusalAdvice = ownEntryOf(segment, own)
-      ? { segment, finding, wayOut: 'own_state' }
+    const advice = ownEntryOf(segment, own)
+      ? adviceFromOwnState(segment, finding, evidence)
       : adviceToUpdate(segment, finding, evidence);
     return withheld(pending, refusalText(advice, snapshot), advice);
   }
@@ -159,7 +164,7 @@ export async function hiddenRepairs(
     jobOf,
   ))
     if (needsRepair(pendingSegmentOf(task, null, result))) hidden.push(task.segment);
-  return hiddenFindingProblems(hidden);
+  return hiddenFindingProblems(hidden, state);
 }
 
 function needsRepair({ segment }: PendingSegment): boolean {

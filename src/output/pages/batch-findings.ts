@@ -3,6 +3,7 @@ import { listOrCount } from '../../basics/counting.js';
 import {
   hasNodesFromClusterFile,
   hasOption,
+  hasSnapshotFile,
   renderCommand,
   withOptions,
   withoutOptions,
@@ -80,11 +81,8 @@ export function findingSentences(findings: Findings, call: CommandCall): string[
 function reliesOnSnapshot({ missingNodes, skipped }: Findings, call: CommandCall): boolean {
   const hasUnreadSegments =
     hasOption(call, '--inventory') && skipped.some(({ reason }) => reason === 'not_in_metadata');
-  const hasSnapshot = call.options?.some(
-    ({ flag, spelling }) => flag === '--metadata' && spelling === undefined,
-  );
   return (
-    hasSnapshot === true &&
+    hasSnapshotFile(call) &&
     (missingNodes !== undefined || hasUnreadSegments) &&
     skipped.some(({ reason }) => reason === 'active')
   );

@@ -203,3 +203,8 @@ export const FETCH_COMMAND = `"${renderCommand(metadataCall())}"`;
 export function hasNodesFromClusterFile({ options = [] }: CommandCall): boolean {
   return options.some(({ flag, cluster }) => flag === '--node' && cluster);
 }
+
+/** Whether the operator gave `--metadata`. The option also stands for the Raft directories in use. */
+export function hasSnapshotFile({ options = [] }: CommandCall): boolean {
+  return options.some(({ flag, spelling }) => flag === '--metadata' && spelling === undefined);
+}

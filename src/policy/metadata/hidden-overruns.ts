@@ -104,5 +104,5 @@ function mayDiffer(copies: readonly CopyProbe[]): boolean {
 }
 
 export function hiddenOverrunText({ segment, replica, next, offset }: HiddenOverrun): string {
-  return `${segment}/${replica} has records from offset ${offset}, where ${next} starts, but the metadata has no seal for it`;
+  return `${segment} may have been sealed since the metadata was saved: its copy on ${replica} has records from offset ${offset}, where ${next} starts`;
 }

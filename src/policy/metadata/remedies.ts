@@ -1,4 +1,5 @@
 /* Chooses the remedy for metadata that is in doubt. One cause gets one remedy. */
+import { groupBy } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { metadataCall, renderCommand } from '../common/command-call.js';
 import type { MetadataCheck } from './check-metadata.js';
@@ -92,6 +93,16 @@ export function adviceToUpdate(
   };
 }
 
+/** The advice for a finding that the nodes' Raft state explains. A minority may lack other seals, so it replaces no snapshot. */
+export function adviceFromOwnState(
+  segment: string,
+  finding: string,
+  { snapshot, own }: Pick<MetadataSources, 'snapshot' | 'own'>,
+): RefusalAdvice {
+  const wayOut = own.kind === 'majority' ? 'own_state' : 'refresh';
+  return { segment, finding, wayOut, nodes: nodesToAsk(segment, snapshot), isOutdated: true };
+}
+
 function findingOf(
   segment: string,
   { reason, detail, isProven }: Doubt,
@@ -142,14 +153,13 @@ function nodesToAsk(segment: string, snapshot: Snapshot | null): string[] {
   return [...followers, ...(snapshot?.nodes ?? [])];
 }
 
-/** If some finding needs a new snapshot, that snapshot also resolves those that the Raft state or an upgrade would. */
-export function withOneSource(refusals: readonly RefusalAdvice[]): readonly RefusalAdvice[] {
-  if (!refusals.some(({ wayOut }) => wayOut === 'refresh')) return refusals;
-  return refusals.map((advice) =>
-    advice.wayOut === 'own_state' || advice.wayOut === 'upgrade'
-      ? { ...advice, wayOut: 'refresh', isOutdated: true }
-      : advice,
-  );
+/** Groups the refusals that one remedy resolves. If any needs a new snapshot, no other source of metadata is suggested. */
+export function groupByRemedy(refusals: readonly RefusalAdvice[]): Map<WayOut, RefusalAdvice[]> {
+  const needsSnapshot = refusals.some(({ wayOut }) => wayOut === 'refresh');
+  return groupBy(refusals, ({ wayOut }) => {
+    const remedy = wayOut === 'overrule' ? 'own_state' : wayOut;
+    return needsSnapshot && (remedy === 'own_state' || remedy === 'upgrade') ? 'refresh' : remedy;
+  });
 }
 
 /** The refusal in one line, for JSON and for errors of the library. */

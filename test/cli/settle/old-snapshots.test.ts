@@ -177,3 +177,15 @@ test('the suggested diagnosis names its plan if the directory is not writable', 
   expect(exitCode).toBe(3);
   expect(stderr).toMatch(/cannot write the plan .*plan\.json: .*EACCES.*--plan-out/);
 });
+
+test('a newer Raft minority leads only to a new snapshot, in text and JSON', () => {
+  const site = outage('100-0', true);
+  for (const host of ['n2', 'n3', 'n4', 'n5']) site.remove(`v/${host}/ra`);
+  rewind(site, 2);
+  const [text, json] = ['', ' --json'].map((flag) => {
+    const { stdout, stderr } = site.run(`settle v ${METADATA}${flag}`);
+    return stdout + stderr;
+  });
+  expect(text?.match(/metadata --url/g)).toHaveLength(1);
+  expect(`${text}${json}`).not.toMatch(/(omit|without)\s--metadata|--trust-metadata/i);
+});
