@@ -1,3 +1,6 @@
+// The declarations use the types of Node.js, which TypeScript 6 and later no longer load by default.
+/// <reference types="node" preserve="true" />
+
 /**
  * Public library API: planning and settling overruns, cluster diagnosis, comparison and repair, the
  * segment store, and the server's recovery rules.

@@ -27,6 +27,11 @@ test('a segment written through the library is readable and passes inspect', asy
   expect(reports).toMatchObject([{ classification: 'clean', records: 3, nextOffset: 10n }]);
 });
 
+test('the declarations load the types of Node.js, so that a program needs no compiler option', () => {
+  const declarations = readFileSync(join(fixtures, '../dist/index.d.ts'), 'utf8');
+  expect(declarations).toMatch(/^\/\/\/ <reference types="node"/);
+});
+
 test('SealedOverrun.plan returns batches with the sealed end offsets', () => {
   const name = join(fixtures, 'golden-cluster', 'metadata.json');
   const snapshot = readSnapshot([{ name, text: readFileSync(name, 'utf8') }]);
