@@ -45,5 +45,5 @@ export function unreadableTimeText(field: JsonNode): string {
   const { message } = field.error(
     'milliseconds since 1970 or a date such as "2026-09-21T14:13:20Z"',
   );
-  return `${message}. Each such sealed_at is ignored, so its seal is not checked for a reused segment name, and an old seal can truncate live records`;
+  return `${message}. Correct each such sealed_at. Until then, its seal is not checked for a reused segment name, and an old seal can truncate live records`;
 }

@@ -5,6 +5,7 @@ import {
   hasSnapshotFile,
   optionsOf,
   renderCommand,
+  valuesOf,
   withOptions,
   withoutOptions,
   type CommandCall,
@@ -61,7 +62,10 @@ function remedyFor(
   call: CommandCall,
   isSnapshotOffered: boolean,
 ): Offer {
-  const nodes = group.flatMap((advice) => advice.nodes ?? []);
+  const nodes = peersFirst(
+    group.flatMap((advice) => advice.nodes ?? []),
+    call,
+  );
   // A saved batch keeps its old seals, so the new snapshot replaces it.
   const repeated = withoutOptions(freshDryRun(call), ['--plan']);
   const fetching = isSnapshotOffered ? [] : snapshotLines(repeated, nodes);
@@ -89,6 +93,13 @@ function remedyFor(
     case 'upgrade':
       return ['Upgrade malachi, or fetch the metadata from a running node', ...fetching];
   }
+}
+
+/** A node that is given alone is the stopped one, so it cannot supply a snapshot. */
+function peersFirst(nodes: readonly string[], call: CommandCall): readonly string[] {
+  const [given, another] = valuesOf(call, '--node');
+  if (given === undefined || another !== undefined) return nodes;
+  return [...nodes.filter((node) => !given.startsWith(`${node}=`)), ...nodes];
 }
 
 function overridesFor(wayOut: WayOut, group: readonly RefusalAdvice[], call: CommandCall): Offer[] {

@@ -34,3 +34,14 @@ test.each<[WayOut[], string[]]>([
     commands,
   );
 });
+
+test.each([
+  [['malachi@n2', 'malachi@n3'], 'n3'],
+  [['malachi@n2'], 'n2'],
+])('with only the volume of n2 and the nodes %j, fetches from %s', (nodes, host) => {
+  const options = [{ flag: '--node', value: 'malachi@n2=log' }];
+  const refusal = { segment: 's0', finding: 'in doubt', wayOut: 'refresh', nodes } as const;
+  expect(renderRefusals([refusal], { call: { name: 'settle', options }, style })).toContain(
+    `http://${host}:4041`,
+  );
+});
