@@ -115,11 +115,16 @@ function overridesFor(wayOut: WayOut, group: readonly RefusalAdvice[], call: Com
       `${DATA_LOSS}to overrule the Raft state`,
       group.filter((advice) => advice.wayOut === 'overrule'),
     );
-  // One outdated or contradicted entry shows that the metadata is not current.
+  // A refusal of another kind shows that the metadata is not current.
   const mayBeCurrent =
     (wayOut === 'diagnose' || wayOut === 'refresh') &&
-    group.every((advice) => advice.wayOut === wayOut && !advice.isOutdated);
-  return mayBeCurrent ? trusting('If the metadata is current', group) : [];
+    group.every((advice) => advice.wayOut === wayOut);
+  return mayBeCurrent
+    ? trusting(
+        'If the metadata is current',
+        group.filter(({ isOutdated }) => !isOutdated),
+      )
+    : [];
 }
 
 /** The operator has not yet seen what a suggested command would change. */

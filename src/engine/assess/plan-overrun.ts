@@ -263,7 +263,8 @@ function hiddenOverrunProblem(copy: HiddenOverrun, evidence: SealEvidence): Prob
   const advice = adviceToUpdate(copy.segment, hiddenOverrunText(copy), evidence);
   // The nodes with the next segment have outlived the failover.
   const nodes = evidence.files.copiesOf(copy.next).map(({ node }) => node);
-  return advisedProblem({ ...advice, nodes }, evidence.snapshot);
+  const isOutdated = evidence.check?.lacksAcknowledgedSegment() === true;
+  return advisedProblem({ ...advice, nodes, isOutdated }, evidence.snapshot);
 }
 
 /** Runs `decide`, which must be pure, on the evidence of the local or remote nodes. */

@@ -13,6 +13,7 @@ export class MetadataCheck {
   /** Ranges with an unlisted new segment, and topics with an unlisted new range (split or merge). */
   #advanced: ReadonlySet<string> | undefined;
   #lacksTopic: boolean | undefined;
+  #lacksWrites: boolean | undefined;
 
   constructor(snapshot: Snapshot, files: ClusterFiles) {
     this.#snapshot = snapshot;
@@ -39,6 +40,19 @@ export class MetadataCheck {
         (name) => this.classify(name) === 'topic' && !this.#unlisted.isOnMinority(name),
       );
     return this.#lacksTopic || this.#findAdvanced().size > 0;
+  }
+
+  /**
+   * Like `isOutdated`, but a write quorum must have the newer segment. If only one stopped node is given, its
+   * expired segment can look newer than a current snapshot, and no refresh would change that.
+   */
+  lacksAcknowledgedSegment(): boolean {
+    this.#lacksWrites ??=
+      !this.#snapshot.isExcerpt &&
+      this.#files.segments.some(
+        (name) => this.classify(name) === 'newer' && this.#unlisted.isOnMajority(name),
+      );
+    return this.#lacksWrites;
   }
 
   #findAdvanced(): ReadonlySet<string> {

@@ -5,6 +5,7 @@
  */
 import { compareBigints, larger, smaller } from '../../basics/bigints.js';
 import { groupBy } from '../../basics/lists.js';
+import { isMajority } from '../../basics/majority.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { parseSegmentName, rangeKey } from '../../format/layout/names.js';
 import type { CopyName } from '../seal/orphaned-fence.js';
@@ -20,7 +21,7 @@ export interface HiddenOverrun extends CopyName {
 
 /** @param unsealed the segments to check, which the metadata lists as active or not at all. */
 export function findHiddenOverruns(
-  { snapshot, own, check, files }: SealEvidence,
+  { snapshot, own, check, files, trusted }: SealEvidence,
   unsealed: readonly string[],
 ): HiddenOverrun[] {
   // A Raft majority has the seals themselves, which `hiddenBySnapshot` compares.
@@ -35,7 +36,9 @@ export function findHiddenOverruns(
     newer.sort((a, b) => compareBigints(a.segment, b.segment)),
     rangeKey,
   );
+  // A leftover can fit a lagging copy by chance, so the operator can overrule this check.
   return unsealed
+    .filter((name) => !trusted.includes(name))
     .filter((name) => check.classify(name) === null || isNewer(name))
     .flatMap(withId)
     .flatMap(({ name, ...id }) => {
@@ -64,9 +67,9 @@ function withId(name: string) {
 }
 
 /**
- * Names are reused, so the next segment must continue the copy's history: either a copy of that history stays
- * below it, or the segment has one history and the next one is no older. Example: a range has begun again, and its
- * active s0 has 60 records on n1 and n2. n3 still has the expired s0, and an s1 from offset 10. Nothing is overrun.
+ * Names are reused, so the next segment must continue the copy's history. Either it is no older, or the offsets fit
+ * a failover: a copy ends at its start, and no majority is longer. Example: a range has begun again, and its active
+ * s0 has 60 records on n1 and n2. n3 lags, and still has last month's s1 from offset 10. Nothing is overrun.
  */
 function overlapping(copies: readonly CopyProbe[], next: readonly CopyProbe[]) {
   if (!mayDiffer(copies)) return [];
@@ -85,8 +88,11 @@ function overlapping(copies: readonly CopyProbe[], next: readonly CopyProbe[]) {
       const nextTime = other.firstIntactTimestamp();
       return time !== null && nextTime !== null && nextTime >= time;
     };
-    const isContinued =
-      !related.every(exceeds) || (related.length === copies.length && next.every(isLater));
+    const longer = related.filter(exceeds).length;
+    const fitsFailover =
+      (exact.length > 0 || base === offset) && !isMajority(longer, related.length);
+    const mayFollowOtherHistory = longer === related.length && related.length < copies.length;
+    const isContinued = fitsFailover || (next.every(isLater) && !mayFollowOtherHistory);
     return isContinued ? { replica: copy.node, offset } : [];
   });
 }

@@ -41,7 +41,7 @@ export interface RefusalAdvice {
   readonly hint?: string;
   /** The nodes to ask for a snapshot, best first. */
   readonly nodes?: readonly string[];
-  /** The entry cannot be current, so `--trust-metadata` is not offered. */
+  /** Only other metadata can help, so `--trust-metadata` is not offered. */
   readonly isOutdated?: boolean;
 }
 
@@ -65,14 +65,12 @@ export function adviceAbout(
   const { snapshot, check } = sources;
   const wayOut = wayOutOf(segment, doubt, sources);
   const mayBeMistyped = doubt.restsOnSealedAt && !isRaftState(snapshot) && wayOut !== 'own_state';
-  // A seal stays valid in an old snapshot, but the claim that a segment is active does not.
-  const isActive = snapshot?.byName.get(segment)?.state === 'active';
   return {
     segment,
     finding: `${segment} ${findingOf(segment, doubt, snapshot)}`,
     wayOut,
     nodes: [...nodesToAsk(segment, snapshot), ...peers],
-    isOutdated: isActive && check?.isOutdated() === true,
+    isOutdated: check?.lacksAcknowledgedSegment() === true,
     ...(mayBeMistyped && { hint: CHECK_SEALED_AT }),
   };
 }

@@ -255,6 +255,11 @@ export class UnlistedSegments {
     return !isMajority(this.#mostCopiesOf(segment), replicas);
   }
 
+  /** Whether enough of the given nodes have the segment for a write to have been acknowledged. */
+  isOnMajority(segment: string): boolean {
+    return isMajority(this.#files.copiesOf(segment).length, this.#fewestReplicas);
+  }
+
   /** Whether any segment after the listed ones may be live. All of them then stay findings. */
   #hasAdvanced(range: string): boolean {
     const newest = this.#ranges.get(range)?.at(-1);

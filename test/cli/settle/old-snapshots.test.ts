@@ -189,3 +189,14 @@ test('a newer Raft minority leads only to a new snapshot, in text and JSON', () 
   expect(text?.match(/metadata --url/g)).toHaveLength(1);
   expect(`${text}${json}`).not.toMatch(/(omit|without)\s--metadata|--trust-metadata/i);
 });
+
+test('offers --trust-metadata if the newer segment on one node can be a leftover', () => {
+  const site = new Site();
+  const active = { seq: 0, start: 0, length: null };
+  site.writeMetadata([active]);
+  site.write(logPath('n3', active), frames(0, 60));
+  site.write(logPath('n3', { ...active, seq: 1, start: 10 }), frames(10, 12, 'stored', 1));
+  const { stderr } = site.run(`settle v/n3 ${METADATA} --partial`);
+  const override = String(/malachi (.* --trust-metadata .*)/.exec(stderr)?.[1]);
+  expect(JSON.parse(site.run(`${override} --json`).stdout)).toMatchObject({ errors: [] });
+});

@@ -35,6 +35,7 @@ function found(copies: ProbedCopy[][], own: OwnState = { kind: 'absent' }, trust
 
 const OVERRUN = stored(S0, 0, [10, 10, 11]);
 const NEXT = stored(S1, 10, [15, 15]);
+const OLDER_NEXT = NEXT.map((copy) => ({ ...copy, time: 99 }));
 const OTHER_TOPIC = [stored('u-r0-s0', 0, [5, 5, 6]), stored('u-r0-s1', 5, [6, 6])];
 const onlyFences = (segment: string) =>
   ['malachi@n1', 'malachi@n2'].map((node) => ({ segment, node, bytes: 0n }));
@@ -47,6 +48,7 @@ test.each<[string, ProbedCopy[][], string]>([
     S0,
   ],
   ['a corrupt first record', [stored(S0, 0, [10, 10, 11], { corrupt: 'first record' }), NEXT], S0],
+  ["a producer's slow clock", [OVERRUN, OLDER_NEXT], S0],
   ['only short peers', [stored(S0, 0, [8, 9, 11]), NEXT], S0],
   ['peers without a record', [onlyFences(S0), OVERRUN.slice(2), stored(S1, 0, [5, 5])], S0],
   ['a next segment without records', [OVERRUN, onlyFences(S1), stored(S2, 10, [15, 15])], S0],
@@ -65,6 +67,8 @@ test.each<[string, ProbedCopy[][]]>([
   ['copies that end at the next segment', [stored(S0, 0, [10, 10, 10]), NEXT]],
   ['a shorter copy', [stored(S0, 0, [10, 10, 7]), NEXT]],
   ['a blank tail', [stored(S0, 0, [10, 10, 10], { allocated: 4096n }), NEXT]],
+  ['a lagging copy and an older next segment', [stored(S0, 0, [60, 60, 5]), OLDER_NEXT]],
+  ['a majority beyond an older next segment', [stored(S0, 0, [60, 60, 10]), OLDER_NEXT]],
   ['no next segment', [OVERRUN]],
   ['a next segment that is presumed expired', [stored(S0, 0, [3, 11, 11]), stored(S1, 5, [9])]],
   ['a longer copy of another history', [stored(S0, 0, [10, 10, 30], { time: 1 }), NEXT]],
@@ -78,14 +82,14 @@ test.each<[string, ProbedCopy[][]]>([
   expect(found(copies)).toEqual([]);
 });
 
-test('only a Raft majority replaces the check, and --trust-metadata does not', () => {
+test('only a Raft majority or --trust-metadata replaces the check', () => {
   expect(found([OVERRUN, NEXT], { kind: 'minority', snapshot })).toHaveLength(1);
   expect(found([OVERRUN, NEXT], { kind: 'majority', snapshot })).toEqual([]);
-  expect(found([OVERRUN, NEXT], undefined, [S0])).toHaveLength(1);
+  expect(found([OVERRUN, NEXT], undefined, [S0])).toEqual([]);
 });
 
 test('if every copy overlaps the next segment, that segment must not be older', () => {
   const copies = stored(S0, 0, [13, 12, 11]);
   expect(found([copies, NEXT])).toHaveLength(3);
-  expect(found([copies, NEXT.map((copy) => ({ ...copy, time: 99 }))])).toEqual([]);
+  expect(found([copies, OLDER_NEXT])).toEqual([]);
 });
