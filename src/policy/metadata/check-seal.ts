@@ -15,7 +15,7 @@ import type { Doubt } from './staleness.js';
 import { isMajority } from '../../basics/majority.js';
 import { earliestFailoverEnd } from '../common/failover.js';
 
-const CLOCK_SKEW_MS = 60_000n;
+export const CLOCK_SKEW_MS = 60_000n;
 
 /** Gathers what the metadata and the other copies say about a seal. A saved batch carries this to each host. */
 export function sealContextOf(

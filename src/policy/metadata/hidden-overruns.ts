@@ -10,7 +10,7 @@ import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { parseSegmentName, rangeKey } from '../../format/layout/names.js';
 import type { CopyName } from '../seal/orphaned-fence.js';
 import type { SealEvidence } from './authorize.js';
-import { mayExceed } from './check-seal.js';
+import { CLOCK_SKEW_MS, mayExceed } from './check-seal.js';
 import { mayEndAt, type CopyProbe } from './cluster-files.js';
 
 export interface HiddenOverrun extends CopyName {
@@ -86,7 +86,7 @@ function overlapping(copies: readonly CopyProbe[], next: readonly CopyProbe[]) {
     if (base === null || base > offset || !exceeds(copy)) return [];
     const isLater = (other: CopyProbe): boolean => {
       const nextTime = other.firstIntactTimestamp();
-      return time !== null && nextTime !== null && nextTime >= time;
+      return time !== null && nextTime !== null && nextTime + CLOCK_SKEW_MS >= time;
     };
     const longer = related.filter(exceeds).length;
     const fitsFailover =

@@ -257,7 +257,9 @@ export class UnlistedSegments {
 
   /** Whether enough of the given nodes have the segment for a write to have been acknowledged. */
   isOnMajority(segment: string): boolean {
-    return isMajority(this.#files.copiesOf(segment).length, this.#fewestReplicas);
+    const id = parseSegmentName(segment);
+    const replicas = id && this.#ranges.get(rangeKey(id))?.at(-1)?.replicaSet.length;
+    return isMajority(this.#files.copiesOf(segment).length, replicas ?? this.#fewestReplicas);
   }
 
   /** Whether any segment after the listed ones may be live. All of them then stay findings. */

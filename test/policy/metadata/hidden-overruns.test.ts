@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { copyName } from '../../../src/control-plane/copy-key.js';
 import { evidenceOf } from '../../../src/policy/metadata/authorize.js';
+import { MetadataCheck } from '../../../src/policy/metadata/check-metadata.js';
 import type { OwnState } from '../../../src/policy/metadata/contradictions.js';
 import { findHiddenOverruns } from '../../../src/policy/metadata/hidden-overruns.js';
 import { probedFiles, type ProbedCopy } from '../../helpers/clusters/probes.js';
@@ -22,7 +23,7 @@ function stored(
     base: BigInt(base),
     end: BigInt(end),
     bytes: BigInt(40 * (end - base)),
-    time: 100,
+    time: 100_000,
     ...(at === ends.length - 1 && changes),
   }));
 }
@@ -35,7 +36,7 @@ function found(copies: ProbedCopy[][], own: OwnState = { kind: 'absent' }, trust
 
 const OVERRUN = stored(S0, 0, [10, 10, 11]);
 const NEXT = stored(S1, 10, [15, 15]);
-const OLDER_NEXT = NEXT.map((copy) => ({ ...copy, time: 99 }));
+const OLDER_NEXT = NEXT.map((copy) => ({ ...copy, time: 39_999 }));
 const OTHER_TOPIC = [stored('u-r0-s0', 0, [5, 5, 6]), stored('u-r0-s1', 5, [6, 6])];
 const onlyFences = (segment: string) =>
   ['malachi@n1', 'malachi@n2'].map((node) => ({ segment, node, bytes: 0n }));
@@ -49,6 +50,11 @@ test.each<[string, ProbedCopy[][], string]>([
   ],
   ['a corrupt first record', [stored(S0, 0, [10, 10, 11], { corrupt: 'first record' }), NEXT], S0],
   ["a producer's slow clock", [OVERRUN, OLDER_NEXT], S0],
+  [
+    'short peers and clocks that differ by a minute',
+    [stored(S0, 0, [8, 9, 11]), stored(S1, 10, [15, 15], { time: 40_000 })],
+    S0,
+  ],
   ['only short peers', [stored(S0, 0, [8, 9, 11]), NEXT], S0],
   ['peers without a record', [onlyFences(S0), OVERRUN.slice(2), stored(S1, 0, [5, 5])], S0],
   ['a next segment without records', [OVERRUN, onlyFences(S1), stored(S2, 10, [15, 15])], S0],
@@ -92,4 +98,12 @@ test('if every copy overlaps the next segment, that segment must not be older', 
   const copies = stored(S0, 0, [13, 12, 11]);
   expect(found([copies, NEXT])).toHaveLength(3);
   expect(found([copies, OLDER_NEXT])).toEqual([]);
+});
+
+test("a newer segment proves that the snapshot is old only on a quorum of its own range's replicas", () => {
+  const single = topicJson('u', [activeJson(0, { replica_set: ['malachi@n1'] })]);
+  const listed = snapshotOf(topicJson('t', [activeJson(0)]), single);
+  const isOld = (copies: ProbedCopy[]) =>
+    new MetadataCheck(listed, probedFiles(copies)).lacksAcknowledgedSegment();
+  expect([NEXT.slice(1), NEXT].map(isOld)).toEqual([false, true]);
 });
