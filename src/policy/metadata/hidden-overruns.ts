@@ -75,6 +75,8 @@ function overlapping(copies: readonly CopyProbe[], next: readonly CopyProbe[]) {
   if (!mayDiffer(copies)) return [];
   // The starts differ if a copy is a leftover, or has lost its first file.
   const starts = startsOf(next);
+  // A running node may have deleted the next segment since it was found.
+  if (starts.length === 0) return [];
   return copies.flatMap((copy) => {
     const [base, time] = [copy.baseOffset(), copy.firstTimestamp()];
     const related = copies.filter(

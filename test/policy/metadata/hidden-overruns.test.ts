@@ -107,3 +107,14 @@ test("a newer segment proves that the snapshot is old only on a quorum of its ow
     new MetadataCheck(listed, probedFiles(copies)).lacksAcknowledgedSegment();
   expect([NEXT.slice(1), NEXT].map(isOld)).toEqual([false, true]);
 });
+
+test('finds nothing if the next segment is deleted during the check', () => {
+  const [before, after] = [probedFiles([...OVERRUN, ...NEXT]), probedFiles(OVERRUN)];
+  let current = before;
+  const copiesOf = (segment: string) => {
+    if (segment === S0) current = after;
+    return current.copiesOf(segment);
+  };
+  const evidence = evidenceOf({ snapshot, own: { kind: 'absent' } }, { ...before, copiesOf });
+  expect(findHiddenOverruns(evidence, [S0])).toEqual([]);
+});
