@@ -30,6 +30,7 @@ export function situationFacts(
     activities,
     writers: [],
     behind: [],
+    activeSets: [],
     withLocalWal: volumes.flatMap(({ node, hasLocalWal }) => (hasLocalWal ? node : [])),
     unprivileged: volumes.flatMap(({ node, lacksPrivileges }) => (lacksPrivileges ? node : [])),
     replicas: [...(snapshot?.nodes ?? [])],
@@ -46,4 +47,9 @@ export function behindIn(earlier: ClusterState, later = earlier): string[] {
   const ownNodes = ({ own, separate, raft }: ClusterState) =>
     own.kind === 'absent' ? [] : ((separate ?? raft)?.nodes ?? []);
   return nodesBehind(ownNodes(earlier), ownNodes(later));
+}
+
+export function activeSetsIn({ own }: ClusterState): SituationFacts['activeSets'] {
+  const segments = own.kind === 'absent' ? [] : own.snapshot.segments;
+  return segments.filter(({ state }) => state === 'active').map(({ replicaSet }) => replicaSet);
 }

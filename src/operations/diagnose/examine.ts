@@ -41,7 +41,12 @@ import { confirmFindings, type RunningState } from './running-cluster.js';
 import { survey, type DiagnoseRequest, type Survey } from './survey.js';
 import { withExpiredStrayFiles } from './survey-updates.js';
 import { confirmWhileServing } from './serving-cluster.js';
-import { observeNodes, situationFacts, behindIn } from '../../engine/cluster/running-nodes.js';
+import {
+  activeSetsIn,
+  observeNodes,
+  situationFacts,
+  behindIn,
+} from '../../engine/cluster/running-nodes.js';
 import type { LiveFindings } from '../../policy/rejoin/decide-rejoin.js';
 import { situationOf, type SituationFacts } from '../../policy/rejoin/situation.js';
 import {
@@ -200,7 +205,7 @@ async function readCopies(
   return {
     ...confirmed,
     cluster: withExpiredStrayFiles(confirmed.cluster, hasExpired),
-    situationFacts: { ...facts, writers, behind },
+    situationFacts: { ...facts, writers, behind, activeSets: activeSetsIn(confirmed.state) },
   };
 }
 

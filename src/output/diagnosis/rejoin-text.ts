@@ -7,7 +7,7 @@ import { copiesThatNeed, copiesWhere } from '../../policy/runbook/target-copies.
 import { count, sentenceList, shortList } from '../words.js';
 import type { StepTexts } from './step-phrases.js';
 import { VERDICT_OF, type Cause, type Verdict } from '../../policy/rejoin/verdicts.js';
-import type { CopyDiagnosis } from '../../policy/assess/diagnose-segment.js';
+import { isFault } from '../../policy/runbook/running-faults.js';
 import { nodesIn } from '../../policy/start/decide-start.js';
 
 const SHOWN = 3;
@@ -48,6 +48,8 @@ export function rejoinVerdict(
   const nodes = shortList(stopped, SHOWN);
   if (verdict === 'stop_cluster')
     return `Stop all nodes together: ${nodes} cannot start without a repair of the cluster`;
+  if (steps[0]?.action === 'revive_nodes')
+    return `Check ${shortList(steps[0].nodes, SHOWN)} first. ${nodes} cannot start yet`;
   const isReady = steps[0] === undefined || steps[0].action === 'start';
   const answer =
     verdict !== 'start'
@@ -92,10 +94,6 @@ export function rejoinRemarks(rejoin: Rejoin, diagnosis: Diagnosis): string[] {
         ]
       : []),
   ];
-}
-
-export function isFault({ need }: CopyDiagnosis): boolean {
-  return need !== 'nothing' && need !== 'backfill';
 }
 
 /** @param nodes one entry for each lagging copy. */

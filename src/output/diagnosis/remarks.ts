@@ -28,7 +28,7 @@ import { excludedNodeWarnings } from './step-text.js';
 import { rejoinRemarks } from './rejoin-text.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
 import { expiredSentences } from '../expiry-text.js';
-import { situationRemarks, behindRemarks } from './situation-text.js';
+import { situationRemarks, behindRemarks, hasLiveAdvice } from './situation-text.js';
 import { isMisnamed } from '../../format/layout/names.js';
 
 const MAX_LISTED_BACKUPS = 3;
@@ -272,14 +272,16 @@ function noticeSentences(diagnosis: Diagnosis): string[] {
 }
 
 /** Explains the uncertain segments that count as healthy. The others have a step. */
-function uncertaintySentences({ uncertainSegments = [], segments, start }: Diagnosis): string[] {
+function uncertaintySentences(diagnosis: Diagnosis): string[] {
+  const { uncertainSegments = [], segments, start, running, nodes } = diagnosis;
   const unhealthy = new Set(segments.map(({ segment }) => segment));
   const healthy = uncertainSegments.filter((name) => !unhealthy.has(name));
   if (healthy.length === 0) return [];
   const names = shortList(healthy, SHOWN_NAMES);
   const finding = `The Raft state does not prove the metadata of ${names}. No copy needs a change.`;
   if (start?.order.kind === 'forbidden') return [finding];
-  return [
-    `${finding} Once the nodes are running, fetch the metadata with ${FETCH_COMMAND} and diagnose again.`,
-  ];
+  // A busy cluster often has an entry in flight, and would outdate a snapshot at once.
+  if (hasLiveAdvice(diagnosis)) return [`${finding} This is normal during a roll or an expiry.`];
+  const fetch = running.length === nodes.length ? 'Fetch' : 'Once the nodes are running, fetch';
+  return [`${finding} ${fetch} the metadata with ${FETCH_COMMAND} and diagnose again.`];
 }

@@ -2,13 +2,13 @@
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { FULL_STOP_REASONS } from '../../policy/rejoin/reasons.js';
 import { does, type Step } from '../../policy/runbook/step.js';
-import { copiesThatNeed, copiesWhere } from '../../policy/runbook/target-copies.js';
-import { nodesIn } from '../../policy/start/decide-start.js';
+import { copiesThatNeed } from '../../policy/runbook/target-copies.js';
+import { hasOnlyOverruns } from '../../policy/runbook/running-faults.js';
 import type { Tone } from '../../report-viewer/data/model.js';
 import { sentenceList, shortList } from '../words.js';
-import { FULL_STOP, catchUpText, isFault, keepRunningText } from './rejoin-text.js';
+import { FULL_STOP, catchUpText, keepRunningText } from './rejoin-text.js';
 import type { StepTexts } from './step-phrases.js';
-import { mayBeServing } from '../../policy/rejoin/situation.js';
+import { isServingStop, mayBeServing } from '../../policy/rejoin/situation.js';
 import { WITH_SUDO } from '../../policy/next/after-diagnosis.js';
 
 const SHOWN = 3;
@@ -111,24 +111,17 @@ function stopText(
       ? namesOf(nodes)
       : 'all nodes together';
   // The server trims no copy of a segment while one of its replicas is down.
-  if (hasOnlyOverruns(diagnosis))
+  if (awaitsTrim(diagnosis))
     return diagnosis.without.length > 0 && !keepRunning
       ? `Wait until the lost node is replaced, or stop ${who} to settle the overruns`
       : `The server normally trims overruns. If these remain, stop ${who}`;
   return `Stop ${who}. ${keepRunning ? keepRunningText(keepRunning) : findings}`;
 }
 
-/** Whether every fault is an overrun whose seal is certain, in a cluster that serves. */
-function hasOnlyOverruns({ segments, start, situation }: Diagnosis): boolean {
-  const isCertain =
-    situation?.kind === 'stop_one' ||
-    (situation?.kind === 'stop_all' &&
-      ['several_nodes', 'last_majority', 'sole_holder'].includes(situation.reason));
-  if (!isCertain) return false;
-  if (start && nodesIn(start, 'damaged').length > 0) return false;
-  return copiesWhere(segments, isFault).every(
-    ({ copy }) => copy.need === 'settle' && !copy.keepsRot,
-  );
+/** Whether every fault is an overrun that the server can trim. */
+function awaitsTrim({ segments, start, situation }: Diagnosis): boolean {
+  if (!situation || !start || situation.awaited.length > 0) return false;
+  return isServingStop(situation) && hasOnlyOverruns(segments, start);
 }
 
 /** What must be known before any advice on the nodes. */
@@ -244,7 +237,7 @@ function catchUpRemarks(diagnosis: Diagnosis): string[] {
 }
 
 function overrunRemarks(diagnosis: Diagnosis): string[] {
-  return hasOnlyOverruns(diagnosis)
+  return awaitsTrim(diagnosis)
     ? [
         'An overrun is never served. Diagnose again a few minutes after all nodes are up. Take the following steps only if the overruns remain.',
       ]
@@ -263,10 +256,10 @@ function unwritableRemarks({ situation }: Diagnosis): string[] {
 export function behindRemarks({ situation, steps, rejoin }: Diagnosis): string[] {
   if (!situation?.behind.length) return [];
   const finding = `The Raft log is behind on ${namesOf(situation.behind)}. Such a node has just started, is cut off or hangs.`;
-  if (situation.kind === 'behind')
-    return [`${finding} Until it is back, stopping the faulty node would end the majority.`];
-  if (rejoin?.verdict === 'wait')
-    return [`${finding} If the majority needs it, no seal can finish until it is back.`];
+  if (steps.some(does('revive_nodes')))
+    return [
+      `${finding} Until it is back, ${rejoin ? 'a failover may never finish' : 'stopping another node can end the writes'}.`,
+    ];
   // Any other step has its own conditions on which nodes may stop.
   if (situation.kind === 'all_running' && steps.every(does('seal', 'check')))
     return [`${finding} If it hangs, stop only that node, and diagnose again.`];

@@ -22,6 +22,8 @@ export interface SituationFacts {
   readonly behind: readonly string[];
   /** The nodes in any replica set. */
   readonly replicas: readonly string[];
+  /** The replica set of each active segment. */
+  readonly activeSets: readonly (readonly string[])[];
   /** The voters of each Raft group. */
   readonly groups: readonly (readonly string[])[];
   /** The nodes' own Raft state. `partial`: only some segments were selected, or inventory files were given. */
@@ -34,7 +36,7 @@ export interface SituationFacts {
 
 /** What the scan has found on the running nodes. */
 export interface RunningFaults {
-  /** For each faulty segment, the one node whose copy its peers can replace; `null` if there is no such node. */
+  /** The nodes whose faulty copies their peers can replace, and `null` for each segment that needs more than that. */
   readonly segments: readonly (string | null)[];
   /** The nodes with damaged Raft state. */
   readonly raft: readonly string[];
@@ -42,6 +44,8 @@ export interface RunningFaults {
   readonly soleHolders: readonly string[];
   /** The nodes that cannot commit, because their volumes take no writes. */
   readonly unwritable: readonly string[];
+  /** If every fault is an overrun, the replicas of those segments. The server trims a copy only while all of them answer. */
+  readonly trimmers: readonly string[];
   /** Some copy must change, if only on a stopped node. */
   readonly needsRepair: boolean;
   /** The supplied metadata differs from the Raft state, so it can show false faults and hide real ones. */
@@ -53,6 +57,7 @@ export const NO_FAULTS: RunningFaults = {
   raft: [],
   soleHolders: [],
   unwritable: [],
+  trimmers: [],
   needsRepair: false,
   hasStaleMetadata: false,
 };
@@ -80,7 +85,7 @@ export type StopReason =
  * - `offline`: the rules for a stopped cluster apply, and no running node's copy must change
  * - `unread`, `unobserved`: a majority may be serving, so the state of `nodes` must be found out first
  * - `unwritable`: the majority would survive the stop of the faulty node if `nodes` could write
- * - `behind`: the majority would survive that stop if `nodes` kept up with the Raft log
+ * - `behind`: `nodes` do not keep up with the Raft log, and must return before any other node stops
  * - `serving`: a majority runs, and each stopped node gets a verdict
  * - `all_running`: no node has to stop
  * - `stale_metadata`: the faults must first be confirmed with the nodes' own Raft state
@@ -99,6 +104,8 @@ export type Situation = NodeStates &
   Row & {
     /** The running nodes that do not keep up with the Raft log. They hang, are cut off, or have just started. */
     readonly behind: readonly string[];
+    /** Those of them that the server needs for a failover or a trim. If there are any, waiting is pointless. */
+    readonly awaited: readonly string[];
   };
 
 /** @param faults unknown until the copies are read. They decide only whether to stop a node. */
@@ -107,7 +114,78 @@ export function situationOf(facts: SituationFacts, faults = NO_FAULTS): Situatio
   const behind = facts.behind.filter(
     (node) => states.running.includes(node) && !isSeenClosed(node, facts),
   );
-  return { ...states, behind, ...rowOf(states, { ...facts, behind }, faults) };
+  const row = rowOf(states, facts, faults);
+  const { first, awaited } = relianceOf(row, states, { ...facts, behind }, faults);
+  const decided: Row = first.length > 0 ? { kind: 'behind', nodes: first } : row;
+  return { ...states, behind, awaited, ...decided };
+}
+
+/**
+ * No stop and no wait may rely on a node that is behind. A hung node keeps its files open, so `rowOf` counts it as
+ * running, but it commits, stores and trims nothing. Example: while n3 is frozen, stopping n1 ends all writes.
+ *
+ * @returns the nodes that must return `first`, instead of the row's stop, and those that a wait would need.
+ */
+function relianceOf(
+  row: Row,
+  { running, stopped }: NodeStates,
+  facts: SituationFacts,
+  { segments, raft, unwritable, trimmers }: RunningFaults,
+): Record<'first' | 'awaited', readonly string[]> {
+  const faulty = running.filter((node) => segments.includes(node) || raft.includes(node));
+  const writable = running.filter((node) => !unwritable.includes(node));
+  const awaited = facts.behind.filter((node) => trimmers.includes(node));
+  switch (row.kind) {
+    case 'serving':
+      // The verdicts stand, because a start can restore the majority.
+      return { first: [], awaited: neededWithout(stopped, writable, facts) };
+    case 'stop_one':
+    case 'all_running':
+      return { first: neededWithout(faulty, writable, facts), awaited };
+    case 'stop_all': {
+      // A primary that hangs in a write has an overrun. If that counted, a fault on any peer would stop the cluster.
+      // Its unreplicated records do not count either: the failover runs whether or not a hung node is stopped.
+      const causes = facts.behind.filter((node) => faulty.includes(node) || awaited.includes(node));
+      const first = causes.filter((node) => canCommit(except(running, [node]), facts));
+      return { first: isServingStop(row) ? first : [], awaited };
+    }
+    case 'offline':
+    case 'unread':
+    case 'unobserved':
+    case 'unwritable':
+    case 'behind':
+    case 'stale_metadata':
+      return { first: [], awaited: [] };
+  }
+}
+
+/**
+ * Lists the nodes that are behind, and that a majority needs while `absent` are stopped. The Raft majority is not
+ * enough. Example: of five nodes, n2 stops while n3 hangs. A segment on n1, n2 and n3 can neither grow nor fail over.
+ */
+function neededWithout(
+  absent: readonly string[],
+  writable: readonly string[],
+  { groups, activeSets, behind }: SituationFacts,
+): string[] {
+  if (absent.length === 0 || behind.length === 0) return [];
+  const remaining = except(writable, absent);
+  const working = except(remaining, behind);
+  const reduced = activeSets.filter((set) =>
+    except(set, behind).some((one) => absent.includes(one)),
+  );
+  const stalled = [...groups, ...reduced].filter((set) => !hasMajority(working, set)).flat();
+  return remaining.filter((node) => behind.includes(node) && stalled.includes(node));
+}
+
+/** Whether the row stops nodes of a serving cluster, although their peers can replace each faulty copy. */
+export function isServingStop(row: Row): boolean {
+  if (row.kind !== 'stop_all') return row.kind === 'stop_one';
+  return ['several_nodes', 'last_majority', 'sole_holder'].includes(row.reason);
+}
+
+function except(nodes: readonly string[], others: readonly string[]): string[] {
+  return nodes.filter((node) => !others.includes(node));
 }
 
 /** With `--running`, such a volume is a copy. Copies are taken at different times, so their Raft logs differ. */
@@ -207,21 +285,15 @@ function rowOfFaults(
   const writable = peers.filter((one) => !blocked.includes(one));
   if (!canCommit(writable, facts)) return { kind: 'unwritable', nodes: blocked };
   if (soleHolders.some((one) => faulty.has(one))) return stopAll('sole_holder');
-  // A node that hangs keeps its files open, but commits nothing. Example: while n3 is frozen, stopping n1 ends all writes.
-  const behind = writable.filter((one) => facts.behind.includes(one));
-  const working = writable.filter((one) => !behind.includes(one));
-  const ifMajorityWorks = (row: Row): Row =>
-    canCommit(working, facts) ? row : { kind: 'behind', nodes: behind };
   // The steps for damaged Raft state restart each such node, and need no verdict on its copies.
-  if (faulty.size > 1) return ifMajorityWorks({ kind: 'all_running' });
+  if (faulty.size > 1) return { kind: 'all_running' };
   // A peer that is only assumed to run may be down, and the stop would then end the majority.
   const hidden = hiddenByPrivileges(facts);
   if (hidden.length > 0) return { kind: 'unobserved', nodes: hidden };
   const hasJustStarted = (one: string): boolean =>
     facts.writers.includes(one) && facts.withLocalWal.includes(one);
-  if (unseenAmong(running, facts).every(hasJustStarted))
-    return ifMajorityWorks({ kind: 'stop_one', node });
-  return segments.length > 0 ? stopAll('assumed') : ifMajorityWorks({ kind: 'all_running' });
+  if (unseenAmong(running, facts).every(hasJustStarted)) return { kind: 'stop_one', node };
+  return segments.length > 0 ? stopAll('assumed') : { kind: 'all_running' };
 }
 
 /** The nodes that root could observe, although this user cannot. */
@@ -234,9 +306,11 @@ function unseenAmong(running: readonly string[], { activities }: SituationFacts)
 }
 
 function canCommit(nodes: readonly string[], { groups }: SituationFacts): boolean {
-  return groups.every((voters) =>
-    isMajority(voters.filter((node) => nodes.includes(node)).length, voters.length),
-  );
+  return groups.every((voters) => hasMajority(nodes, voters));
+}
+
+function hasMajority(nodes: readonly string[], members: readonly string[]): boolean {
+  return isMajority(members.filter((node) => nodes.includes(node)).length, members.length);
 }
 
 /** Whether the nodes that are neither stopped nor lost are a majority. */

@@ -23,6 +23,10 @@ export function rejoinSteps(rejoin: Rejoin, inputs: StepInputs): Step[] {
   const { verdict, running, stopped } = rejoin;
   const steps = new StepList();
   const obstacles = obstaclesWith(verdict, rejoin);
+  // A segment also counts as changing while its seal is not committed.
+  const isWaiting = obstacles.some(({ cause }) => cause === 'failover' || cause === 'changing');
+  const awaited = isWaiting ? inputs.situation.awaited : [];
+  if (awaited.length > 0) steps.add({ action: 'revive_nodes', nodes: awaited });
   switch (verdict) {
     case 'start':
       return startingSteps(rejoin, inputs);
@@ -34,7 +38,7 @@ export function rejoinSteps(rejoin: Rejoin, inputs: StepInputs): Step[] {
       addClarifications(steps, rejoin, inputs);
       break;
     case 'wait':
-      steps.add({ action: 'await_seal', ...subjectsOf(obstacles) });
+      if (awaited.length === 0) steps.add({ action: 'await_seal', ...subjectsOf(obstacles) });
       break;
     case 'set_aside':
     case 'settle':
@@ -44,7 +48,8 @@ export function rejoinSteps(rejoin: Rejoin, inputs: StepInputs): Step[] {
   const flags = inputs.isQuick ? ['--quick'] : [];
   // A node without a log directory counts as absent, although it was given.
   const { commands } = diagnoseStep(steps, flags, { ...inputs, absent: [] });
-  steps.add({ action: 'diagnose', commands, keepStopped: stopped, keepRunning: running });
+  const keepRunning = running.filter((node) => !awaited.includes(node));
+  steps.add({ action: 'diagnose', commands, keepStopped: stopped, keepRunning });
   return steps.all;
 }
 

@@ -1,13 +1,14 @@
 /* Finds the work that cannot be done while a node runs. */
-import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { deferredSegments } from './outdated-metadata.js';
 import type { Need } from '../model/need.js';
 import { isSealDoubted, unwritableNodes } from '../rejoin/decide-rejoin.js';
 import type { RunningFaults } from '../rejoin/situation.js';
 import type { SoleFault } from '../rejoin/sole-fault.js';
-import { nodesIn, strandedNodes } from '../start/decide-start.js';
+import { nodesIn, strandedNodes, type StartDecision } from '../start/decide-start.js';
 import { foreignCopiesToMove } from './foreign-copy-steps.js';
 import type { StepInputs } from './step-inputs.js';
+import { copiesWhere, replicasOf } from './target-copies.js';
 
 const CHANGES: ReadonlySet<Need> = new Set(['finish', 'keep', 'decide', 'repair', 'settle']);
 
@@ -26,22 +27,59 @@ export function runningFaults(
   const faulty = changes.flatMap(({ one, copies }) => (copies.some(isRunning) ? one : []));
   // Only a rebuild, for which every node is stopped, brings these nodes back.
   const stranded = strandedNodes(start);
-  const nodeOf = (diagnosis: SegmentDiagnosis): string | null => {
+  const nodesOf = (diagnosis: SegmentDiagnosis): string | string[] | null => {
     const { segment, control, copies, uncountedLoss, truncated } = diagnosis;
     const fault = soleFaults.get(segment);
     if (stranded.length > 0) return null;
     // A corrupt tail may have records that no peer has, and that only a plan can reconstruct.
     if (uncountedLoss || truncated) return null;
-    if (!fault) return soleBadIndex(copies);
+    if (!fault) return soleBadIndex(copies) ?? faultsBesideHungNode(diagnosis, inputs);
     return isSealDoubted(fault, control, staleness.get(segment)) ? null : fault.node;
   };
   return {
-    segments: [...faulty.map(nodeOf), ...misplaced.filter(isRunning).map(() => null)],
+    segments: [...faulty.flatMap(nodesOf), ...misplaced.filter(isRunning).map(() => null)],
     // A node that could not start again must keep running.
     raft: stranded.length > 0 || start.order.kind === 'forbidden' ? [] : nodesIn(start, 'damaged'),
     unwritable: unwritableNodes(start, running),
+    trimmers: hasOnlyOverruns(diagnoses, start)
+      ? replicasOf(faulty).map(({ copy }) => copy.node)
+      : [],
     needsRepair: changes.some(({ copies }) => copies.length > 0),
   };
+}
+
+export function isFault({ need }: CopyDiagnosis): boolean {
+  return need !== 'nothing' && need !== 'backfill';
+}
+
+/** Whether the server's own trimming would remove every fault. */
+export function hasOnlyOverruns(
+  segments: readonly SegmentDiagnosis[],
+  start: StartDecision,
+): boolean {
+  return (
+    nodesIn(start, 'damaged').length === 0 &&
+    copiesWhere(segments, isFault).every(({ copy }) => copy.need === 'settle' && !copy.keepsRot)
+  );
+}
+
+/**
+ * The nodes with faulty copies of a sealed segment, if one of them is behind, and can return before the others stop.
+ * Example: the hung n1 has an overrun, n2 has rot in the same segment, and n3 is intact.
+ */
+function faultsBesideHungNode(
+  diagnosis: SegmentDiagnosis,
+  { situation, staleness }: StepInputs,
+): string[] | null {
+  const { segment, control, copies } = diagnosis;
+  const faults = copies.filter(isFault);
+  const canReturn =
+    control?.state === 'sealed' &&
+    !staleness.has(segment) &&
+    replicasOf([diagnosis]).some(({ copy }) => copy.need === 'nothing') &&
+    faults.every(({ need }) => need === 'settle' || need === 'repair') &&
+    faults.some(({ node }) => situation.behind.includes(node));
+  return canReturn && faults.length > 1 ? faults.map(({ node }) => node) : null;
 }
 
 /** An index is rebuilt from the copy's own records, so it needs no peer. */

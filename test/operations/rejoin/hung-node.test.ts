@@ -4,7 +4,8 @@ import { overlay } from '../../../src/disk/overlay.js';
 import { StorageError } from '../../../src/errors.js';
 import { headlineOf } from '../../../src/output/diagnosis/headline.js';
 import { remarksOf } from '../../../src/output/diagnosis/remarks.js';
-import { corrupt, frames } from '../../helpers/gate/metadata.js';
+import { does } from '../../../src/policy/runbook/step.js';
+import { FRAME_BYTES, corrupt, frames } from '../../helpers/gate/metadata.js';
 import { HOSTS } from '../../helpers/gate/site.js';
 import { actionsOf, adviceOf } from '../../helpers/operations/advice.js';
 import { skipPauses } from '../../helpers/operations/busy-sweep.js';
@@ -17,6 +18,7 @@ import {
   ServingCluster,
 } from '../../helpers/operations/serving-cluster.js';
 import { noop } from '../../helpers/raft/encoder.js';
+import { seal } from '../../helpers/raft/volumes.js';
 
 function runningCluster(): ServingCluster {
   skipPauses();
@@ -69,6 +71,51 @@ describe.each(ACCESSES)('through %s', (access) => {
     rot(cluster, host);
     const diagnosis = await cluster.diagnose(access);
     expect([actionsOf(diagnosis), diagnosis.steps[0]?.nodes]).toEqual([actions, ['malachi@n3']]);
+  });
+
+  test.each([
+    ['n3', [], 'stop diagnose', /^Stop only malachi@n3\./],
+    ['n3', ['n2'], 'revive_nodes diagnose', /^Check malachi@n3 first\./],
+    ['n3', HOSTS, 'refresh_metadata stop diagnose', /^Stop all nodes/],
+  ])(
+    'with an overrun on the hung %s and rot on %j, the steps are: %s',
+    async (host, rotten, actions, headline) => {
+      const cluster = runningCluster();
+      cluster.commit([noop(12)], PEERS);
+      for (const one of rotten) rot(cluster, one);
+      cluster.append([host], SEALED, frames(20, 23, 'excess'));
+      const diagnosis = await cluster.diagnose(access);
+      expect([actionsOf(diagnosis), headlineOf(diagnosis).verdict]).toEqual([
+        actions,
+        expect.stringMatching(headline),
+      ]);
+    },
+  );
+
+  test.each([
+    ['n1', 'wait', 'revive_nodes diagnose', ['malachi@n2']],
+    ['n2', 'start', '', undefined],
+  ])(
+    'with %s down and n3 behind, the verdict stays %s',
+    async (down, verdict, actions, keepRunning) => {
+      const cluster = runningCluster();
+      cluster.commit([noop(12)], PEERS);
+      cluster.running = HOSTS.filter((host) => host !== down);
+      const diagnosis = await cluster.diagnose(access);
+      expect([diagnosis.rejoin?.verdict, actionsOf(diagnosis)]).toEqual([verdict, actions]);
+      expect(diagnosis.steps.find(does('diagnose'))?.keepRunning).toEqual(keepRunning);
+    },
+  );
+
+  test('asks for no metadata while a seal is in flight', async () => {
+    const cluster = runningCluster();
+    cluster.propose(seal(ACTIVE.seq, 10, 10 * FRAME_BYTES));
+    const diagnosis = await cluster.diagnose(access);
+    expect([diagnosis.summary.isHealthy, diagnosis.uncertainSegments]).toEqual([
+      true,
+      ['orders-r0-s2'],
+    ]);
+    expect(remarksOf(diagnosis).join()).not.toMatch(/fetch/i);
   });
 
   test('calls no node of a busy cluster behind', async () => {

@@ -1,5 +1,5 @@
 /* Follows the advice for each situation of `situationOf` to its end. `Operator` checks every diagnosis on the way. */
-import { appendFileSync, readdirSync } from 'node:fs';
+import { appendFileSync, cpSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
 import { overlay } from '../../../src/disk/overlay.js';
@@ -168,6 +168,12 @@ const CASES: Record<string, Case> = {
     flags: PLAN,
     headline: CHECK_N3,
     events: 'catch up n3, stop n2, mv, start n2',
+  },
+  'brings a hung node back first if a peer has a fault in the same segment': {
+    changes: [missedEntry, overrun('n3'), rot('n2')],
+    hung: ['n3'],
+    headline: CHECK_N3,
+    events: 'stop n3, settle, start n3, stop n2, mv, start n2, refill n2',
   },
   'does not wait for a hung node to fetch a copy': {
     changes: [missedEntry, lag],
@@ -436,7 +442,8 @@ describe.each(PLACES)('with %s volumes', (place) => {
     const others = hosts.filter((host) => host !== lost);
     const operator = new Operator(site, place, others);
     await operator.follow(others, `--without malachi@${lost}`);
-    expect(operator.diagnoses[0]?.text).toMatch(/^The server normally trims .* only malachi@n4\./);
+    // n4 is behind, so it may never trim its overruns.
+    expect(operator.diagnoses[0]?.text).toMatch(/^Stop only malachi@n4\./);
     expect(operator.events).toEqual(['stop n4', 'settle', 'start n4']);
     expect(operator.diagnoses.at(-1)?.status).toBe(0);
     expect(missingOn(others)).toEqual([]);
@@ -480,3 +487,41 @@ test.each([
     (cluster) => cluster.write('n2.down', ''),
   ),
 );
+
+describe('on real volumes with a hung node', () => {
+  function corruptCopy(site: Site, copy: string): void {
+    const log = findFile(site.at(copy), '.log');
+    writeFileSync(log, readFileSync(log).fill(0x55, 1000, 1016));
+  }
+
+  test('settles the hung primary before it stops a faulty peer', async () => {
+    const site = new Site([]);
+    unpackOutage('hung/hung-primary', site.cwd, true);
+    corruptCopy(site, 'v/n2/log/keep0-r0-s0');
+    const operator = new Operator(site, 'local', HOSTS);
+    operator.hung = ['n1'];
+    await operator.follow(HOSTS);
+    expect(operator.events.slice(0, 4)).toEqual(['stop n1', 'settle', 'start n1', 'stop n2']);
+  });
+
+  test('gets all nodes running if a failover needs the hung node', async () => {
+    const site = new Site([]);
+    unpackOutage('hung/hung-and-down', site.cwd, true);
+    const operator = new Operator(site, 'local', ['n2', 'n3']);
+    operator.hung = ['n3'];
+    await operator.follow(HOSTS);
+    expect(operator.diagnoses[0]?.text).toMatch(
+      /^Check malachi@n3 first\. malachi@n1 cannot start/,
+    );
+    expect(operator.events).toEqual(['stop n3', 'stop n2', 'apply', 'start n1 n2 n3']);
+    expect(operator.diagnoses.at(-1)?.status).toBe(0);
+  });
+
+  test('keeps a majority of each active replica set among five nodes', () => {
+    const { site, hosts } = realOutage('100-2');
+    site.remove('v/n3/ra');
+    cpSync(realOutage('100-1').site.at('v/n3/ra'), site.at('v/n3/ra'), { recursive: true });
+    site.write('v/n2/ra/malachi@n2/names.dets', '');
+    expect(new Operator(site, 'local', hosts).diagnoseOnce(hosts).text).toMatch(CHECK_N3);
+  });
+});

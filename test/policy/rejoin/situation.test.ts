@@ -48,6 +48,7 @@ function factsOf(states: readonly State[], assumesRunning = false): SituationFac
     activities,
     writers: [],
     behind: [],
+    activeSets: [],
     withLocalWal: nodesIn(states, 'running', 'stopped', 'hidden'),
     unprivileged: nodesIn(states, 'hidden'),
     replicas: nodes,
@@ -406,6 +407,48 @@ test.each<[string, State[], Partial<SituationFacts>, Partial<RunningFaults>, Par
     { raft: ['a', 'b'] },
     { kind: 'behind', nodes: ['c'] },
   ],
+  [
+    'a hung primary with records of its own',
+    ALL,
+    { behind: ['a'] },
+    { ...ON_A, soleHolders: ['a'] },
+    { kind: 'behind', nodes: ['a'] },
+  ],
+  [
+    'a loss beside a faulty node that hangs',
+    ALL,
+    { behind: ['a'] },
+    { segments: ['a', null] },
+    { reason: 'no_source' },
+  ],
+  [
+    'a faulty node that hangs, and cannot return alone',
+    ['running', 'running', 'lost'],
+    { behind: ['a'] },
+    ON_A,
+    { reason: 'last_majority' },
+  ],
+  [
+    'overruns that a hung replica keeps from being trimmed',
+    ALL,
+    { behind: ['c'] },
+    { segments: ['a', 'b'], trimmers: ['a', 'b', 'c'] },
+    { kind: 'behind', nodes: ['c'] },
+  ],
+  [
+    'an overrun that is trimmed without the hung node',
+    FIVE,
+    { behind: ['e'] },
+    { ...ON_A, trimmers: ['a', 'b', 'c'] },
+    { node: 'a', awaited: [] },
+  ],
+  [
+    'an overrun on the hung node',
+    ALL,
+    { behind: ['a'] },
+    { ...ON_A, trimmers: ['a', 'b', 'c'] },
+    { node: 'a', awaited: ['a'] },
+  ],
   ['a healthy cluster', ALL, {}, {}, { kind: 'all_running' }],
   [
     'a group without a majority',
@@ -561,12 +604,110 @@ describe.each([3, 4, 5])('with %i nodes, of which the first is faulty', (size) =
   test('only postpones that stop for the peers that are behind, and names them', () => {
     for (const { mix, hasMajority, situation, ifCurrent, having } of cases) {
       const behind = having('behind');
+      const isStalled = ifCurrent.kind === 'serving' && 2 * having('current').length <= size;
       const postponed = { kind: 'behind', nodes: behind.filter((node) => node !== 'a') };
       expect(situation, mix.join()).toMatchObject(
         ifCurrent.kind === 'stop_one' && !hasMajority
           ? { ...postponed, behind }
-          : { ...ifCurrent, behind },
+          : { ...ifCurrent, behind, awaited: isStalled ? behind : [] },
       );
     }
   });
 });
+
+/** `+` marks a fault. The faults of a stopped node concern only its verdict. */
+const HEALTH = ['current', 'current+', 'behind', 'behind+', 'stopped'];
+/** Every order of the nodes is tried, so these stand for all sets of the same shape. */
+const ACTIVE_SETS = [[], ['a'], ['ab'], ['abc'], ['abc', 'bcd'], ['abc', 'cde']];
+
+function healthOf(size: number): string[][] {
+  return size === 0
+    ? [[]]
+    : healthOf(size - 1).flatMap((mix) => HEALTH.map((one) => [...mix, one]));
+}
+
+describe.each([3, 4, 5])('with %i nodes, of which any may hang or have a fault', (size) => {
+  const cases = healthOf(size).flatMap((mix) => {
+    const having = (part: string): string[] =>
+      mix.flatMap((one, at) => (one.includes(part) ? nameOf(at) : []));
+    const [working, behind, faulty] = [having('current'), having('behind'), having('+')];
+    const base = factsOf(mix.map((one): State => (one === 'stopped' ? one : 'running')));
+    const faults = { ...NO_FAULTS, segments: faulty };
+    return ACTIVE_SETS.map((sets) => sets.map((set) => set.split('')))
+      .filter((sets) => sets.flat().every((node) => base.replicas.includes(node)))
+      .map((activeSets) => ({
+        mix,
+        working,
+        behind,
+        faulty,
+        quorums: [...base.groups, ...activeSets].filter((set) => overlap(set, behind) > 0),
+        situation: situationOf({ ...base, activeSets, behind }, faults),
+        ifCurrent: situationOf({ ...base, activeSets }, faults),
+      }));
+  });
+  type Check = (one: (typeof cases)[number]) => boolean;
+
+  test.each<[string, Check, Check]>([
+    [
+      'no single stop ends a working majority beside a hung node',
+      ({ situation, behind }) => situation.kind === 'stop_one' && behind.length > 0,
+      ({ quorums, working, faulty }) =>
+        quorums.every((set) => works(set, working, faulty) || !works(set, working)),
+    ],
+    [
+      'a single stop stays if no majority needs a hung node',
+      ({ ifCurrent, quorums, working, faulty }) =>
+        ifCurrent.kind === 'stop_one' && quorums.every((set) => works(set, working, faulty)),
+      ({ situation }) => situation.kind === 'stop_one',
+    ],
+    [
+      'a wait for a seal is ruled out exactly if it needs a hung node',
+      ({ ifCurrent }) => ifCurrent.kind === 'serving',
+      ({ situation: { kind, awaited, stopped }, quorums, working }) =>
+        kind === 'serving' &&
+        (awaited.length === 0) ===
+          quorums.every((set) => overlap(set, stopped) === 0 || works(set, working)),
+    ],
+    [
+      "a hung node's own fault causes no full stop",
+      ({ mix }) => mix.includes('behind+') && !mix.includes('stopped'),
+      ({ situation }) => situation.kind === 'behind' || situation.kind === 'stop_one',
+    ],
+    [
+      'a full stop for the faults of working nodes stays',
+      ({ mix, ifCurrent }) => ifCurrent.kind === 'stop_all' && !mix.includes('behind+'),
+      ({ situation }) => situation.kind === 'stop_all',
+    ],
+    [
+      'only a hung node goes first, and only before a stop',
+      ({ situation }) => situation.kind === 'behind',
+      ({ situation, behind, ifCurrent }) =>
+        'nodes' in situation &&
+        situation.nodes.every((node) => behind.includes(node)) &&
+        ifCurrent.kind.startsWith('stop_'),
+    ],
+  ])('%s', (_, applies, holds) => {
+    const relevant = cases.filter(applies);
+    expect(relevant.length).toBeGreaterThan(0);
+    expect(relevant.find((one) => !holds(one))).toBeUndefined();
+  });
+});
+
+function overlap(set: readonly string[], nodes: readonly string[]): number {
+  return set.filter((node) => nodes.includes(node)).length;
+}
+
+function works(
+  set: readonly string[],
+  working: readonly string[],
+  leaving: readonly string[] = [],
+): boolean {
+  return (
+    2 *
+      overlap(
+        set,
+        working.filter((node) => !leaving.includes(node)),
+      ) >
+    set.length
+  );
+}
