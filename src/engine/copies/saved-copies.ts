@@ -13,7 +13,7 @@ import { orProblem } from '../runtime/problem.js';
 import { listCopyFiles, type CopyFiles } from './copy-files.js';
 import { raftParentsOf } from './find-volumes.js';
 import { logRootOfCopy } from './log-root.js';
-import { checkStrayFiles, intactFramesIn, isStrayName } from './stray-files.js';
+import { checkStrayFiles, intactFramesIn, isPrefixOf, isStrayName } from './stray-files.js';
 
 /**
  * Whether a directory of log files is a backup, which a command changes only if it is the target.
@@ -65,6 +65,18 @@ export function compareWithLiveCopy(
     differs: check(logPaths(copy)).some(({ mayHaveRecords }) => mayHaveRecords),
     otherFiles: check(others),
   };
+}
+
+/** Whether a live copy exists beside a saved copy, and each of its log files is a prefix of the saved one. */
+export function extendsLiveCopy(disk: Disk, { path }: CopyFiles): boolean {
+  const segment = originalSegmentOf(basename(path));
+  if (segment === null) return false;
+  const isPrefix = (log: string): boolean =>
+    withFile(disk, log, (live) =>
+      withFile(disk, join(path, basename(log)), (saved) => isPrefixOf(live, saved)),
+    );
+  const liveLogs = () => logPaths(listCopyFiles(disk, join(dirname(path), segment)));
+  return orProblem(path, [], () => liveLogs().every(isPrefix)) === true;
 }
 
 /** Lists the files of a saved copy that the live copy does not contain, and that may have a record which `isWanted` selects. */

@@ -65,7 +65,7 @@ function hasNoOtherRecords(
 
 /** Whether the log has the file's bytes, or at least each intact frame, at the same position. */
 export function isContainedIn(stray: ByteSource, log: ByteSource): boolean {
-  if (isSameRange(stray, log, 0, writtenEnd(stray, 0))) return true;
+  if (isPrefixOf(stray, log)) return true;
   let hasFrames = false;
   for (const { position, bytes } of intactFramesIn(stray)) {
     if (!isSameRange(stray, log, position, position + bytes)) return false;
@@ -73,6 +73,11 @@ export function isContainedIn(stray: ByteSource, log: ByteSource): boolean {
   }
   // A file without frames may be compressed.
   return hasFrames;
+}
+
+/** Ignores the blank space at the end of `file`. */
+export function isPrefixOf(file: ByteSource, other: ByteSource): boolean {
+  return isSameRange(file, other, 0, writtenEnd(file, 0));
 }
 
 /** Searches for the frames of both formats, at any position. */

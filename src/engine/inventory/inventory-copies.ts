@@ -56,6 +56,7 @@ export interface InventoriedCopy extends Measured {
   readonly refusal?: string;
   readonly strayFiles?: readonly StrayFile[];
   readonly differsFromLive?: true;
+  readonly extendsLive?: true;
   readonly log: InventoriedLog;
   readonly errors: readonly Problem[];
 }
@@ -132,6 +133,7 @@ export function* inventoryCopiesSteps(
         ...(refusal !== null && { refusal }),
         ...(reading.strayFiles && { strayFiles: reading.strayFiles }),
         ...(reading.differsFromLive && { differsFromLive: true }),
+        ...(reading.extendsLive && { extendsLive: true }),
         log,
         errors: reading.problems,
       });

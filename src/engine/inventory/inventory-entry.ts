@@ -95,6 +95,7 @@ function readInventoryEntry(
       ...readSettledClaim(copy),
       ...(copy.has('stray_files') && { strayFiles: readStrayFiles(copy.field('stray_files')) }),
       ...(copy.has('differs_from_live') && { differsFromLive: true }),
+      ...(copy.has('extends_live') && { extendsLive: true }),
       ...(copy.has('unfinished') && { unfinished: copy.field('unfinished').text('a command') }),
     },
     digests: {

@@ -4,10 +4,11 @@ import type { Disk } from '../../disk/disk.js';
 import { Md5 } from '../../format/digest/md5.js';
 import { FORMATS } from '../../format/frame-format.js';
 import { isDamage } from '../../format/scan/tail.js';
-import type {
-  ComparedFile,
-  CopyStatus,
-  UnreachableRange,
+import {
+  isCorrupt,
+  type ComparedFile,
+  type CopyStatus,
+  type UnreachableRange,
 } from '../../policy/model/copy-holding.js';
 import { isPossiblyEmbedded } from '../../policy/digests/possibly-embedded.js';
 import {
@@ -27,7 +28,7 @@ import type { ReadCopy } from './read-copies.js';
 import type { ReadFile } from './read-in-lockstep.js';
 import { isBadSector } from '../runtime/bad-sectors.js';
 import { checkStrayFiles } from '../copies/stray-files.js';
-import { compareWithLiveCopy } from '../copies/saved-copies.js';
+import { compareWithLiveCopy, extendsLiveCopy } from '../copies/saved-copies.js';
 
 /**
  * Summarises a copy in the form that inventories use. The copy must have been read with digests.
@@ -73,11 +74,13 @@ export function sumUpCopy(
     ...(behindDamage.length > 0 && { behindDamage }),
   };
   const saved = compareWithLiveCopy(disk, listing);
+  const extendsLive = saved?.differs && isCorrupt(holding) && extendsLiveCopy(disk, listing);
   const strayFiles = saved?.otherFiles ?? checkStrayFiles(disk, listing.strayPaths);
   return {
     holding,
     ...(strayFiles.length > 0 && { strayFiles }),
     ...(saved?.differs && { differsFromLive: true as const }),
+    ...(extendsLive && { extendsLive }),
     problems: [...listing.problems, ...errors],
     scanned: readings.map(({ scanned }) => scanned),
     ...claim,

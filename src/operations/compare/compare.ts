@@ -52,6 +52,7 @@ import type { LocatedStrayFile } from '../../policy/model/stray-file.js';
 import { strayFilesOf } from '../../policy/assess/stray-files.js';
 import { expiredAmong, withoutExpired, type ExpiryFindings } from '../../policy/metadata/expiry.js';
 import { excerptEntry } from './excerpt-entry.js';
+import type { SavedReplica } from '../../policy/assess/saved-replicas.js';
 import { SavedCopies } from './saved-copies.js';
 
 /** A range to export, with the receiving node's log directory (`null` if unknown). */
@@ -95,7 +96,7 @@ export interface Comparison extends ComparisonEnd {
  * @throws InvalidInputError for a duplicate node, a missing or duplicate log directory, an
  *   incompatible inventory, or if no given node is in any replica set.
  */
-export function compareStream(
+export async function* compareStream(
   disk: Disk,
   roots: readonly NodeRoot[],
   snapshot: Snapshot | null,
@@ -103,7 +104,8 @@ export function compareStream(
   runner: JobRunner,
 ): AnswerStream<ComparedSegment, ComparisonEnd> {
   const examined = examineStream(disk, roots, snapshot, { ...options, withExcerpt: true }, runner);
-  return mapStream(examined, ({ segment }) => segment);
+  const { savedReplicas: _, ...end } = yield* mapStream(examined, ({ segment }) => segment);
+  return end;
 }
 
 /** Like `compareStream`, and also fails if the metadata hides a difference that the nodes' Raft state shows. */
@@ -146,6 +148,10 @@ export interface ExaminedSegment {
   readonly problems: readonly Problem[];
 }
 
+export interface ExaminedEnd extends ComparisonEnd {
+  readonly savedReplicas: readonly SavedReplica[];
+}
+
 /**
  * Like `compareStream`, but includes the details that `diagnose` and `report` need.
  *
@@ -157,7 +163,7 @@ export async function* examineStream(
   snapshot: Snapshot | null,
   options: ListOptions & { readonly withExcerpt?: true },
   runner: JobRunner,
-): AnswerStream<ExaminedSegment, ComparisonEnd> {
+): AnswerStream<ExaminedSegment, ExaminedEnd> {
   const cluster = await listNodes(disk, roots, options);
   const unrecognizedNodes = checkNodeNames(cluster, snapshot, options);
   const errors = cluster.nodes.flatMap(({ problems }) => problems);
@@ -168,7 +174,7 @@ export async function* examineStream(
   const unsoundEntries: ListedSegment[] = [];
   const strayFiles: LocatedStrayFile[] = [];
   const tally = new ComparisonTally(snapshot !== null);
-  const saved = new SavedCopies(cluster.segments(), snapshot, options);
+  const saved = new SavedCopies(disk, cluster.segments(), snapshot, options);
   const skip = (other: UncomparedSegment) => skipped.push(other);
   const selection = chooseSegments(cluster, snapshot, saved.including(options), skip);
   for await (const [{ entry, stray, input }, outcome] of runJobs(disk, roots, selection, runner)) {
@@ -200,7 +206,7 @@ export async function* examineStream(
     if (options.withExcerpt && entry && !isSound(segment))
       unsoundEntries.push(excerptEntry(disk, entry, copies, result.readings));
     tally.add(segment);
-    saved.addSegment(segment, repairPreview);
+    saved.addSegment(segment, repairPreview, input, result.readings);
     strayFiles.push(...strayFilesOf(segment, readings, repairPreview));
     yield { segment, readings, copies, repairPreview, problems };
   }
@@ -216,6 +222,7 @@ export async function* examineStream(
     unknownNodes: unrecognizedNodes,
     takenAt: cluster.takenAt,
     ...(strayFiles.length > 0 && { strayFiles }),
+    savedReplicas: saved.replicas,
     errors,
     summary,
   };

@@ -352,6 +352,7 @@ function stepInputs(
     kept: backupRecords,
     swapped: request.segments ? [] : volumes.swapped(),
     strayFiles: neededStrayFiles(comparison),
+    savedReplicas: comparison.savedReplicas,
     misplaced: shards.misplaced(),
     badMarkers: badMarkersIn(cluster),
     files: examination.review.files,

@@ -12,7 +12,7 @@ import { isHealthy } from '../../policy/assess/health.js';
 import type { SuppliedNode, StepInputs } from '../../policy/runbook/step-inputs.js';
 import { DEFAULT_RANGE_RULE, type ByteRange } from '../../policy/model/digested-range.js';
 import type { RepairPreview } from '../../policy/assess/repair-preview.js';
-import { examineStream, type ComparisonEnd, type ExaminedSegment } from '../compare/compare.js';
+import { examineStream, type ExaminedEnd, type ExaminedSegment } from '../compare/compare.js';
 import type { ListOptions } from '../compare/compared-nodes.js';
 import { ruleOf } from '../../engine/inventory/open-inventories.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
@@ -135,7 +135,7 @@ export interface Survey extends Pick<
   readonly seenRunning: ReadonlySet<string>;
   readonly placement: Omit<Placement, 'add'>;
   readonly rangeGaps: readonly RangeGap[];
-  readonly comparison: ComparisonEnd;
+  readonly comparison: ExaminedEnd;
   readonly inventoryHeads: readonly InventoryHead[];
   /** By node, the number of copies that it has or should have. */
   readonly copyCounts: ReadonlyMap<string, number>;
@@ -304,7 +304,7 @@ function suppliedNodes(
 
 function absentNodes(
   unhealthy: readonly LocatedSegment[],
-  comparison: ComparisonEnd,
+  comparison: ExaminedEnd,
   snapshot: Snapshot | null,
 ): string[] {
   const nodes = [

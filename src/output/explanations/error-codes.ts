@@ -64,7 +64,7 @@ export const errorCodes: ExplanationGroup = {
       'a stray file may have records that the log lacks',
       'Nodes only read SEGMENT/NAME.log, and neither NAME.log.1 nor a directory such as SEGMENT.bak. ' +
         'Never replace the log file, which may have newer records. With the nodes ' +
-        'stopped, "malachi diagnose" prints the commands that make the stray file a --donor. Until then, repairs ' +
+        'stopped, "malachi diagnose" prints the commands that make the stray file a --donor, or restore the name of a corrupt saved copy. Until then, repairs ' +
         'that accept a loss are refused. DATA LOSS: to go on without its records, move the file out of the log directory.',
     ),
     code('EEXTRALOG', 'a stray file, in an inventory of version 0.4.0', 'Take a new inventory.'),

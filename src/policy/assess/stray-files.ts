@@ -51,6 +51,8 @@ export interface SavedCopy {
   readonly holding: CopyHolding;
   /** Its files have frames that the live copy on the same node lacks. */
   readonly differsFromLive?: true;
+  /** The offset of the corrupt record with which it ends, if any. */
+  readonly corruptTailOffset?: bigint | null;
 }
 
 /**
@@ -63,7 +65,7 @@ export interface SavedCopy {
  * @param replicas by node.
  */
 export function mayAddRecords(
-  { node, holding, differsFromLive }: SavedCopy,
+  { node, holding, differsFromLive, corruptTailOffset = null }: SavedCopy,
   replicas: ReadonlyMap<string, CopyHolding>,
 ): boolean {
   const saved = mergeRanges([...readableRangesOf(holding), ...(holding.behindDamage ?? [])]);
@@ -74,8 +76,14 @@ export function mayAddRecords(
     ]),
   );
   // A corrupt record may be reconstructed. A torn one was never acknowledged.
-  if (saved.length === 0) return holding.status === 'rot' && stored.length === 0;
-  if (subtractRanges(saved, stored).length > 0) return true;
+  // A live copy that ends exactly at that record may be the result of a repair, in which the loss was accepted.
+  const tail =
+    differsFromLive && corruptTailOffset !== null
+      ? [{ first: corruptTailOffset, last: corruptTailOffset }]
+      : [];
+  if (saved.length === 0)
+    return (holding.status === 'rot' || tail.length > 0) && stored.length === 0;
+  if (subtractRanges(mergeRanges([...saved, ...tail]), stored).length > 0) return true;
   const live = replicas.get(node);
   if (!live || !differsFromLive) return false;
   return subtractRanges(saved, readableRangesOf(live)).length === 0;

@@ -237,6 +237,7 @@ const CORRECTIONS: Readonly<Partial<Record<StepAction, string>>> = {
   remove_stray_files: 'remove the stray files',
   restore_name: 'set the node name back, move the Raft state of the other name aside',
   use_stray_files: 'make donors of the stray files',
+  rename_saved_copy: 'restore the name of the saved copy',
   move_copies: 'move the misplaced copies',
   chown_log_directory: "give the files to the node's user",
   chown_raft: "give the files to the node's user",
@@ -280,11 +281,11 @@ function correctingCommands(step: Step, facts: NextFacts): Command[] {
   return [...runnable(step, facts), ...fetches, ...choices.flatMap((one) => runnable(one, facts))];
 }
 
-/** The operator may have named a stray file as a donor. Its copy replaces it, because the file itself is moved aside. */
+/** The operator may have named a stray file as a donor. That path no longer exists once the file is moved. */
 function withoutMovedDonors(call: CommandCall, steps: readonly Step[]): CommandCall {
   const moved = steps
-    .filter(does('use_stray_files'))
-    .flatMap(({ choices = [] }) => choices.filter(({ host }) => host === null))
+    .filter(does('use_stray_files', 'rename_saved_copy'))
+    .flatMap((step) => [step, ...(step.choices ?? [])].filter(({ host }) => host === null))
     .flatMap(({ commands }) => commands.flatMap((one) => ('sources' in one ? one.sources : [])));
   const isMoved = (path: string): boolean =>
     moved.some((one) => containsPath(resolve(one), resolve(path)));
@@ -392,7 +393,9 @@ function uncoveredSteps(facts: NextFacts, isFetched: boolean) {
       !(isUnreachable(steps) ? after === 'plan' && running.length === 0 : choices)) ||
     (kind === 'check' && !isStaged);
   const keepsChoices = ({ kind, action }: Step): boolean =>
-    action === 'keep_stopped' || (kind === 'diagnose' && !isUnreachable(steps));
+    action === 'keep_stopped' ||
+    action === 'rename_saved_copy' ||
+    (kind === 'diagnose' && !isUnreachable(steps));
   const isShownAsNext = (step: Step): boolean =>
     correctionOf(step) !== undefined || (isFetched && step.kind === 'diagnose');
   const withoutFetch = <T extends Step | Choice>(one: T): T =>

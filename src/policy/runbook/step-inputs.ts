@@ -11,6 +11,7 @@ import type { StalenessReason } from '../metadata/staleness.js';
 import type { Unlisted } from '../metadata/unlisted.js';
 import type { ConsumerGap } from '../model/consumer-gap.js';
 import type { RangeRule } from '../model/digested-range.js';
+import type { SavedReplica } from '../assess/saved-replicas.js';
 import type { LocatedStrayFile } from '../model/stray-file.js';
 import type { NodeRepairCount } from '../repair/repair-limit.js';
 import type { VolumeFix } from '../start/assess-volumes.js';
@@ -108,6 +109,7 @@ export interface StepInputs extends BackupLocation {
   readonly badSectorFiles?: readonly string[];
   /** The stray files that may have records which the replicas lack. */
   readonly strayFiles?: readonly LocatedStrayFile[];
+  readonly savedReplicas?: readonly SavedReplica[];
   readonly kept: readonly BackupRecords[];
   readonly repairPreviews: ReadonlyMap<string, RepairPreview>;
   /** The copies are on other hosts, so commands must run on those hosts. */

@@ -24,6 +24,7 @@ export const ACTIONS_OF = {
     'review_unlisted',
     'review_stray_files',
     'use_stray_files',
+    'rename_saved_copy',
     'move_copies',
     'grant_access',
     'keep_stopped',
@@ -240,6 +241,7 @@ export const concernsRaft = does(
 
 /** The steps that correct the location or the owner of a node's files. */
 export const correctsLayout = does(
+  'rename_saved_copy',
   'move_copies',
   'create_log_directory',
   'chown_log_directory',

@@ -118,6 +118,7 @@ function addRecovery(
   if (!isForbidden(inputs)) addMountCheck(steps, inputs);
   if (inputs.running.length > 0) addStrayFileReview(steps, inputs);
   else if (!savesRaftState) addStrayFileSteps(steps, inputs);
+  if (steps.all.some(does('rename_saved_copy'))) return addDiagnosis(runbook, 'diagnose');
   addReplaySteps(steps, inputs);
   addRewindStep(steps, inputs);
   const { situation } = inputs;
@@ -207,7 +208,7 @@ function addDiagnosis(
   nextInputs = inputs,
 ): Step[] {
   const hasChanges = steps.all.some(
-    (step) => step.kind !== 'look' || does('fix_markers', 'move_copies')(step),
+    (step) => step.kind !== 'look' || does('fix_markers', 'move_copies', 'rename_saved_copy')(step),
   );
   if (hasChanges || inputs.unverifiedEnds.length > 0)
     addInventories(steps, withExactEnds(nextInputs));

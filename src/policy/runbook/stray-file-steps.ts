@@ -1,4 +1,4 @@
-/* Makes donors of the stray files that may have records. No log file is ever replaced with one. */
+/* Restores the stray files that may have records. No log file is ever overwritten with one. */
 import { basename, dirname, join, relative } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
 import { logNameIn, shardOf } from '../../format/layout/names.js';
@@ -7,7 +7,7 @@ import { optionsOf, type Command } from '../common/command-call.js';
 import { metadataToCopy, stagingDirectoryOf } from '../digests/export-commands.js';
 import { truncatesCorruption } from '../findings/segments.js';
 import { savedDirectoryOf, type LocatedStrayFile } from '../model/stray-file.js';
-import { BACKUP_DIRECTORY } from './backups.js';
+import { BACKUP_DIRECTORY, SET_ASIDE, copyAsideCommands } from './backups.js';
 import {
   APPLY,
   backupLocationOn,
@@ -16,7 +16,9 @@ import {
   sharedOptions,
   type StepInputs,
 } from './step-inputs.js';
+import type { Choice } from './step.js';
 import type { StepList } from './step-list.js';
+import type { SavedReplica } from '../assess/saved-replicas.js';
 import { strayFilesToReview } from '../assess/stray-files.js';
 
 /** By extension. This only chooses a command: `--donor` checks the result. */
@@ -39,7 +41,10 @@ export function awaitsStrayFile(
 
 /** A file is moved last, so that a failed command leaves it to the next diagnosis. */
 export function addStrayFileSteps(steps: StepList, inputs: StepInputs): void {
-  const { strayFiles = [], snapshot, isRemote, hasAgents } = inputs;
+  const { strayFiles = [], savedReplicas = [], snapshot, isRemote, hasAgents } = inputs;
+  for (const saved of savedReplicas) addRenameStep(steps, saved, inputs);
+  // The next diagnosis shows which files are still needed as donors.
+  if (savedReplicas.length > 0) return;
   const listed = strayFiles.filter(({ segment }) => snapshot?.byName.has(segment));
   for (const [host, files] of groupBy(listed, ({ node }) => (isRemote ? node : null))) {
     const donors = files.map((file) => donorOf(file, host, inputs));
@@ -76,6 +81,45 @@ export function addStrayFileSteps(steps: StepList, inputs: StepInputs): void {
   }
 }
 
+/**
+ * The live copy becomes a saved copy, so that the next diagnosis finds any record that was written meanwhile. `mv` would
+ * move one directory into another, so each `test` stops commands that are repeated or outdated.
+ */
+function addRenameStep(steps: StepList, saved: SavedReplica, inputs: StepInputs): void {
+  const { node, segment, hasLiveCopy, mayBeExpired } = saved;
+  const host = inputs.isRemote ? node : null;
+  const directory = pathOn(host, saved.directory, inputs);
+  const live = join(dirname(directory), segment);
+  const commands: Command[] = [
+    hasLiveCopy ? ['test', '-d', directory] : ['test', '!', '-e', live],
+    ...(hasLiveCopy ? [{ sources: [live], destination: `${live}.${inputs.run}.old` }] : []),
+    { sources: [directory], destination: live },
+  ];
+  const location = { ...backupLocationOn(node, inputs), run: join(SET_ASIDE, inputs.run) };
+  const choices: Choice[] = [
+    { when: 'If the records belong to the current segment, restore the name', host, commands },
+    {
+      when: 'Only if they have expired, set the directory aside',
+      host,
+      commands: copyAsideCommands([{ copy: { node, directory } }], location, 'move'),
+      loss: 'certain',
+    },
+  ];
+  const scope = { host, nodes: [node], segments: [segment] };
+  steps.add({
+    action: 'rename_saved_copy',
+    ...scope,
+    ...(mayBeExpired ? { choices } : { commands }),
+  });
+}
+
+/** An inventory's paths can be relative to the directory in which it was taken. */
+function pathOn(host: string | null, copy: string, inputs: StepInputs): string {
+  const root = host === null ? null : rootOf(host, inputs);
+  const depth = shardOf(copy) === null ? 1 : 2;
+  return root === null ? copy : join(root, ...copy.split('/').slice(-depth));
+}
+
 /** Donors need a plan, and so a full stop. The operator decides whether the records are worth one. */
 export function addStrayFileReview(steps: StepList, inputs: StepInputs): void {
   const { strayFiles = [], situation, snapshot } = inputs;
@@ -98,10 +142,7 @@ function donorOf(file: LocatedStrayFile, host: string | null, inputs: StepInputs
   const saved = savedDirectoryOf(file);
   const copy = saved ?? dirname(path);
   const name = basename(path);
-  const root = host === null ? null : rootOf(host, inputs);
-  // An inventory's paths can be relative to the directory in which it was taken.
-  const depth = shardOf(copy) === null ? 1 : 2;
-  const directory = root === null ? copy : join(root, ...copy.split('/').slice(-depth));
+  const directory = pathOn(host, copy, inputs);
   const source = join(directory, relative(copy, path));
   const log = logNameIn(name) ?? name;
   const suffix = basename(copy).slice(segment.length) + (copy === dirname(path) ? '' : '.inner');

@@ -63,6 +63,21 @@ test.each<[string, CopyHolding, CopyHolding[], boolean, 'differs'?]>([
   expect(mayAddRecords(saved, new Map(replicas.map((one, at) => [`n${at}`, one])))).toBe(expected);
 });
 
+test.each<[string, CopyHolding[], boolean, boolean]>([
+  ['no replica has it', [MISSING, copy(5)], true, true],
+  ['a peer has it', [MISSING, copy(6)], true, false],
+  ['the live copy was cut before it', [copy(4), copy(5)], true, true],
+  ['the live copy was cut exactly there', [copy(5)], false, false],
+])('decides whether a corrupt last record counts if %s', (_, replicas, differs, expected) => {
+  const saved = {
+    node: 'n0',
+    holding: copy(5, { status: 'rot' }),
+    corruptTailOffset: 5n,
+    ...(differs && { differsFromLive: differs }),
+  };
+  expect(mayAddRecords(saved, new Map(replicas.map((one, at) => [`n${at}`, one])))).toBe(expected);
+});
+
 test.each([
   ["a stopped follower's saved copy", N2, 't-r0-s1.bak/0.log', true],
   ['a saved copy of a sealed segment', N2, 't-r0-s0.bak/0.log', true],

@@ -1,0 +1,68 @@
+/*
+ * Decides whether a corrupt saved copy of an active segment gets its name back. Without a seal, a donor ends at its
+ * corruption, whereas the rules for a replica reconstruct the record or count its loss.
+ * Example: s0.corrupt is the only copy, and record 3 of 20 has a flipped bit. As a donor, it restores 3 records.
+ */
+import { predates } from '../membership/reused-names.js';
+import type { CopyProbe } from '../metadata/cluster-files.js';
+import type { SegmentTarget } from '../model/assessment-request.js';
+import { hasIntactLogs, isCorrupt, type CopyHolding } from '../model/copy-holding.js';
+
+/** A saved copy that takes the place of the live copy on its node. */
+export interface SavedReplica {
+  readonly node: string;
+  readonly segment: string;
+  readonly directory: string;
+  /** A directory with the segment's name must make room. */
+  readonly hasLiveCopy: boolean;
+  /** Only the operator can rule out that the records belong to an expired segment. */
+  readonly mayBeExpired: boolean;
+}
+
+export interface ProbedCopy {
+  readonly node: string;
+  readonly holding: CopyHolding;
+  readonly probe: Pick<CopyProbe, 'firstTimestamp' | 'firstIntactTimestamp'>;
+  /** Only for a saved copy: the live copy beside it is a prefix of it. */
+  readonly extendsLive?: true;
+}
+
+/** How to restore the records of a saved copy that the replicas need. `unknown`: it may be an expired segment. */
+export function roleOfSavedCopy(
+  saved: ProbedCopy,
+  replicas: readonly ProbedCopy[],
+  target: SegmentTarget,
+): 'donor' | 'replica' | 'unknown' {
+  const { node, holding, probe, extendsLive } = saved;
+  const live = replicas.find((copy) => copy.node === node)?.holding;
+  if (!live || holding.firstOffset !== target.activeFrom) return 'donor';
+  const isEmpty = live.status === 'missing' || (hasIntactLogs(live) && live.records === 0);
+  // The live copy may have newer records, or a fence on which a failover relies.
+  if (!isEmpty && !extendsLive) return 'donor';
+  if (live.fenced && !holding.fenced) return 'donor';
+  const role = isCorrupt(holding) ? 'replica' : 'donor';
+  // A shared record shows that both directories belong to one segment.
+  if (live.records) return role;
+  const peerTimes = replicas.flatMap((copy) => copy.probe.firstTimestamp() ?? []);
+  const ownTime = probe.firstTimestamp();
+  if (ownTime !== null && peerTimes.length > 0) return peerTimes.includes(ownTime) ? role : 'donor';
+  return mayBeExpired(saved, target) ? 'unknown' : role;
+}
+
+/**
+ * A range that has expired begins again with s0 at offset 0, and no node deletes the old s0.bak. If the new s0 has no
+ * record to compare, a repair would make the expired ones live. Producers set timestamps, so these signs only raise a question.
+ */
+function mayBeExpired(
+  { holding, probe }: ProbedCopy,
+  { earlier, activeFrom, openedAt = null }: SegmentTarget,
+): boolean {
+  const time = probe.firstIntactTimestamp();
+  const isAfter = (event: bigint | null): boolean =>
+    time !== null && event !== null && time > event;
+  if (earlier?.some((one) => one.startOffset === activeFrom && !isAfter(one.sealedAt ?? openedAt)))
+    return true;
+  // `findSuspects` questions an old donor, but not an only replica. A snapshot records no deletions, so a fence is a sign too.
+  const looksSealed = !earlier && holding.fenced === true && !isAfter(openedAt);
+  return isCorrupt(holding) && (predates(time, openedAt) || looksSealed);
+}
