@@ -4,7 +4,6 @@
  * Example: s0.corrupt is the only copy, and record 3 of 20 has a flipped bit. As a donor, it restores 3 records.
  */
 import { predates } from '../membership/reused-names.js';
-import type { CopyProbe } from '../metadata/cluster-files.js';
 import type { SegmentTarget } from '../model/assessment-request.js';
 import { hasIntactLogs, isCorrupt, type CopyHolding } from '../model/copy-holding.js';
 
@@ -22,7 +21,7 @@ export interface SavedReplica {
 export interface ProbedCopy {
   readonly node: string;
   readonly holding: CopyHolding;
-  readonly probe: Pick<CopyProbe, 'firstTimestamp' | 'firstIntactTimestamp'>;
+  readonly probe: Record<'firstTimestamp' | 'firstIntactTimestamp', () => bigint | null>;
   /** Only for a saved copy: the live copy beside it is a prefix of it. */
   readonly extendsLive?: true;
 }
