@@ -41,3 +41,20 @@ test('inspect reports a rotated file beside the empty log of a fenced copy', () 
   const { status, stdout } = site.run('inspect v --json');
   expect([status, JSON.parse(stdout)]).toMatchObject([1, { errors: [{ code: 'EROTATED' }] }]);
 });
+
+test('a saved copy whose name starts like an encoded ID is neither recovered nor a loss', () => {
+  const site = new Site(['n1']);
+  site.writeMetadata([{ seq: 0, start: 0, length: null }]);
+  const metadata = site.read('metadata.json').toString();
+  site.write('metadata.json', metadata.replaceAll('orders', 'gw-events'));
+  const log = LOG.replace('orders', 'gw-events');
+  const saved = log.replace('-s0', '-s0-bak');
+  const torn = frames(0, 5).subarray(0, -3);
+  site.write(log, frames(0, 5));
+  site.write(saved, torn);
+  const { status, stdout } = site.run(`diagnose v ${METADATA}`);
+  expect(stdout).not.toContain('DATA LOSS');
+  expect(status).toBe(0);
+  expect(site.run('recover v --apply --yes').status).toBe(0);
+  expect(site.read(saved)).toEqual(torn);
+});

@@ -1,4 +1,5 @@
 import { MAX_U64 } from '../../basics/bigints.js';
+import { TAG, TermReader, UnsupportedTypeError } from '../raft/term.js';
 
 /*
  * Layout of a log directory:
@@ -119,6 +120,7 @@ export interface SegmentId {
 
 /** Neither `.` nor `..` is a topic. */
 const SEGMENT_NAME = /^(?!\.\.?-r\d+-s\d+$)([A-Za-z0-9._-]+)-r(0|[1-9]\d*)-s(0|[1-9]\d*)$/;
+const SEGMENT_PREFIX = /^[A-Za-z0-9._-]+-r\d+-s\d+/;
 
 export function isSegmentName(name: string): boolean {
   return SEGMENT_NAME.test(name);
@@ -165,10 +167,21 @@ export function isForeignDirectory(name: string): boolean {
   return (name === 'lost+found' || name.startsWith('.')) && !mayHoldCopies(name);
 }
 
-/** Whether a name can be an Erlang external term (first byte 131) in unpadded URL-safe Base64. */
+/** Whether a name is exactly one Erlang external term in unpadded URL-safe Base64. */
 export function isForeignName(name: string): boolean {
-  if (!/^[A-Za-z0-9_-]+$/.test(name) || name.length % 4 === 1) return false;
-  return Buffer.from(name, 'base64url')[0] === 131;
+  // Only these prefixes encode the version byte, 131.
+  if (!/^g[w-z\d_-]/.test(name)) return false;
+  const bytes = Buffer.from(name, 'base64url');
+  // The server never compresses an ID.
+  if (bytes.toString('base64url') !== name || bytes[1] === TAG.compressed) return false;
+  try {
+    const reader = new TermReader(bytes);
+    reader.skip();
+    return reader.position === bytes.length;
+  } catch (error) {
+    // Such a term cannot be verified, so the name decides: `g2-events-r0-s1-bak1` starts like a huge integer.
+    return error instanceof UnsupportedTypeError && !SEGMENT_PREFIX.test(name);
+  }
 }
 
 /** Whether no segment can have this name, as with `orders-r0-s0.bak`. A node neither reads nor sweeps such a directory. */
@@ -179,7 +192,7 @@ export function isMisnamed(name: string): boolean {
 /** The segment whose name a directory extends with any suffix, as `orders-r0-s0.bak` does; otherwise `null`. */
 export function originalSegmentOf(name: string): string | null {
   if (!isMisnamed(name)) return null;
-  return /^[A-Za-z0-9._-]+-r\d+-s\d+/.exec(name)?.[0] ?? null;
+  return SEGMENT_PREFIX.exec(name)?.[0] ?? null;
 }
 
 export function shardName(shard: bigint): string {

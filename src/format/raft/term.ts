@@ -21,6 +21,9 @@ export class RaftFormatError extends Error {}
 
 export class UnsupportedVersionError extends RaftFormatError {}
 
+/** The tag is valid, but `TermReader` cannot read its type. */
+export class UnsupportedTypeError extends RaftFormatError {}
+
 export const MAX_TERM_BYTES = 128 * 1024 * 1024;
 const MAX_DEPTH = 64;
 const MAX_ELEMENTS = 10_000_000;
@@ -46,6 +49,8 @@ export const TAG = {
   atom: 118,
   smallAtom: 119,
 } as const;
+/** Bitstrings, ports, huge integers, functions, and the old forms of floats, pids and references. */
+const UNSUPPORTED_TAGS = [77, 89, 99, 101, 102, 103, 111, 112, 113, 114, 117, 120];
 
 /** Reads one encoded term, part by part. Every method throws `RaftFormatError` on bad input. */
 export class TermReader {
@@ -275,8 +280,10 @@ export class TermReader {
         return 4;
       case TAG.float:
         return 8;
-      default:
-        throw new RaftFormatError('an Erlang term has an unsupported type');
+      default: {
+        const Failure = UNSUPPORTED_TAGS.includes(tag) ? UnsupportedTypeError : RaftFormatError;
+        throw new Failure('an Erlang term has an unsupported type');
+      }
     }
   }
 

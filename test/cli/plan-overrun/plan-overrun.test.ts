@@ -88,7 +88,8 @@ test('lists the nodes that must stay up while others are down', () => {
 
 describe('names', () => {
   const [n1, n2] = ['malachi@n1.example.org', 'a.b@c'];
-  const foreign = Buffer.from([131, 104, 2, 109, 0, 0, 0, 2, 0xc3, 0xa9]).toString('base64url');
+  // {{"é", 0}, 0}
+  const foreign = 'g2gCaAJtAAAAAsOpYQBhAA';
   const sealed = (seq: number) =>
     sealedJson(seq, { start_offset: seq === 10 ? 3 : 0, primary: n1, replica_set: [n1, n2] });
   const topics = [

@@ -97,7 +97,7 @@ test('reads a SETTLED marker and distrusts an invalid one', async () => {
 });
 
 test('lists foreign segment directories and ignores unrelated directories', async () => {
-  const foreign = Buffer.from([131, 104, 2, 97]).toString('base64url');
+  const foreign = Buffer.from([131, 104, 2, 97, 1, 97, 2]).toString('base64url');
   const root = logRoot({
     [`${foreign}/${LOG}`]: 5,
     'lost+found/x': 1,

@@ -24,8 +24,9 @@ test.each([
   ['t-r0-s1', null],
   ['old-t-r0-s1', null],
   ['broken', null],
-  // This can be a Base64-encoded ID, which the nodes sweep.
-  ['gym-r0-s1_bak1', null],
+  ['gym-r0-s1_bak1', 'gym-r0-s1'],
+  // This is a Base64-encoded atom, which the nodes sweep.
+  ['g3MJa-r0-s1-bak1', null],
 ])('the directory %s is a saved copy of %s', (name, segment) => {
   expect(originalSegmentOf(name)).toBe(segment);
 });

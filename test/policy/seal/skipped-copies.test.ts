@@ -14,14 +14,14 @@ const snapshot = snapshotOf(
 
 test('lists unassigned copies in key order', () => {
   const nodes = [
-    nodeWith(N2, { g2gCaAJtAAAA: 1, s10: 123, s2: 1 }),
-    nodeWith(N1, { g2gCaAJtAAAA: 1, s3: 1, s2: 1 }),
+    nodeWith(N2, { g2gCaAJtAAAAA2EgYmEAYQE: 1, s10: 123, s2: 1 }),
+    nodeWith(N1, { g2gCaAJtAAAAA2EgYmEAYQE: 1, s3: 1, s2: 1 }),
   ];
   expect(listSkipped(snapshot, nodes, [])).toEqual([
     { segment: 'events-r0-s2', replica: N2, reason: 'not_a_replica' },
     { segment: 'events-r0-s3', replica: N1, reason: 'not_in_metadata' },
-    { segment: 'g2gCaAJtAAAA', replica: N1, reason: 'foreign_id' },
-    { segment: 'g2gCaAJtAAAA', replica: N2, reason: 'foreign_id' },
+    { segment: 'g2gCaAJtAAAAA2EgYmEAYQE', replica: N1, reason: 'foreign_id' },
+    { segment: 'g2gCaAJtAAAAA2EgYmEAYQE', replica: N2, reason: 'foreign_id' },
   ]);
 });
 
