@@ -22,8 +22,8 @@
         - name: Read the files
           ansible.builtin.include_role: { name: malachi.kit.fleet, tasks_from: preview-restart }
           when: malachi_reads_before_restart | bool and malachi_turn in ['interrupted', 'due']
-        - name: Check the Raft state
-          ansible.builtin.include_role: { name: malachi.kit.fleet, tasks_from: check-raft }
+        - name: Check the log directory and the Raft state
+          ansible.builtin.include_role: { name: malachi.kit.fleet, tasks_from: check-restart }
           when: malachi_turn in ['interrupted', 'due'] and (malachi_runs or malachi_was_stopped)
       rescue:
         - name: Skip the node
@@ -52,6 +52,8 @@
   hosts: localhost
   connection: local
   gather_facts: false
+  vars:
+    malachi_expects_all_settled: true
   tasks:
     - name: Clean up and summarize
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: conclude }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, truncateSync } from 'node:fs';
+import { existsSync, readdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Bed, HOSTS } from './bed.mjs';
@@ -76,8 +76,10 @@ test('check mode reports a host that can be repaired without donors', async () =
 test('reports an unreachable host and still compares the others', async () => {
   bed.reset('n4');
   bed.writeInventory({ n2: { ansible_port: 1, ansible_connection: 'ssh' } });
+  writeFileSync(join(bed.home, 'n1/data/bills-r0-s4/00000000000000000075.log.1.gz'), 'records');
   const run = await bed.play('inventory');
   assert.notEqual(run.status, 0);
   assert.match(run.text, /did not respond: n2\./);
   assert.match(run.text, /bills-r0-s2: lagging/);
+  assert.match(run.text, /log\.1\.gz: no node reads this file/);
 });

@@ -39,5 +39,6 @@ test('replans once if the plan is stale, leaving nothing for the next run', asyn
   const settled = bed.hash();
   const again = await bed.play('settle');
   assert.deepEqual([again.status, again.changed], [0, 0], again.text);
+  assert.match(again.text, /bills-r0-s\d\/malachi@n\d: short/);
   assert.equal(bed.hash(), settled);
 });

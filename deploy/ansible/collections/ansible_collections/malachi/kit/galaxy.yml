@@ -1,7 +1,7 @@
 ---
 namespace: malachi
 name: kit
-version: 1.1.1
+version: 1.2.0
 readme: README.md
 authors:
   - The malachi-kit maintainers

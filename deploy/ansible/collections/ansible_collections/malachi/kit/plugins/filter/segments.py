@@ -1,5 +1,7 @@
 """Jinja filters over the JSON output of malachi."""
 
+from posixpath import basename, dirname
+
 
 def is_active(segment):
     """Whether the metadata lists the segment as active."""
@@ -91,6 +93,63 @@ def what_is_left(segments, diagnosis):
     return [text % ", ".join(names) for text, names in sentences if names]
 
 
+def error_messages(result, plan):
+    """Omits missing log files in directories that the metadata does not list: retention deletes one file at a time."""
+    unlisted = {one["segment"] for one in plan.get("skipped", []) if one["reason"] == "not_in_metadata"}
+    errors = result.get("errors", [])
+    return [one["message"] for one in errors if one["code"] != "ENOLOG" or directory_of(one) not in unlisted]
+
+
+def directory_of(file):
+    """The name of the directory that contains the file."""
+    return basename(dirname(file["path"]))
+
+
+def comparison_problems(comparison, plan):
+    """Describes the findings of a comparison that are not in its `segments`."""
+    summary = comparison["summary"]
+    if summary["control"] == "unavailable":
+        return ["No metadata was given. Set malachi_metadata"] + error_messages(comparison, plan)
+    # A comparison of single copies never passes, and has no `content`.
+    if summary["content"] and not (summary["passed"] or any(comparison[key] for key in ("segments", "skipped", "errors"))):
+        return ["No log directory has a copy. Check that the volumes are mounted"]
+    skipped = ["{segment} was not compared ({reason})".format(**one) for one in comparison["skipped"]]
+    # The path does not identify the node, because hosts usually have the same log directory.
+    nodes = sorted({one["node"] for one in comparison.get("stray_files", []) if one["may_have_records"]})
+    return error_messages(comparison, plan) + ["Review the stray files on " + node for node in nodes] + skipped
+
+
+def settle_problems(plan, settlements):
+    """Describes the errors of a plan and of the hosts' settle results, and the overruns that remain."""
+    problems = [message for result in [plan] + settlements for message in error_messages(result, plan)]
+    left = [one for result in settlements for one in result["results"] if one["outcome"] in ("short", "damaged")]
+    problems += ["{segment}/{replica} was not settled ({outcome}). Run repair.yml".format(**one) for one in left]
+    if plan["skipped_overruns"] or (not plan["measured"] and "replica_not_supplied" in plan["skipped_by_reason"]):
+        problems.append("Copies that may be overrun were skipped. Check that every replica's host is in the malachi group")
+    return problems
+
+
+def plan_warnings(plan, is_compared):
+    """Describes the findings of a plan that a roll, a backfill or retention can also cause."""
+    keys = ["orphaned_fences", "fenced_followers", "unverified_copies"] + ([] if is_compared else ["short"])
+    warnings = ["{segment}/{replica}: {0}".format(key, **copy) for key in keys for copy in plan.get(key, [])]
+    return warnings + (["No copy was compared with a seal"] if plan.get("measured") == 0 else [])
+
+
+def files_to_review(comparison, node):
+    """Paths of the stray files that forbid a start of the node, as in `malachi diagnose`.
+
+    A rotated file does not count in a differing copy of a follower, which the node refills.
+    """
+    files = [one for one in comparison.get("stray_files", []) if one["node"] == node and one["may_have_records"]]
+    if not files:
+        return []
+    refilled = {one["segment"] for one in comparison["segments"]} - set(led_by(comparison, node))
+    # A saved copy can contain a directory with the segment's own name.
+    is_saved = lambda file: basename(dirname(dirname(file["path"]))).startswith(file["segment"])
+    return [one["path"] for one in files if directory_of(one) not in refilled or is_saved(one)]
+
+
 def offsets(run):
     """Formats an offset range for display."""
     return ("offset {first}" if run["first"] == run["last"] else "offsets {first} to {last}").format(**run)
@@ -102,5 +161,6 @@ class FilterModule:
     def filters(self):
         """Returns the filters by name."""
         filters = {one.__name__: one for one in (led_by, restart_risks, repaired_on, in_motion, what_is_left)}
+        filters.update({one.__name__: one for one in (comparison_problems, settle_problems, plan_warnings, files_to_review)})
         # mended_on is the earlier name of repaired_on.
         return {**filters, "mended_on": repaired_on}

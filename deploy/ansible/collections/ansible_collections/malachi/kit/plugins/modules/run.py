@@ -90,6 +90,10 @@ unfinished:
   description: For an inventory, each copy (C(segment)) with an interrupted command (C(unfinished)).
   type: list
   returned: always
+node_errors:
+  description: For an inventory, the errors that it lists for each node.
+  type: list
+  returned: always
 """
 
 import json
@@ -191,7 +195,9 @@ def main():
     except ValueError:
         answer = {}
     result.update(exit_code=rc, findings=rc == FINDINGS, stale=is_stale(rc, answer), document=out)
-    result["unfinished"] = unfinished_copies(answer) if answer and params["command"] == "inventory" else []
+    is_inventory = answer and params["command"] == "inventory"
+    result["unfinished"] = unfinished_copies(answer) if is_inventory else []
+    result["node_errors"] = [error for node in answer["nodes"] for error in node["errors"]] if is_inventory else []
     result["copies"] = len(changed_copies(answer)) if params["apply"] else 0
     result["changed"] = result["copies"] > 0 or (params["plans"] and result["findings"])
     if rc not in ANSWERS and not result["stale"]:

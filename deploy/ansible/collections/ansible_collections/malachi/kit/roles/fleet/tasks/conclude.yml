@@ -16,6 +16,14 @@
     msg: "Not assessed because running nodes are writing to them: {{ malachi_moving | join(', ') }}."
   when: malachi_judges_copies and malachi_moving | length > 0
 
+- name: List further findings to check with malachi diagnose
+  ansible.builtin.debug:
+    msg: '{{ malachi_warnings }}'
+  when: malachi_warnings | length > 0
+  vars:
+    malachi_warnings: >-
+      {{ malachi_batch | malachi.kit.plan_warnings(malachi_result | length > 0) + (malachi_problems if ansible_check_mode else []) }}
+
 - name: Remove the temporary directory
   ansible.builtin.file:
     path: '{{ malachi_scratch }}'
@@ -26,7 +34,9 @@
 
 - name: Report unresolved problems
   ansible.builtin.assert:
-    that: not malachi_unseen and not malachi_held_back and not malachi_unsound and not malachi_failures
+    that:
+      - not malachi_unseen and not malachi_held_back and not malachi_unsound and not malachi_failures
+      - ansible_check_mode or not malachi_problems
     quiet: true
     fail_msg: "{{ malachi_left | select | join(' ') }}"
   vars:
@@ -38,3 +48,4 @@
       - "{{ 'Failed: ' ~ malachi_failures | zip(malachi_reasons) | map('join', ': ') | join('; ') ~ '.' if malachi_failures }}"
       - "{{ 'Nodes that are down now: ' ~ malachi_left_down | join(', ') ~ '. No further nodes were stopped.' if malachi_left_down }}"
       - "{{ malachi_unsound | malachi.kit.what_is_left(malachi_diagnosis.answer | default({})) | join(' ') }}"
+      - "{{ malachi_problems | join('. ') ~ '.' if malachi_problems }}"

@@ -21,8 +21,8 @@
       # Check mode transfers nothing, so a dry run would report repairable copies as incomplete.
       when: malachi_suspects | length > 0 and not (ansible_check_mode and malachi_needed)
 
-    - name: Check the Raft state
-      ansible.builtin.include_tasks: check-raft.yml
+    - name: Check the log directory and the Raft state
+      ansible.builtin.include_tasks: check-restart.yml
       when: malachi_turn in ['interrupted', 'due'] and (malachi_runs or malachi_was_stopped)
   rescue:
     - name: Skip the node

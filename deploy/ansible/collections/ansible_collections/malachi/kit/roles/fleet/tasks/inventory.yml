@@ -9,3 +9,7 @@
       max-rate: '{{ malachi_max_rate if malachi_reads_records else false }}'
     save_to: '{{ malachi_scratch }}/{{ inventory_hostname }}.json'
   register: malachi_inventory
+  # Retention can delete a file between the listing and the read.
+  until: "'(ENOENT)' not in malachi_inventory.msg | default('')"
+  retries: 2
+  delay: 1

@@ -71,3 +71,13 @@ malachi_moving: >-
 malachi_judges_copies: '{{ malachi_expects_all_sound | default(false) and not ansible_check_mode }}'
 malachi_unsound: >-
   {{ malachi_result.answer.segments | default([]) | rejectattr('segment', 'in', malachi_moving) if malachi_judges_copies else [] }}
+
+# The findings that the list of differing segments does not show.
+malachi_batch: '{{ hostvars[malachi_seen | first].malachi_plan.answer | default({}) if malachi_seen else {} }}'
+malachi_settlements: >-
+  {{ malachi_seen | map('extract', hostvars) | selectattr('malachi_settled.answer', 'defined')
+   | map(attribute='malachi_settled.answer') }}
+malachi_problems: >-
+  {{ malachi_result.answer | malachi.kit.comparison_problems(malachi_batch) if malachi_result and malachi_expects_all_sound | default(false)
+  else malachi_batch | malachi.kit.settle_problems(malachi_settlements) if malachi_batch and malachi_expects_all_settled | default(false)
+  else [] }}
