@@ -130,7 +130,7 @@ function relianceOf(
   row: Row,
   { running, stopped }: NodeStates,
   facts: SituationFacts,
-  { segments, raft, unwritable, trimmers }: RunningFaults,
+  { segments, raft, soleHolders, unwritable, trimmers }: RunningFaults,
 ): Record<'first' | 'awaited', readonly string[]> {
   const faulty = running.filter((node) => segments.includes(node) || raft.includes(node));
   const writable = running.filter((node) => !unwritable.includes(node));
@@ -144,9 +144,11 @@ function relianceOf(
       return { first: neededWithout(faulty, writable, facts), awaited };
     case 'stop_all': {
       // A primary that hangs in a write has an overrun. If that counted, a fault on any peer would stop the cluster.
-      // Its unreplicated records do not count either: the failover runs whether or not a hung node is stopped.
       const causes = facts.behind.filter((node) => faulty.includes(node) || awaited.includes(node));
-      const first = causes.filter((node) => canCommit(except(running, [node]), facts));
+      // Only a full stop prevents the failover that would discard a sole holder's records.
+      const first = except(causes, soleHolders).filter((node) =>
+        canCommit(except(running, [node]), facts),
+      );
       return { first: isServingStop(row) ? first : [], awaited };
     }
     case 'offline':

@@ -64,19 +64,21 @@ export function hasOnlyOverruns(
 }
 
 /**
- * The nodes with faulty copies of a sealed segment, if one of them is behind, and can return before the others stop.
+ * The nodes with faulty copies of a segment, if one of them is behind, and can return before the others stop.
  * Example: the hung n1 has an overrun, n2 has rot in the same segment, and n3 is intact.
  */
 function faultsBesideHungNode(
   diagnosis: SegmentDiagnosis,
-  { situation, staleness }: StepInputs,
+  { situation, staleness, snapshot }: StepInputs,
 ): string[] | null {
-  const { segment, control, copies } = diagnosis;
+  const { segment, copies } = diagnosis;
+  const entry = snapshot?.byName.get(segment);
+  const isSource = ({ node, need }: CopyDiagnosis): boolean =>
+    need === 'nothing' && (entry?.state === 'sealed' || node === entry?.primary);
   const faults = copies.filter(isFault);
   const canReturn =
-    control?.state === 'sealed' &&
     !staleness.has(segment) &&
-    replicasOf([diagnosis]).some(({ copy }) => copy.need === 'nothing') &&
+    replicasOf([diagnosis]).some(({ copy }) => isSource(copy)) &&
     faults.every(({ need }) => need === 'settle' || need === 'repair') &&
     faults.some(({ node }) => situation.behind.includes(node));
   return canReturn && faults.length > 1 ? faults.map(({ node }) => node) : null;

@@ -107,6 +107,16 @@ describe.each(ACCESSES)('through %s', (access) => {
     },
   );
 
+  test.each([
+    ['a follower', 'n2', 'behind'],
+    ['the primary', 'n1', 'stop_all'],
+  ])('decides on rot in an active segment on the hung node and on %s', async (_, host, kind) => {
+    const cluster = runningCluster();
+    cluster.commit([noop(12)], PEERS);
+    cluster.store([host, 'n3'], ACTIVE, corrupt(frames(20, 30)));
+    expect((await cluster.diagnose(access)).situation?.kind).toBe(kind);
+  });
+
   test('asks for no metadata while a seal is in flight', async () => {
     const cluster = runningCluster();
     cluster.propose(seal(ACTIVE.seq, 10, 10 * FRAME_BYTES));

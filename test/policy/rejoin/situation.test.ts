@@ -412,7 +412,14 @@ test.each<[string, State[], Partial<SituationFacts>, Partial<RunningFaults>, Par
     ALL,
     { behind: ['a'] },
     { ...ON_A, soleHolders: ['a'] },
-    { kind: 'behind', nodes: ['a'] },
+    { kind: 'stop_all', reason: 'sole_holder' },
+  ],
+  [
+    'the same beside a faulty peer',
+    ALL,
+    { behind: ['a'] },
+    { segments: ['a', 'b'], soleHolders: ['a'] },
+    { kind: 'stop_all' },
   ],
   [
     'a loss beside a faulty node that hangs',
