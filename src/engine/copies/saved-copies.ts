@@ -4,8 +4,12 @@ import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { unlessMissing } from '../../errors.js';
+import { BATCH_FRONT_BYTES } from '../../format/batch/batch-head.js';
+import { formatOf } from '../../format/frame-format.js';
 import { FORMAT_MARKER, isMisnamed, originalSegmentOf } from '../../format/layout/names.js';
 import { isLogDirectoryName } from '../../format/layout/volume-names.js';
+import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
+import { writtenEnd } from '../../format/scan/written-end.js';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
 import type { StrayFile } from '../../policy/model/stray-file.js';
 import { backupMark } from '../../policy/naming/directory-names.js';
@@ -67,16 +71,41 @@ export function compareWithLiveCopy(
   };
 }
 
-/** Whether a live copy exists beside a saved copy, and each of its log files is a prefix of the saved one. */
-export function extendsLiveCopy(disk: Disk, { path }: CopyFiles): boolean {
-  const segment = originalSegmentOf(basename(path));
+/**
+ * Whether the live copy beside a corrupt saved copy is a prefix of it, and lacks records.
+ *
+ * @param differs it lacks intact frames.
+ * @param validBytes of the last saved file.
+ */
+export function extendsLiveCopy(
+  disk: Disk,
+  copy: CopyFiles,
+  differs: boolean,
+  validBytes: number,
+): boolean {
+  const segment = originalSegmentOf(basename(copy.path));
   if (segment === null) return false;
-  const isPrefix = (log: string): boolean =>
-    withFile(disk, log, (live) =>
-      withFile(disk, join(path, basename(log)), (saved) => isPrefixOf(live, saved)),
+  const directory = join(dirname(copy.path), segment);
+  const inBoth = (check: (live: ByteSource, saved: ByteSource) => boolean) => (log: string) =>
+    withFile(disk, join(directory, basename(log)), (live) =>
+      withFile(disk, join(copy.path, basename(log)), (saved) => check(live, saved)),
     );
-  const liveLogs = () => logPaths(listCopyFiles(disk, join(dirname(path), segment)));
-  return orProblem(path, [], () => liveLogs().every(isPrefix)) === true;
+  const lacksTail = inBoth((live, saved) => lacksCorruptRecords(live, saved, validBytes));
+  const isShorterPrefix = (): boolean =>
+    (differs || logPaths(copy).slice(-1).some(lacksTail)) &&
+    logPaths(listCopyFiles(disk, directory)).every(inBoth(isPrefixOf));
+  return orProblem(copy.path, [], isShorterPrefix) === true;
+}
+
+/**
+ * Whether the live file was cut inside the corrupt frame at `position`, or lacks more than that frame. Example: a bad
+ * sector hit the last ten records. Garbage or a single frame does not count, so a repair that cuts it raises no new alarm.
+ */
+function lacksCorruptRecords(live: ByteSource, saved: ByteSource, position: number): boolean {
+  const [kept, end] = [writtenEnd(live, 0), writtenEnd(saved, position)];
+  const front = readBytes(saved, position, Math.min(end - position, BATCH_FRONT_BYTES));
+  const frameBytes = formatOf(saved, 'newer').claim(front, front.length);
+  return kept < end && frameBytes > 0 && (kept > position || position + frameBytes < end);
 }
 
 /** Lists the files of a saved copy that the live copy does not contain, and that may have a record which `isWanted` selects. */

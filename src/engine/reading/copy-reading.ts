@@ -13,7 +13,7 @@ export interface CopyReading extends SettledClaim {
   readonly strayFiles?: readonly StrayFile[];
   /** Only for a saved copy. See `compareWithLiveCopy`. */
   readonly differsFromLive?: true;
-  /** Only for a corrupt saved copy that differs. See `extendsLiveCopy`. */
+  /** Only for a corrupt saved copy. See `extendsLiveCopy`. */
   readonly extendsLive?: true;
   /** Per-file scan results, for comparison with the seal; `null` if the copy is unreadable. */
   readonly scanned: readonly ScannedLogFile[] | null;

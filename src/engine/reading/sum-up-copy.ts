@@ -74,7 +74,11 @@ export function sumUpCopy(
     ...(behindDamage.length > 0 && { behindDamage }),
   };
   const saved = compareWithLiveCopy(disk, listing);
-  const extendsLive = saved?.differs && isCorrupt(holding) && extendsLiveCopy(disk, listing);
+  const extendsLive =
+    saved &&
+    last &&
+    isCorrupt(holding) &&
+    extendsLiveCopy(disk, listing, saved.differs, last.scanned.validBytes);
   const strayFiles = saved?.otherFiles ?? checkStrayFiles(disk, listing.strayPaths);
   return {
     holding,

@@ -22,11 +22,10 @@ import type { Disk } from '../../disk/disk.js';
 import { probeCopy } from '../../engine/cluster/probe-copy.js';
 import { probeReading } from '../../engine/reading/probe-reading.js';
 import {
-  roleOfSavedCopy,
-  type ProbedCopy,
+  savedReplicasOf,
+  type CopiesOfSegment,
   type SavedReplica,
 } from '../../policy/assess/saved-replicas.js';
-import type { SegmentTarget } from '../../policy/model/assessment-request.js';
 import type { CopyToCompare } from './copy-location.js';
 
 interface Original {
@@ -39,13 +38,10 @@ interface Original {
 export class SavedCopies {
   /** Maps the name of each saved copy to its original segment. */
   readonly #originals = new Map<string, Original>();
-  /** Maps each original segment to its replicas. A complete sealed segment is removed. */
-  readonly #incomplete = new Map<string, ComparedSegment['copies']>();
-  /** The original segments that are active. */
-  readonly #active = new Map<string, { target: SegmentTarget; replicas: ProbedCopy[] }>();
+  /** The original segments. A complete sealed segment is removed, and one that was not read is `null`. */
+  readonly #incomplete = new Map<string, CopiesOfSegment | null>();
   readonly #disk: Disk;
-  /** The saved copies that should get their names back. At most one for each node and segment. */
-  readonly replicas: SavedReplica[] = [];
+  readonly #running: readonly string[];
 
   /**
    * Accepts only the backups of segments that the metadata lists or shows to have expired. Any other directory stays
@@ -57,9 +53,10 @@ export class SavedCopies {
     disk: Disk,
     names: Iterable<string>,
     snapshot: Snapshot | null,
-    { segments, except }: ListOptions,
+    { segments, except, running = [] }: ListOptions,
   ) {
     this.#disk = disk;
+    this.#running = running;
     if (!snapshot) return;
     let unlisted: UnlistedSegments | undefined;
     for (const name of names) {
@@ -72,7 +69,7 @@ export class SavedCopies {
       const id = parseSegmentName(segment);
       this.#originals.set(name, { segment, range: (id && unlisted.listedIn(rangeKey(id))) ?? [] });
       // A segment is left out only if every replica has the sealed size.
-      if (isListed && !except?.has(segment)) this.#incomplete.set(segment, new Map());
+      if (isListed && !except?.has(segment)) this.#incomplete.set(segment, null);
     }
   }
 
@@ -88,15 +85,20 @@ export class SavedCopies {
     input: CopiesToCompare,
     readings: readonly CopyReading[],
   ): void {
-    const { segment, copies } = compared;
+    const { segment, copies, target } = input;
     if (!this.#incomplete.has(segment)) return;
-    if (isComplete(compared, preview)) this.#incomplete.delete(segment);
-    else this.#incomplete.set(segment, copies);
-    if (input.target.activeFrom === null) return;
-    const replicas = input.copies.flatMap((copy, at) =>
-      copy.isStray ? [] : this.#probed(copy, itemAt(readings, at)),
+    const replicas = copies.flatMap((copy, at) =>
+      copy.isStray ? [] : this.#probed(segment, copy, itemAt(readings, at)),
     );
-    this.#active.set(segment, { target: input.target, replicas });
+    if (isComplete(compared, preview)) this.#incomplete.delete(segment);
+    else this.#incomplete.set(segment, { target, replicas, saved: [] });
+  }
+
+  /** The saved copies that should get their names back. */
+  get replicas(): SavedReplica[] {
+    return [...this.#incomplete].flatMap(([name, copies]) =>
+      copies ? savedReplicasOf(name, copies) : [],
+    );
   }
 
   /** Returns `null` if the directories are not saved copies, or if a copy that may be needed is unreadable. */
@@ -108,21 +110,22 @@ export class SavedCopies {
     if (!original) return null;
     const { segment, range } = original;
     if (readings.some(({ holding }) => startsLikeAnother(holding, segment, range))) return null;
-    const replicas = this.#incomplete.get(segment);
-    if (replicas && readings.some(({ holding }) => holding.status === 'unreadable')) return null;
+    const isIncomplete = this.#incomplete.has(segment);
+    if (isIncomplete && readings.some(({ holding }) => holding.status === 'unreadable'))
+      return null;
+    const live = this.#incomplete.get(segment);
+    const replicas = new Map(live?.replicas.map(({ node, holding }) => [node, holding]));
     return copies.flatMap((copy, at) => {
-      const { node, root, place } = copy;
-      const reading = itemAt(readings, at);
-      const { holding, shard = '', strayFiles = [] } = reading;
-      // An old inventory does not record its log directory.
-      const inventoried = root === null ? join(shard, name) : join(root, shard, name);
-      const directory = place.kind === 'directory' ? place.path : inventoried;
-      const corruptTailOffset = probeReading(node, reading).corruptTailOffset();
+      const saved = this.#probed(name, copy, itemAt(readings, at));
+      const { node, directory, holding, strayFiles = [] } = saved;
+      // Beside a running primary, a follower's corrupt tail counts as no loss under the segment's name either.
+      const isRefilled = this.#running.some((one) => one !== node && one === live?.target.primary);
+      const corruptTailOffset = isRefilled ? null : probeReading(node, saved).corruptTailOffset();
       const mayHaveRecords =
-        replicas !== undefined && mayAddRecords({ node, ...reading, corruptTailOffset }, replicas);
+        isIncomplete && mayAddRecords({ ...saved, corruptTailOffset }, replicas);
       // Under the segment's name, a nested backup would no longer be found.
       if (mayHaveRecords && !strayFiles.some(({ path }) => basename(dirname(path)) === segment))
-        this.#addIfReplica(segment, directory, this.#probed(copy, reading));
+        live?.saved.push(saved);
       const logs = holding.files
         .filter(({ size }) => size > 0)
         .map(({ baseOffset }) => ({
@@ -130,37 +133,21 @@ export class SavedCopies {
           mayHaveRecords,
         }));
       const others = strayFiles.map((file) =>
-        replicas ? file : { ...file, mayHaveRecords: false },
+        isIncomplete ? file : { ...file, mayHaveRecords: false },
       );
       return [...logs, ...others].map((file) => ({ node, segment, ...file }));
     });
   }
 
-  #addIfReplica(segment: string, directory: string, saved: ProbedCopy): void {
-    const { node } = saved;
-    const active = this.#active.get(segment);
-    if (!active || this.replicas.some((one) => one.node === node && one.segment === segment))
-      return;
-    const role = roleOfSavedCopy(saved, active.replicas, active.target);
-    const hasLiveCopy = active.replicas.some(
-      (one) => one.node === node && one.holding.status !== 'missing',
-    );
-    if (role !== 'donor')
-      this.replicas.push({
-        node,
-        segment,
-        directory,
-        hasLiveCopy,
-        mayBeExpired: role === 'unknown',
-      });
-  }
-
-  /** The reading of a local copy has no timestamp. Its probe reads one on demand. */
-  #probed({ node, place }: CopyToCompare, reading: CopyReading): ProbedCopy {
+  #probed(name: string, { node, root, place }: CopyToCompare, reading: CopyReading) {
+    // An old inventory does not record its log directory.
+    const directory =
+      place.kind === 'directory' ? place.path : join(root ?? '', reading.shard ?? '', name);
+    // The reading of a local copy has no timestamp.
     const probe =
       place.kind === 'directory'
         ? probeCopy(this.#disk, node, place.path)
         : probeReading(node, reading);
-    return { node, ...reading, probe };
+    return { node, directory, ...reading, probe };
   }
 }

@@ -59,9 +59,9 @@ const TEXT_OF: StepTexts = {
   use_stray_files: (_, { segments, nodes }) =>
     `Use the stray files of ${segments} on ${nodes} as donors: they may have records that the replicas lack. ` +
     'Do not replace a log file with one. Until then, no step that discards these records is offered.',
-  rename_saved_copy: ({ choices }, { segments, nodes }) =>
+  rename_saved_copy: ({ choices, savedCopy }, { segments, nodes }) =>
     choices?.length
-      ? `Review the saved copy of ${segments} on ${nodes} with malachi dump. It may belong to an expired segment of the same name.`
+      ? `Review ${savedCopy} on ${nodes} with malachi dump. This saved copy may belong to an expired segment of the same name.`
       : `Restore the name of the corrupt saved copy of ${segments} on ${nodes}, with the node stopped. The next diagnosis can then repair its records, or count their loss.`,
   move_copies: (_, { nodes, segments }) =>
     `Move ${segments} into the topic's shard directory before you start ${nodes}. The node ignores copies outside that directory.`,

@@ -3,27 +3,61 @@
  * corruption, whereas the rules for a replica reconstruct the record or count its loss.
  * Example: s0.corrupt is the only copy, and record 3 of 20 has a flipped bit. As a donor, it restores 3 records.
  */
+import { compareBigints } from '../../basics/bigints.js';
+import { sumOf } from '../../basics/lists.js';
 import { predates } from '../membership/reused-names.js';
 import type { SegmentTarget } from '../model/assessment-request.js';
-import { hasIntactLogs, isCorrupt, type CopyHolding } from '../model/copy-holding.js';
+import { hasIntactLogs, intactEndOf, isCorrupt, type CopyHolding } from '../model/copy-holding.js';
 
 /** A saved copy that takes the place of the live copy on its node. */
 export interface SavedReplica {
   readonly node: string;
   readonly segment: string;
   readonly directory: string;
-  /** A directory with the segment's name must make room. */
-  readonly hasLiveCopy: boolean;
+  /** The live copy that must make room, if there is one. */
+  readonly live: string | null;
   /** Only the operator can rule out that the records belong to an expired segment. */
   readonly mayBeExpired: boolean;
 }
 
 export interface ProbedCopy {
   readonly node: string;
+  readonly directory: string;
   readonly holding: CopyHolding;
   readonly probe: Record<'firstTimestamp' | 'firstIntactTimestamp', () => bigint | null>;
   /** Only for a saved copy: the live copy beside it is a prefix of it. */
   readonly extendsLive?: true;
+}
+
+export interface CopiesOfSegment {
+  readonly target: SegmentTarget;
+  readonly replicas: readonly ProbedCopy[];
+  /** The saved copies that may have records which the replicas lack. */
+  readonly saved: ProbedCopy[];
+}
+
+/** Chooses at most one copy on each node. It is the longest, because the others lose their corrupt tails as donors. */
+export function savedReplicasOf(
+  segment: string,
+  { target, replicas, saved }: CopiesOfSegment,
+): SavedReplica[] {
+  const endOf = ({ holding }: ProbedCopy): bigint => intactEndOf(holding) ?? 0n;
+  const sizeOf = ({ holding }: ProbedCopy): number => sumOf(holding.files, ({ size }) => size);
+  const candidates = saved
+    .toSorted((a, b) => compareBigints(endOf(b), endOf(a)) || sizeOf(b) - sizeOf(a))
+    .map((copy) => ({ ...copy, role: roleOfSavedCopy(copy, replicas, target) }));
+  return replicas.flatMap(({ node, holding, directory }) => {
+    const chosen = candidates.find((one) => one.node === node && one.role !== 'donor');
+    if (!chosen) return [];
+    const live = holding.status === 'missing' ? null : directory;
+    return {
+      node,
+      segment,
+      directory: chosen.directory,
+      live,
+      mayBeExpired: chosen.role === 'unknown',
+    };
+  });
 }
 
 /** How to restore the records of a saved copy that the replicas need. `unknown`: it may be an expired segment. */
@@ -45,7 +79,9 @@ export function roleOfSavedCopy(
   const peerTimes = replicas.flatMap((copy) => copy.probe.firstTimestamp() ?? []);
   const ownTime = probe.firstTimestamp();
   if (ownTime !== null && peerTimes.length > 0) return peerTimes.includes(ownTime) ? role : 'donor';
-  return mayBeExpired(saved, target) ? 'unknown' : role;
+  // Its first record is corrupt, so only the Raft log can tie it to the history of its peers.
+  const isUntied = peerTimes.length > 0 && !target.earlier;
+  return isUntied || mayBeExpired(saved, target) ? 'unknown' : role;
 }
 
 /**

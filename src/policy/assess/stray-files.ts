@@ -51,7 +51,9 @@ export interface SavedCopy {
   readonly holding: CopyHolding;
   /** Its files have frames that the live copy on the same node lacks. */
   readonly differsFromLive?: true;
-  /** The offset of the corrupt record with which it ends, if any. */
+  /** The live copy is a shorter prefix of it. */
+  readonly extendsLive?: true;
+  /** The offset of its corrupt tail, if it has one. */
   readonly corruptTailOffset?: bigint | null;
 }
 
@@ -65,7 +67,7 @@ export interface SavedCopy {
  * @param replicas by node.
  */
 export function mayAddRecords(
-  { node, holding, differsFromLive, corruptTailOffset = null }: SavedCopy,
+  { node, holding, differsFromLive, extendsLive, corruptTailOffset = null }: SavedCopy,
   replicas: ReadonlyMap<string, CopyHolding>,
 ): boolean {
   const saved = mergeRanges([...readableRangesOf(holding), ...(holding.behindDamage ?? [])]);
@@ -78,7 +80,7 @@ export function mayAddRecords(
   // A corrupt record may be reconstructed. A torn one was never acknowledged.
   // A live copy that ends exactly at that record may be the result of a repair, in which the loss was accepted.
   const tail =
-    differsFromLive && corruptTailOffset !== null
+    (differsFromLive ?? extendsLive) && corruptTailOffset !== null
       ? [{ first: corruptTailOffset, last: corruptTailOffset }]
       : [];
   if (saved.length === 0)

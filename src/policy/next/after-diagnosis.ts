@@ -284,9 +284,11 @@ function correctingCommands(step: Step, facts: NextFacts): Command[] {
 /** The operator may have named a stray file as a donor. That path no longer exists once the file is moved. */
 function withoutMovedDonors(call: CommandCall, steps: readonly Step[]): CommandCall {
   const moved = steps
-    .filter(does('use_stray_files', 'rename_saved_copy'))
-    .flatMap((step) => [step, ...(step.choices ?? [])].filter(({ host }) => host === null))
+    .filter(does('use_stray_files'))
+    .flatMap(({ choices = [] }) => choices.filter(({ host }) => host === null))
     .flatMap(({ commands }) => commands.flatMap((one) => ('sources' in one ? one.sources : [])));
+  const renamed = steps.filter(does('rename_saved_copy')).filter(({ host }) => host === null);
+  moved.push(...renamed.map(({ savedCopy }) => savedCopy));
   const isMoved = (path: string): boolean =>
     moved.some((one) => containsPath(resolve(one), resolve(path)));
   const options = (call.options ?? []).filter(

@@ -176,6 +176,7 @@ interface Details {
   readonly wait: Obstacles;
   readonly fix_errors: Obstacles;
   readonly fix_markers: Obstacles;
+  readonly rename_saved_copy: { readonly savedCopy: string };
   readonly use_stray_files: {
     /** Each donor on the step's host, and the path on the local host at which a plan reads it. */
     readonly donors: readonly Inventory['fetch'][];

@@ -3,7 +3,7 @@ import { basename, dirname, join, relative } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
 import { logNameIn, shardOf } from '../../format/layout/names.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
-import { optionsOf, type Command } from '../common/command-call.js';
+import { optionsOf, renderCommand, type Command } from '../common/command-call.js';
 import { metadataToCopy, stagingDirectoryOf } from '../digests/export-commands.js';
 import { truncatesCorruption } from '../findings/segments.js';
 import { savedDirectoryOf, type LocatedStrayFile } from '../model/stray-file.js';
@@ -86,15 +86,16 @@ export function addStrayFileSteps(steps: StepList, inputs: StepInputs): void {
  * move one directory into another, so each `test` stops commands that are repeated or outdated.
  */
 function addRenameStep(steps: StepList, saved: SavedReplica, inputs: StepInputs): void {
-  const { node, segment, hasLiveCopy, mayBeExpired } = saved;
+  const { node, segment, mayBeExpired } = saved;
   const host = inputs.isRemote ? node : null;
   const directory = pathOn(host, saved.directory, inputs);
-  const live = join(dirname(directory), segment);
-  const commands: Command[] = [
-    hasLiveCopy ? ['test', '-d', directory] : ['test', '!', '-e', live],
-    ...(hasLiveCopy ? [{ sources: [live], destination: `${live}.${inputs.run}.old` }] : []),
-    { sources: [directory], destination: live },
-  ];
+  const live = saved.live ? pathOn(host, saved.live, inputs) : join(dirname(directory), segment);
+  const preparation: Command[] = saved.live
+    ? [['test', '-d', directory], { sources: [live], destination: `${live}.${inputs.run}.old` }]
+    : [['test', '!', '-e', live]];
+  // Numbered steps print each command on its own line, where a failed test would stop nothing.
+  const line = [...preparation, { sources: [directory], destination: live }].map(renderCommand);
+  const commands = [['sh', '-c', line.join(' && ')]];
   const location = { ...backupLocationOn(node, inputs), run: join(SET_ASIDE, inputs.run) };
   const choices: Choice[] = [
     { when: 'If the records belong to the current segment, restore the name', host, commands },
@@ -109,6 +110,7 @@ function addRenameStep(steps: StepList, saved: SavedReplica, inputs: StepInputs)
   steps.add({
     action: 'rename_saved_copy',
     ...scope,
+    savedCopy: directory,
     ...(mayBeExpired ? { choices } : { commands }),
   });
 }

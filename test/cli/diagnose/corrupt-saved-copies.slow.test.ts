@@ -135,6 +135,45 @@ test.each(select(CASES, ({ isDefault }) => isDefault))(
   },
 );
 
+describe.each(Object.entries(FORMATS))(
+  'a copy of %s that was cut in its corrupt tail',
+  (_, intact) => {
+    const prefix = Buffer.concat(intact.slice(0, 4));
+    const [first, second] = [flipped(itemAt(intact, 4)), flipped(itemAt(intact, 5))];
+
+    test.each([
+      ['before two frames', [first, second], 0, true],
+      ['inside a frame', [first], 20, true],
+      ['exactly before one frame', [padded(first)], 0, false],
+      ['before garbage', [Buffer.alloc(200, '?')], 0, false],
+      ['after the last written byte', [first, padded(second)], first.length + second.length, false],
+    ])('is judged by what the cut removed: %s', (_, tail, kept, isRestored) => {
+      const site = siteWith(['n1']);
+      const log = Buffer.concat([prefix, ...tail]);
+      site.write(savedOn('n1'), log);
+      site.write(LIVE, log.subarray(0, prefix.length + kept));
+      expect(site.run(`diagnose v ${METADATA}`).stdout.includes('Restore the name')).toBe(
+        isRestored,
+      );
+    });
+  },
+);
+
+test.each(['.bak', '.old'])('a shorter corrupt backup %s does not take the name', (suffix) => {
+  const site = siteWith(['n1']);
+  site.write(savedOn('n1'), flipped(frames(0, 6)));
+  site.write(savedOn('n1').replace('.corrupt', suffix), corrupt(frames(0, 4)));
+  expect([follow(site, `v ${METADATA}`).status, site.read(LIVE)]).toEqual([0, frames(0, 6)]);
+});
+
+test('a saved copy outside the shard replaces the empty live copy inside', () => {
+  const site = siteWith(['n1']);
+  const live = LIVE.replace('log/', 'log/shard_0/');
+  site.write(savedOn('n1'), corrupt(frames(0, 6)));
+  site.write(live, '');
+  expect([follow(site, `v ${METADATA}`).status, site.read(live)]).toEqual([0, frames(0, 6)]);
+});
+
 describe.each([
   ['renamed', null],
   ['truncated', frames(0, 1)],
@@ -148,7 +187,7 @@ describe.each([
   const renameIn = (site: Site, targets: string): string =>
     run(site, `malachi diagnose ${targets} ${METADATA}`)
       .steps?.find(({ kind }) => kind === 'look')
-      ?.commands.join(' && ') ?? '';
+      ?.commands.join('\n') ?? '';
 
   test('the step for inventories restores the name, and changes nothing if it is repeated', () => {
     const site = prepare();

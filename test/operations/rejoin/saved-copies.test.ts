@@ -136,6 +136,13 @@ describe.each(ACCESSES)('through %s', (access) => {
     expect(filesIn(cluster, await cluster.diagnose(access), true)).toEqual([path]);
   });
 
+  test('starts a follower whose renamed copy has a corrupt tail after the records of its primary', async () => {
+    const cluster = clusterWith(PEERS);
+    cluster.append(['n3'], ACTIVE, Buffer.alloc(200, '?'));
+    cluster.move(copyPath('n3', ACTIVE), `${copyPath('n3', ACTIVE)}.corrupt`);
+    expect((await cluster.diagnose(access)).rejoin?.verdict).toBe('start');
+  });
+
   test('starts a node whose peers have the records of its renamed copy', async () => {
     const cluster = clusterWith(PEERS);
     for (const segment of [SEALED, ACTIVE])

@@ -10,7 +10,12 @@ function copy(others: Partial<CopyHolding>, time: bigint | null = TIME, node = '
   const intact = { status: 'ok', records: 5, firstOffset: 0n, fenced: false };
   const holding = { ...unmeasured('missing'), ...intact, ...others } as CopyHolding;
   const firstTimestamp = () => (holding.records ? time : null);
-  return { node, holding, probe: { firstTimestamp, firstIntactTimestamp: () => time } };
+  return {
+    node,
+    directory: node,
+    holding,
+    probe: { firstTimestamp, firstIntactTimestamp: () => time },
+  };
 }
 
 const CORRUPT = copy({ status: 'rot' });
@@ -37,6 +42,20 @@ test.each<[string, ProbedCopy, ProbedCopy[], Partial<SegmentTarget>, string]>([
   ['an unreadable live copy', CORRUPT, [copy(unmeasured('unreadable'))], {}, 'donor'],
   ['a newer fence', LONGER, [copy({ fenced: true })], {}, 'donor'],
   ['a peer with another history', CORRUPT, [MISSING, peer(TIME + 1n)], {}, 'donor'],
+  [
+    'a corrupt first record beside a peer',
+    copy({ status: 'rot', records: 0 }),
+    [MISSING, peer(TIME)],
+    {},
+    'unknown',
+  ],
+  [
+    'the same under a new name',
+    copy({ status: 'rot', records: 0 }),
+    [MISSING, peer(TIME)],
+    { earlier: [] },
+    'replica',
+  ],
   ['a reused name', CORRUPT, [MISSING], reused(TIME), 'unknown'],
   ['a reused name, and an intact copy', copy({}), [MISSING], reused(TIME), 'unknown'],
   [
