@@ -258,7 +258,7 @@ export function behindRemarks({ situation, steps, rejoin }: Diagnosis): string[]
   const finding = `The Raft log is behind on ${namesOf(situation.behind)}. Such a node has just started, is cut off or hangs.`;
   if (steps.some(does('revive_nodes')))
     return [
-      `${finding} Until it is back, ${rejoin ? 'a failover may never finish' : 'stopping another node can end the writes'}.`,
+      `${finding} Until it is back, ${rejoin ? 'a failover may never finish' : 'stopping another node can block writes'}.`,
     ];
   // Any other step has its own conditions on which nodes may stop.
   if (situation.kind === 'all_running' && steps.every(does('seal', 'check')))

@@ -36,14 +36,15 @@ export function runningFaults(
     if (!fault) return soleBadIndex(copies) ?? faultsBesideHungNode(diagnosis, inputs);
     return isSealDoubted(fault, control, staleness.get(segment)) ? null : fault.node;
   };
+  // The peers of a sole fault can lag, which the needs do not show yet.
+  const isOverrun = (one: SegmentDiagnosis): boolean =>
+    soleFaults.get(one.segment)?.cause === 'overrun' || hasOnlyOverruns([one], start);
   return {
     segments: [...faulty.flatMap(nodesOf), ...misplaced.filter(isRunning).map(() => null)],
     // A node that could not start again must keep running.
     raft: stranded.length > 0 || start.order.kind === 'forbidden' ? [] : nodesIn(start, 'damaged'),
     unwritable: unwritableNodes(start, running),
-    trimmers: hasOnlyOverruns(diagnoses, start)
-      ? replicasOf(faulty).map(({ copy }) => copy.node)
-      : [],
+    trimmers: faulty.every(isOverrun) ? replicasOf(faulty).map(({ copy }) => copy.node) : [],
     needsRepair: changes.some(({ copies }) => copies.length > 0),
   };
 }
@@ -73,8 +74,11 @@ function faultsBesideHungNode(
 ): string[] | null {
   const { segment, copies } = diagnosis;
   const entry = snapshot?.byName.get(segment);
+  // A sealed copy with a blank tail or an overrun has every record too.
   const isSource = ({ node, need }: CopyDiagnosis): boolean =>
-    need === 'nothing' && (entry?.state === 'sealed' || node === entry?.primary);
+    entry?.state === 'sealed'
+      ? (need === 'nothing' || need === 'settle') && !situation.behind.includes(node)
+      : need === 'nothing' && node === entry?.primary;
   const faults = copies.filter(isFault);
   const canReturn =
     !staleness.has(segment) &&

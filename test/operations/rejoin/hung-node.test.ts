@@ -117,6 +117,21 @@ describe.each(ACCESSES)('through %s', (access) => {
     expect((await cluster.diagnose(access)).situation?.kind).toBe(kind);
   });
 
+  test.each([
+    ['a short peer', frames(10, 15), /^Stop only malachi@n3\./],
+    ['a corrupt peer', corrupt(frames(10, 20)), /^Check malachi@n3 first\./],
+  ])(
+    "handles the hung node's overrun first beside a blank tail and %s",
+    async (_, log, headline) => {
+      const cluster = runningCluster();
+      cluster.commit([noop(12)], PEERS);
+      cluster.append(['n1'], SEALED, Buffer.alloc(4096));
+      cluster.store(['n2'], SEALED, log);
+      cluster.append(['n3'], SEALED, frames(20, 23, 'excess'));
+      expect(headlineOf(await cluster.diagnose(access)).verdict).toMatch(headline);
+    },
+  );
+
   test('asks for no metadata while a seal is in flight', async () => {
     const cluster = runningCluster();
     cluster.propose(seal(ACTIVE.seq, 10, 10 * FRAME_BYTES));
