@@ -123,9 +123,8 @@ export class SavedCopies {
       const corruptTailOffset = isRefilled ? null : probeReading(node, saved).corruptTailOffset();
       const mayHaveRecords =
         isIncomplete && mayAddRecords({ ...saved, corruptTailOffset }, replicas);
-      // Under the segment's name, a nested backup would no longer be found.
-      if (mayHaveRecords && !strayFiles.some(({ path }) => basename(dirname(path)) === segment))
-        live?.saved.push(saved);
+      const hasNestedCopy = strayFiles.some(({ path }) => basename(dirname(path)) === segment);
+      if (mayHaveRecords) live?.saved.push({ ...saved, hasNestedCopy });
       const logs = holding.files
         .filter(({ size }) => size > 0)
         .map(({ baseOffset }) => ({

@@ -4,20 +4,22 @@
  * Example: s0.corrupt is the only copy, and record 3 of 20 has a flipped bit. As a donor, it restores 3 records.
  */
 import { compareBigints } from '../../basics/bigints.js';
-import { sumOf } from '../../basics/lists.js';
+import { groupBy, sumOf } from '../../basics/lists.js';
 import { predates } from '../membership/reused-names.js';
 import type { SegmentTarget } from '../model/assessment-request.js';
 import { hasIntactLogs, intactEndOf, isCorrupt, type CopyHolding } from '../model/copy-holding.js';
 
-/** A saved copy that takes the place of the live copy on its node. */
+/** `doubtful`: only the operator can rule out that the records belong to an expired segment. */
+type Role = 'replica' | 'donor' | 'doubtful_replica' | 'doubtful_donor';
+
+/** A needed saved copy that does not simply become a donor. */
 export interface SavedReplica {
   readonly node: string;
   readonly segment: string;
   readonly directory: string;
   /** The live copy that must make room, if there is one. */
   readonly live: string | null;
-  /** Only the operator can rule out that the records belong to an expired segment. */
-  readonly mayBeExpired: boolean;
+  readonly role: Role;
 }
 
 export interface ProbedCopy {
@@ -27,6 +29,7 @@ export interface ProbedCopy {
   readonly probe: Record<'firstTimestamp' | 'firstIntactTimestamp', () => bigint | null>;
   /** Only for a saved copy: the live copy beside it is a prefix of it. */
   readonly extendsLive?: true;
+  readonly hasNestedCopy?: boolean;
 }
 
 export interface CopiesOfSegment {
@@ -46,42 +49,49 @@ export function savedReplicasOf(
   const candidates = saved
     .toSorted((a, b) => compareBigints(endOf(b), endOf(a)) || sizeOf(b) - sizeOf(a))
     .map((copy) => ({ ...copy, role: roleOfSavedCopy(copy, replicas, target) }));
-  return replicas.flatMap(({ node, holding, directory }) => {
-    const chosen = candidates.find((one) => one.node === node && one.role !== 'donor');
+  return [...groupBy(candidates, ({ node }) => node)].flatMap(([node, copies]) => {
+    const chosen = copies.find(({ role }) => role !== 'donor');
     if (!chosen) return [];
-    const live = holding.status === 'missing' ? null : directory;
+    const live = replicas.find((one) => one.node === node && one.holding.status !== 'missing');
     return {
       node,
       segment,
       directory: chosen.directory,
-      live,
-      mayBeExpired: chosen.role === 'unknown',
+      live: live?.directory ?? null,
+      role: chosen.role,
     };
   });
 }
 
-/** How to restore the records of a saved copy that the replicas need. `unknown`: it may be an expired segment. */
+/** How to restore the records of a saved copy that the replicas need. */
 export function roleOfSavedCopy(
   saved: ProbedCopy,
   replicas: readonly ProbedCopy[],
   target: SegmentTarget,
-): 'donor' | 'replica' | 'unknown' {
-  const { node, holding, probe, extendsLive } = saved;
+): Role {
+  const { node, holding, probe } = saved;
+  if (target.activeFrom === null || holding.firstOffset !== target.activeFrom) return 'donor';
   const live = replicas.find((copy) => copy.node === node)?.holding;
-  if (!live || holding.firstOffset !== target.activeFrom) return 'donor';
-  const isEmpty = live.status === 'missing' || (hasIntactLogs(live) && live.records === 0);
-  // The live copy may have newer records, or a fence on which a failover relies.
-  if (!isEmpty && !extendsLive) return 'donor';
-  if (live.fenced && !holding.fenced) return 'donor';
-  const role = isCorrupt(holding) ? 'replica' : 'donor';
-  // A shared record shows that both directories belong to one segment.
-  if (live.records) return role;
+  const canRename = live !== undefined && canReplace(saved, live);
+  const role = canRename && isCorrupt(holding) ? 'replica' : 'donor';
+  // The live records either are a prefix, or will contradict a donor from another segment.
+  if (live?.records) return role;
   const peerTimes = replicas.flatMap((copy) => copy.probe.firstTimestamp() ?? []);
   const ownTime = probe.firstTimestamp();
   if (ownTime !== null && peerTimes.length > 0) return peerTimes.includes(ownTime) ? role : 'donor';
   // Its first record is corrupt, so only the Raft log can tie it to the history of its peers.
-  const isUntied = peerTimes.length > 0 && !target.earlier;
-  return isUntied || mayBeExpired(saved, target) ? 'unknown' : role;
+  const isUntied = role === 'replica' && peerTimes.length > 0 && !target.earlier;
+  if (!isUntied && !mayBeExpired(saved, target)) return role;
+  return canRename ? 'doubtful_replica' : 'doubtful_donor';
+}
+
+/** The live copy must have no newer record, and no fence on which a failover relies. A nested backup would no longer be found. */
+function canReplace(
+  { holding, extendsLive, hasNestedCopy }: ProbedCopy,
+  live: CopyHolding,
+): boolean {
+  if (hasNestedCopy === true || (live.fenced && !holding.fenced)) return false;
+  return extendsLive ?? (live.status === 'missing' || (hasIntactLogs(live) && live.records === 0));
 }
 
 /**

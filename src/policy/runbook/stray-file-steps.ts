@@ -1,6 +1,7 @@
 /* Restores the stray files that may have records. No log file is ever overwritten with one. */
 import { basename, dirname, join, relative } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
+import { shellWord } from '../../basics/safe-text.js';
 import { logNameIn, shardOf } from '../../format/layout/names.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { optionsOf, renderCommand, type Command } from '../common/command-call.js';
@@ -86,32 +87,39 @@ export function addStrayFileSteps(steps: StepList, inputs: StepInputs): void {
  * move one directory into another, so each `test` stops commands that are repeated or outdated.
  */
 function addRenameStep(steps: StepList, saved: SavedReplica, inputs: StepInputs): void {
-  const { node, segment, mayBeExpired } = saved;
+  const { node, segment, role } = saved;
   const host = inputs.isRemote ? node : null;
   const directory = pathOn(host, saved.directory, inputs);
   const live = saved.live ? pathOn(host, saved.live, inputs) : join(dirname(directory), segment);
-  const preparation: Command[] = saved.live
-    ? [['test', '-d', directory], { sources: [live], destination: `${live}.${inputs.run}.old` }]
-    : [['test', '!', '-e', live]];
+  const move = (source: string, destination: string) =>
+    renderCommand({ sources: [source], destination });
+  const preparation = saved.live
+    ? `test -d ${shellWord(directory)} && ${move(live, `${live}.${inputs.run}.old`)}`
+    : `test ! -e ${shellWord(live)}`;
   // Numbered steps print each command on its own line, where a failed test would stop nothing.
-  const line = [...preparation, { sources: [directory], destination: live }].map(renderCommand);
-  const commands = [['sh', '-c', line.join(' && ')]];
+  const commands = [['sh', '-c', `${preparation} && ${move(directory, live)}`]];
   const location = { ...backupLocationOn(node, inputs), run: join(SET_ASIDE, inputs.run) };
+  const aside = copyAsideCommands([{ copy: { node, directory } }], location, 'move');
   const choices: Choice[] = [
-    { when: 'If the records belong to the current segment, restore the name', host, commands },
+    role === 'doubtful_donor'
+      ? {
+          when: 'If the records are current, move the directory, and pass it to the next plan as a --donor',
+          host,
+          commands: aside,
+        }
+      : { when: 'If the records are current, restore the name', host, commands },
     {
-      when: 'Only if they have expired, set the directory aside',
+      when: 'To go on without the records, set the directory aside',
       host,
-      commands: copyAsideCommands([{ copy: { node, directory } }], location, 'move'),
+      commands: aside,
       loss: 'certain',
     },
   ];
-  const scope = { host, nodes: [node], segments: [segment] };
+  const scope = { host, nodes: [node], segments: [segment], savedCopy: directory };
   steps.add({
     action: 'rename_saved_copy',
     ...scope,
-    savedCopy: directory,
-    ...(mayBeExpired ? { choices } : { commands }),
+    ...(role === 'replica' ? { commands } : { choices }),
   });
 }
 

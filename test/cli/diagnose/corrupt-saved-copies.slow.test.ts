@@ -2,6 +2,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
 import { Console } from '../../helpers/advice/console.js';
+import { Outage } from '../../helpers/advice/unpacked-outage.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
 import { flipBit, orderBatch, orderFrames } from '../../helpers/clusters/order-batches.js';
 import { readTree } from '../../helpers/disk/tree.js';
@@ -265,4 +266,15 @@ describe.each(['local', 'remote'])('a %s backup under a reused name', (place) =>
     expect(follow(site, targets).records[0]).toHaveLength(count);
     expect(site.run(`diagnose ${targets} --json`).stdout).not.toContain('EROTATED');
   });
+});
+
+test('a real backup of an expired segment outside the replica set is not restored unasked', () => {
+  const outage = new Outage('begun-again', true, 'expired-ranges');
+  const copy = 'v/n3/log/again0-r0-s0';
+  outage.shell(`mv ${copy} ${copy}.bak && rm -r v/n[12]/log/again0-r0-s0`);
+  expect(outage.run('malachi diagnose v --plan-out plan.json')).toMatchObject({
+    status: 1,
+    next: [],
+  });
+  expect(outage.text('malachi diagnose v')).toContain('may belong to an expired segment');
 });
