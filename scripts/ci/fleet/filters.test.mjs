@@ -66,17 +66,14 @@ test('only warns of the findings that running nodes cause', () => {
   assert.deepEqual(filter('plan_warnings', plan, true), [fence]);
 });
 
-test('a needed stray file forbids a start, unless it is the rotated file of a follower', () => {
-  const forbids = (path, primary, changes) => {
+test('a needed saved copy forbids a start, but a rotated file does not', () => {
+  const forbids = (path, changes) => {
     const file = { ...COPY, node: 'n1', path: `/log/${path}`, may_have_records: true, ...changes };
-    const ranges = [{ seq: 0, segments: [{ seq: 1, state: 'active', primary }] }];
-    const comparison = { segments: [COPY], topics: [{ name: 't', ranges }], stray_files: [file] };
-    return filter('files_to_review', comparison, 'n1').length > 0;
+    return filter('files_to_review', { stray_files: [file] }, 'n1').length > 0;
   };
-  assert.ok(forbids('t-r0-s1.bak/0.log', 'n2'));
-  assert.ok(forbids('t-r0-s1.bak/t-r0-s1/0.log', 'n2'));
-  assert.ok(forbids('t-r0-s1/0.log.1', 'n1'));
-  assert.ok(!forbids('t-r0-s1/0.log.1', 'n2'));
-  assert.ok(!forbids('t-r0-s1.bak/0.log', 'n1', { may_have_records: false }));
-  assert.ok(!forbids('t-r0-s1.bak/0.log', 'n1', { node: 'n2' }));
+  assert.ok(forbids('t-r0-s1.bak/0.log'));
+  assert.ok(forbids('t-r0-s1.bak/t-r0-s1/0.log'));
+  assert.ok(!forbids('t-r0-s1/0.log.1'));
+  assert.ok(!forbids('t-r0-s1.bak/0.log', { may_have_records: false }));
+  assert.ok(!forbids('t-r0-s1.bak/0.log', { node: 'n2' }));
 });

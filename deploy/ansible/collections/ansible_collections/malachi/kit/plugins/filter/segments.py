@@ -125,7 +125,7 @@ def settle_problems(plan, settlements):
     left = [one for result in settlements for one in result["results"] if one["outcome"] in ("short", "damaged")]
     problems += ["{segment}/{replica} was not settled ({outcome}). Run repair.yml".format(**one) for one in left]
     if plan["skipped_overruns"] or (not plan["measured"] and "replica_not_supplied" in plan["skipped_by_reason"]):
-        problems.append("Copies that may be overrun were skipped. Check that every replica's host is in the malachi group")
+        problems.append("Copies that may be overrun were skipped. Check that every replica's host is reachable and in the malachi group")
     return problems
 
 
@@ -137,17 +137,14 @@ def plan_warnings(plan, is_compared):
 
 
 def files_to_review(comparison, node):
-    """Paths of the stray files that forbid a start of the node, as in `malachi diagnose`.
+    """Paths of the needed files in the node's saved copies, which forbid its start.
 
-    A rotated file does not count in a differing copy of a follower, which the node refills.
+    A rotated file does not count. It was compared only with its own log, which the repair may complete.
     """
     files = [one for one in comparison.get("stray_files", []) if one["node"] == node and one["may_have_records"]]
-    if not files:
-        return []
-    refilled = {one["segment"] for one in comparison["segments"]} - set(led_by(comparison, node))
     # A saved copy can contain a directory with the segment's own name.
-    is_saved = lambda file: basename(dirname(dirname(file["path"]))).startswith(file["segment"])
-    return [one["path"] for one in files if directory_of(one) not in refilled or is_saved(one)]
+    is_nested = lambda file: basename(dirname(dirname(file["path"]))).startswith(file["segment"])
+    return [one["path"] for one in files if directory_of(one) != one["segment"] or is_nested(one)]
 
 
 def offsets(run):
