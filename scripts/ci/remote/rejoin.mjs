@@ -357,8 +357,8 @@ export function describeRestart(cluster, { locate }) {
     });
     after(() => outage.end());
 
-    test('says that the server normally trims overruns', () =>
-      adviceToStop(outage, line, /^The server normally trims overruns\..* stop only malachi@n3\./));
+    test('advises no wait for a trim while its Raft log is behind', () =>
+      adviceToStop(outage, line, /^Stop only malachi@n3\./));
 
     test('stops only that node for a corrupt copy, with any option', async () => {
       outage.corrupt();
