@@ -16,7 +16,12 @@ import {
   parseSegmentName,
   rangeKey,
 } from '../../format/layout/names.js';
-import { mayAddRecords, isComplete, startsLikeAnother } from '../../policy/assess/stray-files.js';
+import {
+  followsPrimary,
+  mayAddRecords,
+  isComplete,
+  startsLikeAnother,
+} from '../../policy/assess/stray-files.js';
 import type { CopiesToCompare } from './compare-copies.js';
 import type { Disk } from '../../disk/disk.js';
 import { probeCopy } from '../../engine/cluster/probe-copy.js';
@@ -118,8 +123,9 @@ export class SavedCopies {
     return copies.flatMap((copy, at) => {
       const saved = this.#probed(name, copy, itemAt(readings, at));
       const { node, directory, holding, strayFiles = [] } = saved;
-      // Beside a running primary, a follower's corrupt tail counts as no loss under the segment's name either.
-      const isRefilled = this.#running.some((one) => one !== node && one === live?.target.primary);
+      const isRefilled =
+        live?.target.seal === null &&
+        followsPrimary(saved, replicas, live.target.primary, this.#running);
       const corruptTailOffset = isRefilled ? null : probeReading(node, saved).corruptTailOffset();
       const mayHaveRecords =
         isIncomplete && mayAddRecords({ ...saved, corruptTailOffset }, replicas);
@@ -139,9 +145,10 @@ export class SavedCopies {
   }
 
   #probed(name: string, { node, root, place }: CopyToCompare, reading: CopyReading) {
+    const { shard = '' } = reading;
     // An old inventory does not record its log directory.
-    const directory =
-      place.kind === 'directory' ? place.path : join(root ?? '', reading.shard ?? '', name);
+    const inventoried = root === null ? join(shard, name) : join(root, shard, name);
+    const directory = place.kind === 'directory' ? place.path : inventoried;
     // The reading of a local copy has no timestamp.
     const probe =
       place.kind === 'directory'

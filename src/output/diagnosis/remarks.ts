@@ -11,7 +11,7 @@ import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
 import { placeholderLines } from '../../policy/findings/placeholders.js';
 import { notKnownSentences, truncatedCorruption } from '../../policy/findings/segments.js';
-import { ignoredPaths } from '../../policy/model/stray-file.js';
+import { ignoredPaths, neededStrayFiles } from '../../policy/model/stray-file.js';
 import { fetchableCopies } from '../../policy/runbook/backfills.js';
 import type { Step } from '../../policy/runbook/step.js';
 import {
@@ -155,14 +155,16 @@ export function pastLossRemarks({ filled, kept, steps }: Diagnosis): string[] {
 function filelessRemarks({
   activeWithoutFiles = [],
   consumerGroups = [],
+  strayFiles = [],
   hasOutdatedMetadata,
   running,
 }: Diagnosis): string[] {
   // Such a segment may have expired since.
   if (hasOutdatedMetadata) return [];
-  // A committed offset proves that the segment had records, which is reported as a loss.
+  // A committed offset proves that the segment had records, which is reported as a loss. A stray file has its own step.
+  const reported = [...consumerGroups.filter(provesRecords), ...neededStrayFiles({ strayFiles })];
   const unproven = activeWithoutFiles.filter(({ segment }) =>
-    consumerGroups.filter(provesRecords).every((gap) => gap.segment !== segment),
+    reported.every((one) => one.segment !== segment),
   );
   if (unproven.length === 0) return [];
   const names = unproven.map(({ segment, openedAt }) =>

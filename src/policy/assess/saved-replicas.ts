@@ -44,7 +44,9 @@ export function savedReplicasOf(
   segment: string,
   { target, replicas, saved }: CopiesOfSegment,
 ): SavedReplica[] {
-  const endOf = ({ holding }: ProbedCopy): bigint => intactEndOf(holding) ?? 0n;
+  const { activeFrom } = target;
+  if (activeFrom === null) return [];
+  const endOf = ({ holding }: ProbedCopy): bigint => intactEndOf(holding) ?? activeFrom;
   const sizeOf = ({ holding }: ProbedCopy): number => sumOf(holding.files, ({ size }) => size);
   const candidates = saved
     .toSorted((a, b) => compareBigints(endOf(b), endOf(a)) || sizeOf(b) - sizeOf(a))
@@ -70,7 +72,7 @@ export function roleOfSavedCopy(
   target: SegmentTarget,
 ): Role {
   const { node, holding, probe } = saved;
-  if (target.activeFrom === null || holding.firstOffset !== target.activeFrom) return 'donor';
+  if (holding.firstOffset !== target.activeFrom) return 'donor';
   const live = replicas.find((copy) => copy.node === node)?.holding;
   const canRename = live !== undefined && canReplace(saved, live);
   const role = canRename && isCorrupt(holding) ? 'replica' : 'donor';

@@ -2,7 +2,12 @@ import type { ComparedSegment } from '../model/compare-verdict.js';
 import { savedDirectoryOf, type LocatedStrayFile, type StrayFile } from '../model/stray-file.js';
 import type { RepairPreview } from './repair-preview.js';
 import { mergeRanges, subtractRanges } from '../common/offset-ranges.js';
-import { inSequenceRangesOf, readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
+import {
+  hasIntactLogs,
+  inSequenceRangesOf,
+  readableRangesOf,
+  type CopyHolding,
+} from '../model/copy-holding.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 
@@ -89,6 +94,24 @@ export function mayAddRecords(
   const live = replicas.get(node);
   if (!live || !differsFromLive) return false;
   return subtractRanges(saved, readableRangesOf(live)).length === 0;
+}
+
+/**
+ * Whether the corrupt tail of a follower's saved copy can be ignored, because an intact primary defines the end.
+ * That holds while the primary serves, as it would under the segment's name, and once the live copy has the other frames.
+ */
+export function followsPrimary(
+  { node, differsFromLive }: SavedCopy,
+  replicas: ReadonlyMap<string, CopyHolding>,
+  primary: string | null | undefined,
+  running: readonly string[],
+): boolean {
+  if (!primary || primary === node) return false;
+  const holding = replicas.get(primary);
+  return (
+    running.includes(primary) ||
+    (!differsFromLive && holding !== undefined && hasIntactLogs(holding))
+  );
 }
 
 /**

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { originalSegmentOf } from '../../../src/format/layout/names.js';
 import {
+  followsPrimary,
   mayAddRecords,
   startsLikeAnother,
   strayFilesToReview,
@@ -78,6 +79,20 @@ test.each<[string, CopyHolding[], boolean, boolean]>([
   };
   expect(mayAddRecords(saved, new Map(replicas.map((one, at) => [`n${at}`, one])))).toBe(expected);
 });
+
+test.each<[string, string, CopyHolding, string[], boolean, boolean]>([
+  ['on the primary', N1, copy(5), [N1], false, false],
+  ['beside a serving primary', N2, copy(5), [N1], true, true],
+  ['beside a stopped primary', N2, copy(5), [], true, false],
+  ['once the live copy has caught up', N2, copy(5), [], false, true],
+  ['if the primary has lost its copy', N2, MISSING, [], false, false],
+])(
+  'decides whether to ignore a corrupt tail %s',
+  (_, node, primary, running, differs, expected) => {
+    const saved = { node, holding: copy(5), ...(differs && { differsFromLive: differs }) };
+    expect(followsPrimary(saved, new Map([[N1, primary]]), N1, running)).toBe(expected);
+  },
+);
 
 test.each([
   ["a stopped follower's saved copy", N2, 't-r0-s1.bak/0.log', true],
