@@ -83,7 +83,7 @@ export function roleOfSavedCopy(
   if (ownTime !== null && peerTimes.length > 0) return peerTimes.includes(ownTime) ? role : 'donor';
   // Its first record is corrupt, so only the Raft log can tie it to the history of its peers.
   const isUntied = role === 'replica' && peerTimes.length > 0 && !target.earlier;
-  if (!isUntied && !mayBeExpired(saved, target)) return role;
+  if (!isUntied && !mayBeExpired(saved, target, role)) return role;
   return canRename ? 'doubtful_replica' : 'doubtful_donor';
 }
 
@@ -103,6 +103,7 @@ function canReplace(
 function mayBeExpired(
   { holding, probe }: ProbedCopy,
   { earlier, activeFrom, openedAt = null }: SegmentTarget,
+  role: Role,
 ): boolean {
   const time = probe.firstIntactTimestamp();
   const isAfter = (event: bigint | null): boolean =>
@@ -111,5 +112,5 @@ function mayBeExpired(
     return true;
   // `findSuspects` questions an old donor, but not an only replica. A snapshot records no deletions, so a fence is a sign too.
   const looksSealed = !earlier && holding.fenced === true && !isAfter(openedAt);
-  return isCorrupt(holding) && (predates(time, openedAt) || looksSealed);
+  return role === 'replica' && (predates(time, openedAt) || looksSealed);
 }

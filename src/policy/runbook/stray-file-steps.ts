@@ -101,13 +101,9 @@ function addRenameStep(steps: StepList, saved: SavedReplica, inputs: StepInputs)
   const location = { ...backupLocationOn(node, inputs), run: join(SET_ASIDE, inputs.run) };
   const aside = copyAsideCommands([{ copy: { node, directory } }], location, 'move');
   const choices: Choice[] = [
-    role === 'doubtful_donor'
-      ? {
-          when: 'If the records are current, move the directory, and pass it to the next plan as a --donor',
-          host,
-          commands: aside,
-        }
-      : { when: 'If the records are current, restore the name', host, commands },
+    ...(role === 'doubtful_donor'
+      ? []
+      : [{ when: 'If the records are current, restore the name', host, commands }]),
     {
       when: 'To go on without the records, set the directory aside',
       host,

@@ -276,5 +276,14 @@ test('a real backup of an expired segment outside the replica set is not restore
     status: 1,
     next: [],
   });
-  expect(outage.text('malachi diagnose v')).toContain('may belong to an expired segment');
+  expect(outage.text('malachi diagnose v')).toMatch(
+    /may belong to an expired segment.*DATA LOSS: to go on without/,
+  );
+  expect(outage.text('malachi diagnose v')).not.toContain('If the records are current');
+  // The runbook's route for an operator who wants the records anyway.
+  const donor = 'malachi-kept/saved/n3/again0-r0-s0';
+  outage.shell(`mkdir -p malachi-kept/saved/n3 && mv ${copy}.bak ${donor}`);
+  outage.shell(`malachi diagnose v --plan-out plan.json --donor ${donor}`);
+  outage.shell('malachi apply plan.json v --apply --yes');
+  expect(outage.run('malachi inspect v/n1/log/again0-r0-s0').summary.records).toBe(6);
 });

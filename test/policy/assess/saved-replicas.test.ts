@@ -65,6 +65,7 @@ test.each<[string, ProbedCopy, ProbedCopy[], Partial<SegmentTarget>, string]>([
     reused(TIME),
     'doubtful_donor',
   ],
+  ['old records outside the replica set', CORRUPT, [], { openedAt: TIME + DAY + 1n }, 'donor'],
   ['a reused name', CORRUPT, [MISSING], reused(TIME), 'doubtful_replica'],
   ['a reused name, and an intact copy', copy({}), [MISSING], reused(TIME), 'doubtful_replica'],
   [
