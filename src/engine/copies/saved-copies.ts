@@ -74,8 +74,8 @@ export function compareWithLiveCopy(
 /**
  * Whether the live copy beside a corrupt saved copy is a prefix of it, and lacks records.
  *
- * @param differs it lacks intact frames.
- * @param validBytes of the last saved file.
+ * @param differs whether the live copy lacks any intact frame of the saved copy.
+ * @param validBytes the length of the valid prefix of the last saved file.
  */
 export function extendsLiveCopy(
   disk: Disk,
@@ -98,8 +98,8 @@ export function extendsLiveCopy(
 }
 
 /**
- * Whether the live file was cut inside the corrupt frame at `position`, or lacks more than that frame. Example: a bad
- * sector hit the last ten records. Garbage or a single frame does not count, so a repair that cuts it raises no new alarm.
+ * Whether the live file was truncated inside the corrupt frame at `position`, or lacks more than that frame. Example: a bad
+ * sector hit the last ten records. Garbage or a single frame does not count, so a repair that removes it raises no new alarm.
  */
 function lacksCorruptRecords(live: ByteSource, saved: ByteSource, position: number): boolean {
   const [kept, end] = [writtenEnd(live, 0), writtenEnd(saved, position)];

@@ -110,7 +110,8 @@ function mayBeExpired(
     time !== null && event !== null && time > event;
   if (earlier?.some((one) => one.startOffset === activeFrom && !isAfter(one.sealedAt ?? openedAt)))
     return true;
-  // `findSuspects` questions an old donor, but not an only replica. A snapshot records no deletions, so a fence is a sign too.
+  // `findSuspects` checks the age of a donor, but not that of a sole replica, so the latter is checked here.
+  // A snapshot lists no deleted segments. There, a fence suggests that the copy was sealed and has since expired.
   const looksSealed = !earlier && holding.fenced === true && !isAfter(openedAt);
   return role === 'replica' && (predates(time, openedAt) || looksSealed);
 }

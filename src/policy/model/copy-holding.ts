@@ -31,7 +31,7 @@ export function hasIntactLogs(copy: Pick<CopyHolding, 'status'>): boolean {
   return copy.status === 'ok' || copy.status === 'empty' || hasBadIndex(copy);
 }
 
-/** Whether the log files have any other defect than an interrupted final write. */
+/** Whether the log files have any defect other than an interrupted final write. */
 export function isCorrupt({ status, unfinishedWrite, gaps, files }: CopyHolding): boolean {
   const isDamaged = (status === 'torn' || status === 'rot') && !unfinishedWrite;
   return isDamaged || gaps.length > 0 || files.some(hasInvalidFrames);
