@@ -4,6 +4,7 @@ import { readSettledClaim } from '../../control-plane/inventory.js';
 import { readProblems } from '../../control-plane/inventory-head.js';
 import { parseJson, type JsonNode } from '../../control-plane/json-node.js';
 import { decodeUtf8 } from '../../control-plane/document-text.js';
+import type { TailFrames } from '../../policy/model/evidence.js';
 import type { Disk } from '../../disk/disk.js';
 import { fileStem, LOG_SUFFIX, shardName } from '../../format/layout/names.js';
 import { TAIL_CLASSES } from '../../format/scan/tail.js';
@@ -146,7 +147,15 @@ function readTail(tail: JsonNode): LogTail {
     sealed: tail.object('the end of its last file, an object').field('sealed').boolean(),
     damagedBytes: readNumber(tail.field('damaged_bytes')),
     ...(tail.has('declared_end') && { declaredEnd: tail.field('declared_end').u64() }),
+    ...(tail.has('frames') && { frames: readTailFrames(tail.field('frames')) }),
     unfinished: tail.field('unfinished').boolean(),
+  };
+}
+
+function readTailFrames(frames: JsonNode): TailFrames {
+  return {
+    end: frames.object('the frames of a corrupt tail, an object').field('end').u64(),
+    unidentifiedBytes: readNumber(frames.field('unidentified_bytes')),
   };
 }
 

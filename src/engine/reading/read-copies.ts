@@ -23,7 +23,7 @@ import { disprovenRuns } from '../../policy/membership/placement.js';
 import { hasInvalidFrames } from '../../policy/model/copy-holding.js';
 import { isEmptyAndSealed, rangeOfRun, startsFile } from '../../policy/model/outline.js';
 import { bytesWrittenAfter, type Run } from '../../policy/runs/catalogue.js';
-import { declaredEnd } from '../../policy/runs/corrupt-batch-regions.js';
+import { measureTail } from '../../policy/runs/corrupt-regions.js';
 import { firstTimestampOf } from '../../policy/runs/run-cursor.js';
 import { requireChangeable } from '../copies/copy-directory.js';
 import {
@@ -208,9 +208,14 @@ function tailOf(
   const damagedBytes = isDamage(file.verdict)
     ? bytesWrittenAfter(runs, sourceOf(lastFile, openFiles))
     : 0;
-  const end = damagedBytes > 0 ? declaredEnd(runs, file, openFiles.sourceOf(file)) : undefined;
+  // The view of a batch file already tolerates read errors.
+  const source = () =>
+    file.format === 'batch' ? openFiles.sourceOf(file) : sourceOf(lastFile, openFiles);
+  const { end, frames } = damagedBytes > 0 ? measureTail(runs, file, source()) : {};
   const tail = { sealed: file.sealed, damagedBytes, unfinished: file.unfinished !== null };
-  return { tail: { ...tail, ...(end !== undefined && { declaredEnd: end }) } };
+  return {
+    tail: { ...tail, ...(end !== undefined && { declaredEnd: end }), ...(frames && { frames }) },
+  };
 }
 
 /** Returns why commands would refuse to change the copy, or `null`. Recorded in inventories. */

@@ -10,6 +10,7 @@ export interface CorruptBatch {
   readonly offset: bigint;
   /** Unverified, unless the batch was healed. */
   readonly records: number;
+  readonly bytes: number;
   readonly healed: HealedBatch | null;
 }
 
@@ -55,7 +56,7 @@ export function* followBatches(
     if (!head || records === null) return;
     // An offset with more than one wrong bit belongs to a misdirected write.
     if (head.offset !== offset && !differInOneBit(head.offset, offset)) return;
-    yield { offset, records, healed };
+    yield { offset, records, bytes: head.bytes, healed };
     position += head.bytes;
     offset += BigInt(records);
   }

@@ -32,6 +32,7 @@ import { rangeOf, type CopyRange } from './copy-range.js';
 import { reasonOf, type CopyReason } from './copy-reason.js';
 import { blockingFollowers, keepsFence } from './fenced-followers.js';
 import { resolutionsOf, type Alternative, type Resolution } from './resolutions.js';
+import { withUncoveredTails } from './uncovered-tails.js';
 import { listUnproven, unprovenSpans, withOpenDecisions } from './unproven-records.js';
 import { findAllLeftovers } from '../membership/placeholder-histories.js';
 
@@ -162,13 +163,16 @@ function* chooseRecords<V extends VersionOutline>(
   const suspects = findSuspects(evidence, versions, copies, question);
   const choice = { prefer: question.prefer, isActive: question.activeFrom !== null, suspects };
   const { outline, spans: allSpans } = chooseHistory(versions, evidence.outline, choice);
-  const ranges = copies.map((copy) => rangeOf({ ...evidence, outline }, copy, question));
+  const history = { ...evidence, outline };
+  const ranges = copies.map((copy) => rangeOf(history, copy, question));
   const bounds = boundsOf(ranges);
   let spans: readonly ChosenSpan<V>[] = allSpans.filter(({ first, end }) =>
     ranges.some((range) => range && range.start <= first && range.end >= end),
   );
   if (bounds && evidence.reconstruct) {
-    const isOpen = ranges.some((range) => range?.damage && range.end === bounds.end);
+    const isOpen = withUncoveredTails(ranges, spans, history, question).some(
+      (range) => range?.damage && range.end === bounds.end,
+    );
     const methods = allowedReconstruction(question);
     spans = yield* evidence.reconstruct(
       spans,
@@ -180,7 +184,14 @@ function* chooseRecords<V extends VersionOutline>(
   const recovered = ranges.map(
     (range) => range && bounds && withReconstructedTail(range, bounds, spans),
   );
-  return { evidence, outline, versions, spans, ranges: recovered, suspects };
+  return {
+    evidence,
+    outline,
+    versions,
+    spans,
+    ranges: withUncoveredTails(recovered, spans, history, question),
+    suspects,
+  };
 }
 
 function compareCopies<

@@ -84,7 +84,7 @@ function resyncRange<V extends VersionOutline>(
     furthestReach(outline, [...sourcesWithRole(outline, 'replica'), ...preferred], start),
   );
   const reach = furthestReach(outline, itself, start);
-  // The longest copy covers the corrupt tail of a shorter copy, unless a batch there ends later.
+  // The tail of a shorter copy counts here if a batch in it ends later. `withUncoveredTails` checks any other.
   const tail = corruptTailOf(evidence, source, reach, true);
   const damage = reach === end ? tail : reach < end ? remainderOf(tail, end) : null;
   const basis = {
@@ -111,7 +111,7 @@ function contiguousEnd(runs: readonly RunOutline[], from: bigint): bigint {
     .reduce((end, run) => (runContains(run, end) ? endOf(run) : end), from);
 }
 
-function corruptTailOf<V extends VersionOutline>(
+export function corruptTailOf<V extends VersionOutline>(
   evidence: Evidence<V>,
   source: number | null,
   end: bigint,
@@ -128,7 +128,7 @@ function corruptTailOf<V extends VersionOutline>(
   return evidence.corruptTail(files.indexOf(file));
 }
 
-function sourcesWithRole({ sources }: Outline, ...roles: Source['role'][]): number[] {
+export function sourcesWithRole({ sources }: Outline, ...roles: Source['role'][]): number[] {
   return sources.flatMap(({ role }, number) => (roles.includes(role) ? number : []));
 }
 

@@ -2,6 +2,7 @@ import { smaller } from '../../basics/bigints.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import type { NotKnown } from '../findings/segment-facts.js';
 import { sweepRuns, type Span, type VersionOutline } from '../model/choice.js';
+import { coversTail } from '../model/copy-holding.js';
 import { remainderOf, selectRuns, type Evidence, type CorruptTail } from '../model/evidence.js';
 import {
   ownerOf,
@@ -104,6 +105,10 @@ export function digestEvidence(
     },
 
     corruptTail: (file) => corruptTail(copies, outline, file),
+    accountsFor(source) {
+      const { holding, tail } = itemAt(copies, source);
+      return !tail || copies.some((other) => coversTail(other.holding, holding, tail.damagedBytes));
+    },
     coverCorruptTail: (end, damage) => coverCorruptTail(copies, end, damage),
   };
 }
@@ -119,7 +124,9 @@ function corruptTail(
     ({ last, doubtful }) => !doubtful && last === ranges.at(-1)?.last,
   );
   if (tail && outline.files[file + 1]?.source !== source)
-    return tail.damagedBytes > 0 ? { bytes: tail.damagedBytes, end: tail.declaredEnd } : null;
+    return tail.damagedBytes > 0
+      ? { bytes: tail.damagedBytes, end: tail.declaredEnd, frames: tail.frames }
+      : null;
   return endsIntact === true ? null : { bytes: null };
 }
 

@@ -1,4 +1,5 @@
 import { larger } from '../../basics/bigints.js';
+import { sumOf } from '../../basics/lists.js';
 import { mergeRanges, type OffsetRange } from '../common/offset-ranges.js';
 
 /**
@@ -130,6 +131,18 @@ export function intactEndOf({ nextOffset, behindDamage = [] }: CopyHolding): big
   return nextOffset === null
     ? null
     : behindDamage.map(({ last }) => last + 1n).reduce(larger, nextOffset);
+}
+
+/**
+ * Whether a copy's records take up as many bytes as a shorter copy with its corrupt tail.
+ * If records follow corruption, only the size of the files bounds their position.
+ */
+export function coversTail(copy: CopyHolding, shorter: CopyHolding, tailBytes: number): boolean {
+  const [end, tailFrom] = [intactEndOf(copy), intactEndOf(shorter)];
+  if (end === null || tailFrom === null || end <= tailFrom) return false;
+  const bytesOf = ({ files, behindDamage }: CopyHolding, tail: number): number =>
+    behindDamage ? sumOf(files, ({ size }) => size) : sumOf(files, ({ valid }) => valid) + tail;
+  return bytesOf(copy, 0) >= bytesOf(shorter, tailBytes);
 }
 
 /** The offsets that a node can read from a copy. */

@@ -29,6 +29,8 @@ export interface Evidence<V extends VersionOutline> {
   hasPlaceholder(source: number, offset: bigint): boolean;
   /** The corruption after the last intact record of the file at this index, or `null`. */
   corruptTail(file: number): CorruptTail | null;
+  /** Whether the chosen records are large enough to account for the unidentified bytes of a source's tail. */
+  accountsFor(source: number, frames: TailFrames, spans: readonly ChosenSpan<V>[]): boolean;
   /** Covers a corrupt tail with another source's records. Returns the new end and what remains. */
   coverCorruptTail(end: bigint, damage: CorruptTail): CopyEnd;
   /**
@@ -79,6 +81,16 @@ export interface CorruptTail {
   readonly bytes: number | null;
   /** Batch files only: the exclusive end offset that the corrupt batches' headers declare. */
   readonly end?: bigint | undefined;
+  /** Absent in inventories from before 0.11.0. */
+  readonly frames?: TailFrames | undefined;
+}
+
+/** The frames that can be recognized in a corrupt tail. */
+export interface TailFrames {
+  /** The offset after their last record. Without such frames, it is the offset at which the tail begins. */
+  readonly end: bigint;
+  /** The bytes after them, unless those are an interrupted write. They can be garbage or destroyed records. */
+  readonly unidentifiedBytes: number;
 }
 
 /** The part of a tail of corrupt batches that extends past `end`, or `null`. */

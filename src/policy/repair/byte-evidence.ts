@@ -1,3 +1,4 @@
+import { larger } from '../../basics/bigints.js';
 import { itemAt, sumOf } from '../../basics/lists.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { containsOffset, edgesOf } from '../common/offset-ranges.js';
@@ -11,7 +12,7 @@ import {
   replacesPlaceholders,
   dropSupersededPlaceholders,
 } from './insert-placeholders.js';
-import { declaredEnd } from '../runs/corrupt-batch-regions.js';
+import { measureTail } from '../runs/corrupt-regions.js';
 import { reconstructBatches } from './reconstruct-batches.js';
 import {
   RunCursor,
@@ -19,6 +20,7 @@ import {
   type FileBytes,
   type KnownSource,
 } from '../runs/run-cursor.js';
+import { cursorAt } from '../runs/span-records.js';
 import type { Version } from '../runs/span.js';
 import { findVersions } from '../runs/versions.js';
 import type { Interruptible } from '../../basics/interruptible.js';
@@ -87,9 +89,12 @@ export function byteEvidence(
       const rejected = catalogue.unverified?.filter((run) => run.file === file);
       return {
         bytes,
-        end: declaredEnd(ownRuns, itemAt(files, file), damagedBytesOf(file), rejected),
+        ...measureTail(ownRuns, itemAt(files, file), damagedBytesOf(file), rejected),
       };
     },
+
+    accountsFor: (_, { end, unidentifiedBytes }, spans) =>
+      unidentifiedBytes <= sumOf(spans, (span) => storedBytesFrom(end, span, bytesOf)),
 
     // Takes records from the preferred source only, until their sizes cover the corrupt bytes.
     coverCorruptTail(from, { bytes, end: tailEnd }) {
@@ -122,6 +127,18 @@ export function byteEvidence(
         : spans;
     },
   };
+}
+
+/** The size on disk of a span's records from an offset onward. It is infinite if it is unknown. */
+function storedBytesFrom(offset: bigint, span: ChosenSpan<Version>, bytesOf: FileBytes): number {
+  if (span.end <= offset) return 0;
+  if (span.kind !== 'known' || span.version.isFilled) return Infinity;
+  const { holders, made, bytes } = span.version;
+  const [holder] = holders;
+  const cursor = cursorAt(span.version, larger(offset, span.first), bytesOf);
+  if (!holder || !cursor) return made && made.kind !== 'filled' ? made.frame.length : Infinity;
+  const rest = holder.position + bytes - cursor.position;
+  return Math.ceil(cursor.source.batches?.()?.measure(cursor.position, rest).storedBytes ?? rest);
 }
 
 /** @param openEnd where a corrupt tail begins, which may contain more records; `null` if there is none. */

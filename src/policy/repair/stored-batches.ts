@@ -9,7 +9,7 @@ import { memorySource } from '../../format/scan/byte-source.js';
 import type { SpanBounds } from '../model/choice.js';
 import type { ReconstructedRecord, ReconstructionOptions } from '../model/reconstructed-record.js';
 import type { Catalogue } from '../runs/catalogue.js';
-import { batchBoundaryAfter, type BatchBoundary } from '../runs/corrupt-batch-regions.js';
+import { batchBoundaryAfter, type BatchBoundary } from '../runs/corrupt-regions.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import { isRejectedIn } from '../model/outline.js';
 

@@ -1,0 +1,106 @@
+/*
+ * Decides whether a corrupt tail has more records than the repair restores. Without a seal, nothing else shows that they existed.
+ * Example: offsets 7 to 9 are corrupt on n1 and n2, and n3 ends with offset 7. A resync from n3 would drop two acknowledged records.
+ */
+import { itemAt } from '../../basics/lists.js';
+import { isMajority } from '../../basics/majority.js';
+import { isDamage } from '../../format/scan/tail.js';
+import { sourcesOf } from '../membership/histories.js';
+import { reachOf } from '../membership/reach.js';
+import type { AssessmentRequest } from '../model/assessment-request.js';
+import type { ChosenSpan, VersionOutline } from '../model/choice.js';
+import {
+  remainderOf,
+  type CorruptTail,
+  type Evidence,
+  type TailFrames,
+} from '../model/evidence.js';
+import { filesOf } from '../model/outline.js';
+import { corruptTailOf, sourcesWithRole, type CopyRange } from './copy-range.js';
+
+/** How many replicas could have stored records after the last known one. */
+export interface UnknownEnds {
+  /** The replicas whose end is corrupt, or whose copy is lost. */
+  readonly count: number;
+  /** The size of the replica set. */
+  readonly replicas: number;
+}
+
+/**
+ * Whether a tail may have records from `end` onward. Recognized frames always count, as intact ones do.
+ *
+ * Other bytes count only if a majority could have acknowledged records there. Otherwise one bad sector
+ * that reaches into the blank space of one replica would be reported as a loss.
+ *
+ * @param isAccountedFor whether the records before `end` are large enough to have filled those bytes.
+ */
+export function hasRecordsFrom(
+  end: bigint,
+  frames: TailFrames,
+  { count, replicas }: UnknownEnds,
+  isAccountedFor: () => boolean,
+): boolean {
+  if (frames.end > end) return true;
+  return frames.unidentifiedBytes > 0 && isMajority(count, replicas) && !isAccountedFor();
+}
+
+/** Sets `damage` on the ranges that would drop the rest of their own tail, or of a donor's. */
+export function withUncoveredTails<V extends VersionOutline>(
+  ranges: readonly (CopyRange | null)[],
+  spans: readonly ChosenSpan<V>[],
+  evidence: Evidence<V>,
+  { seal, activeFrom, earlier, replicas = ranges.length, lost = [] }: AssessmentRequest,
+): readonly (CopyRange | null)[] {
+  const { outline } = evidence;
+  const start = activeFrom ?? spans[0]?.first;
+  if (seal || start === undefined || !outline.files.some(({ verdict }) => isDamage(verdict)))
+    return ranges;
+  const last = spans.at(-1);
+  const end = last?.end ?? start;
+  const sources = outline.sources.map(({ role, rejectedFrom }, at) => {
+    const reach = reachOf(outline, at, start);
+    const tail = rejectedFrom === undefined ? corruptTailOf(evidence, at, reach, true) : null;
+    return { role, reach, tail };
+  });
+  const donors = sourcesWithRole(outline, 'donor');
+  const hasKnownEnd = (source: number | null = null): boolean =>
+    source !== null && !itemAt(sources, source).tail && filesOf(outline.files, source).length > 0;
+  // `--without` also names the replicas whose records are among the donors.
+  const unknownEnds =
+    ranges.filter((range) => !hasKnownEnd(range?.source)).length +
+    (donors.length > 0 ? 0 : lost.length);
+  const restOf = (source: number, count: number): CorruptTail | null => {
+    const { tail } = itemAt(sources, source);
+    const frames = tail?.frames;
+    return frames &&
+      hasRecordsFrom(end, frames, { count, replicas }, () =>
+        evidence.accountsFor(source, frames, spans),
+      )
+      ? (remainderOf(tail, end) ?? { bytes: null })
+      : null;
+  };
+  const [donated = null] = donors.flatMap((source) => {
+    const { reach } = itemAt(sources, source);
+    // The tail of another history, or of an expired segment, must not be reconstructed into this one.
+    const isRelated =
+      reach === start
+        ? !earlier?.length && sources.every((one) => one.reach <= start)
+        : spans.some(
+            (span) =>
+              span.end === reach &&
+              span.kind === 'known' &&
+              sourcesOf(outline, span.version).includes(source),
+          );
+    // Replicas that lack even the intact records of a donor show nothing about its end.
+    const isAhead = sources.every((one, at) => at === source || one.reach < reach);
+    return (isRelated ? restOf(source, isAhead ? replicas : unknownEnds) : null) ?? [];
+  });
+  const isReconstructed = last?.kind === 'known' && last.version.holders.length === 0;
+  return ranges.map((range) => {
+    if (!range || range.damage) return range;
+    const own = range.source === null ? null : restOf(range.source, unknownEnds);
+    if (range.isActive) return { ...range, damage: own ?? donated };
+    // Without metadata, `coverCorruptTail` has already compared the tail with the records of other sources.
+    return isReconstructed && range.end === end ? { ...range, damage: own } : range;
+  });
+}
