@@ -4,6 +4,7 @@
  * Nothing here writes; rebuild/ carries out the plans.
  */
 import { resolve } from 'node:path';
+import type { CopyReason } from '../../policy/assess/copy-reason.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
@@ -45,12 +46,12 @@ export function* readAndAssessSteps(disk: Disk, task: RepairTask): Interruptible
   const files = new OpenFiles(disk);
   try {
     refuseChanged(segmentRead.copies.flatMap(({ failures }) => failures));
-    const { result } = yield* assessReadCopiesSteps(disk, task, segmentRead, files);
+    const { result, assessment } = yield* assessReadCopiesSteps(disk, task, segmentRead, files);
     refuseChanged(result.problems);
     if (task.seal && result.missing.length === 0 && !result.copies.some(isFilled)) return result;
     const paths = segmentRead.copies.flatMap(({ listing }) => listing?.strayPaths ?? []);
     const problems = strayFileProblems(checkStrayFiles(disk, paths));
-    if (result.copies.some(losesRecords)) {
+    if (result.copies.some(isFilled) || assessment.copies.some(removesRecords)) {
       // A stray file may have those records.
       const [first] = [...problems, ...strayFileProblems(searchSavedCopies(disk, task, result))];
       if (first) throw new RefusedError(first.code, first.message);
@@ -63,8 +64,9 @@ export function* readAndAssessSteps(disk: Disk, task: RepairTask): Interruptible
 
 const isFilled = ({ assessment }: AssessedCopy): boolean => assessment?.outcome === 'filled';
 
-function losesRecords(copy: AssessedCopy): boolean {
-  return isFilled(copy) || copy.assessment?.reasonCode === 'data_loss';
+/** A donor is often a copy of the stray file, which must not block the restore of its own records. */
+function removesRecords({ reasonCode, isDonorLoss }: CopyReason): boolean {
+  return reasonCode === 'data_loss' && !isDonorLoss;
 }
 
 /** Searches the saved copies for the offsets that no source of the repair has. Omits the donors. */

@@ -4,11 +4,9 @@ import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { unlessMissing } from '../../errors.js';
-import { BATCH_FRONT_BYTES } from '../../format/batch/batch-head.js';
-import { formatOf } from '../../format/frame-format.js';
 import { FORMAT_MARKER, isMisnamed, originalSegmentOf } from '../../format/layout/names.js';
 import { isLogDirectoryName } from '../../format/layout/volume-names.js';
-import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
+import type { ByteSource } from '../../format/scan/byte-source.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
 import type { StrayFile } from '../../policy/model/stray-file.js';
@@ -71,41 +69,38 @@ export function compareWithLiveCopy(
   };
 }
 
-/**
- * Whether the live copy beside a corrupt saved copy is a prefix of it, and lacks records.
- *
- * @param differs whether the live copy lacks any intact frame of the saved copy.
- * @param validBytes the length of the valid prefix of the last saved file.
- */
-export function extendsLiveCopy(
-  disk: Disk,
-  copy: CopyFiles,
-  differs: boolean,
-  validBytes: number,
-): boolean {
-  const segment = originalSegmentOf(basename(copy.path));
-  if (segment === null) return false;
-  const directory = join(dirname(copy.path), segment);
-  const inBoth = (check: (live: ByteSource, saved: ByteSource) => boolean) => (log: string) =>
-    withFile(disk, join(directory, basename(log)), (live) =>
-      withFile(disk, join(copy.path, basename(log)), (saved) => check(live, saved)),
+/** Whether each log file of the live copy is a prefix of that in the saved copy beside it. */
+export function startsWithLiveCopy(disk: Disk, copy: CopyFiles): boolean {
+  const isPrefix = (): boolean =>
+    logPaths(listCopyFiles(disk, liveDirectoryOf(copy))).every((log) =>
+      inBoth(disk, copy, log, isPrefixOf),
     );
-  const lacksTail = inBoth((live, saved) => lacksCorruptRecords(live, saved, validBytes));
-  const isShorterPrefix = (): boolean =>
-    (differs || logPaths(copy).slice(-1).some(lacksTail)) &&
-    logPaths(listCopyFiles(disk, directory)).every(inBoth(isPrefixOf));
-  return orProblem(copy.path, [], isShorterPrefix) === true;
+  return orProblem(copy.path, [], isPrefix) === true;
 }
 
-/**
- * Whether the live file was truncated inside the corrupt frame at `position`, or lacks more than that frame. Example: a bad
- * sector hit the last ten records. Garbage or a single frame does not count, so a repair that removes it raises no new alarm.
- */
-function lacksCorruptRecords(live: ByteSource, saved: ByteSource, position: number): boolean {
-  const [kept, end] = [writtenEnd(live, 0), writtenEnd(saved, position)];
-  const front = readBytes(saved, position, Math.min(end - position, BATCH_FRONT_BYTES));
-  const frameBytes = formatOf(saved, 'newer').claim(front, front.length);
-  return kept < end && frameBytes > 0 && (kept > position || position + frameBytes < end);
+/** The position at which the live version of a saved copy's last file ends; `null` unless the saved file is longer. */
+export function cutOfLiveCopy(disk: Disk, copy: CopyFiles): number | null {
+  const log = copy.logFiles.at(-1);
+  const cutOf = (live: ByteSource, saved: ByteSource): number | null => {
+    const kept = writtenEnd(live, 0);
+    return kept < writtenEnd(saved, 0) ? kept : null;
+  };
+  return log ? orProblem(copy.path, [], () => inBoth(disk, copy, log.path, cutOf)) : null;
+}
+
+function liveDirectoryOf({ path }: CopyFiles): string {
+  return join(dirname(path), originalSegmentOf(basename(path)) ?? basename(path));
+}
+
+function inBoth<T>(
+  disk: Disk,
+  copy: CopyFiles,
+  log: string,
+  read: (live: ByteSource, saved: ByteSource) => T,
+): T {
+  return withFile(disk, join(liveDirectoryOf(copy), basename(log)), (live) =>
+    withFile(disk, join(copy.path, basename(log)), (saved) => read(live, saved)),
+  );
 }
 
 /** Lists the files of a saved copy that the live copy does not contain, and that may have a record which `isWanted` selects. */

@@ -4,7 +4,6 @@ import { readSettledClaim } from '../../control-plane/inventory.js';
 import { readProblems } from '../../control-plane/inventory-head.js';
 import { parseJson, type JsonNode } from '../../control-plane/json-node.js';
 import { decodeUtf8 } from '../../control-plane/document-text.js';
-import type { TailFrames } from '../../policy/model/evidence.js';
 import type { Disk } from '../../disk/disk.js';
 import { fileStem, LOG_SUFFIX, shardName } from '../../format/layout/names.js';
 import { TAIL_CLASSES } from '../../format/scan/tail.js';
@@ -16,10 +15,10 @@ import {
   type SegmentGap,
 } from '../../policy/model/copy-holding.js';
 import type { DigestedRange } from '../../policy/model/digested-range.js';
-import type { Digests, LogTail } from '../../policy/digests/digests.js';
+import type { Digests } from '../../policy/digests/digests.js';
 import { sizeWithin } from '../../policy/digests/size-bounds.js';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
-import type { SizeBounds } from '../../policy/model/evidence.js';
+import type { LogTail, SizeBounds, TailFrames } from '../../policy/model/evidence.js';
 import type { ScannedLogFile, Seal } from '../../policy/seal/seal-decision.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { oneOf } from '../runtime/json-fields.js';
@@ -86,12 +85,14 @@ function readInventoryEntry(
   const first = log.has('first_timestamp') && {
     firstTimestamp: log.field('first_timestamp').u64(),
   };
+  const tail = log.has('tail') && { tail: readTail(log.field('tail')) };
   return {
     reading: {
       holding,
       problems,
       scanned,
       ...first,
+      ...tail,
       ...(shard !== null && { shard }),
       ...readSettledClaim(copy),
       ...(copy.has('stray_files') && { strayFiles: readStrayFiles(copy.field('stray_files')) }),
@@ -105,7 +106,7 @@ function readInventoryEntry(
       ...(log.has('in_place') && { inPlace: readOffsetRanges(log.field('in_place')) }),
       ...(log.has('unverified') && { unverified: readOffsetRanges(log.field('unverified')) }),
       ...first,
-      ...(log.has('tail') && { tail: readTail(log.field('tail')) }),
+      ...tail,
     },
     directory,
     refusal: copy.has('refusal') ? copy.field('refusal').text('a sentence') : null,

@@ -1,4 +1,5 @@
 import type { SettledClaim } from '../../format/layout/markers.js';
+import type { LogTail } from '../../policy/model/evidence.js';
 import { unmeasured, type CopyHolding } from '../../policy/model/copy-holding.js';
 import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
 import type { Problem } from '../runtime/problem.js';
@@ -13,8 +14,10 @@ export interface CopyReading extends SettledClaim {
   readonly strayFiles?: readonly StrayFile[];
   /** Only for a saved copy. See `compareWithLiveCopy`. */
   readonly differsFromLive?: true;
-  /** Only for a corrupt saved copy. See `extendsLiveCopy`. */
+  /** Only for a corrupt saved copy: the live copy beside it is a prefix that lacks records. */
   readonly extendsLive?: true;
+  /** A local reading has it only for a corrupt saved copy. */
+  readonly tail?: LogTail;
   /** Per-file scan results, for comparison with the seal; `null` if the copy is unreadable. */
   readonly scanned: readonly ScannedLogFile[] | null;
   /** The command that was interrupted while changing the copy, if any. */

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { sumOf } from '../../basics/lists.js';
+import { itemAt, sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { Md5 } from '../../format/digest/md5.js';
 import { FORMATS } from '../../format/frame-format.js';
@@ -10,6 +10,7 @@ import {
   type CopyStatus,
   type UnreachableRange,
 } from '../../policy/model/copy-holding.js';
+import { mayHaveSeveralRecords } from '../../policy/assess/saved-tails.js';
 import { isPossiblyEmbedded } from '../../policy/digests/possibly-embedded.js';
 import {
   mergeRanges,
@@ -19,27 +20,25 @@ import {
 import { rangeOfRun, unfinishedWriteIn } from '../../policy/model/outline.js';
 import type { Run } from '../../policy/runs/catalogue.js';
 import { NOT_SEARCHED, extentOf, gapsOf, type FileExtent } from '../../policy/findings/logs.js';
-import { isMissingLog, unfinishedIn } from '../copies/copy-files.js';
+import { isMissingLog, unfinishedIn, type CopyFiles } from '../copies/copy-files.js';
 import { readSettled } from '../copies/settled-marker.js';
 import { orProblem } from '../runtime/problem.js';
 import { unreadable, type CopyReading } from './copy-reading.js';
 import type { FileDigests } from './digester.js';
-import type { ReadCopy } from './read-copies.js';
+import { OpenFiles } from './open-files.js';
+import { flawsOf, type ReadCopy } from './read-copies.js';
 import type { ReadFile } from './read-in-lockstep.js';
 import { isBadSector } from '../runtime/bad-sectors.js';
 import { checkStrayFiles } from '../copies/stray-files.js';
-import { compareWithLiveCopy, extendsLiveCopy } from '../copies/saved-copies.js';
+import { compareWithLiveCopy, cutOfLiveCopy, startsWithLiveCopy } from '../copies/saved-copies.js';
 
 /**
  * Summarises a copy in the form that inventories use. The copy must have been read with digests.
  *
  * @param substitute the value to report as the copy's digest. Required if records were not hashed.
  */
-export function sumUpCopy(
-  disk: Disk,
-  { path, listing, files: readings, failures }: ReadCopy,
-  substitute?: string,
-): CopyReading {
+export function sumUpCopy(disk: Disk, copy: ReadCopy, substitute?: string): CopyReading {
+  const { path, listing, files: readings, failures } = copy;
   const errors = readings.flatMap(({ unread, unreadIndex }) => unread ?? unreadIndex ?? []);
   const problems = [...failures, ...errors.filter((error) => !isBadSector(error))].slice(0, 1);
   if (listing && !listing.problems.every(isMissingLog)) return unreadable(listing.problems);
@@ -74,22 +73,40 @@ export function sumUpCopy(
     ...(behindDamage.length > 0 && { behindDamage }),
   };
   const saved = compareWithLiveCopy(disk, listing);
-  const extendsLive =
-    saved &&
-    last &&
-    isCorrupt(holding) &&
-    extendsLiveCopy(disk, listing, saved.differs, last.scanned.validBytes);
   const strayFiles = saved?.otherFiles ?? checkStrayFiles(disk, listing.strayPaths);
   return {
     holding,
     ...(strayFiles.length > 0 && { strayFiles }),
     ...(saved?.differs && { differsFromLive: true as const }),
-    ...(extendsLive && { extendsLive }),
+    ...(saved && isCorrupt(holding) && corruptSavedCopy(disk, copy, listing, saved.differs)),
     problems: [...listing.problems, ...errors],
     scanned: readings.map(({ scanned }) => scanned),
     ...claim,
     ...(damaged.length > 0 && { damaged }),
     ...unfinishedIn(listing),
+  };
+}
+
+/** The tail matters only if the live copy lacks some of the saved bytes, so most backups are not read again. */
+function corruptSavedCopy(
+  disk: Disk,
+  copy: ReadCopy,
+  listing: CopyFiles,
+  differs: boolean,
+): Pick<CopyReading, 'extendsLive' | 'tail'> {
+  const last = itemAt(copy.files, copy.files.length - 1);
+  const cut = differs ? null : cutOfLiveCopy(disk, listing);
+  if (!differs && cut === null) return {};
+  const files = new OpenFiles(disk);
+  const tail = orProblem(copy.path, [], () => flawsOf(copy, files).tail);
+  files.close();
+  const lacksRecords =
+    cut === null ||
+    cut > last.scanned.validBytes ||
+    mayHaveSeveralRecords(nextOffsetOf(last), tail?.frames);
+  return {
+    ...(tail && { tail }),
+    ...(lacksRecords && startsWithLiveCopy(disk, listing) && { extendsLive: true }),
   };
 }
 

@@ -1,6 +1,7 @@
 /* Reports the files of a directory such as `orders-r0-s0.bak` as stray files of `orders-r0-s0`. */
 import { basename, dirname, join } from 'node:path';
 import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
+import { isCorrupt, type CopyHolding } from '../../policy/model/copy-holding.js';
 import type { LocatedStrayFile } from '../../policy/model/stray-file.js';
 import type { RepairPreview } from '../../policy/assess/repair-preview.js';
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
@@ -17,11 +18,12 @@ import {
   rangeKey,
 } from '../../format/layout/names.js';
 import {
-  followsPrimary,
   mayAddRecords,
   isComplete,
   startsLikeAnother,
+  type SavedCopy,
 } from '../../policy/assess/stray-files.js';
+import { removedTailOf, tailMayAddRecords } from '../../policy/assess/saved-tails.js';
 import type { CopiesToCompare } from './compare-copies.js';
 import type { Disk } from '../../disk/disk.js';
 import { probeCopy } from '../../engine/cluster/probe-copy.js';
@@ -46,7 +48,8 @@ export class SavedCopies {
   /** The original segments. A complete sealed segment is removed, and one that was not read is `null`. */
   readonly #incomplete = new Map<string, CopiesOfSegment | null>();
   readonly #disk: Disk;
-  readonly #running: readonly string[];
+  /** By segment, the nodes whose live copy does not show where the segment ended. */
+  readonly #unknownEnds = new Map<string, Set<string>>();
 
   /**
    * Accepts only the backups of segments that the metadata lists or shows to have expired. Any other directory stays
@@ -58,10 +61,9 @@ export class SavedCopies {
     disk: Disk,
     names: Iterable<string>,
     snapshot: Snapshot | null,
-    { segments, except, running = [] }: ListOptions,
+    { segments, except }: ListOptions,
   ) {
     this.#disk = disk;
-    this.#running = running;
     if (!snapshot) return;
     let unlisted: UnlistedSegments | undefined;
     for (const name of names) {
@@ -120,15 +122,14 @@ export class SavedCopies {
       return null;
     const live = this.#incomplete.get(segment);
     const replicas = new Map(live?.replicas.map(({ node, holding }) => [node, holding]));
-    return copies.flatMap((copy, at) => {
-      const saved = this.#probed(name, copy, itemAt(readings, at));
+    const probed = copies.map((copy, at) => this.#probed(name, copy, itemAt(readings, at)));
+    const unknownEnds = this.#countUnknownEnds(segment, replicas, probed);
+    return probed.flatMap((saved) => {
       const { node, directory, holding, strayFiles = [] } = saved;
-      const isRefilled =
-        live?.target.seal === null &&
-        followsPrimary(saved, replicas, live.target.primary, this.#running);
-      const corruptTailOffset = isRefilled ? null : probeReading(node, saved).corruptTailOffset();
+      const target = live?.target ?? { seal: null };
       const mayHaveRecords =
-        isIncomplete && mayAddRecords({ ...saved, corruptTailOffset }, replicas);
+        isIncomplete &&
+        (mayAddRecords(saved, replicas) || tailMayAddRecords(saved, replicas, target, unknownEnds));
       const hasNestedCopy = strayFiles.some(({ path }) => basename(dirname(path)) === segment);
       if (mayHaveRecords) live?.saved.push({ ...saved, hasNestedCopy });
       const logs = holding.files
@@ -142,6 +143,21 @@ export class SavedCopies {
       );
       return [...logs, ...others].map((file) => ({ node, segment, ...file }));
     });
+  }
+
+  /** Includes the saved copies of earlier calls, because each node may have its own suffix. */
+  #countUnknownEnds(
+    segment: string,
+    replicas: ReadonlyMap<string, CopyHolding>,
+    saved: readonly SavedCopy[],
+  ): number {
+    const nodes = this.#unknownEnds.get(segment) ?? new Set();
+    for (const [node, live] of replicas) {
+      const wasCut = saved.some((one) => one.node === node && removedTailOf(one));
+      if (wasCut || live.files.length === 0 || isCorrupt(live)) nodes.add(node);
+    }
+    if (nodes.size > 0) this.#unknownEnds.set(segment, nodes);
+    return nodes.size;
   }
 
   #probed(name: string, { node, root, place }: CopyToCompare, reading: CopyReading) {

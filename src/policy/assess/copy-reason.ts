@@ -26,6 +26,8 @@ export interface CopyReason {
   readonly reasonCode?: ReasonCode;
   /** A node with intact versions of the records that the repair truncates. Use with `--prefer`. */
   readonly prefer?: string;
+  /** The only loss is the corrupt tail of a donor, so the repair removes nothing from the copy. */
+  readonly isDonorLoss?: true;
 }
 
 const REUSED_NAME =
@@ -55,7 +57,14 @@ export function reasonOf(
       describeReplacedVersions(outline, copy.range, copy.spans),
       cut.reason,
     ].filter((one) => one !== null);
-    if (reasons.length > 0) return { ...cut, reason: reasons.join('; '), reasonCode: 'data_loss' };
+    const isDonorLoss = reasons.length === 1 && copy.range.damage?.isOfDonor;
+    if (reasons.length > 0)
+      return {
+        ...cut,
+        ...(isDonorLoss && { isDonorLoss }),
+        reason: reasons.join('; '),
+        reasonCode: 'data_loss',
+      };
     return { reason: copy.range.isActive && copy.range.fence ? FENCES_PRIMARY : null };
   }
   return { reason: copy.outcome === 'incomplete' ? whyIncomplete(outline, question) : copy.reason };
@@ -150,14 +159,16 @@ function describeTruncation(
     return { reason: records > 0 ? reason : null };
   }
   const size = damage.bytes === null ? '' : `${damage.bytes} bytes of `;
-  const cut = `the repair truncates ${size}corrupt data after the last intact record, from offset ${end} onward`;
+  const cut = !damage.isOfDonor
+    ? `the repair truncates ${size}corrupt data after the last intact record, from offset ${end} onward`
+    : `the repair leaves out the corrupt tail of a donor, from offset ${end} onward`;
   const run = outline.runs.find((one) => one.chain && runContains(one, end));
   const supplier = run && ownerOf(outline, run);
   if (supplier && supplier.role !== 'donor') {
     const reason = `${cut}. Add --prefer ${supplier.name} to restore the records from that node`;
     return { reason, prefer: supplier.name };
   }
-  if (segmentFormat(outline, source) === 'batch') {
+  if (!damage.isOfDonor && segmentFormat(outline, source) === 'batch') {
     const rest = remainderOf(damage, end);
     const loss = rest ? count(rest.end - end, 'record') : 'an unknown number of records';
     const advice = healBits

@@ -5,7 +5,7 @@
  */
 import { compareBigints } from '../../basics/bigints.js';
 import { groupBy, sumOf } from '../../basics/lists.js';
-import { predates } from '../membership/reused-names.js';
+import { fitsDeletedSegment, predates } from '../membership/reused-names.js';
 import type { SegmentTarget } from '../model/assessment-request.js';
 import { hasIntactLogs, intactEndOf, isCorrupt, type CopyHolding } from '../model/copy-holding.js';
 
@@ -100,18 +100,13 @@ function canReplace(
  * A range that has expired begins again with s0 at offset 0, and no node deletes the old s0.bak. If the new s0 has no
  * record to compare, a repair would make the expired ones live. Producers set timestamps, so these signs only raise a question.
  */
-function mayBeExpired(
-  { holding, probe }: ProbedCopy,
-  { earlier, activeFrom, openedAt = null }: SegmentTarget,
-  role: Role,
-): boolean {
+function mayBeExpired({ holding, probe }: ProbedCopy, target: SegmentTarget, role: Role): boolean {
   const time = probe.firstIntactTimestamp();
-  const isAfter = (event: bigint | null): boolean =>
-    time !== null && event !== null && time > event;
-  if (earlier?.some((one) => one.startOffset === activeFrom && !isAfter(one.sealedAt ?? openedAt)))
-    return true;
+  const { earlier, openedAt = null } = target;
+  if (fitsDeletedSegment(time, target)) return true;
+  const isRecent = time !== null && openedAt !== null && time > openedAt;
   // `findSuspects` checks the age of a donor, but not that of a sole replica, so the latter is checked here.
   // A snapshot lists no deleted segments. There, a fence suggests that the copy was sealed and has since expired.
-  const looksSealed = !earlier && holding.fenced === true && !isAfter(openedAt);
+  const looksSealed = !earlier && holding.fenced === true && !isRecent;
   return role === 'replica' && (predates(time, openedAt) || looksSealed);
 }

@@ -1,13 +1,9 @@
+import type { LogTail } from '../model/evidence.js';
 import type { ComparedSegment } from '../model/compare-verdict.js';
 import { savedDirectoryOf, type LocatedStrayFile, type StrayFile } from '../model/stray-file.js';
 import type { RepairPreview } from './repair-preview.js';
-import { mergeRanges, subtractRanges } from '../common/offset-ranges.js';
-import {
-  hasIntactLogs,
-  inSequenceRangesOf,
-  readableRangesOf,
-  type CopyHolding,
-} from '../model/copy-holding.js';
+import { mergeRanges, subtractRanges, type OffsetRange } from '../common/offset-ranges.js';
+import { inSequenceRangesOf, readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 
@@ -58,8 +54,7 @@ export interface SavedCopy {
   readonly differsFromLive?: true;
   /** The live copy is a shorter prefix of it. */
   readonly extendsLive?: true;
-  /** The offset of its corrupt tail, if it has one. */
-  readonly corruptTailOffset?: bigint | null;
+  readonly tail?: LogTail;
 }
 
 /**
@@ -72,45 +67,24 @@ export interface SavedCopy {
  * @param replicas by node.
  */
 export function mayAddRecords(
-  { node, holding, differsFromLive, extendsLive, corruptTailOffset = null }: SavedCopy,
+  { node, holding, differsFromLive }: SavedCopy,
   replicas: ReadonlyMap<string, CopyHolding>,
 ): boolean {
   const saved = mergeRanges([...readableRangesOf(holding), ...(holding.behindDamage ?? [])]);
-  const stored = mergeRanges(
-    [...replicas.values()].flatMap((copy) => [
-      ...inSequenceRangesOf(copy),
-      ...(copy.behindDamage ?? []),
-    ]),
-  );
-  // A corrupt record may be reconstructed. A torn one was never acknowledged.
-  // A live copy that ends exactly at that record may be the result of a repair, in which the loss was accepted.
-  const tail =
-    (differsFromLive ?? extendsLive) && corruptTailOffset !== null
-      ? [{ first: corruptTailOffset, last: corruptTailOffset }]
-      : [];
-  if (saved.length === 0)
-    return (holding.status === 'rot' || tail.length > 0) && stored.length === 0;
-  if (subtractRanges(mergeRanges([...saved, ...tail]), stored).length > 0) return true;
+  const stored = offsetsIn(replicas);
+  if (saved.length === 0) return holding.status === 'rot' && stored.length === 0;
+  if (subtractRanges(saved, stored).length > 0) return true;
   const live = replicas.get(node);
   if (!live || !differsFromLive) return false;
   return subtractRanges(saved, readableRangesOf(live)).length === 0;
 }
 
-/**
- * Whether the corrupt tail of a follower's saved copy can be ignored, because an intact primary defines the end.
- * That holds while the primary serves, as it would under the segment's name, and once the live copy has the other frames.
- */
-export function followsPrimary(
-  { node, differsFromLive }: SavedCopy,
-  replicas: ReadonlyMap<string, CopyHolding>,
-  primary: string | null | undefined,
-  running: readonly string[],
-): boolean {
-  if (!primary || primary === node) return false;
-  const holding = replicas.get(primary);
-  return (
-    running.includes(primary) ||
-    (!differsFromLive && holding !== undefined && hasIntactLogs(holding))
+export function offsetsIn(replicas: ReadonlyMap<string, CopyHolding>): OffsetRange[] {
+  return mergeRanges(
+    [...replicas.values()].flatMap((copy) => [
+      ...inSequenceRangesOf(copy),
+      ...(copy.behindDamage ?? []),
+    ]),
   );
 }
 

@@ -93,7 +93,8 @@ export function withUncoveredTails<V extends VersionOutline>(
           );
     // Replicas that lack even the intact records of a donor show nothing about its end.
     const isAhead = sources.every((one, at) => at === source || one.reach < reach);
-    return (isRelated ? restOf(source, isAhead ? replicas : unknownEnds) : null) ?? [];
+    const rest = isRelated && restOf(source, isAhead ? replicas : unknownEnds);
+    return rest ? { ...rest, isOfDonor: true as const } : [];
   });
   const isReconstructed = last?.kind === 'known' && last.version.holders.length === 0;
   return ranges.map((range) => {

@@ -3,7 +3,7 @@ import type { Run } from '../runs/catalogue.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import { possiblyEmbeddedOffsets } from './possibly-embedded.js';
 import type { DigestedRange, RangeRule } from '../model/digested-range.js';
-import type { TailFrames } from '../model/evidence.js';
+import type { LogTail } from '../model/evidence.js';
 import { digestRanges } from './digest-ranges.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
 
@@ -27,19 +27,6 @@ export interface Digests {
   readonly firstTimestamp?: bigint;
   /** Absent if nothing follows the last record, unless the last file is empty and sealed. Older inventories lack it. */
   readonly tail?: LogTail;
-}
-
-/** The tail of a copy's last file. */
-export interface LogTail {
-  readonly sealed: boolean;
-  /** Bytes written after the last intact record. */
-  readonly damagedBytes: number;
-  /** The exclusive end offset that the headers of corrupt batches in those bytes declare. */
-  readonly declaredEnd?: bigint;
-  /** Absent without such bytes, and in inventories from before 0.11.0. */
-  readonly frames?: TailFrames;
-  /** The bytes look like an interrupted write. */
-  readonly unfinished: boolean;
 }
 
 export const NO_DIGESTS: Digests = { ranges: [], doubtful: [] };

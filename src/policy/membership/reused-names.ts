@@ -21,6 +21,17 @@ export function predates(timestamp: bigint | null = null, openedAt: bigint | nul
   return timestamp !== null && openedAt !== null && openedAt - timestamp > MAX_AGE_AT_OPENING_MS;
 }
 
+/** Whether the Raft log deletes a segment with the active one's name and start, which was sealed after this first record. */
+export function fitsDeletedSegment(
+  timestamp: bigint | null,
+  { earlier = [], activeFrom, openedAt = null }: SegmentTarget,
+): boolean {
+  return earlier.some(({ startOffset, sealedAt }) => {
+    const end = sealedAt ?? openedAt;
+    return startOffset === activeFrom && (timestamp === null || end === null || timestamp <= end);
+  });
+}
+
 /**
  * Finds the sources that are left over from a deleted segment of the same name. A repair replaces such
  * a copy without asking, and takes no record from it.
@@ -202,7 +213,13 @@ export function findSuspects<V extends VersionOutline>(
   const { outline } = evidence;
   const groups = spans.flatMap(({ versions }) => versions.map((one) => sourcesOf(outline, one)));
   const holders = [...new Set(groups.flat())];
-  const isOld = (source: number): boolean => predates(evidence.firstTimestamp(source), openedAt);
+  // No node deletes a backup, so it outlives its segment. If a replica has records, those decide instead.
+  const expired = earlier?.filter(({ sealedAt }) => sealedAt !== undefined);
+  const isExpiredDonor = (source: number): boolean =>
+    holders.every((one) => itemAt(outline.sources, one).role === 'donor') &&
+    fitsDeletedSegment(evidence.firstTimestamp(source), { ...request, earlier: expired });
+  const isOld = (source: number): boolean =>
+    predates(evidence.firstTimestamp(source), openedAt) || isExpiredDonor(source);
   const matchesSeal = (source: number): boolean => {
     const lastRun = outline.runs.findLast((run) => sourceOf(outline, run) === source);
     if (!seal || !lastRun || endOf(lastRun) !== seal.endOffset) return false;

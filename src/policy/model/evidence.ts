@@ -81,6 +81,8 @@ export interface CorruptTail {
   readonly bytes: number | null;
   /** Batch files only: the exclusive end offset that the corrupt batches' headers declare. */
   readonly end?: bigint | undefined;
+  /** The tail is in a donor, and not in the copy itself. */
+  readonly isOfDonor?: true;
   /** Absent in inventories from before 0.11.0. */
   readonly frames?: TailFrames | undefined;
 }
@@ -105,4 +107,17 @@ export interface CopyEnd {
   readonly end: bigint;
   /** Corrupt records or a partial write after `end`. Only set if no seal defines the end. */
   readonly damage: CorruptTail | null;
+}
+
+/** The tail of a copy's last file. */
+export interface LogTail {
+  readonly sealed: boolean;
+  /** Bytes written after the last intact record. */
+  readonly damagedBytes: number;
+  /** The exclusive end offset that the headers of corrupt batches in those bytes declare. */
+  readonly declaredEnd?: bigint;
+  /** Absent without such bytes, and in inventories from before 0.11.0. */
+  readonly frames?: TailFrames;
+  /** The bytes look like an interrupted write. */
+  readonly unfinished: boolean;
 }

@@ -87,10 +87,8 @@ export function byteEvidence(
       const bytes = bytesWrittenAfter(ownRuns, damagedBytesOf(file));
       if (bytes === 0) return null;
       const rejected = catalogue.unverified?.filter((run) => run.file === file);
-      return {
-        bytes,
-        ...measureTail(ownRuns, itemAt(files, file), damagedBytesOf(file), rejected),
-      };
+      const extent = measureTail(ownRuns, itemAt(files, file), damagedBytesOf(file), rejected);
+      return { bytes, ...extent };
     },
 
     accountsFor: (_, { end, unidentifiedBytes }, spans) =>

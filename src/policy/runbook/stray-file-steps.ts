@@ -17,6 +17,7 @@ import {
   sharedOptions,
   type StepInputs,
 } from './step-inputs.js';
+import { RECONSTRUCT_OPTIONS } from './repair-commands.js';
 import type { Choice } from './step.js';
 import type { StepList } from './step-list.js';
 import type { SavedReplica } from '../assess/saved-replicas.js';
@@ -68,6 +69,9 @@ export function addStrayFileSteps(steps: StepList, inputs: StepInputs): void {
           donors.map(({ from }) => from),
         ),
       ];
+      // No later step would reconstruct the corrupt tail of a donor, because no seal shows that records are missing.
+      if (scope.segments.some((name) => snapshot?.byName.get(name)?.state === 'active'))
+        options.push(...RECONSTRUCT_OPTIONS);
       commands.push({ name: 'repair', options: [...options, APPLY] });
     }
     const moves = new Map(donors.map(({ move }) => [move.sources.join(), move]));

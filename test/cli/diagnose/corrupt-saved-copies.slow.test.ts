@@ -1,74 +1,31 @@
 /* Follows the advice for a corrupt copy of an active segment, under its own name and as a saved copy. */
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
-import { Console } from '../../helpers/advice/console.js';
+import {
+  ACTIVE,
+  FORMATS,
+  LIVE,
+  flipped,
+  follow,
+  garbled,
+  padded,
+  run,
+  savedOn,
+  sh,
+  siteWith,
+} from '../../helpers/advice/active-segment.js';
 import { Outage } from '../../helpers/advice/unpacked-outage.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
-import { flipBit, orderBatch, orderFrames } from '../../helpers/clusters/order-batches.js';
+import { flipBit } from '../../helpers/clusters/order-batches.js';
 import { readTree } from '../../helpers/disk/tree.js';
-import { FRAME_BYTES, frames, type Segment } from '../../helpers/gate/metadata.js';
-import { HOSTS, METADATA, Site, copyPath, logPath } from '../../helpers/gate/site.js';
+import { FRAME_BYTES, frames } from '../../helpers/gate/metadata.js';
+import { HOSTS, METADATA, type Site, copyPath, logPath } from '../../helpers/gate/site.js';
 import { ServingCluster } from '../../helpers/operations/serving-cluster.js';
 import { TIME } from '../../helpers/raft/encoder.js';
 import { select } from '../../helpers/selection.js';
 
-interface Result {
-  readonly next: readonly { readonly command: string; readonly data_loss: boolean }[];
-  readonly steps?: readonly {
-    readonly kind: string;
-    readonly commands: readonly string[];
-    readonly choices?: readonly { readonly commands: readonly string[] }[];
-  }[];
-}
-
-const ACTIVE: Segment = { seq: 0, start: 0, length: null };
-const LIVE = logPath('n1', ACTIVE);
-const savedOn = (host: string): string => logPath(host, ACTIVE).replace('-s0/', '-s0.corrupt/');
-const shell = new Console();
-
-function sh({ cwd }: Site, line: string) {
-  shell.open();
-  onTestFinished(() => shell.close());
-  return shell.runAny(line, cwd);
-}
-
-function run(site: Site, line: string) {
-  const { status, stdout } = sh(site, `${line.replaceAll(' --json', '')} --json`);
-  expect(schemaViolations(stdout)).toEqual([]);
-  return { ...(JSON.parse(stdout) as Result), status };
-}
-
-/** Runs the first next command until there is none, even if it accepts a loss. */
-function follow(site: Site, targets: string) {
-  const diagnose = `malachi diagnose ${targets}`;
-  let [next] = run(site, diagnose).next;
-  let acceptsLoss = false;
-  for (let count = 0; next; count++) {
-    expect(count, 'the advice does not end').toBeLessThan(8);
-    acceptsLoss ||= next.data_loss;
-    [next] = run(site, next.command.replace(/--apply\b/, '--apply --yes')).next;
-  }
-  const records = site.hosts.map((host) =>
-    site
-      .run(`dump ${copyPath(host, ACTIVE)} --format ndjson`)
-      .stdout.split('\n')
-      .slice(0, -1),
-  );
-  return { status: run(site, diagnose).status, acceptsLoss, records };
-}
-
-/** The six frames of a log. */
-const FORMATS = {
-  records: Array.from({ length: 6 }, (_, at) => orderFrames(at, at + 1)),
-  batches: Array.from({ length: 6 }, (_, at) => orderBatch(3 * at, 3 * at + 3, { codec: 'none' })),
-};
-
-const flipped = (frame: Buffer): Buffer => flipBit(frame, frame.length - 8);
-const garbled = (frame: Buffer): Buffer => Buffer.from(frame).fill('?', 60, frame.length - 4);
 /** A repair can reconstruct the second record. */
 const corrupt = (log: Buffer): Buffer => flipBit(log, 2 * FRAME_BYTES - 8);
-const padded = (frame: Buffer): Buffer => Buffer.concat([frame, Buffer.alloc(4096)]);
-
 /** The index of the damaged frame, and its new bytes. */
 const DAMAGES: Record<string, readonly [number, (frame: Buffer) => Buffer]> = {
   'a flipped bit in the first frame': [0, flipped],
@@ -84,7 +41,7 @@ const DAMAGES: Record<string, readonly [number, (frame: Buffer) => Buffer]> = {
   'a torn write': [5, (frame) => frame.subarray(0, -20)],
 };
 
-/** What remains under the segment's name. A cut exactly at a corrupt last frame is a documented limit. */
+/** What remains under the segment's name. A cut exactly at a corrupt last record is a documented limit. */
 const HANDLINGS: Record<string, (log: readonly Buffer[]) => Buffer | null> = {
   renamed: () => null,
   truncated: (log) => Buffer.concat(log.slice(0, 2)),
@@ -94,14 +51,6 @@ const HANDLINGS: Record<string, (log: readonly Buffer[]) => Buffer | null> = {
 };
 
 const CLUSTERS = ['one node', 'three damaged nodes', 'short peers'] as const;
-
-function siteWith(hosts: readonly string[]): Site {
-  const site = new Site(hosts);
-  site.writeMetadata([ACTIVE]);
-  for (const host of hosts)
-    site.write(`v/${host}/log/malachi.format`, 'format=2\nwritten_by=0.28.4\nrequires=0.25.0\n');
-  return site;
-}
 
 const CASES = Object.entries(FORMATS).flatMap(([format, intact], f) =>
   Object.entries(DAMAGES).flatMap(([damage, [at, change]], d) =>
@@ -138,15 +87,16 @@ test.each(select(CASES, ({ isDefault }) => isDefault))(
 
 describe.each(Object.entries(FORMATS))(
   'a copy of %s that was cut in its corrupt tail',
-  (_, intact) => {
+  (format, intact) => {
     const prefix = Buffer.concat(intact.slice(0, 4));
     const [first, second] = [flipped(itemAt(intact, 4)), flipped(itemAt(intact, 5))];
 
     test.each([
       ['before two frames', [first, second], 0, true],
       ['inside a frame', [first], 20, true],
-      ['exactly before one frame', [padded(first)], 0, false],
-      ['before garbage', [Buffer.alloc(200, '?')], 0, false],
+      ['exactly before one frame', [padded(first)], 0, format === 'batches'],
+      ['before bytes that may have been records', [Buffer.alloc(200, '?')], 0, true],
+      ['before a little garbage', [Buffer.alloc(20, '?')], 0, false],
       ['after the last written byte', [first, padded(second)], first.length + second.length, false],
     ])('is judged by what the cut removed: %s', (_, tail, kept, isRestored) => {
       const site = siteWith(['n1']);
@@ -249,6 +199,15 @@ describe.each(['local', 'remote'])('a %s backup under a reused name', (place) =>
     });
   });
 
+  test.each([
+    ['expired', frames(0, 6), 0],
+    ['current', frames(0, 6, 'stored', TIME + 1), 6],
+  ])('that is compressed and %s is judged by its age', (_, log, count) => {
+    const { site, targets } = prepare(log, []);
+    sh(site, `gzip ${savedOn('n1')}`);
+    expect(follow(site, targets).records[0]).toHaveLength(count);
+  });
+
   test('is restored if it is newer than the seal of the expired segment', () => {
     const log = frames(0, 6, 'stored', TIME + 1);
     const { site, targets } = prepare(corrupt(log), []);
@@ -283,7 +242,8 @@ test('a real backup of an expired segment outside the replica set is not restore
   // The runbook's route for an operator who wants the records anyway.
   const donor = 'malachi-kept/saved/n3/again0-r0-s0';
   outage.shell(`mkdir -p malachi-kept/saved/n3 && mv ${copy}.bak ${donor}`);
-  outage.shell(`malachi diagnose v --plan-out plan.json --donor ${donor}`);
-  outage.shell('malachi apply plan.json v --apply --yes');
+  outage.shell(
+    `malachi repair v --segment again0-r0-s0 --donor ${donor} --prefer ${donor} --apply --yes`,
+  );
   expect(outage.run('malachi inspect v/n1/log/again0-r0-s0').summary.records).toBe(6);
 });

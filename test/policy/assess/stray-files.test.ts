@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
+import { MIN_FRAME_BYTES } from '../../../src/format/frame/frame.js';
 import { originalSegmentOf } from '../../../src/format/layout/names.js';
 import {
-  followsPrimary,
+  type SavedCopy,
   mayAddRecords,
   startsLikeAnother,
   strayFilesToReview,
@@ -11,6 +12,10 @@ import {
   type CopyHolding,
   type MeasuredHolding,
 } from '../../../src/policy/model/copy-holding.js';
+import {
+  mayHaveSeveralRecords,
+  tailMayAddRecords,
+} from '../../../src/policy/assess/saved-tails.js';
 import { N1, N2, N3 } from '../../helpers/clusters/small-cluster.js';
 import { activeJson, sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
 
@@ -65,32 +70,58 @@ test.each<[string, CopyHolding, CopyHolding[], boolean, 'differs'?]>([
   expect(mayAddRecords(saved, new Map(replicas.map((one, at) => [`n${at}`, one])))).toBe(expected);
 });
 
-test.each<[string, CopyHolding[], boolean, boolean]>([
-  ['no replica has it', [MISSING, copy(5)], true, true],
-  ['a peer has it', [MISSING, copy(6)], true, false],
-  ['the live copy was cut before it', [copy(4), copy(5)], true, true],
-  ['the live copy was cut exactly there', [copy(5)], false, false],
-])('decides whether a corrupt last record counts if %s', (_, replicas, differs, expected) => {
-  const saved = {
-    node: 'n0',
-    holding: copy(5, { status: 'rot' }),
-    corruptTailOffset: 5n,
-    ...(differs && { differsFromLive: differs }),
-  };
-  expect(mayAddRecords(saved, new Map(replicas.map((one, at) => [`n${at}`, one])))).toBe(expected);
-});
+/** Each record has 100 bytes. */
+const sized = (records: number): CopyHolding =>
+  copy(records, {
+    nextOffset: BigInt(records),
+    files: [{ baseOffset: 0n, records, size: 4096, valid: 100 * records, md5: '' }],
+  });
+const RENAMED = { differsFromLive: true } as const;
+const CUT = { extendsLive: true } as const;
+const FOLLOWER = { ...RENAMED, node: N2 };
 
-test.each<[string, string, CopyHolding, string[], boolean, boolean]>([
-  ['on the primary', N1, copy(5), [N1], false, false],
-  ['beside a serving primary', N2, copy(5), [N1], true, true],
-  ['beside a stopped primary', N2, copy(5), [], true, false],
-  ['once the live copy has caught up', N2, copy(5), [], false, true],
-  ['if the primary has lost its copy', N2, MISSING, [], false, false],
+// Five intact records are followed by corrupt records, and then by unidentified bytes.
+test.each<[string, Partial<SavedCopy>, [number, number], number, number, boolean]>([
+  ['no replica has its record', RENAMED, [1, 0], 5, 1, true],
+  ['a peer has its record', RENAMED, [1, 0], 6, 1, false],
+  ['a peer has only its first record', RENAMED, [2, 0], 6, 1, true],
+  ['the live copy was cut exactly before its only record', {}, [1, 0], 5, 3, false],
+  ["a follower's copy was cut before its records", { ...CUT, node: N2 }, [2, 0], 5, 1, true],
+  ['it is garbage on a renamed primary', RENAMED, [0, 200], 5, 1, true],
+  ['it is garbage on a renamed follower', FOLLOWER, [0, 200], 5, 1, false],
+  ['garbage was cut from a minority', CUT, [0, 200], 5, 1, false],
+  ['garbage was cut from a majority', CUT, [0, 200], 5, 2, true],
+  ['a peer has records of that size', CUT, [0, 200], 7, 2, false],
+  ['a peer has one byte less', CUT, [0, 201], 7, 2, true],
 ])(
-  'decides whether to ignore a corrupt tail %s',
-  (_, node, primary, running, differs, expected) => {
-    const saved = { node, holding: copy(5), ...(differs && { differsFromLive: differs }) };
-    expect(followsPrimary(saved, new Map([[N1, primary]]), N1, running)).toBe(expected);
+  'decides whether a saved tail counts if %s',
+  (_, facts, [records, unidentifiedBytes], peer, unknownEnds, expected) => {
+    const frames = { end: BigInt(5 + records), unidentifiedBytes };
+    const tail = {
+      sealed: false,
+      unfinished: false,
+      damagedBytes: 100 * records + unidentifiedBytes,
+      frames,
+    };
+    const saved = { node: N1, holding: sized(5), tail, ...facts };
+    const target = { seal: null, primary: N1, replicas: 3 };
+    expect(tailMayAddRecords(saved, new Map([[N3, sized(peer)]]), target, unknownEnds)).toBe(
+      expected,
+    );
+  },
+);
+
+test.each([
+  [1n, 0, false],
+  [2n, 0, true],
+  [1n, MIN_FRAME_BYTES - 1, false],
+  [1n, MIN_FRAME_BYTES, true],
+  [0n, 2 * MIN_FRAME_BYTES - 1, false],
+  [0n, 2 * MIN_FRAME_BYTES, true],
+])(
+  'decides whether %d records and %d other bytes may be several records',
+  (end, unidentifiedBytes, expected) => {
+    expect(mayHaveSeveralRecords(0n, { end, unidentifiedBytes })).toBe(expected);
   },
 );
 

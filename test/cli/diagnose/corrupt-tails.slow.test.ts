@@ -1,0 +1,136 @@
+/* Each record in the corrupt tail of an active segment is restored, or its loss is reported. */
+import { describe, expect, test } from 'vitest';
+import { itemAt } from '../../../src/basics/lists.js';
+import {
+  ACTIVE,
+  FORMATS,
+  LIVE,
+  flipped,
+  follow,
+  garbled,
+  padded,
+  run,
+  savedOn,
+  sh,
+  siteWith,
+} from '../../helpers/advice/active-segment.js';
+import { HOSTS, METADATA, logPath, type Site } from '../../helpers/gate/site.js';
+import { select } from '../../helpers/selection.js';
+
+/** A log is written with one character for each frame. */
+const FRAMES: Record<string, (frame: Buffer) => Buffer> = {
+  '.': (frame) => frame,
+  f: flipped,
+  g: garbled,
+  t: (frame) => frame.subarray(0, -20),
+  '?': (frame) => Buffer.alloc(frame.length, '?'),
+};
+
+function logOf(intact: readonly Buffer[], pattern: string): Buffer {
+  return padded(
+    Buffer.concat(
+      pattern.split('').flatMap((kind, at) => FRAMES[kind]?.(itemAt(intact, at)) ?? []),
+    ),
+  );
+}
+
+type Handling = (site: Site, host: string, log: Buffer, prefix: Buffer) => void;
+
+const HANDLINGS: Record<string, Handling> = {
+  'left in place': (site, host, log) => site.write(logPath(host, ACTIVE), log),
+  renamed: (site, host, log) => site.write(savedOn(host), log),
+  'saved and truncated': (site, host, log, prefix) => {
+    site.write(savedOn(host).replace('.corrupt', `.${host}`), log);
+    site.write(logPath(host, ACTIVE), prefix);
+  },
+};
+
+/** The logs of the nodes, the number of frames that survive, and whether a loss is reported. The first node is the primary. */
+const OUTAGES: [string, number, boolean][] = [
+  ['...fff .... ....', 6, false],
+  ['.... ....ff ....', 6, false],
+  ['...ggg ...ggg ....', 4, true],
+  ['...ggg ...ggg ......', 6, false],
+  ['...??? ...??? ....', 4, true],
+  ['...??? ...??? ......', 6, false],
+  ['.... ...??? ....', 4, false],
+  ['....fg', 5, true],
+  ['....??', 4, true],
+  ['.f..ff ..... .....', 6, false],
+];
+
+const CASES = Object.entries(FORMATS).flatMap(([format, intact], f) =>
+  OUTAGES.flatMap(([logs, frames, isLossy], o) =>
+    Object.entries(HANDLINGS).flatMap(([handling, handle], h) =>
+      ['local', 'remote'].map((access, a) => {
+        const isDefault = h === (f === 0 ? 0 : 1 + (o % 2)) && a === Number((o + f) % 4 === 0);
+        return { format, intact, logs, frames, isLossy, handling, handle, access, isDefault };
+      }),
+    ),
+  ),
+);
+
+test.each(select(CASES, ({ isDefault }) => isDefault))(
+  'keeps $frames frames of the $access $format $logs, which were $handling',
+  ({ format, intact, logs, frames, isLossy, handle, access }) => {
+    const patterns = logs.split(' ');
+    const site = siteWith(HOSTS.slice(0, patterns.length));
+    for (const [at, pattern] of patterns.entries()) {
+      const [host, prefix] = [itemAt(HOSTS, at), pattern.replace(/[^.].*/, '')];
+      if (prefix === pattern) site.write(logPath(host, ACTIVE), logOf(intact, pattern));
+      else handle(site, host, logOf(intact, pattern), logOf(intact, prefix));
+    }
+    const targets = `${access === 'local' ? 'v' : site.remoteTargets} ${METADATA}`;
+    const { records, acceptsLoss, status } = follow(site, targets);
+    const count = frames * (format === 'batches' ? 3 : 1);
+    expect([records.map(({ length }) => length), acceptsLoss, status]).toEqual([
+      patterns.map(() => count),
+      isLossy,
+      0,
+    ]);
+  },
+);
+
+test.each([
+  ['....ft', false],
+  ['....fg', true],
+])('a repair without metadata reports what remains of %s', (pattern, isLossy) => {
+  const site = siteWith(['n1']);
+  site.write(LIVE, logOf(FORMATS.records, pattern));
+  site.write(logPath('n2', ACTIVE), logOf(FORMATS.records, '...'));
+  const nodes = '--node malachi@n1=v/n1/log --node malachi@n2=v/n2/log';
+  const { stdout } = site.run(`repair ${nodes} --heal-bits --json`);
+  expect([stdout.includes('"outcome": "healed"'), stdout.includes('truncates')]).toEqual([
+    true,
+    isLossy,
+  ]);
+});
+
+describe.each([
+  ['.....f', 6, false],
+  ['.....g', 5, true],
+  ['.....t', 5, false],
+])('the renamed log file %s', (pattern, count, isLossy) => {
+  function prepare(): Site {
+    const site = siteWith(['n1']);
+    site.write(`${LIVE}.corrupt`, logOf(FORMATS.records, pattern));
+    return site;
+  }
+
+  test('is restored by a plan', () => {
+    const { records, acceptsLoss, status } = follow(prepare(), `v ${METADATA}`);
+    expect([records[0]?.length, acceptsLoss, status]).toEqual([count, isLossy, 0]);
+  });
+
+  test('is restored by the step for inventories', () => {
+    const site = prepare();
+    site.run('inventory --records --node malachi@n1=v/n1/log --out n1.json');
+    const { steps = [] } = run(site, `malachi diagnose --inventory n1.json ${METADATA}`);
+    const line = steps.find(({ kind }) => kind === 'look')?.commands.join(' && ');
+    const { stdout } = sh(site, `${line?.replace(/--metadata \S+/, METADATA)} --yes --json`);
+    expect([site.read(LIVE), stdout.includes('corrupt tail of a donor')]).toEqual([
+      Buffer.concat(FORMATS.records.slice(0, count)),
+      isLossy,
+    ]);
+  });
+});
