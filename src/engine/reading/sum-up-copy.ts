@@ -73,12 +73,17 @@ export function sumUpCopy(disk: Disk, copy: ReadCopy, substitute?: string): Copy
     ...(behindDamage.length > 0 && { behindDamage }),
   };
   const saved = compareWithLiveCopy(disk, listing);
+  const corruption =
+    saved && isCorrupt(holding)
+      ? orProblem(path, problems, () => corruptSavedCopy(disk, copy, listing, saved.differs))
+      : {};
+  if (!corruption) return unreadable(problems);
   const strayFiles = saved?.otherFiles ?? checkStrayFiles(disk, listing.strayPaths);
   return {
     holding,
     ...(strayFiles.length > 0 && { strayFiles }),
     ...(saved?.differs && { differsFromLive: true as const }),
-    ...(saved && isCorrupt(holding) && corruptSavedCopy(disk, copy, listing, saved.differs)),
+    ...corruption,
     problems: [...listing.problems, ...errors],
     scanned: readings.map(({ scanned }) => scanned),
     ...claim,
@@ -97,9 +102,7 @@ function corruptSavedCopy(
   const last = itemAt(copy.files, copy.files.length - 1);
   const cut = differs ? null : cutOfLiveCopy(disk, listing);
   if (!differs && cut === null) return {};
-  const files = new OpenFiles(disk);
-  const tail = orProblem(copy.path, [], () => flawsOf(copy, files).tail);
-  files.close();
+  const tail = readTail(disk, copy);
   const lacksRecords =
     cut === null ||
     cut > last.scanned.validBytes ||
@@ -108,6 +111,15 @@ function corruptSavedCopy(
     ...(tail && { tail }),
     ...(lacksRecords && startsWithLiveCopy(disk, listing) && { extendsLive: true }),
   };
+}
+
+function readTail(disk: Disk, copy: ReadCopy): CopyReading['tail'] {
+  const files = new OpenFiles(disk);
+  try {
+    return flawsOf(copy, files).tail;
+  } finally {
+    files.close();
+  }
 }
 
 /** Corruption in any log file takes precedence over a bad index, which loses no records. */

@@ -42,6 +42,8 @@ export function tailMayAddRecords(
   if (!tail || first === null) return false;
   const { damagedBytes, declaredEnd = first } = tail;
   const frames = tail.frames ?? { end: declaredEnd, unidentifiedBytes: damagedBytes };
+  // After earlier corruption, only the frames show that the tail is a torn write.
+  if (!tail.sealed && frames.end === first && frames.unidentifiedBytes === 0) return false;
   const stored = offsetsIn(replicas);
   // A follower that was set aside because of garbage must be able to start, and to fetch its copy again.
   const countsAnyBytes = target.seal !== null || (node === target.primary && differsFromLive);

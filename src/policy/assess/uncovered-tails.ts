@@ -92,7 +92,9 @@ export function withUncoveredTails<V extends VersionOutline>(
               sourcesOf(outline, span.version).includes(source),
           );
     // Replicas that lack even the intact records of a donor show nothing about its end.
-    const isAhead = sources.every((one, at) => at === source || one.reach < reach);
+    const isAhead = sources.every(
+      (one) => one.reach < reach || (one.role === 'donor' && one.tail !== null),
+    );
     const rest = isRelated && restOf(source, isAhead ? replicas : unknownEnds);
     return rest ? { ...rest, isOfDonor: true as const } : [];
   });

@@ -134,3 +134,10 @@ describe.each([
     ]);
   });
 });
+
+test('reports the destroyed tail of two equal donors', () => {
+  const site = siteWith(['n1']);
+  site.write(LIVE, logOf(FORMATS.records, '..'));
+  for (const suffix of ['.1', '.2']) site.write(LIVE + suffix, logOf(FORMATS.records, '....??'));
+  expect(follow(site, `v ${METADATA}`)).toMatchObject({ acceptsLoss: true, status: 0 });
+});

@@ -78,6 +78,12 @@ const sized = (records: number): CopyHolding =>
   });
 const RENAMED = { differsFromLive: true } as const;
 const CUT = { extendsLive: true } as const;
+const TORN = {
+  sealed: false,
+  unfinished: false,
+  damagedBytes: 20,
+  frames: { end: 5n, unidentifiedBytes: 0 },
+};
 const FOLLOWER = { ...RENAMED, node: N2 };
 
 // Five intact records are followed by corrupt records, and then by unidentified bytes.
@@ -87,6 +93,7 @@ test.each<[string, Partial<SavedCopy>, [number, number], number, number, boolean
   ['a peer has only its first record', RENAMED, [2, 0], 6, 1, true],
   ['the live copy was cut exactly before its only record', {}, [1, 0], 5, 3, false],
   ["a follower's copy was cut before its records", { ...CUT, node: N2 }, [2, 0], 5, 1, true],
+  ['it is a torn write after earlier corruption', { ...RENAMED, tail: TORN }, [0, 0], 5, 3, false],
   ['it is garbage on a renamed primary', RENAMED, [0, 200], 5, 1, true],
   ['it is garbage on a renamed follower', FOLLOWER, [0, 200], 5, 1, false],
   ['garbage was cut from a minority', CUT, [0, 200], 5, 1, false],
