@@ -156,6 +156,7 @@ function readTail(tail: JsonNode): LogTail {
 function readTailFrames(frames: JsonNode): TailFrames {
   return {
     end: frames.object('the frames of a corrupt tail, an object').field('end').u64(),
+    position: readNumber(frames.field('position')),
     unidentifiedBytes: readNumber(frames.field('unidentified_bytes')),
   };
 }

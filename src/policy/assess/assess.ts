@@ -171,7 +171,7 @@ function* chooseRecords<V extends VersionOutline>(
   );
   if (bounds && evidence.reconstruct) {
     const isOpen = withUncoveredTails(ranges, spans, history, question).some(
-      (range) => range?.damage && range.end === bounds.end,
+      (range) => range?.damage && !range.damage.mayDiverge && range.end === bounds.end,
     );
     const methods = allowedReconstruction(question);
     spans = yield* evidence.reconstruct(

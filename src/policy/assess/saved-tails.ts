@@ -3,13 +3,14 @@
  * Example: offsets 8 and 9 of the only copy were corrupt. The operator saved it as s0.bak, and truncated s0 after offset 7.
  */
 import { larger } from '../../basics/bigints.js';
+import { sumOf } from '../../basics/lists.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { subtractRanges } from '../common/offset-ranges.js';
 import type { SegmentTarget } from '../model/assessment-request.js';
 import { coversTail, intactEndOf, type CopyHolding } from '../model/copy-holding.js';
 import type { LogTail, TailFrames } from '../model/evidence.js';
 import { offsetsIn, type SavedCopy } from './stray-files.js';
-import { hasRecordsFrom } from './uncovered-tails.js';
+import { hasRecordsFrom, mayBeExpiredTail } from './uncovered-tails.js';
 
 /**
  * Whether a corrupt tail that begins at `offset` may be more than one record. A live copy that ends exactly before
@@ -34,23 +35,29 @@ export function removedTailOf({ tail, differsFromLive, extendsLive }: SavedCopy)
 export function tailMayAddRecords(
   saved: SavedCopy,
   replicas: ReadonlyMap<string, CopyHolding>,
-  target: Pick<SegmentTarget, 'seal' | 'primary' | 'replicas'>,
+  target: Pick<SegmentTarget, 'seal' | 'primary' | 'replicas' | 'earlier'>,
   unknownEnds: number,
 ): boolean {
   const { node, holding, differsFromLive } = saved;
   const [tail, first] = [removedTailOf(saved), intactEndOf(holding)];
   if (!tail || first === null) return false;
   const { damagedBytes, declaredEnd = first } = tail;
-  const frames = tail.frames ?? { end: declaredEnd, unidentifiedBytes: damagedBytes };
+  const frames = tail.frames ?? {
+    end: declaredEnd,
+    position: sumOf(holding.files.slice(-1), ({ valid }) => valid),
+    unidentifiedBytes: damagedBytes,
+  };
   // After earlier corruption, only the frames show that the tail is a torn write.
   if (!tail.sealed && frames.end === first && frames.unidentifiedBytes === 0) return false;
   const stored = offsetsIn(replicas);
   // A follower that was set aside because of garbage must be able to start, and to fetch its copy again.
   const countsAnyBytes = target.seal !== null || (node === target.primary && differsFromLive);
+  const ends = { count: unknownEnds, replicas: target.replicas ?? replicas.size };
+  if (!countsAnyBytes && mayBeExpiredTail(first !== holding.firstOffset, target.earlier, ends))
+    return false;
   const last = countsAnyBytes ? larger(first, frames.end - 1n) : frames.end - 1n;
   if (last >= first && subtractRanges([{ first, last }], stored).length > 0) return true;
   const isAccountedFor = () =>
-    [...replicas.values()].some((one) => coversTail(one, holding, damagedBytes));
-  const ends = { count: unknownEnds, replicas: target.replicas ?? replicas.size };
+    [...replicas.values()].some((one) => !one.behindDamage && coversTail(one, holding, frames));
   return !target.seal && hasRecordsFrom(frames.end, frames, ends, isAccountedFor);
 }

@@ -44,6 +44,15 @@ export function hasRecordsFrom(
   return frames.unidentifiedBytes > 0 && isMajority(count, replicas) && !isAccountedFor();
 }
 
+/** Under a reused name, a copy without an intact record may be the expired segment. Only a majority makes its frames count. */
+export function mayBeExpiredTail(
+  hasIntactRecord: boolean,
+  earlier: AssessmentRequest['earlier'] = [],
+  { count, replicas }: UnknownEnds,
+): boolean {
+  return !hasIntactRecord && earlier.length > 0 && !isMajority(count, replicas);
+}
+
 /** Sets `damage` on the ranges that would drop the rest of their own tail, or of a donor's. */
 export function withUncoveredTails<V extends VersionOutline>(
   ranges: readonly (CopyRange | null)[],
@@ -70,14 +79,17 @@ export function withUncoveredTails<V extends VersionOutline>(
     ranges.filter((range) => !hasKnownEnd(range?.source)).length +
     (donors.length > 0 ? 0 : lost.length);
   const restOf = (source: number, count: number): CorruptTail | null => {
-    const { tail } = itemAt(sources, source);
+    const { tail, reach } = itemAt(sources, source);
     const frames = tail?.frames;
-    return frames &&
-      hasRecordsFrom(end, frames, { count, replicas }, () =>
-        evidence.accountsFor(source, frames, spans),
-      )
-      ? (remainderOf(tail, end) ?? { bytes: null })
-      : null;
+    const ends = { count, replicas };
+    if (
+      !frames ||
+      !hasRecordsFrom(end, frames, ends, () => evidence.accountsFor(source, frames, spans))
+    )
+      return null;
+    const rest = remainderOf(tail, end) ?? { bytes: null };
+    if (reach >= end || evidence.tailAgrees?.(source, spans)) return rest;
+    return mayBeExpiredTail(reach > start, earlier, ends) ? null : { ...rest, mayDiverge: true };
   };
   const [donated = null] = donors.flatMap((source) => {
     const { reach } = itemAt(sources, source);

@@ -105,10 +105,8 @@ export function digestEvidence(
     },
 
     corruptTail: (file) => corruptTail(copies, outline, file),
-    accountsFor(source) {
-      const { holding, tail } = itemAt(copies, source);
-      return !tail || copies.some((other) => coversTail(other.holding, holding, tail.damagedBytes));
-    },
+    accountsFor: (source, frames) =>
+      copies.some(({ holding }) => coversTail(holding, itemAt(copies, source).holding, frames)),
     coverCorruptTail: (end, damage) => coverCorruptTail(copies, end, damage),
   };
 }

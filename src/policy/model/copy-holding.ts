@@ -1,6 +1,7 @@
 import { larger } from '../../basics/bigints.js';
 import { sumOf } from '../../basics/lists.js';
 import { mergeRanges, type OffsetRange } from '../common/offset-ranges.js';
+import type { TailFrames } from './evidence.js';
 
 /**
  * The result of reading one copy:
@@ -135,14 +136,16 @@ export function intactEndOf({ nextOffset, behindDamage = [] }: CopyHolding): big
 
 /**
  * Whether a copy's records take up as many bytes as a shorter copy with its corrupt tail.
- * If records follow corruption, only the size of the files bounds their position.
+ * If its records follow corruption, the size of its files serves as an upper bound.
  */
-export function coversTail(copy: CopyHolding, shorter: CopyHolding, tailBytes: number): boolean {
-  const [end, tailFrom] = [intactEndOf(copy), intactEndOf(shorter)];
-  if (end === null || tailFrom === null || end <= tailFrom) return false;
-  const bytesOf = ({ files, behindDamage }: CopyHolding, tail: number): number =>
-    behindDamage ? sumOf(files, ({ size }) => size) : sumOf(files, ({ valid }) => valid) + tail;
-  return bytesOf(copy, 0) >= bytesOf(shorter, tailBytes);
+export function coversTail(copy: CopyHolding, shorter: CopyHolding, frames: TailFrames): boolean {
+  const end = intactEndOf(copy);
+  if (end === null || end <= frames.end) return false;
+  const tailEnd =
+    sumOf(shorter.files.slice(0, -1), ({ size }) => size) +
+    frames.position +
+    frames.unidentifiedBytes;
+  return sumOf(copy.files, ({ size, valid }) => (copy.behindDamage ? size : valid)) >= tailEnd;
 }
 
 /** The offsets that a node can read from a copy. */

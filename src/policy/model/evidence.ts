@@ -31,6 +31,8 @@ export interface Evidence<V extends VersionOutline> {
   corruptTail(file: number): CorruptTail | null;
   /** Whether the chosen records are large enough to account for the unidentified bytes of a source's tail. */
   accountsFor(source: number, frames: TailFrames, spans: readonly ChosenSpan<V>[]): boolean;
+  /** Whether a source's corrupt tail has the last chosen record in its place. Requires the file contents. */
+  tailAgrees?(source: number, spans: readonly ChosenSpan<V>[]): boolean;
   /** Covers a corrupt tail with another source's records. Returns the new end and what remains. */
   coverCorruptTail(end: bigint, damage: CorruptTail): CopyEnd;
   /**
@@ -81,6 +83,11 @@ export interface CorruptTail {
   readonly bytes: number | null;
   /** Batch files only: the exclusive end offset that the corrupt batches' headers declare. */
   readonly end?: bigint | undefined;
+  /**
+   * Nothing shows that the tail continues the chosen records, so it is reported but not reconstructed.
+   * Example: offsets 7 and 8 are corrupt on n3, and its peers have since stored another record at offset 7.
+   */
+  readonly mayDiverge?: true;
   /** The tail is in a donor, and not in the copy itself. */
   readonly isOfDonor?: true;
   /** Absent in inventories from before 0.11.0. */
@@ -91,7 +98,9 @@ export interface CorruptTail {
 export interface TailFrames {
   /** The offset after their last record. Without such frames, it is the offset at which the tail begins. */
   readonly end: bigint;
-  /** The bytes after them, unless those are an interrupted write. They can be garbage or destroyed records. */
+  /** The position in the stored file after those frames. */
+  readonly position: number;
+  /** The bytes after them, unless those are an interrupted write or too few for a record. They can be garbage or destroyed records. */
   readonly unidentifiedBytes: number;
 }
 

@@ -1,4 +1,3 @@
-import { larger } from '../../basics/bigints.js';
 import { itemAt, sumOf } from '../../basics/lists.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { containsOffset, edgesOf } from '../common/offset-ranges.js';
@@ -20,7 +19,6 @@ import {
   type FileBytes,
   type KnownSource,
 } from '../runs/run-cursor.js';
-import { cursorAt } from '../runs/span-records.js';
 import type { Version } from '../runs/span.js';
 import { findVersions } from '../runs/versions.js';
 import type { Interruptible } from '../../basics/interruptible.js';
@@ -32,6 +30,7 @@ import { readBytes } from '../../format/scan/byte-source.js';
 import type { ChosenSpan } from '../model/choice.js';
 import { LostRecordLocator, type LostRecordLocation } from './lost-record-locator.js';
 import type { ReconstructedRecord, ReconstructionOptions } from '../model/reconstructed-record.js';
+import { tailComparisons } from './compare-tails.js';
 import { checkManifests } from './check-manifests.js';
 import { disprovenRuns } from '../membership/placement.js';
 
@@ -91,8 +90,7 @@ export function byteEvidence(
       return { bytes, ...extent };
     },
 
-    accountsFor: (_, { end, unidentifiedBytes }, spans) =>
-      unidentifiedBytes <= sumOf(spans, (span) => storedBytesFrom(end, span, bytesOf)),
+    ...tailComparisons(catalogue, damagedBytesOf),
 
     // Takes records from the preferred source only, until their sizes cover the corrupt bytes.
     coverCorruptTail(from, { bytes, end: tailEnd }) {
@@ -125,18 +123,6 @@ export function byteEvidence(
         : spans;
     },
   };
-}
-
-/** The size on disk of a span's records from an offset onward. It is infinite if it is unknown. */
-function storedBytesFrom(offset: bigint, span: ChosenSpan<Version>, bytesOf: FileBytes): number {
-  if (span.end <= offset) return 0;
-  if (span.kind !== 'known' || span.version.isFilled) return Infinity;
-  const { holders, made, bytes } = span.version;
-  const [holder] = holders;
-  const cursor = cursorAt(span.version, larger(offset, span.first), bytesOf);
-  if (!holder || !cursor) return made && made.kind !== 'filled' ? made.frame.length : Infinity;
-  const rest = holder.position + bytes - cursor.position;
-  return Math.ceil(cursor.source.batches?.()?.measure(cursor.position, rest).storedBytes ?? rest);
 }
 
 /** @param openEnd where a corrupt tail begins, which may contain more records; `null` if there is none. */

@@ -40,6 +40,10 @@ function filesWithBadSectors(segment: string, node: string, inputs: StepInputs):
   return [...new Set(paths.map((path) => basename(path)))];
 }
 
+const REUSED_NAME =
+  'An earlier segment had the same name, so check when the records were written. If they are current, and the next command reports ' +
+  'a conflict for that reason, add --prefer with the path of the donor. ';
+
 /** Offers to restore or replay records that a restart truncated and a backup still contains. */
 export function addReplaySteps(steps: StepList, inputs: StepInputs): void {
   for (const [segment, segmentBackups] of groupBy(
@@ -55,8 +59,9 @@ export function addReplaySteps(steps: StepList, inputs: StepInputs): void {
       ...optionsOf('--without', inputs.without),
       APPLY,
     ];
+    const doubt = inputs.snapshot?.deleted?.has(segment) ? REUSED_NAME : '';
     const back = {
-      when: "To restore the records that directly follow the segment's end, with the nodes stopped",
+      when: `${doubt}To restore the records that directly follow the segment's end, with the nodes stopped`,
       host: null,
       commands: [{ name: 'repair', options }],
     };

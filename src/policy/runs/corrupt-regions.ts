@@ -1,11 +1,12 @@
 import { FORMATS } from '../../format/frame-format.js';
 import { DamagedRecords } from '../../format/frame/damaged-record.js';
 import { frameChecksumMatches, readFrameHead } from '../../format/frame/frame-header.js';
+import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { isUnfinished, mayBeRecord } from '../../format/frame/rotted-record.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import type { CorruptTail, TailFrames } from '../model/evidence.js';
 import { followBatches } from '../../format/healing/corrupt-batches.js';
-import type { ByteSource } from '../../format/scan/byte-source.js';
+import { prefixSource, type ByteSource } from '../../format/scan/byte-source.js';
 import { endOf, type FileOutline } from '../model/outline.js';
 import type { Run } from './catalogue.js';
 import type { KnownSource } from './run-cursor.js';
@@ -71,7 +72,7 @@ function batchesFrom(
     position += bytes;
   }
   const isLast = position >= source.size || FORMATS.batch.isUnfinished(source, position);
-  return { end, unidentifiedBytes: isLast ? 0 : writtenEnd(source, position) - position };
+  return { end, position, unidentifiedBytes: isLast ? 0 : unidentifiedFrom(source, position) };
 }
 
 function recordsFrom(file: ByteSource, position: number, end: bigint): TailFrames {
@@ -86,7 +87,14 @@ function recordsFrom(file: ByteSource, position: number, end: bigint): TailFrame
     if (next !== null && next < dataEnd) position = next;
     else if (isUnfinished(file, position)) break;
     else if (next !== null || (!isForeign && mayBeRecord(file, position))) position = dataEnd;
-    else return { end, unidentifiedBytes: dataEnd - position };
+    else return { end, position, unidentifiedBytes: unidentifiedFrom(file, position) };
   }
-  return { end, unidentifiedBytes: 0 };
+  return { end, position, unidentifiedBytes: 0 };
+}
+
+/** Data that spans less than the smallest frame is no record. Example: one bit has flipped in the blank space. */
+function unidentifiedFrom(file: ByteSource, position: number): number {
+  const end = writtenEnd(file, position);
+  const front = prefixSource(file, Math.max(position, end - MIN_FRAME_BYTES + 1));
+  return writtenEnd(front, position) > position ? end - position : 0;
 }

@@ -96,6 +96,7 @@ describe.each(Object.entries(FORMATS))(
       ['inside a frame', [first], 20, true],
       ['exactly before one frame', [padded(first)], 0, format === 'batches'],
       ['before bytes that may have been records', [Buffer.alloc(200, '?')], 0, true],
+      ['before a flipped bit in blank space', [Buffer.alloc(2000), Buffer.of(1)], 0, false],
       ['before a little garbage', [Buffer.alloc(20, '?')], 0, false],
       ['after the last written byte', [first, padded(second)], first.length + second.length, false],
     ])('is judged by what the cut removed: %s', (_, tail, kept, isRestored) => {

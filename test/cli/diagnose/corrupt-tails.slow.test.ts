@@ -14,6 +14,7 @@ import {
   sh,
   siteWith,
 } from '../../helpers/advice/active-segment.js';
+import { frames as recordFrames } from '../../helpers/gate/metadata.js';
 import { HOSTS, METADATA, logPath, type Site } from '../../helpers/gate/site.js';
 import { select } from '../../helpers/selection.js';
 
@@ -140,4 +141,21 @@ test('reports the destroyed tail of two equal donors', () => {
   site.write(LIVE, logOf(FORMATS.records, '..'));
   for (const suffix of ['.1', '.2']) site.write(LIVE + suffix, logOf(FORMATS.records, '....??'));
   expect(follow(site, `v ${METADATA}`)).toMatchObject({ acceptsLoss: true, status: 0 });
+});
+
+test('appends no record from the corrupt tail of another history', () => {
+  const site = siteWith(HOSTS);
+  const current = Buffer.concat([recordFrames(0, 3), recordFrames(3, 4, 'excess')]);
+  const former = [0, 1, 2, 3, 4, 5].map((at) => recordFrames(at, at + 1));
+  for (const host of HOSTS)
+    site.write(logPath(host, ACTIVE), host === 'n3' ? logOf(former, '...fff') : current);
+  expect([follow(site, `v ${METADATA}`).acceptsLoss, site.read(LIVE)]).toEqual([true, current]);
+});
+
+test('does not count the blank space of a remote copy as its tail', () => {
+  const site = siteWith(HOSTS);
+  for (const host of HOSTS)
+    site.write(logPath(host, ACTIVE), logOf(FORMATS.records, host === 'n1' ? '......' : '.f..??'));
+  const { stdout } = site.run(`diagnose ${site.remoteTargets} ${METADATA}`);
+  expect([stdout.includes('needs attention'), stdout.includes('truncates')]).toEqual([true, false]);
 });

@@ -82,7 +82,7 @@ const TORN = {
   sealed: false,
   unfinished: false,
   damagedBytes: 20,
-  frames: { end: 5n, unidentifiedBytes: 0 },
+  frames: { end: 5n, position: 500, unidentifiedBytes: 0 },
 };
 const FOLLOWER = { ...RENAMED, node: N2 };
 
@@ -103,7 +103,7 @@ test.each<[string, Partial<SavedCopy>, [number, number], number, number, boolean
 ])(
   'decides whether a saved tail counts if %s',
   (_, facts, [records, unidentifiedBytes], peer, unknownEnds, expected) => {
-    const frames = { end: BigInt(5 + records), unidentifiedBytes };
+    const frames = { end: BigInt(5 + records), position: 500 + 100 * records, unidentifiedBytes };
     const tail = {
       sealed: false,
       unfinished: false,
@@ -128,7 +128,7 @@ test.each([
 ])(
   'decides whether %d records and %d other bytes may be several records',
   (end, unidentifiedBytes, expected) => {
-    expect(mayHaveSeveralRecords(0n, { end, unidentifiedBytes })).toBe(expected);
+    expect(mayHaveSeveralRecords(0n, { end, position: 0, unidentifiedBytes })).toBe(expected);
   },
 );
 
