@@ -4,6 +4,7 @@ import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { unlessMissing } from '../../errors.js';
 import { findBatches } from '../../format/batch/find-batches.js';
+import { formatOf } from '../../format/frame-format.js';
 import { logNameIn, parseCopyFileName } from '../../format/layout/names.js';
 import {
   prefixSource,
@@ -14,6 +15,7 @@ import {
 import { findFrames, type FoundFrame } from '../../format/scan/find-frames.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import type { StrayFile } from '../../policy/model/stray-file.js';
+import { framesFrom } from '../../policy/runs/corrupt-regions.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 
 /** The temporary files of the server and of `malachi`. */
@@ -56,11 +58,33 @@ function hasNoOtherRecords(
   const original = parseCopyFileName(basename(path).replace(/(\.[a-z]+).*/, '$1'));
   // A backup of an index or a manifest has no records.
   if (logName === null || (original && original.kind !== 'log')) return true;
-  return withFile(disk, path, (stray) =>
-    withFile(disk, join(copy, logName), (log) =>
-      isContainedIn(ignoresOverrun && log.size > 0 ? prefixSource(stray, log.size) : stray, log),
-    ),
+  // The tail of a saved copy's own log file is compared with every replica instead.
+  const countsTail = isStrayName(basename(path)) || basename(dirname(path)) === basename(copy);
+  return withFile(disk, path, (file) =>
+    withFile(disk, join(copy, logName), (log) => {
+      const stray = ignoresOverrun && log.size > 0 ? prefixSource(file, log.size) : file;
+      return isContainedIn(stray, log) && !(countsTail && lacksCorruptRecords(log, stray));
+    }),
   );
+}
+
+/**
+ * Whether the log was truncated inside a corrupt record of the file, or before several. A repair may reconstruct them.
+ * Example: after `cp 0.log 0.log.bak`, the operator truncates 0.log at the position that the node has logged.
+ */
+function lacksCorruptRecords(log: ByteSource, stray: ByteSource): boolean {
+  const kept = writtenEnd(log, 0);
+  if (kept >= writtenEnd(stray, 0) || !isPrefixOf(log, stray)) return false;
+  let [position, offset] = [0, 0n];
+  for (const { records = 1, ...frame } of intactFramesIn(stray)) {
+    if (frame.position < position) continue;
+    [position, offset] = [frame.position + frame.bytes, frame.offset + BigInt(records)];
+  }
+  const frames = framesFrom({ source: stray, position, offset });
+  const lacksFrames =
+    kept < writtenEnd(prefixSource(stray, Math.min(frames.position, stray.size)), 0);
+  const isTorn = formatOf(stray).isUnfinished(stray, position);
+  return lacksFrames && !isTorn && frames.end - offset > (kept > position ? 0n : 1n);
 }
 
 /** Whether the log has the file's bytes, or at least each intact frame, at the same position. */

@@ -62,7 +62,7 @@ const TEXT_OF: StepTexts = {
   rename_saved_copy: ({ choices, savedCopy }, { segments, nodes }) =>
     choices?.length
       ? `Review ${savedCopy} with malachi dump. This saved copy may belong to an expired segment of the same name: check when its records were written. Keep the nodes stopped, and see "Saved copies" in docs/recovery.md.`
-      : `Keep the nodes stopped. Restore the name of the corrupt saved copy of ${segments} on ${nodes}, so that a plan can repair it. Any shorter live copy gets the suffix .old. If you have already accepted this loss, move the saved copy out of the log directory instead.`,
+      : `Keep the nodes stopped. Restore the name of the corrupt saved copy of ${segments} on ${nodes}, so that a plan can repair it. Any shorter live copy gets the suffix .old. If you have already accepted the loss of its corrupt records, move the saved copy out of the log directory instead.`,
   move_copies: (_, { nodes, segments }) =>
     `Move ${segments} into the topic's shard directory before you start ${nodes}. The node ignores copies outside that directory.`,
   resume: ({ obstacles }, { segments, at }) =>

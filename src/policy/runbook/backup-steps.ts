@@ -2,6 +2,7 @@ import { basename, dirname, join, relative } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
 import { type Command, optionsOf } from '../common/command-call.js';
 import { BACKUP_DIRECTORY, copyAsideCommands, exportRecordsCommand } from './backups.js';
+import { RECONSTRUCT_OPTIONS } from './repair-commands.js';
 import { APPLY, backupLocationOn, optionsOn, rootOf, type StepInputs } from './step-inputs.js';
 import type { StepList } from './step-list.js';
 import type { TargetCopy } from './target-copies.js';
@@ -57,6 +58,7 @@ export function addReplaySteps(steps: StepList, inputs: StepInputs): void {
       ...optionsOf('--segment', [segment]),
       ...optionsOf('--donor', donor === undefined ? [] : [donor]),
       ...optionsOf('--without', inputs.without),
+      ...(inputs.snapshot?.byName.get(segment)?.state === 'active' ? RECONSTRUCT_OPTIONS : []),
       APPLY,
     ];
     const doubt = inputs.snapshot?.deleted?.has(segment) ? REUSED_NAME : '';

@@ -1,4 +1,4 @@
-import { FORMATS } from '../../format/frame-format.js';
+import { FORMATS, formatOf } from '../../format/frame-format.js';
 import { DamagedRecords } from '../../format/frame/damaged-record.js';
 import { frameChecksumMatches, readFrameHead } from '../../format/frame/frame-header.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
@@ -60,6 +60,14 @@ export function measureTail(
   const offset = run ? endOf(run) : file.baseOffset;
   if (offset === null) return {};
   return { frames: recordsFrom(bytes, run ? run.position + run.bytes : 0, offset) };
+}
+
+/** Follows the corrupt frames from a boundary of a stored file in either format. */
+export function framesFrom(start: BatchBoundary): TailFrames {
+  const { source, position, offset } = start;
+  return formatOf(source).name === 'batch'
+    ? batchesFrom(start, [])
+    : recordsFrom(source, position, offset);
 }
 
 function batchesFrom(

@@ -159,3 +159,43 @@ test('does not count the blank space of a remote copy as its tail', () => {
   const { stdout } = site.run(`diagnose ${site.remoteTargets} ${METADATA}`);
   expect([stdout.includes('needs attention'), stdout.includes('truncates')]).toEqual([true, false]);
 });
+
+describe.each(Object.entries(FORMATS))(
+  'a log file of %s that was copied and truncated',
+  (_, intact) => {
+    function prepare(pattern: string): Site {
+      const site = siteWith(['n1']);
+      site.write(`${LIVE}.bak`, logOf(intact, pattern));
+      site.write(LIVE, logOf(intact, '...'));
+      return site;
+    }
+
+    test('gets its corrupt records back', () => {
+      const site = prepare('...fff');
+      expect([follow(site, `v ${METADATA}`).status, site.read(LIVE)]).toEqual([
+        0,
+        Buffer.concat(intact),
+      ]);
+    });
+
+    test('raises no alarm for a torn write', () => {
+      expect(prepare('...t').run(`diagnose v ${METADATA}`).status).toBe(0);
+    });
+  },
+);
+
+test('the offer to restore a backup also reconstructs its tail', () => {
+  const site = siteWith(['n1']);
+  site.write(LIVE, logOf(FORMATS.records, '..'));
+  site.write(
+    LIVE.replace('v/n1/log', 'malachi-kept/saved/malachi@n1'),
+    logOf(FORMATS.records, '....ff'),
+  );
+  const { steps = [] } = run(site, `malachi diagnose v ${METADATA}`);
+  const { commands } = itemAt(
+    steps.flatMap(({ choices = [] }) => choices),
+    0,
+  );
+  sh(site, `${commands.join(' && ')} --yes`);
+  expect(site.read(LIVE)).toEqual(Buffer.concat(FORMATS.records));
+});
