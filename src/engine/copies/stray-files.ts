@@ -4,7 +4,6 @@ import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { unlessMissing } from '../../errors.js';
 import { findBatches } from '../../format/batch/find-batches.js';
-import { formatOf } from '../../format/frame-format.js';
 import { logNameIn, parseCopyFileName } from '../../format/layout/names.js';
 import {
   prefixSource,
@@ -83,8 +82,7 @@ function lacksCorruptRecords(log: ByteSource, stray: ByteSource): boolean {
   const frames = framesFrom({ source: stray, position, offset });
   const lacksFrames =
     kept < writtenEnd(prefixSource(stray, Math.min(frames.position, stray.size)), 0);
-  const isTorn = formatOf(stray).isUnfinished(stray, position);
-  return lacksFrames && !isTorn && frames.end - offset > (kept > position ? 0n : 1n);
+  return lacksFrames && frames.end - offset > (kept > position ? 0n : 1n);
 }
 
 /** Whether the log has the file's bytes, or at least each intact frame, at the same position. */

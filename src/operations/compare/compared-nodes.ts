@@ -146,6 +146,8 @@ export interface ListOptions {
   readonly md5?: boolean;
   /** Spend more CPU time so that local copies that differ are read only once, because their nodes are serving. */
   readonly readsOnce?: boolean;
+  /** The nodes that are seen running, if the cluster serves. */
+  readonly running?: readonly string[];
 }
 
 /**

@@ -48,6 +48,7 @@ export class SavedCopies {
   /** The original segments. A complete sealed segment is removed, and one that was not read is `null`. */
   readonly #incomplete = new Map<string, CopiesOfSegment | null>();
   readonly #disk: Disk;
+  readonly #running: readonly string[];
   /** By segment, the nodes whose live copy does not show where the segment ended. */
   readonly #unknownEnds = new Map<string, Set<string>>();
 
@@ -61,9 +62,10 @@ export class SavedCopies {
     disk: Disk,
     names: Iterable<string>,
     snapshot: Snapshot | null,
-    { segments, except }: ListOptions,
+    { segments, except, running = [] }: ListOptions,
   ) {
     this.#disk = disk;
+    this.#running = running;
     if (!snapshot) return;
     let unlisted: UnlistedSegments | undefined;
     for (const name of names) {
@@ -124,12 +126,14 @@ export class SavedCopies {
     const replicas = new Map(live?.replicas.map(({ node, holding }) => [node, holding]));
     const probed = copies.map((copy, at) => this.#probed(name, copy, itemAt(readings, at)));
     const unknownEnds = this.#countUnknownEnds(segment, replicas, probed);
+    const isServing = this.#running.some((node) => node === live?.target.primary);
     return probed.flatMap((saved) => {
       const { node, directory, holding, strayFiles = [] } = saved;
       const target = live?.target ?? { seal: null };
       const mayHaveRecords =
         isIncomplete &&
-        (mayAddRecords(saved, replicas) || tailMayAddRecords(saved, replicas, target, unknownEnds));
+        (mayAddRecords(saved, replicas) ||
+          tailMayAddRecords(saved, replicas, target, unknownEnds, isServing));
       const hasNestedCopy = strayFiles.some(({ path }) => basename(dirname(path)) === segment);
       if (mayHaveRecords) live?.saved.push({ ...saved, hasNestedCopy });
       const logs = holding.files

@@ -26,6 +26,11 @@ export async function recordsOnlyInBackups(
 ): Promise<BackupRecords[]> {
   const samples = directoriesOf(locations.filter(({ isStray }) => !isStray)).slice(0, 1);
   const clusterOffsets = mergeRanges([...copies.values()].flatMap(readableRangesOf));
+  const last = clusterOffsets.at(-1)?.last;
+  const end = last === undefined ? control?.startOffset : last + 1n;
+  // In a preallocated file, any short run after corruption is doubtful. Beyond the end of an active segment, no replica can refute it.
+  const isBeyondEnd = (offset: bigint): boolean =>
+    control?.state === 'active' && end !== undefined && offset >= end;
   const records: BackupRecords[] = [];
   for (const directory of backupDirectories) {
     const {
@@ -36,7 +41,7 @@ export async function recordsOnlyInBackups(
     const { holding } = reading;
     const intactOffsets = mergeRanges([
       ...inSequenceRangesOf(holding),
-      ...(holding.behindDamage ?? []).filter(({ doubtful }) => !doubtful),
+      ...(holding.behindDamage ?? []).filter((run) => !run.doubtful || isBeyondEnd(run.last)),
     ]);
     // Offsets before the start offset belong to another segment.
     const backupOffsets = control
@@ -48,8 +53,6 @@ export async function recordsOnlyInBackups(
       ...differs.flatMap((run) => intersectRanges(backupOffsets, run)),
     ]);
     const isCut = control?.state === 'active' && backupOnly.length > 0;
-    const last = clusterOffsets.at(-1)?.last;
-    const end = last === undefined ? control?.startOffset : last + 1n;
     const followsEnd =
       isCut &&
       end !== undefined &&

@@ -181,6 +181,7 @@ export async function survey(
     ...listOptions(request, heads, kept),
     progress,
     readsOnce: returning.length > 0,
+    running: returning.length > 0 || seenRunning.size === activities.size ? [...seenRunning] : [],
   };
   const comparison = await readAnswer(
     examineStream(disk, roots, snapshot, options, runner),

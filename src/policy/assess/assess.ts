@@ -32,7 +32,7 @@ import { rangeOf, type CopyRange } from './copy-range.js';
 import { reasonOf, type CopyReason } from './copy-reason.js';
 import { blockingFollowers, keepsFence } from './fenced-followers.js';
 import { resolutionsOf, type Alternative, type Resolution } from './resolutions.js';
-import { withUncoveredTails } from './uncovered-tails.js';
+import { withoutDivergentTails, withUncoveredTails } from './uncovered-tails.js';
 import { listUnproven, unprovenSpans, withOpenDecisions } from './unproven-records.js';
 import { findAllLeftovers } from '../membership/placeholder-histories.js';
 
@@ -178,7 +178,7 @@ function* chooseRecords<V extends VersionOutline>(
       spans,
       methods,
       isOpen ? bounds.end : null,
-      outline.sources,
+      isOpen ? withoutDivergentTails(history, spans) : outline.sources,
     );
   }
   const recovered = ranges.map(

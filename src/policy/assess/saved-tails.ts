@@ -4,6 +4,7 @@
  */
 import { larger } from '../../basics/bigints.js';
 import { sumOf } from '../../basics/lists.js';
+import { isMajority } from '../../basics/majority.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { subtractRanges } from '../common/offset-ranges.js';
 import type { SegmentTarget } from '../model/assessment-request.js';
@@ -37,6 +38,7 @@ export function tailMayAddRecords(
   replicas: ReadonlyMap<string, CopyHolding>,
   target: Pick<SegmentTarget, 'seal' | 'primary' | 'replicas' | 'earlier'>,
   unknownEnds: number,
+  isPrimaryServing = false,
 ): boolean {
   const { node, holding, differsFromLive } = saved;
   const [tail, first] = [removedTailOf(saved), intactEndOf(holding)];
@@ -45,7 +47,8 @@ export function tailMayAddRecords(
   const frames = tail.frames ?? {
     end: declaredEnd,
     position: sumOf(holding.files.slice(-1), ({ valid }) => valid),
-    unidentifiedBytes: damagedBytes,
+    // In an older inventory, the bytes may be the declared batches, or a torn write after earlier corruption.
+    unidentifiedBytes: declaredEnd > first || holding.behindDamage ? 0 : damagedBytes,
   };
   // After earlier corruption, only the frames show that the tail is a torn write.
   if (!tail.sealed && frames.end === first && frames.unidentifiedBytes === 0) return false;
@@ -55,6 +58,13 @@ export function tailMayAddRecords(
   const ends = { count: unknownEnds, replicas: target.replicas ?? replicas.size };
   if (!countsAnyBytes && mayBeExpiredTail(first !== holding.firstOffset, target.earlier, ends))
     return false;
+  // The follower may rejoin, as it could under the segment's name. Its refilled copy will end exactly before that record.
+  const mayRejoin =
+    isPrimaryServing &&
+    !countsAnyBytes &&
+    node !== target.primary &&
+    !isMajority(ends.count, ends.replicas);
+  if (mayRejoin && !mayHaveSeveralRecords(first, frames)) return false;
   const last = countsAnyBytes ? larger(first, frames.end - 1n) : frames.end - 1n;
   if (last >= first && subtractRanges([{ first, last }], stored).length > 0) return true;
   const isAccountedFor = () =>

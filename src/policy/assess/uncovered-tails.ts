@@ -15,7 +15,7 @@ import {
   type Evidence,
   type TailFrames,
 } from '../model/evidence.js';
-import { filesOf } from '../model/outline.js';
+import { endOf, filesOf, sourceOf, type Source } from '../model/outline.js';
 import { corruptTailOf, sourcesWithRole, type CopyRange } from './copy-range.js';
 
 /** How many replicas could have stored records after the last known one. */
@@ -78,6 +78,7 @@ export function withUncoveredTails<V extends VersionOutline>(
   const unknownEnds =
     ranges.filter((range) => !hasKnownEnd(range?.source)).length +
     (donors.length > 0 ? 0 : lost.length);
+  const agrees = (source: number): boolean => evidence.compareTail?.(source, spans) === 'agrees';
   const restOf = (source: number, count: number): CorruptTail | null => {
     const { tail, reach } = itemAt(sources, source);
     const frames = tail?.frames;
@@ -88,7 +89,7 @@ export function withUncoveredTails<V extends VersionOutline>(
     )
       return null;
     const rest = remainderOf(tail, end) ?? { bytes: null };
-    if (reach >= end || evidence.tailAgrees?.(source, spans)) return rest;
+    if (reach >= end || agrees(source)) return rest;
     return mayBeExpiredTail(reach > start, earlier, ends) ? null : { ...rest, mayDiverge: true };
   };
   const [donated = null] = donors.flatMap((source) => {
@@ -96,13 +97,8 @@ export function withUncoveredTails<V extends VersionOutline>(
     // The tail of another history, or of an expired segment, must not be reconstructed into this one.
     const isRelated =
       reach === start
-        ? !earlier?.length && sources.every((one) => one.reach <= start)
-        : spans.some(
-            (span) =>
-              span.end === reach &&
-              span.kind === 'known' &&
-              sourcesOf(outline, span.version).includes(source),
-          );
+        ? !earlier?.length || agrees(source)
+        : hasChosenRecord(evidence, source, reach, spans);
     // Replicas that lack even the intact records of a donor show nothing about its end.
     const isAhead = sources.every(
       (one) => one.reach < reach || (one.role === 'donor' && one.tail !== null),
@@ -118,4 +114,37 @@ export function withUncoveredTails<V extends VersionOutline>(
     // Without metadata, `coverCorruptTail` has already compared the tail with the records of other sources.
     return isReconstructed && range.end === end ? { ...range, damage: own } : range;
   });
+}
+
+/** Rejects, from the end of the chosen records, the sources whose corrupt tails belong to another history. */
+export function withoutDivergentTails<V extends VersionOutline>(
+  evidence: Evidence<V>,
+  spans: readonly ChosenSpan<V>[],
+): readonly Source[] {
+  const { outline } = evidence;
+  const [start, end] = [spans[0]?.first, spans.at(-1)?.end];
+  if (start === undefined || end === undefined) return outline.sources;
+  return outline.sources.map((source, at) => {
+    const reach = reachOf(outline, at, start);
+    const isOverruled =
+      source.role === 'donor' &&
+      reach > start &&
+      reach <= end &&
+      outline.runs.some((run) => sourceOf(outline, run) === at && endOf(run) === reach) &&
+      !hasChosenRecord(evidence, at, reach, spans);
+    const diverges =
+      isOverruled || (reach < end && evidence.compareTail?.(at, spans) === 'differs');
+    return diverges ? { rejectedFrom: end, ...source } : source;
+  });
+}
+
+/** Whether the source has the chosen version of the record before `end`. */
+function hasChosenRecord<V extends VersionOutline>(
+  { outline }: Evidence<V>,
+  source: number,
+  end: bigint,
+  spans: readonly ChosenSpan<V>[],
+): boolean {
+  const span = spans.find((one) => one.first < end && end <= one.end);
+  return span?.kind === 'known' && sourcesOf(outline, span.version).includes(source);
 }

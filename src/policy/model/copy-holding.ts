@@ -145,7 +145,11 @@ export function coversTail(copy: CopyHolding, shorter: CopyHolding, frames: Tail
     sumOf(shorter.files.slice(0, -1), ({ size }) => size) +
     frames.position +
     frames.unidentifiedBytes;
-  return sumOf(copy.files, ({ size, valid }) => (copy.behindDamage ? size : valid)) >= tailEnd;
+  // A file of records is larger than the same records in compressed batches.
+  const isLogical = shorter.files.every(({ logicalBytes }) => logicalBytes === undefined);
+  const bytesOf = ({ size, valid, logicalBytes = valid }: ComparedFile): number =>
+    (isLogical ? logicalBytes : valid) + (copy.behindDamage ? size - valid : 0);
+  return sumOf(copy.files, bytesOf) >= tailEnd;
 }
 
 /** The offsets that a node can read from a copy. */

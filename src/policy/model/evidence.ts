@@ -31,8 +31,8 @@ export interface Evidence<V extends VersionOutline> {
   corruptTail(file: number): CorruptTail | null;
   /** Whether the chosen records are large enough to account for the unidentified bytes of a source's tail. */
   accountsFor(source: number, frames: TailFrames, spans: readonly ChosenSpan<V>[]): boolean;
-  /** Whether a source's corrupt tail has the last chosen record in its place. Requires the file contents. */
-  tailAgrees?(source: number, spans: readonly ChosenSpan<V>[]): boolean;
+  /** Compares the last chosen record with the frame in its place in a source's corrupt tail. Requires the file contents. */
+  compareTail?(source: number, spans: readonly ChosenSpan<V>[]): TailComparison;
   /** Covers a corrupt tail with another source's records. Returns the new end and what remains. */
   coverCorruptTail(end: bigint, damage: CorruptTail): CopyEnd;
   /**
@@ -93,6 +93,8 @@ export interface CorruptTail {
   /** Absent in inventories from before 0.11.0. */
   readonly frames?: TailFrames | undefined;
 }
+
+export type TailComparison = 'agrees' | 'differs' | 'unknown';
 
 /** The frames that can be recognized in a corrupt tail. */
 export interface TailFrames {

@@ -53,10 +53,7 @@ export function measureTail(
 ): Pick<CorruptTail, 'end' | 'frames'> {
   const run = runs.at(-1);
   const start = file.format === 'batch' ? batchBoundaryAfter(run, file, bytes) : null;
-  if (start) {
-    const frames = batchesFrom(start, rejected);
-    return { frames, ...(frames.end > start.offset && { end: frames.end }) };
-  }
+  if (start) return batchesFrom(start, rejected);
   const offset = run ? endOf(run) : file.baseOffset;
   if (offset === null) return {};
   return { frames: recordsFrom(bytes, run ? run.position + run.bytes : 0, offset) };
@@ -66,21 +63,31 @@ export function measureTail(
 export function framesFrom(start: BatchBoundary): TailFrames {
   const { source, position, offset } = start;
   return formatOf(source).name === 'batch'
-    ? batchesFrom(start, [])
+    ? batchesFrom(start, []).frames
     : recordsFrom(source, position, offset);
 }
 
+/** `end` includes a torn last batch, whereas `frames` has only those that were written completely. */
 function batchesFrom(
-  { source, position, offset: end }: BatchBoundary,
+  { source, position, offset: first }: BatchBoundary,
   rejected: readonly Run[],
-): TailFrames {
-  for (const { offset, records, bytes } of followBatches(source, position, end)) {
+): { end: bigint | undefined; frames: TailFrames } {
+  let [end, complete] = [first, first];
+  const dataEnd = writtenEnd(source, position);
+  const isTorn = (): boolean => FORMATS.batch.isUnfinished(source, position);
+  for (const { offset, records, bytes, healed } of followBatches(source, position, first)) {
     if (rejected.some(({ firstOffset }) => firstOffset === offset)) break;
     end = offset + BigInt(records);
+    if (!healed && position + bytes > dataEnd && isTorn()) break;
+    complete = end;
     position += bytes;
   }
-  const isLast = position >= source.size || FORMATS.batch.isUnfinished(source, position);
-  return { end, position, unidentifiedBytes: isLast ? 0 : unidentifiedFrom(source, position) };
+  const unidentifiedBytes =
+    position >= dataEnd || isTorn() ? 0 : unidentifiedFrom(source, position);
+  return {
+    end: end > first ? end : undefined,
+    frames: { end: complete, position, unidentifiedBytes },
+  };
 }
 
 function recordsFrom(file: ByteSource, position: number, end: bigint): TailFrames {

@@ -1,6 +1,7 @@
 /* Each record in the corrupt tail of an active segment is restored, or its loss is reported. */
 import { describe, expect, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
+import { FORMATS as FRAME_FORMATS } from '../../../src/format/frame-format.js';
 import {
   ACTIVE,
   FORMATS,
@@ -14,7 +15,7 @@ import {
   sh,
   siteWith,
 } from '../../helpers/advice/active-segment.js';
-import { frames as recordFrames } from '../../helpers/gate/metadata.js';
+import { FRAME_BYTES, frames as recordFrames } from '../../helpers/gate/metadata.js';
 import { HOSTS, METADATA, logPath, type Site } from '../../helpers/gate/site.js';
 import { select } from '../../helpers/selection.js';
 
@@ -143,13 +144,41 @@ test('reports the destroyed tail of two equal donors', () => {
   expect(follow(site, `v ${METADATA}`)).toMatchObject({ acceptsLoss: true, status: 0 });
 });
 
-test('appends no record from the corrupt tail of another history', () => {
+test.each([
+  ['records', '....', 'in no other copy'],
+  ['records', '...fg', 'beside that of the primary'],
+  ['batches', '....', 'in no other copy'],
+] as const)(
+  'appends no %s to %s from the corrupt tail of another history, %s',
+  (format, primary, _) => {
+    const site = siteWith(HOSTS);
+    const history = (kind: 'stored' | 'excess') =>
+      [0, 1, 2, 3, 4, 5].map((at) => {
+        const frame = recordFrames(at, at + 1, at < 3 ? 'stored' : kind);
+        return format === 'records' ? frame : Buffer.concat([...FRAME_FORMATS.batch.pack([frame])]);
+      });
+    const destroy = (log: Buffer) =>
+      primary.endsWith('g') ? log.fill('?', 5 * FRAME_BYTES - 9, 5 * FRAME_BYTES - 4) : log;
+    site.write(LIVE, destroy(logOf(history('excess'), primary)));
+    site.write(logPath('n2', ACTIVE), logOf(history('excess'), '....'));
+    site.write(logPath('n3', ACTIVE), logOf(history('stored'), '...fff'));
+    const { acceptsLoss, records } = follow(site, `v ${METADATA}`);
+    expect([acceptsLoss, records.map(({ length }) => length)]).toEqual([true, [4, 4, 4]]);
+  },
+);
+
+test('is not healthy while a preallocated backup has records after its corruption', () => {
+  const site = siteWith(['n1']);
+  site.write(`${LIVE}.1`, logOf(FORMATS.records, '.f....'));
+  expect(follow(site, `v ${METADATA}`).status).toBe(1);
+  expect(site.run(`diagnose v ${METADATA}`).stdout).toContain('--from-offset 2 --to-offset 5');
+});
+
+test('counts no torn batch after a corrupt one in a saved copy', () => {
   const site = siteWith(HOSTS);
-  const current = Buffer.concat([recordFrames(0, 3), recordFrames(3, 4, 'excess')]);
-  const former = [0, 1, 2, 3, 4, 5].map((at) => recordFrames(at, at + 1));
-  for (const host of HOSTS)
-    site.write(logPath(host, ACTIVE), host === 'n3' ? logOf(former, '...fff') : current);
-  expect([follow(site, `v ${METADATA}`).acceptsLoss, site.read(LIVE)]).toEqual([true, current]);
+  for (const host of ['n1', 'n2']) site.write(logPath(host, ACTIVE), logOf(FORMATS.batches, '...'));
+  site.write(savedOn('n3'), logOf(FORMATS.batches, '..ft'));
+  expect(follow(site, `v ${METADATA}`)).toMatchObject({ acceptsLoss: false, status: 0 });
 });
 
 test('does not count the blank space of a remote copy as its tail', () => {

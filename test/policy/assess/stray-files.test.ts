@@ -156,3 +156,23 @@ test.each([
   const range = [0n, 5n, 5n].map((startOffset, seq) => ({ name: `s${seq}`, startOffset }));
   expect(startsLikeAnother(copy(1, { firstOffset }), segment, range)).toBe(expected);
 });
+
+test.each([
+  ['one record beside a serving primary', 6n, 1, true, false],
+  ['one record beside a stopped primary', 6n, 1, false, true],
+  ['one record that a majority may have had', 6n, 2, true, true],
+  ['two records', 7n, 1, true, true],
+])(
+  "decides whether a follower's saved tail counts: %s",
+  (_, end, unknownEnds, isServing, expected) => {
+    const saved = {
+      ...FOLLOWER,
+      holding: sized(5),
+      tail: { ...TORN, frames: { ...TORN.frames, end } },
+    };
+    const target = { seal: null, primary: N1, replicas: 3 };
+    expect(
+      tailMayAddRecords(saved, new Map([[N1, sized(5)]]), target, unknownEnds, isServing),
+    ).toBe(expected);
+  },
+);
