@@ -75,10 +75,11 @@ function lacksCorruptRecords(log: ByteSource, stray: ByteSource): boolean {
   const kept = writtenEnd(log, 0);
   if (kept >= writtenEnd(stray, 0) || !isPrefixOf(log, stray)) return false;
   let [position, offset] = [0, 0n];
-  for (const { records = 1, ...frame } of intactFramesIn(stray)) {
+  for (const { records = 1, ...frame } of intactFramesIn(log)) {
     if (frame.position < position) continue;
     [position, offset] = [frame.position + frame.bytes, frame.offset + BigInt(records)];
   }
+  if (position >= stray.size) return false;
   const frames = framesFrom({ source: stray, position, offset });
   const lacksFrames =
     kept < writtenEnd(prefixSource(stray, Math.min(frames.position, stray.size)), 0);

@@ -39,8 +39,11 @@ export async function recordsOnlyInBackups(
     } = await readAgain(runner, [directory, ...samples], problems);
     if (!reading) continue;
     const { holding } = reading;
+    // Intact records can follow a frame that has a valid checksum but cannot be decoded.
+    const undecodable = holding.files.filter((file) => file.firstUnreadablePosition !== undefined);
     const intactOffsets = mergeRanges([
       ...inSequenceRangesOf(holding),
+      ...readableRangesOf({ files: undecodable }).filter((run) => isBeyondEnd(run.last)),
       ...(holding.behindDamage ?? []).filter((run) => !run.doubtful || isBeyondEnd(run.last)),
     ]);
     // Offsets before the start offset belong to another segment.

@@ -145,10 +145,10 @@ export function coversTail(copy: CopyHolding, shorter: CopyHolding, frames: Tail
     sumOf(shorter.files.slice(0, -1), ({ size }) => size) +
     frames.position +
     frames.unidentifiedBytes;
-  // A file of records is larger than the same records in compressed batches.
+  // A file of records is larger than the same records in compressed batches. A destroyed file of batches looks like one.
   const isLogical = shorter.files.every(({ logicalBytes }) => logicalBytes === undefined);
   const bytesOf = ({ size, valid, logicalBytes = valid }: ComparedFile): number =>
-    (isLogical ? logicalBytes : valid) + (copy.behindDamage ? size - valid : 0);
+    (isLogical ? Math.max(logicalBytes, valid) : valid) + (copy.behindDamage ? size - valid : 0);
   return sumOf(copy.files, bytesOf) >= tailEnd;
 }
 

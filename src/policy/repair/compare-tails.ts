@@ -2,8 +2,9 @@
 import { larger } from '../../basics/bigints.js';
 import { sumOf } from '../../basics/lists.js';
 import { framesOfBatch } from '../../format/batch/pack.js';
-import { FRAME_HEADER_BYTES, TIMESTAMP_AT } from '../../format/frame/frame.js';
+import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { followBatches } from '../../format/healing/corrupt-batches.js';
+import { healFrame } from '../../format/healing/heal-bits.js';
 import { readBytes } from '../../format/scan/byte-source.js';
 import type { ChosenSpan } from '../model/choice.js';
 import type { Evidence, TailComparison } from '../model/evidence.js';
@@ -24,8 +25,11 @@ export function tailComparisons(
   return {
     accountsFor(source, { end, unidentifiedBytes }, spans) {
       const file = filesOf(files, source).at(-1);
-      const encoding = file ? encodingOf(bytesOf(files.indexOf(file))) : 'record';
-      return unidentifiedBytes <= sumOf(spans, (span) => bytesFrom(end, span, encoding, bytesOf));
+      const fits = (encoding: Encoding): boolean =>
+        unidentifiedBytes <= sumOf(spans, (span) => bytesFrom(end, span, encoding, bytesOf));
+      // A file that was overwritten entirely may have had the encoding of any other.
+      const models = file?.format ? [file] : files;
+      return models.some((one) => fits(encodingOf(bytesOf(files.indexOf(one)))));
     },
 
     compareTail(source, spans) {
@@ -50,8 +54,14 @@ export function tailComparisons(
         Buffer.compare(frame.subarray(from, to), chosen.subarray(from, to)) === 0;
       // Either the checksum or the payload may be the corrupt part.
       if (isSame(CHECKSUM_AT, FRAME_HEADER_BYTES) || isSame(FRAME_HEADER_BYTES)) return 'agrees';
-      // The offset follows the checksum. If it survives, a burst of corruption cannot have changed both parts.
-      return isSame(FRAME_HEADER_BYTES, TIMESTAMP_AT) ? 'differs' : 'unknown';
+      // Both parts can be corrupt, so only a reconstructed record proves a difference.
+      const place = {
+        position: end - chosen.length,
+        end: own.size,
+        offset: last.end - 1n,
+        records: null,
+      };
+      return healFrame(own, place).kind === 'healed' ? 'differs' : 'unknown';
     },
   };
 }

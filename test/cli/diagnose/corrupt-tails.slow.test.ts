@@ -15,6 +15,7 @@ import {
   sh,
   siteWith,
 } from '../../helpers/advice/active-segment.js';
+import { flipBit } from '../../helpers/clusters/order-batches.js';
 import { FRAME_BYTES, frames as recordFrames } from '../../helpers/gate/metadata.js';
 import { HOSTS, METADATA, logPath, type Site } from '../../helpers/gate/site.js';
 import { select } from '../../helpers/selection.js';
@@ -24,6 +25,9 @@ const FRAMES: Record<string, (frame: Buffer) => Buffer> = {
   '.': (frame) => frame,
   f: flipped,
   g: garbled,
+  // Both the checksum and the payload are corrupt.
+  x: (frame) => flipBit(flipped(frame), 7),
+  e: (frame) => flipBit(frame, frame.length - 1),
   t: (frame) => frame.subarray(0, -20),
   '?': (frame) => Buffer.alloc(frame.length, '?'),
 };
@@ -145,27 +149,24 @@ test('reports the destroyed tail of two equal donors', () => {
 });
 
 test.each([
-  ['records', '....', 'in no other copy'],
-  ['records', '...fg', 'beside that of the primary'],
-  ['batches', '....', 'in no other copy'],
-] as const)(
-  'appends no %s to %s from the corrupt tail of another history, %s',
-  (format, primary, _) => {
-    const site = siteWith(HOSTS);
-    const history = (kind: 'stored' | 'excess') =>
-      [0, 1, 2, 3, 4, 5].map((at) => {
-        const frame = recordFrames(at, at + 1, at < 3 ? 'stored' : kind);
-        return format === 'records' ? frame : Buffer.concat([...FRAME_FORMATS.batch.pack([frame])]);
-      });
-    const destroy = (log: Buffer) =>
-      primary.endsWith('g') ? log.fill('?', 5 * FRAME_BYTES - 9, 5 * FRAME_BYTES - 4) : log;
-    site.write(LIVE, destroy(logOf(history('excess'), primary)));
-    site.write(logPath('n2', ACTIVE), logOf(history('excess'), '....'));
-    site.write(logPath('n3', ACTIVE), logOf(history('stored'), '...fff'));
-    const { acceptsLoss, records } = follow(site, `v ${METADATA}`);
-    expect([acceptsLoss, records.map(({ length }) => length)]).toEqual([true, [4, 4, 4]]);
-  },
-);
+  ['records', '....'],
+  ['records', '...fg'],
+  ['batches', '....'],
+] as const)('appends no %s to %s from the corrupt tail of another history', (format, primary) => {
+  const site = siteWith(HOSTS);
+  const history = (kind: 'stored' | 'excess') =>
+    [0, 1, 2, 3, 4, 5].map((at) => {
+      const frame = recordFrames(at, at + 1, at < 3 ? 'stored' : kind);
+      return format === 'records' ? frame : Buffer.concat([...FRAME_FORMATS.batch.pack([frame])]);
+    });
+  const destroy = (log: Buffer) =>
+    primary.endsWith('g') ? log.fill('?', 5 * FRAME_BYTES - 9, 5 * FRAME_BYTES - 4) : log;
+  site.write(LIVE, destroy(logOf(history('excess'), primary)));
+  site.write(logPath('n2', ACTIVE), logOf(history('excess'), '....'));
+  site.write(logPath('n3', ACTIVE), logOf(history('stored'), '...fff'));
+  const { acceptsLoss, records } = follow(site, `v ${METADATA}`);
+  expect([acceptsLoss, records.map(({ length }) => length)]).toEqual([true, [4, 4, 4]]);
+});
 
 test('is not healthy while a preallocated backup has records after its corruption', () => {
   const site = siteWith(['n1']);
@@ -207,8 +208,8 @@ describe.each(Object.entries(FORMATS))(
       ]);
     });
 
-    test('raises no alarm for a torn write', () => {
-      expect(prepare('...t').run(`diagnose v ${METADATA}`).status).toBe(0);
+    test.each(['...t', '..e'])('raises no alarm for the backup %s', (pattern) => {
+      expect(prepare(pattern).run(`diagnose v ${METADATA}`).status).toBe(0);
     });
   },
 );
@@ -227,4 +228,15 @@ test('the offer to restore a backup also reconstructs its tail', () => {
   );
   sh(site, `${commands.join(' && ')} --yes`);
   expect(site.read(LIVE)).toEqual(Buffer.concat(FORMATS.records));
+});
+
+test.each([
+  ['records', '...g ..xf ...', 4],
+  ['batches', '.. ?? ??', 6],
+] as const)('restores the %s %s without a loss', (format, logs, count) => {
+  const site = siteWith(HOSTS);
+  for (const [at, pattern] of logs.split(' ').entries())
+    site.write(logPath(itemAt(HOSTS, at), ACTIVE), logOf(FORMATS[format], pattern));
+  const { acceptsLoss, records } = follow(site, `v ${METADATA}`);
+  expect([acceptsLoss, records[1]?.length]).toEqual([false, count]);
 });
