@@ -170,15 +170,15 @@ function* chooseRecords<V extends VersionOutline>(
     ranges.some((range) => range && range.start <= first && range.end >= end),
   );
   if (bounds && evidence.reconstruct) {
-    const isOpen = withUncoveredTails(ranges, spans, history, question).some(
-      (range) => range?.damage && !range.damage.mayDiverge && range.end === bounds.end,
-    );
+    const hasOpenEnd = (range: CopyRange | null) =>
+      range?.damage && !range.damage.mayDiverge && range.end === bounds.end;
+    const isOpen = withUncoveredTails(ranges, spans, history, question).some(hasOpenEnd);
     const methods = allowedReconstruction(question);
     spans = yield* evidence.reconstruct(
       spans,
       methods,
       isOpen ? bounds.end : null,
-      isOpen ? withoutDivergentTails(history, spans) : outline.sources,
+      isOpen ? withoutDivergentTails(history, spans, !ranges.some(hasOpenEnd)) : outline.sources,
     );
   }
   const recovered = ranges.map(

@@ -116,10 +116,15 @@ export function withUncoveredTails<V extends VersionOutline>(
   });
 }
 
-/** Rejects, from the end of the chosen records, the sources whose corrupt tails belong to another history. */
+/**
+ * Rejects, from the end of the chosen records, the sources whose corrupt tails belong to another history.
+ *
+ * @param needsAgreement the longest replica ends intact, so a shorter copy must prove that it has the same history.
+ */
 export function withoutDivergentTails<V extends VersionOutline>(
   evidence: Evidence<V>,
   spans: readonly ChosenSpan<V>[],
+  needsAgreement: boolean,
 ): readonly Source[] {
   const { outline } = evidence;
   const [start, end] = [spans[0]?.first, spans.at(-1)?.end];
@@ -132,8 +137,9 @@ export function withoutDivergentTails<V extends VersionOutline>(
       reach <= end &&
       outline.runs.some((run) => sourceOf(outline, run) === at && endOf(run) === reach) &&
       !hasChosenRecord(evidence, at, reach, spans);
+    const comparison = reach < end ? evidence.compareTail?.(at, spans) : 'agrees';
     const diverges =
-      isOverruled || (reach < end && evidence.compareTail?.(at, spans) === 'differs');
+      isOverruled || (needsAgreement ? comparison !== 'agrees' : comparison === 'differs');
     return diverges ? { rejectedFrom: end, ...source } : source;
   });
 }

@@ -149,24 +149,28 @@ test('reports the destroyed tail of two equal donors', () => {
 });
 
 test.each([
-  ['records', '....'],
-  ['records', '...fg'],
-  ['batches', '....'],
-] as const)('appends no %s to %s from the corrupt tail of another history', (format, primary) => {
-  const site = siteWith(HOSTS);
-  const history = (kind: 'stored' | 'excess') =>
-    [0, 1, 2, 3, 4, 5].map((at) => {
-      const frame = recordFrames(at, at + 1, at < 3 ? 'stored' : kind);
-      return format === 'records' ? frame : Buffer.concat([...FRAME_FORMATS.batch.pack([frame])]);
-    });
-  const destroy = (log: Buffer) =>
-    primary.endsWith('g') ? log.fill('?', 5 * FRAME_BYTES - 9, 5 * FRAME_BYTES - 4) : log;
-  site.write(LIVE, destroy(logOf(history('excess'), primary)));
-  site.write(logPath('n2', ACTIVE), logOf(history('excess'), '....'));
-  site.write(logPath('n3', ACTIVE), logOf(history('stored'), '...fff'));
-  const { acceptsLoss, records } = follow(site, `v ${METADATA}`);
-  expect([acceptsLoss, records.map(({ length }) => length)]).toEqual([true, [4, 4, 4]]);
-});
+  ['records', '....', '...fff'],
+  ['records', '...fg', '...fff'],
+  ['records', '...fg', '...?ff'],
+  ['batches', '....', '...fff'],
+] as const)(
+  'appends no %s to %s from the corrupt tail %s of another history',
+  (format, primary, other) => {
+    const site = siteWith(HOSTS);
+    const history = (kind: 'stored' | 'excess') =>
+      [0, 1, 2, 3, 4, 5].map((at) => {
+        const frame = recordFrames(at, at + 1, at < 3 ? 'stored' : kind);
+        return format === 'records' ? frame : Buffer.concat([...FRAME_FORMATS.batch.pack([frame])]);
+      });
+    const destroy = (log: Buffer) =>
+      primary.endsWith('g') ? log.fill('?', 5 * FRAME_BYTES - 9, 5 * FRAME_BYTES - 4) : log;
+    site.write(LIVE, destroy(logOf(history('excess'), primary)));
+    site.write(logPath('n2', ACTIVE), logOf(history('excess'), '....'));
+    site.write(logPath('n3', ACTIVE), logOf(history('stored'), other));
+    const { acceptsLoss, records } = follow(site, `v ${METADATA}`);
+    expect([acceptsLoss, records.map(({ length }) => length)]).toEqual([true, [4, 4, 4]]);
+  },
+);
 
 test('is not healthy while a preallocated backup has records after its corruption', () => {
   const site = siteWith(['n1']);
