@@ -119,7 +119,7 @@ export function withUncoveredTails<V extends VersionOutline>(
 /**
  * Rejects, from the end of the chosen records, the sources whose corrupt tails belong to another history.
  *
- * @param needsAgreement the longest replica ends intact, so a shorter copy must prove that it has the same history.
+ * @param needsAgreement a shorter copy must prove its history, because neither a longest replica nor a replica's batch header shows further records.
  */
 export function withoutDivergentTails<V extends VersionOutline>(
   evidence: Evidence<V>,
