@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 
 /** An empty segment, `.` or `..`. */
 const REDUNDANT = /\/\/|(?:^|\/)\.\.?(?:\/|$)/;
@@ -7,6 +7,12 @@ const REDUNDANT = /\/\/|(?:^|\/)\.\.?(?:\/|$)/;
 export function childPath(directory: string, name: string): string {
   const path = `${directory}/${name}`;
   return directory === '' || name === '' || REDUNDANT.test(path) ? join(directory, name) : path;
+}
+
+/** Equals `resolve`, but skips its costly normalization if there is nothing to normalize. For loops over all copies. */
+export function absolutePath(path: string): string {
+  const whole = path.startsWith('/') ? path : `${process.cwd()}/${path}`;
+  return whole.endsWith('/') || REDUNDANT.test(whole) ? resolve(path) : whole;
 }
 
 /** Whether `path` is `directory` or is below it. Compares whole components, so `n1` does not contain `n10`. */

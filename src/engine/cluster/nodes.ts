@@ -134,9 +134,9 @@ function wrongLevel(disk: Disk, root: string, allowShards: boolean): string | nu
     ...listingOf(disk, root, disk.readDirectory(root)),
     name: basename(realPath),
   };
-  const { kind, volumes } = layoutOf(directory);
   const isShard = isShardName(directory.name) && !hasMarker(directory);
   if (isShard ? allowShards : logDirectoryOf(directory) === directory) return null;
+  const { kind, volumes } = layoutOf(directory);
   const isCopy = kind === 'copy' && (isSegmentName(directory.name) || hasLogFiles(directory));
   if (isShard || isCopy) {
     // The parent of a symlink or of "." can only be derived from the resolved path.

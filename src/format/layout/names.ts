@@ -186,7 +186,7 @@ export function isForeignName(name: string): boolean {
 
 /** Whether no segment can have this name, as with `orders-r0-s0.bak`. A node neither reads nor sweeps such a directory. */
 export function isMisnamed(name: string): boolean {
-  return parseSegmentName(name) === null && !isForeignName(name);
+  return !isCopyName(name);
 }
 
 /** The segment whose name a directory extends with any suffix, as `orders-r0-s0.bak` does; otherwise `null`. */

@@ -1,12 +1,13 @@
 import { basename, dirname, relative, resolve } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
+import { absolutePath } from '../../basics/paths.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
 import {
   isMisnamed,
+  isSegmentName,
   originalSegmentOf,
   parseLogName,
-  parseSegmentName,
 } from '../../format/layout/names.js';
 import { hasFinding, type InspectionEnd } from '../../operations/inspect/inspect.js';
 import type { TopicTotal } from '../../operations/inspect/topic-totals.js';
@@ -108,12 +109,12 @@ export class InspectionPage {
   }
 
   #addPlace(file: FileReport): void {
-    const isCopy = parseSegmentName(file.segment) !== null;
+    const isCopy = isSegmentName(file.segment);
     if (isCopy) this.#hasSegments = true;
     // Only the last file of a copy is recovered.
     const torn = this.#toRecover.at(-1);
     if (torn !== undefined && isCopy && dirname(torn) === dirname(file.path)) this.#toRecover.pop();
-    const path = resolve(file.path);
+    const path = absolutePath(file.path);
     const copy = dirname(path);
     this.#hasPartialOperand ||= this.#operands.has(path) || this.#operands.has(copy);
     this.#roots.add(dirname(copy));
