@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { MAX_DOCUMENT_BYTES, documentText } from '../../control-plane/document-text.js';
 import { readSnapshot, type Snapshot, type SourceText } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
@@ -24,25 +25,78 @@ export function readMetadata(
   return readSupplied(disk, paths, replays).snapshot;
 }
 
-/** Like `readMetadata`, and also returns the replay of the Raft directories among the paths. */
+interface SuppliedMetadata {
+  readonly snapshot: Snapshot;
+  readonly raft: RaftState | null;
+}
+
+interface ParsedMetadata extends SuppliedMetadata {
+  /** The files that were parsed, in order. */
+  readonly sources: readonly { readonly path: string; readonly digest: string }[];
+}
+
+/** The latest result of each command. A command has one `RaftReplays`, so both are released together. */
+const latestParsed = new WeakMap<RaftReplays, ParsedMetadata>();
+
+/**
+ * Like `readMetadata`, and also returns the replay of the Raft directories among the paths.
+ *
+ * A command needs the metadata to name the nodes, to preview and to write. Each call reads the files again, and
+ * skips only the parsing of identical bytes. Sizes and times would not do: `cp -p` can replace a snapshot
+ * during a confirmation prompt, and change neither.
+ */
 export function readSupplied(
   disk: Disk,
   paths: readonly string[],
   replays: RaftReplays,
-): { readonly snapshot: Snapshot; readonly raft: RaftState | null } {
+): SuppliedMetadata {
   const directories = paths.filter((path) => isRaftDirectory(disk, path));
   const files = paths.filter((path) => !directories.includes(path));
   const raft = directories.length > 0 ? replays.read(disk, directories) : null;
-  return { snapshot: snapshotOf(disk, files, raft), raft };
+  const latest = latestParsed.get(replays);
+  if (latest?.raft === raft && hasSameSources(disk, latest, files)) return latest;
+  const sources: { path: string; digest: string }[] = [];
+  const snapshot = snapshotFrom(files, raft, (path) => {
+    const bytes = readBytes(disk, path);
+    sources.push({ path, digest: digestOf(bytes) });
+    return bytes;
+  });
+  latestParsed.set(replays, { snapshot, raft, sources });
+  return { snapshot, raft };
+}
+
+function hasSameSources(
+  disk: Disk,
+  { sources }: ParsedMetadata,
+  files: readonly string[],
+): boolean {
+  return (
+    sources.length === files.length &&
+    sources.every(
+      ({ path, digest }, at) => path === files[at] && digest === digestOf(readBytes(disk, path)),
+    )
+  );
+}
+
+function digestOf(bytes: Uint8Array): string {
+  return createHash('sha256').update(bytes).digest('hex');
 }
 
 /** Builds a snapshot from metadata files and a Raft state. @throws InvalidInputError */
 export function snapshotOf(disk: Disk, files: readonly string[], raft: RaftState | null): Snapshot {
+  return snapshotFrom(files, raft, (path) => readBytes(disk, path));
+}
+
+function snapshotFrom(
+  files: readonly string[],
+  raft: RaftState | null,
+  readFile: (path: string) => Uint8Array,
+): Snapshot {
   if (raft?.groups.length === 0) {
     const reason = raft.faults[0]?.message ?? 'no Raft group stores topics';
     throw new InvalidInputError(`cannot read the metadata from the Raft state: ${reason}`, 'ERAFT');
   }
-  const read = () => readSnapshot(textsOf(disk, files, raft));
+  const read = () => readSnapshot(textsOf(files, raft, readFile));
   const snapshot = files.length > 0 ? withFormatAdvice(read) : read();
   if (!raft) return snapshot;
   return {
@@ -65,11 +119,11 @@ function withFormatAdvice(read: () => Snapshot): Snapshot {
 }
 
 function* textsOf(
-  disk: Disk,
   paths: readonly string[],
   raft: RaftState | null,
+  readFile: (path: string) => Uint8Array,
 ): Generator<SourceText<string | Uint8Array>> {
-  for (const path of paths) yield { name: path, text: readBytes(disk, path) };
+  for (const path of paths) yield { name: path, text: readFile(path) };
   if (raft)
     for (const topic of raft.topics)
       yield { name: `Raft state of ${topic.name}`, text: topicJson(topic) };
