@@ -2,7 +2,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
 import type { KnownState, Refusal } from '../../policy/metadata/authorize.js';
-import type { ClusterFiles } from '../../policy/metadata/cluster-files.js';
+import type { ClusterFiles, CopyProbe } from '../../policy/metadata/cluster-files.js';
 import { hiddenFindingsText } from '../../policy/metadata/hidden-findings.js';
 import {
   adviceFromOwnState,
@@ -28,8 +28,28 @@ export function withLocalFiles(
     for (const { node, root } of nodes)
       if (!cache.get(node)?.complete)
         listings.set(node, await RootListing.of(disk, root, { ignoreFormat: true }));
-    return check(clusterFiles(disk, listings));
+    return check(withSharedProbes(clusterFiles(disk, listings)));
   };
+}
+
+/** Bounds the memory of a check of all segments. It holds a default batch and the successors of its segments. */
+const MAX_SHARED_SEGMENTS = 256;
+
+/**
+ * Lets the rules of one check share the facts that they read. The result must not outlive that check:
+ * a node can append between the preview and the write, and the second check has to see those records.
+ */
+function withSharedProbes(files: ClusterFiles): ClusterFiles {
+  const probes = new Map<string, readonly CopyProbe[]>();
+  const copiesOf = (segment: string) => {
+    const known = probes.get(segment);
+    if (known) return known;
+    if (probes.size === MAX_SHARED_SEGMENTS) probes.clear();
+    const copies = files.copiesOf(segment);
+    probes.set(segment, copies);
+    return copies;
+  };
+  return { ...files, copiesOf };
 }
 
 /** Provides the input of the metadata check from the listing of each node. */

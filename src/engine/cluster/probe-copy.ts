@@ -25,27 +25,28 @@ import { probeFile } from '../reading/probe.js';
 import { orProblem } from '../runtime/problem.js';
 
 /**
+ * A probe remembers each fact that it has read, so every check needs a new one.
  * Read errors yield "unknown"; commands report them when they read the full copy.
  *
  * @param directory `null` for a copy on another host.
  */
 export function probeCopy(disk: Disk, node: string, directory: string | null): CopyProbe {
-  const probe =
-    <T>(read: (files: readonly LogFile[], isFenced: boolean) => T | null) =>
-    () =>
-      directory === null
-        ? null
-        : orProblem(directory, [], () => {
-            const { logFiles, fenced } = listCopyFiles(disk, directory);
-            return read(logFiles, fenced);
-          });
+  const probe = <T>(read: (files: readonly LogFile[], isFenced: boolean) => T | null) => {
+    let fact: T | null = null;
+    return () => {
+      if (directory === null) return null;
+      fact ??= orProblem(directory, [], () => {
+        const { logFiles, fenced } = listCopyFiles(disk, directory);
+        return read(logFiles, fenced);
+      });
+      return fact;
+    };
+  };
   const sizeOf = (files: readonly LogFile[]) =>
     BigInt(sumOf(files, (file) => probeFile(disk, file)));
   const recordBytes = (files: readonly LogFile[]) =>
     BigInt(sumOf(files, (file) => recordBytesIn(disk, file)));
-  const readEnd = probe((files) => endOf(disk, files.at(-1)));
-  let cachedEnd: LogEnd | null = null;
-  const end = () => (cachedEnd ??= readEnd());
+  const end = probe((files) => endOf(disk, files.at(-1)));
   const firstTimestamp = probe(([first]) =>
     first ? withRecords(disk, first, (records) => timestampAt(records, 0)) : null,
   );
