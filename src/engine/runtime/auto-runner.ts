@@ -1,6 +1,7 @@
 import type { Disk } from '../../disk/disk.js';
+import { areMissesCounted, countCacheMisses } from '../../disk/page-cache.js';
 import { JobQueue } from './job-queue.js';
-import { runInProcess, type JobRunner } from './jobs.js';
+import { runInProcess, runToOutcome, type JobRunner, type JobKind, type Outcome } from './jobs.js';
 import type { Progress } from './progress.js';
 
 /** Below this total size, starting a worker costs more time than it saves. */
@@ -9,7 +10,8 @@ export const MIN_PARALLEL_BYTES = 32 * 1024 * 1024;
 const JOB_COST_BYTES = 16 * 1024;
 
 /**
- * Runs small workloads in the calling thread and larger ones in a pool.
+ * Runs small workloads in the calling thread and larger ones in a pool. Cheap jobs stay in the calling thread
+ * until large files are queued, or many reads wait for the disk.
  *
  * @param workers number of threads, at least 1. With 1, no worker is started.
  */
@@ -22,8 +24,20 @@ export function autoRunner(
   return {
     run: (kind, jobs) =>
       JobQueue.use(jobs, progress, async function* (queue) {
-        const cost = queue.bytes + queue.size * JOB_COST_BYTES;
-        if (workers === 1 || queue.size < 2 || cost < minParallelBytes) {
+        /** @param missRate the share of the jobs that are expected to wait for the disk. */
+        const needsPool = (missRate: number): boolean => {
+          const cost = queue.waitingBytes + queue.size * missRate * JOB_COST_BYTES;
+          return workers > 1 && queue.size > 1 && cost >= minParallelBytes;
+        };
+        if (kind.isCheapIfCached) {
+          let missRate = 0;
+          while (queue.next && areMissesCounted(disk, queue.next.path) && !needsPool(missRate)) {
+            const batch = await runBatch(disk, kind, queue);
+            missRate = batch.missRate;
+            for (const outcome of batch.outcomes) yield outcome;
+          }
+        }
+        if (!needsPool(1)) {
           yield* runInProcess(disk, kind, queue);
           return;
         }
@@ -31,4 +45,15 @@ export function autoRunner(
         yield* runInPool(kind, queue, workers);
       }),
   };
+}
+
+/** Listing, reading and printing a batch at a time is faster than alternating between them for each file. */
+async function runBatch<I, O>(disk: Disk, kind: JobKind<I, O>, queue: JobQueue<I>) {
+  const steps = await kind.load();
+  const missesBefore = countCacheMisses();
+  const outcomes: Outcome<O>[] = [];
+  for (const job of queue.takeBatch())
+    outcomes.push(await runToOutcome(job, () => steps(disk, job.input), queue.advance));
+  const misses = countCacheMisses() - missesBefore;
+  return { outcomes, missRate: Math.min(1, misses / outcomes.length) };
 }

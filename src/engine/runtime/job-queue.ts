@@ -11,6 +11,9 @@ export interface Job<Input> {
 
 /** How many jobs are prefetched. For most runs this reveals the total size at the start. */
 const PREFETCH_JOBS = 4096;
+/** A batch ends with the job that reaches either limit. */
+const BATCH_JOBS = 64;
+const BATCH_BYTES = 16 * 1024 * 1024;
 
 /** A bounded queue, refilled from a lazy sequence of jobs. */
 export class JobQueue<I> {
@@ -47,9 +50,9 @@ export class JobQueue<I> {
     return this.#waiting.length;
   }
 
-  /** Bytes of all jobs that were found so far. */
-  get bytes(): number {
-    return this.#bytes;
+  /** The job that `take` would return. */
+  get next(): Job<I> | undefined {
+    return this.#waiting[0];
   }
 
   get waitingBytes(): number {
@@ -61,6 +64,18 @@ export class JobQueue<I> {
     if (job) this.#takenBytes += job.bytes;
     this.#prefetch();
     return job;
+  }
+
+  /** Takes the next jobs, so that small files can share the cost of a message. Empty at the end. */
+  takeBatch(): Job<I>[] {
+    const jobs: Job<I>[] = [];
+    const endBytes = this.#takenBytes + BATCH_BYTES;
+    while (jobs.length < BATCH_JOBS && this.#takenBytes < endBytes) {
+      const job = this.take();
+      if (!job) break;
+      jobs.push(job);
+    }
+    return jobs;
   }
 
   /** Reports completed bytes. */

@@ -16,6 +16,8 @@ export type JobSteps<Input, Output> = (disk: Disk, input: Input) => Interruptibl
 /** A job type. Worker threads look it up by name. */
 export interface JobKind<Input, Output> {
   readonly name: string;
+  /** Set if the job, for a small file in the page cache, costs about as much as sending its result to another thread. */
+  readonly isCheapIfCached?: true;
   /** Loads the implementation on first use. */
   load(): Promise<JobSteps<Input, Output>>;
 }

@@ -10,9 +10,6 @@ import { runToOutcome, type JobKind, type Outcome } from './jobs.js';
 import { totalBytes } from './progress.js';
 import { Thread } from './threads.js';
 
-/** Jobs are batched to avoid one message per small file. */
-const BATCH_JOBS = 64;
-const BATCH_BYTES = 16 * 1024 * 1024;
 /** Limits on the work queued per worker, which keeps it busy while the main thread is occupied. */
 const BATCHES_AHEAD = 8;
 const BYTES_AHEAD = 128 * 1024 * 1024;
@@ -121,15 +118,8 @@ function executorOf<I, O>(thread: Thread, kind: JobKind<I, O>): Executor<I, O> {
 }
 
 function takeBatch<I, O>(queue: JobQueue<I>): Batch<I, O> | null {
-  const jobs: Job<I>[] = [];
-  let bytes = 0;
-  while (jobs.length < BATCH_JOBS && bytes < BATCH_BYTES) {
-    const job = queue.take();
-    if (!job) break;
-    jobs.push(job);
-    bytes += job.bytes;
-  }
-  return jobs.length > 0 ? { jobs, bytes, outcomes: null } : null;
+  const jobs = queue.takeBatch();
+  return jobs.length > 0 ? { jobs, bytes: totalBytes(jobs), outcomes: null } : null;
 }
 
 /** Starts `count` workers, or as many as the operating system allows. */

@@ -8,6 +8,7 @@ export const inspectJob: JobKind<
   InspectedFile
 > = {
   name: 'inspect',
+  isCheapIfCached: true,
   load: async () => {
     const { inspectFileSteps } = await import('../../engine/reading/inspect-file.js');
     return (disk, { target, options }) => inspectFileSteps(disk, target, options);
