@@ -1,3 +1,4 @@
+import Queue from 'yocto-queue';
 import { yieldToEventLoop } from './event-loop.js';
 import type { Progress } from './progress.js';
 
@@ -19,7 +20,7 @@ const BATCH_BYTES = 16 * 1024 * 1024;
 export class JobQueue<I> {
   readonly #source: Iterator<Job<I>, unknown>;
   readonly #progress: Progress | undefined;
-  readonly #waiting: Job<I>[] = [];
+  readonly #waiting = new Queue<Job<I>>();
   #bytes = 0;
   #takenBytes = 0;
   #ended = false;
@@ -38,7 +39,7 @@ export class JobQueue<I> {
     const queue = new JobQueue(jobs, progress);
     progress?.begin(null, 'bytes');
     try {
-      while (queue.#waiting.length < PREFETCH_JOBS && queue.#prefetch()) await yieldToEventLoop();
+      while (queue.size < PREFETCH_JOBS && queue.#prefetch()) await yieldToEventLoop();
       yield* run(queue);
     } finally {
       progress?.end();
@@ -47,12 +48,12 @@ export class JobQueue<I> {
 
   /** The number of queued jobs. */
   get size(): number {
-    return this.#waiting.length;
+    return this.#waiting.size;
   }
 
   /** The job that `take` would return. */
   get next(): Job<I> | undefined {
-    return this.#waiting[0];
+    return this.#waiting.peek();
   }
 
   get waitingBytes(): number {
@@ -60,7 +61,7 @@ export class JobQueue<I> {
   }
 
   take(): Job<I> | undefined {
-    const job = this.#waiting.shift();
+    const job = this.#waiting.dequeue();
     if (job) this.#takenBytes += job.bytes;
     this.#prefetch();
     return job;
@@ -91,7 +92,7 @@ export class JobQueue<I> {
       this.#progress?.know(this.#bytes);
       return false;
     }
-    this.#waiting.push(value);
+    this.#waiting.enqueue(value);
     this.#bytes += value.bytes;
     return true;
   }

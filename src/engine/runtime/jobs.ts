@@ -3,6 +3,7 @@
  * them in this thread or in workers, reports progress, and handles signals between steps. Expected
  * errors become `Problem` values, so one bad file does not stop a run.
  */
+import Queue from 'yocto-queue';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { runCooperatively } from './event-loop.js';
@@ -64,14 +65,14 @@ export async function* runEach<T, I, O>(
   items: Iterable<T>,
   jobOf: (item: T) => Job<I>,
 ): AsyncGenerator<readonly [T, Outcome<O>], void> {
-  const backlog: T[] = [];
+  const backlog = new Queue<T>();
   function* jobs(): Generator<Job<I>> {
     for (const item of items) {
-      backlog.push(item);
+      backlog.enqueue(item);
       yield jobOf(item);
     }
   }
-  for await (const outcome of runner.run(kind, jobs())) yield [backlog.shift() as T, outcome];
+  for await (const outcome of runner.run(kind, jobs())) yield [backlog.dequeue() as T, outcome];
 }
 
 /** Like `runEach`, but sequential and in the current thread. Suits very many small jobs. */
