@@ -24,7 +24,7 @@ export interface Cell {
   readonly paint?: (text: string) => string;
 }
 
-type CellRows = readonly (readonly Cell[])[];
+export type CellRows = readonly (readonly Cell[])[];
 
 /** Spaces between two cells. */
 export const GAP = 2;
@@ -34,6 +34,7 @@ const MIN_FLEXIBLE_WIDTH = 16;
 
 export interface TableLayout {
   readonly rows: CellRows;
+  readonly widths: readonly number[];
   /** Whether each row's first cell is printed as a heading above the rows that share it. */
   readonly isTitled: boolean;
   /** The pattern of the full node names, or `null` if the names were not abbreviated. */
@@ -53,25 +54,25 @@ export function layOutTable(
   minWidths: readonly number[],
   terminalWidth: number,
 ): TableLayout {
-  const excess = (candidate: CellRows, isTitled = false): number => {
-    const widths = widthsOf(candidate, minWidths);
-    const beside = isTitled ? [INDENT - GAP, ...widths.slice(1)] : widths;
-    return beside.reduce((sum, width) => sum + width + GAP, -GAP) - terminalWidth;
-  };
-  if (excess(rows) <= 0) return { rows, isTitled: false, nodes: null };
+  const measured = (candidate: CellRows) => ({
+    rows: candidate,
+    widths: widthsOf(candidate, minWidths),
+  });
+  const excess = (widths: readonly number[]): number =>
+    widths.reduce((sum, width) => sum + width + GAP, -GAP) - terminalWidth;
+  const full = measured(rows);
+  if (excess(full.widths) <= 0) return { ...full, isTitled: false, nodes: null };
   const { rows: hostRows, nodes } = shortenNodes(columns, rows);
-  if (excess(hostRows) <= 0) return { rows: hostRows, isTitled: false, nodes };
-  const shortRows = shortenFlexible(columns, hostRows, excess(hostRows));
-  if (excess(shortRows) <= 0 || columns[0]?.title !== true || columns.length === 1) {
-    return { rows: shortRows, isTitled: false, nodes };
+  const hosts = measured(hostRows);
+  if (excess(hosts.widths) <= 0) return { ...hosts, isTitled: false, nodes };
+  const short = measured(shortenFlexible(columns, hostRows, excess(hosts.widths)));
+  if (excess(short.widths) <= 0 || columns[0]?.title !== true || columns.length === 1) {
+    return { ...short, isTitled: false, nodes };
   }
-  const overflow = excess(hostRows, true);
+  const overflow = excess([INDENT - GAP, ...hosts.widths.slice(1)]);
   const beside = columns.map((column, at) => (at === 0 ? { head: column.head } : column));
-  return {
-    rows: overflow > 0 ? shortenFlexible(beside, hostRows, overflow) : hostRows,
-    isTitled: true,
-    nodes,
-  };
+  const titled = overflow > 0 ? measured(shortenFlexible(beside, hostRows, overflow)) : hosts;
+  return { ...titled, isTitled: true, nodes };
 }
 
 const PRINTABLE_ASCII = /^[ -~]*$/;
@@ -82,7 +83,7 @@ export function displayWidth(text: string): number {
 }
 
 /** Returns the width of the widest cell in each column. */
-export function widthsOf(rows: CellRows, minWidths: readonly number[]): number[] {
+function widthsOf(rows: CellRows, minWidths: readonly number[]): number[] {
   const widths = [...minWidths];
   for (const row of rows) {
     row.forEach(({ text }, at) => {

@@ -13,8 +13,8 @@ import {
   GAP,
   INDENT,
   layOutTable,
-  widthsOf,
   type Cell,
+  type CellRows,
   type Column,
 } from './table-layout.js';
 
@@ -68,19 +68,18 @@ export class Table {
     const { chalk, columns: terminalWidth } = this.#style;
     const heads = this.#columns.map(({ head }) => ({ text: head, paint: chalk.dim }));
     const minWidths = this.#widths ?? heads.map(({ text }) => displayWidth(text));
-    const { rows, isTitled, nodes } = layOutTable(
+    const { rows, widths, isTitled, nodes } = layOutTable(
       this.#columns,
       this.#batch,
       minWidths,
       terminalWidth,
     );
-    const widths = widthsOf(rows, minWidths);
     const hasHeads = this.#widths === null;
     const allRows = hasHeads ? [heads, ...rows] : rows;
     this.#widths = widths;
     this.#batch = [];
     const first = isTitled ? 1 : 0;
-    const cells = allRows.map((row) => row.slice(first));
+    const cells = isTitled ? allRows.map((row) => row.slice(first)) : allRows;
     const [columns, shownWidths] = [this.#columns.slice(first), widths.slice(first)];
     const groups = hasHeads ? groupHeadings(columns, shownWidths) : '';
     const groupLine = groups && `${' '.repeat(isTitled ? INDENT : 0)}${chalk.dim(groups)}\n`;
@@ -132,7 +131,7 @@ const BORDERLESS = {
   middle: ' '.repeat(GAP),
 };
 
-function drawRows(columns: readonly Column[], rows: readonly Cell[][]): string[] {
+function drawRows(columns: readonly Column[], rows: CellRows): string[] {
   // Loaded on first use, so that --json runs skip it. scripts/bundle.mjs rewrites this call.
   const Grid = createRequire(import.meta.url)('cli-table3') as typeof CliTable;
   const grid = new Grid({
@@ -144,11 +143,7 @@ function drawRows(columns: readonly Column[], rows: readonly Cell[][]): string[]
   return grid.toString().split('\n');
 }
 
-function padRows(
-  columns: readonly Column[],
-  rows: readonly Cell[][],
-  widths: readonly number[],
-): string[] {
+function padRows(columns: readonly Column[], rows: CellRows, widths: readonly number[]): string[] {
   const pad = (cell: Cell, at: number): string => {
     const padding = ' '.repeat(itemAt(widths, at) - displayWidth(cell.text));
     return columns[at]?.align === 'right' ? padding + painted(cell) : painted(cell) + padding;
