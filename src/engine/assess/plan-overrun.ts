@@ -66,8 +66,8 @@ import { problemsOf, type RootOptions, type RootListing } from '../copies/root-l
 import { ANY_FORMAT, measureRoot } from '../inventory/take-inventory.js';
 import { withAdvice, type Problem } from '../runtime/problem.js';
 import type { Progress } from '../runtime/progress.js';
-import { observeNodes, situationFacts } from '../cluster/running-nodes.js';
-import { situationOf, type Activities, type Situation } from '../../policy/rejoin/situation.js';
+import { activityOn, observeNodes, situationFacts } from '../cluster/running-nodes.js';
+import { situationOf, type Activities } from '../../policy/rejoin/situation.js';
 import {
   deletionOfNamed,
   expiredAmong,
@@ -393,35 +393,32 @@ export async function measureNode(
   return [{ node, copies, settling, complete: listing.complete, errors }, listing];
 }
 
-function situationOfInputs(
-  disk: Disk,
-  { measured, nodes }: OverrunInputs,
-  state: ClusterState,
-): Situation {
-  const facts = situationFacts(state, measured?.activities ?? observeNodes(disk, nodes));
-  // The given nodes can serve without the others, as they do after the loss of a host.
-  return situationOf({ ...facts, replicas: [] });
-}
-
 /** Lists the running nodes if they are a majority that serves while other nodes are stopped. */
 export function servingPeers(
   disk: Disk,
-  inputs: OverrunInputs,
+  { measured, nodes }: OverrunInputs,
   state: ClusterState,
 ): readonly string[] {
   if (state.own.kind !== 'majority') return [];
-  const { kind, running } = situationOfInputs(disk, inputs, state);
+  const facts = situationFacts(state, measured?.activities ?? observeNodes(disk, nodes));
+  // The given nodes can serve without the others, as they do after the loss of a host.
+  const { kind, running } = situationOf({ ...facts, replicas: [] });
   return kind === 'serving' ? running : [];
 }
 
 /** Whether every measured node is seen running. An inventory file does not show that. */
 export function isEveryNodeRunning(
   disk: Disk,
-  inputs: OverrunInputs,
-  { state, supplied }: Measured,
+  { measured, nodes }: OverrunInputs,
+  { supplied }: Measured,
 ): boolean {
-  const { running } = situationOfInputs(disk, inputs, state);
-  return running.length > 0 && supplied.every(({ node }) => running.includes(node));
+  const activityOf = (node: string) => {
+    if (measured?.activities) return measured.activities.get(node);
+    const volume = nodes.find((one) => one.node === node);
+    return volume && activityOn(disk, volume);
+  };
+  // Each observation searches all processes, so stop at the first node that is not running.
+  return supplied.every(({ node }) => activityOf(node) === 'running') && supplied.length > 0;
 }
 
 /** Applies `--segment`. If every named segment has expired, no segment is selected. */
