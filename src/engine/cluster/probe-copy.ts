@@ -1,4 +1,5 @@
 /* Reads the facts about a local copy with which the metadata is compared. */
+import type { Interruptible } from '../../basics/interruptible.js';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
@@ -6,6 +7,7 @@ import { formatOf } from '../../format/frame-format.js';
 import { readChain, recordsOf } from '../../format/frame/frame-chain.js';
 import { startsWithMagic } from '../../format/frame/frame-header.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
+import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import {
   isAllZero,
@@ -161,12 +163,19 @@ function timestampAt(records: ByteSource, position: number): bigint | null {
   const end = payloadAt + loadBytes(records, position, FRAME_HEADER_BYTES).u32(position + 2);
   if (end > records.size) return null;
   return runToEnd(
-    withKernel(function* (kernel) {
-      for (const run of readChain(prefixSource(records, end), kernel, position)) {
-        if (typeof run === 'number') yield run;
-        else for (const record of recordsOf(run)) return record.timestamp;
-      }
-      return null;
-    }),
+    withKernel((kernel) => readTimestamp(prefixSource(records, end), kernel, position)),
   );
+}
+
+/** Not inline: a generator closure is costly once per copy. */
+function* readTimestamp(
+  records: ByteSource,
+  kernel: FrameKernel,
+  position: number,
+): Interruptible<bigint | null> {
+  for (const run of readChain(records, kernel, position)) {
+    if (typeof run === 'number') yield run;
+    else for (const record of recordsOf(run)) return record.timestamp;
+  }
+  return null;
 }

@@ -18,7 +18,7 @@ import {
   shardOf,
   originalSegmentOf,
 } from '../../format/layout/names.js';
-import { yieldToEventLoop } from '../runtime/event-loop.js';
+import { isTimeSliceOver, yieldToEventLoop } from '../runtime/event-loop.js';
 import { badName, orProblem, toProblem, type Problem } from '../runtime/problem.js';
 import { withProgress, type Progress } from '../runtime/progress.js';
 import { checkRootMarkers } from './boot-markers.js';
@@ -167,7 +167,7 @@ export class RootListing {
         for (const copy of copiesBelow(disk, root, obstacles, entries)) {
           listing.#add(copy);
           progress?.advance(1);
-          await yieldToEventLoop();
+          if (isTimeSliceOver()) await yieldToEventLoop();
         }
       });
     } catch (error) {

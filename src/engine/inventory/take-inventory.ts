@@ -10,7 +10,7 @@ import type { SettledClaim } from '../../format/layout/markers.js';
 import { shardOf } from '../../format/layout/names.js';
 import { RootListing, type RootOptions } from '../copies/root-listing.js';
 import { probeFile } from '../reading/probe.js';
-import { yieldToEventLoop } from '../runtime/event-loop.js';
+import { isTimeSliceOver, yieldToEventLoop } from '../runtime/event-loop.js';
 import { unfinishedIn, type CopyFiles, listCopyFiles } from '../copies/copy-files.js';
 import { readSettled } from '../copies/settled-marker.js';
 import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
@@ -88,7 +88,7 @@ export async function measureRoot(
       const measure = () => measureCopy(disk, listCopyFiles(disk, path), listing.mayHoldBatches);
       take(segment, listing.obstacleOf(segment) ? null : orProblem(path, errors, measure), path);
       progress?.advance(1);
-      await yieldToEventLoop();
+      if (isTimeSliceOver()) await yieldToEventLoop();
     }
   });
   return { listing, errors };

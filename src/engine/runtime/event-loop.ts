@@ -12,9 +12,14 @@ export async function nextEventLoopTurn(): Promise<void> {
   await new Promise<void>((resolve) => setImmediate(resolve));
 }
 
+/** In a loop over all copies, testing this first saves a promise for each. */
+export function isTimeSliceOver(): boolean {
+  return monotonicMs() - lastYieldMs >= TIME_SLICE_MS;
+}
+
 /** Yields to the event loop if the current time slice is used up. */
 export async function yieldToEventLoop(): Promise<void> {
-  if (monotonicMs() - lastYieldMs < TIME_SLICE_MS) return;
+  if (!isTimeSliceOver()) return;
   pendingYield ??= nextEventLoopTurn().then(() => {
     lastYieldMs = monotonicMs();
     pendingYield = null;
@@ -36,7 +41,7 @@ export async function runCooperatively<T>(
       const step = steps.next();
       if (step.done === true) return step.value;
       onPosition?.(step.value);
-      await yieldToEventLoop();
+      if (isTimeSliceOver()) await yieldToEventLoop();
     }
   } finally {
     // If onPosition threw, the generator still has to close its files.

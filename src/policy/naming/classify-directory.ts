@@ -86,7 +86,18 @@ export function logIn(volume: Listing): Listing {
   return isMixed ? usual : live.log;
 }
 
-function ownKind(directory: Listing): Exclude<DirectoryKind, 'parent'> {
+type OwnKind = Exclude<DirectoryKind, 'parent'>;
+
+/** Many rules ask for the kind, and finding it takes several passes over the entries. A listing never changes. */
+const ownKinds = new WeakMap<Listing, OwnKind>();
+
+function ownKind(directory: Listing): OwnKind {
+  const kind = ownKinds.get(directory) ?? findOwnKind(directory);
+  ownKinds.set(directory, kind);
+  return kind;
+}
+
+function findOwnKind(directory: Listing): OwnKind {
   const { name, entries } = directory;
   const hasCopies = hasSegments(directory);
   if (isSegmentName(name) && !(hasCopies && hasMarker(directory))) return 'copy';
