@@ -41,7 +41,7 @@ withDirectory((directory) => {
   const sizes = [...find, '-printf', '%s %p\\n'];
   const writing = ['--all', '--apply', '--yes', '--quarantine', join(directory, 'quarantine')];
   report('inspect over find -exec cat', 2.5, {
-    args: [...commands.inspect, '--jobs', '1'],
+    args: commands.inspect,
     baseline: [...find, '-exec', 'cat', '{}', '+'],
   });
   report('plan-overrun over find', 2, { args: commands['plan-overrun'], baseline: sizes });

@@ -1,12 +1,20 @@
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { childPath } from '../../src/basics/paths.js';
+import { absolutePath, childPath } from '../../src/basics/paths.js';
 
 test('childPath returns what join returns', () => {
   const part = fc.string({ unit: fc.constantFrom('/', '.', 'a', '\n'), maxLength: 5 });
   const property = fc.property(part, part, (directory, name) => {
     expect(childPath(directory, name)).toBe(join(directory, name));
+  });
+  fc.assert(property, { numRuns: 5000 });
+});
+
+test('absolutePath returns what resolve returns', () => {
+  const paths = fc.string({ unit: fc.constantFrom('/', '.', 'a', '\n'), maxLength: 8 });
+  const property = fc.property(paths, (path) => {
+    expect(absolutePath(path)).toBe(resolve(path));
   });
   fc.assert(property, { numRuns: 5000 });
 });

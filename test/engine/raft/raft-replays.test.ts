@@ -12,6 +12,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { overlay } from '../../../src/disk/overlay.js';
+import { readMetadata } from '../../../src/engine/cluster/metadata.js';
 import { RaftReplays } from '../../../src/engine/raft/raft-replays.js';
 import { readRaft } from '../../../src/engine/raft/read-raft.js';
 import { StorageError } from '../../../src/errors.js';
@@ -54,6 +55,16 @@ test('opens no file while the files are unchanged, under any of their paths', ()
   for (const path of [directory, dirname(directory), link])
     expect(replays.read(disk, [path])).toBe(first);
   expect(disk.calls.filter(({ name }) => name === 'open')).toEqual([]);
+});
+
+test('the metadata is derived again only from a new replay', () => {
+  const { directory, wal } = member();
+  const replays = new RaftReplays();
+  const read = () => readMetadata(nodeDisk, [directory], replays);
+  expect(read()).toBe(read());
+  expect(read().segments).toMatchObject([{ state: 'active' }]);
+  cpSync(findFile(writeMember('n1', numbered([...COMMANDS, seal(0, 5)])), '.wal'), wal);
+  expect(read().segments).toMatchObject([{ state: 'sealed' }]);
 });
 
 test('keeps the replays of different directories apart', () => {

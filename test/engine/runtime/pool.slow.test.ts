@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { blankFile } from '../../helpers/disk/blank-file.js';
 import { bareEnvironment, bin } from '../../helpers/cli/cli.js';
+import { frameAt, writeLog } from '../../helpers/clusters/log-files.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const MIB = 1024 * 1024;
@@ -26,7 +27,7 @@ function inspectAfter(script: string, args: readonly string[], launcher = bin) {
     ['--require', preload, launcher, 'inspect', ...args],
     { encoding: 'utf8', env: bareEnvironment },
   );
-  return { status, stderr, answer: stdout.trimEnd().split('\n').at(-1) };
+  return { status, stdout, stderr, answer: stdout.trimEnd().split('\n').at(-1) };
 }
 
 /** A preload script that logs each worker start. */
@@ -39,22 +40,56 @@ const LOG_WORKER_STARTS = `
     }
   };`;
 
+const EXT4 = 0xef53;
+const NFS = 0x6969;
+
+/** A preload script that simulates storage. `misses` is an expression in `opened`, the number of log files read so far. */
+const storage = (type: number, misses: string) => `
+  const fs = require('node:fs');
+  const { openSync } = fs;
+  let opened = 0;
+  fs.openSync = (path, ...rest) => {
+    if (String(path).endsWith('.log')) opened++;
+    return openSync(path, ...rest);
+  };
+  fs.statfsSync = () => ({ type: ${type} });
+  process.resourceUsage = () => ({ fsRead: 8 * ${misses} });`;
+
 describe('worker threads', () => {
   test('match --jobs, counting the main thread', () => {
-    expect(inspectAfter(LOG_WORKER_STARTS, [...blankFiles(4), '--jobs', '3'])).toEqual({
+    expect(inspectAfter(LOG_WORKER_STARTS, [...blankFiles(4), '--jobs', '3'])).toMatchObject({
       status: 0,
       stderr: 'started\nstarted\n',
       answer: '4 files, 0 records: 4 blank.',
     });
   });
 
-  test('are started for thousands of small files, but not for a few', () => {
+  test('are started for thousands of small files only if reading them has to wait', () => {
     const root = tempDirectory();
-    const files = Array.from({ length: 2048 }, (_, n) =>
-      blankFile(join(root, `events-r0-s${n}`, LOG), 1),
+    const files = Array.from({ length: 2400 }, (_, n) =>
+      writeLog(join(root, `events-r0-s${n}`), n, frameAt(n)),
     );
-    expect(inspectAfter(LOG_WORKER_STARTS, [root, '--jobs=2']).stderr).toBe('started\n');
-    expect(inspectAfter(LOG_WORKER_STARTS, [...files.slice(0, 9), '--jobs=2']).stderr).toBe('');
+    const run = (script: string, paths = [root]) =>
+      inspectAfter(LOG_WORKER_STARTS + script, [...paths, '--jobs=2']);
+    // Even a warm cache lacks a few pages.
+    const cached = run(storage(EXT4, 'Math.floor(opened / 20)'));
+    expect(cached).toMatchObject({ status: 0, stderr: '' });
+    const parallel = { ...cached, stderr: 'started\n' };
+    expect(run(storage(EXT4, 'Math.max(0, opened - 128)'))).toEqual(parallel);
+    expect(run(storage(NFS, '0'))).toEqual(parallel);
+    expect(run(storage(EXT4, 'opened'), files.slice(0, 9)).stderr).toBe('');
+  });
+
+  test('are started before the first large file is read', () => {
+    const logOpens = `
+      const fs = require('node:fs');
+      const { openSync } = fs;
+      fs.openSync = (path, ...rest) => {
+        if (String(path).endsWith('.log')) console.error('opened');
+        return openSync(path, ...rest);
+      };`;
+    const { stderr } = inspectAfter(LOG_WORKER_STARTS + logOpens, [...blankFiles(2), '--jobs=2']);
+    expect(stderr).toMatch(/^started\nopened\n/);
   });
 
   test('are not started for a single file or --jobs=1', () => {
@@ -68,7 +103,7 @@ test('falls back to the main thread if workers cannot start', () => {
     require('node:worker_threads').Worker = class {
       constructor() { throw new Error('ERR_WORKER_INIT_FAILED: EAGAIN'); }
     };`;
-  expect(inspectAfter(refusing, blankFiles(4))).toEqual({
+  expect(inspectAfter(refusing, blankFiles(4))).toMatchObject({
     status: 0,
     stderr: '',
     answer: '4 files, 0 records: 4 blank.',
