@@ -14,7 +14,7 @@ function blocksOf(language: string, name = 'overruns.md'): string[] {
   return [...blocks].map(([, text = '']) => text);
 }
 
-const [makeDemo = '', settling = '', , undoLoop = '', savedBatch = ''] = blocksOf('sh');
+const [makeDemo = '', , undoLoop = '', savedBatch = ''] = blocksOf('sh');
 const [snapshot = ''] = blocksOf('json');
 const [tornSpec = '', tornCase = '', copyCase = '', spec = '', settleCase = '', planCase = ''] =
   blocksOf('json', 'fixtures.md');
@@ -38,12 +38,9 @@ test('the snapshot gives the same batch as the generated one', () => {
   expect(stdout).toBe(planOverrun(cwd).stdout);
 });
 
-test.each([
-  ['settle', settling],
-  ['save a batch', savedBatch],
-])('the commands that %s leave no overrun', (_, commands) => {
+test('the commands that save a batch leave no overrun', () => {
   const cwd = withDemo();
-  expect(inShell(commands.replace('--apply', '--apply --yes'), cwd).status).toBe(0);
+  expect(inShell(savedBatch.replace('--apply', '--apply --yes'), cwd).status).toBe(0);
   expect(planOverrun(cwd).status).toBe(0);
 });
 

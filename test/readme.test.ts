@@ -7,14 +7,17 @@ import { bareEnvironment } from './helpers/cli/cli.js';
 import { withCurrentOutput } from './helpers/cli/readme.js';
 import { tempDirectory } from './helpers/disk/temp.js';
 import { Site } from './helpers/gate/site.js';
+import { OPEN_FILES, requireLinux } from './helpers/machine/linux.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const { files: packaged } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
   files: string[];
 };
 const directories = [root, join(root, 'docs'), join(root, 'docs', 'internals')];
+const walkthrough = join(root, 'docs', 'walkthrough.md');
 const pages = directories
   .flatMap((directory) => readdirSync(directory).map((name) => join(directory, name)))
+  .filter((path) => path !== walkthrough)
   .filter((path) => path.endsWith('.md') && readFileSync(path, 'utf8').includes('```console'));
 
 // After an intended output change: npx vitest run test/readme.test.ts --update
@@ -24,6 +27,20 @@ test.each(pages)('%s shows what the commands print', async (path) => {
   const present = withCurrentOutput(readFileSync(path, 'utf8'), place);
   await expect(present).toMatchFileSnapshot(path);
 });
+
+// The executable's chroot may lack /proc, which shows the running peers.
+test.skipIf(process.env['MALACHI_ROOT'])(
+  'the walk-through settles real volumes without a snapshot, until the node can start',
+  async () => {
+    requireLinux(OPEN_FILES);
+    const page = readFileSync(walkthrough, 'utf8');
+    const [, archive = ''] = /^OUTAGE="\$PWD\/(.*)"$/m.exec(page) ?? [];
+    const present = withCurrentOutput(page, tempDirectory('/tmp'), { OUTAGE: join(root, archive) });
+    expect(present).toMatch(/: 2 overrun.*Would truncate 2 .*Truncated 2 .*malachi@n3 can start/s);
+    expect(present).not.toMatch(/^\$ .*--metadata/m);
+    await expect(present).toMatchFileSnapshot(walkthrough);
+  },
+);
 
 test('includes the examples of the recovery runbook', () => {
   const runbook = readFileSync(join(root, 'docs', 'recovery.md'), 'utf8');

@@ -19,10 +19,16 @@ const MACHINE_NOTE = /^Process \d+ .*\n/gm;
 /**
  * Runs the commands of all console blocks in order and returns the text with their current output.
  * The commands share a directory that contains the `SAMPLES`. `$VOLUMES` has the real volumes.
+ * Files that an `exec` line opens are open during all later commands, as in one shell.
  *
  * @param directory an empty scratch directory.
+ * @param variables the shell variables that the page has told its reader to set.
  */
-export function withCurrentOutput(text: string, directory: string): string {
+export function withCurrentOutput(
+  text: string,
+  directory: string,
+  variables: Readonly<Record<string, string>> = {},
+): string {
   const programs = join(directory, 'programs');
   const workplace = join(directory, 'workplace');
   mkdirSync(programs);
@@ -36,13 +42,18 @@ export function withCurrentOutput(text: string, directory: string): string {
   writeFileSync(join(programs, 'malachi'), shim, { mode: 0o755 });
   const stableRunId = stableRunIds();
   const PATH = `${programs}:${bareEnvironment.PATH}`;
+  const redirections: string[] = [];
 
   return text.replace(CONSOLE_BLOCK, (_, block: string) => {
     let shown = '';
     for (const line of block.split('\n').filter((text) => text.startsWith('$ '))) {
-      const { stdout, status } = spawnSync('bash', ['--norc', '-c', `${line.slice(2)} 2>&1`], {
+      const command = line.slice(2);
+      // Without `exit`, bash replaces itself with the command, and no other process has the files open.
+      const script = [...redirections, `${command} 2>&1`, 'exit'].join('\n');
+      if (command.startsWith('exec ')) redirections.push(command);
+      const { stdout, status } = spawnSync('bash', ['--norc', '-c', script], {
         cwd: workplace,
-        env: { PATH, VOLUMES: join(fixtures, 'golden-raft') },
+        env: { PATH, VOLUMES: join(fixtures, 'golden-raft'), ...variables },
         encoding: 'utf8',
       });
       const output = stdout
