@@ -75,7 +75,7 @@ test("the README's first commands settle a cluster, with malachi on the document
   );
   const script = `${preparation}
     malachi fixture --example --out demo
-    ${commands.replaceAll('DIR', 'demo').replaceAll('FILE', 'demo/metadata.json')}`;
+    ${commands.replaceAll('DIR', 'demo').replaceAll('[--metadata FILE]', '--metadata demo/metadata.json')}`;
   const { status, stdout } = spawnSync('sh', ['-c', script], {
     cwd: root,
     env: { ...bareEnvironment, TMPDIR: tempDirectory() },

@@ -10,14 +10,14 @@ import type { OutputOptions } from './options/common.js';
 import { packageVersion } from '../disk/package-files.js';
 
 /** Shown first, for an on-call engineer who has never used the tool. */
-const HELP_INTRO = `Start here. DIR has the nodes' volumes, and FILE is a metadata snapshot:
-  malachi inspect DIR                         # find torn writes and corruption
-  malachi plan-overrun DIR --metadata FILE    # list the overruns
-  malachi settle DIR --metadata FILE --apply  # back them up and truncate them
+const HELP_INTRO = `Start here. DIR has the nodes' volumes. FILE is a metadata snapshot, which is
+needed unless DIR has the Raft state (ra/) of a majority of the nodes:
+  malachi inspect DIR                           # find torn writes, corruption
+  malachi plan-overrun DIR [--metadata FILE]    # list the overruns
+  malachi settle DIR [--metadata FILE] --apply  # back them up and truncate them
 For other damage, or before you start a node (changes nothing):
-  malachi diagnose DIR                        # stopped nodes' volumes, with ra/
-  malachi diagnose n{1,2,3}:/var/lib/malachi  # the same over SSH
-  malachi diagnose DIR --metadata FILE        # without ra/, add a snapshot
+  malachi diagnose DIR [--metadata FILE]        # local volumes
+  malachi diagnose n{1,2,3}:/var/lib/malachi    # volumes over SSH
 `;
 
 const HELP_END = `

@@ -73,10 +73,11 @@ test('says that --after wraps around', () => {
   expect(malachi(['help', 'settle']).stdout).toMatch(/after this copy, and wrap\s+around/);
 });
 
-test('suggests diagnose both for volumes and for log directories with a snapshot', () => {
+test('shows --metadata as optional, and says when it is needed', () => {
   const [intro] = malachi(['help']).stdout.split('\n\n');
-  expect(intro).toMatch(/diagnose DIR +# .*volumes/);
-  expect(intro).toMatch(/diagnose DIR --metadata FILE +# .*snapshot/);
+  for (const command of ['plan-overrun', 'settle', 'diagnose'])
+    expect(intro).toContain(`malachi ${command} DIR [--metadata FILE]`);
+  expect(intro).toContain('needed unless DIR has the Raft state (ra/) of a majority');
 });
 
 test.each([
