@@ -14,11 +14,12 @@ function blocksOf(language: string, name = 'overruns.md'): string[] {
   return [...blocks].map(([, text = '']) => text);
 }
 
-const [makeDemo = '', , undoLoop = '', savedBatch = ''] = blocksOf('sh');
+const [makeDemo = '', , savedBatch = ''] = blocksOf('sh');
+const [undoLoop = ''] = blocksOf('sh', 'programs.md');
 const [snapshot = ''] = blocksOf('json');
 const [tornSpec = '', tornCase = '', copyCase = '', spec = '', settleCase = '', planCase = ''] =
   blocksOf('json', 'fixtures.md');
-const [loop = ''] = blocksOf('bash');
+const [loop = ''] = blocksOf('bash', 'programs.md');
 
 function withDemo(): string {
   const cwd = tempDirectory();
