@@ -14,33 +14,24 @@ function blocksOf(language: string, name = 'overruns.md'): string[] {
   return [...blocks].map(([, text = '']) => text);
 }
 
-const [makeDemo = '', , savedBatch = ''] = blocksOf('sh');
+const [, savedBatch = ''] = blocksOf('sh');
 const [undoLoop = ''] = blocksOf('sh', 'programs.md');
-const [snapshot = ''] = blocksOf('json');
 const [tornSpec = '', tornCase = '', copyCase = '', spec = '', settleCase = '', planCase = ''] =
   blocksOf('json', 'fixtures.md');
 const [loop = ''] = blocksOf('bash', 'programs.md');
 
 function withDemo(): string {
   const cwd = tempDirectory();
-  expect(inShell(makeDemo, cwd).status).toBe(0);
+  expect(malachi(['fixture', '--example', '--out', 'demo'], { cwd }).status).toBe(0);
   return cwd;
 }
 
-function planOverrun(cwd: string, metadata = 'demo/metadata.json') {
-  return malachi(['plan-overrun', 'demo', '--metadata', metadata, '--json'], { cwd });
+function planOverrun(cwd: string) {
+  return malachi(['plan-overrun', 'demo', '--metadata', 'demo/metadata.json', '--json'], { cwd });
 }
 
-test('the snapshot gives the same batch as the generated one', () => {
-  const cwd = withDemo();
-  writeFileSync(join(cwd, 'snapshot.json'), snapshot);
-  const { status, stdout } = planOverrun(cwd, 'snapshot.json');
-  expect(status).toBe(1);
-  expect(stdout).toBe(planOverrun(cwd).stdout);
-});
-
 test('the commands that save a batch leave no overrun', () => {
-  const cwd = withDemo();
+  const cwd = tempDirectory();
   expect(inShell(savedBatch.replace('--apply', '--apply --yes'), cwd).status).toBe(0);
   expect(planOverrun(cwd).status).toBe(0);
 });
