@@ -56,7 +56,7 @@ const ADDED_TO_SUMMARY = "'gaps' | 'staleIndex' | 'unreadableFrame' | 'lostEnd' 
 const ADDED_TO_REPORT =
   "'settled' | 'mayBeRecord' | 'format' | 'batches' | 'logicalBytes' | 'manifest' | 'unreadableBatches' | 'beyond'";
 
-/** Results that gained required properties. Code that reads them takes precedence (CHANGELOG.md). */
+/** Results that gained required properties. Code that reads them takes precedence. */
 const ADDED_PROPERTIES: Readonly<Record<string, string>> = {
   Beyond: "'newFrames' | 'endPosition'",
   InspectSummary: ADDED_TO_SUMMARY,
