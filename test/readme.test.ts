@@ -44,7 +44,7 @@ test.skipIf(process.env['MALACHI_ROOT'])(
 
 test('includes the examples of the recovery runbook', () => {
   const runbook = readFileSync(join(root, 'docs', 'recovery.md'), 'utf8');
-  expect(runbook.match(/(?<=^\$ malachi )\S+/gm)).toEqual(['fixture', 'diagnose', 'apply']);
+  expect(runbook.match(/(?<=^\$ malachi )\S+/gm)).toEqual(['fixture', 'diagnose']);
   expect(pages).toContain(join(root, 'docs', 'recovery.md'));
 });
 
