@@ -1,11 +1,12 @@
 /* Diagnoses real files in each combination of node states, and compares the parts of each result. */
-import { expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { overlay } from '../../../src/disk/overlay.js';
 import { StorageError } from '../../../src/errors.js';
 import { headlineOf } from '../../../src/output/diagnosis/headline.js';
 import { does } from '../../../src/policy/runbook/step.js';
 import { FRAME_BYTES, corrupt, frames } from '../../helpers/gate/metadata.js';
 import { HOSTS, logPath } from '../../helpers/gate/site.js';
+import { skipPauses } from '../../helpers/operations/busy-sweep.js';
 import {
   ACTIVE,
   OLDEST,
@@ -14,6 +15,8 @@ import {
 } from '../../helpers/operations/serving-cluster.js';
 import { renderCommand } from '../../../src/policy/common/command-call.js';
 import { seal } from '../../helpers/raft/volumes.js';
+
+beforeEach(() => skipPauses());
 
 const STATES = ['running', 'stopped', 'unobserved'];
 const COMBINATIONS = STATES.flatMap((n1, at) =>

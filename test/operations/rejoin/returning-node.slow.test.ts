@@ -1,9 +1,10 @@
-import { describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { overlay } from '../../../src/disk/overlay.js';
 import { StorageError } from '../../../src/errors.js';
 import type { Cause } from '../../../src/policy/rejoin/verdicts.js';
 import { FRAME_BYTES, corrupt, frames } from '../../helpers/gate/metadata.js';
 import { HOSTS, copyPath, logPath } from '../../helpers/gate/site.js';
+import { skipPauses } from '../../helpers/operations/busy-sweep.js';
 import {
   ACCESSES,
   ACTIVE,
@@ -14,6 +15,8 @@ import {
 } from '../../helpers/operations/serving-cluster.js';
 import { flip, seal } from '../../helpers/raft/volumes.js';
 import { actionsOf, expectVerdict } from '../../helpers/operations/advice.js';
+
+beforeEach(() => skipPauses());
 
 type Change = (cluster: ServingCluster) => void;
 
