@@ -38,22 +38,63 @@ function clusterWith(states: readonly string[]): ServingCluster {
   return cluster;
 }
 
+const NO_STOP = {
+  verdict: expect.not.stringMatching(/^Stop/) as string,
+  stop: undefined,
+  plansWhileRunning: false,
+};
+const STOP_N3 = {
+  verdict: 'Stop only malachi@n3. Keep malachi@n1 and malachi@n2 running',
+  stop: { keepRunning: ['malachi@n1', 'malachi@n2'] },
+  plans: false,
+};
+const STOP_ALL = {
+  verdict: 'Stop all nodes together. 1 of 3 segments needs attention',
+  stop: { keepRunning: undefined },
+  plansWhileRunning: true,
+};
+
+/** The advice for a corrupt copy on n3. No other combination of states stops a node. */
+const STOPS: Record<string, [plain: object, withRunning: object]> = {
+  'running running running': [STOP_N3, STOP_N3],
+  // No majority runs.
+  'running stopped stopped': [STOP_ALL, STOP_ALL],
+  'stopped stopped running': [STOP_ALL, STOP_ALL],
+  // Only --running says that the unobserved nodes run.
+  'running running unobserved': [NO_STOP, STOP_ALL],
+  'running unobserved running': [NO_STOP, STOP_ALL],
+  'running unobserved unobserved': [NO_STOP, STOP_ALL],
+  'unobserved unobserved running': [NO_STOP, STOP_ALL],
+  // No node is seen running, so --running applies to all nodes.
+  'stopped stopped stopped': [NO_STOP, STOP_ALL],
+  'stopped stopped unobserved': [NO_STOP, STOP_ALL],
+  'stopped unobserved stopped': [NO_STOP, STOP_ALL],
+  'stopped unobserved unobserved': [NO_STOP, STOP_ALL],
+  'unobserved unobserved stopped': [NO_STOP, STOP_ALL],
+  'unobserved unobserved unobserved': [NO_STOP, STOP_ALL],
+};
+
 test.each(COMBINATIONS)(
   'gives one answer for a corrupt copy on the last of %s, %s, %s',
   async (...states) => {
     const cluster = clusterWith(states);
     cluster.store(['n3'], OLDEST, corrupt(frames(0, 10)));
+    const [plain, withRunning] = STOPS[states.join(' ')] ?? [NO_STOP, NO_STOP];
     for (const running of [false, true]) {
+      const expected = running ? withRunning : plain;
       const diagnosis = await cluster.diagnose('log directories', { running });
       const { steps, next = [], summary } = diagnosis;
       const { verdict } = headlineOf(diagnosis);
       const stop = steps.find(does('stop'));
       const plans = next.some(({ command }) => command.includes('--plan-out'));
       expect([summary.isHealthy, summary.lostRecords]).toEqual([false, 0n]);
-      expect(verdict.startsWith('Stop only malachi@n3.')).toBe(stop?.keepRunning !== undefined);
-      expect(verdict.startsWith('Stop')).toBe(stop !== undefined);
-      expect(verdict.startsWith('Stop all nodes')).toBe(plans && diagnosis.running.length > 0);
-      expect(stop === undefined || plans).toBe(stop?.keepRunning === undefined);
+      const advice = {
+        verdict,
+        stop: stop && { keepRunning: stop.keepRunning },
+        plans,
+        plansWhileRunning: plans && diagnosis.running.length > 0,
+      };
+      expect(advice, `--running: ${running}`).toMatchObject(expected);
       expect(steps.filter(does('start')).flatMap(({ nodes }) => nodes)).not.toContain('malachi@n3');
     }
   },
