@@ -11,9 +11,11 @@ import { recoverStream } from '../../../src/operations/recover/recover.js';
 import { reindex } from '../../../src/operations/reindex/reindex.js';
 import { repair } from '../../../src/operations/repair/repair.js';
 import { restoreEntries } from '../../../src/operations/restore/restore-entries.js';
+import { settle } from '../../../src/operations/settle/settle.js';
 import { NO_RECONSTRUCTION } from '../../../src/policy/model/reconstructed-record.js';
 import { openHosts } from '../../../src/remote/transport/hosts.js';
 import { frameAt, framesOf, logName, writeLog } from '../../helpers/clusters/log-files.js';
+import { jsonText, sealedJson } from '../../helpers/clusters/snapshots.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { MemoryHosts, quietDisk } from '../../helpers/remote/memory-hosts.js';
@@ -22,6 +24,20 @@ const SHOWN = 'orders-r0-s0';
 const UNSEEN = 'orders-r1-s0';
 const EVERY_ENTRY = { olderThanSeconds: null, runs: [], topics: [] };
 const onInterrupt = () => () => undefined;
+
+/** Both segments are sealed after five records. */
+function metadataText(): string {
+  const segment = sealedJson(0, {
+    length: 5,
+    byte_size: framesOf(0, 5).length,
+    replica_set: ['malachi@n1', 'malachi@n2'],
+  });
+  const ranges = [
+    { seq: 0, key_start: 0, key_end: 128, segments: [segment] },
+    { seq: 1, key_start: 128, key_end: 256, segments: [segment] },
+  ];
+  return jsonText({ topics: [{ name: 'orders', ranges }] });
+}
 
 /** Two nodes with intact copies of both segments. The commands change only `root`. */
 function makeCluster() {
@@ -32,11 +48,13 @@ function makeCluster() {
   mkdirSync(quarantine, { recursive: true });
   for (const logRoot of [root, peer])
     for (const segment of [SHOWN, UNSEEN]) writeLog(join(logRoot, segment), 0, framesOf(0, 5));
-  return { root, peer, quarantine };
+  const metadata = join(directory, 'metadata.json');
+  writeFileSync(metadata, metadataText());
+  return { root, peer, quarantine, metadata };
 }
 
 type Cluster = ReturnType<typeof makeCluster>;
-type Outcome = Promise<{ readonly errors: readonly Problem[] }>;
+type Outcome = Promise<{ readonly errors: readonly Pick<Problem, 'code' | 'message'>[] }>;
 
 interface Command {
   /** Gives the command something to change in a segment. */
@@ -120,6 +138,28 @@ const COMMANDS = {
       return { errors: [...errors, ...copies.flatMap(({ error }) => error ?? [])] };
     },
   },
+  settle: {
+    addWork: ({ root }, segment) => appendFileSync(join(root, segment, logName(0)), frameAt(5)),
+    run: async ({ root, peer, quarantine, metadata }, apply, preview) => {
+      const inputs = {
+        nodes: [
+          { node: 'malachi@n1', root },
+          { node: 'malachi@n2', root: peer },
+        ],
+        metadata: [metadata],
+        inventories: [],
+        batchSize: 10,
+        after: null,
+        replicationFactor: null,
+        partial: false,
+        failed: [],
+      };
+      const options = { plan: null, all: false, dropRot: false, assumeUnused: false };
+      const request = { ...options, inputs, quarantine, apply, preview };
+      const { results, errors } = await settle(quietDisk, request, { onInterrupt });
+      return { errors: [...errors, ...results.flatMap(({ error }) => error ?? [])] };
+    },
+  },
   restore: {
     addWork: addBackup,
     run: ({ quarantine }, apply, preview) =>
@@ -166,6 +206,7 @@ test.each<[string, Command]>(Object.entries(COMMANDS))(
 test.each<[string, Command]>([
   ['recover', COMMANDS.recover],
   ['repair', COMMANDS.repair],
+  ['settle', COMMANDS.settle],
 ])(
   'a confirmed %s refuses a copy that has grown since its dry run',
   async (_, { addWork, run }) => {
@@ -187,3 +228,16 @@ test.each<[string, Command]>([
     expect(stateOf(cluster, SHOWN)).toEqual(before);
   },
 );
+
+test('a confirmed settle refuses another replica of a previewed segment', async () => {
+  const { addWork, run } = COMMANDS.settle;
+  const cluster = makeCluster();
+  const preview = new Preview();
+  addWork(cluster, SHOWN);
+  expect((await run(cluster, false, preview)).errors).toEqual([]);
+  addWork({ ...cluster, root: cluster.peer }, SHOWN);
+  const before = readTree(cluster.peer);
+  expect((await run(cluster, true, preview)).errors).toMatchObject([REFUSAL]);
+  expect(readFileSync(join(cluster.root, SHOWN, logName(0)))).toEqual(framesOf(0, 5));
+  expect(readTree(cluster.peer)).toEqual(before);
+});

@@ -221,6 +221,36 @@ test('discards unproven records although an identical backup has them', () => {
   expect(cluster.read(logPath('n1', ACTIVE))).toEqual(frames(20, 21));
 });
 
+describe('--discard-unproven from offset 21', () => {
+  const LOG = frames(20, 30).fill('?', FRAME_BYTES + 2, 3 * FRAME_BYTES - 2);
+
+  function discardBeside(saved: Buffer) {
+    const cluster = new ServingCluster();
+    cluster.store(HOSTS, ACTIVE, LOG);
+    const path = save(cluster, 'n1', ACTIVE);
+    cluster.write(path, saved);
+    const { status, stdout, stderr } = cluster.run(
+      'repair v --segment orders-r0-s2 --discard-unproven orders-r0-s2 --apply --yes',
+    );
+    expect(cluster.read(path)).toEqual(saved);
+    const logs = HOSTS.map((host) => cluster.read(logPath(host, ACTIVE)));
+    return { status, logs, path, output: stdout + stderr };
+  }
+
+  test.each([21, 22])('refuses if the last offset of a saved copy is %i', (last) => {
+    const { status, logs, path, output } = discardBeside(frames(20, last + 1));
+    expect([status, logs]).toEqual([4, HOSTS.map(() => LOG)]);
+    expect(output).toContain(path);
+    expect(output).toContain('EROTATED');
+  });
+
+  test('proceeds if the last offset of a saved copy is 20', () => {
+    // Shift the frame: at its position in the live file, it is dismissed whatever its offset.
+    const { status, logs } = discardBeside(Buffer.concat([Buffer.from('????'), frames(20, 21)]));
+    expect([status, logs]).toEqual([0, HOSTS.map(() => frames(20, 21))]);
+  });
+});
+
 test('recovers a fixture in a folder that is only named like a log directory', () => {
   const cluster = new ServingCluster();
   cluster.write('samples/log/first/00000000000000000000.log', frames(0, 2).subarray(0, -5));
@@ -263,6 +293,26 @@ describe('a backup with a torn tail and a bad index', () => {
       expect(() => readTree(cluster.at(directory.replace('/n3/', '/n1/')))).toThrow('ENOENT');
     },
   );
+
+  test('is left alone by recover in a log directory that only its format marker identifies', () => {
+    const { cluster } = prepare();
+    cluster.append(['n3'], ACTIVE, frames(30, 31).subarray(0, -5));
+    cluster.move('v/n3/log', 'custom');
+    cluster.remove('custom/malachi.cluster');
+    const backup = cluster.at('custom/orders-r0-s1.before-repair');
+    const before = readTree(backup);
+    expect(cluster.run('recover custom --apply --yes').status).toBe(0);
+    expect(readTree(backup)).toEqual(before);
+    expect(cluster.read('custom/orders-r0-s2/00000000000000000020.log')).toEqual(frames(20, 30));
+  });
+
+  test('is recovered in a folder that has neither the name nor the markers of a log directory', () => {
+    const { cluster, directory } = prepare();
+    const moved = 'custom/orders-r0-s1.before-repair';
+    cluster.move(directory, moved);
+    expect(cluster.run('recover custom --apply --yes').status).toBe(0);
+    expect(cluster.read(`${moved}/00000000000000000010.log`)).toEqual(frames(10, 22));
+  });
 
   test('is recovered if it is the target', () => {
     const { cluster, directory } = prepare();
