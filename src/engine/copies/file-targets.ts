@@ -177,6 +177,7 @@ function* targetsBelow(
     return;
   }
   if (!ignoreFormat) checkFormat(disk, isShardName(name) ? dirname(absolute) : path);
+  coverage?.addListing(path, entries);
   const problemsBefore = problems.length;
   const elsewhere = new Set([...roots, ...ignored, ...linked]);
   const ownEntries =

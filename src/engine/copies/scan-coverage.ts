@@ -1,10 +1,10 @@
 /* Records what a scan reads, and then searches its targets for the log files that it has passed over. */
 import { basename, dirname, resolve } from 'node:path';
 import { childPath } from '../../basics/paths.js';
-import type { Disk } from '../../disk/disk.js';
+import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { isSegmentName } from '../../format/layout/names.js';
 import { renderCommand, type CommandCall } from '../../policy/common/command-call.js';
-import { UnreadFolders } from '../../policy/naming/unread-folders.js';
+import { UnreadFolders, hasOnlySegments } from '../../policy/naming/unread-folders.js';
 import type { Problem } from '../runtime/problem.js';
 import type { CopyFiles } from './copy-files.js';
 import { listingOf } from './find-volumes.js';
@@ -22,6 +22,8 @@ export class ScanCoverage {
   readonly #disk: Disk;
   readonly #targets: string[] = [];
   readonly #parents = new Set<string>();
+  /** The absolute paths of the listed directories that have only segments. */
+  readonly #plain = new Set<string>();
   readonly #copies = new Set<string>();
   readonly #layouts: string[] = [];
   readonly #files: string[] = [];
@@ -38,6 +40,10 @@ export class ScanCoverage {
     this.#layouts.push(path);
   }
 
+  addListing(path: string, entries: readonly DirectoryEntry[]): void {
+    if (hasOnlySegments(entries)) this.#plain.add(resolve(path));
+  }
+
   /** @param hasSiblingsRead whether the scan reads every segment directory beside this copy. */
   addCopy({ path, hasFolders, entries }: CopyFiles, hasSiblingsRead: boolean): void {
     const isUsual = hasSiblingsRead && isSegmentName(basename(path));
@@ -51,10 +57,14 @@ export class ScanCoverage {
   findUnread(problems: readonly Problem[], ignored: Iterable<string>) {
     // After an I/O error or a refusal, another command would fail too.
     const failed = problems.filter(({ exitCode }) => exitCode > 2).map(({ path }) => path);
+    const parents = [...this.#parents];
+    const isPlain = (path: string) => this.#plain.has(resolve(path));
+    const linked = this.#linkedSegments(parents.filter((path) => !isPlain(path)));
     const search = new UnreadFolders({
       targets: this.#realPaths(this.#targets),
-      parents: this.#realPaths([...this.#parents]),
-      copies: this.#realPaths([...this.#copies, ...this.#linkedSegments()]),
+      parents: this.#realPaths(parents),
+      plainParents: this.#realPaths(parents.filter(isPlain)),
+      copies: this.#realPaths([...this.#copies, ...linked]),
       layouts: this.#realPaths(this.#layouts),
       reported: this.#realPaths([...failed, ...ignored, ...this.#files]),
     });
@@ -76,8 +86,8 @@ export class ScanCoverage {
     return { unread, saved, unsearched, problems: unnamed.map(unreadProblem) };
   }
 
-  #linkedSegments(): string[] {
-    return [...this.#parents].flatMap((parent) =>
+  #linkedSegments(parents: readonly string[]): string[] {
+    return parents.flatMap((parent) =>
       listingOf(this.#disk, parent)
         .entries.filter(({ name, kind }) => kind === 'link' && isSegmentName(name))
         .map(({ name }) => childPath(parent, name)),

@@ -90,7 +90,8 @@ export async function* inspectStream(
   const { preallocBytes = 0, map = false, hex = false, rules } = options;
   const coverage = new ScanCoverage(disk);
   const targets = resolveTargets(disk, paths, { ...options, coverage });
-  const jobOf = (target: FileTarget) => fileJob(disk, target, { preallocBytes, map, hex, rules });
+  const fileOptions = { preallocBytes, map, hex, rules };
+  const jobOf = (target: FileTarget) => fileJob(disk, target, fileOptions);
   const gaps: SegmentGap[] = [];
   const findGaps = gapsOfDirectories((gap) => gaps.push(gap));
   const errors: Problem[] = [];

@@ -23,6 +23,8 @@ export interface Coverage {
   readonly targets: ReadonlySet<string>;
   /** The directories whose segment directories were read. A list of those could have a million entries. */
   readonly parents: ReadonlySet<string>;
+  /** Those parents that `hasOnlySegments`. They need no second listing. */
+  readonly plainParents: ReadonlySet<string>;
   /** The other copies that were read, and those with subdirectories. */
   readonly copies: ReadonlySet<string>;
   /** The log directories, volumes and parents of volumes. Their other folders hold saved data. */
@@ -42,10 +44,19 @@ export type UnreadFolder =
 /** A directory and its real path. Only a link takes a system call to resolve. */
 type Place = readonly [directory: Listing, realPath: string];
 
+/** Whether all log files below a directory are in its segment directories. */
+export function hasOnlySegments(entries: Listing['entries']): boolean {
+  return entries.every(({ name, kind }) =>
+    kind === 'directory' ? isSegmentName(name) : kind === 'file' && parseLogName(name) === null,
+  );
+}
+
 export class UnreadFolders {
   readonly #coverage: Coverage;
   /** The directories that are or contain a target or a copy that was read. */
   readonly #entered = new Set<string>();
+  /** The directories below which everything was read. */
+  readonly #complete: Set<string>;
   readonly #visited = new Set<string>();
   readonly #followed = new Set<string>();
   #remaining = 0;
@@ -54,6 +65,9 @@ export class UnreadFolders {
     this.#coverage = coverage;
     for (const read of [...coverage.targets, ...coverage.parents, ...coverage.copies])
       for (let path = read; !this.#entered.has(path); path = dirname(path)) this.#entered.add(path);
+    this.#complete = new Set(coverage.plainParents);
+    // A copy with subdirectories is searched, and so is the way to it.
+    for (const path of this.#entered) this.#complete.delete(dirname(path));
   }
 
   /** Lists the largest folders of which nothing was read. Overlapping targets yield each folder once. */
@@ -63,7 +77,8 @@ export class UnreadFolders {
 
   *#visit(place: Place): Generator<UnreadFolder> {
     const [{ path }, realPath] = place;
-    if (this.#visited.has(realPath) || this.#isCovered(realPath)) return;
+    if (this.#visited.has(realPath) || this.#complete.has(realPath) || this.#isCovered(realPath))
+      return;
     this.#visited.add(realPath);
     const files = this.#unreadFiles(place);
     if (files.length > 0) yield { kind: 'unread', path, operands: files };
