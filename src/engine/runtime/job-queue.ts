@@ -1,4 +1,3 @@
-import Queue from 'yocto-queue';
 import { yieldToEventLoop } from './event-loop.js';
 import type { Progress } from './progress.js';
 
@@ -20,7 +19,7 @@ const BATCH_BYTES = 16 * 1024 * 1024;
 export class JobQueue<I> {
   readonly #source: Iterator<Job<I>, unknown>;
   readonly #progress: Progress | undefined;
-  readonly #waiting = new Queue<Job<I>>();
+  readonly #waiting: Job<I>[] = [];
   #bytes = 0;
   #takenBytes = 0;
   #ended = false;
@@ -39,7 +38,7 @@ export class JobQueue<I> {
     const queue = new JobQueue(jobs, progress);
     progress?.begin(null, 'bytes');
     try {
-      while (queue.size < PREFETCH_JOBS && queue.#prefetch()) await yieldToEventLoop();
+      while (queue.#waiting.length < PREFETCH_JOBS && queue.#prefetch()) await yieldToEventLoop();
       yield* run(queue);
     } finally {
       progress?.end();
@@ -48,12 +47,12 @@ export class JobQueue<I> {
 
   /** The number of queued jobs. */
   get size(): number {
-    return this.#waiting.size;
+    return this.#waiting.length;
   }
 
   /** The job that `take` would return. */
   get next(): Job<I> | undefined {
-    return this.#waiting.peek();
+    return this.#waiting[0];
   }
 
   get waitingBytes(): number {
@@ -61,7 +60,7 @@ export class JobQueue<I> {
   }
 
   take(): Job<I> | undefined {
-    const job = this.#waiting.dequeue();
+    const job = this.#waiting.shift();
     if (job) this.#takenBytes += job.bytes;
     this.#prefetch();
     return job;
@@ -69,14 +68,15 @@ export class JobQueue<I> {
 
   /** Takes the next jobs, so that small files can share the cost of a message. Empty at the end. */
   takeBatch(): Job<I>[] {
-    const jobs: Job<I>[] = [];
     const endBytes = this.#takenBytes + BATCH_BYTES;
-    while (jobs.length < BATCH_JOBS && this.#takenBytes < endBytes) {
-      const job = this.take();
-      if (!job) break;
-      jobs.push(job);
+    let count = 0;
+    for (const { bytes } of this.#waiting) {
+      this.#takenBytes += bytes;
+      this.#prefetch();
+      count++;
+      if (count === BATCH_JOBS || this.#takenBytes >= endBytes) break;
     }
-    return jobs;
+    return this.#waiting.splice(0, count);
   }
 
   /** Reports completed bytes. */
@@ -92,7 +92,7 @@ export class JobQueue<I> {
       this.#progress?.know(this.#bytes);
       return false;
     }
-    this.#waiting.enqueue(value);
+    this.#waiting.push(value);
     this.#bytes += value.bytes;
     return true;
   }

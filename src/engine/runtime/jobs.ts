@@ -3,7 +3,6 @@
  * them in this thread or in workers, reports progress, and handles signals between steps. Expected
  * errors become `Problem` values, so one bad file does not stop a run.
  */
-import Queue from 'yocto-queue';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { runCooperatively } from './event-loop.js';
@@ -65,14 +64,14 @@ export async function* runEach<T, I, O>(
   items: Iterable<T>,
   jobOf: (item: T) => Job<I>,
 ): AsyncGenerator<readonly [T, Outcome<O>], void> {
-  const backlog = new Queue<T>();
+  const backlog: T[] = [];
   function* jobs(): Generator<Job<I>> {
     for (const item of items) {
-      backlog.enqueue(item);
+      backlog.push(item);
       yield jobOf(item);
     }
   }
-  for await (const outcome of runner.run(kind, jobs())) yield [backlog.dequeue() as T, outcome];
+  for await (const outcome of runner.run(kind, jobs())) yield [backlog.shift() as T, outcome];
 }
 
 /** Like `runEach`, but sequential and in the current thread. Suits very many small jobs. */
