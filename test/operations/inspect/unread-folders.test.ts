@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { inspect, type Inspection } from '../../../src/operations/inspect/inspect.js';
-import { SEARCH_LIMIT } from '../../../src/policy/naming/unread-folders.js';
+import { SEARCH_LIMIT, hasOnlySegments } from '../../../src/policy/naming/unread-folders.js';
 import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
 import { logName } from '../../helpers/clusters/log-files.js';
@@ -212,4 +212,20 @@ test('says where the search has stopped, without raising an alarm', () => {
     unread_folders: [{ targets: ['photos/a'] }],
     unsearched_directories: ['photos'],
   });
+});
+
+test.each([
+  ['t-r0-s0', 'directory', true],
+  ['malachi.format', 'file', true],
+  ['t-r0-s0', 'link', false],
+  ['t-r0-s0.bak', 'directory', false],
+  ['shard_0', 'directory', false],
+  [logName(0), 'file', false],
+])('a log directory with %s as a %s needs no further search: %s', (name, kind, expected) => {
+  expect(hasOnlySegments([{ name, kind, utf8: true }])).toBe(expected);
+});
+
+test('finds a folder inside a copy, although its log directory has only segments', async () => {
+  const top = treeOf(['t-r0-s0', 't-r0-s1', 't-r0-s1/moved']);
+  expect(commandsOf(await inspect(nodeDisk, [top]))).toEqual([[join(top, 't-r0-s1/moved')]]);
 });
