@@ -42,7 +42,7 @@ export class JsonPage<Item extends object, Rest extends object> {
    */
   constructor(command: string, head: object, list: string) {
     const text = jsonText({ schema: schemaOf(command), ...head }, '');
-    this.#prefix = `${text.slice(0, -'\n}'.length)},\n${STEP}${quoted(snakeCase(list))}: [`;
+    this.#prefix = `${text.slice(0, -'\n}'.length)},\n${STEP}${outputKey(list)}: [`;
   }
 
   item(item: Item): string {
@@ -98,10 +98,12 @@ function scalarText(value: unknown): string {
 /** Returns the defined fields as pairs of quoted output key and value. */
 function fieldsOf(value: object): [string, unknown][] {
   const isMap = value instanceof Map;
-  const entries = isMap ? [...(value as Map<string, unknown>)] : Object.entries(value);
-  return entries
-    .filter(([, part]) => part !== undefined)
-    .map(([key, part]) => [quoted(isMap ? key : snakeCase(key)), part]);
+  const fields: [string, unknown][] = [];
+  for (const key of isMap ? (value as Map<string, unknown>).keys() : Object.keys(value)) {
+    const part: unknown = isMap ? value.get(key) : (value as Record<string, unknown>)[key];
+    if (part !== undefined) fields.push([isMap ? quoted(key) : outputKey(key), part]);
+  }
+  return fields;
 }
 
 function lines([open, close]: string, items: readonly string[], indent: string): string {
@@ -110,13 +112,14 @@ function lines([open, close]: string, items: readonly string[], indent: string):
   return `${open}${separator}${items.join(`,${separator}`)}\n${indent}${close}`;
 }
 
-const snakeCases = new Map<string, string>();
+const outputKeys = new Map<string, string>();
 
-function snakeCase(key: string): string {
-  let snake = snakeCases.get(key);
-  if (snake === undefined) {
-    snake = key.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
-    snakeCases.set(key, snake);
+/** Converts a property name to a quoted snake_case key. */
+function outputKey(name: string): string {
+  let key = outputKeys.get(name);
+  if (key === undefined) {
+    key = quoted(name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`));
+    outputKeys.set(name, key);
   }
-  return snake;
+  return key;
 }
