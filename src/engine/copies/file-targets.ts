@@ -1,7 +1,7 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
-import type { Disk } from '../../disk/disk.js';
+import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError, unlessMissing } from '../../errors.js';
@@ -224,10 +224,16 @@ function* targetsBelow(
   }
   for (const directory of new Set([path, ...roots.map((root) => dirname(root))])) {
     if (kind !== 'other') coverage?.addLayout(directory);
-    for (const entry of directory === path ? entries : disk.readDirectory(directory))
-      if (entry.kind === 'file' && logNameIn(entry.name) !== null)
-        passedOver.add(join(directory, entry.name));
+    const listed = directory === path ? entries : disk.readDirectory(directory);
+    for (const file of looseLogFiles(directory, listed)) passedOver.add(file);
   }
+}
+
+/** The files that are named after a log file, in a directory that is no copy. */
+function looseLogFiles(directory: string, entries: readonly DirectoryEntry[]): string[] {
+  return entries
+    .filter(({ kind, name }) => kind === 'file' && logNameIn(name) !== null)
+    .map(({ name }) => join(directory, name));
 }
 
 function* targetsOf(
