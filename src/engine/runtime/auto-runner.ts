@@ -11,7 +11,7 @@ const JOB_COST_BYTES = 16 * 1024;
 
 /**
  * Runs small workloads in the calling thread and larger ones in a pool. Cheap jobs stay in the calling thread
- * until large files are queued, or many reads wait for the disk.
+ * until large files are queued, or many jobs prove slow because they wait for the disk or decompress.
  *
  * @param workers number of threads, at least 1. With 1, no worker is started.
  */
@@ -24,16 +24,16 @@ export function autoRunner(
   return {
     run: (kind, jobs) =>
       JobQueue.use(jobs, progress, async function* (queue) {
-        /** @param missRate the share of the jobs that are expected to wait for the disk. */
-        const needsPool = (missRate: number): boolean => {
-          const cost = queue.waitingBytes + queue.size * missRate * JOB_COST_BYTES;
+        /** @param slowShare the share of the jobs that are expected to be slow, however small their files. */
+        const needsPool = (slowShare: number): boolean => {
+          const cost = queue.waitingBytes + queue.size * slowShare * JOB_COST_BYTES;
           return workers > 1 && queue.size > 1 && cost >= minParallelBytes;
         };
-        if (kind.isCheapIfCached) {
-          let missRate = 0;
-          while (queue.next && areMissesCounted(disk, queue.next.path) && !needsPool(missRate)) {
+        if (kind.wasCheap) {
+          let slowShare = 0;
+          while (queue.next && areMissesCounted(disk, queue.next.path) && !needsPool(slowShare)) {
             const batch = await runBatch(disk, kind, queue);
-            missRate = batch.missRate;
+            slowShare = batch.slowShare;
             for (const outcome of batch.outcomes) yield outcome;
           }
         }
@@ -55,5 +55,6 @@ async function runBatch<I, O>(disk: Disk, kind: JobKind<I, O>, queue: JobQueue<I
   for (const job of queue.takeBatch())
     outcomes.push(await runToOutcome(job, () => steps(disk, job.input), queue.advance));
   const misses = countCacheMisses() - missesBefore;
-  return { outcomes, missRate: Math.min(1, misses / outcomes.length) };
+  const costly = outcomes.filter((outcome) => outcome.ok && !kind.wasCheap?.(outcome.value));
+  return { outcomes, slowShare: Math.min(1, (misses + costly.length) / outcomes.length) };
 }

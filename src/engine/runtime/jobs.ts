@@ -5,7 +5,7 @@
  */
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
-import { runCooperatively } from './event-loop.js';
+import { isTimeSliceOver, runCooperatively, yieldToEventLoop } from './event-loop.js';
 import { JobQueue, type Job } from './job-queue.js';
 import { toProblem, type Problem } from './problem.js';
 import { forwardOnly, type Progress } from './progress.js';
@@ -16,8 +16,11 @@ export type JobSteps<Input, Output> = (disk: Disk, input: Input) => Interruptibl
 /** A job type. Worker threads look it up by name. */
 export interface JobKind<Input, Output> {
   readonly name: string;
-  /** Set if the job, for a small file in the page cache, costs about as much as sending its result to another thread. */
-  readonly isCheapIfCached?: true;
+  /**
+   * Whether a finished job did little more than read its file. For a small cached file, sending the result
+   * to another thread then costs as much as the job. Absent if no job of this kind is that cheap.
+   */
+  wasCheap?(output: Output): boolean;
   /** Loads the implementation on first use. */
   load(): Promise<JobSteps<Input, Output>>;
 }
@@ -40,6 +43,8 @@ export async function runToOutcome<T>(
   steps: () => Interruptible<T>,
   advance: (bytes: number) => void = () => undefined,
 ): Promise<Outcome<T>> {
+  // A job can finish without yielding, and thousands of those would delay signals and progress.
+  if (isTimeSliceOver()) await yieldToEventLoop();
   const reach = forwardOnly(bytes, advance);
   try {
     return { ok: true, value: await runCooperatively(steps(), reach) };

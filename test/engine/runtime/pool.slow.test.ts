@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { blankFile } from '../../helpers/disk/blank-file.js';
 import { bareEnvironment, bin } from '../../helpers/cli/cli.js';
 import { frameAt, writeLog } from '../../helpers/clusters/log-files.js';
+import { orderBatch } from '../../helpers/clusters/order-batches.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const MIB = 1024 * 1024;
@@ -64,10 +65,10 @@ describe('worker threads', () => {
     });
   });
 
-  test('are started for thousands of small files only if reading them has to wait', () => {
+  test('are started for thousands of small files only if reading them is slow', () => {
     const root = tempDirectory();
     const files = Array.from({ length: 2400 }, (_, n) =>
-      writeLog(join(root, `events-r0-s${n}`), n, frameAt(n)),
+      writeLog(join(root, `events-r0-s${n}`), 0, frameAt(0)),
     );
     const run = (script: string, paths = [root]) =>
       inspectAfter(LOG_WORKER_STARTS + script, [...paths, '--jobs=2']);
@@ -78,6 +79,9 @@ describe('worker threads', () => {
     expect(run(storage(EXT4, 'Math.max(0, opened - 128)'))).toEqual(parallel);
     expect(run(storage(NFS, '0'))).toEqual(parallel);
     expect(run(storage(EXT4, 'opened'), files.slice(0, 9)).stderr).toBe('');
+    const compressed = orderBatch(0, 100);
+    for (const path of files.toSorted().slice(0, 64)) writeFileSync(path, compressed);
+    expect(run(storage(EXT4, '0'))).toMatchObject({ status: 0, stderr: 'started\n' });
   });
 
   test('are started before the first large file is read', () => {
