@@ -22,7 +22,7 @@ export class ScanCoverage {
   readonly #disk: Disk;
   readonly #targets: string[] = [];
   readonly #parents = new Set<string>();
-  /** The absolute paths of the listed directories that have only segments. */
+  /** The listed directories that have only segments, by real path: `a/link/..` need not be `a`. */
   readonly #plain = new Set<string>();
   readonly #copies = new Set<string>();
   readonly #layouts: string[] = [];
@@ -41,7 +41,7 @@ export class ScanCoverage {
   }
 
   addListing(path: string, entries: readonly DirectoryEntry[]): void {
-    if (hasOnlySegments(entries)) this.#plain.add(resolve(path));
+    if (hasOnlySegments(entries)) this.#plain.add(this.#realPath(path));
   }
 
   /** @param hasSiblingsRead whether the scan reads every segment directory beside this copy. */
@@ -58,7 +58,7 @@ export class ScanCoverage {
     // After an I/O error or a refusal, another command would fail too.
     const failed = problems.filter(({ exitCode }) => exitCode > 2).map(({ path }) => path);
     const parents = [...this.#parents];
-    const isPlain = (path: string) => this.#plain.has(resolve(path));
+    const isPlain = (path: string) => this.#plain.has(this.#realPath(path));
     const linked = this.#linkedSegments(parents.filter((path) => !isPlain(path)));
     const search = new UnreadFolders({
       targets: this.#realPaths(this.#targets),
@@ -95,7 +95,11 @@ export class ScanCoverage {
   }
 
   #realPaths(paths: readonly string[]): Set<string> {
-    return new Set(paths.map((path) => listingOf(this.#disk, path).realPath()));
+    return new Set(paths.map((path) => this.#realPath(path)));
+  }
+
+  #realPath(path: string): string {
+    return listingOf(this.#disk, path).realPath();
   }
 }
 

@@ -229,3 +229,12 @@ test('finds a folder inside a copy, although its log directory has only segments
   const top = treeOf(['t-r0-s0', 't-r0-s1', 't-r0-s1/moved']);
   expect(commandsOf(await inspect(nodeDisk, [top]))).toEqual([[join(top, 't-r0-s1/moved')]]);
 });
+
+test('searches a directory although a target of the form link/.. seems to name it', async () => {
+  const deep = 'all/1/2/3/4/log';
+  const top = treeOf(['plain/t-r0-s0', 'all/sample', `${deep}/t-r0-s0`, `${deep}/old/t-r0-s1`]);
+  const link = join(top, deep, 'link');
+  symlinkSync(join(top, 'plain/t-r0-s0'), link);
+  const result = await inspect(nodeDisk, [join(top, 'all'), `${link}/..`]);
+  expect(commandsOf(result)).toEqual([[link], [join(top, deep, 'old')]]);
+});
