@@ -25,7 +25,7 @@ export class CandidateCheck {
   readonly #source: ByteSource;
   readonly #searchedFrom: number;
   readonly #pages: PageCache;
-  readonly #piece = Buffer.allocUnsafe(PIECE_BYTES);
+  #allocatedPiece: Buffer | null = null;
   #readBytes = 0;
   #prefixes: PrefixChecksums | null = null;
 
@@ -34,6 +34,11 @@ export class CandidateCheck {
     this.#source = source;
     this.#searchedFrom = searchedFrom;
     this.#pages = new PageCache(source);
+  }
+
+  /** Allocated on first use: the payloads of a small file are all in the kernel's window. */
+  get #piece(): Buffer {
+    return (this.#allocatedPiece ??= Buffer.allocUnsafe(PIECE_BYTES));
   }
 
   /** Big-endian u64 at a position. */

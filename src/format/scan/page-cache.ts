@@ -6,19 +6,15 @@ const PAGES = 2 ** PAGES_LOG2;
 
 /**
  * A small direct-mapped page cache that avoids a system call for each field read at a random
- * position. Does not allocate after construction.
+ * position. Each slot is allocated on first use, because the search of a small file needs only one.
  */
 export class PageCache {
   readonly #source: ByteSource;
-  readonly #slots: readonly Buffer[];
+  readonly #slots = new Array<Buffer | undefined>(PAGES);
   readonly #numbers = new Float64Array(PAGES).fill(-1);
 
   constructor(source: ByteSource) {
     this.#source = source;
-    const memory = Buffer.allocUnsafe(PAGES * PAGE_BYTES);
-    this.#slots = Array.from({ length: PAGES }, (_, slot) =>
-      memory.subarray(slot * PAGE_BYTES, (slot + 1) * PAGE_BYTES),
-    );
   }
 
   /** Returns the page containing `position`. Bytes past the end of the file are undefined. */
@@ -26,8 +22,7 @@ export class PageCache {
     const number = Math.floor(position / PAGE_BYTES);
     // Related fields are often a power of two apart, so hash the page number to avoid collisions.
     const index = Math.imul(number, 0x9e3779b1) >>> (32 - PAGES_LOG2);
-    const slot = this.#slots[index];
-    if (slot === undefined) throw new RangeError(`no page holds position ${position}`);
+    const slot = (this.#slots[index] ??= Buffer.allocUnsafe(PAGE_BYTES));
     if (this.#numbers[index] !== number) {
       const start = number * PAGE_BYTES;
       const leftBytes = this.#source.size - start;
