@@ -11,7 +11,7 @@ const JOB_COST_BYTES = 16 * 1024;
 
 /**
  * Runs small workloads in the calling thread and larger ones in a pool. Cheap jobs stay in the calling thread
- * until large files are queued, or many jobs prove slow because they wait for the disk or decompress.
+ * until large files are queued, or many jobs prove slow, because they wait for the disk or were not cheap.
  *
  * @param workers number of threads, at least 1. With 1, no worker is started.
  */

@@ -79,9 +79,14 @@ describe('worker threads', () => {
     expect(run(storage(EXT4, 'Math.max(0, opened - 128)'))).toEqual(parallel);
     expect(run(storage(NFS, '0'))).toEqual(parallel);
     expect(run(storage(EXT4, 'opened'), files.slice(0, 9)).stderr).toBe('');
+    const runAfter = (content: Uint8Array) => {
+      for (const path of files.toSorted().slice(0, 64)) writeFileSync(path, content);
+      return run(storage(EXT4, '0'));
+    };
     const compressed = orderBatch(0, 100);
-    for (const path of files.toSorted().slice(0, 64)) writeFileSync(path, compressed);
-    expect(run(storage(EXT4, '0'))).toMatchObject({ status: 0, stderr: 'started\n' });
+    expect(runAfter(compressed)).toMatchObject({ status: 0, stderr: 'started\n' });
+    const torn = frameAt(0).subarray(0, -1);
+    expect(runAfter(torn)).toMatchObject({ status: 1, stderr: 'started\n' });
   });
 
   test('are started before the first large file is read', () => {
