@@ -38,8 +38,13 @@ export interface Disk {
   readDirectory(path: string): DirectoryEntry[];
   /** Returns up to `count` names in any order. The cost does not depend on the directory's size. */
   someNames(path: string, count: number): string[];
-  /** The path with every link resolved. */
+  /**
+   * The path with every link resolved. The result always leads to the same file as `path`, so a path
+   * that is mounted elsewhere is only made absolute.
+   */
   realPath(path: string): string;
+  /** Whether a path leads through `/proc/PID/root` to a file that only another container has mounted. */
+  isMountedElsewhere?(path: string): boolean;
   readLink(path: string): string;
   /** Creates a symlink atomically. Fails with `EEXIST` if the path exists. */
   symbolicLink(target: string, path: string): void;

@@ -1,7 +1,7 @@
-/* Predicts from the mount table, without writing, that a directory cannot be renamed. */
+/* Predicts from the mounts, without writing, that a directory cannot be changed or renamed. */
 import { join } from 'node:path';
 import { containsPath } from '../basics/paths.js';
-import { isStorageError, orNull } from '../errors.js';
+import { RefusedError, isStorageError, orNull } from '../errors.js';
 import type { Disk } from './disk.js';
 import { readProcFile } from './process-identity.js';
 
@@ -46,6 +46,25 @@ function readMounts(disk: Disk): Mount[] {
 /** The last mount on an ancestor is the visible one, whatever its depth. */
 function mountOf(mounts: readonly Mount[], realPath: string): Mount | undefined {
   return mounts.findLast(({ path }) => containsPath(path, realPath));
+}
+
+/**
+ * Refuses to change a directory that only another container has mounted, such as `/proc/7/root/data`.
+ * Backups and intent markers record paths for later runs, and that path is valid only while process 7 runs.
+ * The working directory counts too, because `directory` may have been made absolute with its path.
+ *
+ * @throws RefusedError `ELINK`. Any other error is left to the change itself.
+ */
+export function requireMountedHere(disk: Disk, directory: string): void {
+  const isElsewhere = (path: string): boolean =>
+    orNull(() => disk.isMountedElsewhere?.(path), isStorageError) === true;
+  const refusal = (subject: string, alternative: string): RefusedError =>
+    new RefusedError(
+      'ELINK',
+      `${directory}: refused, ${subject} is mounted only in another container: mount the volume where malachi runs, ${alternative}`,
+    );
+  if (isElsewhere('.')) throw refusal('the working directory', 'and change to another directory');
+  if (isElsewhere(directory)) throw refusal('the directory', 'or run malachi in that container');
 }
 
 /** Returns a mount point at or below a directory, or `null`. */

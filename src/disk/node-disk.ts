@@ -15,6 +15,7 @@ import type {
 } from './disk.js';
 import { isLocalFileSystem, sharedFileSystem, storageKind, usableBlocks } from './file-systems.js';
 import { askInterpreter, childProcess } from './interpreter.js';
+import { isMountedElsewhere, realPath } from './real-path.js';
 
 const { O_RDONLY, O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
 const { W_OK, X_OK } = fs.constants;
@@ -62,7 +63,8 @@ const systemDisk: Disk = {
   fstat: (fd) => withStorageError(fd, () => toStat(fs.fstatSync(fd, { bigint: true }))),
   readDirectory: (path) => withStorageError(path, () => listAscii(path) ?? listAsBytes(path)),
   someNames: (path, count) => withStorageError(path, () => firstNames(path, count)),
-  realPath: (path) => withStorageError(path, () => fs.realpathSync.native(path)),
+  realPath: (path) => withStorageError(path, () => realPath(path)),
+  isMountedElsewhere: (path) => withStorageError(path, () => isMountedElsewhere(path)),
   readLink: (path) => withStorageError(path, () => fs.readlinkSync(path)),
   symbolicLink: (target, path) => withStorageError(path, () => fs.symlinkSync(target, path)),
   rename: (from, to) => withStorageError(from, () => fs.renameSync(from, to)),

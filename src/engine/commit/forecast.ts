@@ -1,5 +1,6 @@
 /* What a dry run predicts about the real run, besides its changes. */
 import type { Disk } from '../../disk/disk.js';
+import { requireMountedHere } from '../../disk/mounts.js';
 import { heldLocks } from '../copies/held-locks.js';
 import { logRootOfCopy } from '../copies/log-root.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
@@ -7,7 +8,7 @@ import { forecastSpace, type SpaceNeed } from './space.js';
 import { requireWritable } from './writable.js';
 
 /**
- * Reports the held locks, and the read-only or full volumes.
+ * Reports the log directories that cannot be locked, and the read-only or full volumes.
  *
  * @param roots the log directories that the real run locks.
  * @param needs those of the pending changes.
@@ -25,7 +26,10 @@ export function forecastObstacles(
 }
 
 export function forecastLocks(disk: Disk, roots: Iterable<string>): Problem[] {
-  return heldLocks(disk, roots).map((lock) => ({ ...lock, exitCode: 4 }));
+  const distinct = new Set(roots);
+  const problems: Problem[] = heldLocks(disk, distinct).map((lock) => ({ ...lock, exitCode: 4 }));
+  for (const root of distinct) orProblem(root, problems, () => requireMountedHere(disk, root));
+  return problems;
 }
 
 /** Ignores permissions, because another user may make the real run. */

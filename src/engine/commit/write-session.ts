@@ -6,6 +6,7 @@ import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
 import { requireUnused, type Bystanders } from '../../disk/in-use.js';
 import { lockLogRoot, type LogRootLock } from '../../disk/lock.js';
 import { currentProcess } from '../../disk/process-identity.js';
+import { requireMountedHere } from '../../disk/mounts.js';
 import type { WatchedFiles } from '../../disk/watched-files.js';
 import { MalachiError } from '../../errors.js';
 import { isShardName } from '../../format/layout/names.js';
@@ -144,7 +145,7 @@ export class WriteSession {
    * Checks a volume's owner and format, and locks it unless this session has already done so.
    *
    * @throws InvalidInputError for another node's volume.
-   * @throws RefusedError `EFORMAT`, `ELOCKED`, `EPLANSTOPPED`; StorageError. Later calls rethrow without retrying.
+   * @throws RefusedError `EFORMAT`, `ELINK`, `ELOCKED`, `EPLANSTOPPED`; StorageError. Later calls rethrow without retrying.
    */
   open(volume: Volume): LockedVolume {
     const disk = this.#disk;
@@ -154,6 +155,7 @@ export class WriteSession {
     const locked =
       this.#volumes.get(root) ??
       orError(() => {
+        requireMountedHere(disk, root);
         this.#requireFormat(root);
         const holder = { ...currentProcess(disk), expirySeconds: this.#listener.lockExpirySeconds };
         const lock = lockLogRoot(disk, root, holder);

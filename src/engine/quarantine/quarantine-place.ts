@@ -1,9 +1,11 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists, realDirectory } from '../../disk/durable.js';
+import { requireMountedHere } from '../../disk/mounts.js';
 import { InvalidInputError, RefusedError, StorageError, hasCode, orNull } from '../../errors.js';
 import { enclosingLogRoot } from '../copies/log-root.js';
 import { RAFT_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
+import { existingAncestor } from './quarantine-durability.js';
 
 /** What to do about a quarantine that cannot be used. */
 export const QUARANTINE_ADVICE = 'choose another location with --quarantine DIR';
@@ -38,7 +40,8 @@ export function resolveQuarantine(disk: Disk, path: string, logRoots: readonly s
 /**
  * Like `resolveQuarantine`, for a command that makes backups.
  *
- * @throws RefusedError `EINSIDE` also if the path is in a node's Raft directory.
+ * @throws RefusedError `EINSIDE` also if the path is in a node's Raft directory, `ELINK` if it is in
+ *   another container.
  */
 export function resolveNewQuarantine(
   disk: Disk,
@@ -46,6 +49,7 @@ export function resolveNewQuarantine(
   logRoots: readonly string[],
 ): string {
   const quarantine = resolveQuarantine(disk, path, logRoots);
+  requireMountedHere(disk, existingAncestor(disk, quarantine));
   for (let at = quarantine; dirname(at) !== at; at = dirname(at))
     if (isRaftNodeDirectory(disk, at))
       throw new RefusedError(

@@ -184,7 +184,8 @@ export const errorCodes: ExplanationGroup = {
     code(
       'ELINK',
       'a copy or one of its files is a link or special file',
-      'malachi does not write through links. Specify the real path.',
+      'malachi does not write through links. Specify the real path. A volume under /proc/PID/root ' +
+        'can only be read: to change it, mount it where malachi runs.',
     ),
     code(
       'ECONFINED',

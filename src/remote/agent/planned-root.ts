@@ -28,6 +28,7 @@ import { RootState, copyStamp, readMarker, resolveRoot } from './root-state.js';
 import { WriteSession, type LockedVolume } from '../../engine/commit/write-session.js';
 import { withDirectory } from '../../disk/empty-directories.js';
 import { requireUnused } from '../../disk/in-use.js';
+import { requireMountedHere } from '../../disk/mounts.js';
 import { makeDirectoryWith } from '../../disk/tree.js';
 import {
   markerPathIn,
@@ -139,6 +140,7 @@ export async function comparePlan(
 ): Promise<PlannedRoot> {
   const { disk, target } = agent;
   const root = resolveRoot(agent);
+  requireMountedHere(disk, agent.lacksRoot ? dirname(root) : root);
   // Without a marker, the digests of the Raft directories show whose traces these are.
   const begun = readPlanMarker(disk, root);
   if (begun ? begun.plan !== id : !plan.raft) requireNoInterruptedPlan(disk, volumeOf(agent));
