@@ -27,6 +27,8 @@ export interface PlaceOptions extends HostOptions, ProgressOptions {
 interface OpenPlaces {
   readonly controller: Controller;
   readonly places: readonly Place[];
+  /** Those of `places` that are nodes of the cluster. */
+  readonly named: readonly Place[];
   readonly render: RenderCall;
 }
 
@@ -58,9 +60,16 @@ export async function openPlaces(
       ignoreFormat: true,
     });
   });
-  const ofNodes = openHosts(controller, { ...options.cluster, ignoreFormat: true });
-  const places = [...ofOperands, ...ofNodes].map((host) => ({ host }));
-  return { controller, places, render: (call) => renderCommand(commandOnHost(places, call)) };
+  const named = openHosts(controller, { ...options.cluster, ignoreFormat: true }).map((host) => ({
+    host,
+  }));
+  const places = [...ofOperands.map((host) => ({ host })), ...named];
+  return {
+    controller,
+    places,
+    named,
+    render: (call) => renderCommand(commandOnHost(places, call)),
+  };
 }
 
 /** Where `--quarantine` or the cluster file puts the backups of local and of remote nodes. */

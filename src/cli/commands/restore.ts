@@ -116,8 +116,7 @@ async function runRestore(context: Context, options: Options): Promise<void> {
   const restore = async (apply: boolean, preview?: Preview) => {
     if (!isCluster) return restoreEntries(disk, entries, { ...request, apply, preview });
     const { runs, assumeUnused, ignoreFormat, record } = request;
-    const cluster = entries.length > 0 ? { ...options.cluster, nodes: [] } : options.cluster;
-    const quarantines = await hostQuarantines(context, { ...options, cluster }, entries);
+    const quarantines = await hostQuarantines(context, options, entries, entries.length === 0);
     return quarantines.restore({ runs, assumeUnused, ignoreFormat, record, apply }, preview);
   };
   const targets = isCluster ? (context.call.operands ?? []) : [];

@@ -16,13 +16,16 @@ export function namesNodes(
   );
 }
 
+/** @param searchesNodes whether the cluster's nodes are searched too. Otherwise they only name the operands' volumes. */
 export async function hostQuarantines(
   context: Context,
   options: PlaceOptions & { readonly planQuarantine: string },
   operands: readonly string[],
+  searchesNodes = true,
 ) {
   const { HostQuarantines } = await import('../../operations/hosts/quarantine-hosts.js');
-  const { controller, places } = await openPlaces(context, options, operands);
+  const { controller, places, named } = await openPlaces(context, options, operands);
+  const searched = searchesNodes ? places : places.filter((place) => !named.includes(place));
   const locations = quarantineLocations(options.cluster, options.planQuarantine);
-  return new HostQuarantines(controller, places, locations);
+  return new HostQuarantines(controller, searched, locations, named);
 }

@@ -23,11 +23,6 @@ export function ownerOfRoot(disk: Disk, root: string): string | null {
   return hasLogName(root) ? nodeBeside(disk, root) : null;
 }
 
-/** Any other name is a label that the operator chose, because every Erlang node name has an `@`. */
-export function isFullNodeName(name: string): boolean {
-  return name.includes('@');
-}
-
 /**
  * Catches exchanged node names and mounts.
  *

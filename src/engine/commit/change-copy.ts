@@ -25,6 +25,7 @@ import { listForChange } from '../copies/copy-directory.js';
 import { allowBatches } from '../copies/root-release.js';
 import type { CurrentRun } from '../quarantine/current-run.js';
 import { discardEntry, quarantineCopy, type CopyToBackUp } from '../quarantine/quarantine-entry.js';
+import { copyStampOf } from '../quarantine/volume-marks.js';
 import type { Problem } from '../runtime/problem.js';
 import { applyFileChanges, removeTemporaryFiles } from './apply-file-changes.js';
 import { finalCheck, requireSameListing, type ListedDirectory } from './final-check.js';
@@ -191,10 +192,11 @@ function backUp(
   else requireSameListing(listedCopy(disk, copy));
   let entry: string | null = null;
   try {
+    const marks = { ...volume.marks(disk), copyStamp: copyStampOf(disk, copy.directory) };
     entry = quarantineCopy(
       disk,
       quarantine,
-      { ...copy, walPaths: volume.walPaths },
+      { ...copy, walPaths: volume.walPaths, volume: marks },
       new Date(),
       run?.record,
     );

@@ -13,6 +13,7 @@ import { isShardName } from '../../format/layout/names.js';
 import type { NodeRoot } from '../cluster/nodes.js';
 import { requireOwnVolume } from '../cluster/volumes.js';
 import { checkFormat } from '../copies/log-root.js';
+import { readLogMarks, type LogMarks } from '../quarantine/volume-marks.js';
 import type { OnInterrupt } from '../runtime/interrupt.js';
 import { requireNoInterruptedPlan } from '../copies/plan-traces.js';
 
@@ -73,6 +74,7 @@ class LockedVolume {
   readonly #assumeUnused: boolean;
   readonly #aliases = new Set<string>();
   readonly #raftDirectories = new Set<string>();
+  #marks: LogMarks | undefined;
   #isHeld = true;
   #lastUnusedAt = -Infinity;
 
@@ -88,6 +90,11 @@ class LockedVolume {
       ...(this.#aliases.size > 0 && { aliases: [...this.#aliases] }),
       ...(this.#raftDirectories.size > 0 && { raftDirectories: [...this.#raftDirectories] }),
     };
+  }
+
+  /** What each backup records of the volume. It is read once, before the first backup. */
+  marks(disk: Disk): LogMarks {
+    return (this.#marks ??= readLogMarks(disk, { root: this.root, ...this.walPaths }));
   }
 
   /** The milliseconds since `requireUnused` last passed. */

@@ -1,15 +1,17 @@
 /*
- * A backup belongs to the directory that it came from. One plan can be applied to a cluster and to a
- * copy of it, with one quarantine. An undo may read any backup that matches its digests, because a volume
- * can move, but removes only the backups of its own directories.
+ * Finds the backups of a plan. One plan can be applied to a cluster and to a copy of it, with one
+ * quarantine and even at one path. An undo may read any backup that matches its digests, because a volume
+ * can move or be copied, but removes only the backups that were made at this path on this volume.
  */
 import { dirname, join, relative } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { isExpected, orNull, unlessMissing } from '../../errors.js';
+import { isOriginal } from '../../policy/changes/backup-owner.js';
 import { existingAncestor } from './quarantine-durability.js';
 import { MANIFEST_NAME, readManifest } from './quarantine-manifest.js';
 import { copyOfEntry, entryPrefix } from './quarantine-name.js';
+import { copyStampOf, logStampOf } from './volume-marks.js';
 
 /** Resolves the links in the parents of a directory. None of them has to exist. */
 export function originPath(disk: Disk, directory: string): string {
@@ -36,16 +38,21 @@ export interface CopyBackups {
 export function findCopyBackups(
   disk: Disk,
   planQuarantine: string,
-  copy: Record<'node' | 'segment' | 'directory', string>,
+  copy: Record<'node' | 'segment' | 'logRoot' | 'directory', string>,
 ): CopyBackups {
   const prefix = entryPrefix(copy);
   const entries = (unlessMissing(() => disk.readDirectory(planQuarantine)) ?? []).flatMap(
     ({ name }) => (copyOfEntry(name) === prefix ? join(planQuarantine, name) : []),
   );
   const complete = entries.filter((entry) => pathExists(disk, join(entry, MANIFEST_NAME)));
+  const stamps = {
+    copyStamp: copyStampOf(disk, copy.directory),
+    logStamp: logStampOf(disk, copy.logRoot),
+  };
   const own = complete.filter((entry) => {
     const manifest = orNull(() => readManifest(disk, entry), isExpected);
-    return manifest !== null && isOrigin(disk, manifest.directory, copy.directory);
+    if (manifest === null) return false;
+    return isOrigin(disk, manifest.directory, copy.directory) && isOriginal(manifest, stamps);
   });
   const others = complete.filter((entry) => !own.includes(entry));
   // An interrupted backup does not say where it came from.

@@ -42,6 +42,7 @@ export interface CopyToBackUp {
   /** The command created the copy's directory, so a restore removes it. */
   readonly directoryMade?: boolean;
   readonly walPaths?: Manifest['walPaths'];
+  readonly volume?: Manifest['volume'];
 }
 
 /**
@@ -69,8 +70,9 @@ export function quarantineCopy(
   try {
     const files = backups.map((backup) => backUpFile(disk, entry, backup));
     const head = { operation, createdAt: now.toISOString(), node, segment, logRoot, directory };
-    const { directoryMade = false, walPaths } = copy;
-    const manifest: Manifest = { ...head, fromByte, toByte, directoryMade, walPaths, run, files };
+    const { directoryMade = false, walPaths, volume } = copy;
+    const place = { directoryMade, walPaths, volume };
+    const manifest: Manifest = { ...head, ...place, fromByte, toByte, run, files };
     replaceFile(disk, join(entry, MANIFEST_NAME), Buffer.from(renderManifest(manifest)));
     disk.syncDirectory(quarantine);
     return entry;

@@ -3,12 +3,13 @@
  * manifest records the run that created an entry, and each run that resumes or undoes the entry's
  * change adds a file.
  */
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk, DirectoryEntry } from '../../disk/disk.js';
 import { realDirectory } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { InvalidInputError, RefusedError } from '../../errors.js';
+import { logRootOn } from '../copies/find-volumes.js';
 import { yieldToEventLoop } from '../runtime/event-loop.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 import { MANIFEST_NAME, readManifest, creatorOf, type Manifest } from './quarantine-manifest.js';
@@ -23,7 +24,7 @@ const RUN_FILE_LIMIT_BYTES = 16 * 1024 * 1024;
 
 export interface StoredEntry extends Pick<
   Manifest,
-  'operation' | 'createdAt' | 'node' | 'segment' | 'directory'
+  'operation' | 'createdAt' | 'node' | 'segment' | 'logRoot' | 'directory' | 'volume' | 'walPaths'
 > {
   readonly entry: string;
   /** The size of the entry's files. */
@@ -129,9 +130,12 @@ function readUndos(
 function readRaftEntry(disk: Disk, entry: string, plan: string): StoredEntry | null {
   const backup = readRaftBackup(disk, entry);
   if (!backup?.run) return null;
-  const { run, node, directory, bytes } = backup;
+  const { run, node, directory, volume, bytes } = backup;
   const facts = { operation: 'repair', createdAt: run.startedAt, segment: RAFT_LABEL };
-  return { ...facts, node, directory, bytes, entry, plan, creator: run, resumedBy: [] };
+  // Version 0.2.0 recorded only `VOLUME/ra/NODE`.
+  const logRoot = backup.logRoot ?? logRootOn(disk, dirname(dirname(directory)));
+  const source = { node, logRoot, directory, volume };
+  return { ...facts, ...source, bytes, entry, plan, creator: run, resumedBy: [] };
 }
 
 /** Returns `null` if the entry has no manifest. */
@@ -152,9 +156,10 @@ function readEntry(
     return parseRunFile(path, readSmallFile(disk, path, RUN_FILE_LIMIT_BYTES).toString()) ?? [];
   });
   const bytes = sumOf(names, (name) => disk.lstat(join(entry, name)).size);
-  const { operation, createdAt, node, segment, directory } = manifest;
+  const { operation, createdAt, node, segment, logRoot, directory, volume, walPaths } = manifest;
+  const source = { node, logRoot, directory, volume, walPaths };
   const creator = creatorOf(entry, manifest);
-  return { entry, operation, createdAt, node, segment, directory, bytes, plan, creator, resumedBy };
+  return { entry, operation, createdAt, segment, ...source, bytes, plan, creator, resumedBy };
 }
 
 export function runIdsOf({ entries, undos }: History): Set<string> {

@@ -18,6 +18,8 @@ import { InvalidInputError, unlessMissing } from '../../errors.js';
 import { parseCopyFileName, copyFileOf } from '../../format/layout/names.js';
 import type { Hole } from '../../format/scan/tolerant-source.js';
 import type { WatchedFiles } from '../../disk/watched-files.js';
+import type { VolumeMarks } from '../../policy/changes/backup-owner.js';
+import { marksDocument, parseMarks } from './volume-marks.js';
 
 export const MANIFEST_NAME = 'manifest.json';
 const MANIFEST_SCHEMA = 'malachi.quarantine/1';
@@ -81,6 +83,8 @@ export interface Manifest {
   readonly logRoot: string;
   /** The copy's directory, links resolved. */
   readonly directory: string;
+  /** Distinguishes the volume from others at the same path. Earlier releases recorded none. */
+  readonly volume?: VolumeMarks | undefined;
   /** The affected byte range, with the copy's log files concatenated. */
   readonly fromByte: number;
   readonly toByte: number;
@@ -115,6 +119,7 @@ export function renderManifest(manifest: Manifest): string {
     log_root_aliases: head.walPaths?.aliases,
     raft_directories: head.walPaths?.raftDirectories,
     directory: head.directory,
+    volume: head.volume && marksDocument(head.volume),
     from_byte: head.fromByte,
     to_byte: head.toByte,
     ...(head.directoryMade && { directory_made: true }),
@@ -193,6 +198,7 @@ function parseManifest(path: string, text: string): Manifest {
     logRoot: root.field('log_root').text('a path'),
     ...((aliases ?? raftDirectories) && { walPaths: { aliases, raftDirectories } }),
     directory: root.field('directory').text('a path'),
+    ...parseMarks(root),
     fromByte: size(root.field('from_byte')),
     toByte: size(root.field('to_byte')),
     directoryMade: root.field('directory_made').value === true,

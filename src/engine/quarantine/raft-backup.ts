@@ -10,11 +10,13 @@ import { pathExists, replaceFile } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { removeTree } from '../../disk/tree.js';
 import { unlessMissing, isExpected, isFull, isStorageError, orNull } from '../../errors.js';
+import { isOriginal, type VolumeMarks } from '../../policy/changes/backup-owner.js';
 import { namePart, isEntryName, isPlanDirectory } from './quarantine-name.js';
 import { makeQuarantine } from './quarantine-place.js';
 import { parseRunRecord, runDocument, type RunRecord } from './run-record.js';
 import { isOrigin, originPath } from './backup-origin.js';
 import { digestOf } from './file-pieces.js';
+import { marksDocument, parseMarks } from './volume-marks.js';
 
 export const RAFT_STATE = 'state';
 /** Stands in for a segment's name in the history. */
@@ -31,30 +33,41 @@ export interface RaftBackup {
   readonly directory: string;
   /** The log directory whose lock protects the backup. Version 0.2.0 did not record it. */
   readonly logRoot: string | null;
+  /** Earlier releases recorded none. */
+  readonly volume?: VolumeMarks | undefined;
 }
 
 export interface RaftBackups {
   /** The entry of the directory. It may not exist. */
   readonly own: string;
-  /** The entries of the same node at other paths. */
+  /** The entries of the same node at other paths or on other volumes. */
   readonly others: readonly string[];
 }
 
-/** Finds a node's entries in the directory of a plan. A second Raft directory gets a name with a suffix. */
+/**
+ * Finds a node's entries in the directory of a plan. A second Raft directory gets a name with a suffix.
+ *
+ * @param logStamp that of the volume's log directory; `null` to accept any volume at the path.
+ */
 export function findRaftBackups(
   disk: Disk,
   planQuarantine: string,
   node: string,
   directory: string,
+  logStamp: string | null,
 ): RaftBackups {
   const usual = join(planQuarantine, PREFIX + namePart(node));
-  const suffixed = `${usual}~${digestOf(Buffer.from(originPath(disk, directory))).slice(0, 8)}`;
+  const place = `${originPath(disk, directory)} ${logStamp}`;
+  const suffixed = `${usual}~${digestOf(Buffer.from(place)).slice(0, 8)}`;
+  const isOwn = (record: RaftBackup): boolean =>
+    isOrigin(disk, record.directory, directory) &&
+    (logStamp === null || isOriginal(record, { copyStamp: null, logStamp }));
   const entries = raftBackupsIn(disk, planQuarantine).filter(
     (entry) => entry.replace(/~[\da-f]{8}$/, '') === usual,
   );
   const others = entries.filter((entry) => {
     const record = orNull(() => readRaftBackup(disk, entry), isExpected);
-    if (record) return !isOrigin(disk, record.directory, directory);
+    if (record) return !isOwn(record);
     return entry !== suffixed && (entry !== usual || pathExists(disk, join(entry, RAFT_STATE)));
   });
   const own = entries.find((entry) => !others.includes(entry));
@@ -69,7 +82,7 @@ export function isRaftBackupName(name: string): boolean {
 export function recordRaftBackup(
   disk: Disk,
   entry: string,
-  { run, node, directory, logRoot }: RaftBackup,
+  { run, node, directory, logRoot, volume }: RaftBackup,
 ): void {
   makeQuarantine(disk, entry);
   const document = {
@@ -77,6 +90,7 @@ export function recordRaftBackup(
     node,
     directory: originPath(disk, directory),
     log_root: logRoot,
+    volume: volume && marksDocument(volume),
     run: run ? runDocument(run) : null,
   };
   replaceFile(
@@ -98,6 +112,7 @@ export function readRaftBackup(disk: Disk, entry: string): (RaftBackup & { bytes
     node: root.field('node').text('the name of a node'),
     directory: root.field('directory').text('a path'),
     logRoot: root.has('log_root') ? root.field('log_root').text('a path') : null,
+    ...parseMarks(root),
     bytes: treeBytes(disk, entry),
   };
 }

@@ -304,7 +304,7 @@ async function undo(
   const { changedCopies, keptBackups } = await host.call(procedure, { ...body, run });
   if (keptBackups > 0)
     note(
-      `${host.target.node}: kept ${count(keptBackups, 'backup')} in ${quarantine} that came from another path.`,
+      `${host.target.node}: kept ${count(keptBackups, 'backup')} in ${quarantine} that came from another path or another copy of the volume.`,
     );
   return changedCopies;
 }

@@ -1,9 +1,11 @@
 /* Lists, prunes and restores the quarantines that belong to a cluster's volumes. */
 import * as v from 'valibot';
-import { dirname, resolve } from 'node:path';
+import { dirname, relative, resolve } from 'node:path';
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import { realDirectory } from '../../disk/durable.js';
+import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { findUsedRoots } from '../../engine/cluster/volumes.js';
+import type { NodeNames, OwnerOptions } from '../../engine/quarantine/present-volumes.js';
 import { readHistory, runIdsOf, unknownRun } from '../../engine/quarantine/quarantine-history.js';
 import { entriesIn } from '../../engine/quarantine/quarantine-manifest.js';
 import type { Problem } from '../../engine/runtime/problem.js';
@@ -31,45 +33,76 @@ import {
   text,
   texts,
 } from './schemas.js';
+import { describeEntries, divideEntries, seenEntry, type SeenEntry } from './shared-quarantines.js';
 import { runRecord } from '../../remote/messages.js';
 import { Preview } from '../../engine/commit/preview.js';
 
 /** For local nodes, an absolute path. On a volume, a relative path starts beside the log directory. */
 type Locations = Readonly<Record<'local' | 'remote', string>>;
 
+interface Search {
+  readonly locations: readonly string[];
+  readonly names: NodeNames;
+  /** Other hosts may see the same quarantine, so the result must describe each entry. */
+  readonly hasOtherHosts: boolean;
+}
+
+interface Found {
+  /** The log directories at the searched path, with links resolved. */
+  readonly roots: readonly string[];
+  readonly quarantines: readonly Quarantine[];
+}
+
 interface Quarantine {
   readonly path: string;
   readonly runs: readonly string[];
+  readonly entries: readonly SeenEntry[];
 }
 
-const inQuarantine = { path: text, runs: texts };
+const nodeNames = v.object({
+  nodes: v.array(v.object({ node: text, root: text, raftDirectories: v.optional(texts) })),
+  elsewhere: texts,
+});
+const inQuarantine = {
+  path: text,
+  runs: texts,
+  names: nodeNames,
+  share: v.optional(v.object({ assigned: texts, contested: texts })),
+};
 const previewed = { previewed: v.optional(texts) };
 const selection = { ...inQuarantine, olderThanSeconds: v.nullable(amount), topics: texts };
 const commonResult = { unfinished: texts, errors: problems, ...previewed };
 
 /** Finds the quarantines of a volume. Any other directory is itself taken for a quarantine. */
-export const findProcedure: Procedure<readonly string[], Quarantine[]> = {
+export const findProcedure: Procedure<Search, Found> = {
   name: 'find-quarantines',
   isReadOnly: true,
-  request: texts,
-  response: v.array(v.object(inQuarantine)),
-  run: async (agent, locations) => {
+  request: v.object({ locations: texts, names: nodeNames, hasOtherHosts: flag }),
+  response: v.object({
+    roots: texts,
+    quarantines: v.array(v.object({ path: text, runs: texts, entries: v.array(seenEntry) })),
+  }),
+  run: async (agent, { locations, names, hasOtherHosts }) => {
     const { disk } = agent;
     const path = realDirectory(disk, ownPath(agent));
     if (path === null)
       throw new InvalidInputError(`${ownPath(agent)}: no such directory`, 'ENOENT');
     const roots = [...new Set([path, ownPath(agent)].flatMap((one) => findUsedRoots(disk, one)))];
+    const realRoots = roots.flatMap((root) => realDirectory(disk, root) ?? []);
     const candidates = [
       ...(roots.length === 0 || entriesIn(disk, path).length > 0 ? [path] : []),
       // If a log directory is a link, the quarantine may be beside either end.
-      ...[...roots, ...roots.flatMap((root) => realDirectory(disk, root) ?? [])].flatMap((root) =>
+      ...[...roots, ...realRoots].flatMap((root) =>
         locations.map((location) => resolve(dirname(root), location)),
       ),
     ];
     const quarantines: Quarantine[] = [];
-    for (const real of new Set(candidates.flatMap((one) => realDirectory(disk, one) ?? [])))
-      quarantines.push({ path: real, runs: [...runIdsOf(await readHistory(disk, [real]))] });
-    return quarantines;
+    for (const real of new Set(candidates.flatMap((one) => realDirectory(disk, one) ?? []))) {
+      const history = await readHistory(disk, [real]);
+      const entries = hasOtherHosts ? describeEntries(disk, history.entries, names) : [];
+      quarantines.push({ path: real, runs: [...runIdsOf(history)], entries });
+    }
+    return { roots: realRoots, quarantines };
   },
 };
 
@@ -88,6 +121,7 @@ async function withPreview<Result extends object>(
 }
 
 type InQuarantine<Options> = Options &
+  OwnerOptions &
   WithPreviewed & { readonly path: string; readonly runs: readonly string[] };
 type PruneOptions = Selection & { readonly apply: boolean };
 type RestoreOptions = Pick<
@@ -100,7 +134,7 @@ export const listRunsProcedure: Procedure<InQuarantine<Selection>, RunList> = {
   isReadOnly: true,
   request: shaped(v.object(selection)),
   response: shaped(v.object({ ...commonResult, runs: v.array(listedRun), partlyPruned: texts })),
-  run: ({ disk }, input) => listRuns(disk, input.path, input),
+  run: ({ disk }, input) => listRuns(disk, input.path, input, input.share),
 };
 
 export const pruneProcedure: Procedure<InQuarantine<PruneOptions>, PruneResult> = {
@@ -152,40 +186,53 @@ export class HostQuarantines {
   readonly #controller: Controller;
   readonly #places: readonly Place[];
   readonly #locations: Locations;
+  readonly #named: readonly Place[];
 
-  constructor(controller: Controller, places: readonly Place[], locations: Locations) {
+  /** @param named the nodes of `--node` or the cluster file. The other places have only labels. */
+  constructor(
+    controller: Controller,
+    places: readonly Place[],
+    locations: Locations,
+    named: readonly Place[] = [],
+  ) {
     this.#controller = controller;
     this.#places = places;
     this.#locations = locations;
+    this.#named = named;
   }
 
   /** A run that changed several hosts is listed once. */
   async list(selection: Selection): Promise<RunList> {
-    const { collect, ...rest } = await this.#run(listRunsProcedure, selection);
+    const { collect, collectPaths, ...rest } = await this.#run(listRunsProcedure, selection);
     const parts = collect(
       ({ runs }) => runs,
       (_, run) => run,
     );
     const runs = [...groupBy(parts, ({ id }) => id).values()].map(mergeRun);
     runs.sort((a, b) => Date.parse(a.startedAt) - Date.parse(b.startedAt));
-    return { runs, partlyPruned: collect((list) => list.partlyPruned, pathOn), ...rest };
+    return { runs, partlyPruned: collectPaths((list) => list.partlyPruned), ...rest };
   }
 
   async prune(options: PruneOptions, preview?: Preview): Promise<PruneResult> {
-    const { collect, ...rest } = await this.#run(pruneProcedure, options, preview);
+    const { collect, collectPaths, ...rest } = await this.#run(pruneProcedure, options, preview);
     const pruned = collect((result) => result.pruned, entryOn);
-    const partlyPruned = collect((result) => result.partlyPruned, pathOn);
+    const partlyPruned = collectPaths((result) => result.partlyPruned);
     return { applied: options.apply, pruned, partlyPruned, ...rest };
   }
 
   /** Changes nothing unless every host answers, because each may have a part of the run. */
   async restore(options: RestoreOptions, preview?: Preview): Promise<RestoreResult> {
-    const { collect, ...rest } = await this.#run(restoreProcedure, options, preview, true);
+    const { collect, unfinished, errors } = await this.#run(
+      restoreProcedure,
+      options,
+      preview,
+      true,
+    );
     const results = collect(
       (result) => result.results,
       (host, one) => ({ ...entryOn(host, one), directory: pathOn(host, one.directory) }),
     );
-    return { applied: options.apply, results, ...rest };
+    return { applied: options.apply, results, unfinished, errors };
   }
 
   /** Runs a procedure once in each quarantine that has one of the selected runs. */
@@ -203,14 +250,21 @@ export class HostQuarantines {
     const selected = quarantines
       .map((one) => ({ ...one, runs: options.runs.filter((id) => one.runs.includes(id)) }))
       .filter(({ runs }) => options.runs.length === 0 || runs.length > 0);
+    // A host must not read a shared quarantine while another host changes it.
+    const takesTurns = !procedure.isReadOnly && selected.some(({ share }) => share);
     const outcomes = await onEachHost(
-      this.#controller,
+      takesTurns ? { ...this.#controller, parallel: 1 } : this.#controller,
       { label: 'Working on' },
       selected,
-      async ({ host, path, runs }) => ({
-        host,
-        result: await host.call(procedure, { ...options, path, runs, previewed: preview?.changes }),
-      }),
+      async ({ host, path, runs, share }) => {
+        const place = { path, runs, share, names: this.#namesOn(host) };
+        const result = await host.call(procedure, {
+          ...options,
+          ...place,
+          previewed: preview?.changes,
+        });
+        return { host, path, share, result };
+      },
     );
     for (const { result } of valuesAmong(outcomes)) preview?.add(result.previewed ?? []);
     /** Joins one list of every result. `convert` prefixes the paths. */
@@ -221,9 +275,20 @@ export class HostQuarantines {
       valuesAmong(outcomes).flatMap(({ host, result }) =>
         list(result).map((item) => convert(host, item)),
       );
+    /** Like `collect`, for directories that belong to no volume. Each host of a shared quarantine reports them. */
+    const collectPaths = (list: (result: Result) => readonly string[]): string[] => {
+      const found = valuesAmong(outcomes).flatMap(({ host, path: quarantine, share, result }) =>
+        list(result).map((path) => ({
+          key: share ? relative(quarantine, path) : pathOn(host, path),
+          path: pathOn(host, path),
+        })),
+      );
+      return [...groupBy(found, ({ key }) => key).values()].map((same) => itemAt(same, 0).path);
+    };
     return {
       collect,
-      unfinished: collect((result) => result.unfinished, pathOn),
+      collectPaths,
+      unfinished: collectPaths((result) => result.unfinished),
       errors: [
         ...collect((result) => result.errors, problemOn),
         ...failures,
@@ -232,17 +297,41 @@ export class HostQuarantines {
     };
   }
 
-  /** Several volumes can share a quarantine. */
+  /** Several volumes of one host can share a quarantine, and so can several hosts. */
   async #find() {
     const { local, remote } = this.#locations;
-    const search = async ({ host }: Place) =>
-      (await host.call(findProcedure, host.isRemote ? [remote] : [local, remote])).map(
-        (quarantine) => [pathOn(host, quarantine.path), { ...quarantine, host }] as const,
-      );
+    const hasOtherHosts = new Set(this.#places.map(({ host }) => machineOf(host))).size > 1;
+    const search = async ({ host }: Place) => {
+      const locations = host.isRemote ? [remote] : [local, remote];
+      const names = this.#namesOn(host);
+      return { host, ...(await host.call(findProcedure, { locations, names, hasOtherHosts })) };
+    };
     const outcomes = await onEachHost(this.#controller, { label: 'Listing' }, this.#places, search);
-    const quarantines = [...new Map(valuesAmong(outcomes).flat()).values()];
-    return { quarantines, failures: problemsAmong(outcomes) };
+    const [found, failures] = [valuesAmong(outcomes), problemsAmong(outcomes)];
+    const seen = found.flatMap(({ host, quarantines }) => {
+      const machine = machineOf(host);
+      const targets = found.flatMap((one) => (machineOf(one.host) === machine ? one.roots : []));
+      return quarantines.map((quarantine) => ({ ...quarantine, host, machine, targets }));
+    });
+    const distinct = [...new Map(seen.map((one) => [pathOn(one.host, one.path), one])).values()];
+    const shares = divideEntries(distinct, failures.length > 0);
+    return { quarantines: distinct.map((one, at) => ({ ...one, share: shares[at] })), failures };
   }
+
+  #namesOn(host: Host): NodeNames {
+    const nodes: NodeRoot[] = [];
+    const elsewhere: string[] = [];
+    for (const named of this.#named) {
+      if (machineOf(named.host) === machineOf(host)) nodes.push(volumeOf(named.host));
+      else elsewhere.push(named.host.target.node);
+    }
+    return { nodes, elsewhere };
+  }
+}
+
+/** All local nodes are on one machine. */
+function machineOf(host: Host): string {
+  return pathOn(host, '');
 }
 
 function entryOn<T extends { readonly entry: string }>(host: Host, item: T): T {

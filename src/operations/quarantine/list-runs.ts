@@ -1,5 +1,6 @@
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
+import type { Share } from '../../engine/quarantine/present-volumes.js';
 import {
   readHistory,
   requireRuns,
@@ -39,10 +40,13 @@ export async function listRuns(
   disk: Disk,
   quarantine: string,
   selection: Selection,
+  share?: Share,
 ): Promise<RunList> {
   const history = await readHistory(disk, [quarantine]);
   requireRuns(history, selection.runs);
+  const assigned = share && new Set(share.assigned);
   const uses = selectEntries(history.entries, selection)
+    .filter(({ entry }) => assigned?.has(entry) ?? true)
     .flatMap((entry) => runsOf(entry).map((run) => ({ run, entry })))
     .filter(({ run }) => selection.runs.length === 0 || selection.runs.includes(run.id));
   const runs = [...groupBy(uses, ({ run }) => run.id).values()].map((group): ListedRun => {

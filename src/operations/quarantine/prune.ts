@@ -9,6 +9,7 @@ import { RefusedError, isFull, isStorageError, orNull, unlessMissing } from '../
 import { FORMAT_MARKER, INTENT_MARKERS, parseCopyFileName } from '../../format/layout/names.js';
 import { removeIfEmpty } from '../../engine/copies/copy-place.js';
 import { logRootOfCopy, isMounted } from '../../engine/copies/log-root.js';
+import { PresentVolumes, type OwnerOptions } from '../../engine/quarantine/present-volumes.js';
 import {
   PRUNED_SUFFIX,
   isResumeFileName,
@@ -35,7 +36,7 @@ import { interruptedPlanOn, readPlanMarker } from '../../engine/copies/plan-trac
 import { forecastReadOnly } from '../../engine/commit/forecast.js';
 import { directoriesIn } from '../../engine/copies/find-volumes.js';
 
-export interface PruneRequest extends Selection, Previewed {
+export interface PruneRequest extends Selection, Previewed, OwnerOptions {
   readonly apply: boolean;
   readonly onInterrupt: OnInterrupt;
 }
@@ -65,8 +66,8 @@ export async function prune(
   const { apply } = request;
   const history = await readHistory(disk, [quarantine]);
   const { unfinished, errors } = history;
-  // The interrupted prune may have renamed the last entry of a run.
-  if (history.partlyPruned.length === 0) requireRuns(history, request.runs);
+  // An interrupted prune may have renamed the last entry of a run, or another host may have deleted it.
+  if (history.partlyPruned.length === 0 && !request.share) requireRuns(history, request.runs);
   const partlyPruned = history.partlyPruned.filter((path) =>
     orProblem(path, errors, () => {
       const names = ownFiles(disk, path);
@@ -75,6 +76,8 @@ export async function prune(
     }),
   );
 
+  const volumes = new PresentVolumes(disk, request);
+  const assigned = history.entries.filter(({ entry }) => volumes.isAssigned(entry));
   const pruned: PrunedEntry[] = [];
   const mountedRoots = new Set<string>();
   // Only the quarantine changes, so the lock is enough.
@@ -90,11 +93,13 @@ export async function prune(
     session = newSession();
   };
   try {
-    for (const stored of selectEntries(history.entries, request)) {
+    for (const stored of selectEntries(assigned, request)) {
       await yieldToEventLoop();
       const { entry, node, segment, directory, bytes, creator } = stored;
       orProblem(entry, errors, () => {
         request.preview?.require(apply, entry);
+        // The markers of another volume say nothing about an interrupted change on the backup's own.
+        volumes.requireOwn('prune', entry, stored);
         if (segment === RAFT_LABEL) {
           pruneRaftBackup(disk, quarantine, stored, { apply, lock });
           return pruned.push({ entry, runId: creator.id, node, segment, bytes });

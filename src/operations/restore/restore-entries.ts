@@ -8,7 +8,7 @@ import { sumOf, groupBy, itemAt } from '../../basics/lists.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { pathExists, realDirectory } from '../../disk/durable.js';
 import { walPathsAt, type NodeRoot } from '../../engine/cluster/nodes.js';
-import { isFullNodeName, requireOwnVolume } from '../../engine/cluster/volumes.js';
+import { requireOwnVolume } from '../../engine/cluster/volumes.js';
 import { isLeftoverFile } from '../../engine/commit/apply-file-changes.js';
 import type { WriteOptions } from '../../engine/commit/change-copy.js';
 import { forecastObstacles } from '../../engine/commit/forecast.js';
@@ -17,6 +17,7 @@ import type { SpaceNeed } from '../../engine/commit/space.js';
 import { clearTemporaryFiles } from '../../engine/commit/temporary-files.js';
 import { WriteSession, type LockListener } from '../../engine/commit/write-session.js';
 import { checkFormat, logRootOfCopy, isMounted } from '../../engine/copies/log-root.js';
+import { PresentVolumes, type OwnerOptions } from '../../engine/quarantine/present-volumes.js';
 import {
   entriesToUndo,
   readHistory,
@@ -49,6 +50,7 @@ import {
   INTENT_MARKERS,
   parseCopyFileName,
 } from '../../format/layout/names.js';
+import { isFullNodeName } from '../../policy/naming/host-names.js';
 import { restoredView } from './restored-view.js';
 import { directoriesIn } from '../../engine/copies/find-volumes.js';
 
@@ -65,7 +67,7 @@ export interface RestoreResult {
 }
 
 export interface RestoreEntriesOptions
-  extends WriteOptions, RelocateOptions, Previewed, LockListener {
+  extends WriteOptions, RelocateOptions, OwnerOptions, Previewed, LockListener {
   /** Also accept log directories with an unsupported `malachi.format`. */
   readonly ignoreFormat?: boolean;
   /** Restore only these runs. Every path must then be a quarantine. */
@@ -89,7 +91,9 @@ export async function restoreEntries(
 ): Promise<RestoreResult> {
   let errors: Problem[] = [];
   const validEntries: FoundEntry[] = [];
-  const paths = await findEntries(disk, entries, options.runs ?? [], errors);
+  const { names = { nodes: options.nodes ?? [], elsewhere: [] }, share } = options;
+  const volumes = new PresentVolumes(disk, { names, share });
+  const paths = await findEntries(disk, entries, options.runs ?? [], volumes, errors);
   for (const entry of new Set(paths)) {
     const manifest = orProblem(entry, errors, () => readManifest(disk, entry));
     if (manifest) validEntries.push({ entry, manifest });
@@ -97,13 +101,15 @@ export async function restoreEntries(
   // `DIR/*` also matches entries without a manifest. Treat them as errors only if no valid entry
   // was given, which suggests a mistyped path.
   const isUnfinished = ({ code }: Problem): boolean =>
-    validEntries.length > 0 && code === 'EUNKEPT';
+    (validEntries.length > 0 || share !== undefined) && code === 'EUNKEPT';
   const unfinishedEntries = errors.filter(isUnfinished).map(({ path }) => path);
   errors = errors.filter((problem) => !isUnfinished(problem));
   const located = validEntries.sort(latestFirst).flatMap(({ entry, manifest: recorded }) => {
     const manifest = orProblem(entry, errors, () => {
       options.preview?.require(options.apply, entry);
-      return relocate(disk, recorded, options);
+      const moved = relocate(disk, volumes, recorded, options);
+      volumes.requireOwn('restore', entry, moved);
+      return moved;
     });
     if (manifest && manifest.directory !== recorded.directory)
       options.onRelocated?.(recorded.logRoot, manifest.logRoot);
@@ -182,6 +188,7 @@ async function findEntries(
   disk: Disk,
   paths: readonly string[],
   runs: readonly string[],
+  volumes: PresentVolumes,
   errors: Problem[],
 ): Promise<string[]> {
   if (runs.length === 0) {
@@ -192,7 +199,7 @@ async function findEntries(
   requireRuns({ ...history, undos: [] }, runs);
   // An unreadable entry may belong to the run.
   errors.push(...history.errors);
-  const entries = entriesToUndo(history, runs);
+  const entries = entriesToUndo(history, runs).filter(({ entry }) => volumes.isAssigned(entry));
   errors.push(
     ...entries.flatMap(({ entry, segment }) => (segment === RAFT_LABEL ? needsPlan(entry) : [])),
   );
@@ -293,14 +300,19 @@ interface RelocateOptions {
  * Points a manifest at the current location of its copy. The restore verifies the copy by checksum.
  *
  * @throws RefusedError `EOUTDATED` if the recorded log directory is gone, `ENOCOPY` if it is excluded.
- * @throws InvalidInputError if the given log directory does not exist.
+ * @throws InvalidInputError if the given log directory does not exist, or is another node's.
  */
-function relocate(disk: Disk, manifest: Manifest, options: RelocateOptions): Manifest {
+function relocate(
+  disk: Disk,
+  volumes: PresentVolumes,
+  manifest: Manifest,
+  options: RelocateOptions,
+): Manifest {
   const { nodes = [], onlyTheseNodes = false } = options;
   const { node, directory, logRoot } = manifest;
   const takesUnnamed = node === null && onlyTheseNodes && nodes.length === 1;
   const target = nodes.find((candidate) => candidate.node === node || takesUnnamed);
-  if (target) return moveTo(disk, manifest, target);
+  if (target) return moveTo(disk, volumes, manifest, target);
   const advice = `give its current location with ${node === null ? 'a single --node NAME' : `--node ${node}`}=DIR`;
   if (!pathExists(disk, logRoot))
     throw new RefusedError(
@@ -315,7 +327,12 @@ function relocate(disk: Disk, manifest: Manifest, options: RelocateOptions): Man
   return manifest;
 }
 
-function moveTo(disk: Disk, manifest: Manifest, target: NodeRoot): Manifest {
+function moveTo(
+  disk: Disk,
+  volumes: PresentVolumes,
+  manifest: Manifest,
+  target: NodeRoot,
+): Manifest {
   const { node, root } = target;
   const realRoot = realDirectory(disk, root);
   if (realRoot === null)
@@ -326,7 +343,9 @@ function moveTo(disk: Disk, manifest: Manifest, target: NodeRoot): Manifest {
   const logRoot = isShardName(basename(realRoot)) ? dirname(realRoot) : realRoot;
   const pathInRoot = relative(logRootOfCopy(manifest.directory), manifest.directory);
   if (logRoot === manifest.logRoot) return { ...manifest, directory: join(logRoot, pathInRoot) };
-  // Settled replicas are identical, so the checksums cannot tell the nodes apart.
-  if (node === manifest.node && isFullNodeName(node)) requireOwnVolume(disk, target);
-  return { ...manifest, logRoot, directory: join(logRoot, pathInRoot), walPaths: undefined };
+  const moved = { ...manifest, logRoot, directory: join(logRoot, pathInRoot), walPaths: undefined };
+  // At a new path, not even the path speaks for the volume. A name that contradicts it is invalid input.
+  if (node === manifest.node && isFullNodeName(node) && volumes.ownershipOf(moved).kind !== 'own')
+    requireOwnVolume(disk, target);
+  return moved;
 }

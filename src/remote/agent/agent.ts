@@ -50,7 +50,7 @@ export interface Procedure<Input = unknown, Output = unknown> {
 }
 
 /** The target's volume, with the directories in which `ra_dir` can have the node's WAL. */
-export function volumeOf({ target }: Agent): NodeRoot {
+export function volumeOf({ target }: Pick<Agent, 'target'>): NodeRoot {
   const { node, root, raDir } = target;
   const raftDirectories = raDir === null ? target.raftDirectories : [raDir, join(raDir, node)];
   return { node, root, raftDirectories };

@@ -60,7 +60,7 @@ export async function checkPlan(
     const needs: SpaceNeed[] = [];
     for (const copy of copies) {
       if (goal === 'apply') needs.push(...spaceToResume(disk, copy, requireResumable(disk, copy)));
-      else undoCopy(disk, null, copy, quarantine, needs);
+      else undoCopy(disk, null, copy, planned, needs);
     }
     const raft = compareRaft(agent, request, planned);
     const target = goal === 'apply' ? 'after' : 'before';

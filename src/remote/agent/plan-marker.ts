@@ -65,6 +65,7 @@ export function traces(agent: Agent): Promise<Responses['traces']> {
 function hasBackup(agent: Agent, { plan, node, quarantine }: PlanMarker): boolean {
   const { disk, target } = agent;
   const place = resolve(dirname(realDirectory(disk, target.root) ?? target.root), quarantine, plan);
-  const find = () => findRaftBackups(disk, place, node, raftPlaceOf(agent).directory).own;
+  // The marker shows that the plan ran here, even if the volume has been copied since.
+  const find = () => findRaftBackups(disk, place, node, raftPlaceOf(agent).directory, null).own;
   return orNull(() => pathExists(disk, join(find(), RAFT_STATE)), isExpected) === true;
 }

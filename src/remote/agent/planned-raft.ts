@@ -24,6 +24,7 @@ import {
   type RaftBackups,
 } from '../../engine/quarantine/raft-backup.js';
 import type { RunRecord } from '../../engine/quarantine/run-record.js';
+import { logStampOf } from '../../engine/quarantine/volume-marks.js';
 import { digestAt, newBadSector, treeDigest } from '../../engine/raft/raft-tree.js';
 import { RefusedError, isExpected, unlessMissing } from '../../errors.js';
 import { COPY_OVERHEAD_BYTES, blocksOf } from '../../policy/plan/copy-files.js';
@@ -142,7 +143,8 @@ class PlannedSwap {
     this.#disk = disk;
     this.#plan = plan;
     this.#logRoot = logRoot;
-    this.#entries = findRaftBackups(disk, quarantine, label, place.directory);
+    const logStamp = logStampOf(disk, logRoot);
+    this.#entries = findRaftBackups(disk, quarantine, label, place.directory, logStamp);
     this.#change = {
       ...place,
       backup: join(this.#entries.own, RAFT_STATE),
@@ -193,9 +195,12 @@ class PlannedSwap {
     const disk = this.#disk;
     const { directory, superseded, backup } = this.#change;
     const { node } = this.#agent.target;
+    const logRoot = this.#logRoot;
     try {
       await this.#swap.install(volume, async (staged) => {
-        recordRaftBackup(disk, this.#entries.own, { run, node, directory, logRoot: this.#logRoot });
+        // The names under ra/ are about to change, so only the node's name is recorded.
+        const marks = { copyStamp: null, logStamp: logStampOf(disk, logRoot), raftNames: [] };
+        recordRaftBackup(disk, this.#entries.own, { run, node, directory, logRoot, volume: marks });
         if (staged !== null && this.#plan.after) await this.#build(staged, this.#plan.after);
       });
     } catch (error) {
@@ -222,7 +227,7 @@ class PlannedSwap {
     return this.progress === 'after' && this.#plan.before !== null;
   }
 
-  /** Prefers the directory's own entry. If the volume was moved, its entry has the old path. */
+  /** Prefers the directory's own entry. If the volume was moved or copied, its entry is one of the others. */
   #entryWithBackup(): string | null {
     if (!this.#needsBackup()) return null;
     const { own, others } = this.#entries;

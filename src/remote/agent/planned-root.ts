@@ -11,6 +11,7 @@ import {
   type CopyListing,
   type PresentFile,
 } from '../../engine/copies/copy-directory.js';
+import { PresentVolumes } from '../../engine/quarantine/present-volumes.js';
 import {
   resolveNewQuarantine,
   resolveQuarantine,
@@ -57,6 +58,8 @@ export interface PlannedRoot {
   readonly segments: string[];
   /** The copies that the plan changes. */
   readonly copies: readonly PlannedCopy[];
+  /** Checks whose backup an undo reads; `null` if the digests of the Raft directories identify the volume. */
+  readonly volumes: PresentVolumes | null;
 }
 
 /** The agent of a killed run keeps its lock until it notices that the connection is closed. */
@@ -178,7 +181,9 @@ export async function comparePlan(
     const progress = marker ? 'interrupted' : stateOf(agent, directory, copy, wasChecked);
     copies.push({ ...place, plan: copy, presentFiles, state: progress, marker });
   }
-  return { root, quarantine, segments: [...state.listing.segments()], copies };
+  const names = { nodes: [volumeOf(agent)], elsewhere: [] };
+  const volumes = plan.raft ? null : new PresentVolumes(disk, { names });
+  return { root, quarantine, segments: [...state.listing.segments()], copies, volumes };
 }
 
 function stateOf(

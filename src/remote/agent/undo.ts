@@ -54,7 +54,7 @@ export async function undo(agent: Agent, request: Requests['undo']): Promise<Res
     if (request.run) recordPlanUndo(agent, quarantine, request.run, entries, raftEntry);
     raft?.undo(volume);
     for (const copy of copies) {
-      undoCopy(disk, volume, copy, quarantine);
+      undoCopy(disk, volume, copy, planned);
       // The backups are redundant now. Removing them at once frees space for the next copy.
       for (const entry of findCopyBackups(disk, quarantine, copy).own) removeTree(disk, entry);
       if (copy.state !== 'before') agent.advance(1);
@@ -97,7 +97,7 @@ export function undoCopy(
   disk: Disk,
   volume: LockedVolume | null,
   copy: PlannedCopy,
-  quarantine: string,
+  { quarantine, volumes }: PlannedRoot,
   forecast?: SpaceNeed[],
 ): void {
   const { directory, logRoot, plan } = copy;
@@ -105,9 +105,10 @@ export function undoCopy(
     const entry = entryToUndo(disk, copy, quarantine);
     // The plan determines the location, because the volume may have been mounted elsewhere.
     const manifest = { ...readManifest(disk, entry), directory, logRoot };
+    volumes?.requireOwn('restore', entry, manifest);
     restoreEntry(disk, volume, entry, manifest, forecast);
     const pieces = manifest.files.flatMap(({ before }) => before?.piece ?? []);
-    // The undo then removes the backup, unless it came from another path.
+    // The undo then removes the backup, unless it came from another path or volume.
     if (forecast && findCopyBackups(disk, quarantine, copy).own.includes(entry))
       forecast.push({ path: entry, bytes: -sumOf(pieces, ({ bytes }) => bytes) });
   }

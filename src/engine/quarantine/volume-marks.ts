@@ -1,0 +1,67 @@
+/* Reads the marks by which a backup recognizes its volume, and stores them in a backup's record. */
+import { basename, resolve } from 'node:path';
+import { containsPath } from '../../basics/paths.js';
+import type { JsonNode } from '../../control-plane/json-node.js';
+import type { Disk, FileStat } from '../../disk/disk.js';
+import type { WatchedFiles } from '../../disk/watched-files.js';
+import { isStorageError, orNull } from '../../errors.js';
+import type { VolumeMarks } from '../../policy/changes/backup-owner.js';
+import { nodeDirectoriesBeside } from '../cluster/volumes.js';
+import { hasLogName, raftParentsOf } from '../copies/find-volumes.js';
+
+/** The marks that all copies in a log directory share. */
+export type LogMarks = Omit<VolumeMarks, 'copyStamp'>;
+
+/** A log directory with its links resolved, and the other paths that lead to its node's Raft state. */
+export type LogPlace = Pick<WatchedFiles, 'root' | 'aliases' | 'raftDirectories'>;
+
+export function readLogMarks(disk: Disk, place: LogPlace): LogMarks {
+  return { logStamp: logStampOf(disk, place.root), raftNames: raftNamesOf(disk, place) };
+}
+
+/** Without a birth time there is no stamp, because hosts with the same history have the same inodes. */
+export function copyStampOf(disk: Disk, directory: string): string | null {
+  const stat = orNull(() => disk.stat(directory), isStorageError);
+  return stat && stat.birthNs > 0n ? stampOf(stat) : null;
+}
+
+/** This stamp is only weak evidence, so the inode is enough. */
+export function logStampOf(disk: Disk, root: string): string | null {
+  const stat = orNull(() => disk.stat(root), isStorageError);
+  return stat && stampOf(stat);
+}
+
+/** Omits the device, whose number can change at each mount. */
+function stampOf({ identity, birthNs }: FileStat): string {
+  return `${identity.slice(identity.indexOf(':') + 1)}:${birthNs}`;
+}
+
+function raftNamesOf(disk: Disk, { root, aliases = [], raftDirectories = [] }: LogPlace): string[] {
+  const roots = [root, ...aliases].filter(hasLogName);
+  const isOnVolume = (path: string): boolean =>
+    roots.some((one) =>
+      raftParentsOf(disk, resolve(one)).some((parent) => containsPath(parent, resolve(path))),
+    );
+  // With `ra_dir`, the volume's ra/ is a leftover, and names no owner.
+  if (raftDirectories.length > 0 && !raftDirectories.some(isOnVolume)) return [];
+  const directories = roots.flatMap((one) => nodeDirectoriesBeside(disk, one));
+  return [...new Set(directories.map((path) => basename(path)))];
+}
+
+export function marksDocument({ copyStamp, logStamp, raftNames }: VolumeMarks): object {
+  return { copy_stamp: copyStamp, log_stamp: logStamp, raft_names: raftNames };
+}
+
+/** Reads the key `volume` of a record. @throws InvalidInputError if it is present and invalid. */
+export function parseMarks(record: JsonNode): { readonly volume?: VolumeMarks } {
+  if (!record.has('volume')) return {};
+  const marks = record.field('volume').object('an object');
+  const stamp = (key: string) => marks.field(key).nullable((node) => node.text('a stamp'));
+  const names = [...marks.field('raft_names').elements('an array')];
+  const volume = {
+    copyStamp: stamp('copy_stamp'),
+    logStamp: stamp('log_stamp'),
+    raftNames: names.map((name) => name.text('the name of a node')),
+  };
+  return { volume };
+}

@@ -1,0 +1,172 @@
+/*
+ * Decides which volume a backup belongs to. The recorded path cannot: hosts, containers and exchanged
+ * disks have different volumes at one path. Nor can the checksums: settled replicas are identical.
+ *
+ * `decideOwnership` compares a backup with one volume. `assignBackup` chooses among the hosts that
+ * share a quarantine.
+ */
+import { isFullNodeName } from '../naming/host-names.js';
+
+/**
+ * What distinguishes a volume from the others. A stamp is the inode and birth time of a directory.
+ * Equal stamps survive a move and a new node name. Different stamps prove nothing, because volumes are copied.
+ */
+export interface VolumeMarks {
+  /** `null` if the copy's directory is missing, or has no birth time. */
+  readonly copyStamp: string | null;
+  /** `null` if the log directory is missing. */
+  readonly logStamp: string | null;
+  /** The names of the nodes that have a directory under the volume's `ra/`. */
+  readonly raftNames: readonly string[];
+}
+
+export interface BackupSource {
+  /** The name or label under which the node was changed. */
+  readonly node: string | null;
+  /** The volume at the time of the backup. Releases before 0.12.0 recorded none. */
+  readonly volume?: VolumeMarks | undefined;
+}
+
+/** The volume that is now at the path of a backup. */
+export interface PresentVolume extends VolumeMarks {
+  /** Its name or label from `--node` or the cluster file. Never an SSH destination. */
+  readonly node: string | null;
+  /** Every node that `--node` or the cluster file names. */
+  readonly namedNodes: readonly string[];
+  /** The nodes that its Raft state knows; none if that is unreadable. A function, because it takes a replay. */
+  readonly members: () => readonly string[];
+}
+
+/** From the strongest to the weakest. */
+export const EVIDENCE = ['copy_stamp', 'name', 'log_stamp'] as const;
+
+export type Evidence = (typeof EVIDENCE)[number];
+
+export type Ownership =
+  | { readonly kind: 'own'; readonly evidence: readonly Evidence[] }
+  | { readonly kind: 'other' }
+  /** The path decides, unless other hosts have a volume at that path too. */
+  | { readonly kind: 'unknown' };
+
+export function decideOwnership(backup: BackupSource, present: PresentVolume): Ownership {
+  const backupNames = namesOfBackup(backup);
+  const presentNames = namesOfVolume(present);
+  const matches: Record<Evidence, boolean> = {
+    copy_stamp: hasSameStamp(backup, present, 'copyStamp'),
+    name: backupNames.some(
+      (name) =>
+        presentNames.includes(name) || (name === present.node && mayBeCalled(present, name)),
+    ),
+    log_stamp: hasSameStamp(backup, present, 'logStamp'),
+  };
+  const own = { kind: 'own', evidence: EVIDENCE.filter((kind) => matches[kind]) } as const;
+  if (matches.copy_stamp || matches.name) return own;
+
+  const haveDifferentNames = backupNames.length > 0 && presentNames.length > 0;
+  // The stamp of the log directory outlives a copy that has expired or was removed. It is weak evidence,
+  // because the hosts may have got that directory from one machine image.
+  if (!haveDifferentNames) return matches.log_stamp ? own : { kind: 'unknown' };
+  if (backup.volume && !matches.log_stamp) return { kind: 'other' };
+
+  // No stamp contradicts a rename, so the names must be known to belong to two nodes. For example, the
+  // Raft state of n1 has n3 as a member, but that of new-n3 no longer has.
+  const listsBoth = (nodes: readonly string[]): boolean =>
+    [backupNames, presentNames].every((names) => names.some((name) => nodes.includes(name)));
+  if (listsBoth(present.namedNodes) || listsBoth(present.members())) return { kind: 'other' };
+  return matches.log_stamp ? own : { kind: 'unknown' };
+}
+
+export function namesOfBackup({ node, volume }: BackupSource): readonly string[] {
+  return namesOfVolume({ node, raftNames: volume?.raftNames ?? [] });
+}
+
+/** The names under `ra/` come first. A label such as `n3` is no name. */
+export function namesOfVolume({
+  node,
+  raftNames,
+}: Pick<PresentVolume, 'node' | 'raftNames'>): readonly string[] {
+  if (raftNames.length > 0) return raftNames;
+  return node !== null && isFullNodeName(node) ? [node] : [];
+}
+
+/**
+ * Whether the operator may give a volume a name that its `ra/` lacks. A volume that was copied and then
+ * renamed has lost both its stamps and its name. Its Raft state must show that no peer has that name.
+ */
+export function mayBeCalled({ members }: Pick<PresentVolume, 'members'>, name: string): boolean {
+  const known = members();
+  return known.length > 0 && !known.includes(name);
+}
+
+/**
+ * Whether a backup was made on this volume, and not on a copy of it. A copy may restore the backup, but
+ * must not delete it: the original still needs it after a rehearsal. Without stamps, the path decides.
+ */
+export function isOriginal(
+  backup: Pick<BackupSource, 'volume'>,
+  present: Omit<VolumeMarks, 'raftNames'>,
+): boolean {
+  if (!backup.volume) return true;
+  return hasSameStamp(backup, present, 'copyStamp') || hasSameStamp(backup, present, 'logStamp');
+}
+
+function hasSameStamp(
+  { volume }: Pick<BackupSource, 'volume'>,
+  present: Omit<VolumeMarks, 'raftNames'>,
+  stamp: 'copyStamp' | 'logStamp',
+): boolean {
+  return present[stamp] !== null && present[stamp] === volume?.[stamp];
+}
+
+/** What a host that sees a backup has at the backup's path. */
+export interface Claim {
+  /** `null` if the host has no log directory there. */
+  readonly ownership: Ownership | null;
+  /** Equal for hosts that see the same directory, such as two names of one machine. */
+  readonly volumeId: string;
+  /** The command names that log directory on this host. */
+  readonly isTarget: boolean;
+}
+
+export interface Assignment<T> {
+  /** The one host that handles the backup. If the volume is not the backup's own, that host refuses. */
+  readonly claim: T;
+  /** The backup may belong to another host's volume just as well, so this host must refuse it too. */
+  readonly isContested: boolean;
+}
+
+export interface SharedBackup {
+  readonly hasStamps: boolean;
+  /** A host did not answer, and may see the backup too. */
+  readonly hasUnreadHost: boolean;
+}
+
+/** @param claims one for each host that sees the backup. */
+export function assignBackup<T extends Claim>(
+  claims: readonly [T, ...T[]],
+  { hasStamps, hasUnreadHost }: SharedBackup,
+): Assignment<T> {
+  const withVolume = claims.filter(({ ownership }) => ownership !== null);
+  const preferences = [
+    ...EVIDENCE.map((kind) => (claim: T) => hasEvidence(claim, kind)),
+    // Only the host of a target knows the name that the operator gave it.
+    ({ isTarget }: T) => isTarget,
+    ({ ownership }: T) => ownership?.kind === 'unknown',
+  ];
+  let best = withVolume;
+  for (const isPreferred of preferences)
+    if (best.some(isPreferred)) best = best.filter(isPreferred);
+
+  const [claim = claims[0]] = best;
+  if (claim.ownership === null || claim.ownership.kind === 'other')
+    return { claim, isContested: false };
+  const isRival = ({ volumeId }: T): boolean => volumeId !== claim.volumeId;
+  // The backup's own host may be missing from the command, so being the last candidate is not enough.
+  if (claim.ownership.kind === 'unknown' && hasStamps)
+    return { claim, isContested: hasUnreadHost || withVolume.some(isRival) };
+  return { claim, isContested: best.some(isRival) };
+}
+
+function hasEvidence({ ownership }: Claim, kind: Evidence): boolean {
+  return ownership?.kind === 'own' && ownership.evidence.includes(kind);
+}
