@@ -16,6 +16,8 @@ const [checkout, commit] = [resolve(process.argv[2]), process.argv[3]];
 const cwd = PLACE;
 mkdirSync(cwd);
 
+const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
+
 /** Resolves to stdout. Exit code 1 reports findings and is not a failure. */
 function run(...args) {
   const anonymous = `--require=${root}/scripts/released/anonymous.cjs`;
@@ -40,7 +42,6 @@ async function save(name, ...args) {
 }
 
 async function recordDocuments() {
-  const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
   const metadata = ['--metadata', 'metadata.json'];
   await save('inventory.json', 'inventory', ...nodes);
   await save('records.json', 'inventory', '--records', ...nodes);
@@ -70,6 +71,36 @@ async function recordSavedCopy() {
   writeFileSync(join(cwd, 'spec.json'), JSON.stringify({ copies }));
   await run('fixture', 'spec.json', '--out', 'saved');
   await save('saved-copy-records.json', 'inventory', '--records', '--node', 'malachi@n1=saved');
+}
+
+/** The live copy was truncated before two corrupt records, which only `tail.frames` of the saved copy shows. */
+async function recordSavedTail() {
+  const records = ['a', 'b', 'c', 'd'].map((value) => ({ value }));
+  const damage = [2, 3].map((frame) => ({ step: 'flip', at: { frame, part: 'crc' } }));
+  const copies = [
+    { path: 'events-r0-s0', records: records.slice(0, 2) },
+    { path: 'events-r0-s0.bak', records, damage },
+  ];
+  writeFileSync(join(cwd, 'spec.json'), JSON.stringify({ copies }));
+  await run('fixture', 'spec.json', '--out', 'tail');
+  await save('saved-tail-records.json', 'inventory', '--records', '--node', 'malachi@n1=tail');
+}
+
+/** Records the documents whose keys only an old or imprecise snapshot produces. */
+async function recordSnapshotDocuments() {
+  const saveWith = (name, command, changeSegments) => {
+    const snapshot = JSON.parse(readFileSync(join(cwd, 'metadata.json'), 'utf8'));
+    const [range] = snapshot.topics[0].ranges;
+    range.segments = changeSegments(range.segments);
+    writeFileSync(join(cwd, 'changed.json'), JSON.stringify(snapshot));
+    return save(name, command, '--json', '--metadata', 'changed.json', ...nodes);
+  };
+  // This snapshot predates the seal that n3 has overrun.
+  const active = { state: 'active', length: null, byte_size: null, sealed_at: null };
+  await saveWith('hidden-plan.json', 'plan-overrun', ([s0, s1]) => [s0, { ...s1, ...active }]);
+  await saveWith('zoneless-comparison.json', 'compare', (segments) =>
+    segments.map((one) => ({ ...one, sealed_at: one.sealed_at && '2023-11-14T22:13:20' })),
+  );
 }
 
 /** Records the documents whose keys only Raft state produces. */
@@ -144,8 +175,11 @@ async function recordPlaceholders() {
 
 try {
   cpSync(join(root, 'fixtures/incident'), cwd, { recursive: true });
+  // This comes first, because `recordDocuments` changes the copies.
+  await recordSnapshotDocuments();
   await recordDocuments();
   await recordSavedCopy();
+  await recordSavedTail();
   await recordRaftDocuments();
   await recordMetadata();
   await recordPlaceholders();

@@ -41,6 +41,7 @@ const COMMITS = [
   'b8c38239',
   'e2e5bbf4',
   '6f418982',
+  '2059760c',
 ];
 
 test.each(COMMITS)('supports every command and flag of %s', (commit) => {

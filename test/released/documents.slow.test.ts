@@ -24,7 +24,7 @@ const BATCHES = [
   'ac6370ce',
   'b8c38239',
 ];
-const SIZES = [...BATCHES, 'e2e5bbf4', '6f418982'];
+const SIZES = [...BATCHES, 'e2e5bbf4', '6f418982', '2059760c'];
 const RECORDS = [
   '964bf3d',
   '00fbef0',
@@ -39,6 +39,7 @@ const RECORDS = [
   'b8c38239',
   'e2e5bbf4',
   '6f418982',
+  '2059760c',
 ];
 const STATES = [
   ['f1a6d56', '2026-12-19T00:34'],
@@ -54,6 +55,7 @@ const STATES = [
   ['b8c38239', '2027-01-01T04'],
   ['e2e5bbf4', '2027-01-02T02'],
   ['6f418982', '2027-01-02T15'],
+  ['2059760c', '2027-01-03T13'],
 ];
 
 const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
@@ -119,11 +121,20 @@ test('repeats the exceeded seals of a batch saved by b8c38239', () => {
   });
 });
 
+test('repeats the hidden overruns of a batch saved by 2059760c', () => {
+  const cwd = prepareCluster();
+  expect(runJson(cwd, 'settle', '--plan', '2059760c-hidden-plan.json', ...nodes)).toMatchObject({
+    results: [],
+    hidden_overruns: [{ replica: 'malachi@n3', segment: 'orders-r0-s1' }],
+  });
+});
+
 test.each([
   ['batch', 'b8c38239', ['--plan', 'b8c38239-minority-plan.json']],
   ['snapshot', 'b8c38239', ['--metadata', 'b8c38239-minority-metadata.json', '--partial']],
   ['snapshot', 'e2e5bbf4', ['--metadata', 'e2e5bbf4-minority-metadata.json', '--partial']],
   ['snapshot', '6f418982', ['--metadata', '6f418982-minority-metadata.json', '--partial']],
+  ['snapshot', '2059760c', ['--metadata', '2059760c-minority-metadata.json', '--partial']],
 ])(
   'reports unverified copies from a %s that %s saved from a minority',
   (_kind, _commit, source) => {
@@ -136,7 +147,7 @@ test.each([
   },
 );
 
-test.each(['b8c38239', 'e2e5bbf4', '6f418982'])(
+test.each(['b8c38239', 'e2e5bbf4', '6f418982', '2059760c'])(
   'reads an expired consumer position from a snapshot and a plan of %s',
   (commit) => {
     const cwd = prepareCluster();
@@ -162,7 +173,7 @@ test('applies a batch with expired segments, saved by e2e5bbf4', () => {
   });
 });
 
-test.each(['e2e5bbf4', '6f418982'])(
+test.each(['e2e5bbf4', '6f418982', '2059760c'])(
   'compares an empty sealed file in an inventory of %s like the file itself',
   (commit) => {
     const cwd = prepareCluster();
@@ -178,10 +189,14 @@ test.each(['e2e5bbf4', '6f418982'])(
   },
 );
 
-test('reports a saved copy that differs from the live copy in an inventory of 6f418982', () => {
+test.each([
+  ['differs from the live copy', '6f418982-saved-copy', /"differs_from_live":true/],
+  ['differs from the live copy', '2059760c-saved-copy', /"differs_from_live":true/],
+  ['has a corrupt tail', '2059760c-saved-tail', /"extends_live":true.*"frames":\{"end":4,/],
+])('reports a saved copy that %s in the inventory %s', (_finding, name, keys) => {
   const cwd = prepareCluster();
-  const inventory = '6f418982-saved-copy-records.json';
-  expect(readFileSync(join(cwd, inventory), 'utf8')).toContain('"differs_from_live":true');
+  const inventory = `${name}-records.json`;
+  expect(readFileSync(join(cwd, inventory), 'utf8')).toMatch(keys);
   const active = {
     ...activeJson(0),
     start_offset: 0,
@@ -203,6 +218,15 @@ test('reads a comparison of 6f418982 as a snapshot, with its times', () => {
   expect(text).toMatch(/"opened_at": \d+,\s+"sealed_at": \d+/);
   const { topics } = JSON.parse(text) as { topics: unknown };
   expect(runJson(cwd, 'compare', 'v', '--metadata', snapshot)).toMatchObject({ topics });
+});
+
+test('reads a comparison of 2059760c as a snapshot, with the upper bounds of its seal times', () => {
+  const cwd = prepareCluster();
+  const snapshot = '2059760c-zoneless-comparison.json';
+  const text = readFileSync(join(cwd, snapshot), 'utf8');
+  expect(text).toContain('"sealed_before": 1700043200000');
+  const { topics } = JSON.parse(text) as { topics: unknown };
+  expect(runJson(cwd, 'compare', ...nodes, '--metadata', snapshot)).toMatchObject({ topics });
 });
 
 test.each(RECORDS)('compares a record inventory of %s like the log directories', (commit) => {
@@ -243,6 +267,7 @@ const SINCE_METADATA = [
   'b8c38239',
   'e2e5bbf4',
   '6f418982',
+  '2059760c',
 ];
 
 test.each(SINCE_METADATA)('reads a metadata file saved by %s', (commit) => {
