@@ -54,6 +54,7 @@ const SLOW = ['test/**/*.slow.test.ts'];
 /** These tests mock modules or timers, so they must not share a process with other files. */
 const MOCKING = [
   'basics/timer',
+  'cli/default-jobs',
   'disk/node-disk',
   'format/batch/zstd',
   'format/digest/md5-refused',

@@ -1,4 +1,4 @@
-import { availableParallelism } from 'node:os';
+import { defaultJobs } from '../basics/default-jobs.js';
 import { isStdinPath, STDIN_PATHS } from '../basics/paths.js';
 import type { Disk, FileStat } from '../disk/disk.js';
 import { isStorageError, orNull, type ExitCode } from '../errors.js';
@@ -140,6 +140,6 @@ export class Context {
 
   /** Worker threads cannot access buffered pipes. */
   threads(jobs: number | null): number {
-    return this.#bufferedPipes.size > 0 ? 1 : (jobs ?? availableParallelism());
+    return this.#bufferedPipes.size > 0 ? 1 : (jobs ?? defaultJobs());
   }
 }

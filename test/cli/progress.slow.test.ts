@@ -1,8 +1,8 @@
 import { readdirSync, writeFileSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { describe, expect, test } from 'vitest';
+import { defaultJobs } from '../../src/basics/default-jobs.js';
 import { Context } from '../../src/cli/context.js';
 import { buildProgram } from '../../src/cli/program.js';
 import type { FileKind } from '../../src/disk/disk.js';
@@ -20,8 +20,8 @@ import { blankFile } from '../helpers/disk/blank-file.js';
 import { tempCopy, tempDirectory } from '../helpers/disk/temp.js';
 import { onTerminal } from '../helpers/cli/terminal.js';
 
-/** Three rate-limited cases per core take over half a second on any machine but use little CPU. */
-const CASES = 3 * availableParallelism();
+/** Three rate-limited cases per job take over half a second on any machine but use little CPU. */
+const CASES = 3 * defaultJobs();
 const BYTES = 8192;
 const RATE = '64KiB';
 

@@ -1,8 +1,8 @@
-import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Argument, type Command } from 'commander';
 import { printResult, reportProblems, completeResult } from '../print-result.js';
+import { defaultJobs } from '../../basics/default-jobs.js';
 import { pathExists } from '../../disk/durable.js';
 import { isExpected, orNull } from '../../errors.js';
 import type { CommandWrites } from '../../operations/check/case-file.js';
@@ -110,7 +110,7 @@ async function runCheck(
     },
     directories,
     {
-      jobs: availableParallelism(),
+      jobs: defaultJobs(),
       progress: context.progress(options),
       filters,
       update,

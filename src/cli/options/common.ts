@@ -1,3 +1,4 @@
+import { MAX_DEFAULT_JOBS } from '../../basics/default-jobs.js';
 import {
   defaultOption,
   flagOption,
@@ -34,7 +35,7 @@ export const RUNNER_OPTIONS = {
   ...PROGRESS_OPTIONS,
   jobs: parsedOption(
     '-j, --jobs <n>',
-    'threads for reading files (default: the number of cores)',
+    `threads for reading files (default: one per core, at most ${MAX_DEFAULT_JOBS})`,
     integerParser(1),
   ).helpGroup(GROUPS.input),
 };

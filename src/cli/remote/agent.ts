@@ -1,4 +1,4 @@
-import { availableParallelism } from 'node:os';
+import { defaultJobs } from '../../basics/default-jobs.js';
 import { serve } from '../../remote/agent/serve.js';
 import { encodeGreeting } from '../../remote/transport/frames.js';
 import type { CommandSpec } from '../command.js';
@@ -30,7 +30,7 @@ export const agentCommand: CommandSpec = {
       throw new InvalidInputError('agent: expected a request from malachi, found a terminal');
     }
     try {
-      const jobs = availableParallelism();
+      const jobs = defaultJobs();
       const end = await serve({ disk, version, jobs, onInterrupt, findProcedure, input, output });
       // A normal exit would wait for stdout to drain.
       if (end === 'silent') process.exit(3);
