@@ -55,6 +55,7 @@ const SLOW = ['test/**/*.slow.test.ts'];
 const MOCKING = [
   'basics/timer',
   'cli/default-jobs',
+  'disk/denied-check',
   'disk/node-disk',
   'format/batch/zstd',
   'format/digest/md5-refused',

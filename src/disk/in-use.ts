@@ -6,6 +6,7 @@
 import { join } from 'node:path';
 import { sleepMs } from '../basics/sleep.js';
 import { RefusedError, isStorageError, orNull } from '../errors.js';
+import { isDenied } from './denied-check.js';
 import type { Disk, OpenFileCheck } from './disk.js';
 import { findFileHolders, mayBeNode, type FileHolder, type NamedProcess } from './file-holders.js';
 import { checkRaftWals, raftWals } from './raft-wal.js';
@@ -170,30 +171,33 @@ function blockerFromLeases(
     );
   }
   if (blindSpot === null) return null;
-  if (writers.kind === 'unknown') return unchecked(`${blindSpot}, and ${writers.reason}`);
+  if (writers.kind === 'unknown') return unchecked(blindSpot, writers);
   if (directory === undefined) return null;
   const result = disk.whoHolds([...logFilesBelow(disk, directory, watchedFiles)], 'anybody');
-  if (result.kind === 'free') return null;
-  const reason =
-    result.kind === 'held'
-      ? `a process that may be a node is reading ${result.path}`
-      : result.reason;
-  return unchecked(`${blindSpot}, and ${reason}`, result.kind === 'held');
+  return result.kind === 'free' ? null : unchecked(blindSpot, result);
 }
 
-/** An open file outranks an unknown result. */
+/** An open file outranks an unknown result. A denied check outranks other unknown results, because it has a remedy. */
 function findWriters(disk: Disk, watchedFiles: WatchedFiles): OpenFileCheck {
   const wals = checkRaftWals(disk, watchedFiles);
   if (wals.kind === 'held') return wals;
   const logs = disk.whoHolds([...logFilesBelow(disk, watchedFiles.root, watchedFiles)], 'writers');
-  return logs.kind === 'free' ? wals : logs;
+  if (logs.kind === 'held') return logs;
+  return logs.kind === 'free' || isDenied(wals) ? wals : logs;
 }
 
 function inUse(reason: string, isTransient = false): Blocker {
   return { error: new RefusedError('EINUSE', `refused, ${reason}`), isTransient };
 }
 
-function unchecked(reason: string, isTransient = false): Blocker {
-  const advice = 'make sure that the node is stopped, then add --yes';
-  return { error: new RefusedError('EUNCHECKED', `refused, ${reason}: ${advice}`), isTransient };
+const CONFIRM_STOPPED = 'make sure that the node is stopped, then add --yes';
+/** `--yes` comes last, because it would change the copies of a running node that the owner can detect. */
+const RUN_AS_OWNER = `run malachi as the files' owner or as root (over SSH, use --sudo). Only if that is impossible, ${CONFIRM_STOPPED}`;
+
+function unchecked(blindSpot: string, check: Exclude<OpenFileCheck, { kind: 'free' }>): Blocker {
+  const isHeld = check.kind === 'held';
+  const reason = isHeld ? `a process that may be a node is reading ${check.path}` : check.reason;
+  const advice = isDenied(check) ? RUN_AS_OWNER : CONFIRM_STOPPED;
+  const message = `refused, ${blindSpot}, and ${reason}: ${advice}`;
+  return { error: new RefusedError('EUNCHECKED', message), isTransient: isHeld };
 }

@@ -1,9 +1,11 @@
 import * as fs from 'node:fs';
+import { constants } from 'node:os';
 import { resolve, dirname } from 'node:path';
 import { getSystemErrorMap, getSystemErrorName } from 'node:util';
 import { isError } from '../basics/realms.js';
 import { SPACE_ADVICE, StorageError } from '../errors.js';
 import { confinedDisk, confinement } from './confined-disk.js';
+import { deniedCheck } from './denied-check.js';
 import type {
   DirectoryEntry,
   Disk,
@@ -301,8 +303,17 @@ function parseResponse(paths: readonly string[], text: string): OpenFileCheck | 
   if (path !== undefined) return { kind: 'held', path };
   const at = paths[unknownAt];
   if (at === undefined) return { kind: 'free' };
+  if (errno === constants.errno.EACCES)
+    return deniedCheck(`this user is not permitted to check whether ${at} is open (EACCES)`);
   return {
     kind: 'unknown',
-    reason: `the kernel could not check whether ${at} is open (errno ${errno})`,
+    reason: `the kernel could not check whether ${at} is open (${errnoName(errno)})`,
   };
+}
+
+/** Unlike `getSystemErrorName`, also knows the errors that libuv lacks, such as `ENOLCK`. */
+function errnoName(errno: number): string {
+  const known = Object.entries(constants.errno).find(([, number]) => number === errno);
+  const [name] = known ?? new Map(UNNAMED_ERRORS).get(-errno) ?? [`errno ${errno}`];
+  return name;
 }

@@ -109,7 +109,7 @@ export const errorCodes: ExplanationGroup = {
     code(
       'EUNCHECKED',
       'cannot check whether a file is in use',
-      'Make sure that the node is stopped, then add --yes.',
+      "If permission was denied, run malachi as the files' owner or as root. Otherwise, make sure that the node is stopped, then add --yes.",
     ),
     code(
       'ELOCKED',
