@@ -2,6 +2,10 @@
 export const MODULES = {
   tail: { source: 'src/format/scan/tail.ts', tests: 'test/format/scan/tail.test.ts' },
   seal: { source: 'src/policy/seal/*.ts', tests: 'test/policy/seal/' },
+  'backup-owner': {
+    source: 'src/policy/changes/backup-owner.ts',
+    tests: 'test/policy/changes/backup-owner.test.ts',
+  },
   gate: {
     source: 'src/policy/metadata/{authorize,check-seal,contradictions}.ts',
     tests: 'test/policy/metadata/authorize.test.ts',

@@ -102,9 +102,12 @@ interface Schema {
   readonly properties?: Readonly<Record<string, Schema>>;
 }
 
-/** The output schemas, inlined by the bundler. Input schemas are excluded. */
+/** The output schemas, inlined by the bundler. The schemas of inputs and of backups are excluded. */
 const SCHEMAS = import.meta.glob<Schema>(
-  ['../../../schemas/*.schema.json', '!**/(case|cluster|fixture-spec|snapshot).schema.json'],
+  [
+    '../../../schemas/*.schema.json',
+    '!**/(case|cluster|fixture-spec|snapshot|quarantine|raft-backup).schema.json',
+  ],
   { eager: true, import: 'default' },
 );
 

@@ -221,8 +221,8 @@ describe('coverage of the terms in the output', () => {
       }
       for (const held of Object.values(value)) collect(held);
     };
-    // These schemas describe input, not output.
-    const given = ['case', 'cluster', 'fixture-spec', 'snapshot'].map(
+    // These schemas describe inputs and backups, not output.
+    const given = ['case', 'cluster', 'fixture-spec', 'snapshot', 'quarantine', 'raft-backup'].map(
       (name) => `${name}.schema.json`,
     );
     const names = readdirSync(join(root, 'schemas')).filter((name) => !given.includes(name));

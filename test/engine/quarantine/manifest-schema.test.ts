@@ -7,6 +7,7 @@ import {
   renderManifest,
   type Manifest,
 } from '../../../src/engine/quarantine/quarantine-manifest.js';
+import { validateDocument } from '../../helpers/cli/schema.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const manifestOf = (appended: { leftSha256?: string }): Manifest => ({
@@ -37,15 +38,28 @@ function read(text: string): Manifest {
 
 const APPENDED = manifestOf({ leftSha256: 'a'.repeat(64) });
 
+const VOLUME = { copyStamp: '12:1767225600000000000', logStamp: '2:0', raftNames: ['malachi@n1'] };
+
 test.each([
   ['a truncation keeps the schema that 0.1.0 reads', manifestOf({}), 'malachi.quarantine/1'],
+  [
+    'a marked volume keeps that schema',
+    { ...manifestOf({}), volume: VOLUME },
+    'malachi.quarantine/1',
+  ],
   ['an append gets a schema that 0.1.0 refuses', APPENDED, 'malachi.quarantine/2'],
 ])('the entry of %s', (_, manifest, schema) => {
   const text = renderManifest(manifest);
   expect(JSON.parse(text)).toMatchObject({ schema });
+  expect(validateDocument('quarantine', JSON.parse(text))).toEqual([]);
   expect(read(text)).toEqual(manifest);
 });
 
 test('reads an append that 0.2.0 recorded under the first schema', () => {
   expect(read(renderManifest(APPENDED).replace('quarantine/2', 'quarantine/1'))).toEqual(APPENDED);
+});
+
+test('rejects invalid marks, because ignoring them would let the path decide', () => {
+  const text = renderManifest({ ...APPENDED, volume: VOLUME }).replace('"2:0"', '2');
+  expect(() => read(text)).toThrow(/volume\.log_stamp: expected a stamp/);
 });

@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, symlinkSync } from 'node:fs';
+import { copyVolume } from '../disk/volumes.js';
 import { corrupt, FRAME_BYTES, frames, nodeOf, WAL, type Segment } from './metadata.js';
 import { copyPath, logPath, Site } from './site.js';
 
@@ -112,6 +113,21 @@ function swapOwners(site: Site): Undo {
   return swap;
 }
 
+/**
+ * Another disk of n2 is mounted at the path of n1. It has the same files, as a settled replica does, and
+ * sees the same quarantine. Only its Raft directory and its inodes differ.
+ */
+function mountOtherVolume(site: Site): Undo {
+  site.move('v/n1', 'unmounted');
+  copyVolume(site.at('unmounted'), site.at('v/n1'));
+  site.remove('v/n1/ra');
+  copyVolume(site.at('v/n2/ra'), site.at('v/n1/ra'));
+  return () => {
+    site.remove('v/n1');
+    site.move('unmounted', 'v/n1');
+  };
+}
+
 function sealLonger(site: Site): Undo {
   site.writeRaft(LONGER_SEAL);
   return () => site.writeRaft([SEALED]);
@@ -157,6 +173,11 @@ export const HAZARDS = {
   "another node's volume": {
     layout: 'default',
     begin: swapOwners,
+    evidence: (site) => inSealCommand(site, walOf(site, 'n2')),
+  },
+  "another node's volume is at this path": {
+    layout: 'default',
+    begin: mountOtherVolume,
     evidence: (site) => inSealCommand(site, walOf(site, 'n2')),
   },
   'longer seal in Raft': wrongSeal('default', sealLonger, inSealCommand),

@@ -39,6 +39,7 @@ const NO_NODE_NAMES = because(
   'it takes paths, and assumes no node or cluster',
   'another cluster',
   "another node's volume",
+  "another node's volume is at this path",
 );
 const NO_RA_DIR = because(
   'it has no option that names a Raft directory',
@@ -56,7 +57,7 @@ const RAFT_ON_VOLUMES = {
 const UNDO = {
   ...because('it restores the backed up bytes, and takes no seal', ...SEAL_COLUMNS, 'legal hold'),
   ...because(
-    'it requires the exact bytes that the change left, and must undo a change to a wrong volume',
+    'the volume is still the one that was changed, and a change to a wrong volume must be undone',
     'another cluster',
     "another node's volume",
   ),
@@ -98,6 +99,19 @@ const remote = (site: Site) => ({
   hosts: site.remoteHosts,
   metadata: 'metadata.json',
 });
+
+/** Makes a change, and then runs the command in its `run.undo`. */
+function printedUndo(damage: Damage, change: (site: Site) => CliResult): Route {
+  return {
+    damage,
+    prepare: (site) => site.write('run.json', change(site).stdout),
+    write: (site) => {
+      const { run } = JSON.parse(site.read('run.json').toString()) as { run: { undo: string[] } };
+      return site.run(run.undo.slice(1).join(' '));
+    },
+    exempt: UNDO,
+  };
+}
 
 function commandRoutes(where: 'local' | 'remote'): Record<string, Route> {
   const cluster = where === 'local' ? LOCAL : REMOTE;
@@ -161,20 +175,16 @@ function libraryRoutes(where: 'local' | 'remote'): Record<string, Route> {
   const create = (site: Site) => site.call('createPlan', { ...inputs(site), out: 'plan.json' });
   const write = (name: 'applyPlan' | 'restorePlan') => (site: Site) =>
     site.call(name, 'plan.json', { ...inputs(site), apply: true });
+  const settle = (site: Site): CliResult => {
+    const raDirs = where === 'local' && site.hasRaftElsewhere ? site.raDirs : [];
+    // The undo of a remote call refers to this file.
+    site.write('cluster.json', site.read('remote.json'));
+    return site.call('settle', { ...inputs(site), metadata: 'metadata.json', raDirs, apply: true });
+  };
   const damage = 'overrun';
   return {
-    [`settle, library, ${where}`]: {
-      damage,
-      write: (site) => {
-        const raDirs = where === 'local' && site.hasRaftElsewhere ? site.raDirs : [];
-        return site.call('settle', {
-          ...inputs(site),
-          metadata: 'metadata.json',
-          raDirs,
-          apply: true,
-        });
-      },
-    },
+    [`settle, library, ${where}`]: { damage, write: settle },
+    [`settle, library, run.undo, ${where}`]: printedUndo(damage, settle),
     [`createPlan, ${where}`]: { damage, write: create, writesPlan: true, exempt: PLANNING },
     [`applyPlan, ${where}`]: { damage, prepare: create, write: write('applyPlan') },
     [`restorePlan, ${where}`]: {
@@ -226,6 +236,8 @@ export const COMMAND_ROUTES: Readonly<Record<string, Route>> = {
     write: run(RESTORE),
     exempt: UNDO,
   },
+  'restore of a repair': printedUndo('corrupt overrun', run(`${REPAIR} --json`)),
+  'restore of a recover': printedUndo('torn tail', run(`${RECOVER} --json`)),
   'restore, resumed': { damage: 'overrun', ...resumed(RESTORE, 'RESTORING', SETTLE), exempt: UNDO },
   'restore of an interrupted settle': {
     damage: 'overrun',

@@ -1,0 +1,196 @@
+/* Three hosts have their volumes at one path, and share a quarantine. Only n3 has a backup. */
+import { mkdirSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { CurrentRun } from '../../src/engine/quarantine/current-run.js';
+import { newRunRecord } from '../../src/engine/quarantine/run-record.js';
+import { runToEnd } from '../../src/format/scan/walk.js';
+import { HostQuarantines } from '../../src/operations/hosts/quarantine-hosts.js';
+import { sealAtSteps } from '../../src/operations/settle/seal-at.js';
+import { openHosts } from '../../src/remote/transport/hosts.js';
+import { readTree } from '../helpers/disk/tree.js';
+import { backupRecords, mountedAt, removeMarks, replaceWithCopy } from '../helpers/disk/volumes.js';
+import { SEALED } from '../helpers/gate/hazards.js';
+import { FRAME_BYTES, frames, nameOf, nodeOf } from '../helpers/gate/metadata.js';
+import { copyPath, HOSTS, logPath, Site } from '../helpers/gate/site.js';
+import { MemoryHosts, quietDisk } from '../helpers/remote/memory-hosts.js';
+
+/** Where the names of the volumes come from. SSH destinations supply none. */
+type Names = 'ra/' | 'the cluster file' | 'nowhere';
+
+class SharedQuarantine {
+  readonly site = new Site();
+  readonly path = this.site.at('backups');
+  readonly original: Map<string, string>;
+  readonly runs: string[];
+  readonly #root = this.site.at('data/log');
+  readonly #names: Names;
+
+  constructor(names: Names) {
+    const { site } = this;
+    this.#names = names;
+    if (names === 'ra/') site.writeRaft([SEALED]);
+    // Settling makes the replicas identical, so the backup of n3 fits each of them.
+    for (const host of ['n1', 'n2']) {
+      site.write(logPath(host, SEALED), frames(0, 5));
+      this.#settle(host, null);
+    }
+    site.write(logPath('n3', SEALED), frames(0, 8));
+    this.original = this.volumes();
+    this.runs = [this.#settle('n3', this.path)];
+  }
+
+  volumes(): Map<string, string> {
+    return readTree(this.site.at('v'));
+  }
+
+  restore(hosts = HOSTS) {
+    const options = { runs: this.runs, apply: true, assumeUnused: false };
+    return this.#on(hosts, (quarantines) => quarantines.restore(options));
+  }
+
+  list(hosts = HOSTS) {
+    const selection = { runs: [], topics: [], olderThanSeconds: null };
+    return this.#on(hosts, (quarantines) => quarantines.list(selection));
+  }
+
+  prune(apply: boolean, hosts = HOSTS) {
+    const options = { runs: this.runs, topics: [], olderThanSeconds: null, apply };
+    return this.#on(hosts, (quarantines) => quarantines.prune(options));
+  }
+
+  #diskOf(host: string) {
+    return mountedAt(quietDisk, this.site.at('data'), this.site.at(`v/${host}`));
+  }
+
+  #settle(host: string, quarantine: string | null): string {
+    const segment = nameOf(SEALED);
+    const copy = {
+      replica: nodeOf(host),
+      segment,
+      logRoot: this.#root,
+      directory: `${this.#root}/${segment}`,
+      seal: { startOffset: 0n, endOffset: 5n, byteSize: BigInt(5 * FRAME_BYTES) },
+      plannedBytes: null,
+    };
+    const run = new CurrentRun(newRunRecord('malachi settle', {}));
+    const options = { apply: true, assumeUnused: false, dropRot: false, quarantine, run };
+    const { outcome } = runToEnd(sealAtSteps(this.#diskOf(host), copy, options));
+    expect(outcome).toBe(quarantine === null ? 'fenced' : 'trimmed');
+    return run.record.id;
+  }
+
+  #on<T>(hosts: readonly string[], work: (quarantines: HostQuarantines) => Promise<T>): Promise<T> {
+    const isNamed = this.#names === 'the cluster file';
+    const nameOfHost = (host: string) => (isNamed ? nodeOf(host) : `root@${host}`);
+    const remote = new MemoryHosts(new Map(hosts.map((host) => [nameOfHost(host), this.#root])));
+    remote.disks = new Map(hosts.map((host) => [nameOfHost(host), this.#diskOf(host)]));
+    return remote.command((controller) => {
+      const places = openHosts(controller, remote.cluster).map((host) => ({ host }));
+      const locations = { local: this.path, remote: this.path };
+      return work(new HostQuarantines(controller, places, locations, isNamed ? places : []));
+    });
+  }
+}
+
+const HISTORIES = {
+  'a new backup': () => undefined,
+  'a backup whose volume was copied': ({ site }) => replaceWithCopy(site.at('v/n3')),
+  'a backup of an earlier release': ({ path }) => removeMarks(path),
+} satisfies Record<string, (shared: SharedQuarantine) => void>;
+
+type Case = [keyof typeof HISTORIES, Names];
+
+function prepare(...[history, names]: Case): SharedQuarantine {
+  const shared = new SharedQuarantine(names);
+  HISTORIES[history](shared);
+  return shared;
+}
+
+const refusal = (code: string, reason: RegExp) => ({
+  code,
+  exitCode: 4,
+  message: expect.stringMatching(reason) as unknown,
+});
+
+describe.each<Case>([
+  ['a new backup', 'ra/'],
+  ['a new backup', 'the cluster file'],
+  ['a new backup', 'nowhere'],
+  ['a backup whose volume was copied', 'ra/'],
+  ['a backup whose volume was copied', 'the cluster file'],
+  ['a backup of an earlier release', 'ra/'],
+  ['a backup of an earlier release', 'the cluster file'],
+])('%s, with names from %s', (...setup) => {
+  test('is restored on its own host only', async () => {
+    const shared = prepare(...setup);
+    const { results, errors } = await shared.restore();
+    expect(errors).toEqual([]);
+    expect(results.map(({ directory }) => directory)).toEqual([expect.stringMatching(/^\w+@n3:/)]);
+    expect(shared.volumes()).toEqual(shared.original);
+  });
+
+  test('is refused if its host is not given', async () => {
+    const shared = prepare(...setup);
+    const before = shared.volumes();
+    const [restored, pruned] = [
+      await shared.restore(['n1', 'n2']),
+      await shared.prune(true, ['n1', 'n2']),
+    ];
+    expect(restored.errors).toMatchObject([refusal('ENOCOPY', /from the volume of malachi@n3/)]);
+    expect(pruned.errors).toMatchObject([refusal('ENEEDED', /from the volume of malachi@n3/)]);
+    expect(shared.volumes()).toEqual(before);
+    expect(backupRecords(shared.path)).toHaveLength(1);
+    expect(await shared.list(['n1', 'n2'])).toMatchObject({ runs: [{ entries: 1 }], errors: [] });
+  });
+
+  test('is listed and pruned once, but not while its change is interrupted', async () => {
+    const shared = prepare(...setup);
+    expect(await shared.list()).toMatchObject({ runs: [{ entries: 1 }], errors: [] });
+    const marker = `${copyPath('n3', SEALED)}/SETTLING`;
+    shared.site.write(marker, '');
+    const refused = await shared.prune(true);
+    expect(refused).toMatchObject({
+      pruned: [],
+      errors: [refusal('ENEEDED', /interrupted settle/)],
+    });
+    shared.site.remove(marker);
+    for (const apply of [false, true]) {
+      expect(await shared.prune(apply)).toMatchObject({
+        pruned: [{ node: 'malachi@n3' }],
+        errors: [],
+      });
+      expect(backupRecords(shared.path)).toHaveLength(apply ? 0 : 1);
+    }
+  });
+});
+
+test.each<Case>([
+  ['a backup whose volume was copied', 'nowhere'],
+  ['a backup of an earlier release', 'nowhere'],
+])('%s, with names from %s, is restored only if its host is given alone', async (...setup) => {
+  const shared = prepare(...setup);
+  const before = shared.volumes();
+  const { errors } = await shared.restore();
+  expect(errors).toMatchObject([refusal('ENOCOPY', /run the command on that node's host alone/)]);
+  expect(shared.volumes()).toEqual(before);
+  expect((await shared.restore(['n3'])).errors).toEqual([]);
+  expect(shared.volumes()).toEqual(shared.original);
+});
+
+test('prunes a backup whose copy has expired, although no volume has a name', async () => {
+  const shared = new SharedQuarantine('nowhere');
+  for (const host of HOSTS) shared.site.remove(copyPath(host, SEALED));
+  expect(await shared.prune(true)).toMatchObject({ pruned: [{ node: 'malachi@n3' }], errors: [] });
+});
+
+test('reports an unfinished entry and an interrupted prune once', async () => {
+  const shared = new SharedQuarantine('ra/');
+  const [entry] = backupRecords(shared.path).map((path) => dirname(path));
+  for (const suffix of ['-2', '-3.pruned']) mkdirSync(`${entry}${suffix}`);
+  const once = { unfinished: [expect.any(String)], errors: [] };
+  const withPruned = { ...once, partlyPruned: [expect.any(String)] };
+  expect(await shared.list()).toMatchObject(withPruned);
+  expect(await shared.restore()).toMatchObject(once);
+  for (const apply of [false, true]) expect(await shared.prune(apply)).toMatchObject(withPruned);
+});
