@@ -85,7 +85,8 @@ export type OpenFileCheck =
   | { readonly kind: 'free' }
   /** The first of the files that is open. */
   | { readonly kind: 'held'; readonly path: string }
-  | { readonly kind: 'unknown'; readonly reason: string };
+  /** With `isDenied`, the files' owner or root could complete the check. */
+  | { readonly kind: 'unknown'; readonly reason: string; readonly isDenied?: true };
 
 /**
  * - `read`: read-only

@@ -6,7 +6,6 @@
 import { join } from 'node:path';
 import { sleepMs } from '../basics/sleep.js';
 import { RefusedError, isStorageError, orNull } from '../errors.js';
-import { isDenied } from './denied-check.js';
 import type { Disk, OpenFileCheck } from './disk.js';
 import { findFileHolders, mayBeNode, type FileHolder, type NamedProcess } from './file-holders.js';
 import { checkRaftWals, raftWals } from './raft-wal.js';
@@ -184,6 +183,10 @@ function findWriters(disk: Disk, watchedFiles: WatchedFiles): OpenFileCheck {
   const logs = disk.whoHolds([...logFilesBelow(disk, watchedFiles.root, watchedFiles)], 'writers');
   if (logs.kind === 'held') return logs;
   return logs.kind === 'free' || isDenied(wals) ? wals : logs;
+}
+
+function isDenied(check: OpenFileCheck): boolean {
+  return check.kind === 'unknown' && check.isDenied === true;
 }
 
 function inUse(reason: string, isTransient = false): Blocker {

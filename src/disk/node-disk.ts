@@ -5,7 +5,6 @@ import { getSystemErrorMap, getSystemErrorName } from 'node:util';
 import { isError } from '../basics/realms.js';
 import { SPACE_ADVICE, StorageError } from '../errors.js';
 import { confinedDisk, confinement } from './confined-disk.js';
-import { deniedCheck } from './denied-check.js';
 import type {
   DirectoryEntry,
   Disk,
@@ -303,8 +302,10 @@ function parseResponse(paths: readonly string[], text: string): OpenFileCheck | 
   if (path !== undefined) return { kind: 'held', path };
   const at = paths[unknownAt];
   if (at === undefined) return { kind: 'free' };
-  if (errno === constants.errno.EACCES)
-    return deniedCheck(`this user is not permitted to check whether ${at} is open (EACCES)`);
+  if (errno === constants.errno.EACCES) {
+    const reason = `this user is not permitted to check whether ${at} is open (EACCES)`;
+    return { kind: 'unknown', reason, isDenied: true };
+  }
   return {
     kind: 'unknown',
     reason: `the kernel could not check whether ${at} is open (${errnoName(errno)})`,

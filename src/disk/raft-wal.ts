@@ -1,7 +1,6 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import { isStorageError, orNull, unlessMissing } from '../errors.js';
 import { isShardName } from '../format/layout/names.js';
-import { deniedCheck } from './denied-check.js';
 import type { Disk, FileStat, OpenFileCheck } from './disk.js';
 import type { WatchedFiles } from './watched-files.js';
 import { RAFT_DIRECTORY_NAMES } from '../format/layout/volume-names.js';
@@ -71,7 +70,8 @@ export function checkRaftWals(disk: Disk, watched: WatchedFiles): OpenFileCheck 
   } catch (error) {
     // The Raft directory is often private to the node's user.
     if (!isStorageError(error) || error.code !== 'EACCES') throw error;
-    return deniedCheck(`the Raft directory cannot be read (${error.message})`);
+    const reason = `the Raft directory cannot be read (${error.message})`;
+    return { kind: 'unknown', reason, isDenied: true };
   }
 }
 
