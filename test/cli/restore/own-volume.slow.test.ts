@@ -1,0 +1,179 @@
+/* Disks are attached in turn at one path, with one quarantine. In `fast-producer`, n1 has an overrun. */
+import { readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { validateDocument } from '../../helpers/cli/schema.js';
+import { readTree } from '../../helpers/disk/tree.js';
+import { backupRecords, copyVolume, replaceWithCopy } from '../../helpers/disk/volumes.js';
+import { realVolumes } from '../../helpers/raft/real-volumes.js';
+
+const RENAMES = ['n1', 'n2', 'n3']
+  .map((host) => `--rename-node malachi@${host}=malachi@new-${host}`)
+  .join(' ');
+
+function cluster(name = 'fast-producer') {
+  const { cwd, run } = realVolumes(name);
+  const at = (path: string): string => join(cwd, path);
+  const succeed = (line: string) => {
+    const result = run(line);
+    expect(result.status, `${line}: ${result.stdout}${result.stderr}`).toBe(0);
+    return result;
+  };
+  const exchange = (first: string, second: string): void => {
+    renameSync(at(first), at('unmounted'));
+    renameSync(at(second), at(first));
+    renameSync(at('unmounted'), at(second));
+  };
+  const backups = (): string[] => backupRecords(at('malachi-quarantine'));
+  /** Returns the ID of the run. */
+  const settle = (): string =>
+    (JSON.parse(succeed('settle v --apply --json').stdout) as { run: { id: string } }).run.id;
+  const rename = (): void => {
+    run(`diagnose v --plan-out plan.json ${RENAMES}`);
+    succeed('apply plan.json v --quarantine renamed --apply');
+  };
+  return {
+    at,
+    run,
+    succeed,
+    exchange,
+    backups,
+    settle,
+    rename,
+    original: readTree(at('v/n1/log')),
+  };
+}
+
+test.each([
+  'restore malachi-quarantine --apply',
+  'restore malachi-quarantine',
+  'restore malachi-quarantine --node malachi@n1=v/n1/log --apply',
+  'restore v --run ID --apply',
+  'quarantine prune --run ID --apply',
+])("%s names both volumes and changes nothing while a peer's disk is attached", (line) => {
+  const { at, run, succeed, exchange, settle } = cluster();
+  const command = line.replace('ID', settle());
+  exchange('v/n1', 'v/n2');
+  const before = readTree(at('.'));
+  const { status, stderr } = run(command);
+  expect(stderr).toMatch(
+    /volume of malachi@n1, but \S+ is on that of malachi@n2: attach the volume/,
+  );
+  expect(stderr).not.toContain('--node');
+  expect(status).toBe(4);
+  expect(readTree(at('.'))).toEqual(before);
+  exchange('v/n1', 'v/n2');
+  succeed(`${command.replace(' --apply', '')} --apply`);
+});
+
+test('refuses the disk of a peer after a rename, and restores its own', () => {
+  const { at, run, succeed, exchange, settle, rename, original } = cluster();
+  settle();
+  rename();
+  exchange('v/n1', 'v/n2');
+  expect(run('restore malachi-quarantine --apply').stderr).toContain('that of malachi@new-n2');
+  exchange('v/n1', 'v/n2');
+  succeed('restore malachi-quarantine --apply');
+  expect(readTree(at('v/n1/log'))).toEqual(original);
+});
+
+test.each(['restore malachi-quarantine', 'restore v', 'quarantine prune malachi-quarantine'])(
+  '%s advises the option that accepts a volume that was both copied and renamed',
+  (command) => {
+    const { at, run, succeed, settle, rename, backups, original } = cluster();
+    const line = `${command} --run ${settle()} --apply`;
+    replaceWithCopy(at('v/n1'));
+    rename();
+    const { status, stderr } = run(line);
+    expect(status).toBe(4);
+    succeed(`${line} ${/pass (--node \S+)/.exec(stderr)?.[1]}`);
+    if (command.startsWith('restore')) expect(readTree(at('v/n1/log'))).toEqual(original);
+    else expect(backups()).toEqual([]);
+  },
+);
+
+test('prunes a backup after a rename and the expiry of its copy', () => {
+  const { at, succeed, settle, rename, backups } = cluster();
+  const id = settle();
+  rename();
+  rmSync(at('v/n1/log/orders-r0-s3'), { recursive: true });
+  succeed(`quarantine prune --run ${id} --apply`);
+  expect(backups()).toEqual([]);
+});
+
+test('finds the names beside the link to a log directory', () => {
+  const { at, run, succeed, exchange, settle, original } = cluster();
+  for (const host of ['n1', 'n2']) renameSync(at(`v/${host}/log`), at(`data-${host}`));
+  for (const host of ['n1', 'n2']) symlinkSync(at(`data-${host}`), at(`v/${host}/log`));
+  settle();
+  const exchangeHosts = (): void => {
+    exchange('data-n1', 'data-n2');
+    exchange('v/n1/ra', 'v/n2/ra');
+  };
+  exchangeHosts();
+  expect(run('restore malachi-quarantine --apply').stderr).toContain('that of malachi@n2');
+  exchangeHosts();
+  replaceWithCopy(at('data-n1'));
+  succeed('restore malachi-quarantine --apply');
+  expect(readTree(at('data-n1'))).toEqual(original);
+});
+
+describe.each([
+  ['settles a copy', 'fast-producer', ''],
+  ['rebuilds the Raft state', 'raft-all-corrupt', ' --rebuild-raft'],
+])('a plan that %s, rehearsed on a copy at the same path', (_, name, option) => {
+  const UNDO = 'restore plan.json v --apply';
+
+  function planned() {
+    const volumes = cluster(name);
+    volumes.run(`diagnose v --plan-out plan.json${option}`);
+    return { ...volumes, before: readTree(volumes.at('v')) };
+  }
+
+  test('has backups for each, and an undo deletes only its own', () => {
+    const { at, succeed, exchange, backups, before } = planned();
+    copyVolume(at('v'), at('other'));
+    succeed('apply plan.json v --apply');
+    const ofOriginal = backups();
+    for (const path of ofOriginal) {
+      const schema = basename(path) === 'manifest.json' ? 'quarantine' : 'raft-backup';
+      expect(validateDocument(schema, JSON.parse(readFileSync(path, 'utf8')))).toEqual([]);
+    }
+    exchange('v', 'other');
+    succeed('apply plan.json v --apply');
+    expect(backups()).toHaveLength(2 * ofOriginal.length);
+    // A repeated undo finds only the backups of the original.
+    for (let times = 0; times < 2; times++) succeed(UNDO);
+    expect([readTree(at('v')), backups()]).toEqual([before, ofOriginal]);
+    exchange('v', 'other');
+    succeed(UNDO);
+    expect([readTree(at('v')), backups()]).toEqual([before, []]);
+  });
+
+  test('reads the backups of the original on a later copy, and keeps them', () => {
+    const { at, succeed, exchange, backups, before } = planned();
+    succeed('apply plan.json v --apply');
+    const ofOriginal = backups();
+    copyVolume(at('v'), at('other'));
+    exchange('v', 'other');
+    expect(succeed(UNDO).stderr).toMatch(/kept \d+ backups? in/);
+    expect([readTree(at('v')), backups()]).toEqual([before, ofOriginal]);
+    exchange('v', 'other');
+    succeed(UNDO);
+    expect([readTree(at('v')), backups()]).toEqual([before, []]);
+  });
+});
+
+test('refuses the undo of a plan on a disk whose two Raft directories are both of other nodes', () => {
+  const { at, run, succeed } = cluster();
+  run('diagnose v --plan-out plan.json');
+  succeed('apply plan.json v --apply');
+  replaceWithCopy(at('v/n1'));
+  rmSync(at('v/n1/ra/malachi@n1'), { recursive: true });
+  for (const host of ['n2', 'n3']) copyVolume(at(`v/${host}/ra/malachi@${host}`), at('v/n1/ra'));
+  const before = readTree(at('v'));
+  const { status, stderr } = run('restore plan.json --apply');
+  expect(stderr).toContain('is on that of malachi@n2 and malachi@n3');
+  expect(status).toBe(4);
+  expect(readTree(at('v'))).toEqual(before);
+});
