@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { brotliDecompressSync } from 'node:zlib';
 
 export const here = fileURLToPath(new URL('.', import.meta.url));
 export const root = join(here, '../../..');
@@ -42,6 +43,19 @@ export class Cluster {
       text = text.replaceAll(`"${node}":`, `"${nameOf(HOSTS[n])}":`);
     });
     fs.writeFileSync(join(this.home, 'cluster.json'), text);
+  }
+
+  /** Replaces the contents of volumes with a real outage. Each directory itself is mounted on its host. */
+  installOutage(name, hosts = HOSTS) {
+    const archive = join(root, `fixtures/golden-ordinary/${name}.tar.br`);
+    const input = brotliDecompressSync(fs.readFileSync(archive));
+    for (const host of hosts) {
+      const volume = join(this.volumes, host);
+      for (const child of fs.readdirSync(volume))
+        fs.rmSync(join(volume, child), { recursive: true });
+      must('tar', ['-x', '-C', volume, '--strip-components=2', `v/${host}`], { input });
+      must('chown', ['-R', '1000:1000', volume]);
+    }
   }
 
   /** Runs the controller, asserts its exit code and returns its output as one line. */

@@ -5,10 +5,10 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { after, before, describe, test } from 'node:test';
-import { brotliDecompressSync, crc32 } from 'node:zlib';
-import { HOSTS, logFile, must, root, snapshot, waitFor } from './cluster.mjs';
+import { crc32 } from 'node:zlib';
+import { HOSTS, logFile, must, snapshot, waitFor } from './cluster.mjs';
 
-const OUTAGE = join(root, 'fixtures/golden-ordinary/206-0.tar.br');
+const OUTAGE = '206-0';
 const PEERS = ['n1', 'n2'];
 /** The sealed sizes of the segments that n3 has overrun. */
 const OVERRUNS = { 'bills-r2-s0': 911, 'quiet-r3-s0': 222 };
@@ -70,13 +70,8 @@ class Outage {
     return logFile(this.cluster.volumes, host, segment);
   }
 
-  /** Replaces the contents of a volume. The directory itself is mounted on its host. */
   unpack(host) {
-    const volume = join(this.cluster.volumes, host);
-    for (const name of fs.readdirSync(volume)) fs.rmSync(join(volume, name), { recursive: true });
-    const input = brotliDecompressSync(fs.readFileSync(OUTAGE));
-    must('tar', ['-x', '-C', volume, '--strip-components=2', `v/${host}`], { input });
-    must('chown', ['-R', '1000:1000', volume]);
+    this.cluster.installOutage(OUTAGE, [host]);
   }
 
   async begin({ hasBlankTail = true } = {}) {

@@ -1,9 +1,10 @@
 #!/bin/sh
-# ssh-host.sh DIR VOLUME NODE: turns new mount and PID namespaces into a host that has
-# malachi installed and sees only its own volume, then runs an sshd there as each login.
+# ssh-host.sh DIR VOLUME NODE SHARED: turns new mount and PID namespaces into a host that has
+# malachi installed and sees only its own volume and /var/lib/shared, then runs an sshd there as each login.
 set -eu
 mount --bind "$3" "$1/bin/node"
 mount --bind "$2" "$1/lib/malachi"
+mount --bind "$4" "$1/lib/shared"
 # Use relative paths from here on, because the mounts may hide the parents of DIR.
 cd "$1"
 for pair in bin:/usr/local/bin opt:/opt lib:/var/lib home:/home passwd:/etc/passwd; do

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { after, before, test } from 'node:test';
 import { Cluster, HOSTS, here, logFile, must, root, waitFor } from './cluster.mjs';
 import { describeRejoin, describeRestart, describeUnobserved } from './rejoin.mjs';
+import { describeSharedQuarantine } from './shared-quarantine.mjs';
 
 const cluster = new Cluster('ssh');
 const at = (...names) => join(cluster.home, ...names);
@@ -40,7 +41,7 @@ function createHome(host, user) {
 }
 
 async function startHost(host) {
-  for (const directory of ['bin', 'opt', 'lib/malachi', 'home'])
+  for (const directory of ['bin', 'opt', 'lib/malachi', 'lib/shared', 'home'])
     fs.mkdirSync(at(host, directory), { recursive: true });
   fs.writeFileSync(at(host, 'bin/node'), '');
   fs.writeFileSync(at(host, 'passwd'), 'root:x:0:0::/root:/bin/sh\n');
@@ -55,7 +56,7 @@ async function startHost(host) {
 
   const log = at(host, 'sshd.log');
   const namespaces = ['--mount', '--pid', '--kill-child', '--mount-proc'];
-  const args = [at(host), join(cluster.volumes, host), process.execPath];
+  const args = [at(host), join(cluster.volumes, host), process.execPath, at('shared')];
   const stdio = ['ignore', 'ignore', fs.openSync(log, 'w')];
   const server = spawn('unshare', [...namespaces, 'sh', `${here}ssh-host.sh`, ...args], { stdio });
   servers.set(host, server);
@@ -86,6 +87,8 @@ before(async () => {
   ];
   cluster.env.SSH_CONFIG = at('ssh.conf');
   fs.writeFileSync(at('ssh.conf'), settings.join('\n'));
+  fs.mkdirSync(at('shared'));
+  fs.chownSync(at('shared'), LOGINS.ubuntu.id, LOGINS.ubuntu.id);
   await Promise.all(HOSTS.map(startHost));
 });
 
@@ -237,6 +240,7 @@ const transport = {
     ).join(' '),
 };
 
+describeSharedQuarantine(cluster, (host) => `${destination(host)}:/var/lib/malachi`);
 describeRejoin(cluster, transport);
 describeRestart(cluster, transport);
 describeUnobserved(cluster, transport);
