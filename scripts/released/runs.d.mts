@@ -8,6 +8,7 @@ type RunName =
   | 'byte-ranges'
   | 'expired-copies'
   | 'fenced-followers'
+  | 'local-settle'
   | 'old-copy'
   | 'raft-rebuild'
   | 'raft-salvage'

@@ -105,6 +105,14 @@ export const RUNS = {
     '--rename-node',
     'malachi@n1=malachi@new',
   ]),
+  // The volumes have Raft state, so that their nodes can be renamed before the undo.
+  'local-settle': {
+    prepare: (cwd) => unpack(fixture('golden-raft/fast-producer/volumes.tar.gz'), cwd),
+    plan: ['plan-overrun', '--json', ...NODES],
+    apply: ['settle', '--plan', 'plan.json', ...NODES],
+    undo: ['restore', ...NODES, '--run'],
+    isHalfApplied: (paths) => count(paths, /SETTLING$/) > 0,
+  },
   'remote-settle': {
     prepare(cwd) {
       for (const node of NODES)

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { PLACE, renamePlace } from '../../scripts/released/left.mjs';
@@ -7,6 +7,7 @@ import { mockHosts, RUNS } from '../../scripts/released/runs.mjs';
 import { bin, malachi } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
+import { readTree } from '../helpers/disk/tree.js';
 import { contentState } from '../helpers/disk/tree-state.js';
 import { runInOneProcess } from '../helpers/gate/site.js';
 import { IS_FULL } from '../helpers/selection.js';
@@ -34,6 +35,7 @@ const RECORDED = [
   ['old-copy', 'ac6370ce'],
   ['expired-copies', 'b8c38239'],
   ['expired-copies', 'e2e5bbf4'],
+  ['local-settle', '2059760c'],
 ] as const;
 
 const LOCK = 'malachi-toolkit.lock.1';
@@ -82,6 +84,33 @@ test('reports the expired records that e2e5bbf4 counted in its plan and did not 
   const { stdout } = malachi([...apply, '--json'], { cwd });
   expect(JSON.parse(stdout)).toMatchObject({
     plan: { expired_records: 60, discarded: { records: 0 } },
+  });
+});
+
+describe('a backup of 2059760c, which has no stamp,', () => {
+  const NODES = ['n1', 'n2', 'n3'];
+  const RESTORE = ['restore', 'malachi-quarantine', '--apply'];
+
+  test('is restored after every node was renamed', () => {
+    const cwd = unpackRun('2059760c', 'local-settle', 'applied');
+    const renames = NODES.map((node) => `--rename-node=malachi@${node}=malachi@new-${node}`);
+    malachi(['diagnose', ...NODES, '--plan-out=rename.json', ...renames], { cwd });
+    malachi(['apply', 'rename.json', ...NODES, '--quarantine=other', '--apply'], { cwd });
+    expect(readdirSync(join(cwd, 'n1/ra'))).toEqual(['malachi@new-n1']);
+    expect(malachi(RESTORE, { cwd }).status).toBe(0);
+    const original = unpackRun('2059760c', 'local-settle', 'unapplied');
+    expect(readTree(join(cwd, 'n1/log'))).toEqual(readTree(join(original, 'n1/log')));
+  });
+
+  test("is refused on a peer's volume", () => {
+    const cwd = unpackRun('2059760c', 'local-settle', 'applied');
+    rmSync(join(cwd, 'n1'), { recursive: true });
+    renameSync(join(cwd, 'n2'), join(cwd, 'n1'));
+    const before = readTree(cwd);
+    const { status, stderr } = malachi(RESTORE, { cwd });
+    expect(stderr).toMatch(/from the volume of malachi@n1, but \S+ is on that of malachi@n2/);
+    expect(status).toBe(4);
+    expect(readTree(cwd)).toEqual(before);
   });
 });
 

@@ -61,5 +61,5 @@ test('reads an append that 0.2.0 recorded under the first schema', () => {
 
 test('rejects invalid marks, because ignoring them would let the path decide', () => {
   const text = renderManifest({ ...APPENDED, volume: VOLUME }).replace('"2:0"', '2');
-  expect(() => read(text)).toThrow(/volume\.log_stamp: expected a stamp/);
+  expect(() => read(text)).toThrow('/volume/log_stamp: expected a stamp');
 });
