@@ -41,7 +41,8 @@ malachi_reads_before_restart: true
 # the limit may mean that the wrong volume is mounted.
 malachi_max_mend:
 
-# On the hosts: the parent directories for the quarantine and for temporary exported ranges.
+# On the hosts: the parent directories for the quarantine and for temporary exported ranges. Hosts
+# may share them.
 malachi_work_dir: /var/lib/malachi-fleet
 malachi_pieces_parent: /var/tmp
 

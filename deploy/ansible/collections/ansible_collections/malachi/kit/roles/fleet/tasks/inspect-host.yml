@@ -2,7 +2,8 @@
 - name: Check whether the node is running or was stopped by an interrupted run
   ansible.builtin.shell: |
     ({{ malachi_is_running }}) >/dev/null 2>&1 && echo running
-    test ! -e {{ malachi_work_dir | quote }}/run/stopped || echo stopped
+    test ! -e {{ malachi_stop_marker | quote }} && test ! -e {{ malachi_legacy_run_dir | quote }}/stopped || echo stopped
+    test ! -e {{ malachi_legacy_run_dir | quote }} || echo legacy
   register: malachi_state
   check_mode: false
   changed_when: false

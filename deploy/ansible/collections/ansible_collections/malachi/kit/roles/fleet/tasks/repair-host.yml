@@ -12,9 +12,10 @@
   when: ansible_check_mode
   changed_when: true
 
-# Skip this host if another node failed to restart, since the two may share a segment.
+# Skip this host if another node failed to restart, since the two may share a segment. A node that
+# an earlier run left stopped is still resumed.
 - name: Repair and settle while the node is stopped
-  when: malachi_left_down | difference([inventory_hostname]) | length == 0
+  when: malachi_left_down | difference([inventory_hostname]) | length == 0 or (malachi_was_stopped and not malachi_runs)
   block:
     - name: Stop the node
       ansible.builtin.include_tasks: stop.yml
@@ -66,6 +67,6 @@
 
     - name: Remove the received ranges, and the stop marker unless the node failed to restart
       ansible.builtin.file:
-        path: '{{ malachi_pieces_dir if malachi_is_down | default(false) else malachi_work_dir ~ "/run" }}'
+        path: '{{ malachi_leftovers }}'
         state: absent
       diff: false

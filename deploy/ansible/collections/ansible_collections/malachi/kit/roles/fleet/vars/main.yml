@@ -16,17 +16,23 @@ malachi_inventories: "{{ malachi_seen | map('regex_replace', '^(.+)$', malachi_s
 # Hosts whose node was stopped outside these playbooks. A node left stopped by an earlier run does
 # not count, because it is restarted before any other node is stopped.
 malachi_off: >-
-  {{ malachi_seen | map('extract', hostvars) | rejectattr('malachi_state.stdout_lines')
-   | map(attribute='inventory_hostname') }}
+  {{ malachi_seen | map('extract', hostvars) | rejectattr('malachi_state.stdout_lines', 'contains', 'running')
+   | rejectattr('malachi_state.stdout_lines', 'contains', 'stopped') | map(attribute='inventory_hostname') }}
+# Hosts whose node is running and has no stop marker.
+malachi_steady: >-
+  {{ malachi_seen | map('extract', hostvars) | selectattr('malachi_state.stdout_lines', 'contains', 'running')
+   | rejectattr('malachi_state.stdout_lines', 'contains', 'stopped') | map(attribute='inventory_hostname') }}
 
 malachi_runs: "{{ 'running' in malachi_state.stdout_lines }}"
 malachi_was_stopped: "{{ 'stopped' in malachi_state.stdout_lines }}"
 
 malachi_actions: "{{ malachi_plan.answer.actions | selectattr('replica', 'eq', malachi_node) }}"
-# A node must stay running if it shares a segment with a node that is down.
+# A node must stay running if it shares a segment with a node that is down. Interrupted hosts are
+# resumed together, so a running node is among them only if all other nodes are steady.
 malachi_turn: >-
   {{ 'idle' if malachi_failure is defined
   else 'interrupted' if malachi_was_stopped
+    and (not malachi_runs or groups.malachi | difference(malachi_steady) == [inventory_hostname])
   else 'idle' if not malachi_actions and not malachi_half_repaired and malachi_repair_result.copies | default(0) == 0
     and not (ansible_check_mode and malachi_needed | default([]))
   else 'held_back' if malachi_runs and malachi_node in malachi_plan.answer.keep_up | default([])
@@ -51,7 +57,16 @@ malachi_half_settled: >-
 malachi_half_repaired: >-
   {{ malachi_inventory.unfinished | selectattr('unfinished', 'eq', 'repair') | map(attribute='segment')
    | difference(malachi_suspects) }}
-malachi_pieces_dir: '{{ malachi_work_dir }}/run/{{ malachi_scratch | basename }}'
+
+# Hosts may share malachi_work_dir, so each node has its own directory for everything but the
+# quarantine, whose entries are named after their node.
+malachi_run_dir: '{{ malachi_work_dir }}/run-{{ malachi_node }}'
+malachi_stop_marker: '{{ malachi_run_dir }}/stopped'
+malachi_pieces_dir: '{{ malachi_run_dir }}/{{ malachi_scratch | basename }}'
+# What to remove after a host's turn. A node that is down keeps its stop marker.
+malachi_leftovers: '{{ malachi_pieces_dir if malachi_is_down | default(false) else malachi_run_dir }}'
+# Collection 1.2.0 and earlier used this directory for every node. Its stop marker names no node.
+malachi_legacy_run_dir: '{{ malachi_work_dir }}/run'
 
 # Hosts whose node failed to restart.
 malachi_left_down: >-
