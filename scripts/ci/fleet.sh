@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Lints the playbooks and runs them against simulated local hosts. Set FLEET_KILLS=all to test every
-# kill point instead of a sample.
+# kill point instead of a sample, and TEST_FULL=1 to resume from every kind of interrupted state.
 set -euo pipefail
 cd "$(dirname "$0")/../../deploy/ansible"
 # Ansible requires a UTF-8 locale.

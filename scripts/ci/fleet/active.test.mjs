@@ -13,14 +13,14 @@ const logOf = (host) => join(bed.home, host, 'data/bills-r0-s4/00000000000000000
 const saveCopy = (host) =>
   cpSync(dirname(logOf(host)), `${dirname(logOf(host))}.bak`, { recursive: true });
 
-test('keeps a primary stopped until its active copy is repaired', async () => {
-  bed.reset('n1');
+test('keeps a primary stopped until its active copy is repaired, and stops no other node', async () => {
+  bed.reset('n1', { shared: true });
   const whole = readFileSync(logOf('n1'));
   // Corrupt a length field. Startup recovery would treat the rest of the file as a torn tail.
   writeFileSync(logOf('n1'), whole.with(whole.length * 0.3 + 2, 0x40));
   // A needless backup changes no result.
   saveCopy('n1');
-  const work = join(bed.home, 'n1/work');
+  const work = bed.work('n1');
   bed.whenStopped('n1', `touch ${work}/quarantine`);
   const failed = await bed.play('repair');
   assert.match(
@@ -32,7 +32,10 @@ test('keeps a primary stopped until its active copy is repaired', async () => {
   rmSync(join(work, 'quarantine'));
   const run = await bed.play('repair');
   assert.equal(run.status, 0, run.text);
-  assert.deepEqual(bed.nodeLog.at(-1), ['n1', 'start']);
+  assert.deepEqual(bed.nodeLog, [
+    ['n1', 'stop'],
+    ['n1', 'start'],
+  ]);
   assert.deepEqual(readFileSync(logOf('n1')), whole);
 });
 

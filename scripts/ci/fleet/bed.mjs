@@ -65,10 +65,12 @@ exec ${process.execPath} ${root}/bin/malachi.js "$@"
    * Recreates the hosts from `cluster.json` and starts all nodes.
    *
    * @param host the only host to receive faults. By default, every host does.
+   * @param shared whether all hosts have the same work directory.
    */
-  reset(host = null) {
+  reset(host = null, { shared = false } = {}) {
     this.stopNodes();
-    for (const name of [...HOSTS, 'cluster', 'nodes.log']) {
+    this.shared = shared;
+    for (const name of [...HOSTS, 'cluster', 'nodes.log', 'work']) {
       rmSync(join(this.home, name), { recursive: true, force: true });
     }
     const spec = JSON.parse(readFileSync(join(here, 'cluster.json'), 'utf8'));
@@ -92,6 +94,18 @@ exec ${process.execPath} ${root}/bin/malachi.js "$@"
     this.writeInventory();
   }
 
+  /** The host's `malachi_work_dir`. */
+  work(host) {
+    return join(this.home, this.shared ? '' : host, 'work');
+  }
+
+  /** The names of everything in the work directories except the quarantine. */
+  get leftovers() {
+    return [...new Set(HOSTS.map((host) => this.work(host)))]
+      .flatMap((work) => (existsSync(work) ? readdirSync(work) : []))
+      .filter((name) => name !== 'quarantine');
+  }
+
   /** @param changes variable overrides, keyed by host name. */
   writeInventory(changes = {}) {
     const node = (action) => `${here}node.sh ${action} ${this.home}/{{ inventory_hostname }}`;
@@ -107,7 +121,7 @@ exec ${process.execPath} ${root}/bin/malachi.js "$@"
       malachi_stop: node('stop'),
       malachi_start: node('start'),
       malachi_ready_delay: 1,
-      malachi_work_dir: `${this.home}/{{ inventory_hostname }}/work`,
+      malachi_work_dir: this.work('{{ inventory_hostname }}'),
     };
     const hosts = Object.fromEntries(HOSTS.map((host) => [host, changes[host] ?? {}]));
     writeFileSync(join(this.home, 'hosts.json'), JSON.stringify({ malachi: { hosts, vars } }));
@@ -146,13 +160,20 @@ exec ${process.execPath} ${root}/bin/malachi.js "$@"
     const inputs = [
       `--node=malachi@${host}=${place}/data`,
       `--metadata=${this.home}/cluster/metadata.json`,
-      `--quarantine=${place}/work/quarantine`,
+      `--quarantine=${this.work(host)}/quarantine`,
     ];
     this.node('stop', host);
-    mkdirSync(join(place, 'work'), { recursive: true });
+    mkdirSync(this.work(host), { recursive: true });
     const { signal, stderr } = spawnSync(this.program, [...command, '--apply', ...inputs], { env });
     if (signal !== 'SIGKILL') throw new Error(`${command.join(' ')} was not killed: ${stderr}`);
     this.node('start', host);
+  }
+
+  /** Writes what an interrupted run of 0.11.0 leaves: received ranges, and a marker that names no node. */
+  leaveLegacyRun(host, { marker = true } = {}) {
+    const directory = join(this.work(host), 'run');
+    mkdirSync(join(directory, 'malachi-fleet.abcd1234/bills-r0-s1'), { recursive: true });
+    if (marker) writeFileSync(join(directory, 'stopped'), '');
   }
 
   /** Registers a shell command to run once after the host's node stops. */
@@ -215,6 +236,7 @@ exec ${process.execPath} ${root}/bin/malachi.js "$@"
       else hash.update(kind.isSymbolicLink() ? readlinkSync(path) : readFileSync(path));
     };
     for (const host of HOSTS) visit(join(this.home, host));
+    if (existsSync(join(this.home, 'work'))) visit(join(this.home, 'work'));
     return hash.digest('hex');
   }
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, beforeEach, test } from 'node:test';
 import { Bed, HOSTS } from './bed.mjs';
@@ -51,7 +51,7 @@ for (const kills of chosen()) {
     assert.equal(bed.compare().status, 0);
     assert.ok(bed.mostReplicasDown <= 1);
     for (const host of HOSTS) bed.node('running', host);
-    assert.ok(!existsSync(join(bed.home, 'n4/work/run')), 'nothing is left of the run');
+    assert.deepEqual(bed.leftovers, [], 'nothing is left of the run');
     const files = readdirSync(join(bed.home, 'n4/data'), { recursive: true });
     const left = files.filter((name) => /ING$|\.malachi/.test(name));
     assert.deepEqual(left, []);

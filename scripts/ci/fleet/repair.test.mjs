@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, truncateSync, writeFileSync } from 'node:fs';
+import { readdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Bed, HOSTS } from './bed.mjs';
@@ -8,8 +8,8 @@ let bed;
 before(() => (bed = new Bed()));
 after(() => bed.close());
 
-test('repairs a cluster in a single run, one host at a time', async () => {
-  bed.reset();
+test('repairs a cluster in a single run, one host at a time, with a shared work directory', async () => {
+  bed.reset(null, { shared: true });
   assert.equal(bed.compare().status, 1);
   const broken = bed.hash();
   const check = await bed.play('repair', ['--check', '--diff']);
@@ -33,6 +33,7 @@ test('repairs a cluster in a single run, one host at a time', async () => {
     HOSTS.flatMap((host) => [host, host]),
   );
   assert.equal(bed.mostReplicasDown, 1);
+  assert.deepEqual(bed.leftovers, []);
 
   bed.writeInventory();
   const whole = bed.hash();
@@ -62,7 +63,7 @@ test('restarts and reports a host whose repair fails, then continues with the ot
     HOSTS.flatMap((host) => [host, host]),
   );
   const left = readdirSync(bed.home).filter((name) => name.startsWith('malachi-'));
-  assert.deepEqual([left, existsSync(join(work, 'run'))], [[], false]);
+  assert.deepEqual([left, bed.leftovers], [[], []]);
 });
 
 test('check mode reports a host that can be repaired without donors', async () => {

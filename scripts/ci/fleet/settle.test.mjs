@@ -24,7 +24,9 @@ test('reports an unreachable host and stops no node that shares a segment with i
   bed.writeInventory();
 });
 
-test('replans once if the plan is stale, leaving nothing for the next run', async () => {
+test('resumes a run of 0.11.0 and replans a stale plan once, leaving nothing for the next run', async () => {
+  bed.leaveLegacyRun('n2');
+  bed.node('stop', 'n2');
   const log = join(bed.home, 'n4/data', unsettled, '00000000000000000050.log');
   bed.whenStopped('n4', `truncate -s 16384 ${log}`);
   const run = await bed.play('settle');
@@ -32,9 +34,12 @@ test('replans once if the plan is stale, leaving nothing for the next run', asyn
   assert.match(run.text, /replan-and-settle/);
   assert.equal(verdict(), 'identical');
   assert.deepEqual(bed.nodeLog, [
+    ['n2', 'stop'],
+    ['n2', 'start'],
     ['n4', 'stop'],
     ['n4', 'start'],
   ]);
+  assert.deepEqual(bed.leftovers, []);
 
   const settled = bed.hash();
   const again = await bed.play('settle');
