@@ -1,7 +1,7 @@
 ---
 namespace: malachi
 name: kit
-version: 1.2.0
+version: 1.2.1
 readme: README.md
 authors:
   - The malachi-kit maintainers
