@@ -54,7 +54,7 @@ export const restoreCommand: CommandSpec<typeof OPTIONS> = {
       'removed. Undo several plans newest first. This is refused once a node has written.',
     'Stop the node first. Successive changes to one copy are undone in reverse order. A quarantine ' +
       'directory includes the backups of plans. "malachi quarantine list" shows each undo.',
-    'An entry records the path of its copy. If the volume is now mounted elsewhere, give the new path with --node ' +
+    'An entry is restored only on the volume that it came from. If that is now mounted elsewhere, give the new path with --node ' +
       'or a cluster file. With --node, nothing outside the given directories is changed.',
   ],
   examples: [
@@ -70,8 +70,8 @@ export const restoreCommand: CommandSpec<typeof OPTIONS> = {
     2: 'no quarantine entry or no such run was found',
     3: 'I/O or system error, or a host could not be reached',
     4:
-      'refused: the copy has changed since the backup, a file is open, or the log directory is ' +
-      'locked',
+      'refused: the copy has changed since the backup, another volume is at its path, a file is ' +
+      'open, or the log directory is locked',
   },
   run: runRestore,
 };

@@ -49,7 +49,7 @@ export const quarantineCommand: CommandSpec<typeof OPTIONS> = {
   notes: [
     'prune needs --older-than, --run or --topic. An entry must match each of the options given. ' +
       'Quarantined records outlive a purge of their topic until you prune them.',
-    'prune keeps an entry if its copy has an interrupted change or its log directory cannot be ' +
+    'prune keeps an entry if its copy has an interrupted change or its own volume cannot be ' +
       'checked. The nodes can be running. MALACHI_CLUSTER is ignored.',
   ],
   examples: [

@@ -161,8 +161,8 @@ export const errorCodes: ExplanationGroup = {
     code(
       'ENOCOPY',
       'restore cannot match a backup with a segment copy',
-      'A quarantine entry is rejected if its target has no log file or SEALED marker, or if no ' +
-        '--node matches its log directory. A plan cannot be undone if the quarantine has no backup of ' +
+      'A quarantine entry is rejected if another volume is at its path, if its target has no log file or ' +
+        'SEALED marker, or if no --node matches its log directory. A plan cannot be undone if the quarantine has no backup of ' +
         'a changed copy: use the same quarantine as for apply.',
     ),
     code(
@@ -207,8 +207,8 @@ export const errorCodes: ExplanationGroup = {
     code(
       'ENEEDED',
       'an interrupted change may still need the quarantine entry',
-      'Resume or undo the interrupted change, then prune again. If the log directory is missing ' +
-        'or empty, mount the volume at the path in the message. If the volume is permanently ' +
+      'Resume or undo the interrupted change, then prune again. If the log directory is missing, ' +
+        "empty or another node's, mount the volume at the path in the message. If the volume is permanently " +
         'gone, delete the entry with "rm -r".',
     ),
     code('EDECLINED', 'the change was not confirmed', 'Nothing was changed.'),
