@@ -51,20 +51,15 @@ function mountOf(mounts: readonly Mount[], realPath: string): Mount | undefined 
 /**
  * Refuses to change a directory that only another container has mounted, such as `/proc/7/root/data`.
  * Backups and intent markers record paths for later runs, and that path is valid only while process 7 runs.
- * The working directory counts too, because `directory` may have been made absolute with its path.
  *
  * @throws RefusedError `ELINK`. Any other error is left to the change itself.
  */
 export function requireMountedHere(disk: Disk, directory: string): void {
-  const isElsewhere = (path: string): boolean =>
-    orNull(() => disk.isMountedElsewhere?.(path), isStorageError) === true;
-  const refusal = (subject: string, alternative: string): RefusedError =>
-    new RefusedError(
-      'ELINK',
-      `${directory}: refused, ${subject} is mounted only in another container: mount the volume where malachi runs, ${alternative}`,
-    );
-  if (isElsewhere('.')) throw refusal('the working directory', 'and change to another directory');
-  if (isElsewhere(directory)) throw refusal('the directory', 'or run malachi in that container');
+  if (orNull(() => disk.isMountedElsewhere?.(directory), isStorageError) !== true) return;
+  throw new RefusedError(
+    'ELINK',
+    `${directory}: refused, the directory is mounted only in another container: mount the volume where malachi runs, or run malachi in that container`,
+  );
 }
 
 /** Returns a mount point at or below a directory, or `null`. */

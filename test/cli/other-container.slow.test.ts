@@ -1,12 +1,13 @@
 /* `/proc/PID/root` leads to the volumes of another container, as `kubectl debug` offers them. */
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, type TestContext } from 'vitest';
-import { malachi, malachiInNewProcess } from '../helpers/cli/cli.js';
+import { bin, malachi, malachiInNewProcess } from '../helpers/cli/cli.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 import { readTree } from '../helpers/disk/tree.js';
+import { copyVolume } from '../helpers/disk/volumes.js';
 import { unpackVolumes } from '../helpers/raft/real-volumes.js';
 
 const REFUSAL = /is mounted only in another container: mount the volume where malachi runs/;
@@ -41,8 +42,13 @@ test('refuses every change there, and changes no volume at the same path here', 
     'apply plan.json THERE --apply',
     'settle v --quarantine THERE/backups --apply',
   ].map(run);
-  const fromInside = ['settle', '.', `--quarantine=${cwd}/backups`, '--apply'];
-  results.push(malachiInNewProcess(fromInside, { cwd: there }));
+  const backups = `--quarantine=${cwd}/backups`;
+  for (const line of [
+    `settle . ${backups}`,
+    `recover . ${backups}`,
+    `apply ${cwd}/plan.json . ${backups}`,
+  ])
+    results.push(malachiInNewProcess([...line.split(' '), '--apply'], { cwd: there }));
   for (const { status, stderr } of results) {
     expect(stderr).toMatch(REFUSAL);
     expect(status).toBe(4);
@@ -50,16 +56,35 @@ test('refuses every change there, and changes no volume at the same path here', 
   expect([readTree(here), readTree(there)]).toEqual([before, before]);
 });
 
-test('does not restore a backup there', async (context) => {
-  const { here, there, run } = await container(context);
+test('neither restores nor prunes a backup there', async (context) => {
+  const { cwd, there, run } = await container(context);
   run('settle v --apply');
-  const before = [readTree(here), readTree(there)];
-  const { status, stderr } = run(
-    'restore malachi-quarantine --node malachi@n1=THERE/n1/log --apply',
-  );
-  expect(stderr).toMatch(REFUSAL);
-  expect(status).toBe(4);
-  expect([readTree(here), readTree(there)]).toEqual(before);
+  copyVolume(join(cwd, 'malachi-quarantine'), join(there, 'backups'));
+  const before = [readTree(cwd), readTree(there)];
+  for (const line of [
+    'restore malachi-quarantine --node malachi@n1=THERE/n1/log',
+    'restore THERE/backups',
+    'restore THERE --run 20260101-000000-5f3a9c',
+    'quarantine prune THERE/backups --topic orders',
+    'quarantine prune THERE --topic orders',
+  ]) {
+    const { status, stderr } = run(`${line} --apply`);
+    expect(stderr, line).toMatch(REFUSAL);
+    expect(status, line).toBe(4);
+  }
+  expect([readTree(cwd), readTree(there)]).toEqual(before);
+  expect(run('quarantine list THERE/backups').stdout).toContain('1 entry');
+});
+
+test('settles by absolute paths although a mount covers the working directory', async (context) => {
+  const { cwd, here } = await container(context);
+  const settle = `'${process.execPath}' '${bin}' settle '${here}' --quarantine '${cwd}/backups' --apply`;
+  const script = `cd copy && mount -t tmpfs tmpfs "$PWD" && ${settle}`;
+  const { stdout } = spawnSync('unshare', ['--mount', 'sh', '-c', script], {
+    cwd,
+    encoding: 'utf8',
+  });
+  expect(stdout).toContain('Truncated 1 copy');
 });
 
 test('reads the volumes there, and writes an output file there', async (context) => {

@@ -108,7 +108,7 @@ describe('a backup of 2059760c, which has no stamp,', () => {
     renameSync(join(cwd, 'n2'), join(cwd, 'n1'));
     const before = readTree(cwd);
     const { status, stderr } = malachi(RESTORE, { cwd });
-    expect(stderr).toMatch(/from the volume of malachi@n1, but \S+ is on that of malachi@n2/);
+    expect(stderr).toMatch(/from the volume of malachi@n1, but \S+ belongs to malachi@n2/);
     expect(status).toBe(4);
     expect(readTree(cwd)).toEqual(before);
   });

@@ -6,10 +6,17 @@ import { CurrentRun } from '../../src/engine/quarantine/current-run.js';
 import { newRunRecord } from '../../src/engine/quarantine/run-record.js';
 import { runToEnd } from '../../src/format/scan/walk.js';
 import { HostQuarantines } from '../../src/operations/hosts/quarantine-hosts.js';
+import { restoreEntries } from '../../src/operations/restore/restore-entries.js';
 import { sealAtSteps } from '../../src/operations/settle/seal-at.js';
 import { openHosts } from '../../src/remote/transport/hosts.js';
 import { readTree } from '../helpers/disk/tree.js';
-import { backupRecords, mountedAt, removeMarks, replaceWithCopy } from '../helpers/disk/volumes.js';
+import {
+  backupRecords,
+  copyVolume,
+  mountedAt,
+  removeMarks,
+  replaceWithCopy,
+} from '../helpers/disk/volumes.js';
 import { SEALED } from '../helpers/gate/hazards.js';
 import { FRAME_BYTES, frames, nameOf, nodeOf } from '../helpers/gate/metadata.js';
 import { copyPath, HOSTS, logPath, Site } from '../helpers/gate/site.js';
@@ -21,6 +28,8 @@ type Names = 'ra/' | 'the cluster file' | 'nowhere';
 class SharedQuarantine {
   readonly site = new Site();
   readonly path = this.site.at('backups');
+  /** The value of `--quarantine`. */
+  location = this.path;
   readonly original: Map<string, string>;
   readonly runs: string[];
   readonly #root = this.site.at('data/log');
@@ -59,7 +68,7 @@ class SharedQuarantine {
     return this.#on(hosts, (quarantines) => quarantines.prune(options));
   }
 
-  #diskOf(host: string) {
+  diskOf(host: string) {
     return mountedAt(quietDisk, this.site.at('data'), this.site.at(`v/${host}`));
   }
 
@@ -75,7 +84,7 @@ class SharedQuarantine {
     };
     const run = new CurrentRun(newRunRecord('malachi settle', {}));
     const options = { apply: true, assumeUnused: false, dropRot: false, quarantine, run };
-    const { outcome } = runToEnd(sealAtSteps(this.#diskOf(host), copy, options));
+    const { outcome } = runToEnd(sealAtSteps(this.diskOf(host), copy, options));
     expect(outcome).toBe(quarantine === null ? 'fenced' : 'trimmed');
     return run.record.id;
   }
@@ -84,10 +93,10 @@ class SharedQuarantine {
     const isNamed = this.#names === 'the cluster file';
     const nameOfHost = (host: string) => (isNamed ? nodeOf(host) : `root@${host}`);
     const remote = new MemoryHosts(new Map(hosts.map((host) => [nameOfHost(host), this.#root])));
-    remote.disks = new Map(hosts.map((host) => [nameOfHost(host), this.#diskOf(host)]));
+    remote.disks = new Map(hosts.map((host) => [nameOfHost(host), this.diskOf(host)]));
     return remote.command((controller) => {
       const places = openHosts(controller, remote.cluster).map((host) => ({ host }));
-      const locations = { local: this.path, remote: this.path };
+      const locations = { local: this.path, remote: this.location };
       return work(new HostQuarantines(controller, places, locations, isNamed ? places : []));
     });
   }
@@ -168,14 +177,39 @@ describe.each<Case>([
 test.each<Case>([
   ['a backup whose volume was copied', 'nowhere'],
   ['a backup of an earlier release', 'nowhere'],
-])('%s, with names from %s, is restored only if its host is given alone', async (...setup) => {
+])('%s, with names from %s, is restored only by its entry, on its host', async (...setup) => {
   const shared = prepare(...setup);
   const before = shared.volumes();
   const { errors } = await shared.restore();
-  expect(errors).toMatchObject([refusal('ENOCOPY', /run the command on that node's host alone/)]);
+  expect(errors).toMatchObject([refusal('ENOCOPY', /several hosts may have that volume/)]);
   expect(shared.volumes()).toEqual(before);
-  expect((await shared.restore(['n3'])).errors).toEqual([]);
+  const entry = String(/malachi restore (\S+)$/.exec(String(errors[0]?.message))?.[1]);
+  await restoreEntries(shared.diskOf('n3'), [entry], { apply: true, assumeUnused: false });
   expect(shared.volumes()).toEqual(shared.original);
+});
+
+test.each([
+  ['is refused', (shared: SharedQuarantine) => shared.path, 0],
+  ['is pruned from a quarantine that no other host can see', () => '../backups', 1],
+])('while the other hosts are down, a backup without evidence %s', async (_, location, count) => {
+  const shared = prepare('a backup whose volume was copied', 'nowhere');
+  shared.location = location(shared);
+  for (const host of ['n1', 'n2']) shared.site.remove(`v/${host}`);
+  expect((await shared.prune(true)).pruned).toHaveLength(count);
+  expect(backupRecords(shared.path)).toHaveLength(1 - count);
+});
+
+test('reports the copy of an entry on a volume that was seeded from another node', async () => {
+  const shared = new SharedQuarantine('ra/');
+  const { site } = shared;
+  site.move('backups', 'v/n3/backups');
+  copyVolume(site.at('v/n3/backups'), site.at('v/n2/backups'));
+  shared.location = 'backups';
+  expect(await shared.restore()).toMatchObject({ results: [{ node: 'malachi@n3' }], errors: [] });
+  expect(await shared.prune(true)).toMatchObject({
+    pruned: [{ node: 'malachi@n3' }],
+    errors: [refusal('ENEEDED', /belongs to malachi@n2/)],
+  });
 });
 
 test('prunes a backup whose copy has expired, although no volume has a name', async () => {

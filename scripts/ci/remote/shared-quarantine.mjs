@@ -27,7 +27,7 @@ export function describeSharedQuarantine(cluster, targetOf) {
       const settled = snapshot(cluster.volumes);
       assert.notDeepEqual(settled, original);
       const refusal = cluster.run(4, undo.replace(`${targetOf('n1')} `, ''));
-      assert.match(refusal, /from the volume of malachi@n1, but \S+ is on that of malachi@n2/);
+      assert.match(refusal, /from the volume of malachi@n1, but \S+ belongs to malachi@n2/);
       assert.deepEqual(snapshot(cluster.volumes), settled);
       cluster.run(0, undo);
       assert.deepEqual(snapshot(cluster.volumes), original);

@@ -1,5 +1,6 @@
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
+import { requireMountedHere } from '../../disk/mounts.js';
 import { RefusedError } from '../../errors.js';
 import { REPAIRING_MARKER, RESTORING_MARKER, SETTLING_MARKER } from '../../format/layout/names.js';
 import { listWithIntentMarkers, type CopyListing } from './copy-directory.js';
@@ -13,8 +14,10 @@ export interface CopyPlace {
   readonly segment: string;
 }
 
-/** Locates the copy that contains a file. @throws StorageError */
+/** Locates the copy that contains a file. @throws StorageError; RefusedError `ELINK` */
 export function placeOf(disk: Disk, target: FileTarget): CopyPlace {
+  // If the working directory is in another container, the absolute path would lead to this one.
+  if (!isAbsolute(target.path)) requireMountedHere(disk, dirname(target.path));
   const parent = dirname(resolve(target.path));
   const directory = join(disk.realPath(dirname(parent)), basename(parent));
   return { directory, logRoot: logRootOfCopy(directory), segment: target.segment };

@@ -1,5 +1,5 @@
 /* Compares backups with the volumes that are now at their paths. The rules are in `backup-owner.ts`. */
-import { basename, dirname } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
 import { sentenceList } from '../../basics/counting.js';
 import { shellWord } from '../../basics/safe-text.js';
 import type { Disk } from '../../disk/disk.js';
@@ -8,20 +8,35 @@ import { RefusedError, isExpected, isStorageError, orNull } from '../../errors.j
 import { isShardName } from '../../format/layout/names.js';
 import {
   decideOwnership,
-  mayBeCalled,
+  mayBeFormerName,
   namesOfBackup,
   namesOfVolume,
   type BackupSource,
   type Ownership,
   type PresentVolume,
+  type Rename,
 } from '../../policy/changes/backup-owner.js';
 import { knownNodes } from '../cluster/describe-target.js';
 import { atRealRoot, type NodeRoot } from '../cluster/nodes.js';
-import type { Manifest } from './quarantine-manifest.js';
+import { creatorOf, type Manifest } from './quarantine-manifest.js';
+import { isPlanDirectory } from './quarantine-name.js';
+import { renamesIn } from './raft-backup.js';
+import type { StoredRun } from './run-record.js';
 import { copyStampOf, readLogMarks } from './volume-marks.js';
 
 /** A backup, with the paths at which it would be restored. */
-export type PlacedBackup = BackupSource & Pick<Manifest, 'logRoot' | 'directory' | 'walPaths'>;
+export interface PlacedBackup extends Pick<
+  Manifest,
+  'node' | 'volume' | 'logRoot' | 'directory' | 'walPaths'
+> {
+  readonly entry: string;
+  /** The run that made the backup. */
+  readonly creator: Pick<StoredRun, 'startedAt'>;
+}
+
+export function placedBackup(entry: string, manifest: Manifest): PlacedBackup {
+  return { ...manifest, entry, creator: creatorOf(entry, manifest) };
+}
 
 /** The nodes of `--node` or the cluster file. */
 export interface NodeNames {
@@ -44,10 +59,7 @@ export interface OwnerOptions {
   readonly share?: Share | undefined;
 }
 
-const REFUSALS = {
-  restore: { code: 'ENOCOPY', ifGone: '' },
-  prune: { code: 'ENEEDED', ifGone: '. If it is permanently gone, delete the entry with rm -r' },
-} as const;
+type Action = 'restore' | 'prune';
 
 /** Reads each log directory once. Use one instance for one pass, because disks can be exchanged. */
 export class PresentVolumes {
@@ -56,6 +68,7 @@ export class PresentVolumes {
   readonly #assigned: ReadonlySet<string> | null;
   readonly #contested: ReadonlySet<string>;
   readonly #volumes = new Map<string, Omit<PresentVolume, 'copyStamp'>>();
+  readonly #renames = new Map<string, readonly Rename[]>();
 
   constructor(disk: Disk, { names = { nodes: [], elsewhere: [] }, share }: OwnerOptions) {
     this.#disk = disk;
@@ -70,18 +83,17 @@ export class PresentVolumes {
   }
 
   ownershipOf(backup: PlacedBackup): Ownership {
-    return decideOwnership(backup, this.volumeAt(backup));
+    return decideOwnership(this.#sourceOf(backup), this.volumeAt(backup));
   }
 
   /** @throws RefusedError unless the backup may be used on the volume at its path. */
-  requireOwn(action: keyof typeof REFUSALS, entry: string, backup: PlacedBackup): void {
-    const isOther = this.ownershipOf(backup).kind === 'other';
-    if (!isOther && !this.#contested.has(entry)) return;
-    const { code, ifGone } = REFUSALS[action];
-    const reason = isOther
-      ? otherVolumeText(backup, this.volumeAt(backup)) + ifGone
-      : contestedText(backup);
-    throw new RefusedError(code, `${entry}: refused, ${reason}`);
+  requireOwn(action: Action, backup: PlacedBackup): void {
+    const code = action === 'restore' ? 'ENOCOPY' : 'ENEEDED';
+    const refusal = (reason: string) =>
+      new RefusedError(code, `${backup.entry}: refused, ${reason}`);
+    if (this.ownershipOf(backup).kind === 'other')
+      throw refusal(otherVolumeText(action, backup, this.volumeAt(backup)));
+    if (this.#contested.has(backup.entry)) throw refusal(contestedText(action, backup));
   }
 
   volumeAt({ logRoot, directory, walPaths }: PlacedBackup): PresentVolume {
@@ -91,6 +103,16 @@ export class PresentVolumes {
     const volume = this.#volumes.get(key) ?? this.#read(root, aliases);
     this.#volumes.set(key, volume);
     return { ...volume, copyStamp: copyStampOf(this.#disk, directory) };
+  }
+
+  #sourceOf({ entry, node, volume, creator }: PlacedBackup): BackupSource {
+    const parent = dirname(resolve(entry));
+    const quarantine = isPlanDirectory(basename(parent)) ? dirname(parent) : parent;
+    const renames = this.#renames.get(quarantine) ?? renamesIn(this.#disk, quarantine);
+    this.#renames.set(quarantine, renames);
+    // After an earlier rename, another node may have taken the old name.
+    const isLater = ({ at }: Rename): boolean => Date.parse(at) >= Date.parse(creator.startedAt);
+    return { node, volume, renames: renames.filter(isLater) };
   }
 
   /** @param recordedAliases if the log directory is a link, `ra/` is beside one of these. */
@@ -112,23 +134,34 @@ export class PresentVolumes {
   }
 }
 
-function otherVolumeText(backup: PlacedBackup, present: PresentVolume): string {
+function otherVolumeText(action: Action, backup: PlacedBackup, present: PresentVolume): string {
+  const { logRoot } = backup;
   const names = namesOfBackup(backup);
-  const owner = sentenceList(names);
-  const text =
-    `the backup is from the volume of ${owner}, but ${backup.logRoot} is on that of ` +
-    `${sentenceList(namesOfVolume(present))}: attach the volume of ${owner} there, or use its host`;
+  const sentences = [
+    `the backup is from the volume of ${sentenceList(names)}, but ${logRoot} belongs to ` +
+      `${sentenceList(namesOfVolume(present))}: attach the backup's volume there, or use its host`,
+  ];
+  if (action === 'prune')
+    sentences.push('If that volume is permanently gone, delete the entry with rm -r');
   const formerName = names.find(
-    (name) => present.raftNames.length === 0 || mayBeCalled(present, name),
+    (name) => present.raftNames.length === 0 || mayBeFormerName(present, name),
   );
-  if (formerName === undefined) return text;
-  const option = shellWord(`${formerName}=${backup.logRoot}`);
-  return `${text}. If this is that volume under a new name, pass --node ${option} on this host`;
+  if (formerName !== undefined)
+    sentences.push(
+      `If that volume has another name now, log in to its host and add --node ${shellWord(`${formerName}=${logRoot}`)}`,
+    );
+  return sentences.join('. ');
 }
 
-function contestedText({ node, logRoot }: PlacedBackup): string {
-  return (
-    `the backup is from the volume of ${node ?? 'an unnamed node'}, which cannot be told from the ` +
-    `volumes that other hosts have at ${logRoot}: run the command on that node's host alone`
-  );
+/** The advice is for one entry. Given the whole run, one host would take the entries of the others too. */
+function contestedText(action: Action, { entry, node, logRoot }: PlacedBackup): string {
+  const source =
+    node === null
+      ? 'the backup is from an unnamed volume'
+      : `the backup is from the volume of ${node}`;
+  const advice =
+    action === 'restore'
+      ? `log in to the host of that volume, and run malachi restore ${shellWord(entry)}`
+      : 'check that the volume has no interrupted change, then delete the entry with rm -r';
+  return `${source}, and several hosts may have that volume at ${logRoot}: ${advice}`;
 }

@@ -10,7 +10,7 @@ import { pathExists, replaceFile } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { removeTree } from '../../disk/tree.js';
 import { unlessMissing, isExpected, isFull, isStorageError, orNull } from '../../errors.js';
-import { isOriginal, type VolumeMarks } from '../../policy/changes/backup-owner.js';
+import { isOriginal, type Rename, type VolumeMarks } from '../../policy/changes/backup-owner.js';
 import { namePart, isEntryName, isPlanDirectory } from './quarantine-name.js';
 import { makeQuarantine } from './quarantine-place.js';
 import { parseRunRecord, runDocument, type RunRecord } from './run-record.js';
@@ -35,6 +35,8 @@ export interface RaftBackup {
   readonly logRoot: string | null;
   /** Earlier releases recorded none. */
   readonly volume?: VolumeMarks | undefined;
+  /** The name that the plan gives the node. Earlier releases recorded none. */
+  readonly newName?: string | undefined;
 }
 
 export interface RaftBackups {
@@ -82,12 +84,13 @@ export function isRaftBackupName(name: string): boolean {
 export function recordRaftBackup(
   disk: Disk,
   entry: string,
-  { run, node, directory, logRoot, volume }: RaftBackup,
+  { run, node, directory, logRoot, volume, newName }: RaftBackup,
 ): void {
   makeQuarantine(disk, entry);
   const document = {
     schema: SCHEMA,
     node,
+    new_name: newName,
     directory: originPath(disk, directory),
     log_root: logRoot,
     volume: volume && marksDocument(volume),
@@ -102,6 +105,20 @@ export function recordRaftBackup(
 
 /** Returns `null` if the entry has no record. @throws InvalidInputError if the record is invalid. */
 export function readRaftBackup(disk: Disk, entry: string): (RaftBackup & { bytes: number }) | null {
+  const record = readRecord(disk, entry);
+  return record && { ...record, bytes: treeBytes(disk, entry) };
+}
+
+/** The renames of the plans that have backups in a quarantine. An unreadable record is skipped. */
+export function renamesIn(disk: Disk, quarantine: string): Rename[] {
+  return raftBackupsIn(disk, quarantine).flatMap((entry) => {
+    const record = orNull(() => readRecord(disk, entry), isExpected);
+    if (!record?.run || record.newName === undefined) return [];
+    return { from: record.node, to: record.newName, at: record.run.startedAt };
+  });
+}
+
+function readRecord(disk: Disk, entry: string): RaftBackup | null {
   const path = join(entry, RECORD_NAME);
   const text = unlessMissing(() => readSmallFile(disk, path, MAX_RECORD_BYTES).toString());
   if (text === null) return null;
@@ -112,8 +129,8 @@ export function readRaftBackup(disk: Disk, entry: string): (RaftBackup & { bytes
     node: root.field('node').text('the name of a node'),
     directory: root.field('directory').text('a path'),
     logRoot: root.has('log_root') ? root.field('log_root').text('a path') : null,
+    newName: root.has('new_name') ? root.field('new_name').text('the name of a node') : undefined,
     ...parseMarks(root),
-    bytes: treeBytes(disk, entry),
   };
 }
 

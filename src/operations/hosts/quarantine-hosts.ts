@@ -1,8 +1,9 @@
 /* Lists, prunes and restores the quarantines that belong to a cluster's volumes. */
 import * as v from 'valibot';
-import { dirname, relative, resolve } from 'node:path';
+import { dirname, isAbsolute, relative, resolve } from 'node:path';
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import { realDirectory } from '../../disk/durable.js';
+import { requireMountedHere } from '../../disk/mounts.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { findUsedRoots } from '../../engine/cluster/volumes.js';
 import type { NodeNames, OwnerOptions } from '../../engine/quarantine/present-volumes.js';
@@ -45,6 +46,7 @@ interface Search {
   readonly names: NodeNames;
   /** Other hosts may see the same quarantine, so the result must describe each entry. */
   readonly hasOtherHosts: boolean;
+  readonly isReadOnly: boolean;
 }
 
 interface Found {
@@ -77,16 +79,17 @@ const commonResult = { unfinished: texts, errors: problems, ...previewed };
 export const findProcedure: Procedure<Search, Found> = {
   name: 'find-quarantines',
   isReadOnly: true,
-  request: v.object({ locations: texts, names: nodeNames, hasOtherHosts: flag }),
+  request: v.object({ locations: texts, names: nodeNames, hasOtherHosts: flag, isReadOnly: flag }),
   response: v.object({
     roots: texts,
     quarantines: v.array(v.object({ path: text, runs: texts, entries: v.array(seenEntry) })),
   }),
-  run: async (agent, { locations, names, hasOtherHosts }) => {
+  run: async (agent, { locations, names, hasOtherHosts, isReadOnly }) => {
     const { disk } = agent;
     const path = realDirectory(disk, ownPath(agent));
     if (path === null)
       throw new InvalidInputError(`${ownPath(agent)}: no such directory`, 'ENOENT');
+    if (!isReadOnly) requireMountedHere(disk, path);
     const roots = [...new Set([path, ownPath(agent)].flatMap((one) => findUsedRoots(disk, one)))];
     const realRoots = roots.flatMap((root) => realDirectory(disk, root) ?? []);
     const candidates = [
@@ -240,10 +243,10 @@ export class HostQuarantines {
     procedure: Procedure<InQuarantine<Options>, Result>,
     options: Options,
     preview?: Preview,
-    needsAllHosts = false,
+    isUndo = false,
   ) {
-    const { quarantines, failures } = await this.#find();
-    if (failures.length === this.#places.length || (needsAllHosts && failures.length > 0))
+    const { quarantines, failures } = await this.#find(procedure.isReadOnly, isUndo);
+    if (failures.length === this.#places.length || (isUndo && failures.length > 0))
       throw new MultipleErrors(failures);
     const absent = options.runs.find((id) => !quarantines.some(({ runs }) => runs.includes(id)));
     if (absent !== undefined && failures.length === 0) throw unknownRun(absent);
@@ -298,13 +301,16 @@ export class HostQuarantines {
   }
 
   /** Several volumes of one host can share a quarantine, and so can several hosts. */
-  async #find() {
+  async #find(isReadOnly: boolean, isUndo: boolean) {
     const { local, remote } = this.#locations;
     const hasOtherHosts = new Set(this.#places.map(({ host }) => machineOf(host))).size > 1;
     const search = async ({ host }: Place) => {
       const locations = host.isRemote ? [remote] : [local, remote];
       const names = this.#namesOn(host);
-      return { host, ...(await host.call(findProcedure, { locations, names, hasOtherHosts })) };
+      return {
+        host,
+        ...(await host.call(findProcedure, { locations, names, hasOtherHosts, isReadOnly })),
+      };
     };
     const outcomes = await onEachHost(this.#controller, { label: 'Listing' }, this.#places, search);
     const [found, failures] = [valuesAmong(outcomes), problemsAmong(outcomes)];
@@ -314,7 +320,11 @@ export class HostQuarantines {
       return quarantines.map((quarantine) => ({ ...quarantine, host, machine, targets }));
     });
     const distinct = [...new Map(seen.map((one) => [pathOn(one.host, one.path), one])).values()];
-    const shares = divideEntries(distinct, failures.length > 0);
+    const shares = divideEntries(distinct, {
+      // A relative location is on each host's own volume.
+      hasUnreadHost: failures.length > 0 && isAbsolute(remote),
+      separatesCopies: !isUndo,
+    });
     return { quarantines: distinct.map((one, at) => ({ ...one, share: shares[at] })), failures };
   }
 

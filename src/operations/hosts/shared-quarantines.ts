@@ -12,14 +12,17 @@ import {
   type Share,
 } from '../../engine/quarantine/present-volumes.js';
 import type { StoredEntry } from '../../engine/quarantine/quarantine-history.js';
+import { isStorageError, orNull } from '../../errors.js';
 import { EVIDENCE, assignBackup, type Ownership } from '../../policy/changes/backup-owner.js';
-import { flag, text } from './schemas.js';
+import { amount, flag, text } from './schemas.js';
 
 /** An entry as one host sees it. */
 export interface SeenEntry {
   readonly entry: string;
   /** Identifies the entry on every host, wherever the quarantine is mounted. */
   readonly key: string;
+  /** The birth time of the entry's directory in Unix milliseconds; 0 if it is unknown. */
+  readonly bornAt: number;
   readonly hasStamps: boolean;
   readonly logRoot: string;
   /** `null` if the host has no such log directory. */
@@ -30,6 +33,7 @@ export interface SeenEntry {
 
 export const seenEntry = v.object({
   ...v.entriesFromList(['entry', 'key', 'logRoot'], text),
+  bornAt: amount,
   hasStamps: flag,
   ownership: v.nullable(
     v.variant('kind', [
@@ -54,12 +58,18 @@ export function describeEntries(
     return {
       entry,
       key: `${creator.id}/${basename(entry)}`,
+      bornAt: birthOf(disk, entry),
       hasStamps: volume !== undefined,
       logRoot,
       ownership: logStamp === null ? null : volumes.ownershipOf(stored),
       copyStamp,
     };
   });
+}
+
+function birthOf(disk: Disk, entry: string): number {
+  const stat = orNull(() => disk.stat(entry), isStorageError);
+  return stat ? Number(stat.birthNs / 1_000_000n) : 0;
 }
 
 export interface SeenQuarantine {
@@ -70,12 +80,22 @@ export interface SeenQuarantine {
   readonly entries: readonly SeenEntry[];
 }
 
+interface Division {
+  /** A host that did not answer may see the same quarantines. */
+  readonly hasUnreadHost: boolean;
+  /**
+   * Count an entry and its copy as two, as after a volume was copied with its quarantine to seed another node.
+   * Both must be pruned, but the change is undone only once.
+   */
+  readonly separatesCopies: boolean;
+}
+
 /** Returns the share of each quarantine, in order; `undefined` if its host can decide every entry alone. */
 export function divideEntries(
   quarantines: readonly SeenQuarantine[],
-  hasUnreadHost: boolean,
+  { hasUnreadHost, separatesCopies }: Division,
 ): (Share | undefined)[] {
-  const claims = quarantines.flatMap(({ machine, targets, entries }) =>
+  const claimsByQuarantine = quarantines.map(({ machine, targets, entries }) =>
     entries.map((seen) => ({
       ...seen,
       machine,
@@ -83,23 +103,38 @@ export function divideEntries(
       isTarget: targets.includes(seen.logRoot),
     })),
   );
-  const assignments = new Map(
-    [...groupBy(claims, ({ key }) => key)].map(([key, ofEntry]) => {
-      const first = itemAt(ofEntry, 0);
-      const backup = { hasStamps: first.hasStamps, hasUnreadHost };
-      const { claim, isContested } = assignBackup([first, ...ofEntry.slice(1)], backup);
-      const isShared = ofEntry.some(({ machine }) => machine !== claim.machine);
-      return [key, { machine: claim.machine, isContested, isShared }];
-    }),
+  const claimsByEntry = [...groupBy(claimsByQuarantine.flat(), ({ key }) => key).values()].flatMap(
+    (claims) => (separatesCopies ? splitCopies(claims) : [claims]),
   );
-  return quarantines.map(({ machine, entries }) => {
-    const decided = entries.map(({ entry, key }) => ({ entry, ...assignments.get(key) }));
-    if (!decided.some(({ isShared, isContested }) => isShared === true || isContested === true))
-      return undefined;
-    const assigned = decided.filter((one) => one.machine === machine);
+
+  const [ignored, contested, shared] = [
+    new Set<SeenEntry>(),
+    new Set<SeenEntry>(),
+    new Set<SeenEntry>(),
+  ];
+  for (const claims of claimsByEntry) {
+    const first = itemAt(claims, 0);
+    const backup = { hasStamps: first.hasStamps, hasUnreadHost };
+    const { claim: chosen, isContested } = assignBackup([first, ...claims.slice(1)], backup);
+    const isShared = claims.some(({ machine }) => machine !== chosen.machine);
+    for (const claim of claims) {
+      if (isShared) shared.add(claim);
+      if (claim.machine !== chosen.machine) ignored.add(claim);
+      else if (isContested) contested.add(claim);
+    }
+  }
+
+  return claimsByQuarantine.map((claims) => {
+    if (!claims.some((claim) => shared.has(claim) || contested.has(claim))) return undefined;
     return {
-      assigned: assigned.map(({ entry }) => entry),
-      contested: assigned.flatMap(({ entry, isContested }) => (isContested ? entry : [])),
+      assigned: claims.flatMap((claim) => (ignored.has(claim) ? [] : claim.entry)),
+      contested: claims.flatMap((claim) => (contested.has(claim) ? claim.entry : [])),
     };
   });
+}
+
+/** Hosts that see the same directory report the same birth time, unless one of them knows none. */
+function splitCopies<T extends SeenEntry>(seen: T[]): T[][] {
+  if (seen.some(({ bornAt }) => bornAt === 0)) return [seen];
+  return [...groupBy(seen, ({ bornAt }) => bornAt).values()];
 }

@@ -32,6 +32,7 @@ import {
 } from '../../engine/quarantine/raft-backup.js';
 import type { Previewed } from '../../engine/commit/preview.js';
 import { requireUnlocked } from '../../disk/lock.js';
+import { requireMountedHere } from '../../disk/mounts.js';
 import { interruptedPlanOn, readPlanMarker } from '../../engine/copies/plan-traces.js';
 import { forecastReadOnly } from '../../engine/commit/forecast.js';
 import { directoriesIn } from '../../engine/copies/find-volumes.js';
@@ -64,6 +65,8 @@ export async function prune(
   request: PruneRequest,
 ): Promise<PruneResult> {
   const { apply } = request;
+  // The paths in another container's quarantine would lead to this container's volumes.
+  requireMountedHere(disk, quarantine);
   const history = await readHistory(disk, [quarantine]);
   const { unfinished, errors } = history;
   // An interrupted prune may have renamed the last entry of a run, or another host may have deleted it.
@@ -99,7 +102,7 @@ export async function prune(
       orProblem(entry, errors, () => {
         request.preview?.require(apply, entry);
         // The markers of another volume say nothing about an interrupted change on the backup's own.
-        volumes.requireOwn('prune', entry, stored);
+        volumes.requireOwn('prune', stored);
         if (segment === RAFT_LABEL) {
           pruneRaftBackup(disk, quarantine, stored, { apply, lock });
           return pruned.push({ entry, runId: creator.id, node, segment, bytes });

@@ -7,6 +7,7 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { sumOf, groupBy, itemAt } from '../../basics/lists.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { pathExists, realDirectory } from '../../disk/durable.js';
+import { requireMountedHere } from '../../disk/mounts.js';
 import { walPathsAt, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { requireOwnVolume } from '../../engine/cluster/volumes.js';
 import { isLeftoverFile } from '../../engine/commit/apply-file-changes.js';
@@ -17,7 +18,11 @@ import type { SpaceNeed } from '../../engine/commit/space.js';
 import { clearTemporaryFiles } from '../../engine/commit/temporary-files.js';
 import { WriteSession, type LockListener } from '../../engine/commit/write-session.js';
 import { checkFormat, logRootOfCopy, isMounted } from '../../engine/copies/log-root.js';
-import { PresentVolumes, type OwnerOptions } from '../../engine/quarantine/present-volumes.js';
+import {
+  PresentVolumes,
+  placedBackup,
+  type OwnerOptions,
+} from '../../engine/quarantine/present-volumes.js';
 import {
   entriesToUndo,
   readHistory,
@@ -89,6 +94,8 @@ export async function restoreEntries(
   entries: readonly string[],
   options: RestoreEntriesOptions,
 ): Promise<RestoreResult> {
+  // The paths in another container's quarantine would lead to this container's volumes.
+  for (const path of entries) requireMountedHere(disk, path);
   let errors: Problem[] = [];
   const validEntries: FoundEntry[] = [];
   const { names = { nodes: options.nodes ?? [], elsewhere: [] }, share } = options;
@@ -107,8 +114,8 @@ export async function restoreEntries(
   const located = validEntries.sort(latestFirst).flatMap(({ entry, manifest: recorded }) => {
     const manifest = orProblem(entry, errors, () => {
       options.preview?.require(options.apply, entry);
-      const moved = relocate(disk, volumes, recorded, options);
-      volumes.requireOwn('restore', entry, moved);
+      const moved = relocate(disk, recorded, options);
+      requireOwnBackup(disk, volumes, { entry, manifest: moved }, recorded, options);
       return moved;
     });
     if (manifest && manifest.directory !== recorded.directory)
@@ -300,19 +307,14 @@ interface RelocateOptions {
  * Points a manifest at the current location of its copy. The restore verifies the copy by checksum.
  *
  * @throws RefusedError `EOUTDATED` if the recorded log directory is gone, `ENOCOPY` if it is excluded.
- * @throws InvalidInputError if the given log directory does not exist, or is another node's.
+ * @throws InvalidInputError if the given log directory does not exist.
  */
-function relocate(
-  disk: Disk,
-  volumes: PresentVolumes,
-  manifest: Manifest,
-  options: RelocateOptions,
-): Manifest {
+function relocate(disk: Disk, manifest: Manifest, options: RelocateOptions): Manifest {
   const { nodes = [], onlyTheseNodes = false } = options;
   const { node, directory, logRoot } = manifest;
   const takesUnnamed = node === null && onlyTheseNodes && nodes.length === 1;
   const target = nodes.find((candidate) => candidate.node === node || takesUnnamed);
-  if (target) return moveTo(disk, volumes, manifest, target);
+  if (target) return moveTo(disk, manifest, target);
   const advice = `give its current location with ${node === null ? 'a single --node NAME' : `--node ${node}`}=DIR`;
   if (!pathExists(disk, logRoot))
     throw new RefusedError(
@@ -327,12 +329,7 @@ function relocate(
   return manifest;
 }
 
-function moveTo(
-  disk: Disk,
-  volumes: PresentVolumes,
-  manifest: Manifest,
-  target: NodeRoot,
-): Manifest {
+function moveTo(disk: Disk, manifest: Manifest, target: NodeRoot): Manifest {
   const { node, root } = target;
   const realRoot = realDirectory(disk, root);
   if (realRoot === null)
@@ -343,9 +340,26 @@ function moveTo(
   const logRoot = isShardName(basename(realRoot)) ? dirname(realRoot) : realRoot;
   const pathInRoot = relative(logRootOfCopy(manifest.directory), manifest.directory);
   if (logRoot === manifest.logRoot) return { ...manifest, directory: join(logRoot, pathInRoot) };
-  const moved = { ...manifest, logRoot, directory: join(logRoot, pathInRoot), walPaths: undefined };
-  // At a new path, not even the path speaks for the volume. A name that contradicts it is invalid input.
-  if (node === manifest.node && isFullNodeName(node) && volumes.ownershipOf(moved).kind !== 'own')
+  return { ...manifest, logRoot, directory: join(logRoot, pathInRoot), walPaths: undefined };
+}
+
+/**
+ * @param found the entry, with its manifest after `relocate`.
+ * @throws InvalidInputError if `--node` gives a new path that has another node's volume.
+ * @throws RefusedError `ENOCOPY` for any other volume that is not the backup's own.
+ */
+function requireOwnBackup(
+  disk: Disk,
+  volumes: PresentVolumes,
+  { entry, manifest }: FoundEntry,
+  recorded: Manifest,
+  { nodes = [] }: RelocateOptions,
+): void {
+  const backup = placedBackup(entry, manifest);
+  const isMoved = manifest.logRoot !== recorded.logRoot;
+  const target = nodes.find(({ node }) => node === manifest.node && isFullNodeName(node));
+  // At a new path, a backup without evidence has nothing in common with the volume but the operator's word.
+  if (isMoved && target && volumes.ownershipOf(backup).kind !== 'own')
     requireOwnVolume(disk, target);
-  return moved;
+  volumes.requireOwn('restore', backup);
 }

@@ -5,6 +5,7 @@
  * `decideOwnership` compares a backup with one volume. `assignBackup` chooses among the hosts that
  * share a quarantine.
  */
+import { groupBy } from '../../basics/lists.js';
 import { isFullNodeName } from '../naming/host-names.js';
 
 /**
@@ -25,6 +26,15 @@ export interface BackupSource {
   readonly node: string | null;
   /** The volume at the time of the backup. Releases before 0.12.0 recorded none. */
   readonly volume?: VolumeMarks | undefined;
+  /** The renames that plans have recorded in the backup's quarantine since the backup was made. */
+  readonly renames?: readonly Rename[];
+}
+
+export interface Rename {
+  readonly from: string;
+  readonly to: string;
+  /** The start of the run, as ISO 8601. The renames of one run take effect together. */
+  readonly at: string;
 }
 
 /** The volume that is now at the path of a backup. */
@@ -51,33 +61,57 @@ export type Ownership =
 export function decideOwnership(backup: BackupSource, present: PresentVolume): Ownership {
   const backupNames = namesOfBackup(backup);
   const presentNames = namesOfVolume(present);
+  // A volume that was copied and renamed has lost its stamps and its name, so the operator may supply the name.
+  const isNameOfVolume = (name: string): boolean =>
+    presentNames.includes(name) || (name === present.node && mayBeFormerName(present, name));
   const matches: Record<Evidence, boolean> = {
     copy_stamp: hasSameStamp(backup, present, 'copyStamp'),
-    name: backupNames.some(
-      (name) =>
-        presentNames.includes(name) || (name === present.node && mayBeCalled(present, name)),
-    ),
+    name: backupNames.some(isNameOfVolume),
     log_stamp: hasSameStamp(backup, present, 'logStamp'),
   };
   const own = { kind: 'own', evidence: EVIDENCE.filter((kind) => matches[kind]) } as const;
+
   if (matches.copy_stamp || matches.name) return own;
+  if (backupNames.length === 0 || presentNames.length === 0)
+    return matches.log_stamp ? own : { kind: 'unknown' };
 
-  const haveDifferentNames = backupNames.length > 0 && presentNames.length > 0;
-  // The stamp of the log directory outlives a copy that has expired or was removed. It is weak evidence,
-  // because the hosts may have got that directory from one machine image.
-  if (!haveDifferentNames) return matches.log_stamp ? own : { kind: 'unknown' };
-  if (backup.volume && !matches.log_stamp) return { kind: 'other' };
-
-  // No stamp contradicts a rename, so the names must be known to belong to two nodes. For example, the
-  // Raft state of n1 has n3 as a member, but that of new-n3 no longer has.
-  const listsBoth = (nodes: readonly string[]): boolean =>
-    [backupNames, presentNames].every((names) => names.some((name) => nodes.includes(name)));
-  if (listsBoth(present.namedNodes) || listsBoth(present.members())) return { kind: 'other' };
-  return matches.log_stamp ? own : { kind: 'unknown' };
+  // From here on, the names differ: either the node was renamed, or this is another volume.
+  if (!backup.volume)
+    return areTwoNodes(backupNames, present) ? { kind: 'other' } : { kind: 'unknown' };
+  return isRenamedOriginal(backup, present) ? own : { kind: 'other' };
 }
 
-export function namesOfBackup({ node, volume }: BackupSource): readonly string[] {
-  return namesOfVolume({ node, raftNames: volume?.raftNames ?? [] });
+/**
+ * Whether two different names are known to belong to two nodes. A backup without stamps needs this evidence
+ * to be refused. For example, the Raft state of n1 has n3 as a member, but that of new-n3 no longer has.
+ */
+function areTwoNodes(backupNames: readonly string[], present: PresentVolume): boolean {
+  const listsBoth = (nodes: readonly string[]): boolean =>
+    backupNames.some((name) => nodes.includes(name)) &&
+    namesOfVolume(present).some((name) => nodes.includes(name));
+  return listsBoth(present.namedNodes) || listsBoth(present.members());
+}
+
+/**
+ * Recognizes a renamed volume on which the copy's stamp cannot be compared, for example because the copy has
+ * expired. The log directory's stamp is not enough by itself: hosts may have got it from one machine image.
+ */
+function isRenamedOriginal(backup: BackupSource, present: PresentVolume): boolean {
+  const canCompareCopies = Boolean(backup.volume?.copyStamp) && present.copyStamp !== null;
+  if (canCompareCopies || !hasSameStamp(backup, present, 'logStamp')) return false;
+  return namesOfBackup(backup).every((name) => mayBeFormerName(present, name));
+}
+
+/** The names that the node had at the time of the backup, followed by those that it has been given since. */
+export function namesOfBackup({ node, volume, renames = [] }: BackupSource): readonly string[] {
+  let current = namesOfVolume({ node, raftNames: volume?.raftNames ?? [] });
+  const all = [...current];
+  const inOrder = renames.toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at));
+  for (const together of groupBy(inOrder, ({ at }) => at).values()) {
+    current = current.map((name) => together.find(({ from }) => from === name)?.to ?? name);
+    all.push(...current);
+  }
+  return [...new Set(all)];
 }
 
 /** The names under `ra/` come first. A label such as `n3` is no name. */
@@ -89,18 +123,18 @@ export function namesOfVolume({
   return node !== null && isFullNodeName(node) ? [node] : [];
 }
 
-/**
- * Whether the operator may give a volume a name that its `ra/` lacks. A volume that was copied and then
- * renamed has lost both its stamps and its name. Its Raft state must show that no peer has that name.
- */
-export function mayBeCalled({ members }: Pick<PresentVolume, 'members'>, name: string): boolean {
+/** Whether a volume may have had a name before a rename: its Raft state is readable, and no member has that name. */
+export function mayBeFormerName(
+  { members }: Pick<PresentVolume, 'members'>,
+  name: string,
+): boolean {
   const known = members();
   return known.length > 0 && !known.includes(name);
 }
 
 /**
- * Whether a backup was made on this volume, and not on a copy of it. A copy may restore the backup, but
- * must not delete it: the original still needs it after a rehearsal. Without stamps, the path decides.
+ * Whether a backup was made on this volume, and not on a copy of it. Only then may the undo of a plan delete
+ * it, because the original still needs it after a rehearsal on the copy. Without stamps, the path decides.
  */
 export function isOriginal(
   backup: Pick<BackupSource, 'volume'>,

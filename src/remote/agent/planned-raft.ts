@@ -117,7 +117,7 @@ export class PlannedRaft {
 /** The change to one directory. Without `after`, the directory is only moved aside. */
 interface DirectoryPlan extends Pick<
   RaftPlan,
-  'before' | 'after' | 'hasParent' | 'owner' | 'unreadable'
+  'before' | 'after' | 'hasParent' | 'owner' | 'unreadable' | 'newName'
 > {
   readonly place: RaftPlace;
   /** The node's present directory, which supplies the owners and permissions. */
@@ -200,7 +200,15 @@ class PlannedSwap {
       await this.#swap.install(volume, async (staged) => {
         // The names under ra/ are about to change, so only the node's name is recorded.
         const marks = { copyStamp: null, logStamp: logStampOf(disk, logRoot), raftNames: [] };
-        recordRaftBackup(disk, this.#entries.own, { run, node, directory, logRoot, volume: marks });
+        const record = {
+          run,
+          node,
+          newName: this.#plan.newName,
+          directory,
+          logRoot,
+          volume: marks,
+        };
+        recordRaftBackup(disk, this.#entries.own, record);
         if (staged !== null && this.#plan.after) await this.#build(staged, this.#plan.after);
       });
     } catch (error) {

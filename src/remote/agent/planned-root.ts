@@ -58,7 +58,10 @@ export interface PlannedRoot {
   readonly segments: string[];
   /** The copies that the plan changes. */
   readonly copies: readonly PlannedCopy[];
-  /** Checks whose backup an undo reads; `null` if the digests of the Raft directories identify the volume. */
+  /**
+   * Checks that an undo reads this volume's backups. `null` for a plan that changes `ra/`: the names there
+   * may be in flux, and the plan recognizes the volume by the digests of its Raft directories.
+   */
   readonly volumes: PresentVolumes | null;
 }
 

@@ -15,6 +15,7 @@ import type { SpaceNeed } from '../../engine/commit/space.js';
 import type { LockedVolume } from '../../engine/commit/write-session.js';
 import { removeIfEmpty } from '../../engine/copies/copy-place.js';
 import { findCopyBackups } from '../../engine/quarantine/backup-origin.js';
+import { placedBackup } from '../../engine/quarantine/present-volumes.js';
 import { readManifest } from '../../engine/quarantine/quarantine-manifest.js';
 import { RAFT_LABEL, readRaftBackup } from '../../engine/quarantine/raft-backup.js';
 import { restoreEntry } from '../../engine/quarantine/restore-entry.js';
@@ -105,7 +106,7 @@ export function undoCopy(
     const entry = entryToUndo(disk, copy, quarantine);
     // The plan determines the location, because the volume may have been mounted elsewhere.
     const manifest = { ...readManifest(disk, entry), directory, logRoot };
-    volumes?.requireOwn('restore', entry, manifest);
+    volumes?.requireOwn('restore', placedBackup(entry, manifest));
     restoreEntry(disk, volume, entry, manifest, forecast);
     const pieces = manifest.files.flatMap(({ before }) => before?.piece ?? []);
     // The undo then removes the backup, unless it came from another path or volume.

@@ -28,9 +28,9 @@ function cluster(name = 'fast-producer') {
   /** Returns the ID of the run. */
   const settle = (): string =>
     (JSON.parse(succeed('settle v --apply --json').stdout) as { run: { id: string } }).run.id;
-  const rename = (): void => {
+  const rename = (quarantine = 'elsewhere'): void => {
     run(`diagnose v --plan-out plan.json ${RENAMES}`);
-    succeed('apply plan.json v --quarantine renamed --apply');
+    succeed(`apply plan.json v --quarantine ${quarantine} --apply`);
   };
   return {
     at,
@@ -57,7 +57,7 @@ test.each([
   const before = readTree(at('.'));
   const { status, stderr } = run(command);
   expect(stderr).toMatch(
-    /volume of malachi@n1, but \S+ is on that of malachi@n2: attach the volume/,
+    /volume of malachi@n1, but \S+ belongs to malachi@n2: attach the backup's volume/,
   );
   expect(stderr).not.toContain('--node');
   expect(status).toBe(4);
@@ -71,14 +71,14 @@ test('refuses the disk of a peer after a rename, and restores its own', () => {
   settle();
   rename();
   exchange('v/n1', 'v/n2');
-  expect(run('restore malachi-quarantine --apply').stderr).toContain('that of malachi@new-n2');
+  expect(run('restore malachi-quarantine --apply').stderr).toContain('belongs to malachi@new-n2');
   exchange('v/n1', 'v/n2');
   succeed('restore malachi-quarantine --apply');
   expect(readTree(at('v/n1/log'))).toEqual(original);
 });
 
 test.each(['restore malachi-quarantine', 'restore v', 'quarantine prune malachi-quarantine'])(
-  '%s advises the option that accepts a volume that was both copied and renamed',
+  '%s advises the option that accepts a volume that was copied, and renamed without a record',
   (command) => {
     const { at, run, succeed, settle, rename, backups, original } = cluster();
     const line = `${command} --run ${settle()} --apply`;
@@ -86,11 +86,25 @@ test.each(['restore malachi-quarantine', 'restore v', 'quarantine prune malachi-
     rename();
     const { status, stderr } = run(line);
     expect(status).toBe(4);
-    succeed(`${line} ${/pass (--node \S+)/.exec(stderr)?.[1]}`);
+    succeed(`${line} ${/add (--node \S+)/.exec(stderr)?.[1]}`);
     if (command.startsWith('restore')) expect(readTree(at('v/n1/log'))).toEqual(original);
     else expect(backups()).toEqual([]);
   },
 );
+
+test('follows a rename that the quarantine records, although the volumes were copied', () => {
+  const { at, run, succeed, exchange, settle, rename, backups, original } = cluster();
+  const undo = `restore v --run ${settle()} --apply`;
+  replaceWithCopy(at('v'));
+  rename('malachi-quarantine');
+  for (const path of backups().filter((one) => basename(one) === 'backup.json'))
+    expect(validateDocument('raft-backup', JSON.parse(readFileSync(path, 'utf8')))).toEqual([]);
+  exchange('v/n1', 'v/n2');
+  expect(run(undo).stderr).toContain('belongs to malachi@new-n2');
+  exchange('v/n1', 'v/n2');
+  succeed(undo);
+  expect(readTree(at('v/n1/log'))).toEqual(original);
+});
 
 test('prunes a backup after a rename and the expiry of its copy', () => {
   const { at, succeed, settle, rename, backups } = cluster();
@@ -111,7 +125,7 @@ test('finds the names beside the link to a log directory', () => {
     exchange('v/n1/ra', 'v/n2/ra');
   };
   exchangeHosts();
-  expect(run('restore malachi-quarantine --apply').stderr).toContain('that of malachi@n2');
+  expect(run('restore malachi-quarantine --apply').stderr).toContain('belongs to malachi@n2');
   exchangeHosts();
   replaceWithCopy(at('data-n1'));
   succeed('restore malachi-quarantine --apply');
@@ -173,7 +187,7 @@ test('refuses the undo of a plan on a disk whose two Raft directories are both o
   for (const host of ['n2', 'n3']) copyVolume(at(`v/${host}/ra/malachi@${host}`), at('v/n1/ra'));
   const before = readTree(at('v'));
   const { status, stderr } = run('restore plan.json --apply');
-  expect(stderr).toContain('is on that of malachi@n2 and malachi@n3');
+  expect(stderr).toContain('belongs to malachi@n2 and malachi@n3');
   expect(status).toBe(4);
   expect(readTree(at('v'))).toEqual(before);
 });

@@ -67,6 +67,21 @@ describe('a backup of n3, compared with', () => {
       { ...ONLY_LOG_STAMP, raftNames: [NEW], members: RENAMED_CLUSTER },
       own('log_stamp'),
     ],
+    [
+      'a volume from the same machine image whose Raft state is unreadable',
+      { ...ONLY_LOG_STAMP, raftNames: [N1] },
+      OTHER,
+    ],
+    [
+      "a renamed peer's volume from the same machine image",
+      { logStamp: STAMPS.logStamp, raftNames: [N1], members: RENAMED_CLUSTER },
+      OTHER,
+    ],
+    [
+      'a renamed volume without the copy, from another image',
+      { copyStamp: null, raftNames: [N1], members: RENAMED_CLUSTER },
+      OTHER,
+    ],
     ['its volume without ra/ and the copy', ONLY_LOG_STAMP, own('log_stamp')],
     [
       "a peer's volume from the same machine image",
@@ -118,7 +133,11 @@ describe.each([null, 'n3'])('a backup without a name (label: %s), compared with'
 describe('a backup of n3 from a file system without birth times, compared with', () => {
   const stamps = { copyStamp: null, logStamp: '30:0' };
   decides(backupOf(N3, { ...stamps, raftNames: [N3] }), [
-    ['its volume after a rename', { ...stamps, raftNames: [NEW] }, own('log_stamp')],
+    [
+      'its volume after a rename',
+      { ...stamps, raftNames: [NEW], members: RENAMED_CLUSTER },
+      own('log_stamp'),
+    ],
     ["a peer's volume", { copyStamp: null, raftNames: [N1] }, OTHER],
     [
       "a peer's volume with the same inode",
@@ -143,6 +162,20 @@ describe('a backup of n3 from an earlier release, compared with', () => {
     ['the same, with a second Raft directory', { raftNames: [N1, NEW], members: CLUSTER }, OTHER],
     ['the volume of n1, if the command names both', { node: N1, namedNodes: [N1, N3] }, OTHER],
     ['a volume without a name, if the command names n3', { namedNodes: [N3] }, UNKNOWN],
+  ]);
+});
+
+describe('a backup of n3, with later renames in its quarantine, compared with', () => {
+  const renames = [
+    { from: N1, to: NEW, at: '2026-02-01T00:00:00Z' },
+    { from: N3, to: N1, at: '2026-01-01T00:00:00Z' },
+    { from: N1, to: N2, at: '2026-01-01T00:00:00Z' },
+  ];
+  decides({ ...backupOf(N3, { raftNames: [N3] }), renames }, [
+    ['a copy that has the name after the first rename', { raftNames: [N1] }, own('name')],
+    ['a copy that has the name after the second rename', { raftNames: [NEW] }, own('name')],
+    ['a copy that was not renamed', { raftNames: [N3] }, own('name')],
+    ['the volume that was renamed at the same time', { raftNames: [N2] }, OTHER],
   ]);
 });
 
