@@ -1,4 +1,5 @@
 /* `planOverrun` and `settle` must give the result, the verdict and the files of their commands. */
+import { mkdirSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { jsonLine } from '../src/basics/json-output.js';
 import {
@@ -10,6 +11,7 @@ import {
   type Settlement,
   type SettleOptions,
 } from '../src/index.js';
+import { parseSettleOptions } from '../src/library/overrun-options.js';
 import { unpackOutage } from './helpers/advice/real-outages.js';
 import { readTree } from './helpers/disk/tree.js';
 import { frames, WRITTEN_AT } from './helpers/gate/metadata.js';
@@ -38,6 +40,19 @@ function withReusedName(site: Site): void {
   site.remove('v');
   site.writeMetadata([{ ...S0, sealedAt: WRITTEN_AT - 86_400_000 }]);
   for (const host of site.hosts) site.write(logPath(host, S0), frames(0, 60));
+}
+
+function withRotAfterSeal(site: Site): void {
+  site.write(logPath('n1', S0), Buffer.concat([frames(0, 5), Buffer.alloc(50, 'x')]));
+}
+
+/** The copies were moved aside. The segment is active, so no seal shows that they are missing. */
+function withEmptyLogDirectories(site: Site): void {
+  site.writeRaft([{ ...S0, length: null }]);
+  for (const host of site.hosts) {
+    site.move(`v/${host}/log`, `v/${host}/log.bak`);
+    mkdirSync(site.at(`v/${host}/log`));
+  }
 }
 
 /** Drops what differs between two runs. `Site.call` prints offsets as strings. */
@@ -150,6 +165,18 @@ const SELECTIONS: [string, Case, number, number][] = [
     1,
     0,
   ],
+  [
+    'rot that no option drops',
+    { line: 'v', options: () => ({ targets: 'v' }), prepare: withRotAfterSeal },
+    1,
+    0,
+  ],
+  [
+    'empty log directories beside saved ones',
+    { line: 'v', options: () => ({ targets: 'v' }), prepare: withEmptyLogDirectories },
+    1,
+    1,
+  ],
 ];
 
 describe.each(SELECTIONS)('with %s', (_, selection, planStatus, settleStatus) => {
@@ -215,8 +242,7 @@ test.each<[string, Case, number]>([
         apply: true,
         yes: true,
       }),
-      prepare: (site) =>
-        site.write(logPath('n1', S0), Buffer.concat([frames(0, 5), Buffer.alloc(50, 'x')])),
+      prepare: withRotAfterSeal,
     },
     0,
   ],
@@ -247,6 +273,14 @@ test.each(['local', 'remote'])(
     expect(logsOf(site)).toEqual(before);
   },
 );
+
+test.each<[SettleOptions, boolean]>([
+  [{ apply: true }, false],
+  [{ apply: true, yes: false }, false],
+  [{ apply: true, yes: true }, true],
+])('settle with %j proceeds if it cannot check for open files: %s', (options, proceeds) => {
+  expect(parseSettleOptions({ targets: 'v', ...options }).request.assumeUnused).toBe(proceeds);
+});
 
 describe('options are checked before any path is read', () => {
   const MISSING = { targets: '/no/such/volume', metadata: '/no/such/snapshot' };
