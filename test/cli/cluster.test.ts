@@ -10,6 +10,8 @@ import { malachi } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 import { validateDocument } from '../helpers/cli/schema.js';
 import { tempCopy } from '../helpers/disk/temp.js';
+import { readTree } from '../helpers/disk/tree.js';
+import { damagedSite } from '../helpers/gate/hazards.js';
 
 const nodes = { 'malachi@n1': '../n1', 'malachi@n2': '../n2', 'malachi@n3': '../n3' };
 const cluster = {
@@ -113,4 +115,13 @@ describe('cluster file validation', () => {
     expect(validateDocument('cluster', JSON.parse(text))).toEqual([]);
     expect(read(text).quarantine).toBe('../kept');
   });
+});
+
+test('settle resolves a relative quarantine on a remote host, beside the log directory', () => {
+  const site = damagedSite('default', 'overrun');
+  const file = { nodes: site.nodes, hosts: site.remoteHosts, quarantine: 'backups' };
+  site.write('etc/cluster.json', JSON.stringify(file));
+  expect(site.run('settle --cluster etc/cluster.json --apply --yes').status).toBe(0);
+  const paths = [...readTree(site.cwd).keys()];
+  expect(paths.filter((path) => path.endsWith('backups'))).toEqual(['v/n1/backups']);
 });

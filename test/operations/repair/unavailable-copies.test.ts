@@ -26,6 +26,16 @@ describe('an unavailable copy', () => {
     expect(storedBytes(directory('n1')).equals(whole)).toBe(true);
   });
 
+  test('may complete the majority for a corrupt record that only one other copy has', () => {
+    const destroyLastTwo = (bytes: Buffer) => bytes.fill('?', frames(0, 7).length);
+    const shorter = [{ from: 0, to: 8 }];
+    const { run } = activeCluster([{ from: 0, to: 9, damage: destroyLastTwo }], shorter, shorter);
+    // Two of three replicas end before offset 8, so that record was never acknowledged.
+    expect(run([]).segment?.copies[0]).toMatchObject({ outcome: 'mended', reason: null });
+    const withoutN3 = run(['--without', 'malachi@n3'], ['n1', 'n2']);
+    expect(withoutN3.segment?.copies[0]?.reason).toContain('from offset 8 onward');
+  });
+
   test('is reported with instructions for supplying or excluding it', () => {
     const { place } = ends();
     const nodes = ['n1', 'n2'].flatMap((name) => [
