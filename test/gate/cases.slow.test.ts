@@ -32,6 +32,13 @@ const SEAL_ROUTES = {
   },
 } satisfies Record<string, Steps>;
 
+/** Unchanged files alone would also follow from a usage error. */
+function expectRefusal(site: Site, line: string, code: string, status = 4): void {
+  const { stdout, ...result } = site.run(`${line} --json`);
+  const codes = [...stdout.matchAll(/"code": ?"(\w+)"/g)].map(([, found]) => found);
+  expect([result.status, ...new Set(codes)], result.stderr).toEqual([status, code]);
+}
+
 /** Real volumes in `v`. */
 function goldenSite(name: string): Site {
   const site = new Site();
@@ -127,7 +134,7 @@ describe.each(WHERE)('%s volumes', (where, cluster) => {
     expect(JSON.parse(site.read('batch.json').toString())).not.toMatchObject({ actions: [] });
     for (const volume of VOLUMES) site.move(`raft/${volume}`, `v/${volume}/ra`);
     const before = contentState(site.at('v'));
-    site.run(`settle --plan batch.json ${cluster} --apply`);
+    expectRefusal(site, `settle --plan batch.json ${cluster} --apply`, 'EMETADATA');
     expect(contentState(site.at('v'))).toEqual(before);
   });
 
@@ -136,7 +143,7 @@ describe.each(WHERE)('%s volumes', (where, cluster) => {
     cpSync(site.at('v'), site.at('rehearsal'), { recursive: true, preserveTimestamps: true });
     site.run('diagnose rehearsal --plan-out plan.json');
     const undo = HAZARDS['longer seal in Raft'].begin(site);
-    site.run(`apply plan.json ${cluster} --apply`);
+    expectRefusal(site, `apply plan.json ${cluster} --apply`, 'EOUTDATED');
     expect(site.read(LOG)).toEqual(frames(0, 8));
     undo();
     site.run(`apply plan.json ${cluster} --apply`);
@@ -163,7 +170,7 @@ test('refuses a batch that was planned from inventories, which have no Raft stat
     site.write(`${host}.json`, site.run(`inventory --node malachi@${host}=v/${host}/log`).stdout);
   site.saveBatch(`${site.hosts.map((host) => `--inventory ${host}.json`).join(' ')} ${METADATA}`);
   expect(JSON.parse(site.read('batch.json').toString())).toMatchObject({ actions: [{}] });
-  site.run('settle v --plan batch.json --apply');
+  expectRefusal(site, 'settle v --plan batch.json --apply', 'EMETADATA');
   expect(site.read(LOG)).toEqual(frames(0, 8));
 });
 
@@ -173,7 +180,7 @@ test.each(['longer seal in Raft mounted later', 'successor starts after the seal
     const site = damagedSite('no Raft', 'overrun');
     const line = `settle --node malachi@n1=v/n1/log --partial ${METADATA} --apply`;
     const undo = HAZARDS[hazard].begin(site);
-    site.run(line);
+    expectRefusal(site, line, 'EMETADATA');
     expect(site.read(LOG)).toEqual(frames(0, 8));
     undo();
     site.run(line);
@@ -188,7 +195,7 @@ test('settle refuses a seal of a segment that --ra-dir shows to be active', () =
   );
   const line = `settle ${nodes.join(' ')} ${METADATA} --apply`;
   site.writeRaft([ACTIVE]);
-  site.run(line);
+  expectRefusal(site, line, 'EMETADATA');
   expect(site.read(LOG)).toEqual(frames(0, 8));
   site.writeRaft([SEALED]);
   site.run(line);
@@ -198,7 +205,7 @@ test('settle refuses a seal of a segment that --ra-dir shows to be active', () =
 test('repair does not copy records beyond a seal that only the nodes know', () => {
   const site = damagedSite('default', 'overrun');
   site.writeMetadata([ACTIVE]);
-  site.run(`repair v ${METADATA} --apply`);
+  expectRefusal(site, `repair v ${METADATA} --apply`, 'EMETADATA', 1);
   for (const host of ['n2', 'n3']) expect(site.read(logPath(host, SEALED))).toEqual(frames(0, 5));
 });
 
@@ -219,8 +226,12 @@ test('the printed undo command restores a remote node whose log directory is a l
   for (const log of logs) expect(site.read(log)).toEqual(frames(0, 8));
 });
 
-/** Runs `settle` on a terminal. Confirms the first prompt after `meanwhile`, and declines any other. */
-async function settleWithPrompt(site: Site, meanwhile: () => unknown): Promise<void> {
+/**
+ * Runs `settle` on a terminal. Confirms the first prompt after `meanwhile`, and declines any other.
+ *
+ * @returns the exit code, and the text after the last prompt. Only `--json` has error codes, and it does not prompt.
+ */
+async function settleWithPrompt(site: Site, meanwhile: () => unknown) {
   const line = `"${process.execPath}" "${bin}" settle v ${METADATA} --apply`;
   const env = { ...bareEnvironment, TERM: 'dumb', SHELL: '/bin/sh' };
   const terminal = spawn('script', ['-qec', line, '/dev/null'], { cwd: site.cwd, env });
@@ -236,25 +247,32 @@ async function settleWithPrompt(site: Site, meanwhile: () => unknown): Promise<v
   });
   await once(terminal, 'close');
   expect(prompts).toBeGreaterThan(0);
+  return { status: terminal.exitCode, text: screen.replaceAll(/\s+/g, ' ') };
 }
 
 describe('after a prompt', () => {
   test('settle truncates the previewed copy', async () => {
     const site = damagedSite('default', 'overrun');
-    await settleWithPrompt(site, () => undefined);
+    expect((await settleWithPrompt(site, () => undefined)).status).toBe(0);
     expect(site.read(LOG)).toEqual(frames(0, 5));
   });
 
   test('settle leaves a copy alone that the preview did not list', async () => {
     const site = damagedSite('default', 'overrun');
     const unlisted = logPath('n2', SEALED);
-    await settleWithPrompt(site, () => appendFileSync(site.at(unlisted), BEYOND_SEAL));
+    const overrun = () => appendFileSync(site.at(unlisted), BEYOND_SEAL);
+    const { status, text } = await settleWithPrompt(site, overrun);
+    expect(status).toBe(4);
+    expect(text).toContain('malachi@n2: refused, this change was not in the confirmed preview');
     expect(site.read(unlisted)).toEqual(frames(0, 8));
   });
 
   test('settle refuses a seal that the Raft state has come to contradict', async () => {
     const site = damagedSite('default', 'overrun');
-    await settleWithPrompt(site, () => HAZARDS['longer seal in Raft'].begin(site));
+    const contradict = () => HAZARDS['longer seal in Raft'].begin(site);
+    const { status, text } = await settleWithPrompt(site, contradict);
+    expect(status).toBe(4);
+    expect(text).toContain("the metadata seals it at offset 5, but the nodes' Raft state at 8");
     expect(site.read(LOG)).toEqual(frames(0, 8));
   });
 });
