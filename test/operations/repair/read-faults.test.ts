@@ -1,4 +1,4 @@
-import { linkSync, mkdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { copyFileSync, linkSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
@@ -92,14 +92,21 @@ describe('an unreadable block', () => {
 
 describe('a donor', () => {
   it('counts once if it is also one of the copies, under any path', () => {
-    const made = cluster(1);
-    const path = join(made.roots.get('n1') ?? '', SEGMENT, `${fileStem(0n)}.log`);
-    const [linked, symbolic] = [join(made.directory, 'a.log'), join(made.directory, 'b.log')];
-    linkSync(path, linked);
-    symlinkSync(path, symbolic);
-    const { copies } = assessCluster({ ...made, donors: [linked, symbolic] }, seal);
-    expect(copies[0]?.assessment?.outcome).toBe('whole');
-    expect(statSync(linked).ino).toBe(statSync(path).ino);
+    const made = cluster(2);
+    const logOf = (node: string) => join(made.directory, node, SEGMENT, `${fileStem(0n)}.log`);
+    // A conflict lists the sources of each version.
+    const other = { offset: 0n, timestamp: 0n, key: null, value: Buffer.alloc(200), headers: [] };
+    writeFileSync(logOf('n2'), Buffer.concat([encodeFrame(other), ...frames.slice(1)]));
+    const donors = Object.entries({ linkSync, symlinkSync, copyFileSync }).map(([name, create]) => {
+      const path = join(made.directory, `${name}.log`);
+      create(logOf('n1'), path);
+      return path;
+    });
+    const { conflicts } = assessCluster({ ...made, donors }, seal);
+    expect(conflicts.flatMap(({ versions }) => versions.map((version) => version.in))).toEqual([
+      ['n1', join(made.directory, 'copyFileSync.log')],
+      ['n2'],
+    ]);
   });
 
   it('from a quarantine entry is identified by the offsets in its records', () => {
