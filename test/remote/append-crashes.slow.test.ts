@@ -4,7 +4,8 @@ import { describe, expect, test } from 'vitest';
 import { logName } from '../helpers/clusters/log-files.js';
 import { forEachCrashState } from '../helpers/disk/crash-states.js';
 import { LOSSES } from '../helpers/disk/crashes.js';
-import type { Fault } from '../helpers/disk/faulty-disk.js';
+import type { Fault, FaultyDisk } from '../helpers/disk/faulty-disk.js';
+import { SEEDS } from '../helpers/disk/reorderings.js';
 import { readTree } from '../helpers/disk/tree.js';
 import { damagedHost } from '../helpers/remote/damaged-host.js';
 import { powerCut } from '../helpers/remote/power-cut.js';
@@ -22,19 +23,21 @@ const APPLY_CASES = [
 ] as const;
 
 describe.each(MODELS)('%s', (name) => {
-  const loss = LOSSES[name] ?? undefined;
+  const loss = LOSSES[name];
+  // Both power losses would add the same reorderings.
+  const crashes = { fault: CRASH, loss, seeds: name === 'unsynced writes lost' ? SEEDS : [] };
 
   test.each([
     ...APPLY_CASES.filter(([model]) => model === name).map(([, next]) => ['apply', next] as const),
     ['undo', 'undo'],
   ] as const)('during %s keeps every old record, and %s then completes', async (first, second) => {
     const cluster = powerCut();
-    const { run, fail, repaired, root, volume } = await damagedHost(cluster);
+    const { run, runFaulty, repaired, root, volume } = await damagedHost(cluster);
     const before = readTree(root);
     const oldRecords = cluster.segments.map(({ truth }) => Buffer.concat(truth.slice(0, 5)));
     if (first === 'undo') await run('apply');
-    const crashAt = (nth: number) => fail(first, CRASH, nth, loss);
-    const changes = await forEachCrashState({ volume, crashAt }, async (nth) => {
+    const work = (disk: FaultyDisk) => runFaulty(first, disk);
+    const changes = await forEachCrashState({ ...crashes, volume, work }, async (nth) => {
       for (const [range, bytes] of oldRecords.entries()) {
         const log = readFileSync(join(cluster.copy(1, range), logName(0)));
         expect(log.subarray(0, bytes.length), `change ${nth}`).toEqual(bytes);

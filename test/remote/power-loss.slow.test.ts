@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { forEachCrashState } from '../helpers/disk/crash-states.js';
 import { LOSSES } from '../helpers/disk/crashes.js';
-import type { Fault } from '../helpers/disk/faulty-disk.js';
+import type { Fault, FaultyDisk } from '../helpers/disk/faulty-disk.js';
+import { SEEDS } from '../helpers/disk/reorderings.js';
 import { readTree } from '../helpers/disk/tree.js';
 import { damagedHost } from '../helpers/remote/damaged-host.js';
 
@@ -9,6 +10,8 @@ const CRASH: Fault = { kind: 'crash', when: 'before' };
 
 describe.each(['unsynced lost', 'unsynced bytes lost'] as const)('power loss: %s', (name) => {
   const loss = LOSSES[name];
+  // Both models would add the same reorderings.
+  const crashes = { fault: CRASH, loss, seeds: name === 'unsynced lost' ? SEEDS : [] };
 
   test('keeps a finished install and a finished undo', async () => {
     const { fail, original, repaired, volume, root } = await damagedHost();
@@ -21,10 +24,10 @@ describe.each(['unsynced lost', 'unsynced bytes lost'] as const)('power loss: %s
   });
 
   test('resumes an install from any point', async () => {
-    const { run, fail, volume, repaired, root } = await damagedHost();
+    const { run, runFaulty, volume, repaired, root } = await damagedHost();
     const before = readTree(root);
-    const crashAt = (nth: number) => fail('apply', CRASH, nth, loss);
-    const changes = await forEachCrashState({ volume, crashAt }, async (nth) => {
+    const work = (disk: FaultyDisk) => runFaulty('apply', disk);
+    const changes = await forEachCrashState({ ...crashes, volume, work }, async (nth) => {
       await run('apply');
       expect(readTree(root), `change ${nth}`).toEqual(repaired);
       await run('undo');
@@ -34,11 +37,11 @@ describe.each(['unsynced lost', 'unsynced bytes lost'] as const)('power loss: %s
   });
 
   test('resumes an undo from any point', async () => {
-    const { run, fail, volume, root } = await damagedHost();
+    const { run, runFaulty, volume, root } = await damagedHost();
     const before = readTree(root);
     await run('apply');
-    const crashAt = (nth: number) => fail('undo', CRASH, nth, loss);
-    const changes = await forEachCrashState({ volume, crashAt }, async (nth) => {
+    const work = (disk: FaultyDisk) => runFaulty('undo', disk);
+    const changes = await forEachCrashState({ ...crashes, volume, work }, async (nth) => {
       await run('undo');
       expect(readTree(root), `change ${nth}`).toEqual(before);
       await run('apply');

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import {
@@ -6,8 +6,9 @@ import {
   applyFileChanges,
 } from '../../../src/engine/commit/apply-file-changes.js';
 import type { ChangeStep } from '../../../src/policy/changes/copy-change.js';
-import { LOSSES } from '../../helpers/disk/crashes.js';
+import { forEachCrash, LOSSES } from '../../helpers/disk/crashes.js';
 import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
+import { MANY_SEEDS } from '../../helpers/disk/reorderings.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
 
@@ -32,4 +33,23 @@ test.each<ChangeStep>([
   disk.losePower(LOSSES['unsynced lost']);
   expect(after).not.toEqual(before);
   expect(readTree(directory)).toEqual(after);
+});
+
+test('a power loss during the removal of log files leaves no gap between them', () => {
+  const logs = ['0.log', '1.log', '2.log'];
+  const removals = ['2.log', '1.log'].map((log): ChangeStep => ({ kind: 'remove', name: log }));
+  forEachCrash({
+    prepare: () => {
+      const directory = tempDirectory();
+      for (const log of logs) writeFileSync(join(directory, log), log);
+      return directory;
+    },
+    root: (directory) => directory,
+    seeds: MANY_SEEDS,
+    work: (disk, directory) => applyFileChanges(disk, directory, removals),
+    check: (directory, where) => {
+      const left = readdirSync(directory).sort();
+      expect(left, where).toEqual(logs.slice(0, left.length));
+    },
+  });
 });

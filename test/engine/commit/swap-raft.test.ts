@@ -1,9 +1,17 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
+import { overlay } from '../../../src/disk/overlay.js';
+import { copyTreeExactly } from '../../../src/disk/tree.js';
 import { RaftSwap } from '../../../src/engine/commit/swap-raft.js';
 import { digestAt } from '../../../src/engine/raft/raft-tree.js';
+import { StorageError } from '../../../src/errors.js';
+import { forEachCrashState } from '../../helpers/disk/crash-states.js';
+import { LOSSES } from '../../helpers/disk/crashes.js';
+import { CrashError, type FaultyDisk } from '../../helpers/disk/faulty-disk.js';
+import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
+import { MANY_SEEDS } from '../../helpers/disk/reorderings.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { lockedVolume } from '../../helpers/operations/locking.js';
@@ -82,3 +90,49 @@ test('counts the staged directory of an interrupted run as free space', () => {
   raftDirectory(staged, 'n');
   expect(new RaftSwap(quietDisk, change).spaceToInstall([0, 4097])[0]?.bytes).toBe(4096);
 });
+
+test.each([
+  ['install', 'install', false],
+  ['install', 'undo', false],
+  ['undo', 'undo', false],
+  ['install', 'install', true],
+  ['install', 'undo', true],
+  ['undo', 'undo', true],
+] as const)(
+  'after a power loss during %s, %s completes (other file system: %s)',
+  async (first, second, isCrossDevice) => {
+    const { change, volume, directory, backup } = plannedSwap();
+    const rebuilt = raftDirectory(tempDirectory(), 'new');
+    const run = async (goal: 'install' | 'undo', base: Disk): Promise<void> => {
+      const rename = (from: string, to: string): void => {
+        if (isCrossDevice && from.startsWith(backup) !== to.startsWith(backup))
+          throw new StorageError('EXDEV', from, 'another file system');
+        base.rename(from, to);
+      };
+      const disk = overlay(base, { rename, copyAccessList: () => undefined });
+      const [swap, locked] = [
+        new RaftSwap(disk, change),
+        lockedVolume({ logRoot: join(volume, 'log') }),
+      ];
+      if (goal === 'undo') return swap.undo(locked);
+      await swap.install(locked, (staged) => {
+        if (staged !== null) copyTreeExactly(disk, rebuilt, staged);
+        return Promise.resolve();
+      });
+    };
+    const work = (disk: FaultyDisk) =>
+      run(first, withoutProcesses(disk)).catch((error: unknown) => {
+        if (!(error instanceof CrashError)) throw error;
+      });
+    if (first === 'undo') await run('install', quietDisk);
+    const crashes = { volume, work, loss: LOSSES['unsynced bytes lost'], seeds: MANY_SEEDS };
+    const changes = await forEachCrashState(crashes, async (nth) => {
+      await run(second, quietDisk);
+      const walOf = (path: string) => readFileSync(join(path, WAL), 'utf8');
+      expect(walOf(directory), `change ${nth}`).toBe(second === 'install' ? 'new' : 'old');
+      if (second === 'install') expect(walOf(backup), `change ${nth}`).toBe('old');
+      expect(readdirSync(join(volume, 'ra')), `change ${nth}`).toEqual(['malachi@n1']);
+    });
+    expect(changes).toBeGreaterThan(8);
+  },
+);

@@ -2,6 +2,7 @@ import type { Disk } from '../../../src/disk/disk.js';
 import { StorageError } from '../../../src/errors.js';
 import type { PowerLoss, Tree } from './durable-image.js';
 import { CrashError, FaultyDisk, type CrashMoment, type DiskCall } from './faulty-disk.js';
+import { failedAt, reorderings } from './reorderings.js';
 import { DiskStateCounter } from './state-counter.js';
 
 /** Loss models: which unsynced changes survive a crash. */
@@ -32,8 +33,10 @@ export interface CrashScenario<T> {
   readonly check: (state: T, where: string, look: number) => void;
   /** Maximum number of checks per distinct outcome. Defaults to 1. */
   readonly looks?: number;
-  /** Loss models to apply. Defaults to all. */
+  /** Loss models to apply. Defaults to all. Any power loss among them adds the `reorderings`. */
   readonly losses?: readonly Loss[];
+  /** The seeds of the `reorderings`. Defaults to `SEEDS`. */
+  readonly seeds?: readonly number[];
 }
 
 /** A scenario whose `check` already skips duplicate outcomes. */
@@ -43,9 +46,9 @@ type DeduplicatedScenario<T> = Omit<CrashScenario<T>, 'check'> & {
 
 /**
  * Runs `work` to completion, then crashes it before each mutating operation and halfway through
- * each write. Calls `check` on each distinct outcome of each loss model. A crash after an operation
- * needs no separate run: crashing before the next one leaves the same files, with at least as much
- * acknowledged.
+ * each write. Calls `check` on each distinct outcome of each loss model and of the `reorderings`.
+ * A crash after an operation needs no separate run: crashing before the next one leaves the same
+ * files, with at least as much acknowledged.
  *
  * @returns the number of crash points covered, multiplied by the number of loss models.
  */
@@ -88,19 +91,31 @@ function crash<T>(
 
 /** @returns the number of loss models. */
 function checkLossModels<T>(
-  { check, losses = Object.keys(LOSSES) as Loss[] }: DeduplicatedScenario<T>,
+  { check, seeds, looks = 1, losses = Object.keys(LOSSES) as Loss[] }: DeduplicatedScenario<T>,
   state: T,
   disk: FaultyDisk,
   where: string,
 ): number {
   // Clone the state because a check may mutate it.
-  const states = losses.map(() => structuredClone(state));
+  const crashed = structuredClone(state);
   const seen: Tree[] = [];
-  for (const [index, name] of losses.entries()) {
+  for (const name of losses) {
     const loss = LOSSES[name];
     const left = loss && disk.losePower(loss, seen);
     if (left) seen.push(left);
-    if (left || !loss) check(states[index] ?? state, `${name}, ${where}`);
+    if (left || !loss) check(structuredClone(crashed), `${name}, ${where}`);
+  }
+  if (seen.length === 0) return losses.length;
+  // The look of an outcome depends on the outcomes of the other seeds.
+  for (const { loss, description } of reorderings(disk, seeds, { needsAllSeeds: looks > 1 })) {
+    const left = disk.losePower(loss, seen);
+    if (!left) continue;
+    seen.push(left);
+    try {
+      check(structuredClone(crashed), where);
+    } catch (error) {
+      throw failedAt(error, `${where}, ${description}`);
+    }
   }
   return losses.length;
 }

@@ -15,6 +15,8 @@ interface DirectoryNode {
   readonly kind: 'directory';
   durable: Map<string, Node>;
   live: Map<string, Node>;
+  /** The changes that lead from `durable` to `live`, in order. */
+  pending: NameChange[];
 }
 
 type Node = FileNode | DirectoryNode;
@@ -24,9 +26,24 @@ export type PendingChange =
   | { readonly kind: 'write'; readonly position: number; readonly bytes: Buffer }
   | { readonly kind: 'truncate'; readonly size: number };
 
+/** A creation, removal or rename that no directory fsync has covered. It survives entirely or not at all. */
+export interface NameChange {
+  readonly description: string;
+  /** The directory entries that it sets. An entry without a node is removed. */
+  readonly entries: readonly Entry[];
+  /** The earlier changes that it cannot survive without, directly or indirectly. */
+  readonly needs: ReadonlySet<NameChange>;
+}
+
+interface Entry {
+  readonly directory: DirectoryNode;
+  readonly name: string;
+  readonly node: Node | undefined;
+}
+
 export interface PowerLoss {
-  /** Which directory entries survive: only the fsynced ones, or all. */
-  readonly names: 'synced' | 'all';
+  /** Which directory entries survive: only the fsynced ones, all, or the fsynced ones and these changes. */
+  readonly names: 'synced' | 'all' | ReadonlySet<NameChange>;
   /** Selects the unsynced changes that survive. */
   readonly keep: (change: PendingChange) => boolean;
 }
@@ -38,33 +55,46 @@ export type Tree = Map<string, Buffer | Tree>;
 export class DurableImage {
   readonly #root: string;
   readonly #tree: DirectoryNode;
+  readonly #unsynced = new Set<NameChange>();
 
   constructor(root: string) {
     this.#root = resolve(root);
     this.#tree = load(this.#root);
   }
 
+  /** The changes that a power loss can undo, in order. */
+  get unsyncedNames(): NameChange[] {
+    return [...this.#unsynced];
+  }
+
   created(path: string, kind: Node['kind']): void {
     const node: Node =
       kind === 'file'
         ? { kind, durable: Buffer.alloc(0), pending: [] }
-        : { kind, durable: new Map(), live: new Map() };
-    this.#parent(path)?.live.set(basename(path), node);
+        : { kind, durable: new Map(), live: new Map(), pending: [] };
+    this.#change('create', [[path, node]]);
   }
 
   removed(path: string): void {
-    this.#parent(path)?.live.delete(basename(path));
+    if (this.node(path)) this.#change('remove', [[path, undefined]]);
   }
 
   renamed(from: string, to: string): void {
     const node = this.node(from);
-    this.removed(from);
-    if (node) this.#parent(to)?.live.set(basename(to), node);
+    if (!node) return;
+    this.#change('rename', [
+      [from, undefined],
+      [to, node],
+    ]);
   }
 
   directorySynced(path: string): void {
     const node = this.node(path);
-    if (node?.kind === 'directory') node.durable = new Map(node.live);
+    if (node?.kind !== 'directory') return;
+    for (const change of node.pending)
+      for (const covered of [change, ...change.needs]) this.#unsynced.delete(covered);
+    node.durable = new Map(node.live);
+    node.pending = [];
   }
 
   /** Returns the current entry at `path`, or `undefined` if missing or outside the root. */
@@ -80,7 +110,11 @@ export class DurableImage {
 
   /** Computes the tree that survives the power loss. */
   leftBy(loss: PowerLoss): Tree {
-    return treeLeftBy(loss, this.#tree);
+    const left = (node: Node): Buffer | Tree =>
+      node.kind === 'file' ? replay(node.durable, node.pending.filter(loss.keep)) : treeOf(node);
+    const treeOf = (directory: DirectoryNode): Tree =>
+      new Map([...this.#namesLeftBy(loss, directory)].map(([name, node]) => [name, left(node)]));
+    return treeOf(this.#tree);
   }
 
   /** Replaces the root's contents on disk with the given tree. */
@@ -91,10 +125,56 @@ export class DurableImage {
     store(left, this.#root);
   }
 
+  #namesLeftBy({ names }: PowerLoss, directory: DirectoryNode): Map<string, Node> {
+    if (names === 'all') return directory.live;
+    if (names === 'synced') return directory.durable;
+    const left = new Map(directory.durable);
+    for (const change of directory.pending) {
+      // A rename is atomic, so an fsync of its other directory has made it durable here too.
+      if (this.#unsynced.has(change) && !names.has(change)) continue;
+      for (const entry of change.entries) if (entry.directory === directory) setEntry(left, entry);
+    }
+    return left;
+  }
+
+  #change(verb: string, paths: readonly [string, Node | undefined][]): void {
+    const entries = paths.flatMap(([path, node]) => {
+      const directory = this.#parent(path);
+      return directory ? [{ directory, name: basename(path), node }] : [];
+    });
+    if (entries.length === 0) return;
+    const change: NameChange = {
+      description: `${verb} ${paths.map(([path]) => relative(this.#root, path)).join(' to ')}`,
+      entries,
+      needs: new Set(prerequisites(entries).flatMap((earlier) => [earlier, ...earlier.needs])),
+    };
+    for (const entry of entries) setEntry(entry.directory.live, entry);
+    for (const { pending } of new Set(entries.map(({ directory }) => directory)))
+      pending.push(change);
+    this.#unsynced.add(change);
+  }
+
   #parent(path: string): DirectoryNode | undefined {
     const node = this.node(dirname(path));
     return node?.kind === 'directory' ? node : undefined;
   }
+}
+
+function setEntry(names: Map<string, Node>, { name, node }: Entry): void {
+  if (node) names.set(name, node);
+  else names.delete(name);
+}
+
+/** Changes to the same name reach the disk in order, and a directory is emptied before it is removed. */
+function prerequisites(entries: readonly Entry[]): NameChange[] {
+  return entries.flatMap(({ directory, name }) => {
+    const sameName = directory.pending.filter((earlier) =>
+      earlier.entries.some((entry) => entry.directory === directory && entry.name === name),
+    );
+    const old = directory.live.get(name);
+    const isRemoved = old?.kind === 'directory' && !entries.some(({ node }) => node === old);
+    return isRemoved ? [...sameName, ...old.pending] : sameName;
+  });
 }
 
 export function changed(node: Node | undefined, change: PendingChange): void {
@@ -127,16 +207,7 @@ function load(path: string): DirectoryNode {
       live.set(entry.name, { kind: 'file', durable: fs.readFileSync(child), pending: [] });
     }
   }
-  return { kind: 'directory', live, durable: new Map(live) };
-}
-
-function treeLeftBy(loss: PowerLoss, directory: DirectoryNode): Tree {
-  const names = loss.names === 'all' ? directory.live : directory.durable;
-  const left = (node: Node): Buffer | Tree =>
-    node.kind === 'file'
-      ? replay(node.durable, node.pending.filter(loss.keep))
-      : treeLeftBy(loss, node);
-  return new Map([...names].map(([name, node]) => [name, left(node)]));
+  return { kind: 'directory', live, durable: new Map(live), pending: [] };
 }
 
 function store(tree: Tree, path: string): void {

@@ -9,7 +9,14 @@ import type {
 } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { StorageError } from '../../../src/errors.js';
-import { changed, DurableImage, synced, type PowerLoss, type Tree } from './durable-image.js';
+import {
+  changed,
+  DurableImage,
+  synced,
+  type NameChange,
+  type PowerLoss,
+  type Tree,
+} from './durable-image.js';
 
 /** A recorded disk operation. */
 export interface DiskCall {
@@ -85,6 +92,11 @@ export class FaultyDisk implements Disk {
   /** Descriptors that were opened and not closed. */
   get openDescriptors(): number {
     return this.#open.size;
+  }
+
+  /** The creations, removals and renames under `root` that a power loss can undo, in order. */
+  get unsyncedNames(): NameChange[] {
+    return this.#image?.unsyncedNames ?? [];
   }
 
   /**

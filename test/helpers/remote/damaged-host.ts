@@ -1,4 +1,3 @@
-import { readdirSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { itemAt } from '../../../src/basics/lists.js';
@@ -9,7 +8,7 @@ import { BlockReader, blockFileOf } from '../../../src/operations/plan/block-fil
 import { checkHosts, withPlanHosts } from '../../../src/operations/apply/check-hosts.js';
 import { outgoingBlocks } from '../../../src/operations/apply/outgoing-blocks.js';
 import { localHost } from '../../../src/remote/transport/hosts.js';
-import { resetTimes } from '../disk/crash-states.js';
+import { removeLocks, resetTimes } from '../disk/crash-states.js';
 import type { PowerLoss } from '../disk/durable-image.js';
 import { CrashError, FaultyDisk, type Fault } from '../disk/faulty-disk.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
@@ -69,6 +68,11 @@ export async function damagedHost(cluster: TestCluster = outage({ batches: true 
     if (goal === 'undo') await hostOn(disk).call(undoProcedure, body);
     else await hostOn(disk).call(installProcedure, { ...body, pending, permits }, { send });
   };
+  /** Runs on a disk with an injected fault. */
+  const runFaulty = (goal: 'apply' | 'undo', disk: FaultyDisk): Promise<void> =>
+    run(goal, withoutProcesses(disk)).catch((error: unknown) => {
+      if (!(error instanceof CrashError) && !isExpected(error)) throw error;
+    });
   /** Runs until the `nth` change fails, then optionally loses power. Returns whether it got that far. */
   const fail = async (
     goal: 'apply' | 'undo',
@@ -77,21 +81,17 @@ export async function damagedHost(cluster: TestCluster = outage({ batches: true 
     loss?: PowerLoss,
   ): Promise<boolean> => {
     const disk = new FaultyDisk(loss && volume).injectAtChange(fault, nth);
-    await run(goal, withoutProcesses(disk)).catch((error: unknown) => {
-      if (!(error instanceof CrashError) && !isExpected(error)) throw error;
-    });
+    await runFaulty(goal, disk);
     if (loss) {
       disk.losePower(loss);
       resetTimes(volume);
     }
-    // The lock of a dead process would be taken over. This process is still alive.
-    for (const name of readdirSync(root).filter((one) => one.includes('.lock.')))
-      rmSync(join(root, name));
+    removeLocks(root);
     return disk.changes >= nth;
   };
   const original = readTree(volume);
   await run('apply');
   const repaired = readTree(root);
   await run('undo');
-  return { run, fail, original, repaired, volume, root };
+  return { run, runFaulty, fail, original, repaired, volume, root };
 }

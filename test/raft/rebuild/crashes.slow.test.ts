@@ -7,9 +7,11 @@ import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
 import { resettableFixture } from '../../helpers/disk/resettable-fixture.js';
 import { readTree } from '../../helpers/disk/tree.js';
-import { forEachCrashState, resetTimes } from '../../helpers/disk/crash-states.js';
+import { forEachCrashState, removeLocks, resetTimes } from '../../helpers/disk/crash-states.js';
 import { N1, pathsBelow, remove } from '../../helpers/raft/real-volumes.js';
 import { remoteVolumes } from '../../helpers/raft/rebuild.js';
+import { HAS_CHOSEN_SEEDS, seeds } from '../../helpers/seeds.js';
+import { IS_FULL } from '../../helpers/selection.js';
 
 const SINGLE = 'single-hostname-changed';
 /** The volumes, the first path on n1 to remove, and the choices of the plan. */
@@ -37,24 +39,27 @@ async function oneNode(state: keyof typeof STATES, isCrossDevice: boolean) {
         disk.rename(from, to);
       },
     });
-  /** Returns whether the power failed before the run ended. */
-  const run = async (goal: 'apply' | 'undo', nth = Infinity): Promise<boolean> => {
-    const disk = new FaultyDisk(volume).injectAtChange({ kind: 'crash', when: 'before' }, nth);
+  const runOn = (goal: 'apply' | 'undo', disk: FaultyDisk) => {
     hosts.disks.set(N1, diskOf(disk));
-    const { errors } = await hosts.run(goal);
+    return hosts.run(goal);
+  };
+  /** Completes a run, and then loses power. */
+  const run = async (goal: 'apply' | 'undo'): Promise<void> => {
+    const disk = new FaultyDisk(volume);
+    const { errors } = await runOn(goal, disk);
     disk.losePower(LOSSES['unsynced lost']);
     resetTimes(volume);
-    // The lock of a dead process would be taken over. This process is still alive.
-    pathsBelow(volume, /\.lock\./).forEach(remove);
-    if (nth === Infinity) expect(errors).toEqual([]);
-    return disk.changes >= nth;
+    removeLocks(volume);
+    expect(errors).toEqual([]);
   };
   const raft = () => [...readTree(volume)].filter(([path]) => path.startsWith('ra'));
-  return { run, raft, volume };
+  return { run, runOn, raft, volume };
 }
 
 /** Most changes create files in a directory that is not in use yet, so CI samples them. */
 const STEP = Number(process.env['CRASH_STEP'] ?? 7);
+/** Each check runs three whole plans. The default run reorders the swap in `swap-raft.test.ts` instead. */
+const REORDERING_SEEDS = IS_FULL || HAS_CHOSEN_SEEDS ? seeds(1) : [];
 
 test.each([
   ['damaged', false],
@@ -65,7 +70,7 @@ test.each([
 ] as const)(
   'survives a power loss for %s state (other file system: %s)',
   async (state, isCrossDevice) => {
-    const { run, raft, volume } = await oneNode(state, isCrossDevice);
+    const { run, runOn, raft, volume } = await oneNode(state, isCrossDevice);
     const before = raft();
     await run('apply');
     const after = raft();
@@ -73,7 +78,9 @@ test.each([
     const crashesOf = (goal: 'apply' | 'undo') => ({
       volume,
       step: STEP,
-      crashAt: (nth: number) => run(goal, nth),
+      seeds: REORDERING_SEEDS,
+      loss: LOSSES['unsynced lost'],
+      work: (disk: FaultyDisk) => runOn(goal, disk),
     });
     await forEachCrashState(crashesOf('undo'), async (nth) => {
       await run('undo');
