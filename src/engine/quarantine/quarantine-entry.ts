@@ -6,7 +6,13 @@
  */
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { bestEffort, pathExists, replaceFile, writeAndClose } from '../../disk/durable.js';
+import {
+  bestEffort,
+  pathExists,
+  removeIfExists,
+  replaceFile,
+  writeAndClose,
+} from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
@@ -69,6 +75,8 @@ export function quarantineCopy(
   });
   try {
     const files = backups.map((backup) => backUpFile(disk, entry, backup));
+    // A manifest marks the entry as complete, so it must not reach the disk before the names of the pieces.
+    if (files.some(({ before }) => before?.piece)) disk.syncDirectory(entry);
     const head = { operation, createdAt: now.toISOString(), node, segment, logRoot, directory };
     const { directoryMade = false, walPaths, volume } = copy;
     const place = { directoryMade, walPaths, volume };
@@ -217,6 +225,9 @@ function makeEntry(disk: Disk, quarantine: string, name: string): string {
 /** Removes an entry created by this run. Only safe before the copy has been changed. */
 export function discardEntry(disk: Disk, entry: string): void {
   bestEffort(() => {
+    // A manifest marks the entry as complete, so it must be gone before any piece is.
+    if (removeIfExists(disk, join(entry, MANIFEST_NAME)))
+      bestEffort(() => disk.syncDirectory(entry));
     for (const { name } of disk.readDirectory(entry)) disk.unlink(join(entry, name));
     disk.removeDirectory(entry);
   });
