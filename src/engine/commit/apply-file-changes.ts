@@ -33,7 +33,10 @@ export function applyFileChanges(
   };
   for (const step of steps) {
     const path = join(directory, step.name);
-    if (step.kind !== 'remove') makeDurable();
+    // Only the removals of sidecars and markers share an fsync. A `.sealed` marker that outlived
+    // its log file would seal the next file of that name.
+    const sharesSync = step.kind === 'remove' && !path.endsWith(LOG_SUFFIX);
+    if (!sharesSync) makeDurable();
     if (isInPlace(step)) breakHardLink(disk, path);
     switch (step.kind) {
       case 'write':
@@ -49,8 +52,7 @@ export function applyFileChanges(
       case 'remove':
         removeIfExists(disk, path);
         isPending = true;
-        // A log file's sidecars are removed just before it, so one fsync covers them all.
-        if (path.endsWith(LOG_SUFFIX)) makeDurable();
+        if (!sharesSync) makeDurable();
         break;
       case 'put_back':
         restoreFile(disk, path, step);

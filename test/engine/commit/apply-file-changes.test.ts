@@ -53,3 +53,22 @@ test('a power loss during the removal of log files leaves no gap between them', 
     },
   });
 });
+
+test('a power loss leaves no sidecar without its log file, and unseals only the last log file', () => {
+  const files = ['1.log', '1.sealed', '2.log', '2.sealed'];
+  const removals = files.toReversed().map((file): ChangeStep => ({ kind: 'remove', name: file }));
+  forEachCrash({
+    prepare: () => {
+      const directory = tempDirectory();
+      for (const file of files) writeFileSync(join(directory, file), file);
+      return directory;
+    },
+    root: (directory) => directory,
+    seeds: MANY_SEEDS,
+    work: (disk, directory) => applyFileChanges(disk, directory, removals),
+    check: (directory, where) => {
+      const left = readdirSync(directory).sort();
+      expect(left, where).toEqual(files.slice(0, left.length));
+    },
+  });
+});
