@@ -73,9 +73,11 @@ export function isLeftoverFile({ name, kind }: DirectoryEntry): boolean {
   return kind === 'file' && (name.endsWith(PREPARED_SUFFIX) || name.endsWith(TEMPORARY_SUFFIX));
 }
 
+/** The removal is durable, so that a prepared file cannot outlive the intent marker that is removed next. */
 export function removeTemporaryFiles(disk: Disk, directory: string): void {
-  for (const { name } of disk.readDirectory(directory).filter(isLeftoverFile))
-    disk.unlink(join(directory, name));
+  const leftovers = disk.readDirectory(directory).filter(isLeftoverFile);
+  for (const { name } of leftovers) disk.unlink(join(directory, name));
+  if (leftovers.length > 0) disk.syncDirectory(directory);
 }
 
 /** The prepared file stays until the change is complete. It identifies a partly appended end. */

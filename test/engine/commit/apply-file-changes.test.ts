@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import {
   PREPARED_SUFFIX,
   applyFileChanges,
+  removeTemporaryFiles,
 } from '../../../src/engine/commit/apply-file-changes.js';
 import type { ChangeStep } from '../../../src/policy/changes/copy-change.js';
 import { forEachCrash, LOSSES } from '../../helpers/disk/crashes.js';
@@ -71,4 +72,14 @@ test('a power loss leaves no sidecar without its log file, and unseals only the 
       expect(left, where).toEqual(files.slice(0, left.length));
     },
   });
+});
+
+// Otherwise the file could outlive the intent marker, and a resumed plan would skip the copy and leave the file.
+test('the removal of a prepared file survives a power loss as soon as it returns', () => {
+  const directory = tempDirectory();
+  writeFileSync(join(directory, name + PREPARED_SUFFIX), 'prepared');
+  const disk = new FaultyDisk(directory);
+  removeTemporaryFiles(disk, directory);
+  disk.losePower(LOSSES['unsynced lost']);
+  expect(readdirSync(directory)).toEqual([]);
 });
