@@ -149,7 +149,8 @@ export function removeRaftBackup(disk: Disk, entry: string): void {
   if (pathExists(disk, state) && orNull(() => disk.rename(state, garbage), isFull) === null)
     removeTree(disk, state);
   disk.syncDirectory(entry);
-  unlessMissing(() => removeTree(disk, garbage));
+  // A prune never deletes an entry without a record, so the record must outlive the data.
+  if (unlessMissing(() => removeTree(disk, garbage)) !== null) disk.syncDirectory(entry);
   removeTree(disk, entry);
   disk.syncDirectory(dirname(entry));
 }

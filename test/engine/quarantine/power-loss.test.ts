@@ -1,10 +1,12 @@
 /* Other commands trust an entry that has its manifest or record, and never delete an entry without it. */
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { listForChange } from '../../../src/engine/copies/copy-directory.js';
 import { discardEntry, quarantineCopy } from '../../../src/engine/quarantine/quarantine-entry.js';
+import { RAFT_STATE, removeRaftBackup } from '../../../src/engine/quarantine/raft-backup.js';
 import { makeCopy, type MadeCopy } from '../../helpers/clusters/copies.js';
 import { forEachCrash } from '../../helpers/disk/crashes.js';
 import { MANY_SEEDS } from '../../helpers/disk/reorderings.js';
@@ -47,5 +49,28 @@ test('a partly discarded backup has no manifest without its pieces', () => {
     seeds: MANY_SEEDS,
     work: (disk, { entry }) => discardEntry(disk, entry),
     check: expectNoManifestWithoutPiece,
+  });
+});
+
+test('a partly removed Raft backup has its record as long as it has any data', () => {
+  forEachCrash({
+    prepare: () => {
+      const root = tempDirectory();
+      const entry = join(root, 'entry');
+      mkdirSync(join(entry, RAFT_STATE), { recursive: true });
+      for (const name of ['backup.json', `${RAFT_STATE}/1.wal`])
+        writeFileSync(join(entry, name), name);
+      return { root, entry };
+    },
+    root: ({ root }) => root,
+    seeds: MANY_SEEDS,
+    work: (disk, { entry }) => removeRaftBackup(disk, entry),
+    check: ({ root, entry }, where) => {
+      if (existsSync(join(entry, 'backup.json'))) return;
+      expect(
+        [...readTree(root).keys()].filter((path) => path !== 'entry'),
+        where,
+      ).toEqual([]);
+    },
   });
 });
