@@ -140,8 +140,12 @@ export async function prune(
 
 function removeEntry(disk: Disk, quarantine: string, entry: string, names: string[]): void {
   // The new name can need a block. Without it, the manifest goes last, so that a rerun selects the entry.
-  if (orNull(() => disk.rename(entry, entry + PRUNED_SUFFIX), isFull) === null)
-    return remove(disk, quarantine, entry, names.toReversed());
+  if (orNull(() => disk.rename(entry, entry + PRUNED_SUFFIX), isFull) === null) {
+    for (const name of names) if (name !== MANIFEST_NAME) disk.unlink(join(entry, name));
+    // The rest of the deletion frees space too, so a full disk must not stop it.
+    orNull(() => disk.syncDirectory(entry), isFull);
+    return remove(disk, quarantine, entry, [MANIFEST_NAME]);
+  }
   disk.syncDirectory(dirname(entry));
   remove(disk, quarantine, entry + PRUNED_SUFFIX, names);
 }

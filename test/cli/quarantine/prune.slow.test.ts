@@ -14,7 +14,10 @@ import { lockLogRoot } from '../../../src/disk/lock.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { incident, type Incident } from '../../helpers/cli/quarantine.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
+import { forEachCrashState, removeLocks } from '../../helpers/disk/crash-states.js';
+import { LOSSES } from '../../helpers/disk/crashes.js';
 import { CrashError, FaultyDisk } from '../../helpers/disk/faulty-disk.js';
+import { MANY_SEEDS } from '../../helpers/disk/reorderings.js';
 import { treeState } from '../../helpers/disk/tree-state.js';
 import { readTree } from '../../helpers/disk/tree.js';
 
@@ -167,3 +170,28 @@ test('a rerun finishes a prune that was killed at any point', async () => {
   expect(step).toBeGreaterThan(8);
   expect(cluster.entries()).toEqual([]);
 });
+
+test.each([false, true])(
+  'a rerun deletes every file after a power loss (full disk: %s)',
+  async (isFull) => {
+    const cluster = await settled();
+    const { cwd, quarantine } = cluster;
+    const work = async (disk: FaultyDisk): Promise<void> => {
+      if (isFull) disk.inject({ kind: 'fail', code: 'ENOSPC' }, ({ name }) => name === 'rename');
+      await cluster
+        .runOn(disk, 'quarantine', 'prune', quarantine, ...ORDERS)
+        .catch((error: unknown) => {
+          if (!(error instanceof CrashError)) throw error;
+        });
+      removeLocks(cwd);
+    };
+    const crashes = { volume: quarantine, work, loss: LOSSES['unsynced lost'], seeds: MANY_SEEDS };
+    const changes = await forEachCrashState(crashes, async (nth) => {
+      expect((await prune(cluster, ...ORDERS)).exitCode, `change ${nth}`).toBe(0);
+      // On a full disk, the directory of an entry is not renamed, and can outlive its manifest.
+      const left = [...readTree(quarantine)].filter(([, kind]) => !isFull || kind !== 'directory');
+      expect(left, `change ${nth}`).toEqual([]);
+    });
+    expect(changes).toBeGreaterThan(8);
+  },
+);
