@@ -155,21 +155,37 @@ export function writePlanFile(
   );
   const hasBlocks = blocks.finish();
   discarded.finish();
-  if (keptAs !== null) {
-    unlessMissing(() => disk.rename(discardedFileOf(path), discardedFileOf(keptAs)));
-    // Only a resume needs the blocks.
-    if (!isFinished(places))
-      unlessMissing(() => disk.rename(blockFileOf(path), blockFileOf(keptAs)));
-    disk.rename(path, keptAs);
-    unlessMissing(() => disk.rename(appliedFileOf(path), appliedFileOf(keptAs)));
-    disk.syncDirectory(dirname(path));
-  } else if (previous?.id !== plan.id) removeIfExists(disk, appliedFileOf(path));
+  if (keptAs !== null) renamePlan(disk, path, keptAs, { withBlocks: !isFinished(places) });
+  else if (previous?.id !== plan.id) removeIfExists(disk, appliedFileOf(path));
   if (hasDiscardedFile(plan)) disk.rename(discarded.path, discardedFileOf(path));
   else removeIfExists(disk, discardedFileOf(path));
   if (hasBlocks) disk.rename(blocks.path, blockFileOf(path));
   else removeIfExists(disk, blockFileOf(path));
+  // The plan must not reach the disk before its discarded records, or it could be applied without them.
+  disk.syncDirectory(dirname(path));
   disk.rename(temporary, path);
   return { plan, previousPlan: keptAs };
+}
+
+/**
+ * Renames an applied plan and its files. Each stage is durable before the next: once the plan is gone, a rerun
+ * overwrites the files that still have its old name, and without its applied file, the plan can pass for unapplied.
+ *
+ * @param options.withBlocks only a resume needs the blocks.
+ */
+function renamePlan(
+  disk: Disk,
+  from: string,
+  to: string,
+  { withBlocks }: { readonly withBlocks: boolean },
+): void {
+  unlessMissing(() => disk.rename(discardedFileOf(from), discardedFileOf(to)));
+  if (withBlocks) unlessMissing(() => disk.rename(blockFileOf(from), blockFileOf(to)));
+  disk.syncDirectory(dirname(from));
+  disk.rename(from, to);
+  disk.syncDirectory(dirname(from));
+  unlessMissing(() => disk.rename(appliedFileOf(from), appliedFileOf(to)));
+  disk.syncDirectory(dirname(from));
 }
 
 function keptPath(path: string, id: string): string {
