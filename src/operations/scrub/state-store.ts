@@ -190,7 +190,11 @@ function readIfThere(disk: Disk, path: string): Buffer | null {
 /** Renames a state file and its journal to unused names. */
 function moveAside(disk: Disk, path: string): string {
   const newPath = freeName(disk, path);
-  if (pathExists(disk, journalPath(path))) disk.rename(journalPath(path), journalPath(newPath));
+  if (pathExists(disk, journalPath(path))) {
+    disk.rename(journalPath(path), journalPath(newPath));
+    // The next run would delete a journal that has no state file.
+    disk.syncDirectory(dirname(path));
+  }
   disk.rename(path, newPath);
   disk.syncDirectory(dirname(path));
   return newPath;

@@ -8,7 +8,10 @@ import { NO_COUNTERS } from '../../../src/policy/scrub/counters.js';
 import { FileTable, ROW_BYTES } from '../../../src/policy/scrub/file-table.js';
 import type { JournalEntry } from '../../../src/policy/scrub/journal-format.js';
 import { decodeState, emptyState, encodeState } from '../../../src/policy/scrub/state-format.js';
+import { removeLocks } from '../../helpers/disk/crash-states.js';
 import { forEachCrash } from '../../helpers/disk/crashes.js';
+import { MANY_SEEDS } from '../../helpers/disk/reorderings.js';
+import { readTree } from '../../helpers/disk/tree.js';
 import { TestClock } from '../../helpers/operations/scrubbing.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
@@ -132,6 +135,27 @@ test('backs up and reports a truncated, corrupt or unsupported state file', () =
   }
   expect(decodeState(bad[26] ?? good)).toMatchObject({
     reason: 'expected version 1 or 2, found "3"',
+  });
+});
+
+test('preserves the journal of a corrupt state file after a power loss', () => {
+  const open = (disk: Disk, root: string) =>
+    StateStore.open(disk, join(root, 'state'), new TestClock()).close();
+  forEachCrash({
+    prepare: () => {
+      const root = tempDirectory();
+      for (const name of ['state', 'state.journal']) writeFileSync(join(root, name), `old ${name}`);
+      return root;
+    },
+    root: (root) => root,
+    seeds: MANY_SEEDS,
+    work: open,
+    check: (root, where) => {
+      removeLocks(root);
+      open(nodeDisk, root);
+      const contents = [...readTree(root, 'latin1').values()];
+      expect(contents, where).toEqual(expect.arrayContaining(['old state', 'old state.journal']));
+    },
   });
 });
 
