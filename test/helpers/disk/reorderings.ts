@@ -4,10 +4,11 @@
  */
 import { randomFrom, type Random } from '../records/random.js';
 import { FIRST_SEED, seeds } from '../seeds.js';
+import { IS_FULL } from '../selection.js';
 import type { NameChange, PowerLoss } from './durable-image.js';
 import type { FaultyDisk } from './faulty-disk.js';
 
-export const SEEDS = seeds(0);
+export const SEEDS = seeds(IS_FULL ? 6 : 1);
 /** For a small scenario. Enough to draw every subset of three changes. */
 export const MANY_SEEDS = seeds(64);
 /** A seed gives up after this many draws. If every change needs the previous one, no draw can succeed. */
