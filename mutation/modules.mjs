@@ -36,6 +36,10 @@ export const MODULES = {
     source: 'src/control-plane/snapshot.ts',
     tests: 'test/control-plane/snapshot.test.ts',
   },
+  'seal-time': {
+    source: 'src/control-plane/seal-time.ts',
+    tests: 'test/control-plane/seal-time.test.ts',
+  },
   'authorize-plan': {
     source: 'src/policy/plan/authorize-plan.ts',
     tests: 'test/policy/plan/authorize-plan.test.ts',

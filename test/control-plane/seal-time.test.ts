@@ -20,16 +20,22 @@ test.each([
   '2026-02-30',
   '2026-02-25 06:13:20 CET',
   '2026-02-25 06:13:20+02:00 UTC',
+  '2026-02-25 UTC 06:13:20',
   '1969-12-31',
   '',
   -1,
   1.5,
+  10_000_000_000_000,
   1_772_000_000_000_000,
   20260225061320,
   true,
   {},
 ])('cannot read %j', (value) => {
   expect(sealTimeOf(value)).toEqual({ kind: 'unreadable' });
+});
+
+test.each([null, undefined])('reads %s as absent', (value) => {
+  expect(sealTimeOf(value)).toEqual({ kind: 'absent' });
 });
 
 test('a date without a zone is no time for the rules that need an exact one', () => {
