@@ -13,7 +13,7 @@ import { isShardName } from '../../format/layout/names.js';
 import type { NodeRoot } from '../cluster/nodes.js';
 import { requireOwnVolume } from '../cluster/volumes.js';
 import { checkFormat } from '../copies/log-root.js';
-import { readLogMarks, type LogMarks } from '../quarantine/volume-marks.js';
+import { marksToRecord, type LogMarks } from '../quarantine/volume-marks.js';
 import type { OnInterrupt } from '../runtime/interrupt.js';
 import { requireNoInterruptedPlan } from '../copies/plan-traces.js';
 
@@ -94,7 +94,7 @@ class LockedVolume {
 
   /** What each backup records of the volume. It is read once, before the first backup. */
   marks(disk: Disk): LogMarks {
-    return (this.#marks ??= readLogMarks(disk, { root: this.root, ...this.walPaths }));
+    return (this.#marks ??= marksToRecord(disk, { root: this.root, ...this.walPaths }));
   }
 
   /** The milliseconds since `requireUnused` last passed. */

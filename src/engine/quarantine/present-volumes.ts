@@ -1,6 +1,7 @@
 /* Compares backups with the volumes that are now at their paths. The rules are in `backup-owner.ts`. */
 import { basename, dirname, resolve } from 'node:path';
 import { sentenceList } from '../../basics/counting.js';
+import { itemAt } from '../../basics/lists.js';
 import { shellWord } from '../../basics/safe-text.js';
 import type { Disk } from '../../disk/disk.js';
 import { realDirectory } from '../../disk/durable.js';
@@ -8,7 +9,6 @@ import { RefusedError, isExpected, isStorageError, orNull } from '../../errors.j
 import { isShardName } from '../../format/layout/names.js';
 import {
   decideOwnership,
-  mayBeFormerName,
   namesOfBackup,
   namesOfVolume,
   type BackupSource,
@@ -91,8 +91,9 @@ export class PresentVolumes {
     const code = action === 'restore' ? 'ENOCOPY' : 'ENEEDED';
     const refusal = (reason: string) =>
       new RefusedError(code, `${backup.entry}: refused, ${reason}`);
-    if (this.ownershipOf(backup).kind === 'other')
-      throw refusal(otherVolumeText(action, backup, this.volumeAt(backup)));
+    const [source, present] = [this.#sourceOf(backup), this.volumeAt(backup)];
+    if (decideOwnership(source, present).kind === 'other')
+      throw refusal(otherVolumeText(action, source, present, backup.logRoot));
     if (this.#contested.has(backup.entry)) throw refusal(contestedText(action, backup));
   }
 
@@ -134,23 +135,22 @@ export class PresentVolumes {
   }
 }
 
-function otherVolumeText(action: Action, backup: PlacedBackup, present: PresentVolume): string {
-  const { logRoot } = backup;
-  const names = namesOfBackup(backup);
-  const sentences = [
-    `the backup is from the volume of ${sentenceList(names)}, but ${logRoot} belongs to ` +
-      `${sentenceList(namesOfVolume(present))}: attach the backup's volume there, or use its host`,
-  ];
-  if (action === 'prune')
-    sentences.push('If that volume is permanently gone, delete the entry with rm -r');
-  const formerName = names.find(
-    (name) => present.raftNames.length === 0 || mayBeFormerName(present, name),
+function otherVolumeText(
+  action: Action,
+  source: BackupSource,
+  present: PresentVolume,
+  logRoot: string,
+): string {
+  const recordedName = itemAt(namesOfBackup({ ...source, renames: [] }), 0);
+  const option = `--node ${shellWord(recordedName)}=LOG_DIR`;
+  const alternatives =
+    action === 'restore'
+      ? `If it has another path or name now, restore the entry on its host with ${option}`
+      : `If it has another name now, prune on its host with ${option}. If it is permanently gone, delete the entry with rm -r`;
+  return (
+    `the backup is from the volume of ${namesOfBackup(source).join(' or ')}, but ${logRoot} belongs to ` +
+    `${sentenceList(namesOfVolume(present))}: attach the backup's volume there, or include its host. ${alternatives}`
   );
-  if (formerName !== undefined)
-    sentences.push(
-      `If that volume has another name now, log in to its host and add --node ${shellWord(`${formerName}=${logRoot}`)}`,
-    );
-  return sentences.join('. ');
 }
 
 /** The advice is for one entry. Given the whole run, one host would take the entries of the others too. */

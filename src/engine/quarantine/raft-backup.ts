@@ -2,7 +2,7 @@
  * A plan that rebuilds a Raft directory moves the old one to `<plan>/raft.<node>/state`. The file
  * `backup.json` beside it records the run. Only `restore PLAN` puts such a backup back.
  */
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import { parseJson } from '../../control-plane/json-node.js';
 import type { Disk } from '../../disk/disk.js';
@@ -113,9 +113,24 @@ export function readRaftBackup(disk: Disk, entry: string): (RaftBackup & { bytes
 export function renamesIn(disk: Disk, quarantine: string): Rename[] {
   return raftBackupsIn(disk, quarantine).flatMap((entry) => {
     const record = orNull(() => readRecord(disk, entry), isExpected);
-    if (!record?.run || record.newName === undefined) return [];
-    return { from: record.node, to: record.newName, at: record.run.startedAt };
+    if (!record?.run) return [];
+    const to = record.volume ? record.newName : inferNewName(disk, entry, record);
+    return to === undefined ? [] : { from: record.node, to, at: record.run.startedAt };
   });
+}
+
+/**
+ * Earlier releases left an entry for the directory with the new name. Unlike the entry of a failed start
+ * that the plan moved aside, it has no old directory in it.
+ */
+function inferNewName(
+  disk: Disk,
+  entry: string,
+  { node, directory }: RaftBackup,
+): string | undefined {
+  const hasState =
+    orNull(() => pathExists(disk, join(entry, RAFT_STATE)), isStorageError) !== false;
+  return basename(directory) === node || hasState ? undefined : basename(directory);
 }
 
 function readRecord(disk: Disk, entry: string): RaftBackup | null {

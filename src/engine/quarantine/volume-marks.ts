@@ -6,6 +6,7 @@ import type { Disk, FileStat } from '../../disk/disk.js';
 import type { WatchedFiles } from '../../disk/watched-files.js';
 import { isStorageError, orNull } from '../../errors.js';
 import type { VolumeMarks } from '../../policy/changes/backup-owner.js';
+import { isFullNodeName } from '../../policy/naming/host-names.js';
 import { nodeDirectoriesBeside } from '../cluster/volumes.js';
 import { hasLogName, raftParentsOf } from '../copies/find-volumes.js';
 
@@ -15,8 +16,20 @@ export type LogMarks = Omit<VolumeMarks, 'copyStamp'>;
 /** A log directory with its links resolved, and the other paths that lead to its node's Raft state. */
 export type LogPlace = Pick<WatchedFiles, 'root' | 'aliases' | 'raftDirectories'>;
 
+/** With `ra_dir`, the volume's `ra/` is a leftover, and names no owner. */
 export function readLogMarks(disk: Disk, place: LogPlace): LogMarks {
-  return { logStamp: logStampOf(disk, place.root), raftNames: raftNamesOf(disk, place) };
+  const raftNames = hasRaftElsewhere(disk, place) ? [] : namesUnderRa(disk, place);
+  return { logStamp: logStampOf(disk, place.root), raftNames };
+}
+
+/** A backup records the names of both `ra_dir` and a leftover, because its undo may not be told of `ra_dir`. */
+export function marksToRecord(disk: Disk, place: LogPlace): LogMarks {
+  const { root, raftDirectories = [] } = place;
+  const elsewhere = hasRaftElsewhere(disk, place)
+    ? raftDirectories.map((path) => basename(path))
+    : [];
+  const names = [...elsewhere.filter(isFullNodeName), ...namesUnderRa(disk, place)];
+  return { logStamp: logStampOf(disk, root), raftNames: [...new Set(names)] };
 }
 
 /** Without a birth time there is no stamp, because hosts with the same history have the same inodes. */
@@ -36,15 +49,20 @@ function stampOf({ identity, birthNs }: FileStat): string {
   return `${identity.slice(identity.indexOf(':') + 1)}:${birthNs}`;
 }
 
-function raftNamesOf(disk: Disk, { root, aliases = [], raftDirectories = [] }: LogPlace): string[] {
-  const roots = [root, ...aliases].filter(hasLogName);
-  const isOnVolume = (path: string): boolean =>
-    roots.some((one) =>
-      raftParentsOf(disk, resolve(one)).some((parent) => containsPath(parent, resolve(path))),
-    );
-  // With `ra_dir`, the volume's ra/ is a leftover, and names no owner.
-  if (raftDirectories.length > 0 && !raftDirectories.some(isOnVolume)) return [];
-  const directories = roots.flatMap((one) => nodeDirectoriesBeside(disk, one));
+/** The paths of a log directory beside which `ra/` can be. */
+function pathsOnVolumes({ root, aliases = [] }: LogPlace): string[] {
+  return [root, ...aliases].filter(hasLogName).map((path) => resolve(path));
+}
+
+function hasRaftElsewhere(disk: Disk, place: LogPlace): boolean {
+  const { raftDirectories = [] } = place;
+  if (raftDirectories.length === 0) return false;
+  const parents = pathsOnVolumes(place).flatMap((root) => raftParentsOf(disk, root));
+  return !raftDirectories.some((path) => parents.some((ra) => containsPath(ra, resolve(path))));
+}
+
+function namesUnderRa(disk: Disk, place: LogPlace): string[] {
+  const directories = pathsOnVolumes(place).flatMap((root) => nodeDirectoriesBeside(disk, root));
   return [...new Set(directories.map((path) => basename(path)))];
 }
 

@@ -55,6 +55,7 @@ import {
   INTENT_MARKERS,
   parseCopyFileName,
 } from '../../format/layout/names.js';
+import { isConfirmedByVolume } from '../../policy/changes/backup-owner.js';
 import { isFullNodeName } from '../../policy/naming/host-names.js';
 import { restoredView } from './restored-view.js';
 import { directoriesIn } from '../../engine/copies/find-volumes.js';
@@ -358,8 +359,8 @@ function requireOwnBackup(
   const backup = placedBackup(entry, manifest);
   const isMoved = manifest.logRoot !== recorded.logRoot;
   const target = nodes.find(({ node }) => node === manifest.node && isFullNodeName(node));
-  // At a new path, a backup without evidence has nothing in common with the volume but the operator's word.
-  if (isMoved && target && volumes.ownershipOf(backup).kind !== 'own')
+  // A new path can be mistyped, so the volume itself must confirm a name that its ra/ lacks.
+  if (isMoved && target && !isConfirmedByVolume(volumes.ownershipOf(backup)))
     requireOwnVolume(disk, target);
   volumes.requireOwn('restore', backup);
 }

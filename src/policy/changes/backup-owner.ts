@@ -48,7 +48,7 @@ export interface PresentVolume extends VolumeMarks {
 }
 
 /** From the strongest to the weakest. */
-export const EVIDENCE = ['copy_stamp', 'name', 'log_stamp'] as const;
+export const EVIDENCE = ['copy_stamp', 'name', 'former_name', 'log_stamp'] as const;
 
 export type Evidence = (typeof EVIDENCE)[number];
 
@@ -61,17 +61,16 @@ export type Ownership =
 export function decideOwnership(backup: BackupSource, present: PresentVolume): Ownership {
   const backupNames = namesOfBackup(backup);
   const presentNames = namesOfVolume(present);
-  // A volume that was copied and renamed has lost its stamps and its name, so the operator may supply the name.
-  const isNameOfVolume = (name: string): boolean =>
-    presentNames.includes(name) || (name === present.node && mayBeFormerName(present, name));
+  const hasCommonName = backupNames.some((name) => presentNames.includes(name));
   const matches: Record<Evidence, boolean> = {
     copy_stamp: hasSameStamp(backup, present, 'copyStamp'),
-    name: backupNames.some(isNameOfVolume),
+    name: hasCommonName,
+    former_name: !hasCommonName && isGivenFormerName(backup, present),
     log_stamp: hasSameStamp(backup, present, 'logStamp'),
   };
   const own = { kind: 'own', evidence: EVIDENCE.filter((kind) => matches[kind]) } as const;
 
-  if (matches.copy_stamp || matches.name) return own;
+  if (matches.copy_stamp || matches.name || matches.former_name) return own;
   if (backupNames.length === 0 || presentNames.length === 0)
     return matches.log_stamp ? own : { kind: 'unknown' };
 
@@ -79,6 +78,22 @@ export function decideOwnership(backup: BackupSource, present: PresentVolume): O
   if (!backup.volume)
     return areTwoNodes(backupNames, present) ? { kind: 'other' } : { kind: 'unknown' };
   return isRenamedOriginal(backup, present) ? own : { kind: 'other' };
+}
+
+/** Whether there is more evidence for a volume than the former name that the operator gave it. */
+export function isConfirmedByVolume(ownership: Ownership): boolean {
+  return ownership.kind === 'own' && ownership.evidence.some((kind) => kind !== 'former_name');
+}
+
+/**
+ * A volume that was copied and renamed has lost its stamps and its name, so the operator may give it the name
+ * in the backup. A recorded rename overrules the operator, because it says which name the volume has now.
+ */
+function isGivenFormerName(backup: BackupSource, present: PresentVolume): boolean {
+  const name = present.node;
+  if (name === null || !namesOfBackup(backup).includes(name)) return false;
+  if (backup.renames?.some(({ from }) => from === name)) return false;
+  return mayBeFormerName(present, name);
 }
 
 /**
@@ -102,16 +117,20 @@ function isRenamedOriginal(backup: BackupSource, present: PresentVolume): boolea
   return namesOfBackup(backup).every((name) => mayBeFormerName(present, name));
 }
 
-/** The names that the node had at the time of the backup, followed by those that it has been given since. */
+/**
+ * The names that the node has had since the backup, without those that other nodes have taken over. The old
+ * names stay because a rename may only have been rehearsed. For example, n1 to n0 and n2 to n1 leaves only n0.
+ */
 export function namesOfBackup({ node, volume, renames = [] }: BackupSource): readonly string[] {
   let current = namesOfVolume({ node, raftNames: volume?.raftNames ?? [] });
-  const all = [...current];
+  let all = current;
   const inOrder = renames.toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at));
   for (const together of groupBy(inOrder, ({ at }) => at).values()) {
     current = current.map((name) => together.find(({ from }) => from === name)?.to ?? name);
-    all.push(...current);
+    const notTaken = all.filter((name) => !together.some(({ to }) => to === name));
+    all = [...new Set([...notTaken, ...current])];
   }
-  return [...new Set(all)];
+  return all;
 }
 
 /** The names under `ra/` come first. A label such as `n3` is no name. */
@@ -124,10 +143,7 @@ export function namesOfVolume({
 }
 
 /** Whether a volume may have had a name before a rename: its Raft state is readable, and no member has that name. */
-export function mayBeFormerName(
-  { members }: Pick<PresentVolume, 'members'>,
-  name: string,
-): boolean {
+function mayBeFormerName({ members }: Pick<PresentVolume, 'members'>, name: string): boolean {
   const known = members();
   return known.length > 0 && !known.includes(name);
 }

@@ -1,15 +1,24 @@
 /* Disks are attached in turn at one path, with one quarantine. In `fast-producer`, n1 has an overrun. */
-import { readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { bin } from '../../helpers/cli/cli.js';
 import { validateDocument } from '../../helpers/cli/schema.js';
 import { readTree } from '../../helpers/disk/tree.js';
-import { backupRecords, copyVolume, replaceWithCopy } from '../../helpers/disk/volumes.js';
+import {
+  backupRecords,
+  copyVolume,
+  removeMarks,
+  replaceWithCopy,
+} from '../../helpers/disk/volumes.js';
 import { realVolumes } from '../../helpers/raft/real-volumes.js';
 
 const RENAMES = ['n1', 'n2', 'n3']
   .map((host) => `--rename-node malachi@${host}=malachi@new-${host}`)
   .join(' ');
+
+const advisedOption = (refusal: string, logDirectory: string): string =>
+  `${/--node \S+=(?=LOG_DIR)/.exec(refusal)?.[0]}${logDirectory}`;
 
 function cluster(name = 'fast-producer') {
   const { cwd, run } = realVolumes(name);
@@ -59,17 +68,27 @@ test.each([
   expect(stderr).toMatch(
     /volume of malachi@n1, but \S+ belongs to malachi@n2: attach the backup's volume/,
   );
-  expect(stderr).not.toContain('--node');
   expect(status).toBe(4);
   expect(readTree(at('.'))).toEqual(before);
   exchange('v/n1', 'v/n2');
   succeed(`${command.replace(' --apply', '')} --apply`);
 });
 
+test('advises the option that finds the volume at another path', () => {
+  const { at, run, succeed, exchange, settle, original } = cluster();
+  settle();
+  exchange('v/n1', 'v/n2');
+  const { stderr } = run('restore malachi-quarantine --apply');
+  succeed(`restore malachi-quarantine --apply ${advisedOption(stderr, 'v/n2/log')}`);
+  expect(readTree(at('v/n2/log'))).toEqual(original);
+});
+
 test('refuses the disk of a peer after a rename, and restores its own', () => {
   const { at, run, succeed, exchange, settle, rename, original } = cluster();
   settle();
   rename();
+  const mistyped = run('restore malachi-quarantine --node malachi@n1=v/n2/log --apply');
+  expect(mistyped.stderr).toContain('found the Raft directory of malachi@new-n2');
   exchange('v/n1', 'v/n2');
   expect(run('restore malachi-quarantine --apply').stderr).toContain('belongs to malachi@new-n2');
   exchange('v/n1', 'v/n2');
@@ -86,7 +105,7 @@ test.each(['restore malachi-quarantine', 'restore v', 'quarantine prune malachi-
     rename();
     const { status, stderr } = run(line);
     expect(status).toBe(4);
-    succeed(`${line} ${/add (--node \S+)/.exec(stderr)?.[1]}`);
+    succeed(`${line} ${advisedOption(stderr, 'v/n1/log')}`);
     if (command.startsWith('restore')) expect(readTree(at('v/n1/log'))).toEqual(original);
     else expect(backups()).toEqual([]);
   },
@@ -100,9 +119,38 @@ test('follows a rename that the quarantine records, although the volumes were co
   for (const path of backups().filter((one) => basename(one) === 'backup.json'))
     expect(validateDocument('raft-backup', JSON.parse(readFileSync(path, 'utf8')))).toEqual([]);
   exchange('v/n1', 'v/n2');
-  expect(run(undo).stderr).toContain('belongs to malachi@new-n2');
+  for (const line of [undo, `${undo} --node malachi@n1=v/n1/log`])
+    expect(run(line).stderr).toContain('belongs to malachi@new-n2');
   exchange('v/n1', 'v/n2');
   succeed(undo);
+  expect(readTree(at('v/n1/log'))).toEqual(original);
+});
+
+test('follows a rename of an earlier release that gave the name to another node', () => {
+  const { at, run, succeed, settle, original } = cluster();
+  const undo = `restore v --run ${settle()} --apply`;
+  const renames = '--rename-node malachi@n1=malachi@n0 --rename-node malachi@n2=malachi@n1';
+  run(`diagnose v --plan-out plan.json ${renames}`);
+  succeed('apply plan.json v --apply');
+  removeMarks(at('malachi-quarantine'));
+  succeed(undo);
+  expect(readTree(at('v/n1/log'))).toEqual(original);
+});
+
+test('restores a copied volume without --ra-dir, although its ra/ is a leftover', () => {
+  const { at, succeed, original } = cluster();
+  renameSync(at('v/n1/ra'), at('raft'));
+  mkdirSync(at('v/n1/ra/malachi@old'), { recursive: true });
+  const nodes = {
+    'malachi@n1': at('v/n1/log'),
+    'malachi@n2': at('v/n2/log'),
+    'malachi@n3': at('v/n3/log'),
+  };
+  const hosts = { 'malachi@n1': { exec: ['env'], program: bin, ra_dir: at('raft') } };
+  writeFileSync(at('cluster.json'), JSON.stringify({ nodes, hosts }));
+  succeed('settle --cluster cluster.json --apply');
+  replaceWithCopy(at('v/n1'));
+  succeed('restore v/n1/malachi-quarantine --apply');
   expect(readTree(at('v/n1/log'))).toEqual(original);
 });
 

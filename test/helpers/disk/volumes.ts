@@ -47,6 +47,6 @@ export function backupRecords(quarantine: string): string[] {
 export function removeMarks(quarantine: string): void {
   for (const path of backupRecords(quarantine)) {
     const record = JSON.parse(readFileSync(path, 'utf8')) as object;
-    writeFileSync(path, JSON.stringify({ ...record, volume: undefined }));
+    writeFileSync(path, JSON.stringify({ ...record, volume: undefined, new_name: undefined }));
   }
 }

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import {
   assignBackup,
   decideOwnership,
+  isConfirmedByVolume,
   isOriginal,
   type BackupSource,
   type Claim,
@@ -96,7 +97,7 @@ describe('a backup of n3, compared with', () => {
     [
       'a renamed copy that is given as n3',
       { raftNames: [NEW], members: RENAMED_CLUSTER, node: N3 },
-      own('name'),
+      own('former_name'),
     ],
     ["a peer's volume", { raftNames: [N1] }, OTHER],
     ["a peer's volume with two Raft directories", { raftNames: [N1, NEW] }, OTHER],
@@ -176,7 +177,33 @@ describe('a backup of n3, with later renames in its quarantine, compared with', 
     ['a copy that has the name after the second rename', { raftNames: [NEW] }, own('name')],
     ['a copy that was not renamed', { raftNames: [N3] }, own('name')],
     ['the volume that was renamed at the same time', { raftNames: [N2] }, OTHER],
+    [
+      'the same, if it is given as n3',
+      { raftNames: [N2], node: N3, members: RENAMED_CLUSTER },
+      OTHER,
+    ],
   ]);
+});
+
+describe('a backup of n3, whose name a later rename gave to n1, compared with', () => {
+  const at = '2026-01-01T00:00:00Z';
+  const renames = [
+    { from: N3, to: NEW, at },
+    { from: N1, to: N3, at },
+  ];
+  decides({ node: N3, renames }, [
+    ['its volume', { raftNames: [NEW], members: () => [NEW, N2, N3] }, own('name')],
+    ['the volume that is called n3 now', { raftNames: [N3], members: () => [NEW, N2, N3] }, OTHER],
+  ]);
+});
+
+test.each([
+  [own('name'), true],
+  [own('copy_stamp', 'former_name'), true],
+  [own('former_name'), false],
+  [UNKNOWN, false],
+])('decides whether the volume itself confirms %j', (ownership, expected) => {
+  expect(isConfirmedByVolume(ownership)).toBe(expected);
 });
 
 test.each([N3, N1])('replays no Raft state if the stamps and names decide: %s', (name) => {
