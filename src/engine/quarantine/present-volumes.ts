@@ -11,6 +11,7 @@ import {
   decideOwnership,
   namesOfBackup,
   namesOfVolume,
+  recordedNames,
   type BackupSource,
   type Ownership,
   type PresentVolume,
@@ -141,8 +142,7 @@ function otherVolumeText(
   present: PresentVolume,
   logRoot: string,
 ): string {
-  const recordedName = itemAt(namesOfBackup({ ...source, renames: [] }), 0);
-  const option = `--node ${shellWord(recordedName)}=LOG_DIR`;
+  const option = `--node ${shellWord(itemAt(recordedNames(source), 0))}=LOG_DIR`;
   const alternatives =
     action === 'restore'
       ? `If it has another path or name now, restore the entry on its host with ${option}`

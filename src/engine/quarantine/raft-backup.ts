@@ -115,7 +115,8 @@ export function renamesIn(disk: Disk, quarantine: string): Rename[] {
     const record = orNull(() => readRecord(disk, entry), isExpected);
     if (!record?.run) return [];
     const to = record.volume ? record.newName : inferNewName(disk, entry, record);
-    return to === undefined ? [] : { from: record.node, to, at: record.run.startedAt };
+    const logStamp = record.volume?.logStamp ?? null;
+    return to === undefined ? [] : { from: record.node, to, at: record.run.startedAt, logStamp };
   });
 }
 

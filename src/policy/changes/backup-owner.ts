@@ -35,6 +35,8 @@ export interface Rename {
   readonly to: string;
   /** The start of the run, as ISO 8601. The renames of one run take effect together. */
   readonly at: string;
+  /** The stamp of the renamed volume's log directory; `null` if an earlier release renamed it. */
+  readonly logStamp: string | null;
 }
 
 /** The volume that is now at the path of a backup. */
@@ -59,8 +61,7 @@ export type Ownership =
   | { readonly kind: 'unknown' };
 
 export function decideOwnership(backup: BackupSource, present: PresentVolume): Ownership {
-  const backupNames = namesOfBackup(backup);
-  const presentNames = namesOfVolume(present);
+  const { backupNames, presentNames } = namesToCompare(backup, present);
   const hasCommonName = backupNames.some((name) => presentNames.includes(name));
   const matches: Record<Evidence, boolean> = {
     copy_stamp: hasSameStamp(backup, present, 'copyStamp'),
@@ -76,7 +77,9 @@ export function decideOwnership(backup: BackupSource, present: PresentVolume): O
 
   // From here on, the names differ: either the node was renamed, or this is another volume.
   if (!backup.volume)
-    return areTwoNodes(backupNames, present) ? { kind: 'other' } : { kind: 'unknown' };
+    return areTwoNodes(backupNames, presentNames, present)
+      ? { kind: 'other' }
+      : { kind: 'unknown' };
   return isRenamedOriginal(backup, present) ? own : { kind: 'other' };
 }
 
@@ -86,13 +89,34 @@ export function isConfirmedByVolume(ownership: Ownership): boolean {
 }
 
 /**
- * A volume that was copied and renamed has lost its stamps and its name, so the operator may give it the name
- * in the backup. A recorded rename overrules the operator, because it says which name the volume has now.
+ * If this volume was renamed since the backup, compares the names of that time. That is exact even if names
+ * were reused: after n1 to n0 and n2 to n1, the volume that is now n1 was n2. Any other recorded rename may
+ * have been a rehearsal on a copy, so it only adds a name to the backup.
  */
+function namesToCompare(
+  backup: BackupSource,
+  present: PresentVolume,
+): Record<'backupNames' | 'presentNames', readonly string[]> {
+  const formerNames = namesBeforeRename(backup, present);
+  if (formerNames.length > 0)
+    return { backupNames: recordedNames(backup), presentNames: formerNames };
+  return { backupNames: namesOfBackup(backup), presentNames: namesOfVolume(present) };
+}
+
+/** The name of a volume before its first recorded rename. Volumes from one machine image give several. */
+function namesBeforeRename({ renames = [] }: BackupSource, { logStamp }: PresentVolume): string[] {
+  const ofVolume = renames.filter((rename) => logStamp !== null && rename.logStamp === logStamp);
+  const [first = []] = byRun(ofVolume);
+  return first.map(({ from }) => from);
+}
+
+/** A volume that was copied and renamed has lost its stamps and its name, so the operator may give it the name in the backup. */
 function isGivenFormerName(backup: BackupSource, present: PresentVolume): boolean {
   const name = present.node;
   if (name === null || !namesOfBackup(backup).includes(name)) return false;
-  if (backup.renames?.some(({ from }) => from === name)) return false;
+  // The records overrule the operator if they have a rename of that node, and this volume was another node.
+  const wasRenamed = backup.renames?.some(({ from }) => from === name) === true;
+  if (wasRenamed && namesBeforeRename(backup, present).length > 0) return false;
   return mayBeFormerName(present, name);
 }
 
@@ -100,10 +124,14 @@ function isGivenFormerName(backup: BackupSource, present: PresentVolume): boolea
  * Whether two different names are known to belong to two nodes. A backup without stamps needs this evidence
  * to be refused. For example, the Raft state of n1 has n3 as a member, but that of new-n3 no longer has.
  */
-function areTwoNodes(backupNames: readonly string[], present: PresentVolume): boolean {
+function areTwoNodes(
+  backupNames: readonly string[],
+  presentNames: readonly string[],
+  present: PresentVolume,
+): boolean {
   const listsBoth = (nodes: readonly string[]): boolean =>
     backupNames.some((name) => nodes.includes(name)) &&
-    namesOfVolume(present).some((name) => nodes.includes(name));
+    presentNames.some((name) => nodes.includes(name));
   return listsBoth(present.namedNodes) || listsBoth(present.members());
 }
 
@@ -117,20 +145,26 @@ function isRenamedOriginal(backup: BackupSource, present: PresentVolume): boolea
   return namesOfBackup(backup).every((name) => mayBeFormerName(present, name));
 }
 
-/**
- * The names that the node has had since the backup, without those that other nodes have taken over. The old
- * names stay because a rename may only have been rehearsed. For example, n1 to n0 and n2 to n1 leaves only n0.
- */
-export function namesOfBackup({ node, volume, renames = [] }: BackupSource): readonly string[] {
-  let current = namesOfVolume({ node, raftNames: volume?.raftNames ?? [] });
-  let all = current;
-  const inOrder = renames.toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at));
-  for (const together of groupBy(inOrder, ({ at }) => at).values()) {
+/** The names that the node had at the time of the backup. */
+export function recordedNames({ node, volume }: BackupSource): readonly string[] {
+  return namesOfVolume({ node, raftNames: volume?.raftNames ?? [] });
+}
+
+/** The recorded names, followed by those that the node has been given since. */
+export function namesOfBackup(backup: BackupSource): readonly string[] {
+  let current = recordedNames(backup);
+  const all = [...current];
+  for (const together of byRun(backup.renames ?? [])) {
     current = current.map((name) => together.find(({ from }) => from === name)?.to ?? name);
-    const notTaken = all.filter((name) => !together.some(({ to }) => to === name));
-    all = [...new Set([...notTaken, ...current])];
+    all.push(...current);
   }
-  return all;
+  return [...new Set(all)];
+}
+
+/** Oldest first. */
+function byRun(renames: readonly Rename[]): Rename[][] {
+  const inOrder = renames.toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at));
+  return [...groupBy(inOrder, ({ at }) => at).values()];
 }
 
 /** The names under `ra/` come first. A label such as `n3` is no name. */

@@ -9,6 +9,7 @@ import {
   type Evidence,
   type Ownership,
   type PresentVolume,
+  type Rename,
   type SharedBackup,
   type VolumeMarks,
 } from '../../../src/policy/changes/backup-owner.js';
@@ -166,36 +167,65 @@ describe('a backup of n3 from an earlier release, compared with', () => {
   ]);
 });
 
-describe('a backup of n3, with later renames in its quarantine, compared with', () => {
+const [JANUARY, FEBRUARY] = ['2026-01-01T00:00:00Z', '2026-02-01T00:00:00Z'];
+const rename = (from: string, to: string, at: string, logStamp: string | null): Rename => ({
+  from,
+  to,
+  at,
+  logStamp,
+});
+
+describe('a backup of n3, after its copy A became n1 and then new, and volume B became n3, compared with', () => {
+  const members = () => [NEW, N2, N3];
   const renames = [
-    { from: N1, to: NEW, at: '2026-02-01T00:00:00Z' },
-    { from: N3, to: N1, at: '2026-01-01T00:00:00Z' },
-    { from: N1, to: N2, at: '2026-01-01T00:00:00Z' },
+    rename(N1, NEW, FEBRUARY, 'A'),
+    rename(N3, N1, JANUARY, 'A'),
+    rename(N1, N3, JANUARY, 'B'),
   ];
   decides({ ...backupOf(N3, { raftNames: [N3] }), renames }, [
-    ['a copy that has the name after the first rename', { raftNames: [N1] }, own('name')],
-    ['a copy that has the name after the second rename', { raftNames: [NEW] }, own('name')],
+    ['A', { logStamp: 'A', raftNames: [NEW], members }, own('name')],
+    ['B', { logStamp: 'B', raftNames: [N3], members }, OTHER],
+    ['a copy of A from January', { raftNames: [N1] }, own('name')],
+    ['a copy of A from February', { raftNames: [NEW] }, own('name')],
     ['a copy that was not renamed', { raftNames: [N3] }, own('name')],
-    ['the volume that was renamed at the same time', { raftNames: [N2] }, OTHER],
+    ['another volume', { raftNames: [N2], members }, OTHER],
+  ]);
+});
+
+describe('a backup of n3, after every node was renamed, compared with a volume that is given as n3:', () => {
+  const given = { node: N3, members: () => ['malachi@a', 'malachi@b', NEW] };
+  const backup = backupOf(N3, { raftNames: [N3] });
+  const renames = [rename(N3, 'malachi@a', JANUARY, 'A'), rename(N1, 'malachi@b', JANUARY, 'B')];
+  decides({ ...backup, renames }, [
+    ['a peer', { ...given, logStamp: 'B', raftNames: ['malachi@b'] }, OTHER],
     [
-      'the same, if it is given as n3',
-      { raftNames: [N2], node: N3, members: RENAMED_CLUSTER },
-      OTHER,
+      'a copy that was renamed again without a record',
+      { ...given, raftNames: [NEW] },
+      own('former_name'),
+    ],
+  ]);
+  decides({ ...backup, renames: [rename('malachi@a', NEW, FEBRUARY, 'A')] }, [
+    [
+      'a copy whose first rename has no record',
+      { ...given, logStamp: 'A', raftNames: [NEW] },
+      own('former_name'),
     ],
   ]);
 });
 
-describe('a backup of n3, whose name a later rename gave to n1, compared with', () => {
-  const at = '2026-01-01T00:00:00Z';
-  const renames = [
-    { from: N3, to: NEW, at },
-    { from: N1, to: N3, at },
-  ];
-  decides({ node: N3, renames }, [
-    ['its volume', { raftNames: [NEW], members: () => [NEW, N2, N3] }, own('name')],
-    ['the volume that is called n3 now', { raftNames: [N3], members: () => [NEW, N2, N3] }, OTHER],
-  ]);
-});
+describe.each([null, 'A'])(
+  'an earlier backup of n1, after a rehearsed shift (stamp: %s), compared with',
+  (stamp) => {
+    const shift = (at: string, logStamp: string | null) => [
+      rename(N1, N2, at, logStamp),
+      rename(N2, N3, at, null),
+    ];
+    decides(
+      { node: N1, renames: [...shift(JANUARY, stamp && 'copy of A'), ...shift(FEBRUARY, stamp)] },
+      [['its volume', { logStamp: 'A', raftNames: [N2], members: () => [N2, N3] }, own('name')]],
+    );
+  },
+);
 
 test.each([
   [own('name'), true],
