@@ -142,14 +142,19 @@ function otherVolumeText(
   present: PresentVolume,
   logRoot: string,
 ): string {
-  const option = `--node ${shellWord(itemAt(recordedNames(source), 0))}=LOG_DIR`;
+  const names = recordedNames(source);
+  const laterNames = namesOfBackup(source).slice(names.length);
+  const owner =
+    sentenceList(names) +
+    (laterNames.length > 0 ? ` (renamed to ${sentenceList(laterNames)})` : '');
+  const option = `--node ${shellWord(itemAt(names, 0))}=LOG_DIR`;
   const alternatives =
     action === 'restore'
       ? `If it has another path or name now, restore the entry on its host with ${option}`
       : `If it has another name now, prune on its host with ${option}. If it is permanently gone, delete the entry with rm -r`;
   return (
-    `the backup is from the volume of ${namesOfBackup(source).join(' or ')}, but ${logRoot} belongs to ` +
-    `${sentenceList(namesOfVolume(present))}: attach the backup's volume there, or include its host. ${alternatives}`
+    `the backup is from the volume of ${owner}, but ${logRoot} belongs to ` +
+    `${sentenceList(namesOfVolume(present)) || 'another node'}: attach the backup's volume there, or include its host. ${alternatives}`
   );
 }
 

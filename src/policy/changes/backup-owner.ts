@@ -61,7 +61,8 @@ export type Ownership =
   | { readonly kind: 'unknown' };
 
 export function decideOwnership(backup: BackupSource, present: PresentVolume): Ownership {
-  const { backupNames, presentNames } = namesToCompare(backup, present);
+  const backupNames = namesOfBackup(backup);
+  const presentNames = namesOfVolume(present);
   const hasCommonName = backupNames.some((name) => presentNames.includes(name));
   const matches: Record<Evidence, boolean> = {
     copy_stamp: hasSameStamp(backup, present, 'copyStamp'),
@@ -71,15 +72,15 @@ export function decideOwnership(backup: BackupSource, present: PresentVolume): O
   };
   const own = { kind: 'own', evidence: EVIDENCE.filter((kind) => matches[kind]) } as const;
 
-  if (matches.copy_stamp || matches.name || matches.former_name) return own;
+  if (matches.copy_stamp) return own;
+  if (wasRenamedAsAnotherNode(backup, present)) return { kind: 'other' };
+  if (matches.name || matches.former_name) return own;
   if (backupNames.length === 0 || presentNames.length === 0)
     return matches.log_stamp ? own : { kind: 'unknown' };
 
   // From here on, the names differ: either the node was renamed, or this is another volume.
   if (!backup.volume)
-    return areTwoNodes(backupNames, presentNames, present)
-      ? { kind: 'other' }
-      : { kind: 'unknown' };
+    return areTwoNodes(backupNames, present) ? { kind: 'other' } : { kind: 'unknown' };
   return isRenamedOriginal(backup, present) ? own : { kind: 'other' };
 }
 
@@ -89,34 +90,21 @@ export function isConfirmedByVolume(ownership: Ownership): boolean {
 }
 
 /**
- * If this volume was renamed since the backup, compares the names of that time. That is exact even if names
- * were reused: after n1 to n0 and n2 to n1, the volume that is now n1 was n2. Any other recorded rename may
- * have been a rehearsal on a copy, so it only adds a name to the backup.
+ * Whether one plan renamed the backup's node, and this volume as another node. Names then prove nothing:
+ * after n1 to n0 and n2 to n1, the volume that is now n1 was n2.
  */
-function namesToCompare(
-  backup: BackupSource,
-  present: PresentVolume,
-): Record<'backupNames' | 'presentNames', readonly string[]> {
-  const formerNames = namesBeforeRename(backup, present);
-  if (formerNames.length > 0)
-    return { backupNames: recordedNames(backup), presentNames: formerNames };
-  return { backupNames: namesOfBackup(backup), presentNames: namesOfVolume(present) };
-}
-
-/** The name of a volume before its first recorded rename. Volumes from one machine image give several. */
-function namesBeforeRename({ renames = [] }: BackupSource, { logStamp }: PresentVolume): string[] {
-  const ofVolume = renames.filter((rename) => logStamp !== null && rename.logStamp === logStamp);
-  const [first = []] = byRun(ofVolume);
-  return first.map(({ from }) => from);
+function wasRenamedAsAnotherNode(backup: BackupSource, { logStamp }: PresentVolume): boolean {
+  const isOfVolume = (rename: Rename): boolean => logStamp !== null && rename.logStamp === logStamp;
+  // Only the volume's first rename since the backup has its name of that time.
+  const together = byRun(backup.renames ?? []).find((run) => run.some(isOfVolume)) ?? [];
+  const ofNode = together.filter(({ from }) => recordedNames(backup).includes(from));
+  return ofNode.length > 0 && !ofNode.some(isOfVolume);
 }
 
 /** A volume that was copied and renamed has lost its stamps and its name, so the operator may give it the name in the backup. */
 function isGivenFormerName(backup: BackupSource, present: PresentVolume): boolean {
   const name = present.node;
   if (name === null || !namesOfBackup(backup).includes(name)) return false;
-  // The records overrule the operator if they have a rename of that node, and this volume was another node.
-  const wasRenamed = backup.renames?.some(({ from }) => from === name) === true;
-  if (wasRenamed && namesBeforeRename(backup, present).length > 0) return false;
   return mayBeFormerName(present, name);
 }
 
@@ -124,14 +112,10 @@ function isGivenFormerName(backup: BackupSource, present: PresentVolume): boolea
  * Whether two different names are known to belong to two nodes. A backup without stamps needs this evidence
  * to be refused. For example, the Raft state of n1 has n3 as a member, but that of new-n3 no longer has.
  */
-function areTwoNodes(
-  backupNames: readonly string[],
-  presentNames: readonly string[],
-  present: PresentVolume,
-): boolean {
+function areTwoNodes(backupNames: readonly string[], present: PresentVolume): boolean {
   const listsBoth = (nodes: readonly string[]): boolean =>
     backupNames.some((name) => nodes.includes(name)) &&
-    presentNames.some((name) => nodes.includes(name));
+    namesOfVolume(present).some((name) => nodes.includes(name));
   return listsBoth(present.namedNodes) || listsBoth(present.members());
 }
 
@@ -150,7 +134,7 @@ export function recordedNames({ node, volume }: BackupSource): readonly string[]
   return namesOfVolume({ node, raftNames: volume?.raftNames ?? [] });
 }
 
-/** The recorded names, followed by those that the node has been given since. */
+/** The recorded names, and those that the node was given since. The old ones stay, because a rename may have been a rehearsal. */
 export function namesOfBackup(backup: BackupSource): readonly string[] {
   let current = recordedNames(backup);
   const all = [...current];

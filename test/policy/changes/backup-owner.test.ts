@@ -213,6 +213,36 @@ describe('a backup of n3, after every node was renamed, compared with a volume t
   ]);
 });
 
+test.each<[string, Rename[], name: string]>([
+  [
+    'was renamed, copied and renamed again',
+    [rename(N3, N1, JANUARY, 'old'), rename(N1, NEW, FEBRUARY, 'A')],
+    NEW,
+  ],
+  ['has the stamp of a peer that was renamed', [rename(N1, NEW, JANUARY, 'A')], N3],
+  [
+    'has the stamp of a peer that was renamed with it',
+    [rename(N1, N2, JANUARY, 'A'), rename(N3, NEW, JANUARY, 'A')],
+    NEW,
+  ],
+  ['got its name back after a rename without a record', [rename(NEW, N3, JANUARY, 'A')], N3],
+  [
+    'exchanged its name twice',
+    [
+      rename(N3, N1, JANUARY, 'A'),
+      rename(N1, N3, JANUARY, 'B'),
+      rename(N1, N3, FEBRUARY, 'A'),
+      rename(N3, N1, FEBRUARY, 'B'),
+    ],
+    N3,
+  ],
+])('a backup of n3 belongs to a copy of its volume that %s', (_, renames, name) => {
+  const backup = { ...backupOf(N3, { raftNames: [N3] }), renames };
+  expect(decideOwnership(backup, volumeWith({ logStamp: 'A', raftNames: [name] }))).toEqual(
+    own('name'),
+  );
+});
+
 describe.each([null, 'A'])(
   'an earlier backup of n1, after a rehearsed shift (stamp: %s), compared with',
   (stamp) => {
