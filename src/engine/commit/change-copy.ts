@@ -25,7 +25,7 @@ import { listForChange } from '../copies/copy-directory.js';
 import { allowBatches } from '../copies/root-release.js';
 import type { CurrentRun } from '../quarantine/current-run.js';
 import { discardEntry, quarantineCopy, type CopyToBackUp } from '../quarantine/quarantine-entry.js';
-import { copyStampOf } from '../quarantine/volume-marks.js';
+import { copyStampToRecord } from '../quarantine/volume-marks.js';
 import type { Problem } from '../runtime/problem.js';
 import { applyFileChanges, removeTemporaryFiles } from './apply-file-changes.js';
 import { finalCheck, requireSameListing, type ListedDirectory } from './final-check.js';
@@ -192,7 +192,7 @@ function backUp(
   else requireSameListing(listedCopy(disk, copy));
   let entry: string | null = null;
   try {
-    const marks = { ...volume.marks(disk), copyStamp: copyStampOf(disk, copy.directory) };
+    const marks = { ...volume.marks(disk), copyStamp: copyStampToRecord(disk, copy.directory) };
     entry = quarantineCopy(
       disk,
       quarantine,

@@ -22,20 +22,33 @@ export function readLogMarks(disk: Disk, place: LogPlace): LogMarks {
   return { logStamp: logStampOf(disk, place.root), raftNames };
 }
 
-/** A backup records the names of both `ra_dir` and a leftover, because its undo may not be told of `ra_dir`. */
+/**
+ * A backup records the names of both `ra_dir` and a leftover, because its undo may not be told of `ra_dir`.
+ *
+ * @throws StorageError, because a backup that silently lacked its stamp could be refused later.
+ */
 export function marksToRecord(disk: Disk, place: LogPlace): LogMarks {
   const { root, raftDirectories = [] } = place;
   const elsewhere = hasRaftElsewhere(disk, place)
     ? raftDirectories.map((path) => basename(path))
     : [];
   const names = [...elsewhere.filter(isFullNodeName), ...namesUnderRa(disk, place)];
-  return { logStamp: logStampOf(disk, root), raftNames: [...new Set(names)] };
+  return { logStamp: stampOf(disk.stat(root)), raftNames: [...new Set(names)] };
 }
 
-/** Without a birth time there is no stamp, because hosts with the same history have the same inodes. */
+/**
+ * Without a birth time there is no stamp, because hosts with the same history have the same inodes.
+ *
+ * @throws StorageError
+ */
+export function copyStampToRecord(disk: Disk, directory: string): string | null {
+  const stat = disk.stat(directory);
+  return stat.birthNs > 0n ? stampOf(stat) : null;
+}
+
+/** `null` also if the directory is missing or unreadable. */
 export function copyStampOf(disk: Disk, directory: string): string | null {
-  const stat = orNull(() => disk.stat(directory), isStorageError);
-  return stat && stat.birthNs > 0n ? stampOf(stat) : null;
+  return orNull(() => copyStampToRecord(disk, directory), isStorageError);
 }
 
 /** This stamp is only weak evidence, so the inode is enough. */

@@ -199,7 +199,7 @@ class PlannedSwap {
     try {
       await this.#swap.install(volume, async (staged) => {
         // The names under ra/ are about to change, so only the node's name is recorded.
-        const marks = { copyStamp: null, logStamp: logStampOf(disk, logRoot), raftNames: [] };
+        const marks = { ...volume.marks(disk), copyStamp: null, raftNames: [] };
         const record = {
           run,
           node,
