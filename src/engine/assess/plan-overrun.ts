@@ -67,7 +67,7 @@ import { ANY_FORMAT, measureRoot } from '../inventory/take-inventory.js';
 import { withAdvice, type Problem } from '../runtime/problem.js';
 import type { Progress } from '../runtime/progress.js';
 import { activityOn, observeNodes, situationFacts } from '../cluster/running-nodes.js';
-import { situationOf, type Activities } from '../../policy/rejoin/situation.js';
+import { situationOf, type Activities, type Situation } from '../../policy/rejoin/situation.js';
 import {
   deletionOfNamed,
   expiredAmong,
@@ -393,17 +393,15 @@ export async function measureNode(
   return [{ node, copies, settling, complete: listing.complete, errors }, listing];
 }
 
-/** Lists the running nodes if they are a majority that serves while other nodes are stopped. */
-export function servingPeers(
+/** Which of the given nodes run, and whether they can commit. */
+export function observeSituation(
   disk: Disk,
   { measured, nodes }: OverrunInputs,
   state: ClusterState,
-): readonly string[] {
-  if (state.own.kind !== 'majority') return [];
+): Situation {
   const facts = situationFacts(state, measured?.activities ?? observeNodes(disk, nodes));
   // The given nodes can serve without the others, as they do after the loss of a host.
-  const { kind, running } = situationOf({ ...facts, replicas: [] });
-  return kind === 'serving' ? running : [];
+  return situationOf({ ...facts, replicas: [] });
 }
 
 /** Whether every measured node is seen running. An inventory file does not show that. */
@@ -440,7 +438,9 @@ function selectSegments(
     pending = [],
   } = Object.fromEntries(groupBy([...new Set(segments)], standingOf));
   // Only serving nodes can still commit a deletion.
-  const isExpiring = pending.length > 0 && servingPeers(disk, inputs, state).length > 0;
+  const isExpiring =
+    pending.length > 0 &&
+    ['serving', 'all_running'].includes(observeSituation(disk, inputs, state).kind);
   return {
     snapshot: onlySegments(metadata, isExpiring ? selected : [...selected, ...pending]),
     skippedExpired: committed,

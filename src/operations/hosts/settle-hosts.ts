@@ -15,12 +15,12 @@ import { volumeOf, type Procedure } from '../../remote/agent/agent.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { onEachHost } from '../../remote/transport/hosts.js';
 import { warnOfVolatileHostQuarantines, type VolatileKind } from '../apply/check-hosts.js';
+import type { SettleCluster } from '../settle/read-batch.js';
 import { sealCopies, type SealedCopies, type SealCopiesOptions } from '../settle/seal-copies.js';
 import { unknownResult, type SealResult } from '../settle/seal-result.js';
 import type { Blocker, WorkItem } from '../settle/settle-work.js';
 import {
   settleCluster,
-  type SettleCluster,
   type SettleListener,
   type SettleRequest,
   type SettleResult,

@@ -24,13 +24,13 @@ import type { RootListing } from '../../engine/copies/root-listing.js';
 import { isTrusted } from '../../policy/metadata/staleness.js';
 import type { SealResult } from './seal-result.js';
 import { readText } from '../../engine/cluster/metadata.js';
-import { readClusterState } from '../../engine/cluster/cluster-state.js';
+import { readClusterState, type ClusterState } from '../../engine/cluster/cluster-state.js';
 import {
   measureInputs,
   measureNode,
+  observeSituation,
   planMeasured,
   reviewBatch,
-  servingPeers,
   type BatchReview,
   type OverrunPlanResult,
   type OverrunInputs,
@@ -38,11 +38,13 @@ import {
 } from '../../engine/assess/plan-overrun.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
-import { savedFindings } from '../../policy/metadata/batch-findings.js';
+import { savedFindings, segmentsOf } from '../../policy/metadata/batch-findings.js';
 import type { Permit, SavedSeal, SealEvidence } from '../../policy/metadata/authorize.js';
 import { unmatchedOptions } from '../../policy/metadata/unmatched-options.js';
+import type { BatchReading } from '../../policy/seal/batch-alarms.js';
 import type { SkipCounts, SkippedCopy } from '../../policy/seal/skipped-copies.js';
 import { blankTailsOfPeers } from './blank-tails.js';
+import { isOwnMetadata } from '../../policy/metadata/contradictions.js';
 import { withoutExpired } from '../../policy/metadata/expiry.js';
 import { unresolvedCopies, type UnresolvedCopy } from '../../policy/seal/unresolved-copies.js';
 
@@ -101,8 +103,8 @@ interface SelectedCopy {
 
 export interface SettleWork extends Pick<Measured, 'state' | 'listings'> {
   readonly copies: readonly SelectedCopy[];
-  /** The nodes that serve meanwhile. Empty with a saved plan. */
-  readonly peers: readonly string[];
+  /** What shows whether running nodes have disturbed the reading. Each list is empty with a saved plan. */
+  readonly reading: Pick<BatchReading, 'running' | 'peers' | 'overruns' | 'unreached'>;
   readonly counts: BatchCounts;
   readonly findings: OverrunFindings;
   readonly review: (evidence: SealEvidence) => BatchReview;
@@ -171,7 +173,7 @@ export async function workFromOverrunPlan(
     })),
     state,
     listings,
-    peers: [],
+    reading: { running: [], peers: [], overruns: [], unreached: [] },
     counts: { nextAfter, isLast, remaining, measured: null, waiting: 0 },
     findings: {
       shortCopies: null,
@@ -228,15 +230,17 @@ export async function workFromInputs(
     accessible,
     new Set(inputs.failed.map(renderCopyKey)),
   );
-  const peers = servingPeers(disk, inputs, measurement.state);
+  const { running, peers } = activeNodes(disk, inputs, measurement.state);
   const blankTails = await blankTailsOfPeers(disk, inputs, measurement, peers);
   const excluded = new Set([...unfinished, ...blankTails].map(copyName));
   const overruns: CopyName[] = [];
+  const deferred: CopyName[] = [];
   const result = planMeasured(measurement, {
     ...inputs,
     batchSize: all ? Number.MAX_SAFE_INTEGER : inputs.batchSize,
     dropRot,
-    onSkippedOverrun: (copy) => overruns.push(copy),
+    ...(running.length > 0 && { onUnsettled: (copy) => overruns.push(copy) }),
+    onSkippedOverrun: (copy) => deferred.push(copy),
     selects: (copy) => accessByNode.has(copy.replica) && !excluded.has(copyName(copy)),
   });
   const confirmed = dropRot
@@ -247,7 +251,7 @@ export async function workFromInputs(
     copies: [...unfinished, ...actions.map(plannedCopy)].map((copy) => ({ copy })),
     state: measurement.state,
     listings: measurement.listings,
-    peers,
+    reading: { running, peers, overruns, unreached: segmentsOf(result.unreached) },
     counts: {
       nextAfter,
       isLast,
@@ -264,7 +268,7 @@ export async function workFromInputs(
       skippedOverruns: skippedOverruns + blankTails.length,
       ...(blankTails.length > 0 && { blankTails }),
       ...unresolvedCopies(
-        { short: result.short, orphaned_fence: result.orphanedFences, overrun: overruns },
+        { short: result.short, orphaned_fence: result.orphanedFences, overrun: deferred },
         unfinished,
       ),
       elsewhere: [],
@@ -277,6 +281,19 @@ export async function workFromInputs(
     },
     errors: result.errors,
   };
+}
+
+/** The nodes whose work a second reading can tell from a fault. */
+function activeNodes(
+  disk: Disk,
+  inputs: OverrunInputs,
+  state: ClusterState,
+): Pick<BatchReading, 'running' | 'peers'> {
+  const isOwn = isOwnMetadata(state);
+  if (!isOwn && state.own.kind !== 'majority') return { running: [], peers: [] };
+  const { kind, running } = observeSituation(disk, inputs, state);
+  const peers = kind === 'serving' ? running : [];
+  return { running: isOwn ? running : peers, peers };
 }
 
 function checkOptions(metadata: Snapshot, inputs: OverrunInputs, note: BatchOptions['note']): void {

@@ -1,61 +1,42 @@
 /*
- * `malachi settle` removes overruns. It locks the log directories, selects copies from the metadata
- * or a saved plan, and asks `authorize` about each seal. seal-copies.ts then quarantines each
+ * `malachi settle` removes overruns. It locks the log directories. read-batch.ts selects copies from the
+ * metadata or a saved plan, and asks `authorize` about each seal. seal-copies.ts then quarantines each
  * overrun, and truncates and fences the copy.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { countsOf } from '../../basics/lists.js';
 import { copyName } from '../../control-plane/copy-key.js';
 import type { Disk } from '../../disk/disk.js';
-import { judge, type OverrunInputs } from '../../engine/assess/plan-overrun.js';
+import type { OverrunInputs } from '../../engine/assess/plan-overrun.js';
 import { refusalOf } from '../../engine/cluster/cluster-files.js';
 import { checkNodeRoots } from '../../engine/cluster/nodes.js';
+import { observeNodes } from '../../engine/cluster/running-nodes.js';
 import type { Previewed } from '../../engine/commit/preview.js';
 import { WriteSession, type SessionListener } from '../../engine/commit/write-session.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import { toProblem, withAdvice, type Problem } from '../../engine/runtime/problem.js';
-import type { OffsetRange } from '../../policy/common/offset-ranges.js';
-import { authorize, type SealEvidence } from '../../policy/metadata/authorize.js';
 import type { BatchFindings } from '../../policy/metadata/batch-findings.js';
-import { unownedAfter } from '../../policy/metadata/check-seal.js';
-import { recordSizesOf } from '../../policy/metadata/cluster-files.js';
-import { batchAlarms } from '../../policy/seal/batch-alarms.js';
+import { nodesThatAre } from '../../policy/rejoin/situation.js';
 import { SEAL_OUTCOMES, type SealOutcome } from '../../policy/seal/seal-decision.js';
 import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
 import {
-  sealCopies,
-  type SealedCopies,
-  type SealCopiesOptions,
-  type SealServices,
-} from './seal-copies.js';
+  readSteadyBatch,
+  type BatchRequest,
+  type SettleCluster,
+  type UnownedOffsets,
+} from './read-batch.js';
+import { sealCopies, type SealCopiesOptions, type SealServices } from './seal-copies.js';
 import type { SealResult } from './seal-result.js';
-import {
-  workFromInputs,
-  workFromOverrunPlan,
-  type OverrunFindings,
-  type BatchCounts,
-  type BatchOptions,
-  type AccessByNode,
-  type WorkItem,
-} from './settle-work.js';
-import { observeNodes } from '../../engine/cluster/running-nodes.js';
-import { nodesThatAre } from '../../policy/rejoin/situation.js';
+import type { BatchCounts, OverrunFindings, WorkItem } from './settle-work.js';
 
-export interface SettleRequest extends SealCopiesOptions, Previewed {
+export interface SettleRequest extends SealCopiesOptions, BatchRequest, Previewed {
   readonly inputs: OverrunInputs;
-  /** Path of a saved plan to follow, instead of planning now. */
-  readonly plan: string | null;
-  /** The most copies that a saved plan may change, if the operator has set a batch size. */
-  readonly planLimit?: number | undefined;
-  readonly all: boolean;
 }
 
 export interface SettleResult extends OverrunFindings, BatchCounts, BatchFindings {
   readonly applied: boolean;
   readonly results: readonly SealResult[];
-  /** Offsets after a segment's sealed end that the metadata assigns to no other segment. */
-  readonly unowned: readonly (OffsetRange & { readonly segment: string })[];
+  readonly unowned: readonly UnownedOffsets[];
   /** Segments in which no copy reaches the sealed length; `null` with a saved plan. */
   readonly unreached: readonly UnreachedSegment[] | null;
   /** For a dry run: the running nodes whose copies would change. Absent if there are none. */
@@ -117,72 +98,6 @@ export async function settle(
   }
 }
 
-/** The nodes of one run, on this host or on others. */
-export interface SettleCluster {
-  readonly inputs: OverrunInputs;
-  readonly nodes: AccessByNode;
-  /** Set if `inputs` contains measurements. Local nodes are measured by each reading. */
-  readonly measureAgain?: () => Promise<SettleCluster>;
-  seal(items: readonly WorkItem[]): Promise<SealedCopies>;
-}
-
-/** Selects a batch and checks it against the files. Writes nothing. */
-async function readBatch(
-  disk: Disk,
-  request: SettleRequest,
-  cluster: SettleCluster,
-  { progress, note }: Pick<BatchOptions, 'progress' | 'note'>,
-) {
-  const { plan, all, dropRot } = request;
-  const { inputs } = cluster;
-  const work =
-    plan === null
-      ? await workFromInputs(disk, inputs, cluster.nodes, { all, dropRot, progress, note })
-      : await workFromOverrunPlan(disk, plan, inputs, cluster.nodes, request.planLimit);
-  const judgement = await judge(disk, inputs, work, (evidence) => ({
-    verdicts: work.copies.map(({ copy, saved, refusal }) => ({
-      copy,
-      refusal,
-      verdict: authorize(evidence, { segment: copy.segment, saved }),
-    })),
-    unowned: unownedIn(evidence),
-    ...work.review(evidence),
-  }));
-  const { verdicts, doubts } = judgement;
-  const hostFailures = inputs.measured?.errors ?? [];
-  const alarms = batchAlarms({
-    peers: work.peers,
-    selected: verdicts.map(({ copy }) => copy),
-    refused: verdicts.flatMap(({ copy, verdict }) => (verdict.kind === 'refused' ? copy : [])),
-    unresolved: work.findings.unresolvedCopies ?? [],
-    errors: [...work.errors, ...doubts].filter((error) => !hostFailures.includes(error)),
-  });
-  return { ...judgement, cluster, work, alarms };
-}
-
-/** Lets a roll or an expiry reach every serving node. */
-const PAUSE_MS = 500;
-const MAX_READINGS = 4;
-
-/** Repeats the reading until it raises no new alarm. Only the latest reading, with all its checks, is used. */
-async function readSteadyBatch(
-  disk: Disk,
-  request: SettleRequest,
-  cluster: SettleCluster,
-  listener: SettleListener,
-) {
-  let latest = await readBatch(disk, request, cluster, listener);
-  let known = new Set<string>();
-  for (let readings = 1; readings < MAX_READINGS; readings++) {
-    if (latest.alarms.every((alarm) => known.has(alarm))) break;
-    known = new Set(latest.alarms);
-    await sleep(PAUSE_MS);
-    const current = (await cluster.measureAgain?.()) ?? cluster;
-    latest = await readBatch(disk, request, current, { progress: listener.progress });
-  }
-  return latest;
-}
-
 /** Selects a batch, checks it against the files and has the cluster settle it. */
 export async function settleCluster(
   disk: Disk,
@@ -192,7 +107,7 @@ export async function settleCluster(
 ): Promise<SettleResult> {
   const { apply } = request;
   const batch = await readSteadyBatch(disk, request, initial, listener);
-  const { cluster, work, verdicts, unowned, doubts, findings } = batch;
+  const { cluster, verdicts } = batch;
   const items = verdicts.map(({ copy, verdict, refusal }): WorkItem => {
     if (verdict.kind === 'refused')
       return { copy, refusal: toProblem(copy.segment, refusalOf(verdict)) };
@@ -215,14 +130,14 @@ export async function settleCluster(
   return {
     applied: apply,
     results,
-    ...work.counts,
-    ...work.findings,
-    unowned,
-    ...findings,
-    unreached: work.unreached?.(results) ?? null,
+    ...batch.counts,
+    ...batch.sizeFindings,
+    unowned: batch.unowned,
+    ...batch.findings,
+    unreached: batch.unreached?.(results) ?? null,
     ...(runningNodes.length > 0 && { runningNodes }),
     summary: countsOf(SEAL_OUTCOMES, outcomes),
-    errors: [...work.errors, ...doubts, ...errors],
+    errors: [...batch.errors, ...errors],
     ...request.run?.result(),
   };
 }
@@ -238,12 +153,4 @@ function runningOwners(
   const local = nodes.filter(({ node }) => owners.has(node));
   const activities = measured?.activities ?? observeNodes(disk, local);
   return nodesThatAre('running', activities).filter((node) => owners.has(node));
-}
-
-function unownedIn({ snapshot, files }: SealEvidence): SettleResult['unowned'] {
-  if (!snapshot?.unowned) return [];
-  return [...snapshot.unowned.keys()].flatMap((segment) => {
-    const gap = unownedAfter(segment, snapshot, () => recordSizesOf(files.copiesOf(segment)));
-    return gap ? { segment, ...gap } : [];
-  });
 }

@@ -21,6 +21,11 @@ export interface Claim {
 
 const OWN = "the nodes' Raft state";
 
+/** Whether the metadata is the nodes' own Raft state, and not a file or a copy of that state. */
+export function isOwnMetadata({ snapshot, own }: { snapshot: Snapshot | null; own: OwnState }) {
+  return own.kind !== 'absent' && own.snapshot === snapshot;
+}
+
 export function ownEntryOf(segment: string, own: OwnState): ListedSegment | undefined {
   return own.kind === 'absent' ? undefined : own.snapshot.byName.get(segment);
 }

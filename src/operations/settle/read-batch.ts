@@ -1,0 +1,187 @@
+/* Selects the batch of a `settle` and checks it against the files. Writes nothing. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Disk } from '../../disk/disk.js';
+import { judge, type OverrunInputs } from '../../engine/assess/plan-overrun.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import type { OffsetRange } from '../../policy/common/offset-ranges.js';
+import { authorize, type SealEvidence, type Verdict } from '../../policy/metadata/authorize.js';
+import type { BatchFindings } from '../../policy/metadata/batch-findings.js';
+import { unownedAfter } from '../../policy/metadata/check-seal.js';
+import { recordSizesOf } from '../../policy/metadata/cluster-files.js';
+import { isOwnMetadata } from '../../policy/metadata/contradictions.js';
+import {
+  batchAlarms,
+  transientDoubts,
+  type BatchReading,
+  type Doubts,
+} from '../../policy/seal/batch-alarms.js';
+import type { PendingCopy } from '../../policy/seal/select-copies.js';
+import type { UnresolvedCopy } from '../../policy/seal/unresolved-copies.js';
+import type { SealedCopies } from './seal-copies.js';
+import {
+  workFromInputs,
+  workFromOverrunPlan,
+  type AccessByNode,
+  type BatchOptions,
+  type Blocker,
+  type OverrunFindings,
+  type SettleWork,
+  type WorkItem,
+} from './settle-work.js';
+
+/** The nodes of one run, on this host or on others. */
+export interface SettleCluster {
+  readonly inputs: OverrunInputs;
+  readonly nodes: AccessByNode;
+  /** Set if `inputs` contains measurements. Local nodes are measured by each reading. */
+  readonly measureAgain?: () => Promise<SettleCluster>;
+  seal(items: readonly WorkItem[]): Promise<SealedCopies>;
+}
+
+export interface BatchRequest extends Pick<BatchOptions, 'all' | 'dropRot'> {
+  /** Path of a saved plan to follow, instead of planning now. */
+  readonly plan: string | null;
+  /** The most copies that a saved plan may change, if the operator has set a batch size. */
+  readonly planLimit?: number | undefined;
+}
+
+/** Offsets after a segment's sealed end that the metadata assigns to no other segment. */
+export type UnownedOffsets = OffsetRange & { readonly segment: string };
+
+interface CheckedBatch extends Pick<SettleWork, 'state' | 'counts' | 'unreached'> {
+  readonly cluster: SettleCluster;
+  readonly verdicts: readonly {
+    readonly copy: PendingCopy;
+    /** The refusal that a saved batch has recorded. */
+    readonly refusal: Blocker | undefined;
+    readonly verdict: Verdict;
+  }[];
+  readonly unowned: readonly UnownedOffsets[];
+  /** What the sizes show, and what the comparison with the files adds. */
+  readonly sizeFindings: OverrunFindings;
+  readonly findings: BatchFindings;
+  readonly errors: readonly Problem[];
+  readonly reading: BatchReading;
+}
+
+type Listener = Pick<BatchOptions, 'progress' | 'note'>;
+
+/** Lets a roll or an expiry reach every running node. */
+const PAUSE_MS = 500;
+const MAX_READINGS = 4;
+
+/**
+ * Repeats the reading while it raises new alarms on running nodes. The latest reading alone decides about each
+ * selected copy, so a refusal always stands. A doubt about another segment needs two consecutive readings.
+ */
+export async function readSteadyBatch(
+  disk: Disk,
+  request: BatchRequest,
+  cluster: SettleCluster,
+  listener: Listener,
+): Promise<CheckedBatch> {
+  let previous: BatchReading | null = null;
+  let latest = await readBatch(disk, request, cluster, listener);
+  for (let readings = 1; readings < MAX_READINGS; readings++) {
+    const known = new Set(previous && batchAlarms(previous));
+    if (batchAlarms(latest.reading).every((alarm) => known.has(alarm))) return latest;
+    previous = latest.reading;
+    await sleep(PAUSE_MS);
+    const current = (await cluster.measureAgain?.()) ?? cluster;
+    latest = await readBatch(disk, request, current, { progress: listener.progress });
+  }
+  if (!previous || !isOwnMetadata(latest.state)) return latest;
+  return withoutDoubts(latest, transientDoubts(previous, latest.reading));
+}
+
+async function readBatch(
+  disk: Disk,
+  { plan, planLimit, all, dropRot }: BatchRequest,
+  cluster: SettleCluster,
+  { progress, note }: Listener,
+): Promise<CheckedBatch> {
+  const { inputs } = cluster;
+  const work =
+    plan === null
+      ? await workFromInputs(disk, inputs, cluster.nodes, { all, dropRot, progress, note })
+      : await workFromOverrunPlan(disk, plan, inputs, cluster.nodes, planLimit);
+  const judgement = await judge(disk, inputs, work, (evidence) => ({
+    verdicts: work.copies.map(({ copy, saved, refusal }) => ({
+      copy,
+      refusal,
+      verdict: authorize(evidence, { segment: copy.segment, saved }),
+    })),
+    unowned: unownedIn(evidence),
+    newer: work.reading.running.length > 0 ? newerSegments(evidence) : [],
+    ...work.review(evidence),
+  }));
+  const { verdicts, unowned, newer, findings, doubts } = judgement;
+  const errors = [...work.errors, ...doubts];
+  const hostFailures = inputs.measured?.errors ?? [];
+  const reading = {
+    ...work.reading,
+    newer,
+    selected: verdicts.map(({ copy }) => copy),
+    refused: verdicts.flatMap(({ copy, verdict }) => (verdict.kind === 'refused' ? copy : [])),
+    unresolved: work.findings.unresolvedCopies ?? [],
+    errors: errors.filter((error) => !hostFailures.includes(error)),
+  };
+  const { state, counts, unreached, findings: sizeFindings } = work;
+  return {
+    cluster,
+    state,
+    counts,
+    unreached,
+    verdicts,
+    unowned,
+    sizeFindings,
+    findings,
+    errors,
+    reading,
+  };
+}
+
+function newerSegments({ files, check }: SealEvidence): string[] {
+  return [...new Set(files.segments)].filter((segment) => check?.classify(segment) === 'newer');
+}
+
+function unownedIn({ snapshot, files }: SealEvidence): UnownedOffsets[] {
+  if (!snapshot?.unowned) return [];
+  return [...snapshot.unowned.keys()].flatMap((segment) => {
+    const gap = unownedAfter(segment, snapshot, () => recordSizesOf(files.copiesOf(segment)));
+    return gap ? { segment, ...gap } : [];
+  });
+}
+
+/** Removes the doubts from each list and each count that reports them. */
+function withoutDoubts(batch: CheckedBatch, doubts: Doubts): CheckedBatch {
+  const { unreached } = batch;
+  const isKept = (segment: string): boolean => !doubts.unreached.includes(segment);
+  const { possiblyExpired = [], ...findings } = batch.findings;
+  const stillExpired = possiblyExpired.filter(isKept);
+  return {
+    ...batch,
+    sizeFindings: withoutCopies(batch.sizeFindings, doubts.unresolved),
+    findings: { ...findings, ...(stillExpired.length > 0 && { possiblyExpired: stillExpired }) },
+    unreached:
+      unreached && ((results) => unreached(results).filter(({ segment }) => isKept(segment))),
+    errors: batch.errors.filter((error) => !doubts.errors.includes(error)),
+  };
+}
+
+function withoutCopies(
+  { unresolvedCopies = [], ...findings }: OverrunFindings,
+  dropped: readonly UnresolvedCopy[],
+): OverrunFindings {
+  const countOf = (kind: UnresolvedCopy['finding']): number =>
+    dropped.filter(({ finding }) => finding === kind).length;
+  const { shortCopies, orphanedFences, skippedOverruns } = findings;
+  const kept = unresolvedCopies.filter((copy) => !dropped.includes(copy));
+  return {
+    ...findings,
+    shortCopies: shortCopies === null ? null : shortCopies - countOf('short'),
+    orphanedFences: orphanedFences === null ? null : orphanedFences - countOf('orphaned_fence'),
+    skippedOverruns: skippedOverruns - countOf('overrun'),
+    ...(kept.length > 0 && { unresolvedCopies: kept }),
+  };
+}
