@@ -50,3 +50,10 @@ const MAX_LISTED_NAMES = 3;
 export function listOrCount(names: readonly string[], noun: string): string {
   return names.length > MAX_LISTED_NAMES ? count(names.length, noun) : sentenceList(names);
 }
+
+const SHOWN_NAMES = 5;
+
+/** Lists a few names within a sentence. */
+export function namesText(names: readonly string[]): string {
+  return sentenceList(firstOf(names, SHOWN_NAMES, (rest) => `${number(rest)} more (see --json)`));
+}

@@ -1,6 +1,5 @@
 /* Reads the times of a segment in a snapshot, which a person may have typed. */
 import { epochMsOfDate, parseIsoTime } from '../basics/timestamp.js';
-import type { JsonNode } from './json-node.js';
 
 export type SealTime =
   | { readonly kind: 'exact' | 'latest'; readonly epochMs: bigint }
@@ -38,12 +37,4 @@ export function sealTimeOf(value: unknown): SealTime {
   if (!time || time.hasZone || time.epochMs < 0n) return { kind: 'unreadable' };
   const margin = (text === value ? MAX_ZONE_LAG_MS : 0n) + (text.includes(':') ? 0n : DAY_MS);
   return { kind: margin === 0n ? 'exact' : 'latest', epochMs: time.epochMs + margin };
-}
-
-/** @param field the first unreadable `sealed_at` of a file. */
-export function unreadableTimeText(field: JsonNode): string {
-  const { message } = field.error(
-    'milliseconds since 1970 or a date such as "2026-09-21T14:13:20Z"',
-  );
-  return `${message}. Correct each such sealed_at. Until then, its seal is not checked for a reused segment name, and an old seal can truncate live records`;
 }

@@ -44,7 +44,7 @@ export interface Snapshot {
   readonly changedAt?: bigint | null;
   /** The earliest fetch time of a topic in the first source, in epoch milliseconds. Absent if any is unknown. */
   readonly takenAt?: bigint;
-  /** One message for each source that has an unreadable `sealed_at`. Absent if there is none. */
+  /** For each source, one message if a `sealed_at` is unreadable, and one for each misspelling of that key. Absent if there is none. */
   readonly warnings?: readonly string[];
   /** @deprecated Never set. */
   readonly contradicted?: ReadonlySet<string>;
@@ -81,7 +81,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
       topicsOf(name, typeof text === 'string' ? Buffer.from(text) : text),
       replicaSets,
     );
-    if (parsed.warning !== undefined) warnings.push(parsed.warning);
+    warnings.push(...parsed.warnings.texts);
     fetchTimes ??= parsed.fetchTimes;
     isIncomplete ||= parsed.isIncomplete === true;
     isFromMinority ||= parsed.isFromMinority === true;

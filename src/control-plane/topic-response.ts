@@ -10,7 +10,8 @@ import type {
   RaftFacts,
   RangeId,
 } from './listed-segment.js';
-import { exactTimeOf, sealTimeOf, unreadableTimeText, type SealTime } from './seal-time.js';
+import { SealTimeWarnings } from './lost-safeguards.js';
+import { exactTimeOf, sealTimeOf, type SealTime } from './seal-time.js';
 
 /** A segment and its location in the source document, for error messages. */
 export interface PlacedSegment {
@@ -31,8 +32,7 @@ export interface ParsedTopics {
   isFromMinority?: true;
   /** The `taken_at` of each topic; `null` if it is unknown. */
   readonly fetchTimes: (bigint | null)[];
-  /** Set if a `sealed_at` is unreadable. */
-  warning?: string;
+  readonly warnings: SealTimeWarnings;
 }
 
 /** Interned replica sets, keyed by their node names. Many segments share a few sets. */
@@ -48,6 +48,7 @@ export function readTopics(topics: Iterable<JsonNode>, replicaSets: ReplicaSets)
     nodes: [],
     positions: [],
     fetchTimes: [],
+    warnings: new SealTimeWarnings(),
   };
   for (const topic of topics) readTopic(topic, parsed, replicaSets);
   return parsed;
@@ -153,8 +154,7 @@ function readSegment(node: JsonNode, context: SegmentContext): void {
     answers.foreign.push({ label: name, replicaSet });
     return;
   }
-  if (seal.state === 'sealed' && seal.time.kind === 'unreadable')
-    answers.warning ??= unreadableTimeText(node.field('sealed_at'));
+  if (seal.state === 'sealed') checkSealTime(node, seal.time, answers.warnings);
   const openedAt = exactTimeOf(node.field('opened_at').value);
   const facts = {
     topic,
@@ -168,6 +168,13 @@ function readSegment(node: JsonNode, context: SegmentContext): void {
   };
   const entry = Object.assign(entryOf(facts, seal), readRaftFacts(node, startOffset, context));
   answers.segments.push({ entry, place: node.placed });
+}
+
+function checkSealTime(node: JsonNode, { kind }: SealTime, warnings: SealTimeWarnings): void {
+  if (kind === 'unreadable') warnings.addUnreadable(node);
+  if (kind !== 'absent' || node.has('sealed_at')) return;
+  const unknownKeys = node.keys().filter((key) => !RESPONSE_KEYS.includes(key));
+  warnings.addMisspelled(node, unknownKeys);
 }
 
 function readRaftFacts(

@@ -54,7 +54,10 @@ export interface HostOptions {
   readonly parallel?: number;
   /** A host that is silent for this long has failed. */
   readonly timeoutSeconds?: number;
-  /** Receives the warnings that the command would print. */
+  /**
+   * Receives the notes and warnings that the command would print. Without it, the warnings about a lost safeguard
+   * go to `process.emitWarning`.
+   */
   readonly onNote?: (text: string) => void;
 }
 
@@ -123,10 +126,12 @@ export function distinctNotes({ onNote }: TargetOptions): (text: string) => void
   };
 }
 
-/** Passes each warning to `onNote` once. */
-export function warnerOf(options: TargetOptions): (text: string) => void {
-  const note = distinctNotes(options);
-  return (text) => note(`Warning: ${text}.`);
+/** Reports each lost safeguard once. Unlike a note, it also reaches a program that has no `onNote`. */
+export function warnerOf({ onNote }: TargetOptions): (text: string) => void {
+  return distinctNotes({
+    onNote: (text) =>
+      onNote ? onNote(`Warning: ${text}.`) : process.emitWarning(`${text}.`, 'MalachiWarning'),
+  });
 }
 
 export function listOf(option: string, value: OneOrMore = []): string[] {

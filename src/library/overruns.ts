@@ -1,3 +1,4 @@
+import { batchWarnings } from '../control-plane/lost-safeguards.js';
 import { CurrentRun } from '../engine/quarantine/current-run.js';
 import { libraryRunRecord } from '../engine/quarantine/run-record.js';
 import type { ExitCode } from '../errors.js';
@@ -41,6 +42,7 @@ export async function planOverrun(options: PlanOverrunOptions): Promise<OverrunB
   return withCluster(options, spec, async (services, cluster) => {
     const request = { ...inputs, ...cluster, down };
     const { result, exitCodes } = await planBatch(services, cluster, request, options.progress);
+    for (const warning of batchWarnings(result)) inputs.warn(warning);
     return { ...result, isDone: isDone(cluster, exitCodes) };
   });
 }
@@ -76,7 +78,8 @@ export async function settle(options: SettleOptions): Promise<Settlement> {
       { ...request, run, inputs: { ...inputs, ...cluster } },
       {
         ...sessionWarnings(services),
-        legalHold: (topic) => inputs.warn(legalHoldText(topic)),
+        legalHold: (topic) => services.note(`Warning: ${legalHoldText(topic)}.`),
+        warn: inputs.warn,
         onInterrupt: atExit,
         progress: options.progress,
         runner,

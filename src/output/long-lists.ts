@@ -1,10 +1,9 @@
 /* Shortens the lists of text output, so that they do not bury the result. JSON output is complete. */
 import { groupBy } from '../basics/lists.js';
-import { firstOf, number, sentenceList } from '../basics/counting.js';
+import { number } from '../basics/counting.js';
 
 /** The most items of one list, which is about one screen. */
 export const SHOWN_ITEMS = 20;
-const SHOWN_NAMES = 5;
 
 export interface Shortened<T> {
   /** In their original order. */
@@ -44,9 +43,4 @@ export function shortenedLines(lines: readonly string[], noun: string): string[]
 
 export function restLine(shown: number, total: number, noun: string): string {
   return `And ${number(total - shown)} more (${number(total)} ${noun} in all): see --json.`;
-}
-
-/** Lists a few names within a sentence. */
-export function namesText(names: readonly string[]): string {
-  return sentenceList(firstOf(names, SHOWN_NAMES, (rest) => `${number(rest)} more (see --json)`));
 }

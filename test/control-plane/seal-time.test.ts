@@ -60,3 +60,32 @@ test('warns once for a file, with the key, an accepted form and the lost check',
     ),
   ]);
 });
+
+const warningsOf = (...segments: Record<string, unknown>[]) =>
+  snapshotOf(...segments.map((segment, at) => topicJson(`t${at}`, [segment]))).warnings;
+const withKey = (key: string) => sealedJson(0, { sealed_at: undefined, [key]: 1 });
+
+test.each(['sealedAt', 'SEALED_AT', 'sealed-at', 'seald_at', 'seal_at', 'sealed_at_ms'])(
+  'warns once of %s in place of sealed_at',
+  (key) => {
+    expect(warningsOf(withKey(key), withKey(key))).toEqual([
+      expect.stringContaining(`/topics/0/ranges/0/segments/0: the key "${key}" is ignored`),
+    ]);
+  },
+);
+
+test.each([
+  ...['opened_at', 'created_at', 'started_at', 'sealed_before', 'format', 'note'].map(withKey),
+  sealedJson(0, { sealedAt: 1 }),
+  sealedJson(0, { sealed_at: null, sealedAt: 1 }),
+  activeJson(0, { sealed_at: undefined, sealedAt: 1 }),
+])('does not warn of a key that replaces no sealed_at (%#)', (segment) => {
+  expect(warningsOf(segment)).toBeUndefined();
+});
+
+test('warns of both an unreadable and a misspelled time in one file', () => {
+  expect(warningsOf(sealedJson(0, { sealed_at: 'May' }), withKey('sealedAt'))).toEqual([
+    expect.stringContaining('found "May"'),
+    expect.stringContaining('"sealedAt"'),
+  ]);
+});

@@ -102,7 +102,8 @@ async function runSettle(context: Context, options: Options): Promise<void> {
         resolverOf(context, options),
         options.cluster,
         { ...request, apply, preview },
-        listenerFor(context, options),
+        // Text output has these warnings in its result.
+        { ...listenerFor(context, options), warn: options.json ? options.warn : undefined },
       );
       const peers = await missingTargets(context, options.cluster, result);
       return completeResult(result, (_, view) => renderSettling(result, { ...view, peers }));

@@ -113,7 +113,7 @@ export interface HostSettleRequest extends SettleRequest {
 export async function settleHosts(
   controller: Controller,
   request: HostSettleRequest,
-  { legalHold }: SettleListener,
+  { legalHold, warn }: SettleListener,
 ): Promise<SettleResult> {
   const measure = async (note: Controller['note']): Promise<SettleCluster> => {
     const { inputs, hosts } = await measureHosts(
@@ -132,6 +132,7 @@ export async function settleHosts(
   const { disk, note } = controller;
   return settleCluster(disk, request, await measure(note), {
     note,
+    warn,
     ...(legalHold && { legalHold }),
   });
 }

@@ -5,6 +5,7 @@
  */
 import { countsOf } from '../../basics/lists.js';
 import { copyName } from '../../control-plane/copy-key.js';
+import { batchWarnings } from '../../control-plane/lost-safeguards.js';
 import type { Disk } from '../../disk/disk.js';
 import type { OverrunInputs } from '../../engine/assess/plan-overrun.js';
 import { refusalOf } from '../../engine/cluster/cluster-files.js';
@@ -51,6 +52,8 @@ export interface SettleResult extends OverrunFindings, BatchCounts, BatchFinding
 export interface SettleListener extends SessionListener, SealServices {
   /** Called before a topic under legal hold is changed. */
   readonly legalHold?: (topic: string) => void;
+  /** Receives the warnings about the batch, before any write. */
+  readonly warn?: ((text: string) => void) | undefined;
   /** Reports options that match nothing, before any write. */
   readonly note?: (text: string) => void;
 }
@@ -108,6 +111,7 @@ export async function settleCluster(
   const { apply } = request;
   const batch = await readSteadyBatch(disk, request, initial, listener);
   const { cluster, verdicts } = batch;
+  for (const warning of batchWarnings(batch.findings)) listener.warn?.(warning);
   const items = verdicts.map(({ copy, verdict, refusal }): WorkItem => {
     if (verdict.kind === 'refused')
       return { copy, refusal: toProblem(copy.segment, refusalOf(verdict)) };

@@ -1,5 +1,6 @@
 /* The findings that `plan-overrun` and `settle` share, and the commands that supply what was not read. */
-import { listOrCount } from '../../basics/counting.js';
+import { listOrCount, namesText } from '../../basics/counting.js';
+import { batchWarnings } from '../../control-plane/lost-safeguards.js';
 import {
   hasNodesFromClusterFile,
   hasOption,
@@ -20,7 +21,6 @@ import { indented, paragraphs, suggestCommand, suggestCommands } from '../prose.
 import type { Style } from '../style.js';
 import { count, sentenceList } from '../words.js';
 import { expiredSentences } from '../expiry-text.js';
-import { namesText } from '../long-lists.js';
 
 export type BatchView = RunView & { readonly peers?: GuessedTargets | undefined };
 type Findings = BatchFindings & { readonly skipped: readonly SkippedCopy[] };
@@ -44,17 +44,14 @@ export function hiddenOverrunRows({ hiddenOverruns = [] }: BatchFindings) {
 }
 
 export function findingSentences(findings: Findings, call: CommandCall): string[] {
-  const { exceededSeals, unverifiedCopies, fencedFollowers, fencesUnconfirmed } = findings;
+  const { unverifiedCopies, fencedFollowers, fencesUnconfirmed } = findings;
   const sentences = expiredSentences(findings);
   const { skippedExpired } = findings;
   if (skippedExpired)
     sentences.push(
       `Skipped ${count(skippedExpired.length, 'expired segment')}: ${namesText(skippedExpired)}.`,
     );
-  if (exceededSeals)
-    sentences.push(
-      `WARNING: every replica of ${namesText(exceededSeals)} exceeds the seal. A failover leaves at least one at the sealed length, so the extra records may have been acknowledged. Check that the metadata is current and correct.`,
-    );
+  sentences.push(...batchWarnings(findings).map((text) => `WARNING: ${text}.`));
   if (unverifiedCopies)
     sentences.push(
       `The metadata comes from a Raft minority, which may have missed a failover. It has no seal for ${namesText(segmentsOf(unverifiedCopies))}.`,

@@ -1,3 +1,4 @@
+import { namesText } from '../../basics/counting.js';
 import { compareCopyKeys, copyName, parseCopyKey } from '../../control-plane/copy-key.js';
 import type { PlannedAction } from '../../control-plane/overrun-plan-document.js';
 import { doubtsMetadata, type OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
@@ -35,7 +36,7 @@ import {
   type BatchView,
 } from './batch-findings.js';
 import { possiblyExpiredSentences } from '../expiry-text.js';
-import { namesText, restLine } from '../long-lists.js';
+import { restLine } from '../long-lists.js';
 import { beforeStartText } from './change-lines.js';
 
 const SIZE_COLUMNS: readonly Column[] = [

@@ -1,3 +1,4 @@
+import { namesText } from '../../basics/counting.js';
 import { groupBy } from '../../basics/lists.js';
 import type { OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
 import { hasOption, type CommandCall } from '../../policy/common/command-call.js';
@@ -23,7 +24,7 @@ import {
   sentenceList,
 } from '../words.js';
 import { measuredNothing, type Coverage } from '../../policy/seal/remaining-work.js';
-import { namesText, shortened } from '../long-lists.js';
+import { shortened } from '../long-lists.js';
 import { copyName } from '../../control-plane/copy-key.js';
 
 /** Limit for text output. JSON output lists every segment. */

@@ -114,8 +114,11 @@ describe.each(ACCESSES)('through %s', (access) => {
     expect(result.results).toMatchObject([{ segment: nameOf(OVERRUN), outcome: 'trimmed' }]);
     expect(cluster.read(logPath('n3', OVERRUN))).toEqual(recordsOf(OVERRUN));
     // The stopped node misses the new segments.
-    const findings = result.unresolvedCopies?.map(({ replica, finding }) => [replica, finding]);
-    expect(findings).toEqual(Array(result.shortCopies).fill(['malachi@n3', 'short']));
+    const findings = result.unresolvedCopies?.map(
+      ({ replica, finding }) => `${finding} on ${replica}`,
+    );
+    expect(new Set(findings)).toEqual(new Set(['short on malachi@n3']));
+    expect(findings).toHaveLength(Number(result.shortCopies));
   });
 
   describe.each([[PEERS], [HOSTS]])('while %j run', (running) => {

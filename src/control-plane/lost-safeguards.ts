@@ -1,0 +1,58 @@
+/*
+ * The warnings about metadata that can truncate live records, although no check can refuse it. Text output, `--json`
+ * and the library all deliver these texts. None of them changes a result or an exit code.
+ */
+import { namesText } from '../basics/counting.js';
+import { similarNames } from '../basics/nearest.js';
+import type { JsonNode } from './json-node.js';
+
+/** @param findings of a batch of `plan-overrun` or `settle`. */
+export function batchWarnings({
+  exceededSeals,
+}: {
+  readonly exceededSeals?: readonly string[];
+}): string[] {
+  if (!exceededSeals) return [];
+  return [
+    `every replica of ${namesText(exceededSeals)} exceeds the seal. A failover leaves at least one at the sealed length, so the extra records may have been acknowledged. Check that the metadata is current and correct`,
+  ];
+}
+
+const UNCHECKED =
+  'Until then, its seal is not checked for a reused segment name, and an old seal can truncate live records';
+
+/** Collects the warnings about the seal times of one file. Each key is reported once, where it first occurs. */
+export class SealTimeWarnings {
+  /** `null` for a key that is harmless. A file can have the same unknown key a million times. */
+  readonly #byKey = new Map<string, string | null>();
+
+  get texts(): string[] {
+    return [...this.#byKey.values()].filter((text) => text !== null);
+  }
+
+  addUnreadable(segment: JsonNode): void {
+    if (this.#byKey.has('sealed_at')) return;
+    const { message } = segment
+      .field('sealed_at')
+      .error('milliseconds since 1970 or a date such as "2026-09-21T14:13:20Z"');
+    this.#byKey.set('sealed_at', `${message}. Correct each such sealed_at. ${UNCHECKED}`);
+  }
+
+  /** @param segment a sealed segment without `sealed_at`. */
+  addMisspelled(segment: JsonNode, unknownKeys: readonly string[]): void {
+    for (const key of unknownKeys) {
+      if (this.#byKey.has(key)) continue;
+      const text = `${segment.place}: the key ${JSON.stringify(key)} is ignored. If it is the time of the seal, rename each such key to sealed_at. ${UNCHECKED}`;
+      this.#byKey.set(key, resemblesSealedAt(key) ? text : null);
+    }
+  }
+}
+
+/**
+ * The server adds keys, so most unknown keys are no mistake. `sealedAt`, `seald_at` and `sealed_at_ms` are.
+ * The names of all times end in `_at`, so the rest must be similar too: `created_at` is only three edits away.
+ */
+function resemblesSealedAt(key: string): boolean {
+  const isLike = (name: string, other: string): boolean => similarNames(name, [other]).length > 0;
+  return isLike('sealed_at', key) && isLike('sealed', key.replace(/[\s_-]?at$/i, ''));
+}

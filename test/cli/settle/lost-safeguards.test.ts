@@ -1,0 +1,125 @@
+/* Text, `--json` and the library deliver the same warnings about a lost safeguard. */
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { planOverrun, settle } from '../../../src/index.js';
+import { frames } from '../../helpers/gate/metadata.js';
+import { logPath, METADATA, Site } from '../../helpers/gate/site.js';
+
+const SEALED = { seq: 0, start: 0, length: 10 };
+const WARNINGS = {
+  exceeded: /every replica of orders-r0-s0 exceeds the seal.*? current and correct/g,
+  unreadable: /\/sealed_at: expected milliseconds.*? truncate live records/g,
+  misspelled: /the key "sealedAt" is ignored.*? truncate live records/g,
+};
+
+interface Case {
+  readonly overrun: readonly string[];
+  /** Replaces `sealed_at` in the snapshot. */
+  readonly time?: string;
+  readonly isHeld?: true;
+}
+
+function siteOf({ overrun, time, isHeld }: Case): Site {
+  const site = new Site();
+  site.writeMetadata([SEALED], isHeld);
+  const text = site.read('metadata.json').toString();
+  if (time) site.write('metadata.json', text.replace(/"sealed_at":\d+/, time));
+  for (const host of site.hosts)
+    site.write(logPath(host, SEALED), frames(0, overrun.includes(host) ? 12 : 10));
+  return site;
+}
+
+/** The kind of each warning in an output, as often as it occurs. */
+function warningsIn(output: string): string[] {
+  const text = output.replace(/\s+/g, ' ');
+  return Object.entries(WARNINGS).flatMap(([kind, pattern]) =>
+    [...text.matchAll(pattern)].map(() => kind),
+  );
+}
+
+const ALL = ['n1', 'n2', 'n3'];
+const CASES: [string, Case, string[]][] = [
+  ['one overrun, and an unknown key', { overrun: ['n3'], time: '"created_at":1' }, []],
+  [
+    'an unreadable time, and no replica at the seal',
+    { overrun: ALL, time: '"sealed_at":"May"' },
+    ['exceeded', 'unreadable'],
+  ],
+  ['a misspelled time', { overrun: ['n3'], time: '"sealedAt":1' }, ['misspelled']],
+];
+
+describe.each(CASES)('given %s', (_, row, expected) => {
+  test.each([
+    ['plan-overrun', 'planOverrun', false],
+    ['settle', 'settle', false],
+    ['settle', 'settle', true],
+  ] as const)('%s warns each caller once (%s, saved batch: %s)', (command, call, isSaved) => {
+    const site = siteOf(row);
+    if (isSaved) site.saveBatch(`v ${METADATA}`);
+    for (const targets of ['v', site.remoteTargets]) {
+      const line = `${command} ${targets} ${METADATA}${isSaved ? ' --plan batch.json' : ''}`;
+      const text = site.run(line);
+      const json = site.run(`${line} --json --quiet`);
+      const library = site.call(call, {
+        targets: targets.split(' '),
+        metadata: 'metadata.json',
+        ...(isSaved && { plan: 'batch.json' }),
+      });
+      const outputs = [text.stdout + text.stderr, json.stderr, library.stderr];
+      expect(outputs.map(warningsIn), line).toEqual([expected, expected, expected]);
+      expect([text.status, json.status]).toEqual([1, 1]);
+    }
+  });
+});
+
+test('a saved batch repeats that every replica exceeds the seal, without its snapshot', () => {
+  const site = siteOf({ overrun: ALL });
+  site.saveBatch(`v ${METADATA}`);
+  const outputs = [
+    site.run('settle v --plan batch.json').stdout,
+    site.run('settle v --plan batch.json --json').stderr,
+    site.call('settle', { targets: 'v', plan: 'batch.json' }).stderr,
+  ];
+  expect(outputs.map(warningsIn)).toEqual([['exceeded'], ['exceeded'], ['exceeded']]);
+});
+
+describe('in the library', () => {
+  const optionsOf = (site: Site) => ({ targets: site.at('v'), metadata: site.at('metadata.json') });
+
+  /** Collects the warnings of the process until the test ends. */
+  function emitted(): string[] {
+    const texts: string[] = [];
+    const original = Object.getOwnPropertyDescriptors(process).emitWarning;
+    process.emitWarning = (warning) => void texts.push(String(warning));
+    onTestFinished(() => void Object.defineProperty(process, 'emitWarning', original));
+    return texts;
+  }
+
+  test.each([planOverrun, settle])(
+    'they are process warnings without onNote (%#)',
+    async (call) => {
+      const texts = emitted();
+      const options = optionsOf(siteOf({ overrun: ALL, time: '"sealedAt":1' }));
+      await call({ ...options, onNote: () => undefined });
+      expect(texts).toEqual([]);
+      await call(options);
+      expect(texts.flatMap(warningsIn)).toEqual(['misspelled', 'exceeded']);
+    },
+  );
+
+  test('other notes are no process warnings', async () => {
+    const texts = emitted();
+    const { results } = await settle(optionsOf(siteOf({ overrun: ['n3'], isHeld: true })));
+    expect([results.length, texts]).toEqual([1, []]);
+  });
+
+  test('onNote can stop a settle before its first write', async () => {
+    const site = siteOf({ overrun: ALL });
+    const onNote = (text: string): void => {
+      if (warningsIn(text).length > 0) throw new Error(text);
+    };
+    const options = { ...optionsOf(site), quarantine: site.at('q'), apply: true, yes: true };
+    await expect(settle({ ...options, onNote })).rejects.toThrow('every replica');
+    for (const host of ALL) expect(site.read(logPath(host, SEALED))).toEqual(frames(0, 12));
+    expect((await settle({ ...options, onNote: () => undefined })).isDone).toBe(true);
+  });
+});
