@@ -5,7 +5,7 @@ import { judge, type OverrunInputs } from '../../engine/assess/plan-overrun.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
 import { authorize, type SealEvidence, type Verdict } from '../../policy/metadata/authorize.js';
-import type { BatchFindings } from '../../policy/metadata/batch-findings.js';
+import { segmentsOf, type BatchFindings } from '../../policy/metadata/batch-findings.js';
 import { unownedAfter } from '../../policy/metadata/check-seal.js';
 import { recordSizesOf } from '../../policy/metadata/cluster-files.js';
 import { isOwnMetadata } from '../../policy/metadata/contradictions.js';
@@ -158,7 +158,9 @@ function withoutDoubts(batch: CheckedBatch, doubts: Doubts): CheckedBatch {
   const { unreached } = batch;
   const isKept = (segment: string): boolean => !doubts.unreached.includes(segment);
   const { possiblyExpired = [], ...findings } = batch.findings;
-  const stillExpired = possiblyExpired.filter(isKept);
+  // A possible expiry only explains the missing copies of its segment.
+  const explained = new Set([...doubts.unreached, ...segmentsOf(doubts.unresolved)]);
+  const stillExpired = possiblyExpired.filter((segment) => !explained.has(segment));
   return {
     ...batch,
     sizeFindings: withoutCopies(batch.sizeFindings, doubts.unresolved),

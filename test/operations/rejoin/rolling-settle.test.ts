@@ -142,6 +142,22 @@ describe.each(ACCESSES)('through %s', (access) => {
   });
 });
 
+test('suggests no expiry for copies that vanish while a roll is uncommitted', async () => {
+  const cluster = clusterWith(PEERS);
+  const proposeSeal = (nth: number) => cluster.propose(sealOf(activeIn(nth)));
+  const work: Work = (_, nth) => [
+    () => expire(cluster, nth),
+    () => {
+      roll(cluster, activeIn(nth));
+      proposeSeal(nth + 1);
+    },
+  ];
+  proposeSeal(0);
+  const result = await settleDuring(cluster, 'log directories', work);
+  expect(result).toMatchObject({ readings: 4, errors: [] });
+  expect(result).not.toHaveProperty('possiblyExpired');
+});
+
 test.each([
   ['stopped', []],
   ['running', HOSTS],
