@@ -25,7 +25,7 @@ export class Thread {
   readonly #resolvers = new Map<number, (outcomes: readonly Outcome<unknown>[]) => void>();
   #nextRequestId = 0;
 
-  /** @param fail called if the worker throws or exits abnormally. */
+  /** @param fail called if the worker throws or exits, which includes the exit after `stop`. */
   constructor(advance: (bytes: number) => void, fail: (error: unknown) => void) {
     this.#worker.on('message', ({ doneBytes, done }: WorkerMessage) => {
       advance(doneBytes);
@@ -33,8 +33,10 @@ export class Thread {
       this.#resolvers.get(done.number)?.(done.outcomes);
       this.#resolvers.delete(done.number);
     });
-    this.#worker.once('error', fail).once('exit', (code) => {
-      if (code !== 0) fail(new Error('a worker thread exited before finishing its jobs'));
+    // A worker never exits by itself, so even code 0 means that its jobs will not finish.
+    // For example, a module that the calling program preloads can call process.exit(0) in it.
+    this.#worker.once('error', fail).once('exit', () => {
+      fail(new Error('a worker thread exited before finishing its jobs'));
     });
   }
 

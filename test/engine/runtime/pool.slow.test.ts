@@ -119,6 +119,13 @@ test('falls back to the main thread if workers cannot start', () => {
   });
 });
 
+test('fails if a worker exits with code 0 before it has finished', () => {
+  const exiting = `if (!require('node:worker_threads').isMainThread) process.exit(0);`;
+  const { status, stderr } = inspectAfter(exiting, [...blankFiles(4), '--jobs=2']);
+  expect(stderr).toContain('a worker thread exited before finishing its jobs');
+  expect(status).toBe(3);
+});
+
 test('reports a worker failure only if the worker was needed', () => {
   const toolkit = tempDirectory();
   const root = join(dirname(bin), '..');
