@@ -1,4 +1,4 @@
-import { Argument, Command, Help, Option } from 'commander';
+import { Argument, Help, Option, type Command } from 'commander';
 import { addClusterOption, type ClusterCommand } from './cluster-file.js';
 import type { Cluster } from '../operations/cluster/cluster.js';
 import type { Context } from './context.js';
@@ -11,6 +11,7 @@ import {
   type ValuesOf,
 } from './options/kinds.js';
 import { resolveInputs } from './resolve-inputs.js';
+import { UsageCommand } from './usage-command.js';
 import type { PlanContents } from '../policy/plan/plan.js';
 
 /** What a command receives: the values of its options, and the cluster that they name. */
@@ -63,7 +64,7 @@ function describeOption(option: Option): string {
     : new Help().optionDescription(option);
 }
 
-export class MalachiCommand extends Command implements ClusterCommand {
+export class MalachiCommand extends UsageCommand implements ClusterCommand {
   readonly guide: Guide;
   readonly reachesHosts: boolean;
   readonly readOnly: CommandSpec['readOnly'];

@@ -1,5 +1,5 @@
 import type { EventEmitter } from 'node:events';
-import { Command, CommanderError } from 'commander';
+import { CommanderError, type Command } from 'commander';
 import { InvalidInputError } from '../errors.js';
 import { nearest } from '../basics/nearest.js';
 import { safeText } from '../basics/safe-text.js';
@@ -7,6 +7,7 @@ import { commandGroups, commandTable, HELP_GROUP, hiddenCommands } from './comma
 import { MalachiCommand } from './command.js';
 import type { Context } from './context.js';
 import type { OutputOptions } from './options/common.js';
+import { UsageCommand } from './usage-command.js';
 import { packageVersion } from '../disk/package-files.js';
 
 /** Shown first, for an on-call engineer who has never used the tool. */
@@ -39,7 +40,7 @@ export function buildFullProgram(context: Context): Promise<Command> {
 }
 
 async function assemble(context: Context, names: readonly string[]): Promise<Command> {
-  const program = new Command('malachi')
+  const program = new UsageCommand('malachi')
     .description('Offline inspection and repair of Malachi log segments.')
     .option('-V, --version', 'print the version (--verbose adds build details)')
     .addHelpText('before', HELP_INTRO)
@@ -151,14 +152,12 @@ function emptyValueError(command: Command, what: string): InvalidInputError {
 
 /** Formats a usage error on one line, ending with a suggestion or a pointer to the help. */
 function errorLine(text: string, next: string): string {
-  // Hide the value of an unknown option: it may be a password passed to a misspelled flag.
-  const message = text.replace(/(unknown option '-[^=']*)=.*'/s, "$1'");
-  const line = `malachi: ${safeText(withoutPrefix(message.trim().replaceAll('\n', ' ')))}`;
+  const line = `malachi: ${safeText(withoutPrefix(text.trim().replaceAll('\n', ' ')))}`;
   return line.endsWith('?)') ? line : `${line} (see: ${next})`;
 }
 
 function helpCommand(program: Command): Command {
-  return new Command('help')
+  return new UsageCommand('help')
     .summary('print help for a command, with examples')
     .description('Prints help for a command, with examples and its exit codes.')
     .argument('[command]', 'the name of a command')

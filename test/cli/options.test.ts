@@ -69,3 +69,16 @@ test('suggests --node when log directories are passed as arguments', () => {
   expect(status).toBe(2);
   expect(stderr).toMatch(/^malachi: .*too many arguments.*--node NAME=LOG_DIR.*\n$/);
 });
+
+test.each([
+  ['settle --apply=secret', "option '--apply' takes no value (see: malachi help settle)"],
+  ['settle --yes=1', "option '--yes' takes no value (see: malachi help settle)"],
+  ['settle --help=secret', "option '--help' takes no value (see: malachi help settle)"],
+  ['settle --version=secret', "option '--version' takes no value (see: malachi help settle)"],
+  ['--version=secret', "option '--version' takes no value (see: malachi help)"],
+  ['settle -y=secret', "the short option before '=' takes no value (see: malachi help settle)"],
+  ["settle --pasword=it's=secret", "unknown option '--pasword' (see: malachi help settle)"],
+  ['inspect . --apply=secret', "unknown option '--apply' (see: malachi help inspect)"],
+])('rejects %s without printing the value', (line, message) => {
+  expect(malachi(line.split(' '))).toMatchObject({ status: 2, stderr: `malachi: ${message}\n` });
+});

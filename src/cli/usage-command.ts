@@ -1,0 +1,29 @@
+import { Command, type ErrorOptions } from 'commander';
+
+/** Commander's error for an unknown `--name=value`, or for `-y=value`, of which it quotes only `-=value`. */
+const OPTION_WITH_VALUE = /^error: unknown option '(-[^=']*)=.*'/s;
+
+/**
+ * A command whose usage errors omit the value of an unknown option: it may be a password passed to a misspelled
+ * flag. The error itself is changed, because it is printed and also written to the JUnit report of `check`.
+ */
+export class UsageCommand extends Command {
+  override error(message: string, options?: ErrorOptions): never {
+    const [quoted, flag] = OPTION_WITH_VALUE.exec(message) ?? [];
+    if (quoted === undefined || flag === undefined) return super.error(message, options);
+    if (flag === '-')
+      return super.error("error: the short option before '=' takes no value", options);
+    // Commander also reports `--apply=true` as unknown, although only the value is wrong.
+    if (hasOption(this, flag))
+      return super.error(`error: option '${flag}' takes no value`, options);
+    const suggestion = message.slice(quoted.length);
+    return super.error(`error: unknown option '${flag}'${suggestion}`, options);
+  }
+}
+
+/** Includes hidden options, `--help`, and the options of the program. */
+function hasOption(command: Command, flag: string): boolean {
+  const options = [...command.options, ...command.createHelp().visibleOptions(command)];
+  if (options.some(({ long, short }) => flag === long || flag === short)) return true;
+  return command.parent !== null && hasOption(command.parent, flag);
+}
