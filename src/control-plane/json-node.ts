@@ -133,10 +133,12 @@ export class JsonNode {
     return isObject(this.value) && Object.hasOwn(this.value, name);
   }
 
-  /** Validates an optional comment. A comment may repeat, because its text is never used. */
+  /** Validates an optional comment. A comment may be empty or repeat, because its text is never used. */
   comment(name: string): void {
     const isRepeated = isObject(this.value) && this.value[name] instanceof DuplicateKey;
-    if (this.has(name) && !isRepeated) this.field(name).text('a string');
+    if (!this.has(name) || isRepeated) return;
+    const field = this.field(name);
+    if (typeof field.value !== 'string') throw field.error('a string');
   }
 
   /**
