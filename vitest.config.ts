@@ -56,6 +56,7 @@ const MOCKING = [
   'basics/timer',
   'cli/default-jobs',
   'disk/denied-check',
+  'disk/interpreter',
   'disk/node-disk',
   'format/batch/zstd',
   'format/digest/md5-refused',

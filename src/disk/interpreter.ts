@@ -29,14 +29,31 @@ export function askInterpreter(
   request: InterpreterRequest,
   paths: readonly string[],
 ): { readonly kind: 'response'; readonly line: string } | Unavailable {
-  for (let command; (command = interpreters[0]); interpreters.shift()) {
-    helper ??= start(command);
+  for (;;) {
+    const isNew = helper === null;
+    helper ??= startNext();
     if (typeof helper !== 'function') return helper;
     const line = helper([request, ...paths, '', ''].join('\0'));
     if (line) return { kind: 'response', line };
     helper = null;
+    // A helper that has responded before shows that its interpreter works, so it is restarted.
+    // For example, Ctrl-C kills the helper of a program that handles SIGINT and continues.
+    if (!isNew && restarts < MAX_RESTARTS) restarts++;
+    else failedInterpreters++;
   }
-  return { kind: 'unavailable', reason: 'neither perl nor python3 can be run' };
+}
+
+/**
+ * Lets the next request start a helper again. Call this when an operation begins.
+ *
+ * A failure is remembered within an operation, which can send a request for each of thousands of files.
+ * It must not outlast the operation: if TMPDIR was full once, a long-lived program would never find
+ * a hidden node again, and `yes` would let it change that node's files.
+ */
+export function forgetInterpreterFailures(): void {
+  failedInterpreters = 0;
+  restarts = 0;
+  if (typeof helper !== 'function') helper = null;
 }
 
 /** Loaded lazily, because worker threads and library calls rarely start a process. */
@@ -148,8 +165,8 @@ for request in given:
   os.write(1, b'%d %d %d\\n' % (held, unknown, why))
 `;
 
-/** The interpreters that have not failed yet, in order of preference. */
-const interpreters = [
+/** In order of preference. */
+const INTERPRETERS = [
   ['perl', '-e', PERL, ...(ATTRIBUTE_CALLS[process.arch] ?? [])],
   ['python3', '-I', '-S', '-c', PYTHON],
 ];
@@ -157,7 +174,18 @@ const interpreters = [
 /** @returns an empty string if the helper does not respond. */
 type SendRequest = (request: string) => string;
 
+/** How often one operation restarts a helper that has died. */
+const MAX_RESTARTS = 8;
+
 let helper: SendRequest | Unavailable | null = null;
+let failedInterpreters = 0;
+let restarts = 0;
+
+function startNext(): SendRequest | Unavailable {
+  const command = INTERPRETERS[failedInterpreters];
+  if (command) return start(command);
+  return { kind: 'unavailable', reason: 'neither perl nor python3 can be run' };
+}
 
 function start([program = '', ...args]: readonly string[]): SendRequest | Unavailable {
   const pipes = openPipes();
@@ -187,7 +215,7 @@ function exchange(request: string, toChild: Pipe, fromChild: Pipe): string {
     fs.writeFileSync(toChild.write, request);
     return bytes.toString('latin1', 0, fs.readSync(fromChild.read, bytes));
   } catch {
-    // The helper has exited. The caller tries the next interpreter.
+    // The helper has exited. The caller starts another.
     return '';
   }
 }

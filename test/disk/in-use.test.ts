@@ -4,10 +4,11 @@ import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { findFileHolders } from '../../src/disk/file-holders.js';
-import { requireUnused } from '../../src/disk/in-use.js';
+import { InUseMemory, requireUnused } from '../../src/disk/in-use.js';
 import type { OpenFileCheck, HeldBy, OpenMode } from '../../src/disk/disk.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import { FilesOfRoot } from '../../src/disk/watched-files.js';
+import { WriteSession } from '../../src/engine/commit/write-session.js';
 import { FaultyDisk } from '../helpers/disk/faulty-disk.js';
 import { processName } from '../helpers/disk/process-name.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
@@ -108,16 +109,21 @@ describe('the in-use check', () => {
     requireUnused(exitingReader, { root }, false);
     expect(waitedMs).toBe(200);
 
-    // The second check remembers the timeout, and retries only once.
-    for (const expectedMs of [1050, 50]) {
-      const before = waitedMs;
-      expect(() => requireUnused(nodeDisk, { root }, false)).toThrow(
-        refusal(
-          'EINUSE',
-          `process ${reader} (${processName(reader)}) has ${file} open: wait for the process to finish`,
-        ),
-      );
-      expect(waitedMs - before).toBe(expectedMs);
+    // The second check of a session remembers the timeout, and retries only once. The next session waits again.
+    for (const expectations of [[1050, 50], [1050]]) {
+      const session = new WriteSession(nodeDisk, { assumeUnused: false });
+      const volume = session.open({ root, node: null });
+      for (const expectedMs of expectations) {
+        const before = waitedMs;
+        expect(() => volume.requireUnused(nodeDisk)).toThrow(
+          refusal(
+            'EINUSE',
+            `process ${reader} (${processName(reader)}) has ${file} open: wait for the process to finish`,
+          ),
+        );
+        expect(waitedMs - before).toBe(expectedMs);
+      }
+      session.close();
     }
   });
 
@@ -236,9 +242,16 @@ describe('the cost of the in-use check', () => {
       if (paths.includes(state.unknown)) return { kind: 'unknown', reason: 'it is silent' };
       return paths.includes(state.held) ? { kind: 'held', path: state.held } : { kind: 'free' };
     };
-    const checkCopy = () => requireUnused(disk, { root, directory: dirname(files.own) }, false);
+    const memory = new InUseMemory();
+    const checkCopy = () =>
+      requireUnused(disk, { root, directory: dirname(files.own) }, false, memory);
     checkCopy();
-    return { files, state, checkCopy, checkRoot: () => requireUnused(disk, { root }, false) };
+    return {
+      files,
+      state,
+      checkCopy,
+      checkRoot: () => requireUnused(disk, { root }, false, memory),
+    };
   }
 
   test.each([

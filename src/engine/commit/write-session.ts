@@ -3,7 +3,8 @@ import { basename, dirname, resolve } from 'node:path';
 import { containsPath } from '../../basics/paths.js';
 import type { Disk } from '../../disk/disk.js';
 import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
-import { requireUnused, type Bystanders } from '../../disk/in-use.js';
+import { InUseMemory, requireUnused, type Bystanders } from '../../disk/in-use.js';
+import { forgetInterpreterFailures } from '../../disk/interpreter.js';
 import { lockLogRoot, type LogRootLock } from '../../disk/lock.js';
 import { currentProcess } from '../../disk/process-identity.js';
 import { requireMountedHere } from '../../disk/mounts.js';
@@ -74,6 +75,7 @@ class LockedVolume {
   readonly #assumeUnused: boolean;
   readonly #aliases = new Set<string>();
   readonly #raftDirectories = new Set<string>();
+  readonly #memory = new InUseMemory();
   #marks: LogMarks | undefined;
   #isHeld = true;
   #lastUnusedAt = -Infinity;
@@ -119,7 +121,7 @@ class LockedVolume {
     if (!this.#isHeld || !containsPath(root, directory ?? root))
       throw new RangeError(`${directory ?? root} is not locked`);
     const watched = { root, ...this.walPaths, ...(directory !== undefined && { directory }) };
-    const bystanders = requireUnused(disk, watched, this.#assumeUnused);
+    const bystanders = requireUnused(disk, watched, this.#assumeUnused, this.#memory);
     this.#lastUnusedAt = performance.now();
     return bystanders;
   }
@@ -145,6 +147,7 @@ export class WriteSession {
     this.#disk = disk;
     this.#options = options;
     this.#listener = listener;
+    forgetInterpreterFailures();
     this.#unregister = listener.onInterrupt?.(() => this.#release());
   }
 
