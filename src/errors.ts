@@ -54,14 +54,28 @@ export class RefusedError extends MalachiError {
 export class MultipleErrors extends MalachiError {
   readonly exitCode: 2 | 3 | 4;
   readonly messages: readonly string[];
+  readonly #path: string;
 
   /** @param errors must not be empty. */
-  constructor(errors: readonly Pick<MalachiError, 'code' | 'message' | 'exitCode'>[]) {
+  constructor(
+    errors: readonly (Pick<StorageError, 'code' | 'message' | 'path'> &
+      Pick<MalachiError, 'exitCode'>)[],
+  ) {
     const worst = errors.reduce((a, b) => (b.exitCode > a.exitCode ? b : a));
     const messages = errors.map(({ message }) => message);
     super(worst.code, messages.join('; '));
     this.exitCode = worst.exitCode;
     this.messages = messages;
+    this.#path = worst.path;
+  }
+
+  /** Converts to the exported class that has the same exit code. Programs may use `name` and `messages`, so both stay. */
+  toExported(): InvalidInputError | StorageError | RefusedError {
+    const { code, message, name, messages } = this;
+    const kept = { name, messages };
+    if (this.exitCode === 2) return Object.assign(new InvalidInputError(message, code), kept);
+    if (this.exitCode === 4) return Object.assign(new RefusedError(code, message), kept);
+    return Object.assign(new StorageError(code, this.#path, message), kept);
   }
 }
 

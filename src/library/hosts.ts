@@ -36,7 +36,7 @@ import {
 import type { MetadataSearch } from '../operations/cluster/metadata-search.js';
 import { optionsOf, type GivenOption } from '../policy/common/command-call.js';
 import { remoteTargetOf } from '../operations/cluster/remote-target.js';
-import { InvalidInputError } from '../errors.js';
+import { InvalidInputError, MultipleErrors } from '../errors.js';
 import { hasTerminal } from '../disk/terminal.js';
 import { withRaftDirectories } from '../engine/raft/raft-sources.js';
 
@@ -48,7 +48,7 @@ export const ON_VOLUMES = { raDirs: [], usesVolumes: true, listsFaults: true };
  * Resolves the nodes, hosts and targets of a call. The commands in its recovery steps repeat the targets. For
  * named remote nodes they refer to a cluster file, because no other option can name a remote log directory.
  *
- * @throws InvalidInputError; MultipleErrors if no host of a target answers.
+ * @throws InvalidInputError; MultipleErrors if only failed hosts are left.
  */
 export async function resolveOptions(
   controller: Controller,
@@ -148,7 +148,7 @@ function inputsOf(
 /**
  * Runs one library call, and then ends the agents that it has started.
  *
- * @throws InvalidInputError
+ * @throws InvalidInputError, RefusedError or StorageError, also for the failures of several hosts.
  */
 export async function withController<T>(
   options: Options,
@@ -158,6 +158,8 @@ export async function withController<T>(
   forgetInterpreterFailures();
   try {
     return await work(controller);
+  } catch (error) {
+    throw error instanceof MultipleErrors ? error.toExported() : error;
   } finally {
     await controller.agents.close();
   }

@@ -37,7 +37,7 @@ import { NO_CHOICES, commandOnNode } from '../plan/advise.js';
 import { isFinished, readAppliedPlaces } from '../plan/applied-file.js';
 import { confirmations, planCommands } from '../plan/plan-commands.js';
 import { readPlanFile } from '../plan/plan-file.js';
-import { remainingFailures, type ClusterRequest } from '../hosts/survey-hosts.js';
+import type { ClusterRequest } from '../hosts/survey-hosts.js';
 import { runPlan } from './run-plan.js';
 import { plannedClusterOf } from './check-hosts.js';
 import { does } from '../../policy/runbook/step.js';
@@ -82,7 +82,7 @@ export async function diagnoseInterrupted(
 ): Promise<Diagnosis | null> {
   const outcomes = await traceVolumes(controller, cluster);
   const errors = [
-    ...remainingFailures(cluster).map(({ problem }) => problem),
+    ...(cluster.failedHosts ?? []).map(({ problem }) => problem),
     ...problemsAmong(outcomes),
   ];
   if (errors.some(isHeldLock)) return unlessLocked({ ...unexamined(controller, cluster), errors });
@@ -115,7 +115,7 @@ export async function diagnoseUnmarked(
     .filter(
       ({ path, plan }) => plan.raftGroups && !isFinished(readAppliedPlaces(disk, path, plan.id)),
     );
-  if (unfinished.length === 0 || remainingFailures(cluster).length > 0) return null;
+  if (unfinished.length === 0 || cluster.failedHosts?.length) return null;
   const volumes = valuesAmong(await traceVolumes(controller, cluster));
   if (volumes.some(isInterrupted)) return null;
   const files = unfinished.filter(({ plan }) => {

@@ -46,8 +46,17 @@ export function namedCluster(fields: Partial<Cluster>): Cluster {
   };
 }
 
-export function isRemote({ hosts }: Pick<Cluster, 'hosts'>): boolean {
-  return hosts.size > 0;
+/**
+ * Whether the cluster includes another host. A host that failed counts, because only the operations on hosts
+ * report it: with `n1 n3 down:/data`, a local operation would not mention `down`.
+ */
+export function isRemote({
+  hosts,
+  failedHosts = [],
+}: Pick<Cluster, 'hosts'> & {
+  readonly failedHosts?: readonly HostFailure[] | undefined;
+}): boolean {
+  return hosts.size > 0 || failedHosts.length > 0;
 }
 
 export function localNodes({ nodes, hosts }: Pick<Cluster, 'nodes' | 'hosts'>): NodeRoot[] {

@@ -2,7 +2,12 @@
 import type { HostAccess } from '../../control-plane/cluster-file.js';
 import type { TargetVolume } from '../../policy/naming/name-volumes.js';
 import type { Controller } from '../../remote/transport/host.js';
-import { onEveryHost, onReachableHosts, sshAccess } from '../../remote/transport/hosts.js';
+import {
+  onAnyHosts,
+  onEveryHost,
+  onReachableHosts,
+  sshAccess,
+} from '../../remote/transport/hosts.js';
 import { remoteHost } from '../../remote/transport/remote-host.js';
 import { labelOf, type RemoteTarget } from './remote-target.js';
 import { locateProcedure, peersProcedure } from '../../remote/agent/handlers.js';
@@ -17,13 +22,21 @@ function hostAt(controller: Controller, node: string, root: string, access: Host
   return remoteHost(controller, { node, root, raDir: null, ignoreFormat: true }, access);
 }
 
-/** @throws MultipleErrors if no host answers, or one rejects its target. */
-export async function locateTargets(controller: Controller, targets: readonly RemoteTarget[]) {
+/**
+ * @param hasOtherVolumes the command has volumes besides these targets, so it can continue without any of them.
+ * @throws MultipleErrors if a host rejects its target, or if no volume is left.
+ */
+export async function locateTargets(
+  controller: Controller,
+  targets: readonly RemoteTarget[],
+  hasOtherVolumes: boolean,
+) {
   const items = targets.map((target) => {
     const access = sshAccess(target.ssh);
     return { target, access, host: hostAt(controller, labelOf(target), target.path, access) };
   });
-  const { values, failures } = await onReachableHosts(
+  const onHosts = hasOtherVolumes ? onAnyHosts : onReachableHosts;
+  const { values, failures } = await onHosts(
     controller,
     CONTACT,
     items,

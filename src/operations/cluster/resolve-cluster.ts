@@ -19,7 +19,7 @@ import { isRemote, localNodes, type Cluster } from './cluster.js';
 import type { RemoteVolume } from './locate-targets.js';
 import type { MetadataSearch } from './metadata-search.js';
 import { chooseMetadata } from './metadata-source.js';
-import { remoteTargetOf } from './remote-target.js';
+import { labelOf, remoteTargetOf } from './remote-target.js';
 import { swapMark } from '../../engine/raft/sibling-directories.js';
 import type { NodeRename, PlanContents } from '../../policy/plan/plan.js';
 import { RaftReplays } from '../../engine/raft/raft-replays.js';
@@ -30,6 +30,7 @@ import {
   requireNoInterruptedPlan,
 } from '../../engine/copies/plan-traces.js';
 import { RefusedError } from '../../errors.js';
+import { shortName } from '../../policy/naming/host-names.js';
 import { layoutNotes, hasOnlyUnusedCopies } from '../../policy/naming/layout-notes.js';
 import { withPeerDirectory } from '../../policy/naming/peer-directories.js';
 
@@ -58,12 +59,12 @@ export interface Resolver extends Pick<Controller, 'disk' | 'note'> {
 
 type Volume = TargetVolume & Partial<Pick<RemoteVolume, 'access'>>;
 
-/** @throws InvalidInputError if a target or a node name is unusable; MultipleErrors if no host answers. */
+/** @throws InvalidInputError if a target or a node name is unusable; MultipleErrors if only failed hosts are left. */
 export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Promise<Cluster> {
   const { disk } = resolver;
   const { given, plan, without = [] } = spec;
   const texts = [...new Set(spec.targets)];
-  const remote = await locateRemotely(resolver, texts);
+  const remote = await locateRemotely(resolver, texts, spec);
   const local = texts
     .filter((target) => !remoteTargetOf(disk, target))
     .flatMap((target) =>
@@ -81,7 +82,7 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
   const search = usableSearch(disk, spec, volumes);
   const marked = volumes.find(({ planNodes }) => planNodes?.length);
   const plannedNodes = plan?.nodes.map(({ node }) => node) ?? marked?.planNodes;
-  const hasHosts = isRemote(given) || remote.volumes.length > 0;
+  const hasHosts = isRemote(given) || remote.volumes.length > 0 || remote.failures.length > 0;
   if (search && !hasHosts) foreignVolumeWarnings(disk, given.nodes).forEach(resolver.note);
   const replays = new RaftReplays();
   const services = { disk, note: resolver.note, replays };
@@ -104,7 +105,7 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
     taken: [...given.nodes.map(({ node }) => node), ...without],
     invents: spec.invents === true,
     renames: plan?.renamedNodes ?? spec.renames,
-    isComplete: remote.failures.length === 0,
+    isComplete: remote.failures.length + remote.lostTargets.length === 0,
   });
   noteNames(resolver, named, members);
   const rootOf = ({ node, root }: NodeRoot): NodeRoot => ({ node, root });
@@ -114,10 +115,12 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
     nodes: [...given.nodes, ...named.map(rootOf)],
     hosts: new Map([...given.hosts, ...reached]),
     failedHosts: remote.failures,
-    targets: texts.map((text) => ({
-      text,
-      nodes: named.filter(({ target }) => target === text).map(rootOf),
-    })),
+    targets: texts
+      .filter((text) => !remote.lostTargets.includes(text))
+      .map((text) => ({
+        text,
+        nodes: named.filter(({ target }) => target === text).map(rootOf),
+      })),
     hasOnlyUnusedCopies: given.nodes.length === 0 && hasOnlyUnusedCopies(volumes),
     metadata,
     metadataSource,
@@ -170,14 +173,42 @@ function withPlannedOwner(volume: Volume, plan: PlanContents | undefined): Volum
   return owner && !rival ? { ...volume, owner: owner.node } : volume;
 }
 
-async function locateRemotely(resolver: Resolver, texts: readonly string[]) {
+/**
+ * A target whose host fails and is declared lost counts as omitted. With `n1 n2 n3:/data --without n3`, the
+ * cluster is local, and the suggested `apply` command does not contact n3.
+ */
+async function locateRemotely(
+  resolver: Resolver,
+  texts: readonly string[],
+  { given, without = [] }: ClusterSpec,
+) {
   const targets = texts.flatMap((text) => remoteTargetOf(resolver.disk, text) ?? []);
   if (targets.length === 0)
-    return { volumes: [], failures: [], knownNodes: () => Promise.resolve([]) };
+    return {
+      volumes: [],
+      failures: [],
+      lostTargets: [] as string[],
+      knownNodes: () => Promise.resolve([]),
+    };
   const { locateTargets, remoteKnownNodes } = await import('./locate-targets.js');
   const controller = await resolver.controller();
-  const located = await locateTargets(controller, targets);
-  return { ...located, knownNodes: () => remoteKnownNodes(controller, located.volumes) };
+  const hasOtherVolumes = targets.length < texts.length || given.nodes.length > 0;
+  const { volumes, failures } = await locateTargets(controller, targets, hasOtherVolumes);
+  const lost = failures.filter(({ name }) => without.some((node) => isHostOf(node, name)));
+  const lostTargets = targets.filter((target) =>
+    lost.some(({ name, problem }) => name === labelOf(target) && problem.path === target.path),
+  );
+  return {
+    volumes,
+    failures: failures.filter((failure) => !lost.includes(failure)),
+    lostTargets: lostTargets.map(({ text }) => text),
+    knownNodes: () => remoteKnownNodes(controller, volumes),
+  };
+}
+
+/** Either part of a node's name can name its host: `malachi@n3` and `n3@127.0.0.1` both match `root@n3`. */
+function isHostOf(node: string, host: string): boolean {
+  return [shortName(node), node.split('@')[0]].includes(shortName(host));
 }
 
 /** Reports unconfirmed names, and directories that are named after another node. */

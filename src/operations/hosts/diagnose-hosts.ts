@@ -1,5 +1,6 @@
 /* Diagnoses a cluster whose nodes may be on other hosts, without writing a plan. */
 import { autoRunner } from '../../engine/runtime/auto-runner.js';
+import { isRemote } from '../cluster/cluster.js';
 import { diagnose, type Diagnosis } from '../diagnose/diagnose.js';
 import type { DiagnoseRequest } from '../diagnose/survey.js';
 import type { Controller } from '../../remote/transport/host.js';
@@ -22,7 +23,7 @@ export function withInventories<Result extends { readonly diagnosis: Diagnosis }
 ): Promise<Result> {
   return withScratch(controller, null, async (scratch) => {
     const { segments } = cluster;
-    const scope = segments && { segments, readsRaft: cluster.hosts.size > 0 };
+    const scope = segments && { segments, readsRaft: isRemote(cluster) };
     const survey = await surveyHosts(controller, cluster, scratch, false, scope);
     const result = await operation(withResurvey(controller, cluster, survey));
     return { ...result, diagnosis: offeringPlan(controller, result.diagnosis, cluster, out) };

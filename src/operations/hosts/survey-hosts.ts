@@ -22,6 +22,7 @@ import { protocolError } from '../../remote/transport/frames.js';
 import { shortName } from '../../policy/naming/host-names.js';
 import { inventoryProcedure } from '../../remote/agent/handlers.js';
 import { INTERRUPTED_PLAN } from '../../engine/copies/plan-traces.js';
+import { isRemote } from '../cluster/cluster.js';
 import { withScratch } from '../plan/scratch.js';
 import { digestOnHosts } from './digest-hosts.js';
 
@@ -33,8 +34,10 @@ export interface ClusterRequest
     ReadingShortcuts {
   /** A volume without a log directory is an error instead of a finding. */
   readonly requiresRoots?: boolean;
-  /** Hosts that have already failed. If this is set, further failures are reported instead of thrown. */
+  /** Hosts that have already failed and were not declared lost. If this is set, further failures are reported instead of thrown. */
   readonly failedHosts?: readonly HostFailure[] | undefined;
+  /** Repeats a survey that took inventories. This one takes them too, even if only local nodes responded. */
+  readonly isResurvey?: boolean;
 }
 
 export type SurveyedHost = Responses['inventory'] & { readonly host: Host };
@@ -58,40 +61,40 @@ export interface HostSurvey {
  */
 export async function surveyHosts(
   controller: Controller,
-  { hosts: access, failedHosts, ...request }: ClusterRequest,
+  { hosts: access, failedHosts, isResurvey = false, ...request }: ClusterRequest,
   scratch: string,
   stamps: boolean,
   scope?: SurveyScope,
 ): Promise<HostSurvey> {
   const { disk } = controller;
-  const isRemote = access.size > 0;
+  const hasHosts = isResurvey || isRemote({ hosts: access, failedHosts });
   if (request.inventories?.length)
     throw new InvalidInputError(
       '--inventory: cannot be combined with --plan-out, --quick or remote hosts. List every node under "nodes" and "hosts" in a cluster file',
     );
   // The operator has declared these hosts lost.
-  const nodes = request.nodes.filter(({ node }) => !isRemote || !request.without?.includes(node));
+  const nodes = request.nodes.filter(({ node }) => !hasHosts || !request.without?.includes(node));
   const items = openHosts(controller, { ...request, nodes, hosts: access }).map((host, index) => ({
     host,
     inventory: join(scratch, `inventory-${index}.json`),
   }));
   const hashing = request.md5 === true || scope?.exact?.length ? {} : { key: newHashKey() };
-  const failures = remainingFailures({ ...request, failedHosts });
+  const failures = [...(failedHosts ?? [])];
   const survey = async (some: typeof items, body: Requests['inventory']) => {
     const phase = { label: body.records ? 'Scanning' : 'Listing' };
     const outcome = await onReachableHosts(controller, phase, some, async (item) => ({
       ...(await takeInventory(disk, item, body)),
       ...item,
     }));
-    requireTolerable(outcome.failures, failedHosts !== undefined && isRemote);
+    requireTolerable(outcome.failures, failedHosts !== undefined && hasHosts);
     failures.push(...outcome.failures);
     return outcome.values;
   };
   // Which segments need no reading depends on the metadata, so the records then take a second request.
   const hasShortcut = !scope && (request.quick === true || request.applied?.recheck !== undefined);
-  const readsRaft = isRemote && !request.plannedRaft;
+  const readsRaft = hasHosts && !request.plannedRaft;
   const mayLackRoot = request.requiresRoots !== true && nodes.length > 1;
-  const records = { records: isRemote, ...hashing, ...scope };
+  const records = { records: hasHosts, ...hashing, ...scope };
   const hosts = await survey(items, {
     readsRaft,
     stamps,
@@ -100,20 +103,20 @@ export async function surveyHosts(
   });
   requireSeparateVolumes(hosts);
   noteOtherHostNames(controller, hosts);
-  const use = { localNodes: isRemote ? [] : nodes, listsFaults: !scope && !request.requiresRoots };
+  const use = { localNodes: hasHosts ? [] : nodes, listsFaults: !scope && !request.requiresRoots };
   const metadata = loadMetadata(controller, request, hosts, use);
   const { snapshot } = metadata.state;
   const unread =
     hasShortcut && snapshot ? selectUnread(controller, request, hosts, snapshot) : undefined;
   const rest = { ...records, readsRaft: false, stamps: false, except: [...(unread?.names ?? [])] };
   const scanned =
-    hasShortcut && isRemote
+    hasShortcut && hasHosts
       ? await survey(
           hosts.map(({ host, inventory }) => ({ host, inventory })),
           { ...rest, mayLackRoot },
         )
       : hosts;
-  const remote = isRemote && {
+  const remote = hasHosts && {
     nodes: [],
     inventories: scanned.flatMap(({ inventory, volume }) =>
       volume.log === 'absent' ? [] : inventory,
@@ -134,14 +137,14 @@ export function withResurvey(
   cluster: ClusterRequest,
   { request, hosts }: HostSurvey,
 ): DiagnoseRequest {
-  if (cluster.hosts.size === 0) return request;
+  if (!isRemote(cluster)) return request;
   const nodes = hosts.map(({ host }) => host.target);
   // The first survey has already printed the notes about the metadata.
   const silent = { ...controller, note: () => undefined };
   const resurvey: DiagnoseRequest['resurvey'] = (scope, use) =>
     withScratch(controller, null, async (scratch) => {
       const metadata = scope.readsRaft ? cluster.metadata : [];
-      const again = { ...cluster, nodes, failedHosts: undefined, metadata };
+      const again = { ...cluster, nodes, failedHosts: undefined, isResurvey: true, metadata };
       return use((await surveyHosts(silent, again, scratch, false, scope)).request);
     });
   return {
@@ -179,16 +182,6 @@ async function takeInventory(
   } finally {
     disk.close(fd);
   }
-}
-
-/** The hosts that have failed, except those that the operator has declared lost. */
-export function remainingFailures({
-  failedHosts = [],
-  without = [],
-}: Pick<ClusterRequest, 'failedHosts' | 'without'>): HostFailure[] {
-  return failedHosts.filter(({ name }) =>
-    without.every((node) => ![shortName(node), node.split('@')[0]].includes(shortName(name))),
-  );
 }
 
 /** A node finds its Raft state by its name, which normally contains the name of its host. */

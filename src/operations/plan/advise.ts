@@ -22,6 +22,7 @@ import { planCommands, type PlanInvocation } from './plan-commands.js';
 import type { ClusterRequest } from '../hosts/survey-hosts.js';
 import { takesInventory } from '../../policy/runbook/step.js';
 import { unlessLocked } from '../diagnose/locked-cluster.js';
+import { isRemote } from '../cluster/cluster.js';
 import { guessTargets } from '../cluster/guess-targets.js';
 import { adviseRejoin, keepsServing } from '../../policy/next/after-rejoin.js';
 import { renumbered } from '../../policy/runbook/step-list.js';
@@ -74,10 +75,10 @@ export function offeringPlan(
     planned: [],
     decisions: isOnlyDecisions ? (applied?.decisions ?? []) : [],
   });
-  const usesInventories = request.hosts.size === 0 && Boolean(cluster.inventories?.length);
+  const usesInventories = !isRemote(request) && Boolean(cluster.inventories?.length);
   if (usesInventories)
     return { ...advised, steps: diagnosis.steps, operatorSteps: diagnosis.steps };
-  const isManual = request.hosts.size === 0 && diagnosis.steps.some(takesInventory);
+  const isManual = !isRemote(request) && diagnosis.steps.some(takesInventory);
   return isManual ? { ...advised, steps: diagnosis.steps } : advised;
 }
 

@@ -20,7 +20,7 @@ import type { RaftTree, UnreadableFile } from '../../policy/plan/plan.js';
 import { decodeJson, protocolError } from '../../remote/transport/frames.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEveryHost, openHosts } from '../../remote/transport/hosts.js';
-import { remainingFailures, type ClusterRequest } from '../hosts/survey-hosts.js';
+import type { ClusterRequest } from '../hosts/survey-hosts.js';
 import { sumOf } from '../../basics/lists.js';
 import { ROOT_USER } from '../../policy/start/assess-volumes.js';
 import { raftProcedure } from '../../remote/agent/handlers.js';
@@ -38,7 +38,7 @@ export async function fetchRaft(
   request: ClusterRequest,
   scratch: string,
 ): Promise<FetchedRaft[]> {
-  const failures = remainingFailures(request);
+  const { failedHosts: failures = [] } = request;
   if (failures.length > 0) throw new MultipleErrors(failures.map(({ problem }) => problem));
   const nodes = request.nodes.filter(({ node }) => !request.without?.includes(node));
   const items = openHosts(controller, { ...request, nodes }).map((host) => ({ host }));

@@ -164,10 +164,23 @@ export interface HostFailure {
 export async function onReachableHosts<Item extends { readonly host: Host }, T>(
   ...call: Parameters<typeof onEachHost<Item, T>>
 ): Promise<{ readonly values: T[]; readonly failures: HostFailure[] }> {
+  const { values, failures } = await onAnyHosts(...call);
+  if (values.length === 0 && failures.length > 0)
+    throw new MultipleErrors(failures.map(({ problem }) => problem));
+  return { values, failures };
+}
+
+/**
+ * Like `onReachableHosts`, but also continues if every host fails.
+ *
+ * @throws MultipleErrors if a host refuses or rejects the input.
+ */
+export async function onAnyHosts<Item extends { readonly host: Host }, T>(
+  ...call: Parameters<typeof onEachHost<Item, T>>
+): Promise<{ readonly values: T[]; readonly failures: HostFailure[] }> {
   const outcomes = await onEachHost(...call);
   const [values, problems] = [valuesAmong(outcomes), problemsAmong(outcomes)];
-  if (problems.some(({ exitCode }) => exitCode !== 3 || values.length === 0))
-    throw new MultipleErrors(problems);
+  if (problems.some(({ exitCode }) => exitCode !== 3)) throw new MultipleErrors(problems);
   const failures = outcomes.flatMap((outcome, index) =>
     outcome.ok
       ? []
