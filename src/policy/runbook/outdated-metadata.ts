@@ -3,6 +3,7 @@
  * that no node has, and lacks 12 that every node has. A backup would bring the expired records back, and
  * placeholders would fill segments that no longer exist. So no loss is decided until the metadata is corrected.
  */
+import { MetadataCheck } from '../metadata/check-metadata.js';
 import type { Unlisted } from '../metadata/unlisted.js';
 import type { StepInputs } from './step-inputs.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
@@ -30,6 +31,30 @@ export function isMetadataOutdated({
 /** Whether any of the segments that a Raft state omits cannot be explained by retention. */
 export function hasLiveSegment(unlisted: ReadonlyMap<string, Unlisted>): boolean {
   return [...unlisted.values()].some((kind) => kind !== 'older');
+}
+
+/**
+ * Whether a segment that the metadata omits may have been deleted on purpose. Only then may it be moved aside.
+ *
+ * Example: a snapshot ends with s3, and every replica has s4. Moving s4 would take its acknowledged records out of the
+ * cluster, and a diagnosis with the same snapshot would then find nothing wrong. That snapshot can predate a topic too.
+ */
+export function mayShowDeletions({
+  snapshot,
+  files,
+  usesRaftState,
+  prefersOwnState,
+  start,
+}: Pick<StepInputs, 'snapshot' | 'files' | 'usesRaftState' | 'prefersOwnState'> & {
+  readonly start: Pick<StepInputs['start'], 'offVolume'>;
+}): boolean {
+  if (!snapshot || snapshot.isExcerpt || prefersOwnState) return false;
+  // Incomplete Raft state is no evidence, even after it was saved to a file. A file without topics cannot
+  // record that it is incomplete.
+  if (!(snapshot.isCurrent ?? snapshot.segments.length > 0)) return false;
+  // The state that the nodes boot from cannot be refreshed, and a sharded one cannot be salvaged either.
+  if (usesRaftState && !start.offVolume?.length) return true;
+  return !new MetadataCheck(snapshot, files).lacksAcknowledgedSegment();
 }
 
 /** The segments that wait for better metadata. All others can be repaired now. */

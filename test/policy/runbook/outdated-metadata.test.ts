@@ -1,7 +1,12 @@
 import { expect, test } from 'vitest';
 import type { Unlisted } from '../../../src/policy/metadata/unlisted.js';
-import { isMetadataOutdated } from '../../../src/policy/runbook/outdated-metadata.js';
+import {
+  isMetadataOutdated,
+  mayShowDeletions,
+} from '../../../src/policy/runbook/outdated-metadata.js';
 import { NO_BOOT_FINDINGS } from '../../../src/policy/start/booted-state.js';
+import { probedFiles } from '../../helpers/clusters/probes.js';
+import { NODES, activeJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
 
 type Facts = Parameters<typeof isMetadataOutdated>[0];
 
@@ -27,4 +32,37 @@ test.each<[string, Partial<Facts>, boolean]>([
   ['only some segments were read', { ...fileLacks('newer'), isPartial: true }, false],
 ])('whether the metadata is outdated if %s', (_, facts, expected) => {
   expect(isMetadataOutdated({ ...CURRENT, ...facts })).toBe(expected);
+});
+
+type Evidence = Parameters<typeof mayShowDeletions>[0];
+
+const SNAPSHOT = snapshotOf(topicJson('t', [activeJson(0)]));
+const copies = (segment: string, count: number, base = 0n) =>
+  NODES.slice(0, count).map((node) => ({ node, segment, base, end: base + 5n }));
+/** Every node has the listed segment, and the topic `gone`. The first `count` have the next segment. */
+const nextOn = (count: number) => ({
+  files: probedFiles([
+    ...copies('t-r0-s0', 3),
+    ...copies('gone-r0-s0', 3),
+    ...copies('t-r0-s1', count, 5n),
+  ]),
+});
+const RAFT = { snapshot: { ...SNAPSHOT, isCurrent: true }, usesRaftState: true };
+
+test.each<[string, Partial<Evidence>, boolean]>([
+  ['a snapshot that lacks only a topic', {}, true],
+  ['a snapshot that lacks a segment of one node', nextOn(1), true],
+  ['a snapshot that lacks a segment of a write quorum', nextOn(2), false],
+  ["a snapshot that the nodes' Raft state replaces", { prefersOwnState: true }, false],
+  ['an excerpt', { snapshot: { ...SNAPSHOT, isExcerpt: true } }, false],
+  ['a file without topics', { snapshot: snapshotOf() }, false],
+  ['no metadata', { snapshot: null }, false],
+  ['Raft state without topics', { ...RAFT, snapshot: { ...snapshotOf(), isCurrent: true } }, true],
+  ['incomplete Raft state', { ...RAFT, snapshot: { ...SNAPSHOT, isCurrent: false } }, false],
+  ['old Raft state on the volumes', { ...RAFT, ...nextOn(3) }, true],
+  ['old Raft state from elsewhere', { ...RAFT, ...nextOn(3), start: { offVolume: NODES } }, false],
+  ['current Raft state from elsewhere', { ...RAFT, start: { offVolume: NODES } }, true],
+])('whether %s may show deletions', (_, facts, expected) => {
+  const usual = { snapshot: SNAPSHOT, usesRaftState: false, prefersOwnState: false, start: {} };
+  expect(mayShowDeletions({ ...usual, ...nextOn(0), ...facts })).toBe(expected);
 });
