@@ -1,10 +1,13 @@
-import { execFileSync } from 'node:child_process';
-import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { malachi } from '../../helpers/cli/cli.js';
 import { threeNodes } from '../../helpers/cli/diagnosing.js';
 import { NODES, RECORD_BYTES, SmallCluster, recordsOf } from '../../helpers/cli/small-cluster.js';
+import { logName } from '../../helpers/clusters/log-files.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
 
 const PREFER = 'diagnose --plan-out plan.json --prefer t-r0-s1=malachi@n1';
@@ -124,19 +127,66 @@ test('undoes successive changes to a copy although the clock was set back, and c
   expect(logsOf(cluster)).toEqual(original);
 });
 
+/** Runs the script of the manual. Like the server's client, `produce` sends each entry of `headers` as a string. */
+function replay(cwd: string) {
+  const page = readFileSync(new URL('../../../docs/finding-records.md', import.meta.url), 'utf8');
+  const script = /```js\n(.*?)```/s.exec(page)?.[1];
+  const client = `const produce = ({ topic, key, value, headers }) =>
+    console.log(topic, key, String(value), ...Object.entries(headers).map((one) => one.join('=')));`;
+  writeFileSync(join(cwd, 'replay.mjs'), `${client}\n${script}`);
+  return spawnSync(process.execPath, ['replay.mjs'], { cwd, encoding: 'utf8', env: {} });
+}
+
 test('the documented script produces the discarded records again', () => {
   const cluster = diverged();
   cluster.text(PREFER);
-  const page = readFileSync(new URL('../../../docs/finding-records.md', import.meta.url), 'utf8');
-  const script = /```js\n(.*?)```/s.exec(page)?.[1];
-  const client = 'const produce = ({ topic, key, value }) => console.log(topic, key, `${value}`);';
-  writeFileSync(join(cluster.cwd, 'replay.mjs'), `${client}\n${script}`);
-  const lines = execFileSync(process.execPath, ['replay.mjs'], {
-    cwd: cluster.cwd,
-    encoding: 'utf8',
-    env: {},
-  })
-    .trimEnd()
-    .split('\n');
+  const lines = replay(cluster.cwd).stdout.trimEnd().split('\n');
   expect([lines.length, lines[0]]).toEqual([50, 't null old 12...............']);
+});
+
+/** Replays a record without headers, and then one with `headers`, whose characters stand for bytes. */
+function replayHeaders(headers: readonly (readonly [string, string])[]) {
+  const cwd = tempDirectory();
+  const pairs = headers.map(([key, value]) => ({
+    key: Buffer.from(key, 'latin1'),
+    value: Buffer.from(value, 'latin1'),
+  }));
+  const frames = [[], pairs].map((list, at) =>
+    encodeFrame({
+      offset: BigInt(at),
+      timestamp: 1n,
+      key: null,
+      value: Buffer.from('v'),
+      headers: list,
+    }),
+  );
+  mkdirSync(join(cwd, 't-r0-s0'));
+  writeFileSync(join(cwd, 't-r0-s0', logName(0)), Buffer.concat(frames));
+  const { stdout } = malachi(['dump', '.', '--format', 'ndjson'], { cwd });
+  writeFileSync(join(cwd, 'plan.json.discarded'), stdout);
+  return replay(cwd);
+}
+
+test('the documented script keeps the headers', () => {
+  const { stdout } = replayHeaders([
+    ['trace', 'caf\xc3\xa9'],
+    ['control', '\x01'],
+    ['empty', ''],
+  ]);
+  expect(stdout).toBe('t null v\nt null v trace=café control=\x01 empty=\n');
+});
+
+test.each([
+  ['binary header', [['trace', '\xff']]],
+  [
+    'repeated header',
+    [
+      ['trace', '1'],
+      ['trace', '2'],
+    ],
+  ],
+] as const)('the documented script sends nothing if a record has a %s', (problem, headers) => {
+  const { status, stdout, stderr } = replayHeaders(headers);
+  expect([status, stdout]).toEqual([1, '']);
+  expect(stderr).toContain(`Error: ${problem}: `);
 });
