@@ -70,7 +70,9 @@ export function examineStart(
   });
   // A plan creates the Raft directory on a volume that lacks one.
   const planned = volumes.map((one) =>
-    plannedRaft?.has(one.node) ? { ...one, raft: 'present' as const } : one,
+    plannedRaft?.has(one.node)
+      ? { ...one, raft: 'present' as const, awaitsRaft: one.raft !== 'present' }
+      : one,
   );
   // Nodes known only from inventories are left out, because their Raft directories are always copies.
   const offVolume = volumes.flatMap(({ node, raft: onVolume }) =>

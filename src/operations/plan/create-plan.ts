@@ -21,6 +21,7 @@ import {
 import type { ClusterPlan, PlanChoices } from '../../policy/plan/plan.js';
 import { segmentOptions } from '../../policy/plan/segment-options.js';
 import { segmentsToBackUp } from '../../policy/plan/segment-outcome.js';
+import { offeredBan } from '../../policy/runbook/rebuild-offer.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { BlockWriter } from './block-file.js';
 import { applying, keeping } from '../../policy/next/after-apply.js';
@@ -35,6 +36,7 @@ import { checkPlanPlace, identifyPlan, writePlanFile, type PlanPlace } from './p
 import {
   rebuildRaft,
   requireListedSegments,
+  requireStartableResult,
   startBeforeRebuild,
   withRebuild,
   type RaftRebuild,
@@ -235,12 +237,15 @@ async function planSegments(
   const removed =
     rebuild && choices.salvageRaft ? segmentsToRemove(rebuild.groups, examined) : new Set<string>();
   const rough = afterRemoval(examined, removed);
+  if (rebuild) requireStartableResult(rebuild, rough, choices.salvageRaft === true);
   const trusted = dropTrustedDoubts(rough, choices);
   const outline = conclude(disk, survey.request, rough);
   const awaited = new Set(neededStrayFiles(rough.cluster.comparison).map(({ segment }) => segment));
   if (
     outline.running.length > 0 ||
     outline.steps.some(preventsPlanning) ||
+    // Only the offered salvage would allow a start.
+    (rebuild && offeredBan(outline.steps)) ||
     discardsFrom(awaited, choices, outline)
   )
     return withoutPlan(controller, request, outline);

@@ -37,6 +37,8 @@ import {
 } from '../../policy/raft-merge/histories.js';
 import { RefusedError } from '../../errors.js';
 import { contradictionOf, correctingCommands } from '../../policy/raft-merge/assumptions.js';
+import { startRefusal } from '../../policy/raft-merge/check-start.js';
+import { combineLogFacts } from '../../policy/start/boot-checks.js';
 import { historyChoices } from '../../policy/raft-merge/history-choices.js';
 import { readRaftHistory } from './history-evidence.js';
 import {
@@ -133,7 +135,8 @@ export async function rebuildRaft(
       ...(moved.length > 0 && { leftovers: moved }),
       ...(unreadable.length > 0 && { unreadable }),
     };
-    const state = withoutLeftovers(readings.get(node), moved);
+    const location = request.hosts.has(node) ? `${node}:${directory}` : directory;
+    const state = installedState(readings.get(node), location, moved);
     rebuilt.set(node, { plan, state, directory, hasRoot, isSound });
     await yieldToEventLoop();
   }
@@ -178,10 +181,15 @@ async function mergeOrSalvage(
   }
 }
 
-function withoutLeftovers(reading: NodeReading | undefined, moved: readonly RaftLeftover[]) {
+/** The steps name the node's own directory, because the staged one is deleted before they are printed. */
+function installedState(
+  reading: NodeReading | undefined,
+  directory: string,
+  moved: readonly RaftLeftover[],
+) {
   if (!reading) return null;
   const stays = (path: string): boolean => moved.every(({ name }) => name !== basename(path));
-  return { ...reading.state, otherNames: reading.state.otherNames.filter(stays) };
+  return { ...reading.state, directory, otherNames: reading.state.otherNames.filter(stays) };
 }
 
 async function readMembers(
@@ -339,6 +347,17 @@ export function requireListedSegments(
 ): void {
   const unlisted = [...review.unlisted.keys()];
   const refusal = unlisted.length > 0 && ifUnlisted(unlisted, groups);
+  if (refusal) throw refusal;
+}
+
+/** @throws RefusedError `ERAFT` */
+export function requireStartableResult(
+  { groups }: RaftRebuild,
+  { start, raftRemains }: Examination,
+  isSalvage: boolean,
+): void {
+  const { hasSegments } = combineLogFacts(raftRemains.volumes);
+  const refusal = start && startRefusal({ start, groups, hasSegments, isSalvage });
   if (refusal) throw refusal;
 }
 

@@ -78,7 +78,9 @@ export const START_TEXT = {
   move_raft_aside: ({ nodes }) =>
     `Move the damaged Raft state of ${namesOf(nodes)} aside. If the node is running, stop it first.`,
   keep_stopped: (step) =>
-    `${startBan(step)} ${wayToRebuild(step)} offers a rebuild or a salvage if one is possible. If not, restore a backup. malachi dump can always read the records.`,
+    step.failedFirstBoot
+      ? startBan(step)
+      : `${startBan(step)} ${wayToRebuild(step)} offers a rebuild or a salvage if one is possible. If not, restore a backup. malachi dump can always read the records.`,
 } satisfies Partial<StepTexts>;
 
 /** Running nodes have the only intact metadata in memory, so it must be saved before they stop. */
@@ -92,6 +94,7 @@ function wayToRebuild({ cause, withoutRaftMajority }: Step<'keep_stopped'>): str
 export function startBan(step: Step<'keep_stopped'>): string {
   const { nodes, withoutRaftMajority, failsBoot, notInRaftState, choices, cause } = step;
   const isSingle = nodes.length === 1;
+  if (step.failedFirstBoot) return firstBootText(isSingle);
   if (notInRaftState)
     return (
       `Do not start ${isSingle ? 'the' : 'any'} node: the Raft state on the ${isSingle ? 'volume' : 'volumes'} does not list ${listOrCount(notInRaftState, 'segment')}, which a start would delete. ` +
@@ -109,6 +112,18 @@ export function startBan(step: Step<'keep_stopped'>): string {
         ? `The Raft groups of ${namesOf(failsBoot)} do not match the log directories.`
         : `${state} intact and current Raft state${withoutRaftMajority ? ` for ${groupsText(withoutRaftMajority)}` : ''}.`,
     'If a Raft directory is stored elsewhere, mount it or pass it with --ra-dir.',
+  ].join(' ');
+}
+
+function firstBootText(isSingle: boolean): string {
+  return [
+    `Do not start ${isSingle ? 'the' : 'any'} node yet: the cluster appears to have failed its first boot.`,
+    'No segment and no metadata entry was found, so there is nothing to rebuild.',
+    'If the cluster has stored records, mount the correct volumes and diagnose again.',
+    "Otherwise correct the error in the server's output, and move all Raft state aside as shown below.",
+    `Then start ${isSingle ? 'the node.' : `all nodes ${TOGETHER}`}`,
+    'The new cluster has only the configured accounts: create any other users, permissions and policies again.',
+    'The moved directories contain password hashes.',
   ].join(' ');
 }
 

@@ -343,8 +343,10 @@ function replacingLostNodes({ steps, commands, without, running, targetsOf }: Ne
   );
 }
 
-function offersToDiscard({ kind, action }: Step): boolean {
-  return action === 'keep_stopped' || kind === 'metadata' || kind === 'retake';
+/** After a failed first boot, a start must follow the move, so only the operator can go on. */
+function offersToDiscard(step: Step): boolean {
+  if (step.action === 'keep_stopped') return !step.failedFirstBoot;
+  return step.kind === 'metadata' || step.kind === 'retake';
 }
 
 /** The choices that move a conflicting Raft log or unlisted segments aside. */

@@ -3,6 +3,7 @@ import { listOrCount } from '../../basics/counting.js';
 import { optionsOf, type GivenOption } from '../common/command-call.js';
 import { doubtsSeal } from '../metadata/staleness.js';
 import { strandedNodes } from '../start/decide-start.js';
+import { hasFailedFirstBoot } from '../start/first-boot.js';
 import {
   decideRebuild,
   renamesOf,
@@ -71,6 +72,13 @@ function withPrecondition(choice: Choice, { inputOptions }: StepInputs): Choice 
 export function offeredBan(steps: readonly Step[]): string | null {
   const choices = steps.flatMap((step) => step.choices ?? []);
   return choices.find(({ finding }) => finding)?.finding ?? null;
+}
+
+/** Supplied metadata with a topic, a stray log file or a lost node each show that the cluster may have had data. */
+export function isFirstBootFailure(inputs: StepInputs): boolean {
+  const { snapshot, without, strayFiles = [] } = inputs;
+  const traces = [snapshot?.segments, snapshot?.emptyRanges, without, strayFiles];
+  return traces.every((list) => !list?.length) && hasFailedFirstBoot(offerFacts([], inputs));
 }
 
 function asksForMetadata({ kind }: Step): boolean {

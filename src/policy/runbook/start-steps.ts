@@ -58,10 +58,38 @@ export function addRaftSteps(steps: StepList, inputs: StepInputs): void {
   });
 }
 
+/** No diagnosis follows this step: until the nodes start, volumes without segments or Raft state look like wrong ones. */
+export function addFirstBootStep(steps: StepList, inputs: StepInputs): void {
+  const { nodes, order, findings } = inputs.start;
+  const places = inputs.raftRemains.directories.map(({ node, directory }) =>
+    locate(node, directory),
+  );
+  const choices = [...groupBy(places, ({ host }) => host)].map(([host, group]): Choice => ({
+    when: 'Only if the cluster has never stored a record, move the Raft state aside',
+    loss: 'certain',
+    host,
+    commands: group.map(({ path }, at) =>
+      moveAside(path, dirname(path), `first-boot-${at + 1}`, inputs),
+    ),
+  }));
+  const withoutMajority = order.kind === 'forbidden' ? order.withoutMajority : [];
+  steps.add({
+    action: 'keep_stopped',
+    nodes: nodes.map(({ node }) => node),
+    obstacles: findings.map(({ message }) => message),
+    ...(withoutMajority.length > 0 && { withoutRaftMajority: withoutMajority }),
+    failedFirstBoot: true,
+    choices,
+  });
+}
+
 function addBackups(steps: StepList, inputs: StepInputs): void {
   const { nodes, order } = inputs.start;
+  const planned = inputs.raftRemains.volumes.flatMap((one) => (one.awaitsRaft ? one.node : []));
   const places = nodes.flatMap(({ node, state, directory }) =>
-    directory === null || state === 'unchecked' ? [] : locate(node, directory),
+    directory === null || state === 'unchecked' || planned.includes(node)
+      ? []
+      : locate(node, directory),
   );
   // A saved file outlives a start that deletes the WAL. Replaced members would save an empty one.
   const savesMetadata =

@@ -112,6 +112,8 @@ interface StartBan extends Obstacles {
   readonly failsBoot?: readonly string[];
   /** Segments that are in the supplied metadata, but not in the nodes' Raft state. */
   readonly notInRaftState?: readonly string[];
+  /** No node has a segment or a metadata entry. The choices move the Raft state aside, and a start follows them. */
+  readonly failedFirstBoot?: true;
 }
 
 /** The step depends on the result of an earlier one. */

@@ -23,8 +23,8 @@ import { StepList } from './step-list.js';
 import { copiesThatNeed, copiesWhere, obstaclesTo, replicasOf } from './target-copies.js';
 import { addReplaySteps, backupCommands } from './backup-steps.js';
 import { isRaftHealthy } from '../start/decide-start.js';
-import { addRaftSteps, addStartSteps, firstStart } from './start-steps.js';
-import { offerRebuild, offeredBan } from './rebuild-offer.js';
+import { addFirstBootStep, addRaftSteps, addStartSteps, firstStart } from './start-steps.js';
+import { isFirstBootFailure, offerRebuild, offeredBan } from './rebuild-offer.js';
 import { addMountCheck } from './volume-steps.js';
 import { smaller } from '../../basics/bigints.js';
 import { addCorrections, addMoves, addResumeSteps } from './correction-steps.js';
@@ -68,6 +68,10 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): 
   }
   addCorrections(steps, inputs);
   if (inputs.volumeFixes.some(lacksLogDirectory)) return addDiagnosis(runbook, 'diagnose');
+  if (diagnoses.length === 0 && isFirstBootFailure(inputs)) {
+    addFirstBootStep(steps, inputs);
+    return steps.all;
+  }
   if (isForbidden(inputs)) {
     // The wrong volume also explains missing Raft state.
     addMountCheck(steps, inputs);

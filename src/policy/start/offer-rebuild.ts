@@ -10,6 +10,7 @@ import { hasCompleteLog } from '../common/log-end.js';
 import type { NodeVolume } from './assess-volumes.js';
 import { combineLogFacts } from './boot-checks.js';
 import { nodesIn, type StartDecision } from './decide-start.js';
+import { hasNothingToRebuild } from './first-boot.js';
 import { overlapsEveryMajority } from '../../basics/majority.js';
 import { isLogDirectoryName } from '../../format/layout/volume-names.js';
 
@@ -31,10 +32,13 @@ export type RebuildOffer =
 /** What the volumes have of the Raft state. */
 export interface RaftRemains {
   readonly directories: readonly RaftNode[];
-  readonly volumes: readonly Pick<
+  readonly volumes: readonly (Pick<
     NodeVolume,
     'node' | 'rootName' | 'log' | 'raft' | 'clusterName' | 'hasSegments' | 'hasShards' | 'otherLog'
-  >[];
+  > & {
+    /** The node's Raft directory does not exist until the plan is applied. */
+    readonly awaitsRaft?: boolean;
+  })[];
 }
 
 export interface OfferFacts extends RaftRemains {
@@ -56,7 +60,7 @@ const NONE: RebuildOffer = { kind: 'none' };
 
 export function decideRebuild(facts: OfferFacts): RebuildOffer {
   const { start, directories, volumes } = facts;
-  if (!facts.canPlan || start.omittedGroups.length > 0) return NONE;
+  if (!facts.canPlan || start.omittedGroups.length > 0 || hasNothingToRebuild(facts)) return NONE;
   const isSharded = hasShardedState(facts);
   const salvage = (reason: SalvageReason): RebuildOffer =>
     isSharded ? NONE : { kind: 'salvage', reason };
