@@ -21,7 +21,8 @@ import {
 import type { ClusterPlan, PlanChoices } from '../../policy/plan/plan.js';
 import { segmentOptions } from '../../policy/plan/segment-options.js';
 import { segmentsToBackUp } from '../../policy/plan/segment-outcome.js';
-import { offeredBan } from '../../policy/runbook/rebuild-offer.js';
+import { refuseForbiddenResult } from '../../policy/raft-merge/check-start.js';
+import type { StartDecision } from '../../policy/start/decide-start.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { BlockWriter } from './block-file.js';
 import { applying, keeping } from '../../policy/next/after-apply.js';
@@ -36,7 +37,6 @@ import { checkPlanPlace, identifyPlan, writePlanFile, type PlanPlace } from './p
 import {
   rebuildRaft,
   requireListedSegments,
-  requireStartableResult,
   startBeforeRebuild,
   withRebuild,
   type RaftRebuild,
@@ -237,18 +237,17 @@ async function planSegments(
   const removed =
     rebuild && choices.salvageRaft ? segmentsToRemove(rebuild.groups, examined) : new Set<string>();
   const rough = afterRemoval(examined, removed);
-  if (rebuild) requireStartableResult(rebuild, rough, choices.salvageRaft === true);
   const trusted = dropTrustedDoubts(rough, choices);
   const outline = conclude(disk, survey.request, rough);
   const awaited = new Set(neededStrayFiles(rough.cluster.comparison).map(({ segment }) => segment));
   if (
     outline.running.length > 0 ||
     outline.steps.some(preventsPlanning) ||
-    // Only the offered salvage would allow a start.
-    (rebuild && offeredBan(outline.steps)) ||
     discardsFrom(awaited, choices, outline)
   )
     return withoutPlan(controller, request, outline);
+  if (rebuild && outline.start?.order.kind === 'forbidden')
+    return withWayOn(withoutPlan(controller, request, outline), outline.start, rough);
 
   const donors = await planDonors(controller, request, rough, outline, scratch);
   const discarded = new DiscardedRecords(disk, join(scratch, 'discarded'));
@@ -290,6 +289,16 @@ async function planSegments(
   } finally {
     discarded.close();
   }
+}
+
+/** For a rebuild whose result would forbid a start. It is refused unless a next command, such as a salvage, may help. */
+function withWayOn(
+  result: PlannedDiagnosis,
+  start: StartDecision,
+  { raftRemains }: Examination,
+): PlannedDiagnosis {
+  if (!result.diagnosis.next?.length) throw refuseForbiddenResult(start, raftRemains);
+  return result;
 }
 
 /** Whether the plan would give up records of these segments. Stray files are not staged, so no repair would refuse. */

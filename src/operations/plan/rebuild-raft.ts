@@ -37,8 +37,6 @@ import {
 } from '../../policy/raft-merge/histories.js';
 import { RefusedError } from '../../errors.js';
 import { contradictionOf, correctingCommands } from '../../policy/raft-merge/assumptions.js';
-import { startRefusal } from '../../policy/raft-merge/check-start.js';
-import { combineLogFacts } from '../../policy/start/boot-checks.js';
 import { historyChoices } from '../../policy/raft-merge/history-choices.js';
 import { readRaftHistory } from './history-evidence.js';
 import {
@@ -347,17 +345,6 @@ export function requireListedSegments(
 ): void {
   const unlisted = [...review.unlisted.keys()];
   const refusal = unlisted.length > 0 && ifUnlisted(unlisted, groups);
-  if (refusal) throw refusal;
-}
-
-/** @throws RefusedError `ERAFT` */
-export function requireStartableResult(
-  { groups }: RaftRebuild,
-  { start, raftRemains }: Examination,
-  isSalvage: boolean,
-): void {
-  const { hasSegments } = combineLogFacts(raftRemains.volumes);
-  const refusal = start && startRefusal({ start, groups, hasSegments, isSalvage });
   if (refusal) throw refusal;
 }
 

@@ -4,41 +4,28 @@
  */
 import { listOrCount } from '../../basics/counting.js';
 import type { RefusedError } from '../../errors.js';
-import { storesTopics } from '../../format/raft/groups.js';
-import type { PlannedGroup } from '../plan/plan.js';
 import type { StartDecision } from '../start/decide-start.js';
-import { refuseRebuild, salvageIfPossible } from './histories.js';
+import { hasNothingToRebuild, type FirstBootFacts } from '../start/first-boot.js';
+import { refuseRebuild } from './histories.js';
 
-export interface RebuildResult {
-  /** The decision for the Raft state that the plan would install. */
-  readonly start: Pick<StartDecision, 'order' | 'findings'>;
-  readonly groups: readonly Pick<PlannedGroup, 'group' | 'entries'>[];
-  readonly hasSegments: boolean;
-  readonly isSalvage: boolean;
-}
-
-/** Returns `null` if the nodes could start after the plan. */
-export function startRefusal(result: RebuildResult): RefusedError | null {
-  const { start, groups, hasSegments, isSalvage } = result;
-  if (start.order.kind !== 'forbidden') return null;
-  const isEmpty = groups.every(({ group, entries }) => !storesTopics(group) || entries === 0);
-  if (isEmpty && !hasSegments)
+/** Explains why no plan is written. The arguments describe the Raft state that the plan would install. */
+export function refuseForbiddenResult(
+  { order, findings }: Pick<StartDecision, 'order' | 'findings'>,
+  remains: Pick<FirstBootFacts, 'directories' | 'volumes'>,
+): RefusedError {
+  if (hasNothingToRebuild(remains))
     return refuseRebuild(
       'no segment and no metadata entry was found, so there is nothing to rebuild. ' +
         'If the cluster has stored records, mount the correct volumes or restore a backup. ' +
         'If it failed its first boot, diagnose the volumes of all nodes without --plan-out and the Raft options',
     );
-  const { withoutMajority, forgotten = [] } = start.order;
-  const causes = [
-    ...start.findings.slice(0, 1).map(({ message }) => message),
-    ...(withoutMajority.length > 0
-      ? [`no majority would have current state for ${listOrCount(withoutMajority, 'group')}`]
-      : []),
-    ...(forgotten.length > 0 ? [`it would not list ${listOrCount(forgotten, 'segment')}`] : []),
-  ];
+  const groups = order.kind === 'forbidden' ? order.withoutMajority : [];
+  const cause =
+    findings[0]?.message ??
+    (groups.length > 0 &&
+      `no majority would have current state for ${listOrCount(groups, 'group')}`);
   return refuseRebuild(
-    `${['the result would still forbid a start', ...causes.slice(0, 1)].join(': ')}. ` +
+    `the result would still forbid a start${cause ? `: ${cause}` : ''}. ` +
       'Give the volume of every node, or restore the Raft directories from a backup',
-    isSalvage || !hasSegments ? {} : salvageIfPossible(groups.map(({ group }) => group)),
   );
 }

@@ -76,7 +76,9 @@ export function offeredBan(steps: readonly Step[]): string | null {
 
 /** Supplied metadata with a topic, a stray log file or a lost node each show that the cluster may have had data. */
 export function isFirstBootFailure(inputs: StepInputs): boolean {
-  const { snapshot, without, strayFiles = [] } = inputs;
+  const { snapshot, without, strayFiles = [], plannedRaft } = inputs;
+  // A planned state no longer shows the faults that could hide entries.
+  if (plannedRaft) return false;
   const traces = [snapshot?.segments, snapshot?.emptyRanges, without, strayFiles];
   return traces.every((list) => !list?.length) && hasFailedFirstBoot(offerFacts([], inputs));
 }

@@ -23,11 +23,17 @@ function factsOf(
     start: { ...forbidStart(decideStart(facts)), ...start },
     directories: facts.directories,
     volumes: facts.nodes.map((name) => ({
-      ...{ node: name, ...blank, hasSegments: false, hasShards: false },
+      node: name,
+      ...blank,
+      hasSegments: false,
+      hasShards: false,
       ...(name === 'n3' && volume),
     })),
-    ...{ canPlan: true, hasMetadata: true, hasUnlisted: false },
-    ...{ hasUncertainSeals: false, isRequested: false },
+    canPlan: true,
+    hasMetadata: true,
+    hasUnlisted: false,
+    hasUncertainSeals: false,
+    isRequested: false,
   };
 }
 

@@ -109,6 +109,7 @@ test('does not suggest going on without the nodes that a majority needs', () => 
   const without = '--without malachi@n2 --without malachi@n3';
   const { stdout } = run(`diagnose v ${without} ${PLAN} --rebuild-raft --json`);
   expect(stdout).toContain('Mount an empty volume');
+  expect(stdout).not.toMatch(/malachi apply|malachi-staging/);
   expect(stdout).not.toContain(without);
 });
 
