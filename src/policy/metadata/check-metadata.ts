@@ -55,6 +55,13 @@ export class MetadataCheck {
     return this.#lacksWrites;
   }
 
+  /** Like `lacksAcknowledgedSegment`, but also if nodes that were not read could have completed the write quorum. */
+  mayLackAcknowledgedSegment(): boolean {
+    return this.#files.segments.some(
+      (name) => this.classify(name) === 'newer' && this.#unlisted.mayBeOnMajority(name),
+    );
+  }
+
   #findAdvanced(): ReadonlySet<string> {
     this.#advanced ??= new Set(
       this.#files.segments.flatMap((name) => {

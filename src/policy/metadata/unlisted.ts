@@ -262,6 +262,22 @@ export class UnlistedSegments {
     return isMajority(this.#files.copiesOf(segment).length, replicas ?? this.#fewestReplicas);
   }
 
+  /**
+   * Like `isOnMajority`, but the nodes that were not read may complete the quorum. Only the age of the records then
+   * tells a live segment from a leftover, which is older than the newest listed segment of its range. The time of a
+   * seal is no measure: it comes from another clock than the time of a record.
+   */
+  mayBeOnMajority(segment: string): boolean {
+    if (this.isOnMajority(segment)) return true;
+    if (this.isOnMinority(segment)) return false;
+    const timesOf = (name: string): bigint[] =>
+      this.#files.copiesOf(name).flatMap((copy) => copy.firstIntactTimestamp() ?? []);
+    const id = parseSegmentName(segment);
+    const newest = id && this.#ranges.get(rangeKey(id))?.at(-1);
+    const listedUntil = (newest ? timesOf(newest.name) : []).reduce(larger, 0n);
+    return timesOf(segment).some((time) => time >= listedUntil);
+  }
+
   /** Whether any segment after the listed ones may be live. All of them then stay findings. */
   #hasAdvanced(range: string): boolean {
     const newest = this.#ranges.get(range)?.at(-1);

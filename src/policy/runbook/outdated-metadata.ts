@@ -38,6 +38,7 @@ export function hasLiveSegment(unlisted: ReadonlyMap<string, Unlisted>): boolean
  *
  * Example: a snapshot ends with s3, and every replica has s4. Moving s4 would take its acknowledged records out of the
  * cluster, and a diagnosis with the same snapshot would then find nothing wrong. That snapshot can predate a topic too.
+ * If only n1 was read and n2 is lost, the s4 of n1 may even be the last copy.
  */
 export function mayShowDeletions({
   snapshot,
@@ -54,7 +55,7 @@ export function mayShowDeletions({
   if (!(snapshot.isCurrent ?? snapshot.segments.length > 0)) return false;
   // The state that the nodes boot from cannot be refreshed, and a sharded one cannot be salvaged either.
   if (usesRaftState && !start.offVolume?.length) return true;
-  return !new MetadataCheck(snapshot, files).lacksAcknowledgedSegment();
+  return !new MetadataCheck(snapshot, files).mayLackAcknowledgedSegment();
 }
 
 /** The segments that wait for better metadata. All others can be repaired now. */

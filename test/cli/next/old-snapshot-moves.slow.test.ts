@@ -9,7 +9,7 @@ import {
 } from 'node:fs';
 import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { realOutages } from '../../helpers/advice/real-outages.js';
+import { ALL_OUTAGES, realOutages } from '../../helpers/advice/real-outages.js';
 import { Outage } from '../../helpers/advice/unpacked-outage.js';
 import { select } from '../../helpers/selection.js';
 
@@ -35,7 +35,7 @@ function endangeredBy(outage: Outage, line: string): string[] {
   });
 }
 
-test.each(realOutages())('diagnose offers no move of acknowledged records in %s', (name) => {
+test.each(ALL_OUTAGES)('diagnose offers no move of acknowledged records in %s', (name) => {
   const outage = outageOf(name);
   expect(endangeredBy(outage, 'malachi diagnose v --metadata old.json --json')).toEqual([]);
 });
@@ -47,6 +47,20 @@ const COMMANDS = [
   'plan-overrun',
   'settle --all',
 ];
+
+test.each(select(ALL_OUTAGES, (name) => ['208-1', '310-0'].includes(name)))(
+  'diagnose offers no such move if only one node of %s is read, or one is lost',
+  (name) => {
+    const outage = outageOf(name);
+    const [first, ...others] = readdirSync(outage.path('v'));
+    const survivors = others.map((host) => `v/${host}`).join(' ');
+    const lost = others.length > 0 ? [`${survivors} --without malachi@${first}`] : [];
+    for (const targets of [`v/${first}`, ...lost]) {
+      const line = `malachi diagnose ${targets} --metadata old.json --json`;
+      expect(endangeredBy(outage, line), line).toEqual([]);
+    }
+  },
+);
 
 function expectNoMoves(outage: Outage, targets: string): void {
   for (const command of COMMANDS) {

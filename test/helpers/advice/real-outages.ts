@@ -14,6 +14,8 @@ function outagesIn(directory: string): string[] {
     .map((name) => join(directory, basename(name, '.tar.br')));
 }
 
+export const ALL_OUTAGES = outagesIn('');
+
 /** One outage of each kind. Unless stated, one of three nodes failed before the others stopped. */
 const KINDS = {
   '100-0': 'five nodes, with an overrun',
@@ -32,7 +34,7 @@ const KINDS = {
  * @param others further outages, in which the calling test reaches other branches of `src`.
  */
 export function realOutages(...others: readonly string[]): string[] {
-  return select(outagesIn(''), (name) => name in KINDS || others.includes(name));
+  return select(ALL_OUTAGES, (name) => name in KINDS || others.includes(name));
 }
 
 export const SALVAGE_OUTAGES = outagesIn('salvage');

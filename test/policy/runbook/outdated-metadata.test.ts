@@ -47,12 +47,23 @@ const nextOn = (count: number) => ({
     ...copies('t-r0-s1', count, 5n),
   ]),
 });
+/** Only n1 was read. The first record of its listed segment has the time 100. */
+const nextOnlyRead = (time?: number, listed = [{ base: 0n, end: 5n, time: 100 }]) => ({
+  files: probedFiles(
+    [...listed, { segment: 't-r0-s1', base: 5n, end: 9n, ...(time !== undefined && { time }) }],
+    ['malachi@n1'],
+  ),
+});
 const RAFT = { snapshot: { ...SNAPSHOT, isCurrent: true }, usesRaftState: true };
 
 test.each<[string, Partial<Evidence>, boolean]>([
   ['a snapshot that lacks only a topic', {}, true],
   ['a snapshot that lacks a segment of one node', nextOn(1), true],
   ['a snapshot that lacks a segment of a write quorum', nextOn(2), false],
+  ['a snapshot that lacks a later segment of the only node read', nextOnlyRead(100), false],
+  ['a snapshot that lacks an earlier segment of the only node read', nextOnlyRead(99), true],
+  ['a snapshot that lacks a segment without records on that node', nextOnlyRead(), true],
+  ['a snapshot that lacks the only segment of its range on that node', nextOnlyRead(1, []), false],
   ["a snapshot that the nodes' Raft state replaces", { prefersOwnState: true }, false],
   ['an excerpt', { snapshot: { ...SNAPSHOT, isExcerpt: true } }, false],
   ['a file without topics', { snapshot: snapshotOf() }, false],
