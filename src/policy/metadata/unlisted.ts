@@ -85,7 +85,8 @@ export class UnlistedSegments {
   classify(segment: string): Unlisted | null {
     const id = this.#snapshot.byName.has(segment) ? null : parseSegmentName(segment);
     if (!id) return null;
-    if (this.#isOnMostReplicas(segment, rangeKey(id)) && this.#hasBegunAgain(rangeKey(id)))
+    // The result for the range is cached, whereas the one for the segment lists each copy.
+    if (this.#hasBegunAgain(rangeKey(id)) && this.#isOnMostReplicas(segment, rangeKey(id)))
       return 'newer';
     if (this.fitsDeletion(segment))
       return this.#snapshot.deleted?.get(segment)?.at(-1)?.isUncommitted ? 'older' : 'leftover';
