@@ -63,7 +63,7 @@ import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
 import { requireOneCluster, type ClusterInput } from '../cluster/one-cluster.js';
 import { readSettlingMarker } from '../commit/intent-markers.js';
 import { problemsOf, type RootOptions, type RootListing } from '../copies/root-listing.js';
-import { ANY_FORMAT, measureRoot } from '../inventory/take-inventory.js';
+import { ANY_FORMAT, measureRoot, type MeasuredRoot } from '../inventory/take-inventory.js';
 import { withAdvice, type Problem } from '../runtime/problem.js';
 import type { Progress } from '../runtime/progress.js';
 import { activityOn, observeNodes, situationFacts } from '../cluster/running-nodes.js';
@@ -100,7 +100,7 @@ export interface OverrunInputs extends RootOptions, StateSources {
   };
 }
 
-export interface MeasuredNode extends NodeCopies {
+export interface MeasuredNode extends NodeCopies, Pick<MeasuredRoot, 'hasLogicalSizes'> {
   readonly settling: readonly SettlingCopy[];
   readonly errors: readonly Problem[];
 }
@@ -132,7 +132,8 @@ export interface Measured {
   readonly snapshot: Snapshot;
   /** The segments of `--segment` that are not selected because they have expired. */
   readonly skippedExpired: readonly string[];
-  readonly supplied: readonly (NodeCopies & Partial<Pick<MeasuredNode, 'settling'>>)[];
+  readonly supplied: readonly (NodeCopies &
+    Partial<Pick<MeasuredNode, 'settling' | 'hasLogicalSizes'>>)[];
   readonly errors: readonly Problem[];
 }
 
@@ -231,7 +232,10 @@ export function reviewBatch(
   ignores: readonly StalenessReason[] = [],
 ): BatchReview {
   const excluded = new Set(failed.map(renderCopyKey));
-  const hidden = findHiddenOverruns(evidence, unsealedSegments(skipped)).filter(
+  const knownSizes = new Map(
+    supplied.flatMap((one) => (one.hasLogicalSizes ? [[one.node, one.copies]] : [])),
+  );
+  const hidden = findHiddenOverruns(evidence, unsealedSegments(skipped), knownSizes).filter(
     (copy) => !excluded.has(copyName(copy)),
   );
   const overrun = new Set(segmentsOf(hidden));
@@ -378,7 +382,7 @@ export async function measureNode(
 ): Promise<[MeasuredNode, RootListing]> {
   const copies = new Map<string, MeasuredCopy | null>();
   const settling: SettlingCopy[] = [];
-  const { listing, errors } = await measureRoot(
+  const { listing, errors, hasLogicalSizes } = await measureRoot(
     disk,
     root,
     options,
@@ -390,7 +394,7 @@ export async function measureNode(
       settling.push({ segment, endOffset: marker?.endOffset ?? null });
     },
   );
-  return [{ node, copies, settling, complete: listing.complete, errors }, listing];
+  return [{ node, copies, settling, complete: listing.complete, errors, hasLogicalSizes }, listing];
 }
 
 /** Which of the given nodes run, and whether they can commit. */

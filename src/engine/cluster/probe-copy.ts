@@ -68,7 +68,26 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
         const position = Number(size - sizeOf(files.slice(0, -1)));
         return hasBlankPage(disk, files.at(-1), position) ?? recordBytes(files) <= size;
       })() === true,
+    looksPreallocated: () => probe((files) => endsInBlankSpace(disk, files))() === true,
   };
+}
+
+/**
+ * Samples the end of the last file that counts by its size. Batches count by their records, so their blank tail is
+ * no part of the logical size. Example: 1 MiB of batches in a file of 64 MiB can have a logical size of 3 MiB.
+ * A copy without any data counts as blank.
+ */
+function endsInBlankSpace(disk: Disk, files: readonly LogFile[]): boolean {
+  let isEmpty = true;
+  for (const { path } of files.toReversed()) {
+    const isBlank = withFile(disk, path, (file) => {
+      isEmpty &&= file.size === 0;
+      if (file.size < FRAME_HEADER_BYTES || !countsBySize(file)) return null;
+      return isAllZero(readBytes(file, file.size - FRAME_HEADER_BYTES, FRAME_HEADER_BYTES));
+    });
+    if (isBlank !== null) return isBlank;
+  }
+  return isEmpty;
 }
 
 /** Together with the first frame header, one page is read. */
@@ -81,14 +100,15 @@ const SAMPLE_BYTES = 4096 - FRAME_HEADER_BYTES;
 function hasBlankPage(disk: Disk, logFile: LogFile | undefined, position: number): boolean | null {
   if (!logFile || position < 0) return null;
   return withFile(disk, logFile.path, (file) => {
-    if (position > file.size) return null;
-    const read = (from: number, bytes: number) =>
-      readBytes(file, from, Math.min(bytes, file.size - from));
-    const header = read(0, FRAME_HEADER_BYTES);
-    // A follower that stored no record has only zeros.
-    if (!startsWithMagic(header) && !isAllZero(header)) return null;
-    return isAllZero(read(position, SAMPLE_BYTES));
+    if (position > file.size || !countsBySize(file)) return null;
+    return isAllZero(readBytes(file, position, Math.min(SAMPLE_BYTES, file.size - position)));
   });
+}
+
+/** Decides by the first frame header alone. A follower that stored no record has only zeros. */
+function countsBySize(file: ByteSource): boolean {
+  const header = readBytes(file, 0, Math.min(FRAME_HEADER_BYTES, file.size));
+  return startsWithMagic(header) || isAllZero(header);
 }
 
 function recordBytesIn(disk: Disk, { path, baseOffset }: LogFile): number {

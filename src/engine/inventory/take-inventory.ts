@@ -70,6 +70,16 @@ export async function takeInventory(
   return inventories;
 }
 
+export interface MeasuredRoot {
+  readonly listing: RootListing;
+  readonly errors: readonly Problem[];
+  /**
+   * Whether every `storedBytes` is known to equal the copy's `logicalBytes`. A misnamed log file adds only to
+   * the former. If the format marker is missing or rules out batches, no file was opened to find its format.
+   */
+  readonly hasLogicalSizes: boolean;
+}
+
 /** Calls `take` with the measurement of each copy in a log directory, or `null` on failure. */
 export async function measureRoot(
   disk: Disk,
@@ -77,22 +87,29 @@ export async function measureRoot(
   options: RootOptions,
   progress: Progress | undefined,
   take: (segment: string, copy: MeasuredCopy | null, directory: string) => void,
-): Promise<{ readonly listing: RootListing; readonly errors: readonly Problem[] }> {
+): Promise<MeasuredRoot> {
   const listing = await RootListing.of(disk, root, options);
   const errors = [...listing.problems];
   const selection = new Set(options.segments);
+  let hasLogicalSizes = listing.mayHoldBatches;
   await withProgress(progress, null, 'copies', async () => {
     for (const segment of listing.segments()) {
       if (selection.size > 0 && !selection.has(segment)) continue;
       const path = listing.directoryOf(segment);
-      const measure = () => measureCopy(disk, listCopyFiles(disk, path), listing.mayHoldBatches);
+      const measure = () => {
+        const files = listCopyFiles(disk, path);
+        hasLogicalSizes &&= !files.problems.some(isMisnamedLog);
+        return measureCopy(disk, files, listing.mayHoldBatches);
+      };
       take(segment, listing.obstacleOf(segment) ? null : orProblem(path, errors, measure), path);
       progress?.advance(1);
       if (isTimeSliceOver()) await yieldToEventLoop();
     }
   });
-  return { listing, errors };
+  return { listing, errors, hasLogicalSizes };
 }
+
+const isMisnamedLog = ({ code }: Problem): boolean => code === 'EBADNAME';
 
 /**
  * Sums the sizes of all `*.log` files, including misnamed ones, as a node does.
@@ -101,10 +118,7 @@ export async function measureRoot(
  */
 export function measureCopy(disk: Disk, files: CopyFiles, hasBatches: boolean): MeasuredCopy {
   let storedBytes = 0n;
-  for (const file of [
-    ...files.logFiles,
-    ...files.problems.filter(({ code }) => code === 'EBADNAME'),
-  ]) {
+  for (const file of [...files.logFiles, ...files.problems.filter(isMisnamedLog)]) {
     const { path } = file;
     const { kind, size } = disk.stat(path);
     if (kind !== 'file') throw new StorageError('ENOTREG', path, `${path} is not a regular file`);

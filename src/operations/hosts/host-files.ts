@@ -25,19 +25,23 @@ export interface HostCopies {
   readonly complete: boolean;
 }
 
-/** The name of a fact, or the argument of `looksBlankFrom`, whose result is sent as 0 or 1. */
-type Subject = CopyFact | bigint;
+/** `looksPreallocated`, or the argument of `looksBlankFrom`. The result is sent as 0 or 1. */
+type Sample = 'looksPreallocated' | bigint;
+type Subject = CopyFact | Sample;
 type Question = readonly [segment: string, subject: Subject];
 
 function readSubject(probe: CopyProbe | undefined, subject: Subject): bigint | null {
-  if (typeof subject === 'string') return probe?.[subject]() ?? null;
-  return probe?.looksBlankFrom?.(subject) ? 1n : 0n;
+  if (typeof subject === 'bigint') return probe?.looksBlankFrom?.(subject) ? 1n : 0n;
+  if (subject === 'looksPreallocated') return probe?.looksPreallocated?.() ? 1n : 0n;
+  return probe?.[subject]() ?? null;
 }
 
 export const probeProcedure: Procedure<readonly Question[], readonly (bigint | null)[]> = {
   name: 'probe',
   isReadOnly: true,
-  request: v.array(v.tuple([text, v.union([v.picklist(COPY_FACTS), big])])),
+  request: v.array(
+    v.tuple([text, v.union([v.picklist([...COPY_FACTS, 'looksPreallocated']), big])]),
+  ),
   response: v.array(v.nullable(big)),
   run: async ({ disk, target }, questions) => {
     const listing = await RootListing.of(disk, target.root, ANY_FORMAT);
@@ -61,25 +65,34 @@ export async function withHostFiles<T>(
   hosts: readonly HostCopies[],
   check: (files: ClusterFiles) => T,
 ): Promise<T> {
-  const probed = new Map<string, bigint | null>();
-  const unprobed = new Map<string, Question>();
-  const probeOf = (node: string, segment: string): CopyProbe => {
-    const ask = (fact: Subject) => () => {
-      const value = probed.get(`${node}/${segment}/${fact}`);
-      if (value === undefined) unprobed.set(`${segment}/${fact}`, [segment, fact]);
-      return value ?? null;
-    };
-    return {
-      node,
-      looksBlankFrom: (size) => ask(size)() === 1n,
-      ...Object.fromEntries(COPY_FACTS.map((fact) => [fact, ask(fact)])),
-    } as CopyProbe;
+  const remotes = hosts.map((host) => ({ ...host, facts: new HostFacts() }));
+  const copiesOf = (segment: string): readonly CopyProbe[] => {
+    const holders = remotes.filter(({ copies }) => copies.has(segment));
+    return holders.map(({ node, facts }) => {
+      // A check that needs a fact of one copy usually needs it of all, so asking all saves rounds.
+      const fact = (name: CopyFact) => () => {
+        const value = facts.get(segment, name);
+        if (value === null) for (const holder of holders) holder.facts.request(segment, name);
+        return value;
+      };
+      // A sample that suits one copy can take a full read of another, such as a file of batches.
+      const sample = (subject: Sample) => {
+        facts.request(segment, subject);
+        const value = facts.get(segment, subject);
+        return value === null ? null : value === 1n;
+      };
+      return {
+        node,
+        looksBlankFrom: sample,
+        looksPreallocated: () => sample('looksPreallocated'),
+        ...Object.fromEntries(COPY_FACTS.map((name) => [name, fact(name)])),
+      } as CopyProbe;
+    });
   };
   const populated = hosts.filter(({ complete, copies }) => complete && copies.size > 0);
   const files: ClusterFiles = {
     segments: hosts.flatMap(({ copies }) => [...copies.keys()]),
-    copiesOf: (segment) =>
-      hosts.flatMap(({ node, copies }) => (copies.has(segment) ? probeOf(node, segment) : [])),
+    copiesOf,
     emptyNodes: hosts.flatMap(({ node, complete, copies }) =>
       complete && copies.size === 0 ? node : [],
     ),
@@ -88,14 +101,41 @@ export async function withHostFiles<T>(
   };
   for (;;) {
     const result = check(files);
-    if (unprobed.size === 0) return result;
-    await onEveryHost(controller, { label: 'Checking' }, hosts, async ({ host, node, copies }) => {
-      const questions = [...unprobed.values()].filter(([segment]) => copies.has(segment));
-      const values = questions.length > 0 ? await host.call(probeProcedure, questions) : [];
-      if (values.length !== questions.length) throw protocolError('the wrong number of copies');
-      for (const [at, [segment, fact]] of questions.entries())
-        probed.set(`${node}/${segment}/${fact}`, itemAt(values, at));
-    });
-    unprobed.clear();
+    if (remotes.every(({ facts }) => facts.isComplete)) return result;
+    await onEveryHost(controller, { label: 'Checking' }, remotes, ({ host, facts }) =>
+      facts.fetchFrom(host),
+    );
   }
 }
+
+/** The facts that one host has supplied, and those that it has yet to supply. */
+class HostFacts {
+  readonly #values = new Map<string, bigint | null>();
+  readonly #requested = new Map<string, Question>();
+
+  get isComplete(): boolean {
+    return this.#requested.size === 0;
+  }
+
+  request(segment: string, subject: Subject): void {
+    const key = keyOf(segment, subject);
+    if (!this.#values.has(key)) this.#requested.set(key, [segment, subject]);
+  }
+
+  /** Returns `null` for a fact that has not been fetched. */
+  get(segment: string, subject: Subject): bigint | null {
+    return this.#values.get(keyOf(segment, subject)) ?? null;
+  }
+
+  async fetchFrom(host: Host): Promise<void> {
+    if (this.isComplete) return;
+    const questions = [...this.#requested.values()];
+    const values = await host.call(probeProcedure, questions);
+    if (values.length !== questions.length) throw protocolError('the wrong number of copies');
+    for (const [at, question] of questions.entries())
+      this.#values.set(keyOf(...question), itemAt(values, at));
+    this.#requested.clear();
+  }
+}
+
+const keyOf = (segment: string, subject: Subject): string => `${segment}/${subject}`;

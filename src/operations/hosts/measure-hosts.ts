@@ -44,6 +44,7 @@ export const measureProcedure: Procedure<object, HostMeasurement> = {
       node: text,
       copies: v.array(v.tuple([text, v.nullable(measuredCopy)])),
       complete: flag,
+      hasLogicalSizes: flag,
       settling: v.array(v.object({ segment: text, endOffset: v.nullable(big) })),
       errors: problems,
       cluster: v.nullable(text),
@@ -94,9 +95,10 @@ export async function measureHosts(
   const clusters = values.map(({ node, cluster }) => ({ name: node, cluster }));
   requireOneCluster(controller.disk, [], clusters);
   const { paths: metadata, state } = loadMetadata(controller, request, values, { needsMetadata });
-  const hosts = values.map(({ host, node, copies, complete, settling, errors, raftStamp }) => ({
+  const hosts = values.map(({ host, node, copies, complete, settling, errors, ...value }) => ({
     host,
-    raftStamp,
+    raftStamp: value.raftStamp,
+    hasLogicalSizes: value.hasLogicalSizes,
     node,
     copies: new Map(copies),
     complete,

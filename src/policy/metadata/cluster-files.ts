@@ -27,9 +27,12 @@ export interface CopyProbe extends Readonly<Record<CopyFact, () => bigint | null
   readonly node: string;
   /**
    * Whether the copy has only preallocated space from this logical size on. Normally reads one page, and so misses
-   * later data: never let the result justify a write. Absent if the files are not available.
+   * later data: never let the result justify a write. Absent if the files are not available, and `null` until the
+   * copy's host has responded.
    */
-  readonly looksBlankFrom?: (size: bigint) => boolean;
+  readonly looksBlankFrom?: (size: bigint) => boolean | null;
+  /** Whether `logicalBytes` may include preallocated space. A sample too, and absent or `null` in the same cases. */
+  readonly looksPreallocated?: () => boolean | null;
 }
 
 export const UNKNOWN_FACTS = Object.fromEntries(

@@ -4,14 +4,15 @@
  * Only the seal can justify a truncation, so such a copy is reported, but never planned.
  */
 import { compareBigints, larger, smaller } from '../../basics/bigints.js';
-import { groupBy } from '../../basics/lists.js';
+import { groupBy, itemAt } from '../../basics/lists.js';
 import { isMajority } from '../../basics/majority.js';
-import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
-import { parseSegmentName, rangeKey } from '../../format/layout/names.js';
+import { partitionPoint } from '../../basics/search.js';
+import type { NodeCopies } from '../../control-plane/inventory.js';
+import { parseSegmentName, rangeKey, type SegmentId } from '../../format/layout/names.js';
 import type { CopyName } from '../seal/orphaned-fence.js';
 import type { SealEvidence } from './authorize.js';
 import { CLOCK_SKEW_MS, mayExceed } from './check-seal.js';
-import { mayEndAt, type CopyProbe } from './cluster-files.js';
+import { mayEndAt, type ClusterFiles, type CopyProbe } from './cluster-files.js';
 
 export interface HiddenOverrun extends CopyName {
   /** The next segment on disk, and its first offset. */
@@ -19,10 +20,17 @@ export interface HiddenOverrun extends CopyName {
   readonly offset: bigint;
 }
 
-/** @param unsealed the segments to check, which the metadata lists as active or not at all. */
+/** By node, the copies whose logical size the command has already measured. */
+export type MeasuredSizes = ReadonlyMap<string, NodeCopies['copies']>;
+
+/**
+ * @param unsealed the segments to check, which the metadata lists as active or not at all.
+ * @param measured saves a second full read of each batch file that has no manifest.
+ */
 export function findHiddenOverruns(
   { snapshot, own, check, files, trusted }: SealEvidence,
   unsealed: readonly string[],
+  measured: MeasuredSizes = new Map(),
 ): HiddenOverrun[] {
   // A Raft majority has the seals themselves, which `hiddenBySnapshot` compares.
   if (own.kind === 'majority' || !check?.isOutdated()) return [];
@@ -31,37 +39,69 @@ export function findHiddenOverruns(
     const kind = check.classify(segment);
     return kind === 'newer' || (kind === 'topic' && !snapshot?.isExcerpt);
   };
-  const newer = [...new Set(files.segments)].filter(isNewer).flatMap(withId);
-  const byRange = groupBy(
-    newer.sort((a, b) => compareBigints(a.segment, b.segment)),
-    rangeKey,
-  );
+  const newer = new NewerSegments([...new Set(files.segments)].filter(isNewer), files);
   // A leftover can fit a lagging copy by chance, so the operator can overrule this check.
   return unsealed
     .filter((name) => !trusted.includes(name))
     .filter((name) => check.classify(name) === null || isNewer(name))
     .flatMap(withId)
+    .filter((id) => newer.hasAnyAfter(id))
     .flatMap(({ name, ...id }) => {
-      // A segment that was sealed without records has no log file, and so no start.
-      const next = byRange
-        .get(rangeKey(id))
-        ?.find(
-          (other) => other.segment > id.segment && startsOf(files.copiesOf(other.name)).length > 0,
-        );
-      if (!next) return [];
-      return overlapping(files.copiesOf(name), files.copiesOf(next.name)).map((copy) => ({
+      const copies = files.copiesOf(name);
+      const sizeOf = (copy: CopyProbe) =>
+        measured.get(copy.node)?.get(name)?.storedBytes ?? copy.logicalBytes();
+      const next = mayDiffer(copies, sizeOf) ? newer.firstWrittenAfter(id) : null;
+      if (next === null) return [];
+      return overlapping(copies, files.copiesOf(next)).map((copy) => ({
         ...copy,
         segment: name,
-        next: next.name,
+        next,
       }));
     });
+}
+
+type NamedSegment = SegmentId & { readonly name: string };
+
+/** The segments on disk that are newer than the metadata, by range and in order. */
+class NewerSegments {
+  readonly #files: ClusterFiles;
+  readonly #all: ReadonlyMap<string, readonly NamedSegment[]>;
+  readonly #written = new Map<string, readonly NamedSegment[]>();
+
+  constructor(names: readonly string[], files: ClusterFiles) {
+    const sorted = names.flatMap(withId).sort((a, b) => compareBigints(a.segment, b.segment));
+    this.#all = groupBy(sorted, rangeKey);
+    this.#files = files;
+  }
+
+  /** Decides by the names alone. */
+  hasAnyAfter(id: SegmentId): boolean {
+    return firstAfter(id, this.#all.get(rangeKey(id)) ?? []) !== null;
+  }
+
+  /**
+   * A segment that was sealed without records has no log file, and so no start. Each range is filtered once:
+   * until the hosts respond, no start is known, and a search from each segment would visit all later ones.
+   */
+  firstWrittenAfter(id: SegmentId): string | null {
+    const range = rangeKey(id);
+    const hasStart = ({ name }: NamedSegment) => startsOf(this.#files.copiesOf(name)).length > 0;
+    const written = this.#written.get(range) ?? this.#all.get(range)?.filter(hasStart) ?? [];
+    this.#written.set(range, written);
+    return firstAfter(id, written);
+  }
+}
+
+function firstAfter({ segment }: SegmentId, sorted: readonly NamedSegment[]): string | null {
+  const at = partitionPoint(sorted.length, (index) => itemAt(sorted, index).segment <= segment);
+  return sorted[at]?.name ?? null;
 }
 
 function startsOf(copies: readonly CopyProbe[]): bigint[] {
   return copies.flatMap((copy) => copy.baseOffset() ?? []);
 }
 
-function withId(name: string) {
+function withId(name: string): NamedSegment[] {
   const id = parseSegmentName(name);
   return id ? [{ ...id, name }] : [];
 }
@@ -72,7 +112,6 @@ function withId(name: string) {
  * s0 has 60 records on n1 and n2. n3 lags, and still has last month's s1 from offset 10. Nothing is overrun.
  */
 function overlapping(copies: readonly CopyProbe[], next: readonly CopyProbe[]) {
-  if (!mayDiffer(copies)) return [];
   // The starts differ if a copy is a leftover, or has lost its first file.
   const starts = startsOf(next);
   // A running node may have deleted the next segment since it was found.
@@ -99,16 +138,22 @@ function overlapping(copies: readonly CopyProbe[], next: readonly CopyProbe[]) {
   });
 }
 
-/** Saves a full read of the usual copies, which differ at most in preallocated space. */
-function mayDiffer(copies: readonly CopyProbe[]): boolean {
-  const sizes = copies.flatMap((copy) => copy.logicalBytes() ?? []);
+/**
+ * Saves a full read of the usual copies, which differ at most in preallocated space. A sample that a host has yet to
+ * supply is no difference: the check is repeated with it, and by then a full read would have been requested.
+ */
+function mayDiffer(
+  copies: readonly CopyProbe[],
+  sizeOf: (copy: CopyProbe) => bigint | null,
+): boolean {
+  const sizes = copies.flatMap((copy) => sizeOf(copy) ?? []);
   if (sizes.length < 2) return false;
   const size = sizes.reduce(smaller);
-  // If even the smallest copy ends in blank space, the sizes say nothing about the records.
-  const nearEnd = larger(0n, size - BigInt(FRAME_HEADER_BYTES));
-  return copies.some((copy) =>
-    copy.logicalBytes() === size ? copy.looksBlankFrom?.(nearEnd) : !copy.looksBlankFrom?.(size),
-  );
+  return copies.some((copy) => {
+    // If even the smallest copy ends in blank space, the sizes say nothing about the records.
+    if (sizeOf(copy) === size) return copy.looksPreallocated?.() === true;
+    return !copy.looksBlankFrom || copy.looksBlankFrom(size) === false;
+  });
 }
 
 export function hiddenOverrunText({ segment, replica, next, offset }: HiddenOverrun): string {
