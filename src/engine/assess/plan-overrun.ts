@@ -64,6 +64,7 @@ import { requireOneCluster, type ClusterInput } from '../cluster/one-cluster.js'
 import { readSettlingMarker } from '../commit/intent-markers.js';
 import { problemsOf, type RootOptions, type RootListing } from '../copies/root-listing.js';
 import { ANY_FORMAT, measureRoot, type MeasuredRoot } from '../inventory/take-inventory.js';
+import { runCooperatively } from '../runtime/event-loop.js';
 import { withAdvice, type Problem } from '../runtime/problem.js';
 import type { Progress } from '../runtime/progress.js';
 import { activityOn, observeNodes, situationFacts } from '../cluster/running-nodes.js';
@@ -164,22 +165,27 @@ export async function overrunPlanFromInputs(
   });
   const { metadata } = measures;
   const segments = segmentsOf(batch.actions);
-  const { refusals, seals, doubts, findings } = await judge(disk, inputs, measures, (evidence) => {
-    const { copiesOf } = evidence.files;
-    const refusals = refusalsOf(evidence, segments);
-    const seals = segments.flatMap((name) => {
-      const entry = refusals.has(name) ? undefined : metadata.byName.get(name);
-      if (entry?.state !== 'sealed') return [];
-      const context = sealContextOf(entry, metadata, copiesOf);
-      // A batch does not record --trust-metadata.
-      return evidence.trusted.includes(name) ? context : withConfirmation(context, copiesOf);
-    });
-    return {
-      refusals,
-      seals,
-      ...reviewBatch(evidence, measures, batch, inputs.failed, ['rolled']),
-    };
-  });
+  const { refusals, seals, doubts, findings } = await judge(
+    disk,
+    inputs,
+    measures,
+    async (evidence) => {
+      const { copiesOf } = evidence.files;
+      const refusals = refusalsOf(evidence, segments);
+      const seals = segments.flatMap((name) => {
+        const entry = refusals.has(name) ? undefined : metadata.byName.get(name);
+        if (entry?.state !== 'sealed') return [];
+        const context = sealContextOf(entry, metadata, copiesOf);
+        // A batch does not record --trust-metadata.
+        return evidence.trusted.includes(name) ? context : withConfirmation(context, copiesOf);
+      });
+      return {
+        refusals,
+        seals,
+        ...(await reviewBatch(evidence, measures, batch, inputs.failed, ['rolled'])),
+      };
+    },
+  );
   const refused = batch.actions.flatMap((action) => {
     const refusal = refusals.get(action.segment);
     return refusal ? { ...action, reason: refusal.reason, message: refusal.message } : [];
@@ -224,20 +230,19 @@ export interface BatchReview {
 }
 
 /** Derives the findings that settling cannot fix, for `plan-overrun` and `settle`. */
-export function reviewBatch(
+export async function reviewBatch(
   evidence: SealEvidence,
   { snapshot, supplied, skippedExpired }: Measured,
   { actions, skipped, short, unreached, expiredSegments = [] }: OverrunPlanResult,
   failed: readonly CopyKey[],
   ignores: readonly StalenessReason[] = [],
-): BatchReview {
+): Promise<BatchReview> {
   const excluded = new Set(failed.map(renderCopyKey));
   const knownSizes = new Map(
     supplied.flatMap((one) => (one.hasLogicalSizes ? [[one.node, one.copies]] : [])),
   );
-  const hidden = findHiddenOverruns(evidence, unsealedSegments(skipped), knownSizes).filter(
-    (copy) => !excluded.has(copyName(copy)),
-  );
+  const search = findHiddenOverruns(evidence, unsealedSegments(skipped), knownSizes);
+  const hidden = (await runCooperatively(search)).filter((copy) => !excluded.has(copyName(copy)));
   const overrun = new Set(segmentsOf(hidden));
   const active = segmentsOf(
     skipped.filter(({ segment, reason }) => reason === 'active' && !overrun.has(segment)),
@@ -276,7 +281,7 @@ export function judge<T>(
   disk: Disk,
   { measured, nodes, trustMetadata }: OverrunInputs,
   { state, listings }: Pick<Measured, 'state' | 'listings'>,
-  decide: (evidence: SealEvidence) => T,
+  decide: (evidence: SealEvidence) => T | Promise<T>,
 ): Promise<T> {
   const withFiles = measured?.withFiles ?? withLocalFiles(disk, nodes, listings);
   return withFiles((files) => decide(evidenceOf(state, files, trustMetadata)));

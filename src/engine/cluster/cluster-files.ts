@@ -15,7 +15,7 @@ import type { NodeRoot } from './nodes.js';
 import { probeCopy } from './probe-copy.js';
 
 /** Runs a check on the nodes' files. The check must be pure, because it may be repeated. */
-export type WithFiles = <T>(check: (files: ClusterFiles) => T) => Promise<T>;
+export type WithFiles = <T>(check: (files: ClusterFiles) => T | Promise<T>) => Promise<T>;
 
 /** @param cache the listings that the command has already made, by node. */
 export function withLocalFiles(

@@ -4,6 +4,7 @@ import { itemAt } from '../../basics/lists.js';
 import { probeCopy } from '../../engine/cluster/probe-copy.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
+import { isTimeSliceOver, yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import {
   COPY_FACTS,
   type ClusterFiles,
@@ -52,7 +53,12 @@ export const probeProcedure: Procedure<readonly Question[], readonly (bigint | n
         probeCopy(disk, target.node, listing.directoryOf(segment)),
       ]),
     );
-    return questions.map(([segment, subject]) => readSubject(probes.get(segment), subject));
+    const values: (bigint | null)[] = [];
+    for (const [segment, subject] of questions) {
+      values.push(readSubject(probes.get(segment), subject));
+      if (isTimeSliceOver()) await yieldToEventLoop();
+    }
+    return values;
   },
 };
 
@@ -63,7 +69,7 @@ export const probeProcedure: Procedure<readonly Question[], readonly (bigint | n
 export async function withHostFiles<T>(
   controller: Controller,
   hosts: readonly HostCopies[],
-  check: (files: ClusterFiles) => T,
+  check: (files: ClusterFiles) => T | Promise<T>,
 ): Promise<T> {
   const remotes = hosts.map((host) => ({ ...host, facts: new HostFacts() }));
   const copiesOf = (segment: string): readonly CopyProbe[] => {
@@ -100,7 +106,7 @@ export async function withHostFiles<T>(
       populated.flatMap(({ node, copies }) => (copies.has(segment) ? [] : node)),
   };
   for (;;) {
-    const result = check(files);
+    const result = await check(files);
     if (remotes.every(({ facts }) => facts.isComplete)) return result;
     await onEveryHost(controller, { label: 'Checking' }, remotes, ({ host, facts }) =>
       facts.fetchFrom(host),

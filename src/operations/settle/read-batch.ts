@@ -105,7 +105,7 @@ async function readBatch(
     plan === null
       ? await workFromInputs(disk, inputs, cluster.nodes, { all, dropRot, progress, note })
       : await workFromOverrunPlan(disk, plan, inputs, cluster.nodes, planLimit);
-  const judgement = await judge(disk, inputs, work, (evidence) => ({
+  const judgement = await judge(disk, inputs, work, async (evidence) => ({
     verdicts: work.copies.map(({ copy, saved, refusal }) => ({
       copy,
       refusal,
@@ -113,7 +113,7 @@ async function readBatch(
     })),
     unowned: unownedIn(evidence),
     newer: work.reading.running.length > 0 ? newerSegments(evidence) : [],
-    ...work.review(evidence),
+    ...(await work.review(evidence)),
   }));
   const { verdicts, unowned, newer, findings, doubts } = judgement;
   const errors = [...work.errors, ...doubts];

@@ -107,7 +107,7 @@ export interface SettleWork extends Pick<Measured, 'state' | 'listings'> {
   readonly reading: Pick<BatchReading, 'running' | 'peers' | 'overruns' | 'unreached'>;
   readonly counts: BatchCounts;
   readonly findings: OverrunFindings;
-  readonly review: (evidence: SealEvidence) => BatchReview;
+  readonly review: (evidence: SealEvidence) => BatchReview | Promise<BatchReview>;
   /** Lists the segments in which no copy reaches the sealed length; `null` with a saved plan. */
   readonly unreached: ((results: readonly SealResult[]) => UnreachedSegment[]) | null;
   /** Errors that prevented copies from being planned. */

@@ -4,6 +4,7 @@
  * Only the seal can justify a truncation, so such a copy is reported, but never planned.
  */
 import { compareBigints, larger, smaller } from '../../basics/bigints.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { isMajority } from '../../basics/majority.js';
 import { partitionPoint } from '../../basics/search.js';
@@ -24,14 +25,16 @@ export interface HiddenOverrun extends CopyName {
 export type MeasuredSizes = ReadonlyMap<string, NodeCopies['copies']>;
 
 /**
+ * Yields before each segment, because copies that differ are read in full.
+ *
  * @param unsealed the segments to check, which the metadata lists as active or not at all.
  * @param measured saves a second full read of each batch file that has no manifest.
  */
-export function findHiddenOverruns(
+export function* findHiddenOverruns(
   { snapshot, own, check, files, trusted }: SealEvidence,
   unsealed: readonly string[],
   measured: MeasuredSizes = new Map(),
-): HiddenOverrun[] {
+): Interruptible<HiddenOverrun[]> {
   // A Raft majority has the seals themselves, which `hiddenBySnapshot` compares.
   if (own.kind === 'majority' || !check?.isOutdated()) return [];
   // A current snapshot or an excerpt omits a topic on purpose. An outdated snapshot may predate it.
@@ -41,23 +44,23 @@ export function findHiddenOverruns(
   };
   const newer = new NewerSegments([...new Set(files.segments)].filter(isNewer), files);
   // A leftover can fit a lagging copy by chance, so the operator can overrule this check.
-  return unsealed
+  const candidates = unsealed
     .filter((name) => !trusted.includes(name))
     .filter((name) => check.classify(name) === null || isNewer(name))
     .flatMap(withId)
-    .filter((id) => newer.hasAnyAfter(id))
-    .flatMap(({ name, ...id }) => {
-      const copies = files.copiesOf(name);
-      const sizeOf = (copy: CopyProbe) =>
-        measured.get(copy.node)?.get(name)?.storedBytes ?? copy.logicalBytes();
-      const next = mayDiffer(copies, sizeOf) ? newer.firstWrittenAfter(id) : null;
-      if (next === null) return [];
-      return overlapping(copies, files.copiesOf(next)).map((copy) => ({
-        ...copy,
-        segment: name,
-        next,
-      }));
-    });
+    .filter((id) => newer.hasAnyAfter(id));
+  const found: HiddenOverrun[] = [];
+  for (const [position, { name, ...id }] of candidates.entries()) {
+    yield position;
+    const copies = files.copiesOf(name);
+    const sizeOf = (copy: CopyProbe) =>
+      measured.get(copy.node)?.get(name)?.storedBytes ?? copy.logicalBytes();
+    const next = mayDiffer(copies, sizeOf) ? newer.firstWrittenAfter(id) : null;
+    if (next === null) continue;
+    for (const copy of overlapping(copies, files.copiesOf(next)))
+      found.push({ ...copy, segment: name, next });
+  }
+  return found;
 }
 
 type NamedSegment = SegmentId & { readonly name: string };

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { copyName } from '../../../src/control-plane/copy-key.js';
+import { runToEnd } from '../../../src/format/scan/walk.js';
 import { evidenceOf } from '../../../src/policy/metadata/authorize.js';
 import { MetadataCheck } from '../../../src/policy/metadata/check-metadata.js';
 import type { OwnState } from '../../../src/policy/metadata/contradictions.js';
@@ -31,7 +32,7 @@ function stored(
 function found(copies: ProbedCopy[][], own: OwnState = { kind: 'absent' }, trusted: string[] = []) {
   const files = probedFiles(copies.flat());
   const evidence = evidenceOf({ snapshot, own }, files, trusted);
-  return findHiddenOverruns(evidence, [...new Set(files.segments)]).map(copyName);
+  return runToEnd(findHiddenOverruns(evidence, [...new Set(files.segments)])).map(copyName);
 }
 
 const OVERRUN = stored(S0, 0, [10, 10, 11]);
@@ -116,5 +117,5 @@ test('finds nothing if the next segment is deleted during the check', () => {
     return current.copiesOf(segment);
   };
   const evidence = evidenceOf({ snapshot, own: { kind: 'absent' } }, { ...before, copiesOf });
-  expect(findHiddenOverruns(evidence, [S0])).toEqual([]);
+  expect(runToEnd(findHiddenOverruns(evidence, [S0]))).toEqual([]);
 });
