@@ -33,17 +33,24 @@ import { orProblem } from '../runtime/problem.js';
  * @param directory `null` for a copy on another host.
  */
 export function probeCopy(disk: Disk, node: string, directory: string | null): CopyProbe {
+  let latestFiles: readonly LogFile[] | undefined;
   const probe = <T>(read: (files: readonly LogFile[], isFenced: boolean) => T | null) => {
     let fact: T | null = null;
     return () => {
       if (directory === null) return null;
       fact ??= orProblem(directory, [], () => {
         const { logFiles, fenced } = listCopyFiles(disk, directory);
+        latestFiles = logFiles;
         return read(logFiles, fenced);
       });
       return fact;
     };
   };
+  // A sample justifies no write, so it can reuse the listing from which the size was taken.
+  const sample = (read: (files: readonly LogFile[]) => boolean): boolean =>
+    directory !== null &&
+    orProblem(directory, [], () => read(latestFiles ?? listCopyFiles(disk, directory).logFiles)) ===
+      true;
   const sizeOf = (files: readonly LogFile[]) =>
     BigInt(sumOf(files, (file) => probeFile(disk, file)));
   const recordBytes = (files: readonly LogFile[]) =>
@@ -64,11 +71,11 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
     logicalBytes: probe(sizeOf),
     recordBytes: probe(recordBytes),
     looksBlankFrom: (size) =>
-      probe((files) => {
+      sample((files) => {
         const position = Number(size - sizeOf(files.slice(0, -1)));
         return hasBlankPage(disk, files.at(-1), position) ?? recordBytes(files) <= size;
-      })() === true,
-    looksPreallocated: () => probe((files) => endsInBlankSpace(disk, files))() === true,
+      }),
+    looksPreallocated: () => sample((files) => endsInBlankSpace(disk, files)),
   };
 }
 

@@ -72,28 +72,9 @@ export async function withHostFiles<T>(
   check: (files: ClusterFiles) => T | Promise<T>,
 ): Promise<T> {
   const remotes = hosts.map((host) => ({ ...host, facts: new HostFacts() }));
-  const copiesOf = (segment: string): readonly CopyProbe[] => {
+  const copiesOf = (segment: string): CopyProbe[] => {
     const holders = remotes.filter(({ copies }) => copies.has(segment));
-    return holders.map(({ node, facts }) => {
-      // A check that needs a fact of one copy usually needs it of all, so asking all saves rounds.
-      const fact = (name: CopyFact) => () => {
-        const value = facts.get(segment, name);
-        if (value === null) for (const holder of holders) holder.facts.request(segment, name);
-        return value;
-      };
-      // A sample that suits one copy can take a full read of another, such as a file of batches.
-      const sample = (subject: Sample) => {
-        facts.request(segment, subject);
-        const value = facts.get(segment, subject);
-        return value === null ? null : value === 1n;
-      };
-      return {
-        node,
-        looksBlankFrom: sample,
-        looksPreallocated: () => sample('looksPreallocated'),
-        ...Object.fromEntries(COPY_FACTS.map((name) => [name, fact(name)])),
-      } as CopyProbe;
-    });
+    return holders.map((holder) => remoteProbe(segment, holder, holders));
   };
   const populated = hosts.filter(({ complete, copies }) => complete && copies.size > 0);
   const files: ClusterFiles = {
@@ -112,6 +93,45 @@ export async function withHostFiles<T>(
       facts.fetchFrom(host),
     );
   }
+}
+
+interface Holder {
+  readonly node: string;
+  readonly facts: HostFacts;
+}
+
+/** @param holders all hosts that have the segment. */
+function remoteProbe(
+  segment: string,
+  { node, facts }: Holder,
+  holders: readonly Holder[],
+): CopyProbe {
+  // A check that needs a fact of one copy usually needs it of all, so asking all saves rounds.
+  const fact = (name: CopyFact) => () => {
+    const value = facts.get(segment, name);
+    if (value === null) for (const holder of holders) holder.facts.request(segment, name);
+    return value;
+  };
+  // A sample that suits one copy can take a full read of another, such as a file of batches.
+  const sample = (subject: Sample) => {
+    facts.request(segment, subject);
+    const value = facts.get(segment, subject);
+    return value === null ? null : value === 1n;
+  };
+  // Not built from `COPY_FACTS`: a literal is cheaper, and each rule creates a probe for each copy.
+  return {
+    node,
+    baseOffset: fact('baseOffset'),
+    corruptTailOffset: fact('corruptTailOffset'),
+    endOffset: fact('endOffset'),
+    fencedBytes: fact('fencedBytes'),
+    firstIntactTimestamp: fact('firstIntactTimestamp'),
+    firstTimestamp: fact('firstTimestamp'),
+    logicalBytes: fact('logicalBytes'),
+    recordBytes: fact('recordBytes'),
+    looksBlankFrom: sample,
+    looksPreallocated: () => sample('looksPreallocated'),
+  };
 }
 
 /** The facts that one host has supplied, and those that it has yet to supply. */

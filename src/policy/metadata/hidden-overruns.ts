@@ -42,11 +42,12 @@ export function* findHiddenOverruns(
     const kind = check.classify(segment);
     return kind === 'newer' || (kind === 'topic' && !snapshot?.isExcerpt);
   };
-  const newer = new NewerSegments([...new Set(files.segments)].filter(isNewer), files);
+  const newerNames = new Set([...new Set(files.segments)].filter(isNewer));
+  const newer = new NewerSegments([...newerNames], files);
   // A leftover can fit a lagging copy by chance, so the operator can overrule this check.
   const candidates = unsealed
     .filter((name) => !trusted.includes(name))
-    .filter((name) => check.classify(name) === null || isNewer(name))
+    .filter((name) => newerNames.has(name) || check.classify(name) === null)
     .flatMap(withId)
     .filter((id) => newer.hasAnyAfter(id));
   const found: HiddenOverrun[] = [];
