@@ -221,3 +221,19 @@ test('finds an overrun in batches that are smaller than the sealed size', () => 
   const probe = probeCopy(nodeDisk, N1, writeCopy(log(0, packed, BLANK)));
   expect(probe.looksBlankFrom?.(BigInt(sealedBytes))).toBe(false);
 });
+
+test.each<[string, Files, boolean]>([
+  ['records', log(0, frames(0, 3)), false],
+  ['records and a blank tail', log(0, frames(0, 3), BLANK), true],
+  ['only blank space', log(0, BLANK), true],
+  ['an empty file', log(0), true],
+  ['only a fence', FENCE, true],
+  ['batches and a blank tail', log(0, batch(0, 3), BLANK), false],
+  ['corrupt batches', log(0, corrupt(batch(0, 3), 70), BLANK), false],
+  ['batches before a blank file', { ...log(0, batch(0, 3)), ...log(3, BLANK) }, true],
+  ['a blank tail before batches', { ...log(0, frames(0, 2), BLANK), ...log(2, batch(2, 3)) }, true],
+  ['a blank tail before an empty file', { ...log(0, frames(0, 3), BLANK), ...log(3) }, true],
+  ['records before an empty file', { ...log(0, frames(0, 3)), ...log(3) }, false],
+])('samples whether the logical size includes blank space with %s', (_, files, expected) => {
+  expect(probeCopy(nodeDisk, N1, writeCopy(files)).looksPreallocated?.()).toBe(expected);
+});

@@ -3,6 +3,7 @@ import { copyName } from '../../../src/control-plane/copy-key.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { evidenceOf } from '../../../src/policy/metadata/authorize.js';
 import { MetadataCheck } from '../../../src/policy/metadata/check-metadata.js';
+import type { ClusterFiles, CopyProbe } from '../../../src/policy/metadata/cluster-files.js';
 import type { OwnState } from '../../../src/policy/metadata/contradictions.js';
 import { findHiddenOverruns } from '../../../src/policy/metadata/hidden-overruns.js';
 import { probedFiles, type ProbedCopy } from '../../helpers/clusters/probes.js';
@@ -118,4 +119,62 @@ test('finds nothing if the next segment is deleted during the check', () => {
   };
   const evidence = evidenceOf({ snapshot, own: { kind: 'absent' } }, { ...before, copiesOf });
   expect(runToEnd(findHiddenOverruns(evidence, [S0]))).toEqual([]);
+});
+
+function search(files: ClusterFiles) {
+  const evidence = evidenceOf({ snapshot, own: { kind: 'absent' } }, files);
+  return findHiddenOverruns(evidence, [...new Set(files.segments)]);
+}
+
+function withProbes(
+  copies: ProbedCopy[],
+  change: (copy: CopyProbe) => Partial<CopyProbe>,
+): ClusterFiles {
+  const files = probedFiles(copies);
+  const copiesOf = (name: string) =>
+    files.copiesOf(name).map((copy) => ({ ...copy, ...change(copy) }));
+  return { ...files, copiesOf };
+}
+
+test.each<[boolean | null, boolean | null, number]>([
+  [false, true, 0],
+  [false, false, 1],
+  [true, true, 1],
+  [null, true, 0],
+  [false, null, 0],
+  [null, false, 1],
+])(
+  'if the smallest copy is preallocated: %s, and the larger one is blank: %s, it finds %i',
+  (isPreallocated, isBlank, count) => {
+    const samples = { looksPreallocated: () => isPreallocated, looksBlankFrom: () => isBlank };
+    expect(runToEnd(search(withProbes([...OVERRUN, ...NEXT], () => samples)))).toHaveLength(count);
+  },
+);
+
+/** A range in which n3 has only half of each segment. */
+function lagging(segments: number): ProbedCopy[] {
+  return Array.from({ length: segments }, (_, seq) =>
+    stored(`t-r0-s${seq}`, 2 * seq, [2 * seq + 2, 2 * seq + 2, 2 * seq + 1]),
+  ).flat();
+}
+
+test('asks for the start of each copy once while the hosts have supplied none', () => {
+  let questions = 0;
+  const baseOffset = () => {
+    questions++;
+    return null;
+  };
+  runToEnd(search(withProbes(lagging(30), () => ({ baseOffset }))));
+  expect(questions).toBe(3 * 29);
+});
+
+test('can be interrupted before it reads each segment', () => {
+  const readSegments = new Set<bigint | null>();
+  const files = withProbes(lagging(4), (copy) => ({
+    endOffset: () => {
+      readSegments.add(copy.baseOffset());
+      return copy.endOffset();
+    },
+  }));
+  expect(Array.from(search(files), () => readSegments.size)).toEqual([0, 1, 2]);
 });
