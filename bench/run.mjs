@@ -11,6 +11,7 @@ const BENCHMARKS = {
   healing: ['The error rates of bit correction and splicing', '100 10 10'],
   memory: ['Peak memory on very large files', ''],
   merge: ['compare and plan-overrun on the inventories of 200 hosts', ''],
+  'old-snapshot': ['plan-overrun and settle with an old snapshot, beside a current one', '3 16 1'],
   'plan-overrun': ['plan-overrun on large inventories', ''],
   raft: ['Reading, rebuilding and salvaging Raft state', '', 'rebuild', 'salvage', 'holes'],
   ratios: ['Startup, scans and commands, beside minimal programs', ''],
