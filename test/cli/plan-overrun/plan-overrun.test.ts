@@ -72,9 +72,11 @@ describe('the golden cluster', () => {
       replica: 'malachi@n1',
       reason: 'failed',
     });
-    expect(stderr).toBe(
-      '--failed Z-r0-s0/malachi@n7: the metadata has no such replica (its replicas are malachi@n3, malachi@n1, malachi@n2)\n',
-    );
+    expect(stderr.split('\n')).toEqual([
+      '--failed Z-r0-s0/malachi@n7: the metadata has no such replica (its replicas are malachi@n3, malachi@n1, malachi@n2)',
+      'malachi: warning: every replica of events-2-r0-s3 and events-2-r0-s6 exceeds the seal. A failover leaves at least one at the sealed length, so the extra records may have been acknowledged. Check that the metadata is current and correct',
+      '',
+    ]);
   });
 });
 
