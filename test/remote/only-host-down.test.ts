@@ -8,7 +8,11 @@ import {
   StorageError,
   diagnose,
   settle,
+  type Settlement,
 } from '../../src/index.js';
+import { malachiInNewProcess } from '../helpers/cli/cli.js';
+import { frames } from '../helpers/gate/metadata.js';
+import { logPath, Site } from '../helpers/gate/site.js';
 import { LOG, volumes } from '../helpers/remote/ssh-volumes.js';
 
 const DOWN = 'n3.invalid:/data';
@@ -36,6 +40,32 @@ test('settle and diagnose read the local volumes, and report the only remote hos
     summary: { isHealthy: false },
   });
 });
+
+test.each(['command', 'library'])(
+  'the undo of the %s works while the host is still down',
+  async (caller) => {
+    withHostDown();
+    const site = new Site();
+    const sealed = { seq: 0, start: 0, length: 10 };
+    site.writeMetadata([sealed]);
+    site.write(logPath('n1', sealed), frames(0, 10));
+    site.write(logPath('n2', sealed), frames(0, 12));
+    const run = (...words: string[]) =>
+      malachiInNewProcess(words, { cwd: site.cwd, environment: { PATH: process.env['PATH'] } });
+    const targets = [site.at('v/n1'), site.at('v/n2'), DOWN];
+    const [metadata, quarantine] = [site.at('metadata.json'), site.at('q')];
+    const flags = ['--metadata', metadata, '--partial', '--apply', '--yes', '--json'];
+    const settled =
+      caller === 'library'
+        ? await settle({ targets, metadata, quarantine, partial: true, apply: true, yes: true })
+        : (JSON.parse(run('settle', ...targets, ...flags).stdout) as Pick<Settlement, 'run'>);
+    expect(site.read(logPath('n2', sealed))).toEqual(frames(0, 10));
+
+    const { status, stderr } = run(...(settled.run?.undo.slice(1) ?? []), '--yes');
+    expect(status, stderr).toBe(0);
+    expect(site.read(logPath('n2', sealed))).toEqual(frames(0, 12));
+  },
+);
 
 test('reads the nodes of --node although the host of the only target is down', () => {
   const { run } = withHostDown();

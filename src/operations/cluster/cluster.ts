@@ -63,6 +63,14 @@ export function localNodes({ nodes, hosts }: Pick<Cluster, 'nodes' | 'hosts'>): 
   return nodes.filter(({ node }) => !hosts.has(node));
 }
 
+/**
+ * Drops the targets whose hosts failed from the result of `clusterInputs`. A run has changed nothing there, and
+ * `restore` changes nothing anywhere while one of its hosts is down.
+ */
+export function withoutFailedTargets(options: readonly GivenOption[]): GivenOption[] {
+  return options.filter(({ target, value }) => target === undefined || value !== undefined);
+}
+
 /** @throws MultipleErrors if the host of a target did not answer. */
 export function requireAllHosts({ failedHosts }: Cluster): void {
   if (failedHosts.length > 0) throw new MultipleErrors(failedHosts.map(({ problem }) => problem));
