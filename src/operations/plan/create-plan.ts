@@ -13,6 +13,7 @@ import { examine, type Examination } from '../diagnose/examine.js';
 import { changedCopies, segmentOf, countChanges } from '../../policy/plan/copy-files.js';
 import {
   offersPlaceholders,
+  openDecisions,
   preventsPlanning,
   stepsWithPlan,
   withStop,
@@ -22,10 +23,12 @@ import type { ClusterPlan, PlanChoices } from '../../policy/plan/plan.js';
 import { segmentOptions } from '../../policy/plan/segment-options.js';
 import { segmentsToBackUp } from '../../policy/plan/segment-outcome.js';
 import { refuseForbiddenResult } from '../../policy/raft-merge/check-start.js';
+import type { Remedy } from '../../policy/common/remedy.js';
 import type { StartDecision } from '../../policy/start/decide-start.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { BlockWriter } from './block-file.js';
 import { applying, keeping } from '../../policy/next/after-apply.js';
+import { combineDecisions } from '../../policy/next/decisions.js';
 import { keepsServing } from '../../policy/next/after-rejoin.js';
 import { offeringPlan, withAdvice, withWaysOn } from './advise.js';
 import { keepingCall, planAdvice } from './plan-advice.js';
@@ -131,6 +134,7 @@ function withoutPlan(
   controller: Controller,
   request: PlanRequest,
   outline: Diagnosis,
+  decisions: readonly Remedy[] = [],
 ): PlannedDiagnosis {
   const noPlan = { plan: null, previousPlan: null, unproven: [] };
   if (keepsServing(outline))
@@ -140,7 +144,7 @@ function withoutPlan(
     planCommands(request),
     null,
   );
-  const outcome = { after: 'plan', planned: [], decisions: [] } as const;
+  const outcome = { after: 'plan', planned: [], decisions } as const;
   const summary = { ...outline.summary, isHealthy: false };
   const diagnosis = withAdvice(controller, { ...outline, steps, summary }, request, outcome);
   return { ...noPlan, diagnosis };
@@ -247,7 +251,7 @@ async function planSegments(
   )
     return withoutPlan(controller, request, outline);
   if (rebuild && outline.start?.order.kind === 'forbidden')
-    return withWayOn(withoutPlan(controller, request, outline), outline.start, rough);
+    return withoutRebuild(controller, request, { ...outline, start: outline.start }, rough);
 
   const donors = await planDonors(controller, request, rough, outline, scratch);
   const discarded = new DiscardedRecords(disk, join(scratch, 'discarded'));
@@ -291,13 +295,20 @@ async function planSegments(
   }
 }
 
-/** For a rebuild whose result would forbid a start. It is refused unless a next command, such as a salvage, may help. */
-function withWayOn(
-  result: PlannedDiagnosis,
-  start: StartDecision,
-  { raftRemains }: Examination,
+/**
+ * For a rebuild whose result would forbid a start. It is refused unless a next command may help, such as a salvage,
+ * or the same rebuild with trust in a doubted seal.
+ */
+function withoutRebuild(
+  controller: Controller,
+  request: PlanRequest,
+  outline: Diagnosis & { readonly start: StartDecision },
+  examination: Examination,
 ): PlannedDiagnosis {
-  if (!result.diagnosis.next?.length) throw refuseForbiddenResult(start, raftRemains);
+  const open = openDecisions({ openSteps: [], doubted: doubtedSegments(examination) });
+  const result = withoutPlan(controller, request, outline, combineDecisions(open));
+  if (!result.diagnosis.next?.length)
+    throw refuseForbiddenResult(outline.start, examination.raftRemains);
   return result;
 }
 

@@ -85,6 +85,19 @@ test('a plan that overrides that refusal counts the loss', () => {
   );
 });
 
+test('a rebuild that keeps a doubted seal is not planned, and offers a salvage or that override', async () => {
+  const { root, hosts } = cluster('sealed-below-every-replica');
+  remove(join(root, 'n1/ra'));
+  const { plan, diagnosis } = await hosts.plan({ rebuildRaft: true });
+  expect(plan).toBeNull();
+  expect(diagnosis.next?.map(({ command }) => command)).toEqual([
+    expect.stringContaining('--salvage-raft'),
+    expect.stringMatching(/--rebuild-raft .*--trust-metadata quiet-r0-s5$/),
+  ]);
+  const trusting = await hosts.plan({ rebuildRaft: true, trustMetadata: ['quiet-r0-s5'] });
+  expect(trusting.plan).not.toBeNull();
+});
+
 test('leftovers that a snapshot omits are saved and removed, and the undo restores them', async () => {
   const { root, cwd, run, hosts, logs, expected, missingRecords } = cluster('expired-leftovers');
   hosts.metadata = [join(cwd, 'saved.json')];
