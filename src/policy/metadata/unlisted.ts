@@ -45,6 +45,7 @@ export class UnlistedSegments {
   readonly #mayLackVolumes: boolean;
   #fewestReplicas = Infinity;
   readonly #newestSealTime: bigint;
+  #sealedUntil: bigint | undefined;
   readonly #isFuture: (segment: string) => boolean;
 
   constructor(snapshot: Snapshot, files = NO_FILES) {
@@ -267,16 +268,33 @@ export class UnlistedSegments {
    * Like `isOnMajority`, but the nodes that were not read may complete the quorum. Only the age of the records then
    * tells a live segment from a leftover, which is older than the newest listed segment of its range. The time of a
    * seal is no measure: it comes from another clock than the time of a record.
+   *
+   * A range that lists no segment is compared with the sealed segments of the others, which all predate the metadata.
+   * Example: a range has expired completely, n3 still has its s0, and n1 is lost.
    */
   mayBeOnMajority(segment: string): boolean {
     if (this.isOnMajority(segment)) return true;
     if (this.isOnMinority(segment)) return false;
-    const timesOf = (name: string): bigint[] =>
-      this.#files.copiesOf(name).flatMap((copy) => copy.firstIntactTimestamp() ?? []);
     const id = parseSegmentName(segment);
     const newest = id && this.#ranges.get(rangeKey(id))?.at(-1);
-    const listedUntil = (newest ? timesOf(newest.name) : []).reduce(larger, 0n);
-    return timesOf(segment).some((time) => time >= listedUntil);
+    const listedUntil = newest ? this.#latestStart([newest]) : this.#latestSealedStart();
+    return this.#startTimesOf(segment).some((time) => time >= listedUntil);
+  }
+
+  #latestSealedStart(): bigint {
+    const isSealed = ({ state }: ListedSegment): boolean => state === 'sealed';
+    this.#sealedUntil ??= this.#latestStart(this.#snapshot.segments.filter(isSealed));
+    return this.#sealedUntil;
+  }
+
+  /** Returns 0 if no copy has a record, so that every record counts as later. */
+  #latestStart(segments: readonly ListedSegment[]): bigint {
+    return segments.flatMap(({ name }) => this.#startTimesOf(name)).reduce(larger, 0n);
+  }
+
+  /** The time of the first intact record of each copy. */
+  #startTimesOf(segment: string): bigint[] {
+    return this.#files.copiesOf(segment).flatMap((copy) => copy.firstIntactTimestamp() ?? []);
   }
 
   /** Whether any segment after the listed ones may be live. All of them then stay findings. */

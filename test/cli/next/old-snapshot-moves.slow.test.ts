@@ -111,6 +111,16 @@ test('an old backup of the Raft state gets no move', () => {
   expect(endangeredBy(outage, `malachi diagnose v ${backups.join(' ')} --json`)).toEqual([]);
 });
 
+test('the leftovers of expired ranges can be moved aside although a node is lost', () => {
+  const outage = new Outage('expired-while-down', false, 'expired-ranges');
+  const line = 'malachi diagnose v/n2 v/n3 --metadata current.json --without malachi@n1';
+  const [move = ''] = (outage.run(line).next ?? []).flatMap(({ command }) =>
+    command.includes(' mv ') ? command : [],
+  );
+  expect(move.match(/(?<=\/log\/)\S+/g)).toEqual(['again2-r0-s0', 'idle0-r0-s0', 'idle2-r0-s0']);
+  expect(outage.shell(move).stdout).toContain('Healthy');
+});
+
 test('a deleted topic can still be moved aside, once the snapshot is current', () => {
   const outage = outageOf('100-0');
   for (const host of ['n1', 'n2', 'n3'])

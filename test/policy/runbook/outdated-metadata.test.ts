@@ -6,7 +6,13 @@ import {
 } from '../../../src/policy/runbook/outdated-metadata.js';
 import { NO_BOOT_FINDINGS } from '../../../src/policy/start/booted-state.js';
 import { probedFiles } from '../../helpers/clusters/probes.js';
-import { NODES, activeJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
+import {
+  NODES,
+  activeJson,
+  sealedJson,
+  snapshotOf,
+  topicJson,
+} from '../../helpers/clusters/snapshots.js';
 
 type Facts = Parameters<typeof isMetadataOutdated>[0];
 
@@ -54,6 +60,17 @@ const nextOnlyRead = (time?: number, listed = [{ base: 0n, end: 5n, time: 100 }]
     ['malachi@n1'],
   ),
 });
+/** As above, but the unlisted segment is in the topic `idle`, whose range lists none. */
+const besideOther = (time: number, listed: typeof sealedJson) => ({
+  snapshot: snapshotOf(topicJson('t', [listed(0)]), topicJson('idle', [])),
+  files: probedFiles(
+    [
+      { base: 0n, end: 5n, time: 100 },
+      { segment: 'idle-r0-s0', base: 0n, end: 5n, time },
+    ],
+    ['malachi@n1'],
+  ),
+});
 const RAFT = { snapshot: { ...SNAPSHOT, isCurrent: true }, usesRaftState: true };
 
 test.each<[string, Partial<Evidence>, boolean]>([
@@ -64,6 +81,9 @@ test.each<[string, Partial<Evidence>, boolean]>([
   ['a snapshot that lacks an earlier segment of the only node read', nextOnlyRead(99), true],
   ['a snapshot that lacks a segment without records on that node', nextOnlyRead(), true],
   ['a snapshot that lacks the only segment of its range on that node', nextOnlyRead(1, []), false],
+  ['a snapshot with a later sealed segment in another range', besideOther(99, sealedJson), true],
+  ['a snapshot with no later sealed segment', besideOther(100, sealedJson), false],
+  ['a snapshot with a later active segment in another range', besideOther(99, activeJson), false],
   ["a snapshot that the nodes' Raft state replaces", { prefersOwnState: true }, false],
   ['an excerpt', { snapshot: { ...SNAPSHOT, isExcerpt: true } }, false],
   ['a file without topics', { snapshot: snapshotOf() }, false],
