@@ -1,6 +1,7 @@
-import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect } from 'vitest';
+import { isMajority } from '../../../src/basics/majority.js';
 import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/digested-range.js';
 import {
   survivingRecords,
@@ -98,6 +99,8 @@ export class Operator {
     }
     if (fetch) cpSync(fetch.from, fetch.to);
     this.#restart = (kind === 'retake' || kind === 'metadata') && this.#refreshMetadata();
+    if (!this.#restart && kind === 'retake' && choices.length === 0)
+      this.#restart = this.#moveDeletedByHand(segments);
     if (this.#restart || choices.length === 0) return;
     let valid = choices;
     if (kind === 'decide') {
@@ -127,6 +130,28 @@ export class Operator {
     });
     const keeping = choices.filter(({ when }) => holders.some(([node]) => when.includes(node)));
     return keeping.length > 0 ? keeping : choices;
+  }
+
+  /**
+   * A deleted segment on a write quorum looks like a live one that an old snapshot omits, so no step moves it
+   * (docs/limits.md). Only the operator knows better. Without such a segment, the steps must offer the move.
+   *
+   * @returns whether a copy was moved.
+   */
+  #moveDeletedByHand(names: readonly string[]): boolean {
+    const { directory, roots, segments } = this.#cluster;
+    const holdersOf = (name: string) => [...roots].filter(([, at]) => existsSync(join(at, name)));
+    const deleted = segments.filter((one) => !one.replicaSet.length && names.includes(one.name));
+    const replicas = Math.min(...segments.flatMap(({ replicaSet }) => replicaSet.length || []));
+    if (!deleted.some(({ name }) => isMajority(holdersOf(name).length, replicas))) return false;
+    for (const { name } of deleted)
+      for (const [node, root] of holdersOf(name)) {
+        const kept = join(directory, 'malachi-kept', 'by-hand', node);
+        mkdirSync(kept, { recursive: true });
+        renameSync(join(root, name), join(kept, name));
+        this.#transcript += `# moved ${name} of ${node} by hand\n`;
+      }
+    return true;
   }
 
   /** @returns whether the saved metadata changed. */

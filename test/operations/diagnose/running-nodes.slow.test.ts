@@ -141,7 +141,8 @@ describe.each(['log directories', 'agents'] as const)('with %s', (access) => {
       cluster.write(name, start, [35, 35, 35]);
       const diagnosis = await cluster.diagnose();
       expectFindings(diagnosis, `orders-${name}`);
-      expect(offersMove(diagnosis)).toBe(true);
+      // A file that lacks a segment of every replica may be old. Only the Raft state shows that it is a stray.
+      expect(offersMove(diagnosis)).toBe(source === 'the Raft state');
     });
   });
 
