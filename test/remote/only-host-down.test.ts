@@ -51,7 +51,10 @@ test.each(['command', 'library'])(
     site.write(logPath('n1', sealed), frames(0, 10));
     site.write(logPath('n2', sealed), frames(0, 12));
     const run = (...words: string[]) =>
-      malachiInNewProcess(words, { cwd: site.cwd, environment: { PATH: process.env['PATH'] } });
+      malachiInNewProcess(words, {
+        cwd: site.cwd,
+        environment: { PATH: process.env['PATH'] ?? '' },
+      });
     const targets = [site.at('v/n1'), site.at('v/n2'), DOWN];
     const [metadata, quarantine] = [site.at('metadata.json'), site.at('q')];
     const flags = ['--metadata', metadata, '--partial', '--apply', '--yes', '--json'];

@@ -61,7 +61,7 @@ const nextOnlyRead = (time?: number, listed = [{ base: 0n, end: 5n, time: 100 }]
   ),
 });
 /** As above, but the unlisted segment is in the topic `idle`, whose range lists none. */
-const besideOther = (time: number, listed: typeof sealedJson) => ({
+const besideOther = (time: number, listed: typeof activeJson) => ({
   snapshot: snapshotOf(topicJson('t', [listed(0)]), topicJson('idle', [])),
   files: probedFiles(
     [
