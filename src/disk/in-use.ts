@@ -8,6 +8,7 @@ import { sleepMs } from '../basics/sleep.js';
 import { RefusedError, isStorageError, orNull } from '../errors.js';
 import type { Disk, OpenFileCheck } from './disk.js';
 import { findFileHolders, mayBeNode, type FileHolder, type NamedProcess } from './file-holders.js';
+import { forgetInterpreterFailures } from './interpreter.js';
 import { checkRaftWals, raftWals } from './raft-wal.js';
 import { logFilesBelow, type WatchedFiles } from './watched-files.js';
 
@@ -22,18 +23,20 @@ export interface Bystanders {
 /** How long to wait for a reader to close its files. */
 const READER_WAIT_MS = 1000;
 const RETRY_INTERVAL_MS = 50;
+/** Log directories where the wait timed out. Waiting again for every copy could take hours. */
+const timedOutRoots = new Set<string>();
 
 /** A log directory with at most this many log files gets a full check before every change. */
 const SMALL_ROOT_FILES = 64;
 /** A full check of a larger log directory is reused for this multiple of its duration. */
 const REUSE_FACTOR = 10;
+/** The last full check of each large log directory, if it passed. */
+const passedChecks = new Map<string, { readonly bystanders: Bystanders; readonly until: number }>();
 
-/** What the checks of one log directory remember during one operation. A later operation starts afresh. */
-export class InUseMemory {
-  /** The wait for a reader has timed out. Waiting again for every copy could take hours. */
-  hasTimedOut = false;
-  /** The last full check of a large log directory, if it passed. */
-  passed: { readonly bystanders: Bystanders; readonly until: number } | undefined;
+/** Call this when an operation begins. In a long-lived program, a failure must end only the call that it occurs in. */
+export function forgetFailedChecks(): void {
+  timedOutRoots.clear();
+  forgetInterpreterFailures();
 }
 
 /** A reason not to write. */
@@ -57,17 +60,16 @@ export function requireUnused(
   disk: Disk,
   watchedFiles: WatchedFiles,
   assumeUnused: boolean,
-  memory = new InUseMemory(),
 ): Bystanders {
-  const { directory } = watchedFiles;
-  const { passed } = memory;
+  const { root, directory } = watchedFiles;
+  const passed = passedChecks.get(root);
   const isRecent = passed !== undefined && performance.now() < passed.until;
   if (isRecent && directory !== undefined && isCopyFree(disk, directory, watchedFiles))
     return passed.bystanders;
-  memory.passed = undefined;
+  passedChecks.delete(root);
   const isLarge =
     directory !== undefined && (passed !== undefined || isLargeRoot(disk, watchedFiles));
-  const until = performance.now() + (memory.hasTimedOut ? 0 : READER_WAIT_MS);
+  const until = performance.now() + (timedOutRoots.has(root) ? 0 : READER_WAIT_MS);
   for (;;) {
     const startMs = performance.now();
     const { holders, unseen, visibilityLimit } = findFileHolders(disk, watchedFiles);
@@ -79,12 +81,13 @@ export function requireUnused(
     const endMs = performance.now();
     if (!blocker) {
       const bystanders = { unseen, reading: holders };
-      if (isLarge) memory.passed = { bystanders, until: endMs + REUSE_FACTOR * (endMs - startMs) };
+      if (isLarge)
+        passedChecks.set(root, { bystanders, until: endMs + REUSE_FACTOR * (endMs - startMs) });
       return bystanders;
     }
     if (!blocker.isTransient) throw blocker.error;
     if (endMs > until) {
-      memory.hasTimedOut = true;
+      timedOutRoots.add(root);
       throw blocker.error;
     }
     sleepMs(RETRY_INTERVAL_MS);

@@ -1,7 +1,7 @@
 import { buildVersion } from '../disk/package-files.js';
 import { readHosts } from '../control-plane/cluster-file.js';
 import { JsonNode } from '../control-plane/json-node.js';
-import { forgetInterpreterFailures } from '../disk/interpreter.js';
+import { forgetFailedChecks } from '../disk/in-use.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import { connect } from '../network/connection.js';
 import {
@@ -155,7 +155,7 @@ export async function withController<T>(
   work: (controller: Controller) => Promise<T>,
 ): Promise<T> {
   const controller = controllerOf(options);
-  forgetInterpreterFailures();
+  forgetFailedChecks();
   try {
     return await work(controller);
   } catch (error) {

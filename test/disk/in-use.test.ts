@@ -4,14 +4,17 @@ import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { findFileHolders } from '../../src/disk/file-holders.js';
-import { InUseMemory, requireUnused } from '../../src/disk/in-use.js';
+import { requireUnused } from '../../src/disk/in-use.js';
 import type { OpenFileCheck, HeldBy, OpenMode } from '../../src/disk/disk.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import { FilesOfRoot } from '../../src/disk/watched-files.js';
 import { WriteSession } from '../../src/engine/commit/write-session.js';
+import { restoreEntries } from '../../src/operations/restore/restore-entries.js';
 import { FaultyDisk } from '../helpers/disk/faulty-disk.js';
 import { processName } from '../helpers/disk/process-name.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
+import { frames } from '../helpers/gate/metadata.js';
+import { logPath, METADATA, Site } from '../helpers/gate/site.js';
 import { OPEN_FILES, requireLinux } from '../helpers/machine/linux.js';
 
 /** Starts a process that holds a file open until the test ends. @returns its pid. */
@@ -37,6 +40,18 @@ function makeCopy(): { root: string; copy: string; file: string } {
   const file = join(copy, '00000000000000000000.log');
   writeFileSync(file, 'x');
   return { root, copy, file };
+}
+
+/** Until the test ends, only the sleeps of the check advance the clock. */
+function stopClock(): { readonly ms: number } {
+  const waited = { ms: 0 };
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => waited.ms);
+  const sleep = vi.spyOn(Atomics, 'wait').mockImplementation((...[, , , ms]) => {
+    waited.ms += Number(ms);
+    return 'timed-out';
+  });
+  onTestFinished(() => [clock, sleep].forEach((spy) => spy.mockRestore()));
+  return waited;
 }
 
 /** Whether file leases are available to detect open files. */
@@ -86,44 +101,54 @@ describe('the in-use check', () => {
 
   test('waits for readers, except other malachi commands', async () => {
     const { root, file } = makeCopy();
-    // Only the check's own sleeps advance the clock.
-    let waitedMs = 0;
-    const clock = vi.spyOn(performance, 'now').mockImplementation(() => waitedMs);
-    const sleep = vi.spyOn(Atomics, 'wait').mockImplementation((...[, , , ms]) => {
-      waitedMs += Number(ms);
-      return 'timed-out';
-    });
-    onTestFinished(() => [clock, sleep].forEach((spy) => spy.mockRestore()));
-
+    const waited = stopClock();
     const scrub = await holdOpen(file, 'O_RDONLY | O_NONBLOCK');
     expect(requireUnused(nodeDisk, { root }, false).reading).toMatchObject([
       { pid: scrub, path: file, role: 'toolkit' },
     ]);
-    expect(waitedMs).toBe(0);
+    expect(waited.ms).toBe(0);
 
     const reader = await holdOpen(file, 'O_RDONLY');
     const exitingReader = new FaultyDisk().inject(
       { kind: 'fail', code: 'ENOENT' },
-      ({ path }) => waitedMs >= 200 && path.startsWith(`/proc/${reader}/`),
+      ({ path }) => waited.ms >= 200 && path.startsWith(`/proc/${reader}/`),
     );
     requireUnused(exitingReader, { root }, false);
-    expect(waitedMs).toBe(200);
+    expect(waited.ms).toBe(200);
 
     // The second check of a session remembers the timeout, and retries only once. The next session waits again.
     for (const expectations of [[1050, 50], [1050]]) {
       const session = new WriteSession(nodeDisk, { assumeUnused: false });
       const volume = session.open({ root, node: null });
       for (const expectedMs of expectations) {
-        const before = waitedMs;
+        const before = waited.ms;
         expect(() => volume.requireUnused(nodeDisk)).toThrow(
           refusal(
             'EINUSE',
             `process ${reader} (${processName(reader)}) has ${file} open: wait for the process to finish`,
           ),
         );
-        expect(waitedMs - before).toBe(expectedMs);
+        expect(waited.ms - before).toBe(expectedMs);
       }
       session.close();
+    }
+  });
+
+  test('a restore waits for a reader once, and not for each copy', async () => {
+    const site = new Site();
+    const segments = [0, 1, 2].map((seq) => ({ seq, start: seq * 10, length: 10 }));
+    site.writeMetadata(segments);
+    for (const one of segments)
+      for (const host of site.hosts)
+        site.write(logPath(host, one), frames(one.start, one.start + (host === 'n3' ? 12 : 10)));
+    site.run(`settle v ${METADATA} --quarantine q --apply --yes`);
+    await holdOpen(site.at(logPath('n3', { seq: 0, start: 0, length: 10 })), 'O_RDONLY');
+    const waited = stopClock();
+    for (const expectedMs of [1150, 2300]) {
+      const options = { apply: true, assumeUnused: false };
+      const { errors } = await restoreEntries(nodeDisk, [site.at('q')], options);
+      expect(errors.map(({ code }) => code)).toEqual(['EINUSE', 'EINUSE', 'EINUSE']);
+      expect(waited.ms).toBe(expectedMs);
     }
   });
 
@@ -242,16 +267,9 @@ describe('the cost of the in-use check', () => {
       if (paths.includes(state.unknown)) return { kind: 'unknown', reason: 'it is silent' };
       return paths.includes(state.held) ? { kind: 'held', path: state.held } : { kind: 'free' };
     };
-    const memory = new InUseMemory();
-    const checkCopy = () =>
-      requireUnused(disk, { root, directory: dirname(files.own) }, false, memory);
+    const checkCopy = () => requireUnused(disk, { root, directory: dirname(files.own) }, false);
     checkCopy();
-    return {
-      files,
-      state,
-      checkCopy,
-      checkRoot: () => requireUnused(disk, { root }, false, memory),
-    };
+    return { files, state, checkCopy, checkRoot: () => requireUnused(disk, { root }, false) };
   }
 
   test.each([

@@ -3,8 +3,7 @@ import { basename, dirname, resolve } from 'node:path';
 import { containsPath } from '../../basics/paths.js';
 import type { Disk } from '../../disk/disk.js';
 import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
-import { InUseMemory, requireUnused, type Bystanders } from '../../disk/in-use.js';
-import { forgetInterpreterFailures } from '../../disk/interpreter.js';
+import { forgetFailedChecks, requireUnused, type Bystanders } from '../../disk/in-use.js';
 import { lockLogRoot, type LogRootLock } from '../../disk/lock.js';
 import { currentProcess } from '../../disk/process-identity.js';
 import { requireMountedHere } from '../../disk/mounts.js';
@@ -48,6 +47,8 @@ export interface SessionOptions {
   readonly ignoreFormat?: boolean | undefined;
   /** The caller has its own rule for a volume on which a plan was interrupted. */
   readonly checksPlan?: true;
+  /** The operation opens a session for each copy, and has called `forgetFailedChecks` once. */
+  readonly continuesOperation?: true;
 }
 
 export interface LockListener {
@@ -75,7 +76,6 @@ class LockedVolume {
   readonly #assumeUnused: boolean;
   readonly #aliases = new Set<string>();
   readonly #raftDirectories = new Set<string>();
-  readonly #memory = new InUseMemory();
   #marks: LogMarks | undefined;
   #isHeld = true;
   #lastUnusedAt = -Infinity;
@@ -121,7 +121,7 @@ class LockedVolume {
     if (!this.#isHeld || !containsPath(root, directory ?? root))
       throw new RangeError(`${directory ?? root} is not locked`);
     const watched = { root, ...this.walPaths, ...(directory !== undefined && { directory }) };
-    const bystanders = requireUnused(disk, watched, this.#assumeUnused, this.#memory);
+    const bystanders = requireUnused(disk, watched, this.#assumeUnused);
     this.#lastUnusedAt = performance.now();
     return bystanders;
   }
@@ -147,7 +147,7 @@ export class WriteSession {
     this.#disk = disk;
     this.#options = options;
     this.#listener = listener;
-    forgetInterpreterFailures();
+    if (!options.continuesOperation) forgetFailedChecks();
     this.#unregister = listener.onInterrupt?.(() => this.#release());
   }
 

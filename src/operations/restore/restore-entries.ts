@@ -7,6 +7,7 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { sumOf, groupBy, itemAt } from '../../basics/lists.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { pathExists, realDirectory } from '../../disk/durable.js';
+import { forgetFailedChecks } from '../../disk/in-use.js';
 import { requireMountedHere } from '../../disk/mounts.js';
 import { walPathsAt, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { requireOwnVolume } from '../../engine/cluster/volumes.js';
@@ -95,6 +96,7 @@ export async function restoreEntries(
   entries: readonly string[],
   options: RestoreEntriesOptions,
 ): Promise<RestoreResult> {
+  forgetFailedChecks();
   // The paths in another container's quarantine would lead to this container's volumes.
   for (const path of entries) requireMountedHere(disk, path);
   let errors: Problem[] = [];
@@ -282,7 +284,7 @@ function restoreOne(
   requireCopy(disk, manifest);
   const logRoot = logRootOfCopy(directory);
   if (options.ignoreFormat !== true) checkFormat(disk, logRoot);
-  const session = new WriteSession(disk, options, options);
+  const session = new WriteSession(disk, { ...options, continuesOperation: true }, options);
   try {
     const writes = options.apply && (pathExists(disk, directory) || leavesNothing(manifest));
     const volume = writes
