@@ -7,7 +7,7 @@
  * n2 and n3 all have an s0 of 15 records and none has s4, the range has expired and begun again since the
  * metadata was saved. Calling that s0 a leftover would advise a start that deletes 15 live records.
  */
-import { larger } from '../../basics/bigints.js';
+import { larger, smaller } from '../../basics/bigints.js';
 import { addTo, groupBy } from '../../basics/lists.js';
 import {
   endOffset,
@@ -281,10 +281,12 @@ export class UnlistedSegments {
     return this.#startTimesOf(segment).some((time) => time >= listedUntil);
   }
 
+  /** At most the time of the newest seal: a later record has a fast clock, or belongs to a reused name. */
   #latestSealedStart(): bigint {
     const isSealed = ({ state }: ListedSegment): boolean => state === 'sealed';
     this.#sealedUntil ??= this.#latestStart(this.#snapshot.segments.filter(isSealed));
-    return this.#sealedUntil;
+    const hasSealTimes = this.#newestSealTime > 0n;
+    return hasSealTimes ? smaller(this.#sealedUntil, this.#newestSealTime) : this.#sealedUntil;
   }
 
   /** Returns 0 if no copy has a record, so that every record counts as later. */

@@ -71,6 +71,7 @@ const besideOther = (time: number, listed: typeof activeJson) => ({
     ['malachi@n1'],
   ),
 });
+const sealedAt99 = (seq: number) => sealedJson(seq, { sealed_at: 99 });
 const RAFT = { snapshot: { ...SNAPSHOT, isCurrent: true }, usesRaftState: true };
 
 test.each<[string, Partial<Evidence>, boolean]>([
@@ -83,6 +84,11 @@ test.each<[string, Partial<Evidence>, boolean]>([
   ['a snapshot that lacks the only segment of its range on that node', nextOnlyRead(1, []), false],
   ['a snapshot with a later sealed segment in another range', besideOther(99, sealedJson), true],
   ['a snapshot with no later sealed segment', besideOther(100, sealedJson), false],
+  [
+    'a snapshot whose later sealed segment starts after its seal',
+    besideOther(99, sealedAt99),
+    false,
+  ],
   ['a snapshot with a later active segment in another range', besideOther(99, activeJson), false],
   ["a snapshot that the nodes' Raft state replaces", { prefersOwnState: true }, false],
   ['an excerpt', { snapshot: { ...SNAPSHOT, isExcerpt: true } }, false],
