@@ -2,7 +2,7 @@ import { batchWarnings } from '../control-plane/lost-safeguards.js';
 import { CurrentRun } from '../engine/quarantine/current-run.js';
 import { libraryRunRecord } from '../engine/quarantine/run-record.js';
 import type { ExitCode } from '../errors.js';
-import { isRemote, withoutFailedTargets, type Cluster } from '../operations/cluster/cluster.js';
+import { isRemote, undoInputs, type Cluster } from '../operations/cluster/cluster.js';
 import type { BatchResult } from '../operations/hosts/overruns.js';
 import { settleExitCodes } from '../operations/settle/settle-exit.js';
 import type { SettleResult } from '../operations/settle/settle.js';
@@ -101,7 +101,7 @@ function undoOptions(
   const format = ignoreFormat ? [{ flag: '--ignore-format' }] : [];
   if (!isRemote(cluster)) return format;
   return [
-    ...withoutFailedTargets(cluster.inputs).filter(({ flag }) => flag === '--node'),
+    ...undoInputs(cluster.inputs).filter(({ flag }) => flag === '--node'),
     ...(quarantine ? [{ flag: '--quarantine', value: quarantine }] : []),
     ...format,
   ];

@@ -116,9 +116,7 @@ async function runRestore(context: Context, options: Options): Promise<void> {
   const restore = async (apply: boolean, preview?: Preview) => {
     if (!isCluster) return restoreEntries(disk, entries, { ...request, apply, preview });
     const { runs, assumeUnused, ignoreFormat, record } = request;
-    // Targets replace the nodes of a cluster file, but add to those of `--node`, as they do for `settle`.
-    const searchesNodes = entries.length === 0 || request.onlyTheseNodes;
-    const quarantines = await hostQuarantines(context, options, entries, searchesNodes);
+    const quarantines = await hostQuarantines(context, options, entries, entries.length === 0);
     return quarantines.restore({ runs, assumeUnused, ignoreFormat, record, apply }, preview);
   };
   const targets = isCluster ? (context.call.operands ?? []) : [];

@@ -3,7 +3,7 @@ import { maskPassword, newRunRecord, type RunInputs } from '../../engine/quarant
 import { restoreOptions, inputsOf } from '../../output/command-line.js';
 import { renderCommand, commandArgv } from '../../policy/common/command-call.js';
 import type { Context } from '../context.js';
-import { isRemote, withoutFailedTargets, type Cluster } from '../../operations/cluster/cluster.js';
+import { isRemote, undoInputs, type Cluster } from '../../operations/cluster/cluster.js';
 
 /** Starts the record of a writing command. The environment and cluster file are not recorded. */
 export function startRun(
@@ -13,7 +13,7 @@ export function startRun(
 ): CurrentRun {
   const command = renderCommand(commandArgv(originalCall).map(maskPassword));
   const options = isRemote(cluster)
-    ? withoutFailedTargets(inputsOf(call, ['--node', '--quarantine', '--ignore-format']))
+    ? undoInputs(inputsOf(call, ['--node', '--quarantine', '--ignore-format']))
     : restoreOptions(call);
   return new CurrentRun(newRunRecord(command, inputs), options);
 }

@@ -64,11 +64,18 @@ export function localNodes({ nodes, hosts }: Pick<Cluster, 'nodes' | 'hosts'>): 
 }
 
 /**
- * Drops the targets whose hosts failed from the result of `clusterInputs`. A run has changed nothing there, and
- * `restore` changes nothing anywhere while one of its hosts is down.
+ * Adapts the result of `clusterInputs` for the undo of a run.
+ *
+ * A target whose host failed is dropped: the run has changed nothing there, and `restore` changes nothing anywhere
+ * while one of its hosts is down. Given targets, `restore` searches only those, so each `--node` becomes one too.
  */
-export function withoutFailedTargets(options: readonly GivenOption[]): GivenOption[] {
-  return options.filter(({ target, value }) => target === undefined || value !== undefined);
+export function undoInputs(options: readonly GivenOption[]): GivenOption[] {
+  const reached = options.filter(({ target, value }) => !target || value !== undefined);
+  if (!reached.some(({ target }) => target)) return reached;
+  const roots = reached.flatMap(({ flag, value, target, cluster }) =>
+    flag === '--node' && value && !target && !cluster ? value.slice(value.indexOf('=') + 1) : [],
+  );
+  return [...reached, ...roots.map((text) => ({ flag: '--node', target: { text, nodes: 1 } }))];
 }
 
 /** @throws MultipleErrors if the host of a target did not answer. */
