@@ -7,7 +7,7 @@
  * n2 and n3 all have an s0 of 15 records and none has s4, the range has expired and begun again since the
  * metadata was saved. Calling that s0 a leftover would advise a start that deletes 15 live records.
  */
-import { larger, smaller } from '../../basics/bigints.js';
+import { larger } from '../../basics/bigints.js';
 import { addTo, groupBy } from '../../basics/lists.js';
 import {
   endOffset,
@@ -45,7 +45,6 @@ export class UnlistedSegments {
   readonly #mayLackVolumes: boolean;
   #fewestReplicas = Infinity;
   readonly #newestSealTime: bigint;
-  #sealedUntil: bigint | undefined;
   readonly #isFuture: (segment: string) => boolean;
 
   constructor(snapshot: Snapshot, files = NO_FILES) {
@@ -267,36 +266,22 @@ export class UnlistedSegments {
   /**
    * Like `isOnMajority`, but the nodes that were not read may complete the quorum. Only the age of the records then
    * tells a live segment from a leftover, which is older than the newest listed segment of its range. The time of a
-   * seal is no measure: it comes from another clock than the time of a record.
-   *
-   * A range that lists no segment is compared with the sealed segments of the others, which all predate the metadata.
+   * seal comes from another clock, so it is the measure only for an empty range, as in `#beginsRange`.
    * Example: a range has expired completely, n3 still has its s0, and n1 is lost.
    */
   mayBeOnMajority(segment: string): boolean {
     if (this.isOnMajority(segment)) return true;
     if (this.isOnMinority(segment)) return false;
+    const timesOf = (name: string): bigint[] =>
+      this.#files.copiesOf(name).flatMap((copy) => copy.firstIntactTimestamp() ?? []);
     const id = parseSegmentName(segment);
-    const newest = id && this.#ranges.get(rangeKey(id))?.at(-1);
-    const listedUntil = newest ? this.#latestStart([newest]) : this.#latestSealedStart();
-    return this.#startTimesOf(segment).some((time) => time >= listedUntil);
-  }
-
-  /** At most the time of the newest seal: a later record has a fast clock, or belongs to a reused name. */
-  #latestSealedStart(): bigint {
-    const isSealed = ({ state }: ListedSegment): boolean => state === 'sealed';
-    this.#sealedUntil ??= this.#latestStart(this.#snapshot.segments.filter(isSealed));
-    const hasSealTimes = this.#newestSealTime > 0n;
-    return hasSealTimes ? smaller(this.#sealedUntil, this.#newestSealTime) : this.#sealedUntil;
-  }
-
-  /** Returns 0 if no copy has a record, so that every record counts as later. */
-  #latestStart(segments: readonly ListedSegment[]): bigint {
-    return segments.flatMap(({ name }) => this.#startTimesOf(name)).reduce(larger, 0n);
-  }
-
-  /** The time of the first intact record of each copy. */
-  #startTimesOf(segment: string): bigint[] {
-    return this.#files.copiesOf(segment).flatMap((copy) => copy.firstIntactTimestamp() ?? []);
+    const listed = id ? this.#ranges.get(rangeKey(id)) : undefined;
+    const newest = listed?.at(-1);
+    const listedUntil =
+      listed?.length === 0
+        ? this.#newestSealTime
+        : (newest ? timesOf(newest.name) : []).reduce(larger, 0n);
+    return timesOf(segment).some((time) => time >= listedUntil);
   }
 
   /** Whether any segment after the listed ones may be live. All of them then stay findings. */

@@ -60,18 +60,11 @@ const nextOnlyRead = (time?: number, listed = [{ base: 0n, end: 5n, time: 100 }]
     ['malachi@n1'],
   ),
 });
-/** As above, but the unlisted segment is in the topic `idle`, whose range lists none. */
-const besideOther = (time: number, listed: typeof activeJson) => ({
-  snapshot: snapshotOf(topicJson('t', [listed(0)]), topicJson('idle', [])),
-  files: probedFiles(
-    [
-      { base: 0n, end: 5n, time: 100 },
-      { segment: 'idle-r0-s0', base: 0n, end: 5n, time },
-    ],
-    ['malachi@n1'],
-  ),
+/** Only n1 was read. The newest seal has the time 100, and the topic `idle` has one range, which is empty. */
+const besideSeal = (segment: string, time: number) => ({
+  snapshot: snapshotOf(topicJson('t', [sealedJson(0, { sealed_at: 100 })]), topicJson('idle', [])),
+  files: probedFiles([{ segment, base: 0n, end: 5n, time }], ['malachi@n1']),
 });
-const sealedAt99 = (seq: number) => sealedJson(seq, { sealed_at: 99 });
 const RAFT = { snapshot: { ...SNAPSHOT, isCurrent: true }, usesRaftState: true };
 
 test.each<[string, Partial<Evidence>, boolean]>([
@@ -82,14 +75,9 @@ test.each<[string, Partial<Evidence>, boolean]>([
   ['a snapshot that lacks an earlier segment of the only node read', nextOnlyRead(99), true],
   ['a snapshot that lacks a segment without records on that node', nextOnlyRead(), true],
   ['a snapshot that lacks the only segment of its range on that node', nextOnlyRead(1, []), false],
-  ['a snapshot with a later sealed segment in another range', besideOther(99, sealedJson), true],
-  ['a snapshot with no later sealed segment', besideOther(100, sealedJson), false],
-  [
-    'a snapshot whose later sealed segment starts after its seal',
-    besideOther(99, sealedAt99),
-    false,
-  ],
-  ['a snapshot with a later active segment in another range', besideOther(99, activeJson), false],
+  ['an empty range with a segment from before the seal', besideSeal('idle-r0-s0', 99), true],
+  ['an empty range with a later segment', besideSeal('idle-r0-s0', 100), false],
+  ['a snapshot that lacks the range of an earlier segment', besideSeal('idle-r1-s0', 99), false],
   ["a snapshot that the nodes' Raft state replaces", { prefersOwnState: true }, false],
   ['an excerpt', { snapshot: { ...SNAPSHOT, isExcerpt: true } }, false],
   ['a file without topics', { snapshot: snapshotOf() }, false],
