@@ -265,23 +265,34 @@ export class UnlistedSegments {
 
   /**
    * Like `isOnMajority`, but the nodes that were not read may complete the quorum. Only the age of the records then
-   * tells a live segment from a leftover, which is older than the newest listed segment of its range. The time of a
-   * seal comes from another clock, so it is the measure only for an empty range, as in `#beginsRange`.
-   * Example: a range has expired completely, n3 still has its s0, and n1 is lost.
+   * tells a live segment from a leftover.
    */
   mayBeOnMajority(segment: string): boolean {
     if (this.isOnMajority(segment)) return true;
     if (this.isOnMinority(segment)) return false;
-    const timesOf = (name: string): bigint[] =>
-      this.#files.copiesOf(name).flatMap((copy) => copy.firstIntactTimestamp() ?? []);
+    const earliest = this.#earliestLiveStart(segment);
+    return this.#startTimesOf(segment).some((time) => time >= earliest);
+  }
+
+  /**
+   * The earliest time at which an unlisted segment can start if it is live; 0 if nothing limits that time.
+   * A live segment starts no earlier than the newest listed segment of its range.
+   *
+   * An empty range has no record to compare with, so the newest seal is used, although it comes from another clock.
+   * Example: a range has expired completely, n3 still has its s0, and n1 is lost. That s0 predates the newest seal.
+   */
+  #earliestLiveStart(segment: string): bigint {
     const id = parseSegmentName(segment);
-    const listed = id ? this.#ranges.get(rangeKey(id)) : undefined;
-    const newest = listed?.at(-1);
-    const listedUntil =
-      listed?.length === 0
-        ? this.#newestSealTime
-        : (newest ? timesOf(newest.name) : []).reduce(larger, 0n);
-    return timesOf(segment).some((time) => time >= listedUntil);
+    const listed = id && this.#ranges.get(rangeKey(id));
+    if (!listed) return 0n;
+    const newest = listed.at(-1);
+    if (!newest) return this.#newestSealTime;
+    return this.#startTimesOf(newest.name).reduce(larger, 0n);
+  }
+
+  /** The time of the first intact record of each copy. */
+  #startTimesOf(segment: string): bigint[] {
+    return this.#files.copiesOf(segment).flatMap((copy) => copy.firstIntactTimestamp() ?? []);
   }
 
   /** Whether any segment after the listed ones may be live. All of them then stay findings. */
