@@ -5,7 +5,7 @@ import type { Disk } from '../disk/disk.js';
 import { pathExists } from '../disk/durable.js';
 import { InvalidInputError } from '../errors.js';
 import { remoteTargetOf } from '../operations/cluster/remote-target.js';
-import type { CommandCall } from '../policy/common/command-call.js';
+import { rootOfNodeValue, type CommandCall } from '../policy/common/command-call.js';
 
 const COPY_IT = 'Copy it to this machine first';
 const ADVICE: Readonly<Record<string, string>> = {
@@ -33,7 +33,7 @@ export function requireLocalOptions(
 ): void {
   for (const path of operands) requireLocal(disk, path, path, OPERAND_ADVICE[name]);
   for (const { flag, value = '' } of options) {
-    const path = flag === '--node' ? value.slice(value.indexOf('=') + 1) : value;
+    const path = flag === '--node' ? rootOfNodeValue(value) : value;
     requireLocal(disk, `${flag} ${value}`, path, ADVICE[flag]);
   }
 }

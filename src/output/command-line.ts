@@ -6,6 +6,7 @@ import {
   withOptions,
   withoutOptions,
   renderCommand,
+  rootOfNodeValue,
   optionsOf,
   type CommandCall,
   type GivenOption,
@@ -93,7 +94,7 @@ export function inspectCommandLine(call: CommandCall): string {
 }
 
 function rootsOf(call: CommandCall): string[] {
-  return valuesOf(call, '--node').map((node) => node.slice(node.indexOf('=') + 1));
+  return valuesOf(call, '--node').map(rootOfNodeValue);
 }
 
 /** Returns a `repair` dry run, or `null` if there are fewer than two nodes and donors in total. */

@@ -1,7 +1,7 @@
 import type { HostAccess } from '../../control-plane/cluster-file.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import type { HostFailure } from '../../remote/transport/hosts.js';
-import type { GivenOption } from '../../policy/common/command-call.js';
+import { rootOfNodeValue, type GivenOption } from '../../policy/common/command-call.js';
 import { MultipleErrors } from '../../errors.js';
 import type { RaftReplays } from '../../engine/raft/raft-replays.js';
 
@@ -67,13 +67,15 @@ export function localNodes({ nodes, hosts }: Pick<Cluster, 'nodes' | 'hosts'>): 
  * Adapts the result of `clusterInputs` for the undo of a run.
  *
  * A target whose host failed is dropped: the run has changed nothing there, and `restore` changes nothing anywhere
- * while one of its hosts is down. Given targets, `restore` searches only those, so each `--node` becomes one too.
+ * while one of its hosts is down.
+ *
+ * If `restore` has targets, it searches no other volume. So the log directory of each `--node` is added as a target.
  */
 export function undoInputs(options: readonly GivenOption[]): GivenOption[] {
   const reached = options.filter(({ target, value }) => !target || value !== undefined);
   if (!reached.some(({ target }) => target)) return reached;
   const roots = reached.flatMap(({ flag, value, target, cluster }) =>
-    flag === '--node' && value && !target && !cluster ? value.slice(value.indexOf('=') + 1) : [],
+    flag === '--node' && value && !target && !cluster ? rootOfNodeValue(value) : [],
   );
   return [...reached, ...roots.map((text) => ({ flag: '--node', target: { text, nodes: 1 } }))];
 }
