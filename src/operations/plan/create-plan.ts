@@ -296,8 +296,10 @@ async function planSegments(
 }
 
 /**
- * For a rebuild whose result would forbid a start. It is refused unless a next command may help, such as a salvage,
- * or the same rebuild with trust in a doubted seal.
+ * Writes no plan for a rebuild whose result would forbid a start. Returns the commands that may help instead, such
+ * as a salvage or the same rebuild with `--trust-metadata`.
+ *
+ * @throws RefusedError if there is no such command.
  */
 function withoutRebuild(
   controller: Controller,
