@@ -78,12 +78,14 @@ export function sumUpCopy(disk: Disk, copy: ReadCopy, substitute?: string): Copy
       ? orProblem(path, problems, () => corruptSavedCopy(disk, copy, listing, saved.differs))
       : {};
   if (!corruption) return unreadable(problems);
+  const decodable = recordsBesideUndecodable(readings);
   const strayFiles = saved?.otherFiles ?? checkStrayFiles(disk, listing.strayPaths);
   return {
     holding,
     ...(strayFiles.length > 0 && { strayFiles }),
     ...(saved?.differs && { differsFromLive: true as const }),
     ...corruption,
+    ...(decodable.length > 0 && { decodable }),
     problems: [...listing.problems, ...errors],
     scanned: readings.map(({ scanned }) => scanned),
     ...claim,
@@ -197,6 +199,13 @@ function rangesAfterCorruption(reading: ReadFile, isLast: boolean): UnreachableR
       doubtful,
     }));
   });
+}
+
+/** A frame with a valid checksum passes verification even if it cannot be decoded, so it is no corruption in a holding. */
+function recordsBesideUndecodable(files: readonly ReadFile[]): OffsetRange[] {
+  return files
+    .filter(({ scanned }) => scanned.firstUnreadablePosition !== undefined)
+    .flatMap(({ runs }) => runs.map(rangeOfRun));
 }
 
 /** Returns the offsets, from `next` onwards, of intact records found after a corruption. */

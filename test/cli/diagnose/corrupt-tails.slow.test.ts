@@ -179,6 +179,21 @@ test('is not healthy while a preallocated backup has records after its corruptio
   expect(site.run(`diagnose v ${METADATA}`).stdout).toContain('--from-offset 2 --to-offset 5');
 });
 
+test('lists the records after the corruption of a backup, once the node has reused their offsets', () => {
+  const site = siteWith(['n1']);
+  const original = [0, 1, 2, 3, 4, 5].map((at) => recordFrames(at, at + 1));
+  site.write(`${LIVE}.bak`, logOf(original, '..f...'));
+  site.write(LIVE, padded(Buffer.concat([recordFrames(0, 2), recordFrames(2, 8, 'excess')])));
+  const diagnosis = () => site.run(`diagnose v ${METADATA}`).stdout.replaceAll(/\s+/g, ' ');
+
+  follow(site, `v ${METADATA}`);
+  expect(diagnosis()).toMatch(/backups contain records that they lack.*offsets 3 to 5/);
+
+  site.write(LIVE, Buffer.concat([recordFrames(0, 2), recordFrames(2, 8, 'excess')]));
+  site.writeMetadata([{ ...ACTIVE, length: 8 }]);
+  expect(diagnosis()).toMatch(/backups contain records that they lack.*offsets 3 to 5/);
+});
+
 test('counts no torn batch after a corrupt one in a saved copy', () => {
   const site = siteWith(HOSTS);
   for (const host of ['n1', 'n2']) site.write(logPath(host, ACTIVE), logOf(FORMATS.batches, '...'));
