@@ -12,19 +12,20 @@ const offsetsOf = (pattern: string, kinds: string) =>
   );
 
 /**
- * Each character is one offset. In the backup, `.` is readable, `u` is undecodable, `x` is corrupt, `c` is a certain
- * record after corruption, and `d` is a doubtful one.
+ * Each character is one offset. In the backup, `.` is readable, `u` is undecodable, `s` is out of sequence, `x` is
+ * corrupt, `c` is a certain record after corruption, and `d` is a doubtful one.
  */
 function holdingOf(backup: string): CopyHolding {
   const records = backup.replace(/x.*/, '').length;
   const unreadable = backup.includes('u') && { firstUnreadablePosition: 1 };
+  const misplaced = backup.includes('s') && { firstOutOfSequencePosition: 1 };
   const runs = (kind: string) =>
     offsetsOf(backup, kind).map((run) => ({ ...run, discarded: false, doubtful: kind === 'd' }));
   return {
     ...unmeasured('missing'),
     status: 'rot',
     nextOffset: BigInt(records),
-    files: [{ baseOffset: 0n, records, size: 9, valid: 9, md5: '', ...unreadable }],
+    files: [{ baseOffset: 0n, records, size: 9, valid: 9, md5: '', ...unreadable, ...misplaced }],
     ...(backup.includes('x') && { behindDamage: [...runs('c'), ...runs('d')] }),
   } as CopyHolding;
 }
@@ -43,6 +44,7 @@ test.each<[string, 'active' | 'sealed', string, string, string]>([
   ['a doubtful last run at reused offsets', 'sealed', '.xdd', '=ooo', '  RR'],
   ['a doubtful run between two corruptions', 'active', '.xdxc', '=oooo', '  R R'],
   ['a doubtful run between two corruptions', 'sealed', '.xdxc', '=oooo', '    R'],
+  ['a frame with another offset', 'active', '.s', '=', ''],
   ['an undecodable record after the end', 'active', '.u.', '=', ' MM'],
   ['an undecodable record after a seal', 'sealed', '.u.', '=', ''],
   ['an undecodable record that was repaired', 'active', '.u.', '=o=', ''],

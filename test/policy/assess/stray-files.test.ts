@@ -1,8 +1,6 @@
 import { expect, test } from 'vitest';
-import { MIN_FRAME_BYTES } from '../../../src/format/frame/frame.js';
 import { originalSegmentOf } from '../../../src/format/layout/names.js';
 import {
-  type SavedCopy,
   mayAddRecords,
   startsLikeAnother,
   strayFilesToReview,
@@ -12,10 +10,6 @@ import {
   type CopyHolding,
   type MeasuredHolding,
 } from '../../../src/policy/model/copy-holding.js';
-import {
-  mayHaveSeveralRecords,
-  tailMayAddRecords,
-} from '../../../src/policy/assess/saved-tails.js';
 import { N1, N2, N3 } from '../../helpers/clusters/small-cluster.js';
 import { activeJson, sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
 
@@ -70,68 +64,6 @@ test.each<[string, CopyHolding, CopyHolding[], boolean, 'differs'?]>([
   expect(mayAddRecords(saved, new Map(replicas.map((one, at) => [`n${at}`, one])))).toBe(expected);
 });
 
-/** Each record has 100 bytes. */
-const sized = (records: number): CopyHolding =>
-  copy(records, {
-    nextOffset: BigInt(records),
-    files: [{ baseOffset: 0n, records, size: 4096, valid: 100 * records, md5: '' }],
-  });
-const RENAMED = { differsFromLive: true } as const;
-const CUT = { extendsLive: true } as const;
-const TORN = {
-  sealed: false,
-  unfinished: false,
-  damagedBytes: 20,
-  frames: { end: 5n, position: 500, unidentifiedBytes: 0 },
-};
-const FOLLOWER = { ...RENAMED, node: N2 };
-
-// Five intact records are followed by corrupt records, and then by unidentified bytes.
-test.each<[string, Partial<SavedCopy>, [number, number], number, number, boolean]>([
-  ['no replica has its record', RENAMED, [1, 0], 5, 1, true],
-  ['a peer has its record', RENAMED, [1, 0], 6, 1, false],
-  ['a peer has only its first record', RENAMED, [2, 0], 6, 1, true],
-  ['the live copy was cut exactly before its only record', {}, [1, 0], 5, 3, false],
-  ["a follower's copy was cut before its records", { ...CUT, node: N2 }, [2, 0], 5, 1, true],
-  ['it is a torn write after earlier corruption', { ...RENAMED, tail: TORN }, [0, 0], 5, 3, false],
-  ['it is garbage on a renamed primary', RENAMED, [0, 200], 5, 1, true],
-  ['it is garbage on a renamed follower', FOLLOWER, [0, 200], 5, 1, false],
-  ['garbage was cut from a minority', CUT, [0, 200], 5, 1, false],
-  ['garbage was cut from a majority', CUT, [0, 200], 5, 2, true],
-  ['a peer has records of that size', CUT, [0, 200], 7, 2, false],
-  ['a peer has one byte less', CUT, [0, 201], 7, 2, true],
-])(
-  'decides whether a saved tail counts if %s',
-  (_, facts, [records, unidentifiedBytes], peer, unknownEnds, expected) => {
-    const frames = { end: BigInt(5 + records), position: 500 + 100 * records, unidentifiedBytes };
-    const tail = {
-      sealed: false,
-      unfinished: false,
-      damagedBytes: 100 * records + unidentifiedBytes,
-      frames,
-    };
-    const saved = { node: N1, holding: sized(5), tail, ...facts };
-    const target = { seal: null, primary: N1, replicas: 3 };
-    expect(tailMayAddRecords(saved, new Map([[N3, sized(peer)]]), target, unknownEnds)).toBe(
-      expected,
-    );
-  },
-);
-
-test.each([
-  [1n, 0, false],
-  [2n, 0, true],
-  [1n, MIN_FRAME_BYTES - 1, false],
-  [1n, MIN_FRAME_BYTES, true],
-  [0n, 2 * MIN_FRAME_BYTES - 1, false],
-  [0n, 2 * MIN_FRAME_BYTES, true],
-])(
-  'decides whether %d records and %d other bytes may be several records',
-  (end, unidentifiedBytes, expected) => {
-    expect(mayHaveSeveralRecords(0n, { end, position: 0, unidentifiedBytes })).toBe(expected);
-  },
-);
-
 test.each([
   ["a stopped follower's saved copy", N2, 't-r0-s1.bak/0.log', true],
   ['a saved copy of a sealed segment', N2, 't-r0-s0.bak/0.log', true],
@@ -156,23 +88,3 @@ test.each([
   const range = [0n, 5n, 5n].map((startOffset, seq) => ({ name: `s${seq}`, startOffset }));
   expect(startsLikeAnother(copy(1, { firstOffset }), segment, range)).toBe(expected);
 });
-
-test.each([
-  ['one record beside a serving primary', 6n, 1, true, false],
-  ['one record beside a stopped primary', 6n, 1, false, true],
-  ['one record that a majority may have had', 6n, 2, true, true],
-  ['two records', 7n, 1, true, true],
-])(
-  "decides whether a follower's saved tail counts: %s",
-  (_, end, unknownEnds, isServing, expected) => {
-    const saved = {
-      ...FOLLOWER,
-      holding: sized(5),
-      tail: { ...TORN, frames: { ...TORN.frames, end } },
-    };
-    const target = { seal: null, primary: N1, replicas: 3 };
-    expect(
-      tailMayAddRecords(saved, new Map([[N1, sized(5)]]), target, unknownEnds, isServing),
-    ).toBe(expected);
-  },
-);

@@ -1,5 +1,17 @@
-import { expect, test } from 'vitest';
-import { hasRecordsFrom, mayBeExpiredTail } from '../../../src/policy/assess/uncovered-tails.js';
+import { describe, expect, test } from 'vitest';
+import { rangeOf, type CopyRange } from '../../../src/policy/assess/copy-range.js';
+import {
+  hasRecordsFrom,
+  mayBeExpiredTail,
+  withoutDivergentTails,
+  withUncoveredTails,
+} from '../../../src/policy/assess/uncovered-tails.js';
+import {
+  NO_MARKERS,
+  type AssessmentRequest,
+} from '../../../src/policy/model/assessment-request.js';
+import { NO_RECONSTRUCTION } from '../../../src/policy/model/reconstructed-record.js';
+import { readPatterns, withReconstructed } from '../../helpers/clusters/tail-logs.js';
 
 test.each([
   ['a frame after the end', 6n, 0, 1, 3, true, true],
@@ -25,4 +37,256 @@ test.each([
   ['a majority', false, REUSED, 2, false],
 ])('decides whether a tail may have expired: %s', (_, hasRecord, earlier, count, expected) => {
   expect(mayBeExpiredTail(hasRecord, earlier, { count, replicas: 3 })).toBe(expected);
+});
+
+type Segment = ReturnType<typeof readPatterns>;
+type Options = Partial<AssessmentRequest>;
+
+const ACTIVE: AssessmentRequest = {
+  seal: null,
+  activeFrom: 0n,
+  absent: [],
+  without: [],
+  unread: [],
+  prefer: null,
+  reconstruction: NO_RECONSTRUCTION,
+};
+
+function rangesOf({ evidence }: Segment, request: AssessmentRequest) {
+  return evidence.outline.sources.flatMap(({ role }, source) =>
+    role === 'donor' ? [] : [rangeOf(evidence, { ...NO_MARKERS, exists: true, source }, request)],
+  );
+}
+
+/** One word for each replica: whose tail has records that the repair would drop. `?` marks a tail that may diverge. */
+function tailsIn(ranges: readonly (CopyRange | null)[]): string {
+  const words = ranges.map((range) => {
+    if (!range?.damage) return '-';
+    const { isOfDonor, mayDiverge } = range.damage;
+    return `${isOfDonor ? 'donor' : 'own'}${mayDiverge ? '?' : ''}`;
+  });
+  return words.join(' ');
+}
+
+function uncoveredTails(segment: Segment, options: Options = {}): string {
+  const request = { ...ACTIVE, ...options };
+  const { evidence, spans } = segment;
+  return tailsIn(withUncoveredTails(rangesOf(segment, request), spans, evidence, request));
+}
+
+/** Marks a source as the operator's choice of another history does. */
+function rejecting(source: number, rejectedFrom: bigint, { evidence, spans }: Segment): Segment {
+  const { outline } = evidence;
+  const sources = outline.sources.map((one, at) =>
+    at === source ? { ...one, rejectedFrom } : one,
+  );
+  return { evidence: { ...evidence, outline: { ...outline, sources } }, spans };
+}
+
+/** An inventory has no bytes to compare. */
+function asInventory({ evidence, spans }: Segment): Segment {
+  const { compareTail: _, ...rest } = evidence;
+  return { evidence: rest, spans };
+}
+
+describe("a replica's tail", () => {
+  test.each<[string, string, string, Options?]>([
+    ['is intact', '... .. ...', '- - -'],
+    ['is a torn write', '...t ... ...', '- - -'],
+    ['is any corruption of a longest copy', '...? ... ...', 'own - -'],
+    ['has frames that a longer copy covers', '..ff .... ....', '- - -'],
+    ['has a frame after the longest copy', '..fff .... ....', 'own - -'],
+    ['has such a frame, but a destroyed one hides it', '..f?f .... ....', '- - -'],
+    ['has such a frame, and the last chosen record is too corrupt', '..fxf .... ....', 'own? - -'],
+    ['has such a frame, and is of another history', '.... ../fff ....', '- own? -'],
+    ['is destroyed on a minority', '..??? .... ....', '- - -'],
+    ['is destroyed on a majority', '..??? ..??? ....', 'own? own? -'],
+    ['is destroyed on a majority, but a longer copy covers it', '..?? ..?? ....', '- - -'],
+    ['is destroyed, and a peer has lost its files', '..??? - ....', 'own? - -'],
+    ['is destroyed, and a peer has a torn write', '..??? ...t ....', '- - -'],
+    ['is destroyed, and a peer has an empty file', '..??? _ ....', '- - -'],
+    ['is destroyed, and a peer is absent', '..??? ....', '- -', { replicas: 3 }],
+    ['is destroyed, and a peer is lost', '..??? ....', 'own? -', { replicas: 3, lost: ['n9'] }],
+    [
+      'is destroyed, and the lost peer may be the donor',
+      '..??? .... donor:....',
+      '- -',
+      { replicas: 3, lost: ['n9'] },
+    ],
+    ['is destroyed on two of five replicas', '..??? ..??? ....', '- - -', { replicas: 5 }],
+    ['is all of a copy', '. /fff .', '- own? -'],
+    ['is all of a copy, under a reused name', '. /fff .', '- - -', { earlier: REUSED }],
+    [
+      'is all of most copies, under a reused name',
+      '. /fff /fff',
+      '- own? own?',
+      { earlier: REUSED },
+    ],
+    [
+      'agrees with the chosen record, under a reused name',
+      '. fff .',
+      '- own -',
+      { earlier: REUSED },
+    ],
+    [
+      'follows an intact record, under a reused name',
+      '.. ./fff ..',
+      '- own? -',
+      { earlier: REUSED },
+    ],
+    [
+      'is in a sealed segment, whose seal gives the end',
+      '..fff .... ....',
+      '- - -',
+      { activeFrom: null, seal: { startOffset: 0n, endOffset: 4n, byteSize: 0n } },
+    ],
+    ['is in a shorter copy, without metadata', '..fff ....', 'own -', { activeFrom: null }],
+  ])('%s: %s', (_, copies, expected, options?) => {
+    expect(uncoveredTails(readPatterns(copies), options)).toBe(expected);
+  });
+
+  test('is left as it is without metadata and without an intact record', () => {
+    expect(uncoveredTails(readPatterns('ff'), { activeFrom: null })).toBe('own');
+  });
+
+  test('cannot show its history in an inventory', () => {
+    expect(uncoveredTails(asInventory(readPatterns('..fff .... ....')))).toBe('own? - -');
+  });
+
+  test('is ignored in a rejected history', () => {
+    expect(uncoveredTails(rejecting(1, 2n, readPatterns('.... ../fff ....')))).toBe('- - -');
+  });
+
+  test('counts a missing copy as an unknown end', () => {
+    const segment = readPatterns('..??? ....');
+    const missing = rangeOf(
+      segment.evidence,
+      { ...NO_MARKERS, exists: false, source: null },
+      ACTIVE,
+    );
+    const ranges = [...rangesOf(segment, ACTIVE), missing];
+    expect(tailsIn(withUncoveredTails(ranges, segment.spans, segment.evidence, ACTIVE))).toBe(
+      'own? - -',
+    );
+  });
+
+  test('has no size, and ends where its batches declare', () => {
+    const segment = readPatterns('... donor:batches:..fgg');
+    const [range] = withUncoveredTails(
+      rangesOf(segment, ACTIVE),
+      segment.spans,
+      segment.evidence,
+      ACTIVE,
+    );
+    expect(range?.damage).toEqual({ bytes: null, end: 5n, isOfDonor: true });
+  });
+});
+
+describe("a donor's tail", () => {
+  test.each<[string, string, string, Options?]>([
+    ['is intact', '..f donor:....', '-'],
+    ['is a torn write', '... donor:...t', '-'],
+    ['has a frame after the end', '... ... donor:...f', 'donor donor'],
+    ['has only frames that the replicas have', '.... donor:..ff', '-'],
+    ['agrees with the last chosen record', '.... donor:..fff', 'donor'],
+    ['may disagree with the last chosen record', '.... donor:..fxf', 'donor?'],
+    ['follows a record of another history', '... donor:../.f', '-'],
+    ['yields to the tail of the copy itself', '..fff .... donor:....f', 'own donor'],
+    ['is taken from the first donor that has one', '... donor:... donor:...f donor:..xf', 'donor'],
+    ['is all of the donor', '- donor:ff', 'donor'],
+    ['is all of the donor, under a reused name', '- donor:ff', '-', { earlier: REUSED }],
+    [
+      'is all of the donor, and agrees under a reused name',
+      '. donor:ff',
+      'donor',
+      { earlier: REUSED },
+    ],
+    ['is destroyed, and the replica ends intact there', '... donor:...??', '-'],
+    ['is destroyed, and the replica lacks its intact records', '.. donor:...??', 'donor'],
+    ['is destroyed in two equal donors', '.. donor:...?? donor:...??', 'donor'],
+    ['is destroyed, and another donor ends intact there', '.. donor:...?? donor:...', '-'],
+    [
+      'is destroyed, and one replica of three is corrupt there',
+      '...? ... ... donor:...??',
+      'own - -',
+    ],
+    ['is destroyed, and most replicas are corrupt', '..? ..? ... donor:...??', 'donor donor donor'],
+    ['is destroyed, and only a corrupt replica reaches it', '...? .. .. donor:...??', 'own - -'],
+    ['follows a record that no source has', '.?.. donor:.?|ffff', '-'],
+    ['is ignored without metadata', '... donor:...f', '-', { activeFrom: null }],
+  ])('%s: %s', (_, copies, expected, options?) => {
+    expect(uncoveredTails(readPatterns(copies), options)).toBe(expected);
+  });
+});
+
+// The first copy has grown over the reconstructed records, which cleared its `damage`.
+test.each<[string, string, string, Options?]>([
+  ['nothing remains', '..ff', '-'],
+  ['a torn write remains', '..ft', '-'],
+  ['a garbled record remains', '..fg', 'own?'],
+  ['a garbled record remains, without metadata', '..fg', 'own?', { activeFrom: null }],
+  [
+    'a garbled record remains after a seal',
+    '..fg',
+    '-',
+    { activeFrom: null, seal: { startOffset: 0n, endOffset: 3n, byteSize: 0n } },
+  ],
+  ['a copy without metadata has not grown', '..fg .', 'own? -', { activeFrom: null }],
+])('after a reconstruction, %s: %s', (_, copies, expected, options?) => {
+  const request = { ...ACTIVE, ...options };
+  const segment = withReconstructed(readPatterns(copies));
+  const end = segment.spans.at(-1)?.end ?? 0n;
+  const ranges = rangesOf(segment, request).map((range, at) =>
+    range && at === 0 ? { ...range, end, damage: null } : range,
+  );
+  expect(tailsIn(withUncoveredTails(ranges, segment.spans, segment.evidence, request))).toBe(
+    expected,
+  );
+});
+
+test.each([
+  ['a tail that another source has covered', '..fff ....', 0, 4n],
+  ['a copy that ends before the reconstructed record', '.fffg ...f', 0, 2n],
+])('without metadata, does not judge %s again', (_, copies, source, end) => {
+  const request = { ...ACTIVE, activeFrom: null };
+  const read = readPatterns(copies);
+  const { evidence, spans } = end === 4n ? read : withReconstructed(read);
+  const range = rangeOf(evidence, { ...NO_MARKERS, exists: true, source }, request);
+  const covered = range && { ...range, end, damage: null };
+  expect(withUncoveredTails([covered, null], spans, evidence, request)).toEqual([covered, null]);
+});
+
+// The columns say whether the last source may supply records after the end: by default, and if it must prove its history.
+test.each([
+  ['an intact end', '... ...', true, true],
+  ['a tail after the last chosen record', '... ...f', true, true],
+  ['a tail that agrees', '... ..ff', true, true],
+  ['a tail that is too corrupt to compare', '... ..xf', true, false],
+  ['a tail that differs', '... ../ff', false, false],
+  ["a donor's tail after the chosen record", '... donor:...f', true, true],
+  ["a donor's tail after another record", '... donor:../.f', false, false],
+  ["a shorter donor's tail after another record", '.... donor:../.xf', false, false],
+  ["a donor's tail after no intact record", '. donor:ff', true, true],
+  ["a donor's tail that begins its next file", '... donor:..f|f', true, true],
+  ["a replica's tail after another record, which is a conflict", '... ../.f', true, true],
+  ['no chosen record', '?? ff', true, true],
+])('decides whether to reconstruct from %s: %s', (_, copies, byDefault, ifProofIsNeeded) => {
+  const { evidence, spans } = readPatterns(copies);
+  const rejectedFrom = (needsAgreement: boolean) =>
+    withoutDivergentTails(evidence, spans, needsAgreement).at(-1)?.rejectedFrom;
+  const end = spans.at(-1)?.end;
+  expect([rejectedFrom(false), rejectedFrom(true)]).toEqual(
+    [byDefault, ifProofIsNeeded].map((isUsed) => (isUsed ? undefined : end)),
+  );
+});
+
+test('a divergent tail keeps the earlier offset from which its source is rejected', () => {
+  const { evidence, spans } = rejecting(1, 2n, readPatterns('... ../ff'));
+  expect(withoutDivergentTails(evidence, spans, true).at(-1)?.rejectedFrom).toBe(2n);
+});
+
+test("a donor's records after a gap do not make it another history", () => {
+  const { evidence, spans } = readPatterns('... donor:...?.f');
+  const chosen = spans.filter(({ end }) => end <= 3n);
+  expect(withoutDivergentTails(evidence, chosen, true)).toEqual(evidence.outline.sources);
 });
