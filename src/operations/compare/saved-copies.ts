@@ -126,14 +126,14 @@ export class SavedCopies {
     const replicas = new Map(live?.replicas.map(({ node, holding }) => [node, holding]));
     const probed = copies.map((copy, at) => this.#probed(name, copy, itemAt(readings, at)));
     const unknownEnds = this.#countUnknownEnds(segment, replicas, probed);
-    const isServing = this.#running.some((node) => node === live?.target.primary);
+    const isPrimaryServing = this.#running.some((node) => node === live?.target.primary);
     return probed.flatMap((saved) => {
       const { node, directory, holding, strayFiles = [] } = saved;
       const target = live?.target ?? { seal: null };
       const mayHaveRecords =
         isIncomplete &&
         (mayAddRecords(saved, replicas) ||
-          tailMayAddRecords(saved, replicas, target, unknownEnds, isServing));
+          tailMayAddRecords(saved, { replicas, target, unknownEnds, isPrimaryServing }));
       const hasNestedCopy = strayFiles.some(({ path }) => basename(dirname(path)) === segment);
       if (mayHaveRecords) live?.saved.push({ ...saved, hasNestedCopy });
       const logs = holding.files

@@ -30,9 +30,10 @@ import type { UnprovenRecords } from '../model/unproven.js';
 import { assessCopy, type CopyOutcome } from './assess-copy.js';
 import { rangeOf, type CopyRange } from './copy-range.js';
 import { reasonOf, type CopyReason } from './copy-reason.js';
+import { withoutDivergentTails } from './divergent-tails.js';
 import { blockingFollowers, keepsFence } from './fenced-followers.js';
 import { resolutionsOf, type Alternative, type Resolution } from './resolutions.js';
-import { withoutDivergentTails, withUncoveredTails } from './uncovered-tails.js';
+import { withUncoveredTails } from './uncovered-tails.js';
 import { listUnproven, unprovenSpans, withOpenDecisions } from './unproven-records.js';
 import { findAllLeftovers } from '../membership/placeholder-histories.js';
 
@@ -173,12 +174,14 @@ function* chooseRecords<V extends VersionOutline>(
     const hasOpenEnd = (range: CopyRange | null) =>
       range?.damage && !range.damage.mayDiverge && range.end === bounds.end;
     const isOpen = withUncoveredTails(ranges, spans, history, question).some(hasOpenEnd);
+    // A tail that is too corrupt to compare is used only if a longest copy, or a replica's batch header, also shows further records.
+    const ifUnknown = ranges.some(hasOpenEnd) ? 'use' : 'reject';
     const methods = allowedReconstruction(question);
     spans = yield* evidence.reconstruct(
       spans,
       methods,
       isOpen ? bounds.end : null,
-      isOpen ? withoutDivergentTails(history, spans, !ranges.some(hasOpenEnd)) : outline.sources,
+      isOpen ? withoutDivergentTails(history, spans, { ifUnknown }) : outline.sources,
     );
   }
   const recovered = ranges.map(

@@ -52,7 +52,7 @@ export function rangeOf<V extends VersionOutline>(
   if (start === null) return null;
   const end = furthestReach(outline, sources, start);
   const leavesUnfinished = !outline.runs.some((run) => runContains(run, end));
-  const damage = corruptTailOf(evidence, source, end, leavesUnfinished);
+  const damage = corruptTailOf(evidence, source, end, { leavesUnfinished });
   const range = { ...basis, start, end, isSeal: false, fence: fenced, leavesUnfinished };
   return damage ? { ...range, ...evidence.coverCorruptTail(end, damage) } : range;
 }
@@ -85,7 +85,7 @@ function resyncRange<V extends VersionOutline>(
   );
   const reach = furthestReach(outline, itself, start);
   // The tail of a shorter copy counts here if a batch in it ends later. `withUncoveredTails` checks any other.
-  const tail = corruptTailOf(evidence, source, reach, true);
+  const tail = corruptTailOf(evidence, source, reach, { leavesUnfinished: true });
   const damage = reach === end ? tail : reach < end ? remainderOf(tail, end) : null;
   const basis = {
     source,
@@ -115,7 +115,7 @@ export function corruptTailOf<V extends VersionOutline>(
   evidence: Evidence<V>,
   source: number | null,
   end: bigint,
-  leavesUnfinished: boolean,
+  { leavesUnfinished }: Pick<CopyRange, 'leavesUnfinished'>,
 ): CorruptTail | null {
   const { files } = evidence.outline;
   const ownFiles = filesOf(files, source);

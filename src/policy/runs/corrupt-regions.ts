@@ -1,3 +1,7 @@
+/*
+ * Counts the records in a corrupt tail by following the lengths of its frames.
+ * assess/uncovered-tails.ts has the overview.
+ */
 import { FORMATS, formatOf } from '../../format/frame-format.js';
 import { DamagedRecords } from '../../format/frame/damaged-record.js';
 import { frameChecksumMatches, readFrameHead } from '../../format/frame/frame-header.js';
@@ -11,7 +15,7 @@ import { endOf, type FileOutline } from '../model/outline.js';
 import type { Run } from './catalogue.js';
 import type { KnownSource } from './run-cursor.js';
 
-/** A position in a stored file, and the offset of the batch that is expected there. */
+/** A byte position in a stored file, and the offset of the frame that is expected there. */
 export interface BatchBoundary {
   readonly source: ByteSource;
   readonly position: number;
@@ -31,8 +35,11 @@ export function batchBoundaryAfter(
 ): BatchBoundary | null {
   const offset = run ? endOf(run) : baseOffset;
   if (offset === null || format === 'record') return null;
+
+  // Only a file that is known to have batches has a view. The runs of any other file are record frames.
   const view = bytes.batches?.();
   if (!view) return run ? null : { source: bytes, position: 0, offset };
+
   const position = run ? view.storedPosition(run.position + run.bytes) : 0;
   // The file may be closed and reopened between reads.
   const readInto: ByteSource['readInto'] = (target, at) =>
@@ -43,7 +50,7 @@ export function batchBoundaryAfter(
 /**
  * Follows the corrupt frames after a file's last run, for as long as their lengths can be trusted.
  *
- * @param rejected the file's rejected runs. They and the frames after them are not part of the log.
+ * @param rejected the file's rejected runs. In a batch file, they and the frames after them are not part of the log.
  */
 export function measureTail(
   runs: readonly Run[],
@@ -51,65 +58,101 @@ export function measureTail(
   bytes: KnownSource,
   rejected: readonly Run[] = [],
 ): Pick<CorruptTail, 'end' | 'frames'> {
-  const run = runs.at(-1);
-  const start = file.format === 'batch' ? batchBoundaryAfter(run, file, bytes) : null;
-  if (start) return batchesFrom(start, rejected);
-  const offset = run ? endOf(run) : file.baseOffset;
+  const lastRun = runs.at(-1);
+  const boundary = file.format === 'batch' ? batchBoundaryAfter(lastRun, file, bytes) : null;
+  if (boundary) {
+    const { declaredEndOffset, frames } = followCorruptBatches(boundary, rejected);
+    return { end: declaredEndOffset, frames };
+  }
+
+  const offset = lastRun ? endOf(lastRun) : file.baseOffset;
+  // Without an intact record, only the name of the file can give the offsets of its frames.
   if (offset === null) return {};
-  return { frames: recordsFrom(bytes, run ? run.position + run.bytes : 0, offset) };
+  const position = lastRun ? lastRun.position + lastRun.bytes : 0;
+  return { frames: followCorruptRecords({ source: bytes, position, offset }) };
 }
 
 /** Follows the corrupt frames from a boundary of a stored file in either format. */
 export function framesFrom(start: BatchBoundary): TailFrames {
-  const { source, position, offset } = start;
-  return formatOf(source).name === 'batch'
-    ? batchesFrom(start, []).frames
-    : recordsFrom(source, position, offset);
+  if (formatOf(start.source).name === 'batch') return followCorruptBatches(start, []).frames;
+  return followCorruptRecords(start);
 }
 
-/** `end` includes a torn last batch, whereas `frames` has only those that were written completely. */
-function batchesFrom(
-  { source, position, offset: first }: BatchBoundary,
-  rejected: readonly Run[],
-): { end: bigint | undefined; frames: TailFrames } {
-  let [end, complete] = [first, first];
-  const dataEnd = writtenEnd(source, position);
-  const isTorn = (): boolean => FORMATS.batch.isUnfinished(source, position);
-  for (const { offset, records, bytes, healed } of followBatches(source, position, first)) {
-    if (rejected.some(({ firstOffset }) => firstOffset === offset)) break;
-    end = offset + BigInt(records);
-    if (!healed && position + bytes > dataEnd && isTorn()) break;
-    complete = end;
-    position += bytes;
+interface CorruptBatches {
+  /** The end that the headers declare, including that of a torn last batch. Absent without a readable header. */
+  readonly declaredEndOffset: bigint | undefined;
+  /** Only the batches that were written completely. */
+  readonly frames: TailFrames;
+}
+
+function followCorruptBatches(start: BatchBoundary, rejected: readonly Run[]): CorruptBatches {
+  const { source } = start;
+  const writtenEndPosition = writtenEnd(source, start.position);
+  let { position, offset } = start;
+  let declaredEndOffset: bigint | undefined;
+
+  for (const batch of followBatches(source, start.position, start.offset)) {
+    if (rejected.some(({ firstOffset }) => firstOffset === batch.offset)) break;
+    declaredEndOffset = batch.offset + BigInt(batch.records);
+
+    // A batch that ends with many zeros looks torn. If it can be reconstructed, it was complete.
+    const mayBeTorn = !batch.healed && position + batch.bytes > writtenEndPosition;
+    if (mayBeTorn && FORMATS.batch.isUnfinished(source, position)) break;
+    position += batch.bytes;
+    offset = declaredEndOffset;
   }
-  const unidentifiedBytes =
-    position >= dataEnd || isTorn() ? 0 : unidentifiedFrom(source, position);
-  return {
-    end: end > first ? end : undefined,
-    frames: { end: complete, position, unidentifiedBytes },
-  };
+
+  const isRestExplained =
+    position >= writtenEndPosition || FORMATS.batch.isUnfinished(source, position);
+  const unidentifiedBytes = isRestExplained ? 0 : unidentifiedBytesFrom(source, position);
+  return { declaredEndOffset, frames: { end: offset, position, unidentifiedBytes } };
 }
 
-function recordsFrom(file: ByteSource, position: number, end: bigint): TailFrames {
-  const dataEnd = writtenEnd(file, position);
-  const damaged = new DamagedRecords(file);
-  for (; position < dataEnd; end++) {
-    const head = readFrameHead(file, position);
-    // An intact frame that is in no run comes from a misdirected write.
-    const isForeign = head !== null && frameChecksumMatches(file, head);
-    const next = isForeign ? null : damaged.endOf(position);
-    // The checks below search the blank space, so only the last frame gets them.
-    if (next !== null && next < dataEnd) position = next;
-    else if (isUnfinished(file, position)) break;
-    else if (next !== null || (!isForeign && mayBeRecord(file, position))) position = dataEnd;
-    else return { end, position, unidentifiedBytes: unidentifiedFrom(file, position) };
+function followCorruptRecords(start: BatchBoundary): TailFrames {
+  const { source } = start;
+  const writtenEndPosition = writtenEnd(source, start.position);
+  const damaged = new DamagedRecords(source);
+  let { position, offset } = start;
+
+  while (position < writtenEndPosition) {
+    // An intact frame that is in no run comes from a misdirected write, so it is no record of this log.
+    const isMisdirected = isIntactFrame(source, position);
+    const nextPosition = isMisdirected ? null : damaged.endOf(position);
+
+    // The record's length can be trusted, and more data follows. This case is first because the others search the
+    // blank space, which is too slow to repeat for every record.
+    if (nextPosition !== null && nextPosition < writtenEndPosition) {
+      position = nextPosition;
+      offset++;
+      continue;
+    }
+
+    // A torn write was never acknowledged, so it counts neither as a record nor as unidentified bytes.
+    if (isUnfinished(source, position)) break;
+
+    // The data ends with one more record. Its length can be trusted, or one of its two lengths fits the data.
+    const isLastRecord = nextPosition !== null || (!isMisdirected && mayBeRecord(source, position));
+    if (isLastRecord)
+      return { end: offset + 1n, position: writtenEndPosition, unidentifiedBytes: 0 };
+
+    // No length leads any further. The rest is garbage, or any number of destroyed records.
+    return { end: offset, position, unidentifiedBytes: unidentifiedBytesFrom(source, position) };
   }
-  return { end, position, unidentifiedBytes: 0 };
+  return { end: offset, position, unidentifiedBytes: 0 };
 }
 
-/** Data that spans less than the smallest frame is no record. Example: one bit has flipped in the blank space. */
-function unidentifiedFrom(file: ByteSource, position: number): number {
-  const end = writtenEnd(file, position);
-  const front = prefixSource(file, Math.max(position, end - MIN_FRAME_BYTES + 1));
-  return writtenEnd(front, position) > position ? end - position : 0;
+function isIntactFrame(file: ByteSource, position: number): boolean {
+  const head = readFrameHead(file, position);
+  return head !== null && frameChecksumMatches(file, head);
+}
+
+/** The bytes from `position` to the last one that is not zero, or 0 if they cannot be a destroyed record. */
+function unidentifiedBytesFrom(file: ByteSource, position: number): number {
+  const endPosition = writtenEnd(file, position);
+
+  // From its first to its last non-zero byte, the data must be as long as the smallest frame. Example: one bit
+  // that has flipped far into the blank space is no record.
+  const front = prefixSource(file, Math.max(position, endPosition - MIN_FRAME_BYTES + 1));
+  const spansOneFrame = writtenEnd(front, position) > position;
+  return spansOneFrame ? endPosition - position : 0;
 }

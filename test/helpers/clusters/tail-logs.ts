@@ -9,9 +9,10 @@ import { readCopiesSteps } from '../../../src/engine/reading/read-copies.js';
 import { packBatches } from '../../../src/format/batch/pack.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { reachOf } from '../../../src/policy/membership/reach.js';
-import { chooseVersions } from '../../../src/policy/model/choice.js';
+import { chooseVersions, type ChosenSpan } from '../../../src/policy/model/choice.js';
 import type { Source } from '../../../src/policy/model/outline.js';
-import { byteEvidence } from '../../../src/policy/repair/byte-evidence.js';
+import { byteEvidence, type ByteEvidence } from '../../../src/policy/repair/byte-evidence.js';
+import type { Version } from '../../../src/policy/runs/span.js';
 import { tempDirectory } from '../disk/temp.js';
 import { frameAt, logName } from './log-files.js';
 import { flipBit } from './order-batches.js';
@@ -44,7 +45,7 @@ const FRAMES: Record<string, (frame: Buffer) => Buffer> = {
   c: (frame) => flipBit(frame, 7),
   // Both have flipped.
   x: (frame) => flipBit(flipped(frame), 7),
-  // One bit of a batch's length has flipped, so the batch looks longer than the file.
+  // One bit of a batch's length has flipped.
   l: (frame) => flipBit(frame, 16, 4),
   // The payload is garbled, but the lengths survive.
   g: (frame) => Buffer.from(frame).fill('?', frame.length - 30, frame.length - 20),
@@ -90,12 +91,17 @@ function writeCopy(path: string, copy: string): Source {
   return { name: basename(path), role: labels.includes('donor') ? 'donor' : 'replica' };
 }
 
+export interface Segment {
+  readonly evidence: ByteEvidence;
+  readonly spans: readonly ChosenSpan<Version>[];
+}
+
 /**
  * Reads the copies of a segment that starts at offset 0, and chooses its intact records.
  *
  * @param copies separated by spaces. They are named n0, n1 and so on, and n0 wins any conflict.
  */
-export function readPatterns(copies: string) {
+export function readPatterns(copies: string): Segment {
   const root = tempDirectory();
   const sources = copies.split(' ').map((copy, at) => writeCopy(join(root, `n${at}`), copy));
   const paths = sources.map(({ name }) => join(root, name));
@@ -120,10 +126,29 @@ export function readPatterns(copies: string) {
 }
 
 /** Adds the records that a repair reconstructs after the last intact one. */
-export function withReconstructed({ evidence, spans }: ReturnType<typeof readPatterns>) {
+export function withReconstructed({ evidence, spans }: Segment): Segment {
   const end = spans.at(-1)?.end ?? 0n;
   const methods = { healBits: true, splice: false, fillLost: false };
   const steps = evidence.reconstruct?.(spans, methods, end, evidence.outline.sources);
   if (!steps) throw new RangeError('the evidence cannot reconstruct records');
   return { evidence, spans: runToEnd(steps) };
+}
+
+/** Marks a source as the operator's choice of another history does. */
+export function rejecting(
+  source: number,
+  rejectedFrom: bigint,
+  { evidence, spans }: Segment,
+): Segment {
+  const { outline } = evidence;
+  const sources = outline.sources.map((one, at) =>
+    at === source ? { ...one, rejectedFrom } : one,
+  );
+  return { evidence: { ...evidence, outline: { ...outline, sources } }, spans };
+}
+
+/** An inventory has no bytes to compare. */
+export function asInventory({ evidence, spans }: Segment): Segment {
+  const { compareTail: _, ...rest } = evidence;
+  return { evidence: rest, spans };
 }

@@ -69,13 +69,10 @@ function decide(facts: Case): boolean {
     ...facts.tail,
   };
   const { peers = [copy(5)], unknownEnds = 1, isPrimaryServing = false } = facts;
-  return tailMayAddRecords(
-    { node, holding, tail, ...LIVE_COPY[live] },
-    new Map(peers.map((peer, at) => [`n${at}`, peer])),
-    { seal: null, primary: 'primary', replicas: 3, ...facts.target },
-    unknownEnds,
-    isPrimaryServing,
-  );
+  const replicas = new Map(peers.map((peer, at) => [`n${at}`, peer]));
+  const target = { seal: null, primary: 'primary', replicas: 3, ...facts.target };
+  const saved = { node, holding, tail, ...LIVE_COPY[live] };
+  return tailMayAddRecords(saved, { replicas, target, unknownEnds, isPrimaryServing });
 }
 
 const SEALED = { seal: { startOffset: 0n, endOffset: 9n, byteSize: 900n } };
@@ -163,7 +160,12 @@ describe('garbage at the end of a saved copy counts', () => {
     const tail = { sealed: false, unfinished: false, damagedBytes: 200, frames };
     const saved = { node: 'n0', holding: copy(5), tail, extendsLive: true } as const;
     const counts = (nodes: string[]) =>
-      tailMayAddRecords(saved, new Map(nodes.map((node) => [node, copy(5)])), { seal: null }, 1);
+      tailMayAddRecords(saved, {
+        replicas: new Map(nodes.map((node) => [node, copy(5)])),
+        target: { seal: null },
+        unknownEnds: 1,
+        isPrimaryServing: false,
+      });
     expect([counts(['n0']), counts(['n0', 'n1'])]).toEqual([true, false]);
   });
 });

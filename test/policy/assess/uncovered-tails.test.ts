@@ -3,7 +3,6 @@ import { rangeOf, type CopyRange } from '../../../src/policy/assess/copy-range.j
 import {
   hasRecordsFrom,
   mayBeExpiredTail,
-  withoutDivergentTails,
   withUncoveredTails,
 } from '../../../src/policy/assess/uncovered-tails.js';
 import {
@@ -11,7 +10,13 @@ import {
   type AssessmentRequest,
 } from '../../../src/policy/model/assessment-request.js';
 import { NO_RECONSTRUCTION } from '../../../src/policy/model/reconstructed-record.js';
-import { readPatterns, withReconstructed } from '../../helpers/clusters/tail-logs.js';
+import {
+  asInventory,
+  readPatterns,
+  rejecting,
+  withReconstructed,
+  type Segment,
+} from '../../helpers/clusters/tail-logs.js';
 
 test.each([
   ['a frame after the end', 6n, 0, 1, 3, true, true],
@@ -39,7 +44,6 @@ test.each([
   expect(mayBeExpiredTail(hasRecord, earlier, { count, replicas: 3 })).toBe(expected);
 });
 
-type Segment = ReturnType<typeof readPatterns>;
 type Options = Partial<AssessmentRequest>;
 
 const ACTIVE: AssessmentRequest = {
@@ -72,21 +76,6 @@ function uncoveredTails(segment: Segment, options: Options = {}): string {
   const request = { ...ACTIVE, ...options };
   const { evidence, spans } = segment;
   return tailsIn(withUncoveredTails(rangesOf(segment, request), spans, evidence, request));
-}
-
-/** Marks a source as the operator's choice of another history does. */
-function rejecting(source: number, rejectedFrom: bigint, { evidence, spans }: Segment): Segment {
-  const { outline } = evidence;
-  const sources = outline.sources.map((one, at) =>
-    at === source ? { ...one, rejectedFrom } : one,
-  );
-  return { evidence: { ...evidence, outline: { ...outline, sources } }, spans };
-}
-
-/** An inventory has no bytes to compare. */
-function asInventory({ evidence, spans }: Segment): Segment {
-  const { compareTail: _, ...rest } = evidence;
-  return { evidence: rest, spans };
 }
 
 describe("a replica's tail", () => {
@@ -140,6 +129,7 @@ describe("a replica's tail", () => {
       '- - -',
       { activeFrom: null, seal: { startOffset: 0n, endOffset: 4n, byteSize: 0n } },
     ],
+    ['follows a missing record, without metadata', '.?|f .', 'own -', { activeFrom: null }],
     ['is in a shorter copy, without metadata', '..fff ....', 'own -', { activeFrom: null }],
   ])('%s: %s', (_, copies, expected, options?) => {
     expect(uncoveredTails(readPatterns(copies), options)).toBe(expected);
@@ -154,7 +144,7 @@ describe("a replica's tail", () => {
   });
 
   test('is ignored in a rejected history', () => {
-    expect(uncoveredTails(rejecting(1, 2n, readPatterns('.... ../fff ....')))).toBe('- - -');
+    expect(uncoveredTails(rejecting(1, 2n, readPatterns('..??? ../fff ....')))).toBe('- - -');
   });
 
   test('counts a missing copy as an unknown end', () => {
@@ -170,15 +160,18 @@ describe("a replica's tail", () => {
     );
   });
 
-  test('has no size, and ends where its batches declare', () => {
-    const segment = readPatterns('... donor:batches:..fgg');
-    const [range] = withUncoveredTails(
+  test.each([
+    ['records', { bytes: null }],
+    ['batches', { bytes: null, end: 5n }],
+  ])('of %s has no size, and only the end that batches declare', (encoding, expected) => {
+    const segment = readPatterns(`... donor:${encoding}:..fgg`);
+    const ranges = withUncoveredTails(
       rangesOf(segment, ACTIVE),
       segment.spans,
       segment.evidence,
       ACTIVE,
     );
-    expect(range?.damage).toEqual({ bytes: null, end: 5n, isOfDonor: true });
+    expect(ranges[0]?.damage).toEqual({ ...expected, isOfDonor: true });
   });
 });
 
@@ -254,39 +247,4 @@ test.each([
   const range = rangeOf(evidence, { ...NO_MARKERS, exists: true, source }, request);
   const covered = range && { ...range, end, damage: null };
   expect(withUncoveredTails([covered, null], spans, evidence, request)).toEqual([covered, null]);
-});
-
-// The columns say whether the last source may supply records after the end: by default, and if it must prove its history.
-test.each([
-  ['an intact end', '... ...', true, true],
-  ['a tail after the last chosen record', '... ...f', true, true],
-  ['a tail that agrees', '... ..ff', true, true],
-  ['a tail that is too corrupt to compare', '... ..xf', true, false],
-  ['a tail that differs', '... ../ff', false, false],
-  ["a donor's tail after the chosen record", '... donor:...f', true, true],
-  ["a donor's tail after another record", '... donor:../.f', false, false],
-  ["a shorter donor's tail after another record", '.... donor:../.xf', false, false],
-  ["a donor's tail after no intact record", '. donor:ff', true, true],
-  ["a donor's tail that begins its next file", '... donor:..f|f', true, true],
-  ["a replica's tail after another record, which is a conflict", '... ../.f', true, true],
-  ['no chosen record', '?? ff', true, true],
-])('decides whether to reconstruct from %s: %s', (_, copies, byDefault, ifProofIsNeeded) => {
-  const { evidence, spans } = readPatterns(copies);
-  const rejectedFrom = (needsAgreement: boolean) =>
-    withoutDivergentTails(evidence, spans, needsAgreement).at(-1)?.rejectedFrom;
-  const end = spans.at(-1)?.end;
-  expect([rejectedFrom(false), rejectedFrom(true)]).toEqual(
-    [byDefault, ifProofIsNeeded].map((isUsed) => (isUsed ? undefined : end)),
-  );
-});
-
-test('a divergent tail keeps the earlier offset from which its source is rejected', () => {
-  const { evidence, spans } = rejecting(1, 2n, readPatterns('... ../ff'));
-  expect(withoutDivergentTails(evidence, spans, true).at(-1)?.rejectedFrom).toBe(2n);
-});
-
-test("a donor's records after a gap do not make it another history", () => {
-  const { evidence, spans } = readPatterns('... donor:...?.f');
-  const chosen = spans.filter(({ end }) => end <= 3n);
-  expect(withoutDivergentTails(evidence, chosen, true)).toEqual(evidence.outline.sources);
 });

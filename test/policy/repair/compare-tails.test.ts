@@ -3,9 +3,7 @@ import { itemAt } from '../../../src/basics/lists.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import type { TailComparison } from '../../../src/policy/model/evidence.js';
 import { tailComparisons } from '../../../src/policy/repair/compare-tails.js';
-import { readPatterns, withReconstructed } from '../../helpers/clusters/tail-logs.js';
-
-type Segment = ReturnType<typeof readPatterns>;
+import { readPatterns, withReconstructed, type Segment } from '../../helpers/clusters/tail-logs.js';
 
 /** The last copy has the tail. */
 function compare({ evidence: { outline, bytesOf }, spans }: Segment): TailComparison | undefined {

@@ -1,13 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
-import { MIN_FRAME_BYTES } from '../../../src/format/frame/frame.js';
+import { FORMATS } from '../../../src/format/frame-format.js';
+import { encodeFrame, MIN_FRAME_BYTES } from '../../../src/format/frame/frame.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
 import {
   batchBoundaryAfter,
   framesFrom,
   measureTail,
 } from '../../../src/policy/runs/corrupt-regions.js';
-import { frameAt } from '../../helpers/clusters/log-files.js';
+import { frameAt, recordAt } from '../../helpers/clusters/log-files.js';
 import { flipBit } from '../../helpers/clusters/order-batches.js';
 import {
   filesOfPattern,
@@ -95,7 +96,7 @@ describe('the tail of a batch file', () => {
     ['no intact batch before it', 'ff', 4n, 2, 0],
     ['a torn batch, which is declared but was not written', '..ft', 8n, 3, 0],
     ['a torn batch before preallocated space', '..ft_', 8n, 3, 0],
-    ['a batch that only looks torn, and can be reconstructed', '..l_', 6n, 3, 0],
+    ['a batch whose length has a flipped bit', '..l_', 6n, 3, 0],
     ['destroyed batches', '..??', undefined, 2, 2],
     ['a corrupt batch before a destroyed one', '..g?', 6n, 3, 1],
   ])('has %s', (_, pattern, declaredEnd, frames, rest) => {
@@ -103,6 +104,22 @@ describe('the tail of a batch file', () => {
     expect(measureTail(runs, file, bytes)).toEqual({
       end: declaredEnd,
       frames: { end: BigInt(2 * frames), position: frames * size, unidentifiedBytes: rest * size },
+    });
+  });
+
+  test.each([
+    ['complete if it can be reconstructed', 1, 1n],
+    ['torn otherwise', 2, 0n],
+  ])('takes a batch that ends with many zeros to be %s', (_, flippedBits, end) => {
+    const frame = encodeFrame({ ...recordAt(0, 'x'.repeat(100)), timestamp: 0n });
+    const batch = Buffer.concat([...FORMATS.batch.pack([frame])]);
+    const corrupt = [40, 50]
+      .slice(0, flippedBits)
+      .reduce((bytes, at) => flipBit(bytes, batch.length - at), batch as Buffer);
+    const source = memorySource(Buffer.concat([corrupt, Buffer.alloc(500)]));
+    expect(framesFrom({ source, position: 0, offset: 0n })).toMatchObject({
+      end,
+      unidentifiedBytes: 0,
     });
   });
 

@@ -1,0 +1,66 @@
+/*
+ * Keeps the corrupt tails of other histories out of a reconstruction. uncovered-tails.ts has the overview.
+ * Example: offsets 7 and 8 are corrupt on n3, and its peers have since stored another record at offset 7. Appending
+ * the reconstructed offset 8 to theirs would create a sequence that no node ever served.
+ */
+import { sourcesOf } from '../membership/histories.js';
+import { reachOf } from '../membership/reach.js';
+import type { ChosenSpan, VersionOutline } from '../model/choice.js';
+import type { Evidence, TailComparison } from '../model/evidence.js';
+import { endOf, sourceOf, type Outline, type Source } from '../model/outline.js';
+
+/**
+ * Rejects, from the end of the chosen records, the sources whose tails belong to another history.
+ *
+ * @param ifUnknown what to do with a tail that is too corrupt to compare.
+ */
+export function withoutDivergentTails<V extends VersionOutline>(
+  evidence: Evidence<V>,
+  spans: readonly ChosenSpan<V>[],
+  { ifUnknown }: { readonly ifUnknown: 'use' | 'reject' },
+): readonly Source[] {
+  const { outline } = evidence;
+  const [firstSpan, lastSpan] = [spans[0], spans.at(-1)];
+  if (!firstSpan || !lastSpan) return outline.sources;
+  const [startOffset, endOffset] = [firstSpan.first, lastSpan.end];
+
+  const compareHistory = (source: number, { role }: Source): TailComparison => {
+    const tailOffset = reachOf(outline, source, startOffset);
+
+    // A donor can have lost to a replica without being rejected. Its tail then follows a record that was not chosen.
+    const followsLosingRecord =
+      role === 'donor' &&
+      tailOffset > startOffset &&
+      tailOffset <= endOffset &&
+      hasIntactRecordBefore(tailOffset, source, outline) &&
+      !hasChosenRecordBefore(tailOffset, source, outline, spans);
+    if (followsLosingRecord) return 'differs';
+
+    // The tail begins after the chosen records, so it has none of them to compare.
+    if (tailOffset >= endOffset) return 'agrees';
+    return evidence.compareTail?.(source, spans) ?? 'unknown';
+  };
+
+  return outline.sources.map((source, at) => {
+    const comparison = compareHistory(at, source);
+    if (comparison === 'agrees') return source;
+    if (comparison === 'unknown' && ifUnknown === 'use') return source;
+    return { ...source, rejectedFrom: source.rejectedFrom ?? endOffset };
+  });
+}
+
+/** Whether a run of the source ends at `offset`. A tail can also begin where only the name of a file leads. */
+function hasIntactRecordBefore(offset: bigint, source: number, outline: Outline): boolean {
+  return outline.runs.some((run) => sourceOf(outline, run) === source && endOf(run) === offset);
+}
+
+/** Whether the source has the chosen version of the record directly before `offset`. */
+export function hasChosenRecordBefore(
+  offset: bigint,
+  source: number,
+  outline: Outline,
+  spans: readonly ChosenSpan<VersionOutline>[],
+): boolean {
+  const span = spans.find(({ first, end }) => first < offset && offset <= end);
+  return span?.kind === 'known' && sourcesOf(outline, span.version).includes(source);
+}
