@@ -19,6 +19,20 @@ test.each<[string, ClusterSpec, string | null]>([
   ['a ring whose commands only a peer has', [[RING, VNODE], [SHARDED_RING]], null],
   ['a ring that was left out of a copy', [{ members: [VNODE], absent: [RING_GROUP] }], null],
   [
+    'an unsharded group and a ring that was left out of a copy',
+    [{ members: [{}], absent: [RING_GROUP] }],
+    null,
+  ],
+  ['a sharded ring, and a node that was not read', [[SHARDED_RING], null], null],
+  [
+    'a sharded ring, and no vnode on any node',
+    [[SHARDED_RING], [SHARDED_RING]],
+    'no metadata group',
+  ],
+  ['an unsharded ring, and a node that was not read', [[RING], null], 'no metadata group'],
+  ['an unregistered metadata group', [[RING, { isRegistered: false }]], 'no metadata group'],
+  ['a metadata group that only a peer lists', [[RING], [RING, {}]], 'does not list the group log'],
+  [
     'a vnode on a node that only one ring lists',
     [[{ ...SHARDED_RING, voters: ['n1', 'n2', 'n3'] }], [RING]],
     null,
