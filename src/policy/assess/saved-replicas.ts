@@ -9,8 +9,25 @@ import { fitsDeletedSegment, predates } from '../membership/reused-names.js';
 import type { SegmentTarget } from '../model/assessment-request.js';
 import { hasIntactLogs, intactEndOf, isCorrupt, type CopyHolding } from '../model/copy-holding.js';
 
-/** `doubtful`: only the operator can rule out that the records belong to an expired segment. */
+/**
+ * How to restore the records of a saved copy:
+ *
+ * - `replica`: the copy gets its name back
+ * - `donor`: a repair takes records from the copy
+ * - `doubtful_replica`: the copy may belong to an expired segment. The operator restores its name or sets it aside
+ * - `doubtful_donor`: the same doubt, but the name cannot be restored
+ */
 type Role = 'replica' | 'donor' | 'doubtful_replica' | 'doubtful_donor';
+
+/**
+ * How the first record of a saved copy compares with those of its peers, by timestamp:
+ *
+ * - `same`: at least one peer starts with that record
+ * - `different`: every peer that has a first record starts with another
+ * - `no_peer_record`: no peer has a readable first record
+ * - `no_saved_record`: a peer has a readable first record, but the saved copy does not
+ */
+type PeerComparison = 'same' | 'different' | 'no_peer_record' | 'no_saved_record';
 
 /** A needed saved copy that does not simply become a donor. */
 export interface SavedReplica {
@@ -46,11 +63,13 @@ export function savedReplicasOf(
 ): SavedReplica[] {
   const { activeFrom } = target;
   if (activeFrom === null) return [];
-  const endOf = ({ holding }: ProbedCopy): bigint => intactEndOf(holding) ?? activeFrom;
+
+  const endOffsetOf = ({ holding }: ProbedCopy): bigint => intactEndOf(holding) ?? activeFrom;
   const sizeOf = ({ holding }: ProbedCopy): number => sumOf(holding.files, ({ size }) => size);
   const candidates = saved
-    .toSorted((a, b) => compareBigints(endOf(b), endOf(a)) || sizeOf(b) - sizeOf(a))
+    .toSorted((a, b) => compareBigints(endOffsetOf(b), endOffsetOf(a)) || sizeOf(b) - sizeOf(a))
     .map((copy) => ({ ...copy, role: roleOfSavedCopy(copy, replicas, target) }));
+
   return [...groupBy(candidates, ({ node }) => node)].flatMap(([node, copies]) => {
     const chosen = copies.find(({ role }) => role !== 'donor');
     if (!chosen) return [];
@@ -71,42 +90,79 @@ export function roleOfSavedCopy(
   replicas: readonly ProbedCopy[],
   target: SegmentTarget,
 ): Role {
-  const { node, holding, probe } = saved;
-  if (holding.firstOffset !== target.activeFrom) return 'donor';
-  const live = replicas.find((copy) => copy.node === node)?.holding;
+  // A copy that starts at another offset cannot stand in for the segment.
+  if (saved.holding.firstOffset !== target.activeFrom) return 'donor';
+
+  // A node outside the replica set has no entry. A replica without a directory has the status `missing`.
+  const live = replicas.find(({ node }) => node === saved.node)?.holding;
   const canRename = live !== undefined && canReplace(saved, live);
-  const role = canRename && isCorrupt(holding) ? 'replica' : 'donor';
-  // The live records either are a prefix, or will contradict a donor from another segment.
-  if (live?.records) return role;
-  const peerTimes = replicas.flatMap((copy) => copy.probe.firstTimestamp() ?? []);
-  const ownTime = probe.firstTimestamp();
-  if (ownTime !== null && peerTimes.length > 0) return peerTimes.includes(ownTime) ? role : 'donor';
-  // Its first record is corrupt, so only the Raft log can tie it to the history of its peers.
-  const isUntied = role === 'replica' && peerTimes.length > 0 && !target.earlier;
-  if (!isUntied && !mayBeExpired(saved, target, role)) return role;
+  // Only a corrupt copy needs its name back: an intact donor supplies all its records.
+  const roleIfCurrent = canRename && isCorrupt(saved.holding) ? 'replica' : 'donor';
+
+  // The live records either are a prefix of the copy, or will contradict a donor from another segment.
+  if (live?.records) return roleIfCurrent;
+
+  const comparison = compareWithPeers(saved, replicas);
+  if (comparison === 'same') return roleIfCurrent;
+  // The copy has another history, and a donor never overwrites the records of the peers.
+  if (comparison === 'different') return 'donor';
+
+  // No record can be compared, so only indirect signs remain.
+  if (!mayBeExpired(saved, target, roleIfCurrent, comparison)) return roleIfCurrent;
   return canRename ? 'doubtful_replica' : 'doubtful_donor';
 }
 
-/** The live copy must have no newer record, and no fence on which a failover relies. A nested backup would no longer be found. */
-function canReplace(
-  { holding, extendsLive, hasNestedCopy }: ProbedCopy,
-  live: CopyHolding,
-): boolean {
-  if (hasNestedCopy === true || (live.fenced && !holding.fenced)) return false;
-  return extendsLive ?? (live.status === 'missing' || (hasIntactLogs(live) && live.records === 0));
+/** Whether the saved copy can take the name of the live copy on its node without losing anything. */
+function canReplace(saved: ProbedCopy, live: CopyHolding): boolean {
+  // A nested backup, such as s0.bak/s0, would no longer be found after the rename.
+  if (saved.hasNestedCopy) return false;
+  // A failover may rely on the fence of the live copy.
+  if (live.fenced && !saved.holding.fenced) return false;
+
+  if (live.status === 'missing') return true;
+  // The saved copy has every record of the live copy.
+  if (saved.extendsLive) return true;
+  // Any other live record may be newer than the saved copy, even a record that is corrupt or unreadable.
+  return hasIntactLogs(live) && live.records === 0;
+}
+
+/** Probes the first record of every copy, which can read the disk. */
+function compareWithPeers(saved: ProbedCopy, replicas: readonly ProbedCopy[]): PeerComparison {
+  const peerTimes = replicas.flatMap(({ probe }) => probe.firstTimestamp() ?? []);
+  const savedTime = saved.probe.firstTimestamp();
+
+  if (peerTimes.length === 0) return 'no_peer_record';
+  if (savedTime === null) return 'no_saved_record';
+  return peerTimes.includes(savedTime) ? 'same' : 'different';
 }
 
 /**
  * A range that has expired begins again with s0 at offset 0, and no node deletes the old s0.bak. If the new s0 has no
  * record to compare, a repair would make the expired ones live. Producers set timestamps, so these signs only raise a question.
  */
-function mayBeExpired({ holding, probe }: ProbedCopy, target: SegmentTarget, role: Role): boolean {
+function mayBeExpired(
+  { holding, probe }: ProbedCopy,
+  target: SegmentTarget,
+  roleIfCurrent: 'replica' | 'donor',
+  comparison: 'no_peer_record' | 'no_saved_record',
+): boolean {
+  // A Raft log can list the deleted segments of this name. A snapshot cannot.
+  const knowsDeletions = target.earlier !== undefined;
+
+  // The first record is corrupt, so only the Raft log could tie the copy to the history of its peers.
+  if (roleIfCurrent === 'replica' && comparison === 'no_saved_record' && !knowsDeletions)
+    return true;
+
+  // This probe can search a corrupt file for an intact frame.
   const time = probe.firstIntactTimestamp();
-  const { earlier, openedAt = null } = target;
   if (fitsDeletedSegment(time, target)) return true;
-  const isRecent = time !== null && openedAt !== null && time > openedAt;
-  // `findSuspects` checks the age of a donor, but not that of a sole replica, so the latter is checked here.
-  // A snapshot lists no deleted segments. There, a fence suggests that the copy was sealed and has since expired.
-  const looksSealed = !earlier && holding.fenced === true && !isRecent;
-  return role === 'replica' && (predates(time, openedAt) || looksSealed);
+
+  // `findSuspects` checks the age of a donor, but not that of a sole replica.
+  if (roleIfCurrent === 'donor') return false;
+  const openedAt = target.openedAt ?? null;
+  if (predates(time, openedAt)) return true;
+
+  // A fence suggests that the copy was sealed and has since expired, unless its first record is later than the opening.
+  const isAfterOpening = time !== null && openedAt !== null && time > openedAt;
+  return !knowsDeletions && holding.fenced === true && !isAfterOpening;
 }
