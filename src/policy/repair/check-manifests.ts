@@ -4,72 +4,121 @@ import { readBatchHead } from '../../format/batch/batch-head.js';
 import { memorySource, readBytes } from '../../format/scan/byte-source.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { isDamage } from '../../format/scan/tail.js';
-import { mergeRanges, subtractRanges, type OffsetRange } from '../common/offset-ranges.js';
+import { mergeRanges, subtractRanges } from '../common/offset-ranges.js';
 import { isUnprovenSpan, offsetsOf, type ChosenSpan, type KnownSpan } from '../model/choice.js';
 import type { ManifestVerdicts } from '../model/evidence.js';
-import type { Catalogue } from '../runs/catalogue.js';
+import type { Catalogue, CatalogueFile } from '../runs/catalogue.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import { cursorAt } from '../runs/span-records.js';
 import type { Version } from '../runs/span.js';
 
-/** @param spans must be split at the base offset and the end of every file. */
+/** A sealed file that has an intact manifest. */
+interface SealedFile {
+  /** Index into `Catalogue.files`. */
+  readonly index: number;
+  readonly baseOffset: bigint;
+  /** The offset after the last record that the manifest counts. */
+  readonly endOffset: bigint;
+  readonly manifest: NonNullable<CatalogueFile['manifest']>;
+  readonly isCorrupt: boolean;
+}
+
+const NO_VERDICT: ManifestVerdicts = { confirmed: [], refuted: [] };
+
+/**
+ * Finds the offsets whose chosen records a manifest confirms or refutes. Records are read only to decide on an
+ * unproven run. If the manifests of two copies disagree, the confirmation wins.
+ *
+ * @param spans must be split at the base offset and the end of every file.
+ */
 export function checkManifests(
   spans: readonly ChosenSpan<Version>[],
   catalogue: Catalogue,
   bytesOf: FileBytes,
 ): ManifestVerdicts {
-  const confirmed: OffsetRange[] = [];
-  const refuted: OffsetRange[] = [];
-  for (const [number, { manifest, baseOffset, verdict }] of catalogue.files.entries()) {
-    if (!manifest || baseOffset === null) continue;
-    const end = baseOffset + manifest.records;
-    const parts = spans.filter((span) => span.first >= baseOffset && span.first < end);
-    const knownSpans = parts.filter((span) => span.kind === 'known');
-    if (
-      knownSpans.length === 0 ||
-      knownSpans.length < parts.length ||
-      knownSpans.some(({ version }) => version.isFilled)
-    )
-      continue;
-    const isOwn = knownSpans.every(({ version }) =>
-      version.holders.some(({ run }) => run.file === number && run.firstOffset === baseOffset),
-    );
-    const unproven = knownSpans.filter((span) => isUnprovenSpan(catalogue, span));
-    if (isOwn && !isDamage(verdict)) {
-      (manifest.isChanged ? refuted : confirmed).push(...offsetsOf(knownSpans));
-    } else if (
-      unproven.length > 0 &&
-      knownSpans[0]?.first === baseOffset &&
-      knownSpans.at(-1)?.end === end
-    ) {
-      if (hashOf(knownSpans, manifest.isBatch, bytesOf) === manifest.hash)
-        confirmed.push(...offsetsOf(knownSpans));
-      // The hash of batches also covers tombstone flags, which record frames lack.
-      else if (!manifest.isBatch) refuted.push(...offsetsOf(unproven));
-    }
-  }
-  return {
-    confirmed: mergeRanges(confirmed),
-    refuted: subtractRanges(mergeRanges(refuted), mergeRanges(confirmed)),
-  };
+  const verdicts = sealedFilesOf(catalogue).map((file) =>
+    checkFile(file, spans, catalogue, bytesOf),
+  );
+
+  const confirmed = mergeRanges(verdicts.flatMap((verdict) => verdict.confirmed));
+  const refuted = mergeRanges(verdicts.flatMap((verdict) => verdict.refuted));
+  return { confirmed, refuted: subtractRanges(refuted, confirmed) };
 }
 
-function hashOf(
-  spans: readonly KnownSpan<Version>[],
-  isBatch: boolean,
+function sealedFilesOf({ files }: Catalogue): SealedFile[] {
+  return files.flatMap(({ manifest, baseOffset, verdict }, index) => {
+    if (!manifest || baseOffset === null) return [];
+    const endOffset = baseOffset + manifest.records;
+    return { index, baseOffset, endOffset, manifest, isCorrupt: isDamage(verdict) };
+  });
+}
+
+/** Compares one manifest with the records that were chosen for its offsets, from any source. */
+function checkFile(
+  file: SealedFile,
+  allSpans: readonly ChosenSpan<Version>[],
+  catalogue: Catalogue,
   bytesOf: FileBytes,
-): number {
+): ManifestVerdicts {
+  const { baseOffset, endOffset, manifest } = file;
+  const spans = allSpans.filter(({ first }) => first >= baseOffset && first < endOffset);
+
+  // One hash covers the whole file, so a missing record or an open conflict leaves nothing to compare.
+  if (!spans.every((span) => span.kind === 'known')) return NO_VERDICT;
+  // A placeholder stands for a lost record, so a mismatch would say nothing about the other records.
+  if (spans.some(({ version }) => version.isFilled)) return NO_VERDICT;
+
+  // The chosen records are those of the intact file itself, which the scan has already hashed.
+  if (!file.isCorrupt && spans.every((span) => isInFirstRun(span, file))) {
+    if (manifest.isChanged) return { confirmed: [], refuted: offsetsOf(spans) };
+    return { confirmed: offsetsOf(spans), refuted: [] };
+  }
+
+  return checkUnprovenRecords(file, spans, catalogue, bytesOf);
+}
+
+/** Hashes the chosen records of a file, if the hash can confirm or refute an unproven run among them. */
+function checkUnprovenRecords(
+  { baseOffset, endOffset, manifest }: SealedFile,
+  spans: readonly KnownSpan<Version>[],
+  catalogue: Catalogue,
+  bytesOf: FileBytes,
+): ManifestVerdicts {
+  // Hashing reads the records again, and proven records need no confirmation.
+  const unproven = spans.filter((span) => isUnprovenSpan(catalogue, span));
+  if (unproven.length === 0) return NO_VERDICT;
+  // Part of the file cannot match the hash. Example: the manifest counts 100 records, and the segment is sealed at 90.
+  if (spans[0]?.first !== baseOffset || spans.at(-1)?.end !== endOffset) return NO_VERDICT;
+
+  const hash = manifest.isBatch ? hashAsBatches(spans, bytesOf) : hashAsRecords(spans, bytesOf);
+  if (hash === manifest.hash) return { confirmed: offsetsOf(spans), refuted: [] };
+  // The hash of batches also covers tombstone flags, which record frames lack. The right records can therefore mismatch.
+  if (manifest.isBatch) return NO_VERDICT;
+  // The hash does not show which record differs, so only the records without other proof are refuted.
+  return { confirmed: [], refuted: offsetsOf(unproven) };
+}
+
+/** Whether the file has the chosen records of a span in a run that starts at its base offset. */
+function isInFirstRun({ version }: KnownSpan<Version>, { index, baseOffset }: SealedFile): boolean {
+  return version.holders.some(({ run }) => run.file === index && run.firstOffset === baseOffset);
+}
+
+function hashAsRecords(spans: readonly KnownSpan<Version>[], bytesOf: FileBytes): number {
   const content = new FileContent();
-  const frames = framesOf(spans, bytesOf);
-  if (isBatch) {
-    for (const batch of packBatches(frames)) {
-      const head = readBatchHead(memorySource(batch), 0);
-      if (head) content.addBatch(head);
-    }
-  } else for (const frame of frames) content.addFrames(frame);
+  for (const frames of framesOf(spans, bytesOf)) content.addFrames(frames);
   return content.hash;
 }
 
+function hashAsBatches(spans: readonly KnownSpan<Version>[], bytesOf: FileBytes): number {
+  const content = new FileContent();
+  for (const batch of packBatches(framesOf(spans, bytesOf))) {
+    const head = readBatchHead(memorySource(batch), 0);
+    if (head) content.addBatch(head);
+  }
+  return content.hash;
+}
+
+/** Yields the chosen records as record frames. A span is either reconstructed (`made`) or stored in a file. */
 function* framesOf(
   spans: readonly KnownSpan<Version>[],
   bytesOf: FileBytes,
@@ -78,6 +127,7 @@ function* framesOf(
     const { made } = version;
     if (made && made.kind !== 'filled')
       yield made.isBatch ? framesOfBatch(made.frame, first, Number(end - first)) : made.frame;
+
     const cursor = cursorAt(version, first, bytesOf);
     for (let offset = first; cursor && offset < end; offset++) {
       cursor.seekOffset(offset);
