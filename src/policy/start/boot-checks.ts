@@ -1,6 +1,6 @@
 /* The checks that a booting node makes of its Raft registrations, as far as the files decide them. */
 import { join } from 'node:path';
-import { faultAt, type RaftNode } from '../../control-plane/raft/node-state.js';
+import { faultAt, type MemberState, type RaftNode } from '../../control-plane/raft/node-state.js';
 import { RING_GROUP, storesTopics } from '../../format/raft/groups.js';
 import type { NodeFault } from './raft-groups.js';
 
@@ -10,6 +10,9 @@ export interface LogFacts {
   readonly clusterName: string | null;
   readonly hasSegments: boolean;
 }
+
+/** `unknown`: no log of the ring was read, as in a partial copy. */
+type Sharding = 'sharded' | 'unsharded' | 'unknown';
 
 /** One node's marker shows the release of all, and a repair can bring segments to any node. */
 export function combineLogFacts(nodes: readonly LogFacts[]): LogFacts {
@@ -35,39 +38,72 @@ export function bootRefusals(
   all: readonly RaftNode[],
   { clusterName, hasSegments }: LogFacts,
 ): NodeFault[] {
+  // Without segments, a node has nothing to compare its groups with, and nothing to delete.
   if (!hasSegments) return [];
-  const rings = all.flatMap(({ members }) => members).filter(({ group }) => group === RING_GROUP);
-  const isSharded = rings.some(({ log }) => log.hasCommands);
-  // A vnode need not have a member on every node.
-  const mayBeElsewhere = isSharded && rings.some(({ voters }) => voters.length > all.length);
-  const hasMetadata = mayBeElsewhere || all.flatMap(registeredGroups).some(storesTopics);
+
+  // Without a metadata group, a node of any release may delete every segment.
+  if (!mayHaveMetadata(all)) {
+    const reason = 'the file lists no metadata group, although the log directories have segments';
+    return starting.map((home) => registrationFault(home, reason));
+  }
+
+  // A release that writes no `malachi.cluster` does not check the ring.
+  if (!clusterName) return [];
+
+  const sharding = shardingOf(all);
   return starting.flatMap((home) => {
-    const reason = hasMetadata
-      ? clusterName && currentReleaseRefusal(home, clusterName, rings.length > 0 ? isSharded : null)
-      : 'the file lists no metadata group, although the log directories have segments';
-    return reason
-      ? { node: home.node, ...faultAt(join(home.directory, 'names.dets'), reason) }
-      : [];
+    const reason = currentReleaseRefusal(home, clusterName, sharding);
+    return reason === null ? [] : registrationFault(home, reason);
   });
 }
 
-/** @param isSharded `null` if no log of the ring was read, as in a partial copy. */
+function registrationFault({ node, directory }: RaftNode, reason: string): NodeFault {
+  return { node, ...faultAt(join(directory, 'names.dets'), reason) };
+}
+
+/** Whether a metadata group is registered on a node that was read, or may be registered on another. */
+function mayHaveMetadata(all: readonly RaftNode[]): boolean {
+  if (all.flatMap(registeredGroups).some(storesTopics)) return true;
+
+  // A vnode need not have a member on every node, so the nodes that were not read may have all the vnodes.
+  const hasUnreadNodes = ringMembersOf(all).some(({ voters }) => voters.length > all.length);
+  return hasUnreadNodes && shardingOf(all) === 'sharded';
+}
+
+/** The commands of the ring are not decoded. Any command, on any node, counts as sharding. */
+function shardingOf(all: readonly RaftNode[]): Sharding {
+  const ringMembers = ringMembersOf(all);
+  if (ringMembers.length === 0) return 'unknown';
+  return ringMembers.some(({ log }) => log.hasCommands) ? 'sharded' : 'unsharded';
+}
+
+function ringMembersOf(all: readonly RaftNode[]): MemberState[] {
+  return all.flatMap(({ members }) => members).filter(({ group }) => group === RING_GROUP);
+}
+
+/** Why a release that writes `malachi.cluster` would exit or refuse its peers; `null` if the node passes its checks. */
 function currentReleaseRefusal(
   home: RaftNode,
   clusterName: string,
-  isSharded: boolean | null,
+  sharding: Sharding,
 ): string | null {
   const groups = registeredGroups(home);
   if (!groups.includes(RING_GROUP))
     return 'the file lists no ring group, so the node exits with 78';
-  if (isSharded === true && groups.includes(clusterName))
+
+  // The metadata group of an unsharded cluster has the name of the cluster.
+  const hasUnshardedGroup = groups.includes(clusterName);
+  if (sharding === 'sharded' && hasUnshardedGroup)
     return `the ring is sharded, but the file lists the unsharded group ${clusterName}, so the node exits with 78`;
-  if (isSharded === false && !groups.includes(clusterName))
+  if (sharding === 'unsharded' && !hasUnshardedGroup)
     return `the ring is not sharded, but the file does not list the group ${clusterName} that malachi.cluster names, so the node exits with 78`;
-  const isAlone = ({ voters }: RaftNode['members'][number]): boolean => voters.length === 1;
+
+  // In a cluster of one node, every group has one member. That is no fault.
+  const isAlone = ({ voters }: MemberState): boolean => voters.length === 1;
   const members = home.members.filter(({ isRegistered }) => isRegistered);
   const ring = members.find(({ group }) => group === RING_GROUP);
-  return ring && isAlone(ring) && !members.every(isAlone)
-    ? 'the ring has no other member, but other groups do. A node with such a ring refuses its peers'
-    : null;
+  if (ring && isAlone(ring) && !members.every(isAlone))
+    return 'the ring has no other member, but other groups do. A node with such a ring refuses its peers';
+
+  return null;
 }
