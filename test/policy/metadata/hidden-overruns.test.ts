@@ -5,7 +5,10 @@ import { evidenceOf } from '../../../src/policy/metadata/authorize.js';
 import { MetadataCheck } from '../../../src/policy/metadata/check-metadata.js';
 import type { ClusterFiles, CopyProbe } from '../../../src/policy/metadata/cluster-files.js';
 import type { OwnState } from '../../../src/policy/metadata/contradictions.js';
-import { findHiddenOverruns } from '../../../src/policy/metadata/hidden-overruns.js';
+import {
+  findHiddenOverruns,
+  hiddenOverrunText,
+} from '../../../src/policy/metadata/hidden-overruns.js';
 import { probedFiles, type ProbedCopy } from '../../helpers/clusters/probes.js';
 import { activeJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
 
@@ -177,4 +180,190 @@ test('can be interrupted before it reads each segment', () => {
     },
   }));
   expect(Array.from(search(files), () => readSegments.size)).toEqual([0, 1, 2]);
+});
+
+/** Each overrun as its node and the first offset that the copy shares with the next segment. */
+function overruns(files: ClusterFiles): string[] {
+  return runToEnd(search(files)).map(
+    ({ replica, offset }) => `${replica.replace('malachi@', '')} from ${offset}`,
+  );
+}
+
+const undated = (copies: ProbedCopy[]) => copies.map(({ time: _time, ...copy }) => copy);
+const all = (copies: ProbedCopy[], changes: ProbedCopy) =>
+  copies.map((copy) => ({ ...copy, ...changes }));
+/** No copy ends where `NEXT` starts, so only the timestamps can link the two segments. */
+const SHORT_PEERS = stored(S0, 0, [8, 9, 11]);
+
+test.each<[string, string[], ProbedCopy[], ProbedCopy[]]>([
+  [
+    'two starts, and a copy that ends at the earlier',
+    ['n3 from 10'],
+    stored(S0, 0, [10, 10, 14]),
+    stored(S1, 10, [15, 15], { base: 13n }),
+  ],
+  [
+    'two starts, and a copy that ends at each',
+    ['n3 from 13'],
+    stored(S0, 0, [10, 13, 14]),
+    stored(S1, 10, [15, 15], { base: 13n }),
+  ],
+  [
+    'two starts, and no copy that ends at either',
+    ['n3 from 13'],
+    stored(S0, 0, [8, 12, 14]),
+    stored(S1, 10, [15, 15], { base: 13n }),
+  ],
+  [
+    'a copy that starts after the next segment',
+    [],
+    stored(S0, 0, [10, 10, 14], { base: 11n }),
+    NEXT,
+  ],
+  [
+    'a copy whose start is unknown',
+    [],
+    [...stored(S0, 0, [10, 10]), { segment: S0, node: 'malachi@n3', end: 14n, bytes: 560n }],
+    NEXT,
+  ],
+  ['only two copies', ['n2 from 10'], stored(S0, 0, [10, 11]), NEXT],
+  ['only one copy', [], stored(S0, 0, [11]), NEXT],
+  ['equally long copies', [], stored(S0, 0, [11, 11, 11]), NEXT],
+])('where the overrun starts, with %s: %j', (_, expected, copies, next) => {
+  expect(overruns(probedFiles([...copies, ...next]))).toEqual(expected);
+});
+
+test.each<[string, string[], ProbedCopy[]]>([
+  ['no copy ends at its start', [], SHORT_PEERS],
+  ['half the copies are longer', ['n3 from 10', 'n4 from 10'], stored(S0, 0, [10, 10, 11, 12])],
+  ['three of four copies are longer', [], stored(S0, 0, [10, 11, 11, 12])],
+  [
+    'a corrupt tail may have ended at its start',
+    ['n2 from 10'],
+    stored(S0, 0, [8, 11, 7], { corrupt: 'tail' }),
+  ],
+  [
+    'the copy that ends at its start has a corrupt first record',
+    ['n2 from 10'],
+    stored(S0, 0, [8, 11, 10], { corrupt: 'first record' }),
+  ],
+  [
+    'the copy that ends at its start has another history',
+    [],
+    stored(S0, 0, [8, 11, 10], { time: 1 }),
+  ],
+  [
+    'one copy starts there too, and its peers have no record',
+    ['n3 from 10'],
+    [...onlyFences(S0), ...stored(S0, 10, [10, 10, 11]).slice(2)],
+  ],
+])('beside an older next segment, if %s: %j', (_, expected, copies) => {
+  expect(overruns(probedFiles([...copies, ...OLDER_NEXT]))).toEqual(expected);
+});
+
+test.each<[string, string[], ProbedCopy[], ProbedCopy[]]>([
+  [
+    'one copy of the next segment is older',
+    [],
+    SHORT_PEERS,
+    stored(S1, 10, [15, 15], { time: 39_999 }),
+  ],
+  // Early enough that the allowance for clock skew would cover a missing timestamp.
+  ['the next segment has no timestamp', [], all(SHORT_PEERS, { time: 1 }), undated(NEXT)],
+  ['the copies have no timestamp', [], undated(SHORT_PEERS), NEXT],
+  [
+    'the next segment has a corrupt first record',
+    ['n3 from 10'],
+    SHORT_PEERS,
+    all(NEXT, { corrupt: 'first record' }),
+  ],
+  [
+    'a copy of the same history is short, beside another history',
+    ['n2 from 10'],
+    stored(S0, 0, [8, 11, 9], { time: 1 }),
+    NEXT,
+  ],
+  [
+    'a majority is longer, and the next segment is no older',
+    ['n2 from 10', 'n3 from 10'],
+    stored(S0, 0, [10, 11, 12]),
+    NEXT,
+  ],
+])('if the offsets fit no failover, and %s: %j', (_, expected, copies, next) => {
+  expect(overruns(probedFiles([...copies, ...next]))).toEqual(expected);
+});
+
+test('reports the nearest later segment and its start, in whichever order the segments are listed', () => {
+  const files = probedFiles([...stored(S2, 15, [16, 16]), ...NEXT, ...OVERRUN]);
+  expect(runToEnd(search(files)).map(hiddenOverrunText)).toEqual([
+    't-r0-s0 may have been sealed since the metadata was saved: its copy on malachi@n3 has records from offset 10, where t-r0-s1 starts',
+  ]);
+});
+
+test('does not check a segment that is older than the listed ones', () => {
+  const later = snapshotOf(topicJson('t', [activeJson(1, { start_offset: 10 })]));
+  const files = probedFiles([...stored(S0, 0, [10, 10, 16]), ...NEXT, ...stored(S2, 15, [16, 16])]);
+  const evidence = evidenceOf({ snapshot: later, own: { kind: 'absent' } }, files);
+  expect(runToEnd(findHiddenOverruns(evidence, [S0, S1, S2]))).toEqual([]);
+});
+
+test('finds nothing if the next segment is deleted after it was chosen', () => {
+  let hasStarted = false;
+  let lookups = 0;
+  const files = probedFiles([...OVERRUN, ...NEXT]);
+  const copiesOf = (segment: string) => {
+    if (segment === S0) hasStarted = true;
+    // The first lookup after that of s0 chooses the next segment.
+    return segment === S1 && hasStarted && ++lookups > 1 ? [] : files.copiesOf(segment);
+  };
+  expect(overruns({ ...files, copiesOf })).toEqual([]);
+  expect(lookups).toBe(2);
+});
+
+test('finds nothing while the hosts have supplied no size', () => {
+  expect(overruns(withProbes([...OVERRUN, ...NEXT], () => ({ logicalBytes: () => null })))).toEqual(
+    [],
+  );
+});
+
+test('samples the smallest copies for preallocation, and the others at the smallest size', () => {
+  const samples: string[] = [];
+  const sample = (text: string, result: boolean) => {
+    samples.push(text);
+    return result;
+  };
+  const files = withProbes([...OVERRUN, ...NEXT], ({ node }) => ({
+    looksPreallocated: () => sample(`${node} at its end`, false),
+    looksBlankFrom: (size) => sample(`${node} at byte ${size}`, true),
+  }));
+  expect(overruns(files)).toEqual([]);
+  expect(samples).toEqual([
+    'malachi@n1 at its end',
+    'malachi@n2 at its end',
+    'malachi@n3 at byte 400',
+  ]);
+});
+
+test('asks only for the sizes that the command has not measured', () => {
+  const asked: string[] = [];
+  const files = withProbes([...OVERRUN, ...NEXT], (copy) => ({
+    logicalBytes: () => {
+      asked.push(copy.node);
+      return copy.logicalBytes();
+    },
+  }));
+  const evidence = evidenceOf({ snapshot, own: { kind: 'absent' } }, files);
+  const size = { storedBytes: 400n, fenced: false, settled: null };
+  const measured = new Map([
+    ['malachi@n1', new Map([[S0, size]])],
+    ['malachi@n2', new Map([[S1, size]])],
+  ]);
+  expect(runToEnd(findHiddenOverruns(evidence, [S0], measured))).toHaveLength(1);
+  expect(new Set(asked)).toEqual(new Set(['malachi@n2', 'malachi@n3']));
+});
+
+test('finds nothing without any metadata', () => {
+  const files = probedFiles([...OVERRUN, ...NEXT]);
+  const evidence = evidenceOf({ snapshot: null, own: { kind: 'absent' } }, files);
+  expect(runToEnd(findHiddenOverruns(evidence, [S0]))).toEqual([]);
 });
