@@ -37,6 +37,7 @@ export function* findHiddenOverruns(
 ): Interruptible<HiddenOverrun[]> {
   // A Raft majority has the seals themselves, which `hiddenBySnapshot` compares.
   if (own.kind === 'majority' || !check?.isOutdated()) return [];
+
   // A current snapshot or an excerpt omits a topic on purpose. An outdated snapshot may predate it.
   const isNewer = (segment: string): boolean => {
     const kind = check.classify(segment);
@@ -44,22 +45,27 @@ export function* findHiddenOverruns(
   };
   const newerNames = new Set([...new Set(files.segments)].filter(isNewer));
   const newer = new NewerSegments([...newerNames], files);
+
   // A leftover can fit a lagging copy by chance, so the operator can overrule this check.
   const candidates = unsealed
     .filter((name) => !trusted.includes(name))
     .filter((name) => newerNames.has(name) || check.classify(name) === null)
     .flatMap(withId)
     .filter((id) => newer.hasAnyAfter(id));
+
   const found: HiddenOverrun[] = [];
   for (const [position, { name, ...id }] of candidates.entries()) {
     yield position;
     const copies = files.copiesOf(name);
     const sizeOf = (copy: CopyProbe) =>
       measured.get(copy.node)?.get(name)?.storedBytes ?? copy.logicalBytes();
-    const next = mayDiffer(copies, sizeOf) ? newer.firstWrittenAfter(id) : null;
+    if (!mayDiffer(copies, sizeOf)) continue;
+
+    const next = newer.firstWrittenAfter(id);
     if (next === null) continue;
-    for (const copy of overlapping(copies, files.copiesOf(next)))
-      found.push({ ...copy, segment: name, next });
+
+    for (const overrun of findOverrunCopies(copies, files.copiesOf(next)))
+      found.push({ ...overrun, segment: name, next });
   }
   return found;
 }
@@ -89,7 +95,8 @@ class NewerSegments {
    */
   firstWrittenAfter(id: SegmentId): string | null {
     const range = rangeKey(id);
-    const hasStart = ({ name }: NamedSegment) => startsOf(this.#files.copiesOf(name)).length > 0;
+    const hasStart = ({ name }: NamedSegment) =>
+      baseOffsetsOf(this.#files.copiesOf(name)).length > 0;
     const written = this.#written.get(range) ?? this.#all.get(range)?.filter(hasStart) ?? [];
     this.#written.set(range, written);
     return firstAfter(id, written);
@@ -101,7 +108,7 @@ function firstAfter({ segment }: SegmentId, sorted: readonly NamedSegment[]): st
   return sorted[at]?.name ?? null;
 }
 
-function startsOf(copies: readonly CopyProbe[]): bigint[] {
+function baseOffsetsOf(copies: readonly CopyProbe[]): bigint[] {
   return copies.flatMap((copy) => copy.baseOffset() ?? []);
 }
 
@@ -110,41 +117,97 @@ function withId(name: string): NamedSegment[] {
   return id ? [{ ...id, name }] : [];
 }
 
-/**
- * Names are reused, so the next segment must continue the copy's history. Either it is no older, or the offsets fit
- * a failover: a copy ends at its start, and no majority is longer. Example: a range has begun again, and its active
- * s0 has 60 records on n1 and n2. n3 lags, and still has last month's s1 from offset 10. Nothing is overrun.
- */
-function overlapping(copies: readonly CopyProbe[], next: readonly CopyProbe[]) {
-  // The starts differ if a copy is a leftover, or has lost its first file.
-  const starts = startsOf(next);
+/** The copies that have records at the offsets of the next segment, if that segment continues their history. */
+function findOverrunCopies(
+  copies: readonly CopyProbe[],
+  nextCopies: readonly CopyProbe[],
+): Pick<HiddenOverrun, 'replica' | 'offset'>[] {
+  const nextBaseOffsets = baseOffsetsOf(nextCopies);
   // A running node may have deleted the next segment since it was found.
-  if (starts.length === 0) return [];
+  if (nextBaseOffsets.length === 0) return [];
+
   return copies.flatMap((copy) => {
-    const [base, time] = [copy.baseOffset(), copy.firstTimestamp()];
-    const related = copies.filter(
-      (other) => time === null || (other.firstTimestamp() ?? time) === time,
-    );
-    const exact = starts.filter((start) => related.some((other) => mayEndAt(other, start)));
-    const offset = (exact.length > 0 ? exact : starts).reduce(larger);
-    const exceeds = (other: CopyProbe): boolean => mayExceed(other, { endOffset: offset });
-    if (base === null || base > offset || !exceeds(copy)) return [];
-    const isLater = (other: CopyProbe): boolean => {
-      const nextTime = other.firstIntactTimestamp();
-      return time !== null && nextTime !== null && nextTime + CLOCK_SKEW_MS >= time;
-    };
-    const longer = related.filter(exceeds).length;
-    const fitsFailover =
-      (exact.length > 0 || base === offset) && !isMajority(longer, related.length);
-    const mayFollowOtherHistory = longer === related.length && related.length < copies.length;
-    const isContinued = fitsFailover || (next.every(isLater) && !mayFollowOtherHistory);
-    return isContinued ? { replica: copy.node, offset } : [];
+    const baseOffset = copy.baseOffset();
+    const history = historyOf(copy, copies);
+    const seal = presumeSeal(history, nextBaseOffsets);
+
+    // A segment cannot be sealed before its own start.
+    if (baseOffset === null || baseOffset > seal.endOffset) return [];
+    if (!mayExceed(copy, seal)) return [];
+
+    // Names are reused, so the next segment must continue the copy's history. Either the offsets or the timestamps
+    // must show that. Example: a range has begun again, and its active s0 has 60 records on n1 and n2. n3 lags, and
+    // still has last month's s1 from offset 10. Nothing is overrun.
+    const overrun = { replica: copy.node, offset: seal.endOffset };
+    const longerCount = history.copies.filter((other) => mayExceed(other, seal)).length;
+
+    // A seal takes its length from a replica, which has no log file if that length is zero.
+    const mayBeReplicaEnd = seal.isEndOfCopy || seal.endOffset === baseOffset;
+    // The offsets fit a failover, which keeps every record that a majority has.
+    if (mayBeReplicaEnd && !isMajority(longerCount, history.copies.length)) return overrun;
+
+    if (!nextCopies.every((next) => isKnownToBeNoOlder(next, history))) return [];
+
+    // If every copy of this history is longer, the next segment may continue another history. Example: n1 and n2 have
+    // s0 up to offset 60, n3 has another s0 up to offset 10, and s1 starts at 10.
+    const hasOtherHistory = history.copies.length < copies.length;
+    if (hasOtherHistory && longerCount === history.copies.length) return [];
+
+    return overrun;
   });
 }
 
+/** The copies of a segment that may start with the same record. */
+interface History {
+  /** `null` if unknown, for example because the first record is corrupt. */
+  readonly firstTimestamp: bigint | null;
+  readonly copies: readonly CopyProbe[];
+}
+
+/** A copy whose first timestamp is unknown may belong to any history. */
+function historyOf(copy: CopyProbe, copies: readonly CopyProbe[]): History {
+  const firstTimestamp = copy.firstTimestamp();
+  if (firstTimestamp === null) return { firstTimestamp, copies };
+
+  const mayMatch = (other: CopyProbe): boolean => {
+    const otherTimestamp = other.firstTimestamp();
+    return otherTimestamp === null || otherTimestamp === firstTimestamp;
+  };
+  return { firstTimestamp, copies: copies.filter(mayMatch) };
+}
+
+interface PresumedSeal {
+  readonly endOffset: bigint;
+  /** Whether a copy of the history ends there, or may have before its tail became corrupt. */
+  readonly isEndOfCopy: boolean;
+}
+
 /**
- * Saves a full read of the usual copies, which differ at most in preallocated space. A sample that a host has yet to
- * supply is no difference: the check is repeated with it, and by then a full read would have been requested.
+ * A segment is sealed where the next one starts. The copies of the next segment disagree about that offset if one is a
+ * leftover, or has lost its first file. An offset at which a copy ends is then preferred, and otherwise the highest.
+ * Example: the copies of s1 start at 10 and 13. If those of s0 end at 10 and 14, the seal is at 10.
+ */
+function presumeSeal({ copies }: History, nextBaseOffsets: readonly bigint[]): PresumedSeal {
+  const matching = nextBaseOffsets.filter((offset) =>
+    copies.some((copy) => mayEndAt(copy, offset)),
+  );
+  if (matching.length > 0) return { endOffset: matching.reduce(larger), isEndOfCopy: true };
+  return { endOffset: nextBaseOffsets.reduce(larger), isEndOfCopy: false };
+}
+
+/** Whether a copy of the next segment is no older than the history, apart from clock skew. */
+function isKnownToBeNoOlder(next: CopyProbe, { firstTimestamp }: History): boolean {
+  const nextTimestamp = next.firstIntactTimestamp();
+  if (firstTimestamp === null || nextTimestamp === null) return false;
+  return nextTimestamp + CLOCK_SKEW_MS >= firstTimestamp;
+}
+
+/**
+ * Whether the copies may have different records, judged by their sizes and a sample of each. This saves a full read
+ * of the usual copies, which differ at most in preallocated space.
+ *
+ * A sample is `null` until its host supplies it. That is no difference: the check is repeated with the sample, and by
+ * then a full read would have been requested.
  */
 function mayDiffer(
   copies: readonly CopyProbe[],
@@ -152,11 +215,16 @@ function mayDiffer(
 ): boolean {
   const sizes = copies.flatMap((copy) => sizeOf(copy) ?? []);
   if (sizes.length < 2) return false;
-  const size = sizes.reduce(smaller);
+
+  const smallestSize = sizes.reduce(smaller);
   return copies.some((copy) => {
     // If even the smallest copy ends in blank space, the sizes say nothing about the records.
-    if (sizeOf(copy) === size) return copy.looksPreallocated?.() === true;
-    return !copy.looksBlankFrom || copy.looksBlankFrom(size) === false;
+    if (sizeOf(copy) === smallestSize) return copy.looksPreallocated?.() === true;
+
+    // Without the files there is no sample, so the further bytes may be records.
+    if (!copy.looksBlankFrom) return true;
+
+    return copy.looksBlankFrom(smallestSize) === false;
   });
 }
 
