@@ -64,26 +64,28 @@ export function logDirectoryOf(directory: Listing): Listing | null {
  * live one: `malachi_log/` beside `log/` is left from a start without configuration.
  */
 export function logIn(volume: Listing): Listing {
+  const usual = volume.child(TEMPLATE_PAIR.log);
+  // A log/ that is unreadable, or a link to an unmounted disk, may have data.
+  const isUnreadable =
+    !usual.isListed &&
+    volume.entries.some(({ name, kind }) => name === usual.name && kind !== 'file');
+  if (isUnreadable) return usual;
+
   const pairs = DIRECTORY_PAIRS.map(({ log, raft }) => ({
     log: volume.child(log),
     raft: volume.child(raft),
   }));
-  const usual = volume.child(TEMPLATE_PAIR.log);
-  // A log/ that is unreadable, or a link to an unmounted disk, may have data.
-  if (
-    !usual.isListed &&
-    volume.entries.some(({ name, kind }) => name === usual.name && kind !== 'file')
-  )
-    return usual;
+  const withData = pairs.find(({ log, raft }) => hasLogData(log) || nodeNames(raft).length > 0);
   const live =
-    pairs.find(
-      ({ log, raft }) => hasSegments(log) || hasMarker(log) || nodeNames(raft).length > 0,
-    ) ?? pairs.find(({ log, raft }) => hasEntry(volume, log.name) || raft.isListed);
+    withData ?? pairs.find(({ log, raft }) => hasEntry(volume, log.name) || raft.isListed);
+  // The volume is blank.
   if (!live) return usual;
+  if (hasEntry(volume, live.log.name)) return live.log;
+
   // The two directories are configured separately, so an empty log/ can belong to malachi_ra/.
-  const isMixed =
-    !hasEntry(volume, live.log.name) && hasEntry(volume, usual.name) && usual.entries.length === 0;
-  return isMixed ? usual : live.log;
+  if (hasEntry(volume, usual.name) && usual.entries.length === 0) return usual;
+
+  return live.log;
 }
 
 type OwnKind = Exclude<DirectoryKind, 'parent'>;
@@ -98,72 +100,164 @@ function ownKind(directory: Listing): OwnKind {
 }
 
 function findOwnKind(directory: Listing): OwnKind {
-  const { name, entries } = directory;
-  const hasCopies = hasSegments(directory);
-  if (isSegmentName(name) && !(hasCopies && hasMarker(directory))) return 'copy';
-  if (isForeignName(name) && directory.isListed && entries.length === 0) return 'copy';
-  const hasFiles = hasLogFiles(directory);
-  const isLog = hasCopies || (hasMarker(directory) && (isLogDirectoryName(name) || !hasFiles));
-  if (isLog && isLogDirectoryName(name) && !hasRaftState(directory)) return 'log';
-  const live = isLog || hasFiles ? findLiveData(directory) : 'below';
+  if (isCopyByName(directory)) return 'copy';
+
+  const mayBeLog = looksLikeLogDirectory(directory);
+  // The name log/ decides, whatever was saved inside. With Raft state, it may be a volume of that name.
+  if (mayBeLog && isLogDirectoryName(directory.name) && !hasRaftState(directory)) return 'log';
+
+  const hasOwnData = mayBeLog || hasLogFiles(directory);
+  const live = hasOwnData ? findLiveData(directory) : 'below';
   if (live === 'either') return 'ambiguous';
-  if (live === 'here' && isLog) return 'log';
+  if (live === 'here' && mayBeLog) return 'log';
+
+  // This precedes the test for a copy, so that a saved log file hides no volume, even an empty one.
   if (isVolume(directory)) return 'volume';
   return live === 'here' ? 'copy' : 'other';
 }
+
+/** Whether the name identifies a copy, even one that has no log file. */
+function isCopyByName(directory: Listing): boolean {
+  const { name, entries } = directory;
+  // A log directory can be named like a segment, but only both segments and a marker prove that.
+  if (isSegmentName(name)) return !(hasSegments(directory) && hasMarker(directory));
+
+  // An encoded ID counts only for an empty directory. Any other is classified by its contents.
+  return isForeignName(name) && directory.isListed && entries.length === 0;
+}
+
+/** Judges by the directory's own entries, which may have been saved from a log directory below it. */
+function looksLikeLogDirectory(directory: Listing): boolean {
+  if (hasSegments(directory)) return true;
+  if (!hasMarker(directory)) return false;
+
+  // A marker beside a log file may have been saved in a copy, unless the directory is named log/.
+  return isLogDirectoryName(directory.name) || !hasLogFiles(directory);
+}
+
+/** Where the live data is: in a directory itself, in its subdirectories, or possibly in either. */
+type LiveData = 'here' | 'below' | 'either';
 
 /**
  * Whether a directory's own files and segments are live, or were saved from the log directories below it.
  * Both readings can have the same shape: `v/s0` beside `v/n1/s0` and `v/n1/s1` is a saved segment, but
  * `n1/s0` and `n1/s1` beside `n1/keep/s0` is a log directory with a backup. The strongest evidence comes first.
  */
-function findLiveData(directory: Listing): 'here' | 'below' | 'either' {
-  const below = subdirectories(directory).filter(
-    (one) => hasSegments(one) || hasSegments(logIn(one)) || hasRaftState(one),
-  );
-  const volumes = below.filter((one) => !hasSegments(one) || hasSegments(logIn(one)));
-  const roots = below.map((one) => (volumes.includes(one) ? logIn(one) : one));
-  const likely = below.filter((one) => !isNamedLikeBackup(one));
-  const nodes = new Set(below.flatMap(raftNodes)).size;
+function findLiveData(directory: Listing): LiveData {
+  const sources = findSources(directory);
   const log = logIn(directory);
   const isMarked = hasMarker(directory);
-  // No log directory contains its own volume's log/ and ra/, or the volumes of several nodes.
-  if ((log.isListed && hasRaftState(directory)) || nodes > 1) return 'below';
-  if (!isMarked && (hasSegments(log) || hasMarker(log))) return 'below';
-  if (below.length === 0) return 'here';
 
-  const own = segmentNames(directory);
-  const isOneBackup = below.length === 1 && likely.length + nodes === 0;
+  // No log directory contains its own volume's log/ and ra/, or the volumes of several nodes.
+  if (log.isListed && hasRaftState(directory)) return 'below';
+  if (new Set(sources.flatMap(({ nodes }) => nodes)).size > 1) return 'below';
+
+  // Only a format marker lets the directory compete with a log/ that has data.
+  if (!isMarked && hasLogData(log)) return 'below';
+
+  // There is nothing from which the files could have been saved.
+  if (sources.length === 0) return 'here';
+
   // Loose files never hide the only log directory. A marker can belong to an empty one.
-  if (own.length === 0) return isMarked && isOneBackup ? 'here' : 'below';
+  if (!hasSegments(directory)) return isMarked && isSingleBackup(sources) ? 'here' : 'below';
+
   // A node's directory has a format marker or Raft state. A few saved segments have neither.
-  const isWrittenByNode = (one: Listing) =>
-    hasRaftState(one) || hasMarker(one) || hasMarker(logIn(one));
-  if (!isMarked && likely.some(isWrittenByNode)) return 'below';
-  // Saved segments are some of those below. A live log directory has all those of its backup, or newer ones.
-  const all = new Set(roots.flatMap(segmentNames));
-  const isSaved = own.length < all.size && own.every((name) => all.has(name));
-  const likelyVolumes = likely.filter((one) => volumes.includes(one)).length;
-  if (!isSaved) return hasSegments(log) || likelyVolumes > 1 ? 'either' : 'here';
-  if (hasSegments(log) || likely.length > 1 || likelyVolumes > 0) return 'below';
-  return isOneBackup ? 'here' : 'either';
+  if (!isMarked && sources.filter(isLikelyLive).some(isWrittenByNode)) return 'below';
+
+  return findLiveSegments(directory, sources);
 }
 
-/** Other programs have a `log/` too, and several log directories can share the `ra/` beside them. */
+/** Decides by the names of the segments, for a directory that has segments both in and below it. */
+function findLiveSegments(directory: Listing, sources: readonly Source[]): LiveData {
+  const hasSegmentsInLog = hasSegments(logIn(directory));
+  const likelyLive = sources.filter(isLikelyLive);
+  const likelyVolumes = likelyLive.filter((source) => source.isVolume);
+
+  // Saved segments are some of those below. A live log directory has all those of its backup, or newer ones.
+  const own = segmentNames(directory);
+  const below = new Set(sources.flatMap(({ log }) => segmentNames(log)));
+  const looksSaved = own.length < below.size && own.every((name) => below.has(name));
+
+  if (!looksSaved) {
+    // The segments look live, but so does a log/ beside them, or a set of volumes such as n1/log and n2/log.
+    if (hasSegmentsInLog || likelyVolumes.length > 1) return 'either';
+    return 'here';
+  }
+
+  // The segments look saved, and the layout agrees: there is a log/, a volume, or several log directories.
+  if (hasSegmentsInLog || likelyVolumes.length > 0 || likelyLive.length > 1) return 'below';
+
+  // A backup can have more segments than the live directory. Example: s0 beside backup/s0 and backup/s1.
+  if (isSingleBackup(sources)) return 'here';
+
+  // Example: s0 beside a/s0 and a/s1, where a/ may be a backup or the live log directory.
+  return 'either';
+}
+
+/** A subdirectory with segments or Raft state. It is either the source of the files beside it, or their backup. */
+interface Source {
+  readonly directory: Listing;
+  /** False for a log directory. */
+  readonly isVolume: boolean;
+  /** The volume's `log/`, or else the subdirectory itself. */
+  readonly log: Listing;
+  /** The nodes whose Raft state it has. */
+  readonly nodes: readonly string[];
+}
+
+function findSources(parent: Listing): Source[] {
+  return subdirectories(parent).flatMap((directory) => {
+    const log = logIn(directory);
+    const nodes = raftNodes(directory);
+
+    // Segments in log/ take precedence over those beside it, which may have been saved.
+    if (hasSegments(log)) return { directory, isVolume: true, log, nodes };
+    if (hasSegments(directory)) return { directory, isVolume: false, log: directory, nodes };
+    if (nodes.length > 0) return { directory, isVolume: true, log, nodes };
+    return [];
+  });
+}
+
+function isLikelyLive({ directory }: Source): boolean {
+  return !isNamedLikeBackup(directory);
+}
+
+function isWrittenByNode({ directory, nodes }: Source): boolean {
+  return nodes.length > 0 || hasMarker(directory) || hasMarker(logIn(directory));
+}
+
+/** Whether there is only one source, which is named like a backup and has no Raft state. */
+function isSingleBackup(sources: readonly Source[]): boolean {
+  return (
+    sources.length === 1 && sources.every((one) => !isLikelyLive(one) && one.nodes.length === 0)
+  );
+}
+
+/** Whether the directory's `log/` or `ra/` belongs to one node. Neither name proves that. */
 function isVolume(directory: Listing): boolean {
   const log = logIn(directory);
   const raft = raftIn(directory);
   const others = () => subdirectories(directory).filter((one) => one !== log && one !== raft);
+
   // Without Raft state of its own, a log/ beside the volumes of several nodes was saved from one of them.
   if (!raft && new Set(others().flatMap(raftNodes)).size > 1) return false;
-  if (hasSegments(log) || hasMarker(log)) return true;
+  if (hasLogData(log)) return true;
+
+  // Other programs have a log/ too, so one without data counts only if it is empty.
   if (!raft) return log.isListed && log.entries.length === 0;
-  const nodes = nodeNames(raft).length;
-  // A collection has one directory for each node, such as ra/n1/malachi@n1.
-  const isCollection = () =>
-    subdirectories(raft).some((one) => !isNamedLikeBackup(one) && nodeNames(one).length > 0);
-  const isShared = nodes > 1 || (nodes === 0 && isCollection());
-  return !isShared || !others().some((one) => hasSegments(one) || hasMarker(one));
+
+  // Several log directories can share the ra/ beside them.
+  if (mayBeShared(raft) && others().some(hasLogData)) return false;
+
+  return true;
+}
+
+/** Whether a Raft directory has several nodes, or is a collection such as `ra/n1/malachi@n1`. */
+function mayBeShared(raft: Listing): boolean {
+  const nodes = nodeNames(raft);
+  if (nodes.length > 0) return nodes.length > 1;
+
+  return subdirectories(raft).some((one) => !isNamedLikeBackup(one) && nodeNames(one).length > 0);
 }
 
 /** The subdirectories that may be a volume or a log directory. Links count, because they may lead to one. */
@@ -175,11 +269,22 @@ export function subdirectories(directory: Listing): Listing[] {
     .filter((one) => !mayHoldCopies(one.name) || !hasSegments(directory));
 }
 
+const BACKUP_NAMES = [
+  // A hidden directory, such as .n1.
+  /^\./,
+  // A trailing tilde, as in n1~.
+  /~$/,
+  // log2 or malachi_log.1, but not logs.
+  /^(malachi_)?log[^a-z]/i,
+  // n1.old or dataold, but not cold or folder.
+  /(^|[^a-z]|log|data)old/i,
+  // Anywhere in the name: n1.bak, previous, saved or snap1.
+  /bak|backup|copy|copies|orig|prev|restore|sav|snap/i,
+];
+
 /** A weak hint, which never chooses between two volumes. `snap1` can also be a live volume. */
 export function isNamedLikeBackup({ name }: Pick<Listing, 'name'>): boolean {
-  return /^\.|^(malachi_)?log[^a-z]|~$|bak|backup|cop(y|ies)|(^|[^a-z]|log|data)old|orig|prev|restore|sav|snap/i.test(
-    name,
-  );
+  return BACKUP_NAMES.some((pattern) => pattern.test(name));
 }
 
 type Entries = Pick<Listing, 'entries'>;
@@ -203,6 +308,11 @@ function hasEntry({ entries }: Entries, name: string): boolean {
 
 export function hasMarker(directory: Entries): boolean {
   return hasEntry(directory, FORMAT_MARKER);
+}
+
+/** Whether the directory has segments or a format marker, as a log directory does. */
+function hasLogData(directory: Entries): boolean {
+  return hasSegments(directory) || hasMarker(directory);
 }
 
 export function hasLogFiles({ entries }: Entries): boolean {
