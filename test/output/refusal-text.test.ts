@@ -1,7 +1,13 @@
 import { expect, test } from 'vitest';
 import { renderRefusals } from '../../src/output/refusal-text.js';
 import { createStyle } from '../../src/output/style.js';
-import type { WayOut } from '../../src/policy/metadata/remedies.js';
+import type { CommandCall, GivenOption } from '../../src/policy/common/command-call.js';
+import {
+  refusalText,
+  type RefusalAdvice,
+  type WayOut,
+} from '../../src/policy/metadata/remedies.js';
+import { snapshotOf } from '../helpers/clusters/snapshots.js';
 
 const style = createStyle({ noColorFlag: true, environment: {}, isTerminal: false }, 80);
 const call = {
@@ -44,4 +50,164 @@ test.each([
   expect(renderRefusals([refusal], { call: { name: 'settle', options }, style })).toContain(
     `http://${host}:4041`,
   );
+});
+
+const SNAPSHOT = snapshotOf();
+const NODE = { flag: '--node', value: 'malachi@n1=log' };
+const METADATA = { flag: '--metadata', value: 'old.json' };
+const settleWith = (...options: GivenOption[]): CommandCall => ({
+  name: 'settle',
+  options: [NODE, ...options],
+});
+const SETTLE = settleWith(METADATA, { flag: '--apply' }, { flag: '--yes' });
+
+const adviceOf = (wayOut: WayOut, changes: Partial<RefusalAdvice> = {}): RefusalAdvice => ({
+  segment: 's0',
+  finding: 's0 is in doubt',
+  wayOut,
+  nodes: ['malachi@n2'],
+  ...changes,
+});
+const screenOf = (refusals: RefusalAdvice[], given = SETTLE, isSnapshotOffered?: boolean) =>
+  renderRefusals(refusals, { call: given, style }, isSnapshotOffered).trimEnd().split('\n');
+
+const FINDING = 'malachi: s0 is in doubt.';
+const FETCH = 'malachi metadata --url http://n2:4041 --out metadata.json';
+const WITH_NEW_SNAPSHOT = [
+  `  ${FETCH}`,
+  '  malachi settle --node malachi@n1=log --metadata metadata.json',
+];
+const WITH_RAFT_STATE = [
+  "To use the nodes' Raft state, without --metadata:",
+  '  malachi settle --node malachi@n1=log',
+];
+const DIAGNOSING = '  malachi diagnose --node malachi@n1=log --metadata old.json';
+const TRUSTING = '  malachi settle --node malachi@n1=log --metadata old.json --trust-metadata s0';
+const OMIT =
+  'Run the command again without --metadata and --ra-dir, or their keys in a cluster file';
+
+test.each<[WayOut, string, string[]]>([
+  ['own_state', OMIT, WITH_RAFT_STATE],
+  [
+    'overrule',
+    'To use the Raft state, omit --metadata and --ra-dir, and their keys in a cluster file. DATA LOSS: to overrule it, add --trust-metadata s0',
+    [...WITH_RAFT_STATE, 'DATA LOSS: to overrule the Raft state:', TRUSTING],
+  ],
+  [
+    'salvage',
+    `The nodes' Raft state has this seal, and may be an old backup. To keep the records, run "malachi diagnose" on the same volumes with --plan-out plan.json --salvage-raft. DATA LOSS: to enforce the seal, add --trust-metadata s0`,
+    [
+      'The Raft state has this seal, and may be an old backup. To keep the records:',
+      `${DIAGNOSING} --plan-out plan.json --salvage-raft`,
+      'DATA LOSS: to enforce the seal:',
+      TRUSTING,
+    ],
+  ],
+  [
+    'diagnose',
+    'Start no node, and run "malachi diagnose" on all volumes. If the metadata is current, add --trust-metadata s0',
+    [
+      'The Raft state may be old. Start no node, and check all volumes:',
+      DIAGNOSING,
+      'If the metadata is current:',
+      TRUSTING,
+    ],
+  ],
+  [
+    'refresh',
+    `Refresh the metadata with "${FETCH}", but start no node for that unless "malachi diagnose" allows it. If the metadata is current, add --trust-metadata s0`,
+    [
+      'Refresh the metadata, if a node is running or a diagnosis allows a start:',
+      ...WITH_NEW_SNAPSHOT,
+      'If the metadata is current:',
+      TRUSTING,
+    ],
+  ],
+  [
+    'all_raft',
+    'Run "malachi diagnose" with the Raft directories of all nodes',
+    ['Diagnose with the Raft directories of all nodes:', DIAGNOSING],
+  ],
+  [
+    'upgrade',
+    `Upgrade malachi, or fetch the metadata from a running node with "${FETCH}"`,
+    ['Upgrade malachi, or fetch the metadata from a running node:', ...WITH_NEW_SNAPSHOT],
+  ],
+])('words the remedy %s as one line and for a terminal', (wayOut, line, screen) => {
+  expect(refusalText(adviceOf(wayOut), SNAPSHOT)).toBe(`s0 is in doubt. ${line}`);
+  expect(screenOf([adviceOf(wayOut)])).toEqual([FINDING, ...screen]);
+});
+
+test.each<[WayOut, boolean]>([
+  ['overrule', true],
+  ['salvage', true],
+  ['diagnose', false],
+  ['refresh', false],
+])('with outdated metadata, the remedy %s offers --trust-metadata: %s', (wayOut, expected) => {
+  const advice = adviceOf(wayOut, { isOutdated: true });
+  expect(refusalText(advice, SNAPSHOT).includes('--trust-metadata')).toBe(expected);
+  expect(screenOf([advice]).includes(TRUSTING)).toBe(expected);
+});
+
+test.each<[string, RefusalAdvice, string[]]>([
+  ['both segments', adviceOf('refresh', { segment: 's1' }), [`${TRUSTING} --trust-metadata s1`]],
+  ['a segment once', adviceOf('refresh'), [TRUSTING]],
+  ['no outdated segment', adviceOf('refresh', { segment: 's1', isOutdated: true }), [TRUSTING]],
+  ['nothing if the Raft state is newer', adviceOf('own_state', { segment: 's1' }), []],
+])('of two refusals that need a snapshot, offers to trust %s', (_, second, expected) => {
+  const screen = screenOf([adviceOf('refresh'), second]);
+  expect(screen.filter((line) => line.includes('--trust-metadata'))).toEqual(expected);
+});
+
+test('without a snapshot, the line says to omit the saved batch', () => {
+  expect(refusalText(adviceOf('overrule'), null)).toContain('omit --plan. DATA LOSS');
+});
+
+test.each<[string, GivenOption[], string]>([
+  ['a saved batch', [{ flag: '--plan', value: 'b.json' }], "To use the nodes' Raft state:"],
+  ['--ra-dir', [{ flag: '--ra-dir', value: 'ra' }], "To use the nodes' Raft state:"],
+  [
+    'another key of a cluster file',
+    [METADATA, { flag: '--plan', value: 'b.json', cluster: 'c.json' }],
+    "To use the nodes' Raft state, without --metadata:",
+  ],
+])('prints the command that uses the Raft state in place of %s', (_, options, purpose) => {
+  expect(screenOf([adviceOf('own_state')], settleWith(...options))).toEqual([
+    FINDING,
+    purpose,
+    '  malachi settle --node malachi@n1=log',
+  ]);
+});
+
+test.each<[string, GivenOption]>([
+  ['an inventory', { flag: '--inventory', value: 'n2.json' }],
+  ['the metadata of a cluster file', { ...METADATA, cluster: 'c.json' }],
+])('prints no command that uses the Raft state with %s', (_, option) => {
+  expect(screenOf([adviceOf('own_state')], settleWith(option)).join(' ')).toBe(
+    `${FINDING} ${OMIT}.`,
+  );
+});
+
+test('does not repeat the commands that fetch a snapshot', () => {
+  expect(screenOf([adviceOf('upgrade')], SETTLE, true)).toEqual([
+    FINDING,
+    'Upgrade malachi, or fetch the metadata from a running node.',
+  ]);
+});
+
+test('puts a hint between the findings and the remedy, once', () => {
+  const hinted = adviceOf('own_state', { hint: 'Check the time' });
+  expect(refusalText(hinted, SNAPSHOT)).toBe(`s0 is in doubt. Check the time. ${OMIT}`);
+  expect(screenOf([hinted, hinted])).toEqual([FINDING, 'Check the time.', ...WITH_RAFT_STATE]);
+});
+
+test('prints different remedies one after the other', () => {
+  const refusals = [adviceOf('all_raft'), adviceOf('own_state')];
+  expect(screenOf(refusals)).toEqual(refusals.flatMap((advice) => screenOf([advice])));
+});
+
+test('fetches from the best node if several nodes are given', () => {
+  const advice = adviceOf('refresh', { nodes: ['malachi@n1', 'malachi@n3'] });
+  const given = settleWith({ flag: '--node', value: 'malachi@n2=log2' });
+  expect(screenOf([advice], given).join()).toContain('http://n1:4041');
 });
