@@ -2,11 +2,8 @@ import { expect, test } from 'vitest';
 import { renderRefusals } from '../../src/output/refusal-text.js';
 import { createStyle } from '../../src/output/style.js';
 import type { CommandCall, GivenOption } from '../../src/policy/common/command-call.js';
-import {
-  refusalText,
-  type RefusalAdvice,
-  type WayOut,
-} from '../../src/policy/metadata/remedies.js';
+import type { RefusalAdvice, WayOut } from '../../src/policy/metadata/remedies.js';
+import { refusalText } from '../../src/policy/metadata/remedy-text.js';
 import { snapshotOf } from '../helpers/clusters/snapshots.js';
 
 const style = createStyle({ noColorFlag: true, environment: {}, isTerminal: false }, 80);

@@ -269,11 +269,13 @@ export async function reviewBatch(
 }
 
 function hiddenOverrunProblem(copy: HiddenOverrun, evidence: SealEvidence): Problem {
-  const advice = adviceToUpdate(copy.segment, hiddenOverrunText(copy), evidence);
+  const finding = hiddenOverrunText(copy);
   // The nodes with the next segment have outlived the failover.
   const nodes = evidence.files.copiesOf(copy.next).map(({ node }) => node);
+  // The next segment may be a leftover. Only a write quorum proves that the metadata is old.
   const isOutdated = evidence.check?.lacksAcknowledgedSegment() === true;
-  return advisedProblem({ ...advice, nodes, isOutdated }, evidence.snapshot);
+  const advice = adviceToUpdate(copy.segment, finding, evidence, { isOutdated, nodes });
+  return advisedProblem(advice, evidence.snapshot);
 }
 
 /** Runs `decide`, which must be pure, on the evidence of the local or remote nodes. */

@@ -4,11 +4,8 @@ import { RefusedError } from '../../errors.js';
 import type { KnownState, Refusal } from '../../policy/metadata/authorize.js';
 import type { ClusterFiles, CopyProbe } from '../../policy/metadata/cluster-files.js';
 import { hiddenFindingsText } from '../../policy/metadata/hidden-findings.js';
-import {
-  adviceFromOwnState,
-  refusalText,
-  type RefusalAdvice,
-} from '../../policy/metadata/remedies.js';
+import { adviceFromOwnState, type RefusalAdvice } from '../../policy/metadata/remedies.js';
+import { refusalText } from '../../policy/metadata/remedy-text.js';
 import { RootListing } from '../copies/root-listing.js';
 import { withAdvice, type Problem } from '../runtime/problem.js';
 import type { NodeRoot } from './nodes.js';

@@ -12,9 +12,9 @@ import { differingSegments } from '../../policy/metadata/hidden-findings.js';
 import {
   adviceFromOwnState,
   adviceToUpdate,
-  refusalText,
   type RefusalAdvice,
 } from '../../policy/metadata/remedies.js';
+import { refusalText } from '../../policy/metadata/remedy-text.js';
 import { segmentTargetOf } from '../../policy/model/assessment-request.js';
 import { chooseNames, tasksOf, type TaskInputs } from './plan-tasks.js';
 import { jobFor, repairJob } from './repair-job.js';
@@ -43,9 +43,10 @@ export function guardRepair(
   const unlisted = check?.classify(segment);
   if (unlisted && unlisted !== 'leftover') {
     const finding = `${segment} is not in the metadata and was not checked`;
+    // Trusting the metadata cannot add a segment to it.
     const advice = ownEntryOf(segment, own)
       ? adviceFromOwnState(segment, finding, evidence)
-      : adviceToUpdate(segment, finding, evidence);
+      : adviceToUpdate(segment, finding, evidence, { isOutdated: true });
     return withheld(pending, refusalText(advice, snapshot), advice);
   }
   if (entry && unlisted) return skip('all of its records were purged');
@@ -79,7 +80,7 @@ export function guardRepair(
   if (!isOverruled && expiry.of(segment) === 'outdated') {
     const finding = `${segment} is on no node, and may have expired: the metadata is outdated`;
     // The segment can be lost although the metadata is old, so the override stays available.
-    const advice = { ...adviceToUpdate(segment, finding, evidence), isOutdated: false };
+    const advice = adviceToUpdate(segment, finding, evidence, { isOutdated: false });
     return withheld(skip('the metadata may be stale'), refusalText(advice, snapshot), advice);
   }
   if (verdict.legalHold !== null && hasChanges) legalHold?.(verdict.legalHold);

@@ -17,7 +17,8 @@ import {
   type Claim,
 } from './contradictions.js';
 import { compareWithRaft, type NewerSource } from './compare-age.js';
-import { adviceAbout, refusalText, type MetadataSources, type RefusalAdvice } from './remedies.js';
+import { adviceAbout, type MetadataSources, type RefusalAdvice } from './remedies.js';
+import { refusalText } from './remedy-text.js';
 import { isTrusted, type Doubt, type StalenessReason } from './staleness.js';
 import { ExpiryCheck } from './expiry.js';
 

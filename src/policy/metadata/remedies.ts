@@ -1,7 +1,6 @@
-/* Chooses the remedy for metadata that is in doubt. One cause gets one remedy. */
+/* Chooses the remedy for metadata that is in doubt. One cause gets one remedy, which remedy-text.ts words. */
 import { groupBy } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { metadataCall, renderCommand } from '../common/command-call.js';
 import type { MetadataCheck } from './check-metadata.js';
 import type { NewerSource } from './compare-age.js';
 import { ownEntryOf, raftStanding, type OwnState } from './contradictions.js';
@@ -9,13 +8,9 @@ import {
   dependsOnUnknownRules,
   doubtsSeal,
   STALENESS_TEXT,
-  TRUST_FLAG,
   UNKNOWN_RULES_TEXT,
   type Doubt,
 } from './staleness.js';
-
-export const OMIT_METADATA =
-  'Run the command again without --metadata and --ra-dir, or their keys in a cluster file';
 
 const CHECK_SEALED_AT =
   'If the snapshot was written by hand, copy sealed_at from the cluster, in milliseconds since 1970';
@@ -41,7 +36,7 @@ export interface RefusalAdvice {
   readonly hint?: string;
   /** The nodes to ask for a snapshot, best first. */
   readonly nodes?: readonly string[];
-  /** Only other metadata can help, so `--trust-metadata` is not offered. */
+  /** Only other metadata can help, so the remedies `diagnose` and `refresh` do not offer `--trust-metadata`. */
   readonly isOutdated?: boolean;
 }
 
@@ -75,20 +70,18 @@ export function adviceAbout(
   };
 }
 
-/** The advice for a finding that only newer metadata can resolve. */
+/**
+ * The advice for a finding that newer metadata would resolve. Whether nothing else can resolve it depends on the
+ * finding, so each caller states `isOutdated`.
+ */
 export function adviceToUpdate(
   segment: string,
   finding: string,
   sources: MetadataSources,
+  known: { readonly isOutdated: boolean; readonly nodes?: readonly string[] },
 ): RefusalAdvice {
-  const nodes = nodesToAsk(segment, sources.snapshot);
-  return {
-    segment,
-    finding,
-    wayOut: wayToNewerMetadata(segment, sources),
-    nodes,
-    isOutdated: true,
-  };
+  const { isOutdated, nodes = nodesToAsk(segment, sources.snapshot) } = known;
+  return { segment, finding, wayOut: wayToNewerMetadata(segment, sources), nodes, isOutdated };
 }
 
 /** The advice for a finding that the nodes' Raft state explains. A minority may lack other seals, so it replaces no snapshot. */
@@ -121,14 +114,15 @@ function findingOf(
 function wayOutOf(segment: string, { reason, isProven }: Doubt, sources: MetadataSources): WayOut {
   const { snapshot, own } = sources;
   if (isProven || sources.newerSource() === 'raft') return 'own_state';
+
   if (reason === 'uncertain')
     return dependsOnUnknownRules([segment], snapshot) ? 'upgrade' : 'all_raft';
   if (reason === 'contradicted') return 'overrule';
+
   const standing = raftStanding(segment, snapshot?.byName.get(segment), own);
   if (standing === 'superseded') return 'own_state';
-  return standing === 'same' && doubtsSeal(reason)
-    ? 'salvage'
-    : wayToNewerMetadata(segment, sources);
+  if (standing === 'same' && doubtsSeal(reason)) return 'salvage';
+  return wayToNewerMetadata(segment, sources);
 }
 
 /** A refresh needs a running node. If the outdated metadata is the nodes' Raft state, none may start. */
@@ -160,25 +154,18 @@ export function groupByRemedy(refusals: readonly RefusalAdvice[]): Map<WayOut, R
   });
 }
 
-/** The refusal in one line, for JSON and for errors of the library. */
-export function refusalText(
-  { segment, finding, wayOut, hint, nodes, isOutdated }: RefusalAdvice,
-  snapshot: Snapshot | null,
-): string {
-  const override = `${TRUST_FLAG} ${segment}`;
-  const options = snapshot ? '--metadata and --ra-dir, and their keys in a cluster file' : '--plan';
-  const fetch = `"${renderCommand(metadataCall(nodes))}"`;
-  const ifCurrent = isOutdated ? '' : `. If the metadata is current, add ${override}`;
-  const texts: Record<WayOut, string> = {
-    own_state: OMIT_METADATA,
-    overrule: `To use the Raft state, omit ${options}. DATA LOSS: to overrule it, add ${override}`,
-    salvage:
-      `The nodes' Raft state has this seal, and may be an old backup. To keep the records, run ` +
-      `"malachi diagnose" on the same volumes with --plan-out plan.json --salvage-raft. DATA LOSS: to enforce the seal, add ${override}`,
-    diagnose: `Start no node, and run "malachi diagnose" on all volumes${ifCurrent}`,
-    refresh: `Refresh the metadata with ${fetch}, but start no node for that unless "malachi diagnose" allows it${ifCurrent}`,
-    all_raft: 'Run "malachi diagnose" with the Raft directories of all nodes',
-    upgrade: `Upgrade malachi, or fetch the metadata from a running node with ${fetch}`,
-  };
-  return [finding, ...(hint ? [hint] : []), texts[wayOut]].join('. ');
+/** Whether a refusal mentions `--trust-metadata` as an alternative to its remedy. */
+export function offersTrust({ wayOut, isOutdated }: RefusalAdvice): boolean {
+  // These two offers are marked as data loss, and ignore `isOutdated`.
+  if (wayOut === 'overrule' || wayOut === 'salvage') return true;
+  // These remedies only get newer metadata, which is no use if the metadata is current.
+  if (wayOut === 'diagnose' || wayOut === 'refresh') return !isOutdated;
+  return false;
+}
+
+/** The refusals in one group of `groupByRemedy` for which a terminal offers `--trust-metadata`. */
+export function refusalsToTrust(remedy: WayOut, group: readonly RefusalAdvice[]): RefusalAdvice[] {
+  // A refusal of another kind shows that the metadata is not current.
+  if (remedy === 'refresh' && group.some(({ wayOut }) => wayOut !== 'refresh')) return [];
+  return group.filter(offersTrust);
 }

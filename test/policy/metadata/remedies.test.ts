@@ -8,6 +8,7 @@ import {
   adviceFromOwnState,
   adviceToUpdate,
   groupByRemedy,
+  refusalsToTrust,
   type MetadataSources,
   type WayOut,
 } from '../../../src/policy/metadata/remedies.js';
@@ -130,13 +131,18 @@ describe('the source of newer metadata', () => {
     ['only complete Raft state', 'diagnose', { snapshot: RAFT }],
     ['only incomplete Raft state', 'diagnose', { snapshot: { ...RAFT, isCurrent: false } }],
   ])('%s: %s', (_, wayOut, changes) => {
-    expect(adviceToUpdate(SEGMENT, 'is unlisted', sources(changes))).toEqual({
+    expect(adviceToUpdate(SEGMENT, 'is unlisted', sources(changes), { isOutdated: true })).toEqual({
       segment: SEGMENT,
       finding: 'is unlisted',
       wayOut,
       nodes: [...FOLLOWERS, ...NODES],
       isOutdated: true,
     });
+  });
+
+  test('keeps what the caller knows about the finding', () => {
+    const known = { isOutdated: false, nodes: ['peer'] };
+    expect(adviceToUpdate(SEGMENT, 'is overrun', sources(), known)).toMatchObject(known);
   });
 
   test.each([
@@ -245,4 +251,26 @@ test.each<[string, WayOut[], Partial<Record<WayOut, WayOut[]>>]>([
   const groups = groupByRemedy(ways.map((wayOut) => ({ segment: SEGMENT, finding: '', wayOut })));
   const members = [...groups].map(([remedy, group]) => [remedy, group.map(({ wayOut }) => wayOut)]);
   expect(members).toEqual(Object.entries(expected));
+});
+
+test.each<[string, WayOut, WayOut[], boolean, WayOut[]]>([
+  ['a contradiction alone', 'own_state', ['own_state', 'overrule'], false, ['overrule']],
+  ['a contradiction, even in outdated metadata', 'own_state', ['overrule'], true, ['overrule']],
+  ['a doubted seal, even in outdated metadata', 'salvage', ['salvage'], true, ['salvage']],
+  ['a Raft state that may be current', 'diagnose', ['diagnose'], false, ['diagnose']],
+  ['no outdated Raft state', 'diagnose', ['diagnose'], true, []],
+  ['a snapshot that may be current', 'refresh', ['refresh'], false, ['refresh']],
+  ['no outdated snapshot', 'refresh', ['refresh'], true, []],
+  [
+    'no snapshot that another refusal shows to be old',
+    'refresh',
+    ['refresh', 'overrule'],
+    false,
+    [],
+  ],
+  ['no uncertain entry', 'all_raft', ['all_raft'], false, []],
+  ['no entry from unknown Raft commands', 'upgrade', ['upgrade'], false, []],
+])('offers --trust-metadata for %s', (_, remedy, ways, isOutdated, expected) => {
+  const group = ways.map((wayOut) => ({ segment: SEGMENT, finding: '', wayOut, isOutdated }));
+  expect(refusalsToTrust(remedy, group).map(({ wayOut }) => wayOut)).toEqual(expected);
 });
