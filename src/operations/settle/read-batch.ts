@@ -1,4 +1,10 @@
-/* Selects the batch of a `settle` and checks it against the files. Writes nothing. */
+/*
+ * Selects the batch of a `settle` and checks it against the files. Writes nothing.
+ *
+ * A reading is one pass over the metadata and the copies. Running nodes roll and expire segments during a reading,
+ * which can look like a fault. An alarm is a finding that such routine work may have caused, for example a
+ * copy that seems short because its node has just deleted it. If no node is running, there are no alarms.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Disk } from '../../disk/disk.js';
 import { judge, type OverrunInputs } from '../../engine/assess/plan-overrun.js';
@@ -45,7 +51,10 @@ export interface BatchRequest extends Pick<BatchOptions, 'all' | 'dropRot'> {
   readonly planLimit?: number | undefined;
 }
 
-/** Offsets after a segment's sealed end that the metadata assigns to no other segment. */
+/**
+ * Offsets after a segment's sealed end that the metadata assigns to no other segment. Example: s0 is sealed at
+ * offset 15 and s1 starts at 20, so offsets 15 to 19 are unowned.
+ */
 export type UnownedOffsets = OffsetRange & { readonly segment: string };
 
 interface CheckedBatch extends Pick<SettleWork, 'state' | 'counts' | 'unreached'> {
@@ -71,8 +80,8 @@ const PAUSE_MS = 500;
 const MAX_READINGS = 4;
 
 /**
- * Repeats the reading while it raises new alarms on running nodes. The latest reading alone decides about each
- * selected copy, so a refusal always stands. A doubt about another segment needs two consecutive readings.
+ * Repeats the reading until it has no alarm that the previous reading lacked. The latest reading alone decides about
+ * each selected copy, so a refusal always stands. A finding about another segment needs two consecutive readings.
  */
 export async function readSteadyBatch(
   disk: Disk,
@@ -85,13 +94,17 @@ export async function readSteadyBatch(
   for (let readings = 1; readings < MAX_READINGS; readings++) {
     const known = new Set(previous && batchAlarms(previous));
     if (batchAlarms(latest.reading).every((alarm) => known.has(alarm))) return latest;
+
     previous = latest.reading;
     await sleep(PAUSE_MS);
     const current = (await cluster.measureAgain?.()) ?? cluster;
     latest = await readBatch(disk, request, current, { progress: listener.progress });
   }
+
+  // A snapshot file never catches up with the nodes, so all of its findings count.
   if (!previous || !isOwnMetadata(latest.state)) return latest;
-  return withoutDoubts(latest, transientDoubts(previous, latest.reading));
+  // A busy cluster can raise new alarms in every reading. Omit those that look like routine work.
+  return withoutTransient(latest, transientDoubts(previous, latest.reading));
 }
 
 async function readBatch(
@@ -105,7 +118,9 @@ async function readBatch(
     plan === null
       ? await workFromInputs(disk, inputs, cluster.nodes, { all, dropRot, progress, note })
       : await workFromOverrunPlan(disk, plan, inputs, cluster.nodes, planLimit);
-  const judgement = await judge(disk, inputs, work, async (evidence) => ({
+
+  // `judge` gathers the evidence (the metadata, the Raft state and the nodes' files) and passes it to the callback.
+  const checked = await judge(disk, inputs, work, async (evidence) => ({
     verdicts: work.copies.map(({ copy, saved, refusal }) => ({
       copy,
       refusal,
@@ -115,8 +130,10 @@ async function readBatch(
     newer: work.reading.running.length > 0 ? newerSegments(evidence) : [],
     ...(await work.review(evidence)),
   }));
-  const { verdicts, unowned, newer, findings, doubts } = judgement;
-  const errors = [...work.errors, ...doubts];
+  // The review reports an error for each segment that may have been sealed since the metadata was saved.
+  const { verdicts, unowned, newer, findings, doubts: staleMetadataErrors } = checked;
+  const errors = [...work.errors, ...staleMetadataErrors];
+
   const hostFailures = inputs.measured?.errors ?? [];
   const reading = {
     ...work.reading,
@@ -126,6 +143,7 @@ async function readBatch(
     unresolved: work.findings.unresolvedCopies ?? [],
     errors: errors.filter((error) => !hostFailures.includes(error)),
   };
+
   const { state, counts, unreached, findings: sizeFindings } = work;
   return {
     cluster,
@@ -153,21 +171,21 @@ function unownedIn({ snapshot, files }: SealEvidence): UnownedOffsets[] {
   });
 }
 
-/** Removes the doubts from each list and each count that reports them. */
-function withoutDoubts(batch: CheckedBatch, doubts: Doubts): CheckedBatch {
+/** Removes the transient findings from each list and each count that reports them. */
+function withoutTransient(batch: CheckedBatch, transient: Doubts): CheckedBatch {
   const { unreached } = batch;
-  const isKept = (segment: string): boolean => !doubts.unreached.includes(segment);
+  const isKept = (segment: string): boolean => !transient.unreached.includes(segment);
   const { possiblyExpired = [], ...findings } = batch.findings;
   // A possible expiry only explains the missing copies of its segment.
-  const explained = new Set([...doubts.unreached, ...segmentsOf(doubts.unresolved)]);
+  const explained = new Set([...transient.unreached, ...segmentsOf(transient.unresolved)]);
   const stillExpired = possiblyExpired.filter((segment) => !explained.has(segment));
   return {
     ...batch,
-    sizeFindings: withoutCopies(batch.sizeFindings, doubts.unresolved),
+    sizeFindings: withoutCopies(batch.sizeFindings, transient.unresolved),
     findings: { ...findings, ...(stillExpired.length > 0 && { possiblyExpired: stillExpired }) },
     unreached:
       unreached && ((results) => unreached(results).filter(({ segment }) => isKept(segment))),
-    errors: batch.errors.filter((error) => !doubts.errors.includes(error)),
+    errors: batch.errors.filter((error) => !transient.errors.includes(error)),
   };
 }
 

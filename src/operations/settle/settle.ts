@@ -37,6 +37,7 @@ export interface SettleRequest extends SealCopiesOptions, BatchRequest, Previewe
 export interface SettleResult extends OverrunFindings, BatchCounts, BatchFindings {
   readonly applied: boolean;
   readonly results: readonly SealResult[];
+  /** Gaps in the metadata: offsets that follow a sealed segment and belong to no other segment. */
   readonly unowned: readonly UnownedOffsets[];
   /** Segments in which no copy reaches the sealed length; `null` with a saved plan. */
   readonly unreached: readonly UnreachedSegment[] | null;
@@ -112,6 +113,8 @@ export async function settleCluster(
   const batch = await readSteadyBatch(disk, request, initial, listener);
   const { cluster, verdicts } = batch;
   for (const warning of batchWarnings(batch.findings)) listener.warn?.(warning);
+
+  // A verdict is the result of `authorize` for one copy: a permit to change the copy, or a refusal.
   const items = verdicts.map(({ copy, verdict, refusal }): WorkItem => {
     if (verdict.kind === 'refused')
       return { copy, refusal: toProblem(copy.segment, refusalOf(verdict)) };
@@ -122,6 +125,7 @@ export async function settleCluster(
     return { copy, permit: verdict.permit };
   });
   const { results, errors } = await cluster.seal(items);
+
   // A host returns its own copy of a refusal, so the advice is attached here.
   const verdictOn = new Map(verdicts.map(({ copy, verdict }) => [copyName(copy), verdict]));
   for (const result of results) {
@@ -129,6 +133,7 @@ export async function settleCluster(
     if (verdict?.kind === 'refused' && result.error?.code === 'EMETADATA')
       withAdvice(result.error, verdict.advice);
   }
+
   const runningNodes = apply ? [] : runningOwners(disk, cluster.inputs, results);
   const outcomes = results.map(({ outcome }) => outcome);
   return {
