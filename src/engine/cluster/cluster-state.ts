@@ -69,7 +69,7 @@ export function readClusterState(
     booted.length === sources.length && booted.every((path) => sources.includes(identify(path)));
   const supplied = suppliedState(snapshot, raft);
   const separate = isSource ? null : orNull(() => replays.read(disk, booted), isExpected);
-  return separate ? withOwnState(disk, supplied, separate) : supplied;
+  return separate ? withOwnState(supplied, separate) : supplied;
 }
 
 /** A node's directory beside its log directory takes precedence over a named one, which may be a backup. */
@@ -85,14 +85,10 @@ export function suppliedState(snapshot: Snapshot | null, raft: RaftState | null)
   return { snapshot, raft, own: ownStateOf(raft, snapshot), separate: null };
 }
 
-export function withOwnState(
-  disk: Disk,
-  supplied: ClusterState,
-  separate: RaftState,
-): ClusterState {
+export function withOwnState(supplied: ClusterState, separate: RaftState): ClusterState {
   const own = ownStateOf(
     separate,
-    orNull(() => snapshotOf(disk, [], separate), isExpected),
+    orNull(() => snapshotOf(separate), isExpected),
   );
   const snapshot =
     supplied.snapshot && own.kind !== 'absent'

@@ -56,11 +56,13 @@ export function readSupplied(
   const latest = latestParsed.get(replays);
   if (latest?.raft === raft && hasSameSources(disk, latest, files)) return latest;
   const sources: { path: string; digest: string }[] = [];
-  const snapshot = snapshotFrom(files, raft, (path) => {
+  const read = (path: string): Uint8Array => {
     const bytes = readBytes(disk, path);
     sources.push({ path, digest: digestOf(bytes) });
     return bytes;
-  });
+  };
+  const unread = files.map((path) => ({ path, read: () => read(path) }));
+  const snapshot = snapshotFrom(unread, raft);
   latestParsed.set(replays, { snapshot, raft, sources });
   return { snapshot, raft };
 }
@@ -82,21 +84,23 @@ function digestOf(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex');
 }
 
-/** Builds a snapshot from metadata files and a Raft state. @throws InvalidInputError */
-export function snapshotOf(disk: Disk, files: readonly string[], raft: RaftState | null): Snapshot {
-  return snapshotFrom(files, raft, (path) => readBytes(disk, path));
+/** Builds a snapshot from a Raft state alone. @throws InvalidInputError */
+export function snapshotOf(raft: RaftState): Snapshot {
+  return snapshotFrom([], raft);
 }
 
-function snapshotFrom(
-  files: readonly string[],
-  raft: RaftState | null,
-  readFile: (path: string) => Uint8Array,
-): Snapshot {
+/** A metadata file, which is read only when the parser reaches it. */
+interface UnreadFile {
+  readonly path: string;
+  readonly read: () => Uint8Array;
+}
+
+function snapshotFrom(files: readonly UnreadFile[], raft: RaftState | null): Snapshot {
   if (raft?.groups.length === 0) {
     const reason = raft.faults[0]?.message ?? 'no Raft group stores topics';
     throw new InvalidInputError(`cannot read the metadata from the Raft state: ${reason}`, 'ERAFT');
   }
-  const read = () => readSnapshot(textsOf(files, raft, readFile));
+  const read = () => readSnapshot(textsOf(files, raft));
   const snapshot = files.length > 0 ? withFormatAdvice(read) : read();
   if (!raft) return snapshot;
   return {
@@ -119,11 +123,10 @@ function withFormatAdvice(read: () => Snapshot): Snapshot {
 }
 
 function* textsOf(
-  paths: readonly string[],
+  files: readonly UnreadFile[],
   raft: RaftState | null,
-  readFile: (path: string) => Uint8Array,
 ): Generator<SourceText<string | Uint8Array>> {
-  for (const path of paths) yield { name: path, text: readFile(path) };
+  for (const { path, read } of files) yield { name: path, text: read() };
   if (raft)
     for (const topic of raft.topics)
       yield { name: `Raft state of ${topic.name}`, text: topicJson(topic) };

@@ -21,6 +21,7 @@ import {
   type PlanMarker,
   type TracedVolume,
 } from '../../policy/plan/interrupted-plan.js';
+import type { PlanAtPath } from '../../policy/plan/earlier-salvage.js';
 import { newNameOf, type ClusterPlan } from '../../policy/plan/plan.js';
 import { NOT_EXAMINED, forbidStart } from '../../policy/start/decide-start.js';
 import { tracesProcedure } from '../../remote/agent/handlers.js';
@@ -50,13 +51,8 @@ function isTemporary({ code, exitCode }: Problem): boolean {
   return exitCode === 3 || code === 'EINUSE';
 }
 
-interface PlanFile {
-  readonly path: string;
-  readonly plan: ClusterPlan;
-}
-
 /** A command is `null` if the volumes no longer allow it. */
-interface Ways extends PlanFile, Readonly<Record<'apply' | 'undo', CommandCall | null>> {
+interface Ways extends PlanAtPath, Readonly<Record<'apply' | 'undo', CommandCall | null>> {
   /** Neither dry run has passed. */
   readonly isBlocked: boolean;
 }
@@ -216,7 +212,7 @@ function planFiles(
   { disk }: Controller,
   volumes: readonly TracedVolume[],
   out: string,
-): PlanFile[] {
+): PlanAtPath[] {
   const markers = volumes.flatMap(({ marker }) => marker ?? []);
   const named = [...markers.map(({ file }) => file), out, DEFAULT_PLAN].map((path) =>
     resolve(path),
@@ -239,7 +235,7 @@ function planFiles(
     .filter(({ plan }) => isInterruptedOne(plan));
 }
 
-function planFileAt(disk: Disk, path: string): PlanFile | null {
+function planFileAt(disk: Disk, path: string): PlanAtPath | null {
   const read = () => (disk.stat(path).kind === 'file' ? readPlanFile(disk, path) : null);
   const plan = orNull(read, isExpected);
   const local = relative('.', path);
@@ -251,7 +247,7 @@ async function waysToFinish(
   controller: Controller,
   cluster: ClusterRequest,
   volumes: readonly TracedVolume[],
-  files: readonly PlanFile[],
+  files: readonly PlanAtPath[],
 ): Promise<Ways | null> {
   const ways = [];
   for (const file of files) {
@@ -275,7 +271,7 @@ function quarantineOf(
   { disk }: Controller,
   { hosts }: ClusterRequest,
   volumes: readonly TracedVolume[],
-  { path, plan }: PlanFile,
+  { path, plan }: PlanAtPath,
 ): Quarantine {
   const recorded = readAppliedPlaces(disk, path, plan.id) ?? [];
   const of = (isRemote: boolean): string => {
@@ -293,7 +289,7 @@ function quarantineOf(
 async function dryRun(
   controller: Controller,
   { nodes, hosts, without = [] }: ClusterRequest,
-  run: PlanFile & { readonly goal: 'apply' | 'undo'; readonly quarantine: Quarantine },
+  run: PlanAtPath & { readonly goal: 'apply' | 'undo'; readonly quarantine: Quarantine },
 ): Promise<'passed' | 'unknown' | 'impossible'> {
   if (run.plan.nodes.some(({ node }) => without.includes(node))) return 'impossible';
   const options = {
@@ -318,7 +314,7 @@ async function dryRun(
 
 function finishingCall(
   cluster: ClusterRequest,
-  { path, plan }: PlanFile,
+  { path, plan }: PlanAtPath,
   goal: 'apply' | 'undo',
   { local, remote }: Quarantine,
 ): CommandCall {

@@ -34,7 +34,7 @@ function readRaftSource(
   if (paths.length === 0) return null;
   try {
     const raft = replays.read(disk, paths);
-    if (raft.groups.length > 0 || isRequired) return { raft, snapshot: snapshotOf(disk, [], raft) };
+    if (raft.groups.length > 0 || isRequired) return { raft, snapshot: snapshotOf(raft) };
     if (!listsFaults)
       for (const { message } of raft.faults) note(`Cannot use the Raft state: ${message}`);
   } catch (error) {

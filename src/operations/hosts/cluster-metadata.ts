@@ -62,7 +62,7 @@ export function loadMetadata(
   if (paths.length > 0 || !needsMetadata) {
     const supplied = readClusterState(disk, sources, localNodes);
     if (reports.length === 0) return { paths, state: supplied, raftNodes };
-    const state = withOwnState(disk, supplied, raft);
+    const state = withOwnState(supplied, raft);
     const { snapshot, own } = state;
     const isFile = snapshot && !state.raft && own.kind !== 'absent';
     if (isFile && compareWithRaft(snapshot, own.snapshot) === 'raft')
@@ -79,7 +79,7 @@ export function loadMetadata(
   for (const warning of raftWarnings(raft)) note(warning);
   return {
     paths: raftDirectories,
-    state: suppliedState(snapshotOf(disk, [], raft), raft),
+    state: suppliedState(snapshotOf(raft), raft),
     raftNodes,
   };
 }

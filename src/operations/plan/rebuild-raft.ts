@@ -148,7 +148,7 @@ export async function rebuildRaft(
     );
   return {
     metadata: [scratch],
-    state: suppliedState(snapshotOf(disk, [], raft), raft),
+    state: suppliedState(snapshotOf(raft), raft),
     groups: groups.map(({ summary }) => summary),
     renames,
     nodes: rebuilt,

@@ -2,7 +2,7 @@
  * The one decision on which nodes keep running. The steps follow from the situation, and the next command, the
  * headline and the exit code follow from the steps.
  */
-import { isMajority } from '../../basics/majority.js';
+import { hasMajority } from '../../basics/majority.js';
 
 type Activity = 'running' | 'stopped' | 'unknown';
 
@@ -309,10 +309,6 @@ function unseenAmong(running: readonly string[], { activities }: SituationFacts)
 
 function canCommit(nodes: readonly string[], { groups }: SituationFacts): boolean {
   return groups.every((voters) => hasMajority(nodes, voters));
-}
-
-function hasMajority(nodes: readonly string[], members: readonly string[]): boolean {
-  return isMajority(members.filter((node) => nodes.includes(node)).length, members.length);
 }
 
 /** Whether the nodes that are neither stopped nor lost are a majority. */

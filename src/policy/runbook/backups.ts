@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { optionsOf, type Command, type CommandCall } from '../common/command-call.js';
+import type { Command, CommandCall } from '../common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
 import { truncatesCorruption } from '../findings/segments.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
@@ -55,17 +55,16 @@ export interface BackupRecords {
   readonly followsEnd: boolean;
 }
 
-/** Builds a `salvage` command spanning `offsets`. It prints NDJSON unless `out` is a file. */
+/** Builds a `salvage` command spanning `offsets`. It prints NDJSON. */
 export function exportRecordsCommand(
   directory: string,
   offsets: readonly OffsetRange[],
-  out = '-',
 ): CommandCall {
   const options = [
     ...offsets.slice(0, 1).map(({ first }) => ({ flag: '--from-offset', value: `${first}` })),
     ...offsets.slice(-1).map(({ last }) => ({ flag: '--to-offset', value: `${last}` })),
-    ...optionsOf('--format', out === '-' ? ['ndjson'] : []),
-    { flag: '--out', value: out },
+    { flag: '--format', value: 'ndjson' },
+    { flag: '--out', value: '-' },
   ];
   return { name: 'salvage', operands: [directory], options };
 }

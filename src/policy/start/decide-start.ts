@@ -15,7 +15,7 @@ import {
   type NodeFault,
   type RaftConflict,
 } from './raft-groups.js';
-import { isMajority } from '../../basics/majority.js';
+import { hasMajority } from '../../basics/majority.js';
 
 /**
  * - `intact`: `ra` resumes every member with all its entries
@@ -146,7 +146,7 @@ function decideOrder(facts: StartFacts): StartDecision {
   const withoutMajority = [
     ...new Set([
       ...groups.flatMap(({ name, voters }) =>
-        canElect([...first, ...facts.absent], voters) ? [] : name,
+        hasMajority([...first, ...facts.absent], voters) ? [] : name,
       ),
       ...regressions.map(({ group }) => group),
       ...facts.outdatedGroups,
@@ -156,7 +156,7 @@ function decideOrder(facts: StartFacts): StartDecision {
   const isOutnumbered =
     groups.length === 0 &&
     later.length > 0 &&
-    !canElect([...first, ...facts.absent], [...facts.nodes, ...facts.absent, ...facts.without]);
+    !hasMajority([...first, ...facts.absent], [...facts.nodes, ...facts.absent, ...facts.without]);
   const unreadable = usable.filter(({ faults }) => faults.length > 0).map(({ node }) => node);
   const refusals = bootRefusals(bootingDirectories(nodes, facts), directories, facts);
   const refusing = refusals.map(({ node }) => node);
@@ -228,16 +228,12 @@ function conditionOf(
 
 const plain = ({ path, message }: RaftFault): RaftFault => ({ path, message });
 
-function canElect(nodes: readonly string[], voters: readonly string[]): boolean {
-  return isMajority(voters.filter((voter) => nodes.includes(voter)).length, voters.length);
-}
-
 /** Finds the applied entries that the `starting` nodes could overwrite by electing a leader without them. */
 function lostEntries(groups: readonly GroupState[], starting: readonly string[]) {
   return groups.flatMap(({ name, voters, lacking }) =>
     lacking.flatMap(({ member, nodes }) => {
       const electors = nodes.filter((node) => starting.includes(node));
-      return canElect(electors, voters) ? { group: name, member } : [];
+      return hasMajority(electors, voters) ? { group: name, member } : [];
     }),
   );
 }
