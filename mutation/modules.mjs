@@ -48,6 +48,54 @@ export const MODULES = {
     source: 'src/policy/metadata/{unlisted,dangerous-leftovers}.ts',
     tests: 'test/policy/metadata/unlisted.test.ts',
   },
+  'backup-offsets': {
+    source: 'src/policy/assess/backup-offsets.ts',
+    tests: 'test/policy/assess/backup-offsets.test.ts',
+  },
+  'uncovered-tails': {
+    source: 'src/policy/assess/uncovered-tails.ts',
+    tests: 'test/policy/assess/uncovered-tails.test.ts',
+  },
+  'divergent-tails': {
+    source: 'src/policy/assess/divergent-tails.ts',
+    tests: 'test/policy/assess/divergent-tails.test.ts',
+  },
+  'saved-tails': {
+    source: 'src/policy/assess/saved-tails.ts',
+    tests: 'test/policy/assess/saved-tails.test.ts',
+  },
+  'compare-tails': {
+    source: 'src/policy/repair/compare-tails.ts',
+    tests: 'test/policy/repair/compare-tails.test.ts',
+  },
+  'corrupt-regions': {
+    source: 'src/policy/runs/corrupt-regions.ts',
+    tests: 'test/policy/runs/corrupt-regions.test.ts',
+  },
+  'saved-replicas': {
+    source: 'src/policy/assess/saved-replicas.ts',
+    tests: 'test/policy/assess/saved-replicas.test.ts',
+  },
+  'check-manifests': {
+    source: 'src/policy/repair/check-manifests.ts',
+    tests: 'test/policy/repair/check-manifests.test.ts',
+  },
+  'hidden-overruns': {
+    source: 'src/policy/metadata/hidden-overruns.ts',
+    tests: 'test/policy/metadata/hidden-overruns.test.ts',
+  },
+  remedies: {
+    source: 'src/policy/metadata/remedies.ts',
+    tests: 'test/policy/metadata/remedies.test.ts',
+  },
+  'refusal-text': {
+    source: 'src/{policy/metadata/remedy-text,output/refusal-text}.ts',
+    tests: 'test/output/refusal-text.test.ts',
+  },
+  'classify-directory': {
+    source: 'src/policy/naming/classify-directory.ts',
+    tests: 'test/policy/naming/',
+  },
   'reused-names': {
     source: 'src/policy/membership/reused-names.ts',
     tests: 'test/policy/membership/',
