@@ -149,6 +149,7 @@ export function rejecting(
 
 /** An inventory has no bytes to compare. */
 export function asInventory({ evidence, spans }: Segment): Segment {
-  const { compareTail: _, ...rest } = evidence;
-  return { evidence: rest, spans };
+  const withoutBytes = { ...evidence };
+  delete withoutBytes.compareTail;
+  return { evidence: withoutBytes, spans };
 }

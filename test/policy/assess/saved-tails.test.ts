@@ -105,7 +105,7 @@ describe('a saved tail counts', () => {
     [
       'the copy has no log file',
       false,
-      { holding: { ...copy(0), nextOffset: null } as CopyHolding, garbage: 200, unknownEnds: 3 },
+      { holding: { ...copy(0), nextOffset: null }, garbage: 200, unknownEnds: 3 },
     ],
     ['it has no bytes', false, { live: 'renamed', target: SEALED, tail: { sealed: true } }],
     ['it is a torn write', false, { live: 'renamed', garbage: 20, tail: TORN }],
