@@ -7,10 +7,9 @@ import {
   awaitingMetadata,
   isEarlierBackup,
 } from '../../src/operations/diagnose/metadata-review.js';
-import type { LocatedSegment } from '../../src/operations/diagnose/recheck.js';
+import type { LocatedSegment } from '../../src/operations/diagnose/located-segment.js';
 import type { SegmentDiagnosis } from '../../src/policy/assess/diagnose-segment.js';
 import { NO_FILES } from '../../src/policy/metadata/cluster-files.js';
-import type { BackupRecords } from '../../src/policy/runbook/backups.js';
 import { frames } from '../helpers/clusters/copies.js';
 import { encodeFrame } from '../../src/format/frame/frame.js';
 import { recordAt, TIMESTAMP } from '../helpers/clusters/log-files.js';
@@ -231,10 +230,14 @@ test('dates a backup against the opening of the segment, or else the first recor
     isStray,
     place: { kind: 'directory', path: copyFrom(timestamp) },
   });
-  const backup = {
+  const records = {
+    segment: 't-r0-s0',
     directory: copyFrom(TIMESTAMP),
     offsets: [{ first: 0n, last: 0n }],
-  } as unknown as BackupRecords;
+    isCut: false,
+    followsEnd: false,
+  };
+  const backup = { records, sharesRecord: false };
   const segment = {
     locations: [location(TIMESTAMP, true), location(later, false)],
   } as unknown as LocatedSegment;

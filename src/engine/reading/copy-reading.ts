@@ -19,8 +19,8 @@ export interface CopyReading extends SettledClaim {
   readonly extendsLive?: true;
   /** A local reading has it only for a corrupt saved copy. */
   readonly tail?: LogTail;
-  /** Only for a local copy: the intact records of the files that also have an undecodable frame. */
-  readonly decodable?: readonly OffsetRange[];
+  /** The result of `intactOffsetsOf`, if requested. */
+  readonly intactOffsets?: readonly OffsetRange[];
   /** Per-file scan results, for comparison with the seal; `null` if the copy is unreadable. */
   readonly scanned: readonly ScannedLogFile[] | null;
   /** The command that was interrupted while changing the copy, if any. */

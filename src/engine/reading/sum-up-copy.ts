@@ -26,7 +26,7 @@ import { orProblem } from '../runtime/problem.js';
 import { unreadable, type CopyReading } from './copy-reading.js';
 import type { FileDigests } from './digester.js';
 import { OpenFiles } from './open-files.js';
-import { flawsOf, type ReadCopy } from './read-copies.js';
+import { flawsOf, runsOf, type ReadCopy } from './read-copies.js';
 import type { ReadFile } from './read-in-lockstep.js';
 import { isBadSector } from '../runtime/bad-sectors.js';
 import { checkStrayFiles } from '../copies/stray-files.js';
@@ -78,14 +78,12 @@ export function sumUpCopy(disk: Disk, copy: ReadCopy, substitute?: string): Copy
       ? orProblem(path, problems, () => corruptSavedCopy(disk, copy, listing, saved.differs))
       : {};
   if (!corruption) return unreadable(problems);
-  const decodable = recordsBesideUndecodable(readings);
   const strayFiles = saved?.otherFiles ?? checkStrayFiles(disk, listing.strayPaths);
   return {
     holding,
     ...(strayFiles.length > 0 && { strayFiles }),
     ...(saved?.differs && { differsFromLive: true as const }),
     ...corruption,
-    ...(decodable.length > 0 && { decodable }),
     problems: [...listing.problems, ...errors],
     scanned: readings.map(({ scanned }) => scanned),
     ...claim,
@@ -104,7 +102,7 @@ function corruptSavedCopy(
   const last = itemAt(copy.files, copy.files.length - 1);
   const cut = differs ? null : cutOfLiveCopy(disk, listing);
   if (!differs && cut === null) return {};
-  const tail = readTail(disk, copy);
+  const { tail } = readFlaws(disk, copy);
   const lacksRecords =
     cut === null ||
     cut > last.scanned.validBytes ||
@@ -115,10 +113,16 @@ function corruptSavedCopy(
   };
 }
 
-function readTail(disk: Disk, copy: ReadCopy): CopyReading['tail'] {
+/** The offsets of all intact records, also after corruption. Omits the frames that their position disproves. */
+export function intactOffsetsOf(disk: Disk, copy: ReadCopy): OffsetRange[] {
+  const { unverified = [] } = readFlaws(disk, copy);
+  return subtractRanges(mergeRanges(runsOf(copy).map(rangeOfRun)), unverified);
+}
+
+function readFlaws(disk: Disk, copy: ReadCopy): ReturnType<typeof flawsOf> {
   const files = new OpenFiles(disk);
   try {
-    return flawsOf(copy, files).tail;
+    return flawsOf(copy, files);
   } finally {
     files.close();
   }
@@ -199,13 +203,6 @@ function rangesAfterCorruption(reading: ReadFile, isLast: boolean): UnreachableR
       doubtful,
     }));
   });
-}
-
-/** A frame with a valid checksum passes verification even if it cannot be decoded, so it is no corruption in a holding. */
-function recordsBesideUndecodable(files: readonly ReadFile[]): OffsetRange[] {
-  return files
-    .filter(({ scanned }) => scanned.firstUnreadablePosition !== undefined)
-    .flatMap(({ runs }) => runs.map(rangeOfRun));
 }
 
 /** Returns the offsets, from `next` onwards, of intact records found after a corruption. */

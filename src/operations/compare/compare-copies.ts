@@ -37,7 +37,7 @@ import {
   type CopiesToRead,
   type ReadCopy,
 } from '../../engine/reading/read-copies.js';
-import { sumUpCopy } from '../../engine/reading/sum-up-copy.js';
+import { intactOffsetsOf, sumUpCopy } from '../../engine/reading/sum-up-copy.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { directoriesOf, unreadAt, type CopyToCompare } from './copy-location.js';
 import { matchesLogGlob } from '../../format/layout/names.js';
@@ -51,6 +51,8 @@ export interface CopiesToCompare extends Pick<CopiesToRead, 'cachedListings' | '
   readonly rule: RangeRule | null;
   /** See `ListOptions.md5`. */
   readonly md5: boolean;
+  /** Adds `intactOffsets` to the reading of the first copy, if that copy is local and readable. */
+  readonly listsIntactOffsets?: boolean;
   /** See `ListOptions.readsOnce`. */
   readonly readsOnce?: boolean;
   /**
@@ -108,7 +110,11 @@ export function* compareCopiesSteps(
     const skipped = whySkipped(previewOptions?.isUnlisted === true, isStray);
     return { node, root, place, isStray, reading, files, entry, skipped };
   });
-  const readings = copies.map(({ reading }) => reading);
+  const readings = copies.map(({ reading, files }, at) =>
+    request.listsIntactOffsets && at === 0 && files && reading.scanned
+      ? { ...reading, intactOffsets: intactOffsetsOf(disk, files) }
+      : reading,
+  );
   const isSame = areEqual(readings);
   if (isSame && (!previewOptions || areClearlyHealthy(copies, target)))
     return { readings, differs: [] };

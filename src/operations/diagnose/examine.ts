@@ -35,7 +35,7 @@ import type { RaftRemains } from '../../policy/start/offer-rebuild.js';
 import { MetadataReview, isEarlierBackup, type MetadataFindings } from './metadata-review.js';
 import { examineBoot, findHidden, type HiddenFindings } from './own-state-findings.js';
 import { examineStart } from './raft-findings.js';
-import { recordsOnlyInBackups } from './recheck.js';
+import { recordsOnlyInBackup } from './compare-backups.js';
 import { comparableWith, type RereadContext } from './reread.js';
 import { confirmFindings, type RunningState } from './running-cluster.js';
 import { survey, type DiagnoseRequest, type Survey } from './survey.js';
@@ -127,11 +127,12 @@ export async function examine(
   const earlierBackups: string[] = [];
   for (const facts of cluster.backedUp) {
     const openedAt = snapshot?.byName.get(facts.segment)?.openedAt ?? null;
-    const directories = backups.get(facts.segment) ?? [];
-    for (const backup of await recordsOnlyInBackups(runner, facts, directories, problems)) {
-      const offsets = withoutPurged(backup.offsets, facts.segment, snapshot);
-      if (isEarlierBackup(disk, backup, facts, openedAt)) earlierBackups.push(backup.directory);
-      else if (offsets.length > 0) backupRecords.push({ ...backup, offsets });
+    for (const directory of backups.get(facts.segment) ?? []) {
+      const found = await recordsOnlyInBackup({ ...context, snapshot, problems }, facts, directory);
+      if (!found) continue;
+      const offsets = withoutPurged(found.records.offsets, facts.segment, snapshot);
+      if (isEarlierBackup(disk, found, facts, openedAt)) earlierBackups.push(directory);
+      else if (offsets.length > 0) backupRecords.push({ ...found.records, offsets });
     }
   }
   return {

@@ -22,12 +22,11 @@ import { ownEntryOf } from '../../policy/metadata/contradictions.js';
 import type { StalenessReason } from '../../policy/metadata/staleness.js';
 import type { Unlisted } from '../../policy/metadata/unlisted.js';
 import { isMeasured } from '../../policy/model/copy-holding.js';
-import type { BackupRecords } from '../../policy/runbook/backups.js';
-import { isOfEarlierSegment } from '../../policy/runbook/earlier-backup.js';
+import { isOfEarlierSegment, type BackupFinding } from '../../policy/runbook/earlier-backup.js';
 import type { ExaminedSegment } from '../compare/compare.js';
 import { directoriesOf, type CopyToCompare } from '../compare/copy-location.js';
 import { endOf } from './observations.js';
-import type { LocatedSegment } from './recheck.js';
+import type { LocatedSegment } from './located-segment.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import type { Expiry } from '../../policy/metadata/expiry.js';
 import { probeReading } from '../../engine/reading/probe-reading.js';
@@ -178,11 +177,15 @@ export function awaitingMetadata(diagnosis: SegmentDiagnosis, expiry?: Expiry): 
 
 export function isEarlierBackup(
   disk: Disk,
-  backup: BackupRecords,
+  finding: BackupFinding,
   { locations }: LocatedSegment,
   openedAt: bigint | null,
 ): boolean {
   const [current = null] = directoriesOf(locations.filter(({ isStray }) => !isStray));
   const startedAt = openedAt ?? probeCopy(disk, 'cluster', current).firstTimestamp();
-  return isOfEarlierSegment(backup, probeCopy(disk, 'backup', backup.directory), startedAt);
+  return isOfEarlierSegment(
+    finding,
+    probeCopy(disk, 'backup', finding.records.directory),
+    startedAt,
+  );
 }

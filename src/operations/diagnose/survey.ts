@@ -22,7 +22,7 @@ import type { JobRunner } from '../../engine/runtime/jobs.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import { readAnswer } from '../../engine/runtime/stream.js';
-import type { LocatedSegment } from './recheck.js';
+import type { LocatedSegment } from './located-segment.js';
 import { Placement, factsOf, writingNodes } from './observations.js';
 import { RangeGaps, type RangeGap } from '../../policy/metadata/range-gaps.js';
 import { nodesThatAre, type Activities } from '../../policy/rejoin/situation.js';

@@ -233,8 +233,7 @@ async function planSegments(
   const { disk, jobs, progress } = controller;
   const { choices, stagingBytes } = request;
   const survey = await surveyHosts(controller, request, scratch, true);
-  const isLive = survey.hosts.some(({ activity }) => activity === 'running');
-  const source = isLive ? withResurvey(controller, request, survey) : survey.request;
+  const source = withResurvey(controller, request, survey);
   const examined = await examine(disk, source, autoRunner(disk, jobs, progress), progress);
   requireKnownChoices(choices, examined);
   if (rebuild) requireListedSegments(rebuild, examined);

@@ -9,19 +9,14 @@ import {
   subtractRanges,
   type OffsetRange,
 } from '../common/offset-ranges.js';
-import {
-  inSequenceRangesOf,
-  intactEndOf,
-  readableRangesOf,
-  type CopyHolding,
-} from '../model/copy-holding.js';
+import { readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
 
 export interface ComparedBackup {
   readonly holding: CopyHolding;
-  /** The intact records of the files that also have an undecodable frame. */
-  readonly decodable: readonly OffsetRange[];
-  /** The offsets at which the backup and a replica differ, including those that only one of them has. */
-  readonly differs: readonly OffsetRange[];
+  /** The intact records, also after corruption. Omits the frames that their position in the file disproves. */
+  readonly intactOffsets: readonly OffsetRange[];
+  /** The offsets at which the backup and a replica differ. May include those that only one of them has. */
+  readonly differingOffsets: readonly OffsetRange[];
 }
 
 export interface BackupOffsets {
@@ -29,45 +24,38 @@ export interface BackupOffsets {
   readonly missing: readonly OffsetRange[];
   /** The replicas have other records at these offsets. */
   readonly reused: readonly OffsetRange[];
+  /** The replicas have the same records at these offsets. */
+  readonly shared: readonly OffsetRange[];
 }
 
 /**
- * A run after corruption is `doubtful` if more bytes follow it, because it could be part of the corrupt record's
- * value. Preallocated space is such bytes too, so a doubtful run is often all that remains of acknowledged records.
+ * Sorts the records of a backup by what the replicas have at their offsets.
+ *
+ * A run after corruption counts even if it is `doubtful`, which only means that more bytes follow it. Preallocated
+ * space is such bytes, so a doubtful run is often all that remains of acknowledged records.
  *
  * @param stored the offsets that the replicas have.
  */
-export function offsetsOnlyInBackup(
-  { holding, decodable, differs }: ComparedBackup,
+export function sortBackupOffsets(
+  { holding, intactOffsets, differingOffsets }: ComparedBackup,
   stored: readonly OffsetRange[],
   { isActive }: { readonly isActive: boolean },
 ): BackupOffsets {
-  const afterCorruption = holding.behindDamage ?? [];
-  const certain = [
-    ...inSequenceRangesOf(holding),
-    ...afterCorruption.filter(({ doubtful }) => !doubtful),
-  ];
+  // A run that ends its file, or is longer than any value, counts even if it does not fit its position.
+  const certain = holding.behindDamage?.filter(({ doubtful }) => !doubtful) ?? [];
+  const records = mergeRanges([...intactOffsets, ...certain]);
 
-  // Nothing shows where an active segment ended, so every sign of a further record counts.
-  const undecodableFiles = holding.files.filter(
-    ({ firstUnreadablePosition }) => firstUnreadablePosition !== undefined,
-  );
-  const possible = [...afterCorruption, ...readableRangesOf({ files: undecodableFiles })];
-  const mayBeMissing = isActive ? [...certain, ...possible] : certain;
+  // Nothing shows where an active segment ended, so any sign of a further record counts there.
+  const possible = isActive ? [...records, ...signsOfRecords(holding)] : records;
+  const missing = subtractRanges(mergeRanges(possible), stored);
 
-  // A node seals a segment soon after it has reused the offsets. The last run must then still count, as it does in
-  // a file without preallocated space.
-  const endOffset = intactEndOf(holding);
-  const lastRun = afterCorruption.filter(({ last }) => last + 1n === endOffset);
-  const mayBeReused = mergeRanges([
-    ...certain,
-    ...decodable,
-    ...(isActive ? afterCorruption : lastRun),
-  ]);
-  const differing = differs.flatMap((range) => intersectRanges(stored, range));
+  const inBoth = stored.flatMap((range) => intersectRanges(records, range));
+  const shared = subtractRanges(inBoth, mergeRanges(differingOffsets));
+  return { missing, reused: subtractRanges(inBoth, shared), shared };
+}
 
-  return {
-    missing: subtractRanges(mergeRanges(mayBeMissing), stored),
-    reused: mergeRanges(differing.flatMap((range) => intersectRanges(mayBeReused, range))),
-  };
+/** The offsets of frames with a valid checksum, even if they are undecodable or do not fit their position. */
+function signsOfRecords({ files, behindDamage = [] }: CopyHolding): OffsetRange[] {
+  const undecodable = files.filter((file) => file.firstUnreadablePosition !== undefined);
+  return [...readableRangesOf({ files: undecodable }), ...behindDamage];
 }

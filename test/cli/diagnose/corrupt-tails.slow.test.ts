@@ -179,19 +179,37 @@ test('is not healthy while a preallocated backup has records after its corruptio
   expect(site.run(`diagnose v ${METADATA}`).stdout).toContain('--from-offset 2 --to-offset 5');
 });
 
-test('lists the records after the corruption of a backup, once the node has reused their offsets', () => {
-  const site = siteWith(['n1']);
+describe.each(['local', 'remote'])('beside a %s node, a backup', (access) => {
+  const targetsOf = (site: Site) => `${access === 'local' ? 'v' : site.remoteTargets} ${METADATA}`;
+  const listedIn = (site: Site, options = '') => {
+    const { stdout } = site.run(`diagnose ${targetsOf(site)} --json${options}`);
+    const { kept } = JSON.parse(stdout) as { kept: { offsets: unknown[] }[] };
+    return kept.flatMap(({ offsets }) => offsets);
+  };
   const original = [0, 1, 2, 3, 4, 5].map((at) => recordFrames(at, at + 1));
-  site.write(`${LIVE}.bak`, logOf(original, '..f...'));
-  site.write(LIVE, padded(Buffer.concat([recordFrames(0, 2), recordFrames(2, 8, 'excess')])));
-  const diagnosis = () => site.run(`diagnose v ${METADATA}`).stdout.replaceAll(/\s+/g, ' ');
 
-  follow(site, `v ${METADATA}`);
-  expect(diagnosis()).toMatch(/backups contain records that they lack.*offsets 3 to 5/);
+  test('has its records after a corruption listed, once the node has reused their offsets', () => {
+    const site = siteWith(['n1']);
+    const rewritten = Buffer.concat([recordFrames(0, 2), recordFrames(2, 8, 'excess')]);
+    site.write(`${LIVE}.bak`, logOf(original, '..f...'));
+    site.write(LIVE, padded(rewritten));
+    follow(site, targetsOf(site));
+    expect(listedIn(site, ' --plan-out plan.json')).toEqual([{ first: 3, last: 5 }]);
 
-  site.write(LIVE, Buffer.concat([recordFrames(0, 2), recordFrames(2, 8, 'excess')]));
-  site.writeMetadata([{ ...ACTIVE, length: 8 }]);
-  expect(diagnosis()).toMatch(/backups contain records that they lack.*offsets 3 to 5/);
+    site.write(LIVE, rewritten.subarray(0, 4 * FRAME_BYTES));
+    site.writeMetadata([{ ...ACTIVE, length: 4 }]);
+    expect(listedIn(site)).toEqual([{ first: 3, last: 5 }]);
+  });
+
+  test.each([
+    ['is a prefix of the segment', 6000, []],
+    ['diverges inside a digest', 4500, [{ first: 4500, last: 4999 }]],
+  ])('is compared record by record if it %s', (_, fork, expected) => {
+    const site = siteWith(['n1']);
+    site.write(LIVE.replace('v/n1/log', 'malachi-kept/saved/n1'), recordFrames(0, 5000));
+    site.write(LIVE, Buffer.concat([recordFrames(0, fork), recordFrames(fork, 7000, 'excess')]));
+    expect(listedIn(site)).toEqual(expected);
+  });
 });
 
 test('counts no torn batch after a corrupt one in a saved copy', () => {

@@ -1,0 +1,7 @@
+import type { ComparedFacts } from '../../policy/assess/copy-state.js';
+import type { CopyToCompare } from '../compare/copy-location.js';
+
+/** A compared segment with the locations of its copies, so that they can be reread. */
+export interface LocatedSegment extends ComparedFacts {
+  readonly locations: readonly CopyToCompare[];
+}
