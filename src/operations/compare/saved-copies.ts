@@ -125,7 +125,7 @@ export class SavedCopies {
     const live = this.#incomplete.get(segment);
     const replicas = new Map(live?.replicas.map(({ node, holding }) => [node, holding]));
     const probed = copies.map((copy, at) => this.#probed(name, copy, itemAt(readings, at)));
-    const unknownEnds = this.#countUnknownEnds(segment, replicas, probed);
+    const unknownEndCount = this.#countUnknownEnds(segment, replicas, probed);
     const isPrimaryServing = this.#running.some((node) => node === live?.target.primary);
     return probed.flatMap((saved) => {
       const { node, directory, holding, strayFiles = [] } = saved;
@@ -133,7 +133,7 @@ export class SavedCopies {
       const mayHaveRecords =
         isIncomplete &&
         (mayAddRecords(saved, replicas) ||
-          tailMayAddRecords(saved, { replicas, target, unknownEnds, isPrimaryServing }));
+          tailMayAddRecords(saved, { replicas, target, unknownEndCount, isPrimaryServing }));
       const hasNestedCopy = strayFiles.some(({ path }) => basename(dirname(path)) === segment);
       if (mayHaveRecords) live?.saved.push({ ...saved, hasNestedCopy });
       const logs = holding.files

@@ -39,7 +39,7 @@ import {
 export interface SettleCluster {
   readonly inputs: OverrunInputs;
   readonly nodes: AccessByNode;
-  /** Set if `inputs` contains measurements. Local nodes are measured by each reading. */
+  /** Measures remote nodes again. Absent for local nodes, which each reading measures. */
   readonly measureAgain?: () => Promise<SettleCluster>;
   seal(items: readonly WorkItem[]): Promise<SealedCopies>;
 }
@@ -53,7 +53,7 @@ export interface BatchRequest extends Pick<BatchOptions, 'all' | 'dropRot'> {
 
 /**
  * Offsets after a segment's sealed end that the metadata assigns to no other segment. Example: s0 is sealed at
- * offset 15 and s1 starts at 20, so offsets 15 to 19 are unowned.
+ * offset 15 and s1 starts at 20, so offsets 15 to 19 are unowned. A gap that an expiry explains does not count.
  */
 export type UnownedOffsets = OffsetRange & { readonly segment: string };
 
@@ -66,8 +66,9 @@ interface CheckedBatch extends Pick<SettleWork, 'state' | 'counts' | 'unreached'
     readonly verdict: Verdict;
   }[];
   readonly unowned: readonly UnownedOffsets[];
-  /** What the sizes show, and what the comparison with the files adds. */
+  /** The findings that the sizes show. */
   readonly sizeFindings: OverrunFindings;
+  /** The findings that the comparison with the files adds. */
   readonly findings: BatchFindings;
   readonly errors: readonly Problem[];
   readonly reading: BatchReading;
@@ -80,8 +81,9 @@ const PAUSE_MS = 500;
 const MAX_READINGS = 4;
 
 /**
- * Repeats the reading until it has no alarm that the previous reading lacked. The latest reading alone decides about
- * each selected copy, so a refusal always stands. A finding about another segment needs two consecutive readings.
+ * Reads up to `MAX_READINGS` times, until a reading has no alarm that the previous one lacked. If the last one still
+ * has new alarms and the metadata is the nodes' own Raft state, the findings that routine work explains are omitted.
+ * The latest reading alone decides about each selected copy, so a refusal always stands.
  */
 export async function readSteadyBatch(
   disk: Disk,

@@ -1,7 +1,7 @@
 /*
  * `malachi settle` removes overruns. It locks the log directories. read-batch.ts selects copies from the
  * metadata or a saved plan, and asks `authorize` about each seal. seal-copies.ts then quarantines each
- * overrun, and truncates and fences the copy.
+ * overrun, and truncates and fences the copy. The copies that one run selects are its batch.
  */
 import { countsOf } from '../../basics/lists.js';
 import { copyName } from '../../control-plane/copy-key.js';
@@ -73,6 +73,7 @@ export async function settle(
 ): Promise<SettleResult> {
   const { inputs, apply, dropRot, run, assumeUnused } = request;
   const { nodes, ignoreFormat = false } = inputs;
+  // The format is checked later, when the session acquires each log directory.
   checkNodeRoots(disk, nodes, { ignoreFormat: true });
   const roots = nodes.map(({ root }) => root);
   const quarantine =
@@ -126,7 +127,7 @@ export async function settleCluster(
   });
   const { results, errors } = await cluster.seal(items);
 
-  // A host returns its own copy of a refusal, so the advice is attached here.
+  // A remote host returns a refusal without its advice, so the advice is attached here.
   const verdictOn = new Map(verdicts.map(({ copy, verdict }) => [copyName(copy), verdict]));
   for (const result of results) {
     const verdict = verdictOn.get(copyName(result));

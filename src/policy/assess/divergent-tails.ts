@@ -10,7 +10,7 @@ import type { Evidence, TailComparison } from '../model/evidence.js';
 import { endOf, sourceOf, type Outline, type Source } from '../model/outline.js';
 
 /**
- * Rejects, from the end of the chosen records, the sources whose tails belong to another history.
+ * Returns all sources. Those whose tails belong to another history may supply nothing after the chosen records.
  *
  * @param ifUnknown what to do with a tail that is too corrupt to compare.
  */
@@ -27,16 +27,16 @@ export function withoutDivergentTails<V extends VersionOutline>(
   const compareHistory = (source: number, { role }: Source): TailComparison => {
     const tailOffset = reachOf(outline, source, startOffset);
 
-    // A donor can have lost to a replica without being rejected. Its tail then follows a record that was not chosen.
-    const followsLosingRecord =
+    // A replica's record can be chosen over a donor's without a conflict. The donor's tail then follows another record.
+    const followsOtherRecord =
       role === 'donor' &&
       tailOffset > startOffset &&
       tailOffset <= endOffset &&
       hasIntactRecordBefore(tailOffset, source, outline) &&
       !hasChosenRecordBefore(tailOffset, source, outline, spans);
-    if (followsLosingRecord) return 'differs';
+    if (followsOtherRecord) return 'differs';
 
-    // The tail begins after the chosen records, so it has none of them to compare.
+    // The tail begins after the chosen records, so it cannot contradict them.
     if (tailOffset >= endOffset) return 'agrees';
     return evidence.compareTail?.(source, spans) ?? 'unknown';
   };
@@ -49,7 +49,7 @@ export function withoutDivergentTails<V extends VersionOutline>(
   });
 }
 
-/** Whether a run of the source ends at `offset`. A tail can also begin where only the name of a file leads. */
+/** Whether a run of the source ends at `offset`. A tail can also begin at the base offset of a file, after a corrupt one. */
 function hasIntactRecordBefore(offset: bigint, source: number, outline: Outline): boolean {
   return outline.runs.some((run) => sourceOf(outline, run) === source && endOf(run) === offset);
 }

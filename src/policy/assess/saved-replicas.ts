@@ -1,6 +1,6 @@
 /*
- * Decides whether a corrupt saved copy of an active segment gets its name back. Without a seal, a donor ends at its
- * corruption, whereas the rules for a replica reconstruct the record or count its loss.
+ * Decides whether a corrupt saved copy of an active segment gets its name back. Without a seal, a repair takes no
+ * intact record that follows a donor's corruption, whereas the rules for a replica reconstruct the record or count its loss.
  * Example: s0.corrupt is the only copy, and record 3 of 20 has a flipped bit. As a donor, it restores 3 records.
  */
 import { compareBigints } from '../../basics/bigints.js';
@@ -56,7 +56,7 @@ export interface CopiesOfSegment {
   readonly saved: ProbedCopy[];
 }
 
-/** Chooses at most one copy on each node. It is the longest, because the others lose their corrupt tails as donors. */
+/** Chooses at most one copy on each node. It is the longest that is not a plain donor, because the others lose their corrupt tails as donors. */
 export function savedReplicasOf(
   segment: string,
   { target, replicas, saved }: CopiesOfSegment,
@@ -99,15 +99,18 @@ export function roleOfSavedCopy(
   // Only a corrupt copy needs its name back: an intact donor supplies all its records.
   const roleIfCurrent = canRename && isCorrupt(saved.holding) ? 'replica' : 'donor';
 
-  // The live records either are a prefix of the copy, or will contradict a donor from another segment.
-  if (live?.records) return roleIfCurrent;
+  // Live records make the checks for an expiry needless. They are a prefix of the copy, or will conflict with a donor
+  // from another segment.
+  const hasLiveRecords = Boolean(live?.records);
+  if (hasLiveRecords) return roleIfCurrent;
 
   const comparison = compareWithPeers(saved, replicas);
   if (comparison === 'same') return roleIfCurrent;
   // The copy has another history, and a donor never overwrites the records of the peers.
   if (comparison === 'different') return 'donor';
 
-  // No record can be compared, so only indirect signs remain.
+  // No record can be compared, so only indirect signs remain. A doubtful copy is not used as a donor, so the operator
+  // needs the rename even if the copy is intact.
   if (!mayBeExpired(saved, target, roleIfCurrent, comparison)) return roleIfCurrent;
   return canRename ? 'doubtful_replica' : 'doubtful_donor';
 }
@@ -138,7 +141,7 @@ function compareWithPeers(saved: ProbedCopy, replicas: readonly ProbedCopy[]): P
 
 /**
  * A range that has expired begins again with s0 at offset 0, and no node deletes the old s0.bak. If the new s0 has no
- * record to compare, a repair would make the expired ones live. Producers set timestamps, so these signs only raise a question.
+ * record to compare, a repair would make the expired ones live. Producers set timestamps, so the operator must decide.
  */
 function mayBeExpired(
   { holding, probe }: ProbedCopy,

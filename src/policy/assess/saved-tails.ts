@@ -19,7 +19,7 @@ export interface LiveSegment {
   readonly replicas: ReadonlyMap<string, CopyHolding>;
   readonly target: Pick<SegmentTarget, 'seal' | 'primary' | 'replicas' | 'earlier'>;
   /** The number of replicas that are missing or corrupt, or whose corrupt tail is now only in a saved copy. */
-  readonly unknownEnds: number;
+  readonly unknownEndCount: number;
   readonly isPrimaryServing: boolean;
 }
 
@@ -37,15 +37,19 @@ export function tailMayAddRecords(saved: SavedCopy, segment: LiveSegment): boole
   // The end of the tail, if even garbage counts as one record.
   const presumedEndOffset = larger(frames.end, tailOffset + 1n);
 
-  // The seal shows how many records there were, so garbage can be one that the replicas lack.
+  // The seal proves that the record after the intact ones existed. If the replicas lack it, even garbage may be that record.
   if (target.seal) return replicasLackOffsetBefore(presumedEndOffset);
 
-  const unknownEnds = { count: segment.unknownEnds, replicas: target.replicas ?? replicas.size };
+  const unknownEnds = {
+    count: segment.unknownEndCount,
+    replicas: target.replicas ?? replicas.size,
+  };
+  // Asks only about the unidentified bytes, which follow the recognized frames.
   const mayHaveDestroyedRecords = (): boolean =>
     hasRecordsFrom(frames.end, frames, unknownEnds, () => isAccountedFor(frames, saved, replicas));
 
-  // The primary's copy was renamed or replaced, and the primary would give the offsets of the tail to new records.
-  // Garbage must not count like this on a follower, which could then never start and fetch its copy again.
+  // The primary's copy was renamed or replaced. The primary would reuse the offsets of the tail, so even garbage counts.
+  // On a follower, that rule would forbid every start, and the follower could never fetch its copy again.
   const isOnPrimary = saved.node === target.primary;
   if (isOnPrimary && saved.differsFromLive)
     return replicasLackOffsetBefore(presumedEndOffset) || mayHaveDestroyedRecords();
@@ -54,7 +58,7 @@ export function tailMayAddRecords(saved: SavedCopy, segment: LiveSegment): boole
   if (mayBeExpiredTail(hasIntactRecord, target.earlier, unknownEnds)) return false;
 
   // A follower may rejoin a serving primary despite one corrupt record, as it could under the segment's own name.
-  // Its refilled copy will end exactly before that record, which `mayHaveSeveralRecords` accepts too.
+  // After the refill, its live copy ends exactly before that record, which a later diagnosis does not report either.
   const mayRejoin =
     segment.isPrimaryServing &&
     !isOnPrimary &&
@@ -64,7 +68,7 @@ export function tailMayAddRecords(saved: SavedCopy, segment: LiveSegment): boole
   return replicasLackOffsetBefore(frames.end) || mayHaveDestroyedRecords();
 }
 
-/** The corrupt tail of a saved copy, if the live copy beside it lacks records. */
+/** The corrupt tail of a saved copy, if the live copy beside it is missing, or lacks some of its records. */
 export function removedTailOf({ tail, differsFromLive, extendsLive }: SavedCopy): LogTail | null {
   if (!differsFromLive && !extendsLive) return null;
   if (!tail || tail.damagedBytes === 0) return null;
@@ -118,6 +122,8 @@ function isAccountedFor(
 /**
  * Whether a corrupt tail that begins at `offset` may be more than one record. A live copy that ends exactly before
  * a single record may be the result of a repair, in which that loss was accepted.
+ *
+ * @param frames absent if nothing was written after the intact records.
  */
 export function mayHaveSeveralRecords(offset: bigint, frames: TailFrames | undefined): boolean {
   if (!frames) return false;

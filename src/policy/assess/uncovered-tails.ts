@@ -13,7 +13,8 @@
  *    contains. It does the same for a shorter copy whose batch headers declare later offsets.
  * 3. Does any other tail have records after the chosen ones? If so, it is "uncovered", and `withUncoveredTails` sets
  *    `damage` too. It relies on two comparisons (repair/compare-tails.ts): `accountsFor` compares the size of the
- *    unidentified bytes with the chosen records, and `compareTail` checks that the tail is of the chosen history.
+ *    unidentified bytes with the chosen records. Unless `compareTail` finds the last chosen record in a tail that
+ *    should contain it, that tail is marked `mayDiverge`: it is reported, but is no reason to reconstruct.
  * 4. Which tails may supply those records? `withoutDivergentTails` (divergent-tails.ts) excludes other histories.
  *    The repair then reconstructs as many records as it can.
  * 5. What remains? `withUncoveredTails` is asked again. The plan reports any `damage` that is left as DATA LOSS.
@@ -125,7 +126,7 @@ function endsWithReconstructedRecord(spans: readonly ChosenSpan<VersionOutline>[
   return last?.kind === 'known' && last.version.holders.length === 0;
 }
 
-/** Counts the replicas that do not show where they ended. A replica that was merely not supplied does not count. */
+/** Counts the replicas that are corrupt at their end, have no log file, or are declared lost. One that was not read does not count. */
 function countUnknownEnds<V extends VersionOutline>(
   { evidence: { outline }, sourceEnds }: ChosenSegment<V>,
   ranges: readonly (CopyRange | null)[],
@@ -136,13 +137,14 @@ function countUnknownEnds<V extends VersionOutline>(
     if (filesOf(outline.files, range.source).length === 0) return true;
     return itemAt(sourceEnds, range.source).tail !== null;
   };
-  // The operator also declares a replica lost (`--without`) to supply its copy as a donor. Its end is then known.
+  // The operator also declares a replica lost (`--without`) to supply its copy as a donor. Nothing says which
+  // replica a donor is, so any donor is assumed to show the end of every lost replica, even if its own tail is corrupt.
   const hasDonors = sourcesWithRole(outline, 'donor').length > 0;
   const lostReplicas = hasDonors ? 0 : lost.length;
   return { count: ranges.filter(isEndUnknown).length + lostReplicas, replicas };
 }
 
-/** A donor is never changed, so the loss of its tail is reported with the replicas. One such tail is enough. */
+/** A donor is never changed, so the loss of its tail is reported with the replicas. Only the first uncovered one is. */
 function firstUncoveredDonorTail<V extends VersionOutline>(
   segment: ChosenSegment<V>,
   unknownEnds: UnknownEnds,
@@ -150,7 +152,7 @@ function firstUncoveredDonorTail<V extends VersionOutline>(
   for (const donor of sourcesWithRole(segment.evidence.outline, 'donor')) {
     if (!isOfChosenHistory(segment, donor)) continue;
 
-    // Replicas that lack even the intact records of the donor show nothing about its end.
+    // Replicas that lack even the intact records of the donor show nothing about its end, so all ends count as unknown.
     const count = isAheadOfOtherSources(segment, donor) ? unknownEnds.replicas : unknownEnds.count;
     const tail = uncoveredPartOf(segment, donor, { ...unknownEnds, count });
     if (tail) return { ...tail, isOfDonor: true };
@@ -202,7 +204,8 @@ function uncoveredPartOf<V extends VersionOutline>(
   const followsChosenRecords = tailOffset >= endOffset || tailAgrees(segment, source);
   if (followsChosenRecords) return uncovered;
 
-  // Nothing ties the tail to the chosen records. Its loss is still reported, unless it may be an expired segment.
+  // The tail differs from the chosen records, or cannot be compared. Its loss is still reported, unless it may be an
+  // expired segment.
   const hasIntactRecord = tailOffset > startOffset;
   if (mayBeExpiredTail(hasIntactRecord, earlier, unknownEnds)) return null;
   return { ...uncovered, mayDiverge: true };
@@ -250,6 +253,6 @@ export function mayBeExpiredTail(
   if (hasIntactRecord) return false;
   if (earlier.length === 0) return false;
 
-  // If most ends are unknown, the tail may as well have acknowledged records of the current segment.
+  // If most ends are unknown, the tail may instead contain acknowledged records of the current segment.
   return !isMajority(count, replicas);
 }

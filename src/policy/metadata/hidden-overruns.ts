@@ -38,7 +38,8 @@ export function* findHiddenOverruns(
   // A Raft majority has the seals themselves, which `hiddenBySnapshot` compares.
   if (own.kind === 'majority' || !check?.isOutdated()) return [];
 
-  // A current snapshot or an excerpt omits a topic on purpose. An outdated snapshot may predate it.
+  // The kind `topic` means that the whole topic is unlisted. An excerpt omits topics on purpose, but any other
+  // outdated snapshot may predate the topic.
   const isNewer = (segment: string): boolean => {
     const kind = check.classify(segment);
     return kind === 'newer' || (kind === 'topic' && !snapshot?.isExcerpt);
@@ -46,10 +47,11 @@ export function* findHiddenOverruns(
   const newerNames = new Set([...new Set(files.segments)].filter(isNewer));
   const newer = new NewerSegments([...newerNames], files);
 
-  // A leftover can fit a lagging copy by chance, so the operator can overrule this check.
+  // An expired segment may happen to start where a lagging copy ends, so `--trust-metadata` skips this check.
+  const isListed = (name: string): boolean => check.classify(name) === null;
   const candidates = unsealed
     .filter((name) => !trusted.includes(name))
-    .filter((name) => newerNames.has(name) || check.classify(name) === null)
+    .filter((name) => newerNames.has(name) || isListed(name))
     .flatMap(withId)
     .filter((id) => newer.hasAnyAfter(id));
 
@@ -141,7 +143,7 @@ function findOverrunCopies(
     const overrun = { replica: copy.node, offset: seal.endOffset };
     const longerCount = history.copies.filter((other) => mayExceed(other, seal)).length;
 
-    // A seal takes its length from a replica, which has no log file if that length is zero.
+    // A seal is at the end of some replica. A seal at the base offset may come from a replica without a log file.
     const mayBeReplicaEnd = seal.isEndOfCopy || seal.endOffset === baseOffset;
     // The offsets fit a failover, which keeps every record that a majority has.
     if (mayBeReplicaEnd && !isMajority(longerCount, history.copies.length)) return overrun;
@@ -206,8 +208,8 @@ function isKnownToBeNoOlder(next: CopyProbe, { firstTimestamp }: History): boole
  * Whether the copies may have different records, judged by their sizes and a sample of each. This saves a full read
  * of the usual copies, which differ at most in preallocated space.
  *
- * A sample is `null` until its host supplies it. That is no difference: the check is repeated with the sample, and by
- * then a full read would have been requested.
+ * A sample is `null` until its host supplies it. It then counts as equal, so that no full read is requested. The
+ * check runs again when the sample arrives.
  */
 function mayDiffer(
   copies: readonly CopyProbe[],

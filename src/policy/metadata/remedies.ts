@@ -20,7 +20,7 @@ const CHECK_SEALED_AT =
  *
  * - `own_state`: use the nodes' Raft state, which is newer than the supplied metadata
  * - `overrule`: the same, or else enforce the supplied metadata against that state
- * - `salvage`: the Raft state itself has the doubted seal
+ * - `salvage`: salvage the Raft state, which itself has the doubted seal
  * - `diagnose`: the Raft state is older than the files, so a start could delete segments
  * - `refresh`: fetch a newer snapshot
  * - `all_raft`, `upgrade`: the replay needs more Raft directories, or newer rules
@@ -135,17 +135,18 @@ function wayToNewerMetadata(
   return isRaftState(snapshot) ? 'diagnose' : 'refresh';
 }
 
+/** Only a replayed Raft state sets `isCurrent`. */
 function isRaftState(snapshot: Snapshot | null): boolean {
   return snapshot?.isCurrent !== undefined;
 }
 
-/** The followers come first, because the primary is the node that a failover has lost. */
+/** The followers come first, because after a failover the old primary is probably down. */
 function nodesToAsk(segment: string, snapshot: Snapshot | null): string[] {
   const followers = snapshot?.byName.get(segment)?.replicaSet.slice(1) ?? [];
   return [...followers, ...(snapshot?.nodes ?? [])];
 }
 
-/** Groups the refusals that one remedy resolves. If any needs a new snapshot, no other source of metadata is suggested. */
+/** Groups the refusals that one remedy resolves. If any needs `refresh`, that replaces `own_state`, `overrule` and `upgrade`. */
 export function groupByRemedy(refusals: readonly RefusalAdvice[]): Map<WayOut, RefusalAdvice[]> {
   const needsSnapshot = refusals.some(({ wayOut }) => wayOut === 'refresh');
   return groupBy(refusals, ({ wayOut }) => {
@@ -158,14 +159,14 @@ export function groupByRemedy(refusals: readonly RefusalAdvice[]): Map<WayOut, R
 export function offersTrust({ wayOut, isOutdated }: RefusalAdvice): boolean {
   // These two offers are marked as data loss, and ignore `isOutdated`.
   if (wayOut === 'overrule' || wayOut === 'salvage') return true;
-  // These remedies only get newer metadata, which is no use if the metadata is current.
+  // These remedies assume that the metadata is old. Trust is an alternative only while it may still be current.
   if (wayOut === 'diagnose' || wayOut === 'refresh') return !isOutdated;
   return false;
 }
 
 /** The refusals in one group of `groupByRemedy` for which a terminal offers `--trust-metadata`. */
 export function refusalsToTrust(remedy: WayOut, group: readonly RefusalAdvice[]): RefusalAdvice[] {
-  // A refusal of another kind shows that the metadata is not current.
+  // Trusting the metadata would not resolve the refusals that `refresh` has replaced.
   if (remedy === 'refresh' && group.some(({ wayOut }) => wayOut !== 'refresh')) return [];
   return group.filter(offersTrust);
 }

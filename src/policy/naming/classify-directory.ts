@@ -7,8 +7,8 @@
  *   parent      v/n1/, v/n2/, each a volume or a log directory
  *   ambiguous   segment directories that may be live, beside a log directory that may be live too
  *
- * Operators save files wherever they work, so structure decides, and a name only chooses between
- * two candidates. One segment directory saved in v/ must not make v/ pass for a log directory:
+ * Operators save files wherever they work, so structure decides, and a name like `backup` only
+ * chooses between two candidates. One segment directory saved in v/ must not make v/ pass for a log directory:
  * `inspect v` would then miss the rot in v/n2/log.
  */
 import {
@@ -148,7 +148,7 @@ function findLiveData(directory: Listing): LiveData {
   const log = logIn(directory);
   const isMarked = hasMarker(directory);
 
-  // No log directory contains its own volume's log/ and ra/, or the volumes of several nodes.
+  // A directory with log/ and ra/ is a volume, and one with the volumes of several nodes is their parent.
   if (log.isListed && hasRaftState(directory)) return 'below';
   if (new Set(sources.flatMap(({ nodes }) => nodes)).size > 1) return 'below';
 
@@ -158,7 +158,7 @@ function findLiveData(directory: Listing): LiveData {
   // There is nothing from which the files could have been saved.
   if (sources.length === 0) return 'here';
 
-  // Loose files never hide the only log directory. A marker can belong to an empty one.
+  // Without segments here, the data is below, unless this is an empty log directory with its marker and one backup.
   if (!hasSegments(directory)) return isMarked && isSingleBackup(sources) ? 'here' : 'below';
 
   // A node's directory has a format marker or Raft state. A few saved segments have neither.
@@ -173,7 +173,7 @@ function findLiveSegments(directory: Listing, sources: readonly Source[]): LiveD
   const likelyLive = sources.filter(isLikelyLive);
   const likelyVolumes = likelyLive.filter((source) => source.isVolume);
 
-  // Saved segments are some of those below. A live log directory has all those of its backup, or newer ones.
+  // Segments that are a strict subset of those below were probably saved from there.
   const own = segmentNames(directory);
   const below = new Set(sources.flatMap(({ log }) => segmentNames(log)));
   const looksSaved = own.length < below.size && own.every((name) => below.has(name));

@@ -26,8 +26,9 @@ interface SealedFile {
 const NO_VERDICT: ManifestVerdicts = { confirmed: [], refuted: [] };
 
 /**
- * Finds the offsets whose chosen records a manifest confirms or refutes. Records are read only to decide on an
- * unproven run. If the manifests of two copies disagree, the confirmation wins.
+ * Finds the offsets whose chosen records a manifest confirms or refutes. Reads records only if a run is
+ * unproven: found after corruption, with nothing to show that it belongs to this log.
+ * If the manifests of two copies disagree, the confirmation wins.
  *
  * @param spans must be split at the base offset and the end of every file.
  */
@@ -63,7 +64,7 @@ function checkFile(
   const { baseOffset, endOffset, manifest } = file;
   const spans = allSpans.filter(({ first }) => first >= baseOffset && first < endOffset);
 
-  // One hash covers the whole file, so a missing record or an open conflict leaves nothing to compare.
+  // One hash covers the whole file, so a missing record or an unresolved conflict leaves nothing to compare.
   if (!spans.every((span) => span.kind === 'known')) return NO_VERDICT;
   // A placeholder stands for a lost record, so a mismatch would say nothing about the other records.
   if (spans.some(({ version }) => version.isFilled)) return NO_VERDICT;
@@ -87,7 +88,7 @@ function checkUnprovenRecords(
   // Hashing reads the records again, and proven records need no confirmation.
   const unproven = spans.filter((span) => isUnprovenSpan(catalogue, span));
   if (unproven.length === 0) return NO_VERDICT;
-  // Part of the file cannot match the hash. Example: the manifest counts 100 records, and the segment is sealed at 90.
+  // The hash covers the whole file, so skip a partial range. Example: the manifest counts 100 records, and the segment is sealed at 90.
   if (spans[0]?.first !== baseOffset || spans.at(-1)?.end !== endOffset) return NO_VERDICT;
 
   const hash = manifest.isBatch ? hashAsBatches(spans, bytesOf) : hashAsRecords(spans, bytesOf);

@@ -12,7 +12,7 @@ import type { ChosenSpan } from '../model/choice.js';
 import type { Evidence, TailComparison, TailFrames } from '../model/evidence.js';
 import { endOf, filesOf } from '../model/outline.js';
 import type { Catalogue } from '../runs/catalogue.js';
-import { batchBoundaryAfter, type BatchBoundary } from '../runs/corrupt-regions.js';
+import { batchBoundaryAfter, type FrameBoundary } from '../runs/corrupt-regions.js';
 import type { FileBytes, KnownSource } from '../runs/run-cursor.js';
 import { cursorAt } from '../runs/span-records.js';
 import type { Version } from '../runs/span.js';
@@ -54,17 +54,17 @@ function accountsFor(
 ): boolean {
   // A file that was overwritten entirely may have had the encoding of any other.
   const lastFile = filesOf(files, source).at(-1);
-  const models = lastFile?.format ? [lastFile] : files;
+  const candidates = lastFile?.format ? [lastFile] : files;
 
-  return models.some((model) => {
-    const encoding = encodingOf(bytesOf(files.indexOf(model)));
+  return candidates.some((file) => {
+    const encoding = encodingOf(bytesOf(files.indexOf(file)));
     const size = sizeOfRecordsFrom(framesEndOffset, spans, encoding, bytesOf);
     // An unknown size counts as large enough. Otherwise a loss would be reported whenever the encodings differ.
     return size === 'unknown' || size >= unidentifiedBytes;
   });
 }
 
-/** Whether the frame that a source's tail has in the place of the last chosen record is that record. */
+/** Compares the last chosen record with the bytes at its expected position in a source's tail. */
 function compareTail(
   { files, runs }: Catalogue,
   source: number,
@@ -117,13 +117,13 @@ function compareWithFrame(
   if (isSame(CHECKSUM_POSITION, FRAME_HEADER_BYTES)) return 'agrees';
   if (isSame(FRAME_HEADER_BYTES, frame.length)) return 'agrees';
 
-  // Both can be corrupt too. A difference is proven only if the frame can be reconstructed as another record.
+  // Both can be corrupt too. One flipped bit cannot change both, so a frame that can be reconstructed is another record.
   const healing = healFrame(file, { position, end: file.size, offset, records: null });
   return healing.kind === 'healed' ? 'differs' : 'unknown';
 }
 
 /** A batch has no checksum for each record, so it is compared only if it can be reconstructed. */
-function compareWithBatch(chosen: ChosenRecord, tailStart: BatchBoundary): TailComparison {
+function compareWithBatch(chosen: ChosenRecord, tailStart: FrameBoundary): TailComparison {
   if (tailStart.offset > chosen.offset) return 'unknown';
 
   for (const batch of followBatches(tailStart.source, tailStart.position, tailStart.offset)) {
@@ -171,7 +171,7 @@ function sizeOfVersionFrom(
   const cursor = cursorAt(version, offset, bytesOf);
   if (!holder || !cursor) return sizeOfReconstructed(version, encoding);
 
-  // Positions in a run count record frames, even in a batch file, so every holder gives this size.
+  // Positions in a run are measured in record frames, even in a batch file, so this size is the same in every source.
   const recordBytes = holder.position + version.bytes - cursor.position;
   if (encoding === 'record') return recordBytes;
 
@@ -181,7 +181,7 @@ function sizeOfVersionFrom(
   return Math.ceil(view.measure(cursor.position, recordBytes).storedBytes);
 }
 
-/** A reconstructed frame counts in full: as record frames in a record file, and as it was stored in a batch file. */
+/** The whole frame counts, even if only some of its records were asked for. For a batch file, that is its stored size. */
 function sizeOfReconstructed({ made, bytes: recordBytes }: Version, encoding: Encoding): number {
   if (encoding === 'record' || !made || made.kind === 'filled') return recordBytes;
   return made.frame.length;

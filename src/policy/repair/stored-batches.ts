@@ -9,7 +9,7 @@ import { memorySource } from '../../format/scan/byte-source.js';
 import type { SpanBounds } from '../model/choice.js';
 import type { ReconstructedRecord, ReconstructionOptions } from '../model/reconstructed-record.js';
 import type { Catalogue } from '../runs/catalogue.js';
-import { batchBoundaryAfter, type BatchBoundary } from '../runs/corrupt-regions.js';
+import { batchBoundaryAfter, type FrameBoundary } from '../runs/corrupt-regions.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import { isRejectedIn } from '../model/outline.js';
 
@@ -22,7 +22,7 @@ export interface ReconstructedBatch extends SpanBounds {
 }
 
 /** The next batch in a corrupt region of one file. */
-interface Cursor extends BatchBoundary {
+interface Cursor extends FrameBoundary {
   readonly file: number;
   /** The search stops at this offset, where the last missing span in the region ends. */
   readonly limit: bigint;

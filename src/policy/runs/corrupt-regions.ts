@@ -16,7 +16,7 @@ import type { Run } from './catalogue.js';
 import type { KnownSource } from './run-cursor.js';
 
 /** A byte position in a stored file, and the offset of the frame that is expected there. */
-export interface BatchBoundary {
+export interface FrameBoundary {
   readonly source: ByteSource;
   readonly position: number;
   readonly offset: bigint;
@@ -26,13 +26,13 @@ type File = Pick<FileOutline, 'format' | 'baseOffset'>;
 
 /**
  * Returns the boundary after a run, or at the start of the file. Returns `null` for a record file.
- * A file of unknown format may be a batch without its header.
+ * A file of unknown format and without a run is treated as a batch file whose first header is corrupt.
  */
 export function batchBoundaryAfter(
   run: Run | undefined,
   { format, baseOffset }: File,
   bytes: KnownSource,
-): BatchBoundary | null {
+): FrameBoundary | null {
   const offset = run ? endOf(run) : baseOffset;
   if (offset === null || format === 'record') return null;
 
@@ -49,6 +49,7 @@ export function batchBoundaryAfter(
 
 /**
  * Follows the corrupt frames after a file's last run, for as long as their lengths can be trusted.
+ * The result's own `end` is the `declaredEndOffset` of a batch file.
  *
  * @param rejected the file's rejected runs. In a batch file, they and the frames after them are not part of the log.
  */
@@ -73,7 +74,7 @@ export function measureTail(
 }
 
 /** Follows the corrupt frames from a boundary of a stored file in either format. */
-export function framesFrom(start: BatchBoundary): TailFrames {
+export function framesFrom(start: FrameBoundary): TailFrames {
   if (formatOf(start.source).name === 'batch') return followCorruptBatches(start, []).frames;
   return followCorruptRecords(start);
 }
@@ -85,7 +86,7 @@ interface CorruptBatches {
   readonly frames: TailFrames;
 }
 
-function followCorruptBatches(start: BatchBoundary, rejected: readonly Run[]): CorruptBatches {
+function followCorruptBatches(start: FrameBoundary, rejected: readonly Run[]): CorruptBatches {
   const { source } = start;
   const writtenEndPosition = writtenEnd(source, start.position);
   let { position, offset } = start;
@@ -108,7 +109,7 @@ function followCorruptBatches(start: BatchBoundary, rejected: readonly Run[]): C
   return { declaredEndOffset, frames: { end: offset, position, unidentifiedBytes } };
 }
 
-function followCorruptRecords(start: BatchBoundary): TailFrames {
+function followCorruptRecords(start: FrameBoundary): TailFrames {
   const { source } = start;
   const writtenEndPosition = writtenEnd(source, start.position);
   const damaged = new DamagedRecords(source);
@@ -130,7 +131,8 @@ function followCorruptRecords(start: BatchBoundary): TailFrames {
     // A torn write was never acknowledged, so it counts neither as a record nor as unidentified bytes.
     if (isUnfinished(source, position)) break;
 
-    // The data ends with one more record. Its length can be trusted, or one of its two lengths fits the data.
+    // The data ends with one more record. Its length can be trusted, or the data ends where either its header or the
+    // sum of its field lengths says.
     const isLastRecord = nextPosition !== null || (!isMisdirected && mayBeRecord(source, position));
     if (isLastRecord)
       return { end: offset + 1n, position: writtenEndPosition, unidentifiedBytes: 0 };

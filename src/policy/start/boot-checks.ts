@@ -1,4 +1,7 @@
-/* The checks that a booting node makes of its Raft registrations, as far as the files decide them. */
+/*
+ * The checks that a booting node makes of its Raft registrations, as far as the files decide them. The ring is the
+ * Raft group that records whether the metadata is sharded. A vnode is the Raft group of one shard.
+ */
 import { join } from 'node:path';
 import { faultAt, type MemberState, type RaftNode } from '../../control-plane/raft/node-state.js';
 import { RING_GROUP, storesTopics } from '../../format/raft/groups.js';
@@ -14,7 +17,7 @@ export interface LogFacts {
 /** `unknown`: no log of the ring was read, as in a partial copy. */
 type Sharding = 'sharded' | 'unsharded' | 'unknown';
 
-/** One node's marker shows the release of all, and a repair can bring segments to any node. */
+/** If one node has the marker, all run a release that writes it. Segments on any node count, because a repair can copy them. */
 export function combineLogFacts(nodes: readonly LogFacts[]): LogFacts {
   return {
     clusterName: nodes.find(({ clusterName }) => clusterName !== null)?.clusterName ?? null,

@@ -65,11 +65,22 @@ const OUTAGES: [string, number, boolean][] = [
   ['.f..ff ..... .....', 6, false],
 ];
 
+/** For records that are left in place, these outages only repeat rows of `uncovered-tails.test.ts`. */
+const HAVE_DIRECT_TESTS = [
+  '.... ....ff ....',
+  '...ggg ...ggg ......',
+  '...??? ...??? ......',
+  '.... ...??? ....',
+];
+
 const CASES = Object.entries(FORMATS).flatMap(([format, intact], f) =>
   OUTAGES.flatMap(([logs, frames, isLossy], o) =>
     Object.entries(HANDLINGS).flatMap(([handling, handle], h) =>
       ['local', 'remote'].map((access, a) => {
-        const isDefault = h === (f === 0 ? 0 : 1 + (o % 2)) && a === Number((o + f) % 4 === 0);
+        const isDefault =
+          !(f === 0 && HAVE_DIRECT_TESTS.includes(logs)) &&
+          h === (f === 0 ? 0 : 1 + (o % 2)) &&
+          a === Number((o + f) % 4 === 0);
         return { format, intact, logs, frames, isLossy, handling, handle, access, isDefault };
       }),
     ),

@@ -72,7 +72,12 @@ function decide(facts: Case): boolean {
   const replicas = new Map(peers.map((peer, at) => [`n${at}`, peer]));
   const target = { seal: null, primary: 'primary', replicas: 3, ...facts.target };
   const saved = { node, holding, tail, ...LIVE_COPY[live] };
-  return tailMayAddRecords(saved, { replicas, target, unknownEnds, isPrimaryServing });
+  return tailMayAddRecords(saved, {
+    replicas,
+    target,
+    unknownEndCount: unknownEnds,
+    isPrimaryServing,
+  });
 }
 
 const SEALED = { seal: { startOffset: 0n, endOffset: 9n, byteSize: 900n } };
@@ -163,7 +168,7 @@ describe('garbage at the end of a saved copy counts', () => {
       tailMayAddRecords(saved, {
         replicas: new Map(nodes.map((node) => [node, copy(5)])),
         target: { seal: null },
-        unknownEnds: 1,
+        unknownEndCount: 1,
         isPrimaryServing: false,
       });
     expect([counts(['n0']), counts(['n0', 'n1'])]).toEqual([true, false]);

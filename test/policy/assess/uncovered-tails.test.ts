@@ -102,6 +102,13 @@ describe("a replica's tail", () => {
       '- -',
       { replicas: 3, lost: ['n9'] },
     ],
+    // A known limit: two of three replicas may have had a fifth record, but the donor does not count as one of them.
+    [
+      'is destroyed, and so is that of the lost peer as a donor',
+      '..??? .... donor:..???',
+      '- -',
+      { replicas: 3, lost: ['n9'] },
+    ],
     ['is destroyed on two of five replicas', '..??? ..??? ....', '- - -', { replicas: 5 }],
     ['is all of a copy', '. /fff .', '- own? -'],
     ['is all of a copy, under a reused name', '. /fff .', '- - -', { earlier: REUSED }],
