@@ -1,5 +1,4 @@
 import type { SettledClaim } from '../../format/layout/markers.js';
-import type { OffsetRange } from '../../policy/common/offset-ranges.js';
 import type { LogTail } from '../../policy/model/evidence.js';
 import { unmeasured, type CopyHolding } from '../../policy/model/copy-holding.js';
 import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
@@ -19,8 +18,6 @@ export interface CopyReading extends SettledClaim {
   readonly extendsLive?: true;
   /** A local reading has it only for a corrupt saved copy. */
   readonly tail?: LogTail;
-  /** The result of `intactOffsetsOf`, if requested. */
-  readonly intactOffsets?: readonly OffsetRange[];
   /** Per-file scan results, for comparison with the seal; `null` if the copy is unreadable. */
   readonly scanned: readonly ScannedLogFile[] | null;
   /** The command that was interrupted while changing the copy, if any. */

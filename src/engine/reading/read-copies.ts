@@ -158,13 +158,7 @@ export function flawsOf(
   copy: ReadCopy,
   openFiles: OpenFiles,
 ): Omit<Digests, 'ranges' | 'doubtful'> {
-  const files = copy.files.map(({ file }) => ({ ...file, source: 0 }));
-  const allRuns = copy.files.flatMap(({ runs }, file) => runs.map((run) => ({ ...run, file })));
-  const bytesOf = (file: number) => sourceOf(itemAt(copy.files, file), openFiles);
-  const proven = new Set(allRuns.filter((run) => startsFile(files, run)));
-  const disproven = new Set(
-    Object.values(disprovenRuns({ files, runs: allRuns }, proven, bytesOf, null)).flat(),
-  );
+  const { files, allRuns, disproven, bytesOf } = placeRuns(copy, openFiles);
   const runs = allRuns.filter((run) => !disproven.has(run));
   const firstTimestamp = firstTimestampOf(runs[0], files, bytesOf);
   const hasMisplaced = copy.files.some(({ scanned }) => hasInvalidFrames(scanned));
@@ -189,6 +183,29 @@ export function flawsOf(
       openFiles,
     ),
   };
+}
+
+/** Omits the runs that their position in the file disproves, such as those of a misdirected write. */
+export function withoutDisprovenRuns(copy: ReadCopy, openFiles: OpenFiles): ReadCopy {
+  const { allRuns, disproven } = placeRuns(copy, openFiles);
+  const dropped = new Set(runsOf(copy).filter((_, at) => disproven.has(itemAt(allRuns, at))));
+  const files = copy.files.map((file) => ({
+    ...file,
+    runs: file.runs.filter((run) => !dropped.has(run)),
+  }));
+  return { ...copy, files };
+}
+
+/** Judges the runs of a copy on its own. `allRuns` is parallel to `runsOf(copy)`, but numbers the files from 0. */
+function placeRuns(copy: ReadCopy, openFiles: OpenFiles) {
+  const files = copy.files.map(({ file }) => ({ ...file, source: 0 }));
+  const allRuns = copy.files.flatMap(({ runs }, file) => runs.map((run) => ({ ...run, file })));
+  const bytesOf = (file: number) => sourceOf(itemAt(copy.files, file), openFiles);
+  const proven = new Set(allRuns.filter((run) => startsFile(files, run)));
+  const disproven = new Set(
+    Object.values(disprovenRuns({ files, runs: allRuns }, proven, bytesOf, null)).flat(),
+  );
+  return { files, allRuns, disproven, bytesOf };
 }
 
 function sourceOf({ file, unread }: ReadFile, openFiles: OpenFiles): ByteSource {

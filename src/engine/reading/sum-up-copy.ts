@@ -26,7 +26,7 @@ import { orProblem } from '../runtime/problem.js';
 import { unreadable, type CopyReading } from './copy-reading.js';
 import type { FileDigests } from './digester.js';
 import { OpenFiles } from './open-files.js';
-import { flawsOf, runsOf, type ReadCopy } from './read-copies.js';
+import { flawsOf, type ReadCopy } from './read-copies.js';
 import type { ReadFile } from './read-in-lockstep.js';
 import { isBadSector } from '../runtime/bad-sectors.js';
 import { checkStrayFiles } from '../copies/stray-files.js';
@@ -102,7 +102,7 @@ function corruptSavedCopy(
   const last = itemAt(copy.files, copy.files.length - 1);
   const cut = differs ? null : cutOfLiveCopy(disk, listing);
   if (!differs && cut === null) return {};
-  const { tail } = readFlaws(disk, copy);
+  const tail = readTail(disk, copy);
   const lacksRecords =
     cut === null ||
     cut > last.scanned.validBytes ||
@@ -113,16 +113,10 @@ function corruptSavedCopy(
   };
 }
 
-/** The offsets of all intact records, also after corruption. Omits the frames that their position disproves. */
-export function intactOffsetsOf(disk: Disk, copy: ReadCopy): OffsetRange[] {
-  const { unverified = [] } = readFlaws(disk, copy);
-  return subtractRanges(mergeRanges(runsOf(copy).map(rangeOfRun)), unverified);
-}
-
-function readFlaws(disk: Disk, copy: ReadCopy): ReturnType<typeof flawsOf> {
+function readTail(disk: Disk, copy: ReadCopy): CopyReading['tail'] {
   const files = new OpenFiles(disk);
   try {
-    return flawsOf(copy, files);
+    return flawsOf(copy, files).tail;
   } finally {
     files.close();
   }

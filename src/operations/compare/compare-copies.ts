@@ -27,17 +27,20 @@ import { readEntries, type InventoryEntry } from '../../engine/inventory/invento
 import type { EntryTexts } from '../../engine/inventory/entry-texts.js';
 import { previewRepairSteps, type RepairPreviewInput } from '../../engine/assess/preview-repair.js';
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
+import { mergeRanges, type OffsetRange } from '../../policy/common/offset-ranges.js';
+import { rangeOfRun } from '../../policy/model/outline.js';
 import { OpenFiles } from '../../engine/reading/open-files.js';
 import {
   readCopiesSteps,
   runsOf,
   flawsOf,
   whyUnchangeable,
+  withoutDisprovenRuns,
   type CopiesRead,
   type CopiesToRead,
   type ReadCopy,
 } from '../../engine/reading/read-copies.js';
-import { intactOffsetsOf, sumUpCopy } from '../../engine/reading/sum-up-copy.js';
+import { sumUpCopy } from '../../engine/reading/sum-up-copy.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { directoriesOf, unreadAt, type CopyToCompare } from './copy-location.js';
 import { matchesLogGlob } from '../../format/layout/names.js';
@@ -51,8 +54,8 @@ export interface CopiesToCompare extends Pick<CopiesToRead, 'cachedListings' | '
   readonly rule: RangeRule | null;
   /** See `ListOptions.md5`. */
   readonly md5: boolean;
-  /** Adds `intactOffsets` to the reading of the first copy, if that copy is local and readable. */
-  readonly listsIntactOffsets?: boolean;
+  /** The first copy is a local backup, and any second one is a replica. No repair is previewed. */
+  readonly comparesBackup?: boolean;
   /** See `ListOptions.readsOnce`. */
   readonly readsOnce?: boolean;
   /**
@@ -72,6 +75,8 @@ export interface CopiesCompared {
   readonly readings: readonly CopyReading[];
   /** Offset ranges in which the readable copies differ. */
   readonly differs: readonly DifferingRun[];
+  /** Only for `comparesBackup`: the backup's intact records, also after corruption. Absent if it is unreadable. */
+  readonly intactOffsets?: readonly OffsetRange[];
   /** Absent if no preview was requested or the copies are clearly healthy. */
   readonly repairPreview?: RepairPreview;
   /** Errors encountered during the assessment. */
@@ -110,11 +115,9 @@ export function* compareCopiesSteps(
     const skipped = whySkipped(previewOptions?.isUnlisted === true, isStray);
     return { node, root, place, isStray, reading, files, entry, skipped };
   });
-  const readings = copies.map(({ reading, files }, at) =>
-    request.listsIntactOffsets && at === 0 && files && reading.scanned
-      ? { ...reading, intactOffsets: intactOffsetsOf(disk, files) }
-      : reading,
-  );
+  const readings = copies.map(({ reading }) => reading);
+  if (request.comparesBackup)
+    return { readings, ...(yield* compareBackup(disk, copies, segmentRead, rule)) };
   const isSame = areEqual(readings);
   if (isSame && (!previewOptions || areClearlyHealthy(copies, target)))
     return { readings, differs: [] };
@@ -154,6 +157,37 @@ export function* compareCopiesSteps(
       differs,
       ...(yield* previewRepairSteps(sourceDisk, previewRequest, segmentRead, openFiles)),
     };
+  } finally {
+    openFiles.close();
+  }
+}
+
+/** A misdirected write can leave the frames of another log in a backup, so only the runs that fit their position count. */
+function* compareBackup(
+  disk: Disk,
+  [backup, replica]: readonly LoadedCopy[],
+  segmentRead: CopiesRead,
+  rule: RangeRule | null,
+): Interruptible<Pick<CopiesCompared, 'differs' | 'intactOffsets'>> {
+  if (!backup?.files || !backup.reading.scanned) return { differs: [] };
+  const openFiles = new OpenFiles(disk);
+  const bytesOf = openFiles.of(segmentRead.files);
+  try {
+    const runs = runsOf(withoutDisprovenRuns(backup.files, openFiles));
+    const intactOffsets = mergeRanges(runs.map(rangeOfRun));
+    if (!replica?.reading.scanned || areEqual([backup.reading, replica.reading]))
+      return { differs: [], intactOffsets };
+
+    if (replica.files) {
+      const own = { node: replica.node, runs: runsOf(replica.files) };
+      const differs = yield* differByRecords([{ node: backup.node, runs }, own], bytesOf);
+      return { differs, intactOffsets };
+    }
+
+    if (!replica.entry?.digests || !rule) return { differs: [], intactOffsets };
+    const { ranges } = yield* digestRuns(runs, bytesOf, rule);
+    const digested = { node: replica.node, ranges: replica.entry.digests.ranges };
+    return { differs: differByRanges([{ node: backup.node, ranges }, digested]), intactOffsets };
   } finally {
     openFiles.close();
   }

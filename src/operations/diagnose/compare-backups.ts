@@ -1,9 +1,11 @@
 /* Reads the backups of earlier recovery steps, and compares each with one replica of its segment. */
-import { smaller } from '../../basics/bigints.js';
+import { compareBigints, larger, smaller } from '../../basics/bigints.js';
+import { itemAt } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { isMissingLog } from '../../engine/copies/copy-files.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
-import type { Problem } from '../../engine/runtime/problem.js';
+import { toProblem, type Problem } from '../../engine/runtime/problem.js';
+import { MultipleErrors } from '../../errors.js';
 import { sortBackupOffsets, type ComparedBackup } from '../../policy/assess/backup-offsets.js';
 import {
   intersectRanges,
@@ -20,7 +22,7 @@ import { compareJob } from '../compare/compare-job.js';
 import type { CopyToCompare } from '../compare/copy-location.js';
 import type { LocatedSegment } from './located-segment.js';
 import type { RereadContext } from './reread.js';
-import { survey } from './survey.js';
+import { survey, type DiagnoseRequest } from './survey.js';
 
 export interface BackupContext extends Pick<RereadContext, 'disk' | 'request' | 'runner'> {
   readonly snapshot: Snapshot | null;
@@ -31,11 +33,17 @@ export interface BackupContext extends Pick<RereadContext, 'disk' | 'request' | 
 /** Finds the records that exist only in a backup; `null` if there are none. The segment's replicas must agree. */
 export async function recordsOnlyInBackup(
   context: BackupContext,
-  { segment, copies, control, locations }: LocatedSegment,
+  facts: LocatedSegment,
   directory: string,
 ): Promise<BackupFinding | null> {
+  const { segment, copies, control } = facts;
   const stored = mergeRanges([...copies.values()].flatMap(readableRangesOf));
-  const backup = await compareBackup(context, { segment, directory }, locations, stored);
+  const backup = await compareBackup(
+    context,
+    { segment, directory },
+    longestReplica(facts),
+    stored,
+  );
   if (!backup) return null;
 
   const isActive = control?.state === 'active';
@@ -59,89 +67,106 @@ export async function recordsOnlyInBackup(
 
 type Backup = Pick<BackupRecords, 'segment' | 'directory'>;
 
+/** On running nodes, a follower may lag. It would seem to differ from the backup in the records that it lacks. */
+function longestReplica({ copies, locations }: LocatedSegment): CopyToCompare | undefined {
+  const replicas = locations.flatMap((location) => {
+    const endOffset = copies.get(location.node)?.nextOffset ?? null;
+    return location.isStray || endOffset === null ? [] : { location, endOffset };
+  });
+  return replicas.toSorted((a, b) => compareBigints(b.endOffset, a.endOffset))[0]?.location;
+}
+
 /** Returns `null` if the backup cannot be read. */
 async function compareBackup(
   context: BackupContext,
   backup: Backup,
-  locations: readonly CopyToCompare[],
+  replica: CopyToCompare | undefined,
   stored: readonly OffsetRange[],
 ): Promise<ComparedBackup | null> {
-  const local = replicaIn(locations, 'directory');
-  const compared = await compareWith(context, backup, local, null);
-  if (local || !compared) return compared;
+  if (replica?.place.kind !== 'inventory') return compareWith(context, backup, replica, null);
 
-  const inBoth = stored.flatMap((range) => intersectRanges(compared.intactOffsets, range));
-  return { ...compared, differingOffsets: await differOnHosts(context, backup, inBoth) };
+  const alone = await compareWith(context, backup, undefined, null);
+  if (!alone) return null;
+  const inBoth = stored.flatMap((range) => intersectRanges(alone.intactOffsets, range));
+  try {
+    return {
+      ...alone,
+      differingOffsets: await differOnHost(context, backup, replica.node, inBoth),
+    };
+  } catch (error) {
+    // The host has failed since the scan. The rest of the diagnosis is still valid.
+    if (!(error instanceof MultipleErrors)) throw error;
+    context.problems.push(toProblem(backup.directory, error));
+    return alone;
+  }
 }
 
 /**
  * A digest covers thousands of records, and one digest for each record of a segment would be too much data. The
- * first comparison therefore only ends the digests where the backup's runs end, so that they are comparable. If any
- * differ, the second finds the exact record at which each difference begins.
+ * host therefore digests single records only where the backup's runs begin and end, which makes the digests between
+ * them comparable. It is asked again until each differing range also begins and ends with a single record.
+ * Equal records inside such a range can still count as different.
  */
-async function differOnHosts(
+async function differOnHost(
   context: BackupContext,
   backup: Backup,
+  node: string,
   inBoth: readonly OffsetRange[],
 ): Promise<readonly OffsetRange[]> {
-  const differWith = async (exact: readonly OffsetRange[]): Promise<OffsetRange[]> => {
-    const differing = await compareByDigests(context, backup, exact);
-    return mergeRanges(differing.flatMap((range) => intersectRanges(inBoth, range)));
-  };
   if (inBoth.length === 0) return [];
+  let exact = endsOf(inBoth, 1n);
+  for (;;) {
+    const found = await compareByDigests(context, backup, node, exact);
+    const differing = mergeRanges(found.flatMap((range) => intersectRanges(inBoth, range)));
+    const vague = differing.filter(
+      (range) => subtractRanges(endsOf([range], 1n), exact).length > 0,
+    );
+    if (vague.length === 0) return differing;
+    exact = mergeRanges([...exact, ...endsOf(vague, BigInt(DEFAULT_RANGE_RULE.rangeRecords))]);
+  }
+}
 
-  const edges = inBoth.flatMap(({ first, last }) => [
-    { first, last: first },
-    { first: last, last },
-  ]);
-  const roughly = await differWith(edges);
-  if (roughly.length === 0) return [];
-
-  const digestRecords = BigInt(DEFAULT_RANGE_RULE.rangeRecords);
-  const beginnings = roughly.map(({ first, last }) => ({
-    first,
-    last: smaller(last, first + digestRecords - 1n),
-  }));
-  return differWith([...edges, ...beginnings]);
+/** The first and the last `count` offsets of each range. */
+function endsOf(ranges: readonly OffsetRange[], count: bigint): OffsetRange[] {
+  return mergeRanges(
+    ranges.flatMap(({ first, last }) => [
+      { first, last: smaller(last, first + count - 1n) },
+      { first: larger(first, last - count + 1n), last },
+    ]),
+  );
 }
 
 /**
- * Has the hosts digest the segment again. Finds no difference in stored inventories, which cannot be refined.
+ * Has a host digest the segment again. Finds no difference with stored inventories, which cannot be refined.
  *
  * @param exact the offsets that get one digest for each record.
  */
 async function compareByDigests(
-  context: BackupContext,
+  { disk, request, runner, snapshot }: BackupContext,
   backup: Backup,
+  node: string,
   exact: readonly OffsetRange[],
 ): Promise<readonly OffsetRange[]> {
-  const { disk, request, runner, snapshot } = context;
   const { segment } = backup;
   const segments = [segment];
   const scope = {
+    node,
     segments,
     readsRaft: false,
     records: true,
-    exact: mergeRanges(exact).map((range) => ({ segment, ...range })),
+    exact: exact.map((range) => ({ segment, ...range })),
   };
+
   const compared = await request.resurvey?.(scope, async (source) => {
     const { nodes, inventories = [], metadata, ignoreFormat, without, hosts } = source;
     let replica: CopyToCompare | undefined;
+    const onCompared: DiagnoseRequest['onCompared'] = (examined) => {
+      if (examined.segment.segment === segment)
+        replica = examined.copies.find((copy) => copy.node === node);
+    };
     const { rule } = await survey(
       disk,
-      {
-        nodes,
-        inventories,
-        metadata,
-        ignoreFormat,
-        without,
-        hosts,
-        segments,
-        onCompared: (examined) => {
-          if (examined.segment.segment === segment)
-            replica = replicaIn(examined.copies, 'inventory');
-        },
-      },
+      { nodes, inventories, metadata, ignoreFormat, without, hosts, segments, onCompared },
       {
         activities: new Map(),
         returning: [],
@@ -152,17 +177,9 @@ async function compareByDigests(
       },
     );
     // The first reading of the backup has already reported its errors.
-    const quiet = { runner, problems: [] };
-    return replica && compareWith(quiet, backup, replica, ruleFor(rule, segment));
+    return compareWith({ runner, problems: [] }, backup, replica, ruleFor(rule, segment));
   });
   return compared?.differingOffsets ?? [];
-}
-
-function replicaIn(
-  locations: readonly CopyToCompare[],
-  kind: 'directory' | 'inventory',
-): CopyToCompare | undefined {
-  return locations.find(({ isStray, place }) => !isStray && place.kind === kind);
 }
 
 /** @param rule how the replica's inventory was digested; `null` for a local replica. */
@@ -178,19 +195,17 @@ async function compareWith(
     ...(replica ? [replica] : []),
   ];
   const target = segmentTargetOf(null, [], []);
-  const input = { segment, copies, target, live: true, rule, md5: false, listsIntactOffsets: true };
+  const input = { segment, copies, target, live: true, rule, md5: false, comparesBackup: true };
 
   for await (const outcome of runner.run(compareJob, [{ path: directory, bytes: 0, input }])) {
     if (!outcome.ok) {
       problems.push(outcome.problem);
       continue;
     }
-    const { readings, differs } = outcome.value;
+    const { readings, differs, intactOffsets } = outcome.value;
     problems.push(...readings.flatMap((one) => one.problems).filter((one) => !isMissingLog(one)));
-    const [reading] = readings;
-    if (!reading?.intactOffsets) continue;
-    const { holding, intactOffsets } = reading;
-    return { holding, intactOffsets, differingOffsets: differs };
+    if (intactOffsets)
+      return { holding: itemAt(readings, 0).holding, intactOffsets, differingOffsets: differs };
   }
   return null;
 }

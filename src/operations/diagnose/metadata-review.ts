@@ -178,11 +178,12 @@ export function awaitingMetadata(diagnosis: SegmentDiagnosis, expiry?: Expiry): 
 export function isEarlierBackup(
   disk: Disk,
   finding: BackupFinding,
-  { locations }: LocatedSegment,
+  { locations, firstTimestamp }: LocatedSegment,
   openedAt: bigint | null,
 ): boolean {
   const [current = null] = directoriesOf(locations.filter(({ isStray }) => !isStray));
-  const startedAt = openedAt ?? probeCopy(disk, 'cluster', current).firstTimestamp();
+  const startedAt =
+    openedAt ?? firstTimestamp ?? probeCopy(disk, 'cluster', current).firstTimestamp();
   return isOfEarlierSegment(
     finding,
     probeCopy(disk, 'backup', finding.records.directory),

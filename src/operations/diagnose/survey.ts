@@ -54,6 +54,8 @@ export interface UnreadSegments {
 /** Limits a repeated survey of the hosts. */
 export interface SurveyScope {
   readonly segments: readonly string[];
+  /** Asks only this node's host. */
+  readonly node?: string;
   /** Whether the hosts also replay their Raft state again. */
   readonly readsRaft: boolean;
   /** `false` reads no segment. */
@@ -282,8 +284,12 @@ class SegmentFindings {
     }
     if (healthy && [...copies.values()].some(({ status }) => status === 'torn'))
       this.tornTails.push(name);
-    if (this.#backups.has(name) && (healthy || passes(facts.verdict)))
-      this.backedUp.push({ ...facts, locations: examination.copies });
+    if (this.#backups.has(name) && (healthy || passes(facts.verdict))) {
+      const [firstTimestamp] = [...copies.keys()].flatMap(
+        (node) => readings.get(node)?.firstTimestamp ?? [],
+      );
+      this.backedUp.push({ ...facts, locations: examination.copies, firstTimestamp });
+    }
     for (const range of mergeRanges([...copies.values()].flatMap((copy) => copy.filled ?? []))) {
       this.filled.push({ segment: name, ...range });
     }

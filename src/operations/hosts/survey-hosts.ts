@@ -138,11 +138,12 @@ export function withResurvey(
   { request, hosts }: HostSurvey,
 ): DiagnoseRequest {
   if (!isRemote(cluster)) return request;
-  const nodes = hosts.map(({ host }) => host.target);
+  const targets = hosts.map(({ host }) => host.target);
   // The first survey has already printed the notes about the metadata.
   const silent = { ...controller, note: () => undefined };
-  const resurvey: DiagnoseRequest['resurvey'] = (scope, use) =>
+  const resurvey: DiagnoseRequest['resurvey'] = ({ node: only, ...scope }, use) =>
     withScratch(controller, null, async (scratch) => {
+      const nodes = targets.filter(({ node }) => only === undefined || node === only);
       const metadata = scope.readsRaft ? cluster.metadata : [];
       const again = { ...cluster, nodes, failedHosts: undefined, isResurvey: true, metadata };
       return use((await surveyHosts(silent, again, scratch, false, scope)).request);

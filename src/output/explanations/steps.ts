@@ -61,8 +61,9 @@ export const steps: ExplanationGroup = {
       next:
         'Export the records with "malachi salvage BACKUP --from-offset A --to-offset B ' +
         '--format ndjson --out=-", where BACKUP can be a quarantine entry, and produce them again. ' +
+        'A corrupt record is never listed: to try to reconstruct it, include its offset and add --heal-bits. ' +
         'PLAN.discarded already has this format. If malachi 0.8.0 wrote it, skip the lines marked "expired". For records after a seal, only the ' +
-        'producer knows whether they were acknowledged. Then rename or remove the backup.',
+        'producer knows whether they were acknowledged. Then rename or remove the directory that diagnose lists.',
     },
     {
       term: 'copy',

@@ -135,7 +135,7 @@ function wayToNewerMetadata(
   return isRaftState(snapshot) ? 'diagnose' : 'refresh';
 }
 
-/** Only a replayed Raft state sets `isCurrent`. */
+/** A replayed Raft state sets `isCurrent`. So does a file that was saved from an incomplete one. */
 function isRaftState(snapshot: Snapshot | null): boolean {
   return snapshot?.isCurrent !== undefined;
 }

@@ -12,7 +12,7 @@ export interface BackupFinding {
 
 /**
  * Whether a backup probably belongs to a deleted segment of the same name: it shares no record with the current
- * segment, and its first intact record is much older than the start of that segment.
+ * segment, and its first record is much older than the start of that segment.
  */
 export function isOfEarlierSegment(
   { records: { offsets, isCut }, sharesRecord }: BackupFinding,
@@ -25,6 +25,6 @@ export function isOfEarlierSegment(
   const hasGap = offsets.length > 1 || offsets[0]?.first !== backup.baseOffset();
   if (isCut && hasGap) return false;
 
-  const timestamp = backup.firstIntactTimestamp();
+  const timestamp = backup.firstTimestamp();
   return timestamp !== null && startedAt - timestamp > IDLE_RANGE_MS;
 }

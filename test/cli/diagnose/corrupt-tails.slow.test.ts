@@ -212,14 +212,50 @@ describe.each(['local', 'remote'])('beside a %s node, a backup', (access) => {
     expect(listedIn(site)).toEqual([{ first: 3, last: 5 }]);
   });
 
-  test.each([
-    ['is a prefix of the segment', 6000, []],
-    ['diverges inside a digest', 4500, [{ first: 4500, last: 4999 }]],
-  ])('is compared record by record if it %s', (_, fork, expected) => {
+  const BACKUP = LIVE.replace('v/n1/log', 'malachi-kept/saved/n1');
+  const LONG = recordFrames(0, 9000);
+  /** A longer log, with other records in these ranges. Their ends are exclusive. */
+  function logWith(others: readonly (readonly [number, number])[]): Buffer {
+    const log = recordFrames(0, 9100);
+    for (const [first, end] of others)
+      log.set(recordFrames(first, end, 'excess'), first * FRAME_BYTES);
+    return log;
+  }
+
+  // One digest covers 4,096 records.
+  test.each<[string, [number, number][]]>([
+    ['is a prefix of the segment', []],
+    ['diverges inside a digest', [[4500, 9000]]],
+    [
+      'differs once in each digest',
+      [
+        [100, 101],
+        [5000, 5001],
+        [8500, 8501],
+      ],
+    ],
+  ])('is compared record by record if it %s', (_, others) => {
     const site = siteWith(['n1']);
-    site.write(LIVE.replace('v/n1/log', 'malachi-kept/saved/n1'), recordFrames(0, 5000));
-    site.write(LIVE, Buffer.concat([recordFrames(0, fork), recordFrames(fork, 7000, 'excess')]));
-    expect(listedIn(site)).toEqual(expected);
+    site.write(BACKUP, LONG);
+    site.write(LIVE, logWith(others));
+    expect(listedIn(site)).toEqual(others.map(([first, end]) => ({ first, last: end - 1 })));
+  });
+
+  test('does not have the frames of a misdirected write listed', () => {
+    const site = siteWith(['n1']);
+    const backup = recordFrames(0, 40);
+    backup.set(recordFrames(30, 33, 'excess'), 5 * FRAME_BYTES);
+    site.write(BACKUP, padded(backup.fill('?', 4 * FRAME_BYTES, 5 * FRAME_BYTES)));
+    site.write(LIVE, recordFrames(0, 40));
+    expect(listedIn(site)).toEqual([]);
+  });
+
+  test('is ignored if it is corrupt, but of a deleted segment', () => {
+    const site = siteWith(['n1']);
+    const old = [0, 1, 2, 3, 4, 5].map((at) => recordFrames(at, at + 1, 'excess', 1000));
+    site.write(BACKUP, logOf(old, '..f...'));
+    site.write(LIVE, recordFrames(0, 8));
+    expect(site.run(`diagnose ${targetsOf(site)}`).stdout).toMatch(/^Healthy.*Ignored backups/s);
   });
 });
 

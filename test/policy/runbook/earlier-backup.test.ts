@@ -22,7 +22,7 @@ test.each<[string, boolean, Partial<typeof OLD>]>([
   ['is older than the segment by more than a week', true, {}],
   ['is older by exactly a week', false, { startedAt: WEEK_MS }],
   ['is as old as the segment', false, { timestamp: WEEK_MS }],
-  ['has no timestamp', false, { timestamp: null }],
+  ['has a corrupt first record', false, { timestamp: null }],
   [
     'belongs to a segment without a known start',
     false,
@@ -36,6 +36,6 @@ test.each<[string, boolean, Partial<typeof OLD>]>([
 ])('a backup that %s is ignored: %s', (_, expected, facts) => {
   const { offsets, isCut, sharesRecord, timestamp, startedAt } = { ...OLD, ...facts };
   const records = { segment: 't-r0-s0', directory: 'backup', offsets, isCut, followsEnd: false };
-  const probe = { baseOffset: () => 0n, firstIntactTimestamp: () => timestamp } as CopyProbe;
+  const probe = { baseOffset: () => 0n, firstTimestamp: () => timestamp } as CopyProbe;
   expect(isOfEarlierSegment({ records, sharesRecord }, probe, startedAt)).toBe(expected);
 });
