@@ -38,12 +38,7 @@ export async function recordsOnlyInBackup(
 ): Promise<BackupFinding | null> {
   const { segment, copies, control } = facts;
   const stored = mergeRanges([...copies.values()].flatMap(readableRangesOf));
-  const backup = await compareBackup(
-    context,
-    { segment, directory },
-    longestReplica(facts),
-    stored,
-  );
+  const backup = await compareBackup(context, { segment, directory }, chooseReplica(facts));
   if (!backup) return null;
 
   const isActive = control?.state === 'active';
@@ -67,31 +62,46 @@ export async function recordsOnlyInBackup(
 
 type Backup = Pick<BackupRecords, 'segment' | 'directory'>;
 
-/** On running nodes, a follower may lag. It would seem to differ from the backup in the records that it lacks. */
-function longestReplica({ copies, locations }: LocatedSegment): CopyToCompare | undefined {
-  const replicas = locations.flatMap((location) => {
-    const endOffset = copies.get(location.node)?.nextOffset ?? null;
-    return location.isStray || endOffset === null ? [] : { location, endOffset };
-  });
-  return replicas.toSorted((a, b) => compareBigints(b.endOffset, a.endOffset))[0]?.location;
+interface Replica {
+  readonly location: CopyToCompare;
+  readonly offsets: readonly OffsetRange[];
 }
 
-/** Returns `null` if the backup cannot be read. */
+/** A local replica comes first, because a stored inventory cannot be compared. On running nodes, a follower may lag. */
+function chooseReplica({ copies, locations }: LocatedSegment): Replica | undefined {
+  const replicas = locations.flatMap((location) => {
+    const holding = copies.get(location.node);
+    if (location.isStray || !holding || holding.nextOffset === null) return [];
+    return { location, offsets: readableRangesOf(holding), endOffset: holding.nextOffset };
+  });
+  const local = replicas.filter(({ location }) => location.place.kind === 'directory');
+  const candidates = local.length > 0 ? local : replicas;
+  return candidates.toSorted((a, b) => compareBigints(b.endOffset, a.endOffset))[0];
+}
+
+/** Compares only the offsets that both have. Returns `null` if the backup cannot be read. */
 async function compareBackup(
   context: BackupContext,
   backup: Backup,
-  replica: CopyToCompare | undefined,
-  stored: readonly OffsetRange[],
+  replica: Replica | undefined,
 ): Promise<ComparedBackup | null> {
-  if (replica?.place.kind !== 'inventory') return compareWith(context, backup, replica, null);
+  if (!replica) return compareWith(context, backup, undefined, null);
+  const { location, offsets } = replica;
+  const inReplica = (ranges: readonly OffsetRange[]): OffsetRange[] =>
+    offsets.flatMap((range) => intersectRanges(ranges, range));
+
+  if (location.place.kind === 'directory') {
+    const compared = await compareWith(context, backup, location, null);
+    return compared && { ...compared, differingOffsets: inReplica(compared.differingOffsets) };
+  }
 
   const alone = await compareWith(context, backup, undefined, null);
   if (!alone) return null;
-  const inBoth = stored.flatMap((range) => intersectRanges(alone.intactOffsets, range));
+  const inBoth = inReplica(alone.intactOffsets);
   try {
     return {
       ...alone,
-      differingOffsets: await differOnHost(context, backup, replica.node, inBoth),
+      differingOffsets: await differOnHost(context, backup, location.node, inBoth),
     };
   } catch (error) {
     // The host has failed since the scan. The rest of the diagnosis is still valid.

@@ -259,6 +259,17 @@ describe.each(['local', 'remote'])('beside a %s node, a backup', (access) => {
   });
 });
 
+test('compares a backup with the local replica, if the others are stored inventories', () => {
+  const site = siteWith(HOSTS);
+  for (const host of HOSTS) site.write(logPath(host, ACTIVE), recordFrames(0, 8));
+  const backup = Buffer.concat([recordFrames(0, 3), recordFrames(3, 6, 'excess')]);
+  site.write(LIVE.replace('v/n1/log', 'malachi-kept/saved/n1'), backup);
+  for (const host of ['n1', 'n3'])
+    site.run(`inventory --records --node malachi@${host}=v/${host}/log --out ${host}.json`);
+  const inputs = '--node malachi@n2=v/n2/log --inventory n1.json --inventory n3.json';
+  expect(site.run(`diagnose ${inputs} ${METADATA}`).stdout).toMatch(/offsets\s+3\s+to\s+5/);
+});
+
 test('counts no torn batch after a corrupt one in a saved copy', () => {
   const site = siteWith(HOSTS);
   for (const host of ['n1', 'n2']) site.write(logPath(host, ACTIVE), logOf(FORMATS.batches, '...'));
