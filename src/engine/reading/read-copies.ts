@@ -185,15 +185,10 @@ export function flawsOf(
   };
 }
 
-/** Omits the runs that their position in the file disproves, such as those of a misdirected write. */
-export function withoutDisprovenRuns(copy: ReadCopy, openFiles: OpenFiles): ReadCopy {
+/** Returns the runs whose offsets fit their position in the file. This excludes most misdirected writes. */
+export function plausibleRunsOf(copy: ReadCopy, openFiles: OpenFiles): Run[] {
   const { allRuns, disproven } = placeRuns(copy, openFiles);
-  const dropped = new Set(runsOf(copy).filter((_, at) => disproven.has(itemAt(allRuns, at))));
-  const files = copy.files.map((file) => ({
-    ...file,
-    runs: file.runs.filter((run) => !dropped.has(run)),
-  }));
-  return { ...copy, files };
+  return runsOf(copy).filter((_, at) => !disproven.has(itemAt(allRuns, at)));
 }
 
 /** Judges the runs of a copy on its own. `allRuns` is parallel to `runsOf(copy)`, but numbers the files from 0. */

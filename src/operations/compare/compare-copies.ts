@@ -35,7 +35,7 @@ import {
   runsOf,
   flawsOf,
   whyUnchangeable,
-  withoutDisprovenRuns,
+  plausibleRunsOf,
   type CopiesRead,
   type CopiesToRead,
   type ReadCopy,
@@ -173,7 +173,7 @@ function* compareBackup(
   const openFiles = new OpenFiles(disk);
   const bytesOf = openFiles.of(segmentRead.files);
   try {
-    const runs = runsOf(withoutDisprovenRuns(backup.files, openFiles));
+    const runs = plausibleRunsOf(backup.files, openFiles);
     const intactOffsets = mergeRanges(runs.map(rangeOfRun));
     if (!replica?.reading.scanned || areEqual([backup.reading, replica.reading]))
       return { differs: [], intactOffsets };

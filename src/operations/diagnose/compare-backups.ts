@@ -8,6 +8,7 @@ import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import { MultipleErrors } from '../../errors.js';
 import { sortBackupOffsets, type ComparedBackup } from '../../policy/assess/backup-offsets.js';
 import {
+  commonRanges,
   intersectRanges,
   mergeRanges,
   subtractRanges,
@@ -38,7 +39,7 @@ export async function recordsOnlyInBackup(
 ): Promise<BackupFinding | null> {
   const { segment, copies, control } = facts;
   const stored = mergeRanges([...copies.values()].flatMap(readableRangesOf));
-  const backup = await compareBackup(context, { segment, directory }, chooseReplica(facts));
+  const backup = await compareWithReplica(context, { segment, directory }, chooseReplica(facts));
   if (!backup) return null;
 
   const isActive = control?.state === 'active';
@@ -80,24 +81,27 @@ function chooseReplica({ copies, locations }: LocatedSegment): Replica | undefin
 }
 
 /** Compares only the offsets that both have. Returns `null` if the backup cannot be read. */
-async function compareBackup(
+async function compareWithReplica(
   context: BackupContext,
   backup: Backup,
   replica: Replica | undefined,
 ): Promise<ComparedBackup | null> {
   if (!replica) return compareWith(context, backup, undefined, null);
   const { location, offsets } = replica;
-  const inReplica = (ranges: readonly OffsetRange[]): OffsetRange[] =>
-    offsets.flatMap((range) => intersectRanges(ranges, range));
 
   if (location.place.kind === 'directory') {
     const compared = await compareWith(context, backup, location, null);
-    return compared && { ...compared, differingOffsets: inReplica(compared.differingOffsets) };
+    return (
+      compared && {
+        ...compared,
+        differingOffsets: commonRanges(compared.differingOffsets, offsets),
+      }
+    );
   }
 
   const alone = await compareWith(context, backup, undefined, null);
   if (!alone) return null;
-  const inBoth = inReplica(alone.intactOffsets);
+  const inBoth = commonRanges(alone.intactOffsets, offsets);
   try {
     return {
       ...alone,
@@ -112,10 +116,12 @@ async function compareBackup(
 }
 
 /**
- * A digest covers thousands of records, and one digest for each record of a segment would be too much data. The
- * host therefore digests single records only where the backup's runs begin and end, which makes the digests between
- * them comparable. It is asked again until each differing range also begins and ends with a single record.
- * Equal records inside such a range can still count as different.
+ * Finds the offsets at which a remote replica differs from the backup.
+ *
+ * One digest for each record of a segment would be too much data, so most digests cover thousands of records. The
+ * host digests the first and the last record of each range separately, so that both sides have the same digest
+ * boundaries. The request is repeated until both ends of each difference are exact. Equal records between those
+ * ends can still count as different.
  */
 async function differOnHost(
   context: BackupContext,
@@ -127,7 +133,7 @@ async function differOnHost(
   let exact = endsOf(inBoth, 1n);
   for (;;) {
     const found = await compareByDigests(context, backup, node, exact);
-    const differing = mergeRanges(found.flatMap((range) => intersectRanges(inBoth, range)));
+    const differing = mergeRanges(commonRanges(inBoth, found));
     const vague = differing.filter(
       (range) => subtractRanges(endsOf([range], 1n), exact).length > 0,
     );

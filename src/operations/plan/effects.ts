@@ -6,6 +6,7 @@ import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
 import { EMPTY_REPAIR_PREVIEW, foreignKindOf } from '../../policy/assess/repair-preview.js';
 import {
   countOffsets,
+  commonRanges,
   intersectRanges,
   mergeRanges,
   subtractRanges,
@@ -93,7 +94,7 @@ export class Effects {
     for (const result of results) {
       // Records that an earlier pass replaced with placeholders no longer appear corrupt.
       const earlier = this.#notReconstructed.get(result.segment) ?? [];
-      const replaced = result.filled.flatMap((range) => intersectRanges(earlier, range));
+      const replaced = commonRanges(earlier, result.filled);
       const offsets = mergeRanges([...replaced, ...stillCorrupt(result, diagnosis)]);
       this.#notReconstructed.set(result.segment, offsets);
     }

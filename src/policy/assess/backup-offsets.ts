@@ -4,7 +4,7 @@
  * Only the backup still has the original offsets 3 to 9.
  */
 import {
-  intersectRanges,
+  commonRanges,
   mergeRanges,
   subtractRanges,
   type OffsetRange,
@@ -24,15 +24,15 @@ export interface BackupOffsets {
   readonly missing: readonly OffsetRange[];
   /** The replicas have other records at these offsets. */
   readonly reused: readonly OffsetRange[];
-  /** The replicas have the same records at these offsets. */
+  /** The replicas have records at these offsets, and no difference was found. Some may not have been compared. */
   readonly shared: readonly OffsetRange[];
 }
 
 /**
  * Sorts the records of a backup by what the replicas have at their offsets.
  *
- * A run after corruption counts even if it is `doubtful`, which only means that more bytes follow it. Preallocated
- * space is such bytes, so a doubtful run is often all that remains of acknowledged records.
+ * A run after corruption counts even if it is `doubtful`, which only means that more bytes follow it. In a
+ * preallocated file, blank space follows even the last run, which can be all that remains of acknowledged records.
  *
  * @param stored the offsets that the replicas have.
  */
@@ -49,7 +49,7 @@ export function sortBackupOffsets(
   const possible = isActive ? [...records, ...signsOfRecords(holding)] : records;
   const missing = subtractRanges(mergeRanges(possible), stored);
 
-  const inBoth = stored.flatMap((range) => intersectRanges(records, range));
+  const inBoth = commonRanges(records, stored);
   const shared = subtractRanges(inBoth, mergeRanges(differingOffsets));
   return { missing, reused: subtractRanges(inBoth, shared), shared };
 }

@@ -1,7 +1,7 @@
 /*
  * Keeps the corrupt tails of other histories out of a reconstruction. uncovered-tails.ts has the overview.
  * Example: offsets 7 and 8 are corrupt on n3, and its peers have since stored another record at offset 7. Appending
- * the reconstructed offset 8 to theirs would create a sequence that no node ever served.
+ * n3's offset 8 to the peers' records would create a sequence that no node ever served.
  */
 import { sourcesOf } from '../membership/histories.js';
 import { reachOf } from '../membership/reach.js';

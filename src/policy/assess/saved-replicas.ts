@@ -129,7 +129,7 @@ function canReplace(saved: ProbedCopy, live: CopyHolding): boolean {
   return hasIntactLogs(live) && live.records === 0;
 }
 
-/** Probes the first record of every copy, which can read the disk. */
+/** Compares the first timestamps of the saved copy and its peers. The probes may read from disk. */
 function compareWithPeers(saved: ProbedCopy, replicas: readonly ProbedCopy[]): PeerComparison {
   const peerTimes = replicas.flatMap(({ probe }) => probe.firstTimestamp() ?? []);
   const savedTime = saved.probe.firstTimestamp();

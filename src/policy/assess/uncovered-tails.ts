@@ -144,7 +144,7 @@ function countUnknownEnds<V extends VersionOutline>(
   return { count: ranges.filter(isEndUnknown).length + lostReplicas, replicas };
 }
 
-/** A donor is never changed, so the loss of its tail is reported with the replicas. Only the first uncovered one is. */
+/** Returns the first uncovered tail of a donor. A donor is never changed, so the loss is reported with the replicas. */
 function firstUncoveredDonorTail<V extends VersionOutline>(
   segment: ChosenSegment<V>,
   unknownEnds: UnknownEnds,

@@ -51,6 +51,14 @@ export function intersectRanges(
   });
 }
 
+/** The offsets that are in both lists, in the order of `bounds`. */
+export function commonRanges(
+  ranges: readonly OffsetRange[],
+  bounds: readonly OffsetRange[],
+): OffsetRange[] {
+  return bounds.flatMap((one) => intersectRanges(ranges, one));
+}
+
 export function countOffsets(ranges: readonly OffsetRange[]): bigint {
   return ranges.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
 }

@@ -22,7 +22,7 @@ import type { Digests } from './digests.js';
 import {
   subtractRanges,
   mergeRanges,
-  intersectRanges,
+  commonRanges,
   type OffsetRange,
 } from '../common/offset-ranges.js';
 
@@ -51,16 +51,14 @@ export function outlineOf(copies: readonly DigestedCopy[]): Outline {
     const amongMisplaced = subtractRanges(prefix, inSequenceRangesOf(holding));
     for (const [at, file] of holding.files.entries()) {
       const places = readableRangesOf({ files: [file] });
-      const chainRanges = hasInvalidFrames(file)
-        ? places.flatMap((place) => intersectRanges(amongMisplaced, place))
-        : places;
+      const chainRanges = hasInvalidFrames(file) ? commonRanges(amongMisplaced, places) : places;
       for (const range of chainRanges) addRun(at, true, range);
     }
     const finds = scanned.length > 0 ? subtractRanges(mergeRanges(ranges), prefix) : [];
     const suspects = copy.unverified ?? finds.filter((range) => !fitsInFiles(scanned, range));
     for (const range of subtractRanges(finds, suspects))
       addRun(likeliestFile(scanned, range.first), false, range);
-    for (const range of finds.flatMap((one) => intersectRanges(suspects, one)))
+    for (const range of commonRanges(suspects, finds))
       addRun(likeliestFile(scanned, range.first), false, range, unverified);
     for (const [at, file] of scanned.entries()) {
       const { format, baseOffset, records, logicalBytes, classification } = file;

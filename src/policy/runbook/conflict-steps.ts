@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { isDamage } from '../../format/scan/tail.js';
 import type { Command } from '../common/command-call.js';
 import { count, offsetRangesText, sentenceList } from '../../basics/counting.js';
-import { mergeRanges, intersectRanges, type OffsetRange } from '../common/offset-ranges.js';
+import { mergeRanges, commonRanges, type OffsetRange } from '../common/offset-ranges.js';
 import { stagingDirectory } from './transfer-steps.js';
 import { hasLogFile, hasAllRecords, shownState } from '../assess/copy-state.js';
 import {
@@ -210,7 +210,7 @@ function eligible(copies: readonly CopyDiagnosis[]): readonly CopyDiagnosis[] {
 
 function partsIn(copy: CopyDiagnosis, offsets: readonly OffsetRange[]): OffsetRange[] {
   const intactOffsets = intactOffsetsIn([copy]);
-  return offsets.flatMap((range) => intersectRanges(intactOffsets, range));
+  return commonRanges(intactOffsets, offsets);
 }
 
 /** Prints records with `dump`, or with `salvage` if they may come after corruption. */

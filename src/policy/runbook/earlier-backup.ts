@@ -6,7 +6,7 @@ const IDLE_RANGE_MS = 7n * 86_400_000n;
 
 export interface BackupFinding {
   readonly records: BackupRecords;
-  /** The replicas have at least one record of the backup. */
+  /** The replicas have a record that equals the backup's, or that could not be compared with it. */
   readonly sharesRecord: boolean;
 }
 

@@ -148,7 +148,7 @@ function isIntactFrame(file: ByteSource, position: number): boolean {
   return head !== null && frameChecksumMatches(file, head);
 }
 
-/** The bytes from `position` to the last one that is not zero, or 0 if they cannot be a destroyed record. */
+/** Counts the bytes from `position` to the last non-zero byte. Returns 0 if they are too few for a record. */
 function unidentifiedBytesFrom(file: ByteSource, position: number): number {
   const endPosition = writtenEnd(file, position);
 
