@@ -230,14 +230,13 @@ test('dates a backup against the opening of the segment, or else the first recor
     isStray,
     place: { kind: 'directory', path: copyFrom(timestamp) },
   });
-  const records = {
+  const backup = {
     segment: 't-r0-s0',
     directory: copyFrom(TIMESTAMP),
     offsets: [{ first: 0n, last: 0n }],
     isCut: false,
     followsEnd: false,
   };
-  const backup = { records, sharesRecord: false };
   const segment = {
     locations: [location(TIMESTAMP, true), location(later, false)],
   } as unknown as LocatedSegment;

@@ -18,7 +18,6 @@ import { segmentTargetOf } from '../../policy/model/assessment-request.js';
 import { inSequenceRangesOf, readableRangesOf } from '../../policy/model/copy-holding.js';
 import { DEFAULT_RANGE_RULE, ruleFor, type RangeRule } from '../../policy/model/digested-range.js';
 import type { BackupRecords } from '../../policy/runbook/backups.js';
-import type { BackupFinding } from '../../policy/runbook/earlier-backup.js';
 import { compareJob } from '../compare/compare-job.js';
 import type { CopyToCompare } from '../compare/copy-location.js';
 import type { LocatedSegment } from './located-segment.js';
@@ -36,14 +35,14 @@ export async function recordsOnlyInBackup(
   context: BackupContext,
   facts: LocatedSegment,
   directory: string,
-): Promise<BackupFinding | null> {
+): Promise<BackupRecords | null> {
   const { segment, copies, control } = facts;
   const stored = mergeRanges([...copies.values()].flatMap(readableRangesOf));
   const backup = await compareWithReplica(context, { segment, directory }, chooseReplica(facts));
   if (!backup) return null;
 
   const isActive = control?.state === 'active';
-  const { missing, reused, shared } = sortBackupOffsets(backup, stored, { isActive });
+  const { missing, reused } = sortBackupOffsets(backup, stored, { isActive });
   // Offsets before the start offset belong to another segment.
   const earlier = control ? [{ first: 0n, last: control.startOffset - 1n }] : [];
   const offsets = subtractRanges(mergeRanges([...missing, ...reused]), earlier);
@@ -57,8 +56,7 @@ export async function recordsOnlyInBackup(
     end !== undefined &&
     offsets[0]?.first === end &&
     intersectRanges(inSequenceRangesOf(backup.holding), { first: end, last: end }).length > 0;
-  const records = { segment, directory, offsets, isCut, followsEnd };
-  return { records, sharesRecord: shared.length > 0 };
+  return { segment, directory, offsets, isCut, followsEnd };
 }
 
 type Backup = Pick<BackupRecords, 'segment' | 'directory'>;

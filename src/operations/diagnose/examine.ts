@@ -130,9 +130,9 @@ export async function examine(
     for (const directory of backups.get(facts.segment) ?? []) {
       const found = await recordsOnlyInBackup({ ...context, snapshot, problems }, facts, directory);
       if (!found) continue;
-      const offsets = withoutPurged(found.records.offsets, facts.segment, snapshot);
+      const offsets = withoutPurged(found.offsets, facts.segment, snapshot);
       if (isEarlierBackup(disk, found, facts, openedAt)) earlierBackups.push(directory);
-      else if (offsets.length > 0) backupRecords.push({ ...found.records, offsets });
+      else if (offsets.length > 0) backupRecords.push({ ...found, offsets });
     }
   }
   return {

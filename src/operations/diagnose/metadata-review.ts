@@ -22,7 +22,8 @@ import { ownEntryOf } from '../../policy/metadata/contradictions.js';
 import type { StalenessReason } from '../../policy/metadata/staleness.js';
 import type { Unlisted } from '../../policy/metadata/unlisted.js';
 import { isMeasured } from '../../policy/model/copy-holding.js';
-import { isOfEarlierSegment, type BackupFinding } from '../../policy/runbook/earlier-backup.js';
+import type { BackupRecords } from '../../policy/runbook/backups.js';
+import { isOfEarlierSegment } from '../../policy/runbook/earlier-backup.js';
 import type { ExaminedSegment } from '../compare/compare.js';
 import { directoriesOf, type CopyToCompare } from '../compare/copy-location.js';
 import { endOf } from './observations.js';
@@ -177,16 +178,12 @@ export function awaitingMetadata(diagnosis: SegmentDiagnosis, expiry?: Expiry): 
 
 export function isEarlierBackup(
   disk: Disk,
-  finding: BackupFinding,
+  backup: BackupRecords,
   { locations, firstTimestamp }: LocatedSegment,
   openedAt: bigint | null,
 ): boolean {
   const [current = null] = directoriesOf(locations.filter(({ isStray }) => !isStray));
   const startedAt =
     openedAt ?? firstTimestamp ?? probeCopy(disk, 'cluster', current).firstTimestamp();
-  return isOfEarlierSegment(
-    finding,
-    probeCopy(disk, 'backup', finding.records.directory),
-    startedAt,
-  );
+  return isOfEarlierSegment(backup, probeCopy(disk, 'backup', backup.directory), startedAt);
 }

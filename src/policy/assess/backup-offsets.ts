@@ -24,8 +24,6 @@ export interface BackupOffsets {
   readonly missing: readonly OffsetRange[];
   /** The replicas have other records at these offsets. */
   readonly reused: readonly OffsetRange[];
-  /** The replicas have records at these offsets, and no difference was found. Some may not have been compared. */
-  readonly shared: readonly OffsetRange[];
 }
 
 /**
@@ -50,8 +48,7 @@ export function sortBackupOffsets(
   const missing = subtractRanges(mergeRanges(possible), stored);
 
   const inBoth = commonRanges(records, stored);
-  const shared = subtractRanges(inBoth, mergeRanges(differingOffsets));
-  return { missing, reused: subtractRanges(inBoth, shared), shared };
+  return { missing, reused: mergeRanges(commonRanges(inBoth, differingOffsets)) };
 }
 
 /** The offsets of frames with a valid checksum, even if they are undecodable or do not fit their position. */

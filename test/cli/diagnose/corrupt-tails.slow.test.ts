@@ -250,12 +250,18 @@ describe.each(['local', 'remote'])('beside a %s node, a backup', (access) => {
     expect(listedIn(site)).toEqual([]);
   });
 
-  test('is ignored if it is corrupt, but of a deleted segment', () => {
+  test('is ignored for its age only if it is intact', () => {
     const site = siteWith(['n1']);
     const old = [0, 1, 2, 3, 4, 5].map((at) => recordFrames(at, at + 1, 'excess', 1000));
-    site.write(BACKUP, logOf(old, '..f...'));
+    site.write(BACKUP, logOf(old, '......'));
     site.write(LIVE, recordFrames(0, 8));
     expect(site.run(`diagnose ${targetsOf(site)}`).stdout).toMatch(/^Healthy.*Ignored backups/s);
+
+    site.write(BACKUP, logOf(old, '..f...'));
+    expect(listedIn(site)).toEqual([
+      { first: 0, last: 1 },
+      { first: 3, last: 5 },
+    ]);
   });
 });
 

@@ -27,26 +27,26 @@ function holdingOf(backup: string): CopyHolding {
   };
 }
 
-// In the replicas, `=` is the record of the backup, and `o` is another one. The result has Missing, Reused and Shared offsets.
+// In the replicas, `=` is the record of the backup, and `o` is another one. The result has Missing and Reused offsets.
 test.each<[string, 'active' | 'sealed', string, string, string]>([
-  ['an equal backup', 'active', '....', '====', 'SSSS'],
-  ['a longer backup', 'sealed', '....', '==', 'SSMM'],
-  ['a backup whose offsets were reused', 'sealed', '....', '==ooo', 'SSRR'],
-  ['the backup of a repaired copy', 'active', '.xdd', '=o==', 'S SS'],
-  ['doubtful runs after the end', 'active', '.xdd', '=', 'S MM'],
-  ['doubtful runs after the end', 'sealed', '.xdd', '=', 'S MM'],
-  ['doubtful runs at reused offsets', 'active', '.xdd', '=ooo', 'S RR'],
-  ['doubtful runs at reused offsets', 'sealed', '.xdxd', '=oooo', 'S R R'],
-  ['a run on both sides of the end', 'active', '.xdd', '=oo', 'S RM'],
-  ['a misplaced run after the end', 'active', '.xD', '=', 'S M'],
-  ['a misplaced run after the end', 'sealed', '.xD', '=', 'S'],
-  ['a misplaced run at reused offsets', 'active', '.xD', '=oo', 'S'],
-  ['a misplaced run that ends the file', 'sealed', '.xCC', '=oo', 'S RM'],
-  ['an undecodable frame after the end', 'active', '.u.', '=', 'SMM'],
-  ['an undecodable frame after the end', 'sealed', '.u.', '=', 'S M'],
-  ['an undecodable frame that was repaired', 'active', '.u.', '=o=', 'S S'],
-  ['reused offsets after an undecodable frame', 'active', '.u.', '=oo', 'S R'],
-  ['a frame that has another offset', 'active', '.?', '=', 'S'],
+  ['an equal backup', 'active', '....', '====', ''],
+  ['a longer backup', 'sealed', '....', '==', '  MM'],
+  ['a backup whose offsets were reused', 'sealed', '....', '==ooo', '  RR'],
+  ['the backup of a repaired copy', 'active', '.xdd', '=o==', ''],
+  ['doubtful runs after the end', 'active', '.xdd', '=', '  MM'],
+  ['doubtful runs after the end', 'sealed', '.xdd', '=', '  MM'],
+  ['doubtful runs at reused offsets', 'active', '.xdd', '=ooo', '  RR'],
+  ['doubtful runs at reused offsets', 'sealed', '.xdxd', '=oooo', '  R R'],
+  ['a run on both sides of the end', 'active', '.xdd', '=oo', '  RM'],
+  ['a misplaced run after the end', 'active', '.xD', '=', '  M'],
+  ['a misplaced run after the end', 'sealed', '.xD', '=', ''],
+  ['a misplaced run at reused offsets', 'active', '.xD', '=oo', ''],
+  ['a misplaced run that ends the file', 'sealed', '.xCC', '=oo', '  RM'],
+  ['an undecodable frame after the end', 'active', '.u.', '=', ' MM'],
+  ['an undecodable frame after the end', 'sealed', '.u.', '=', '  M'],
+  ['an undecodable frame that was repaired', 'active', '.u.', '=o=', ''],
+  ['reused offsets after an undecodable frame', 'active', '.u.', '=oo', '  R'],
+  ['a frame that has another offset', 'active', '.?', '=', ''],
 ])('sorts the records of %s (%s)', (_, state, backup, replicas, expected) => {
   const compared = {
     holding: holdingOf(backup),
@@ -57,6 +57,5 @@ test.each<[string, 'active' | 'sealed', string, string, string]>([
   expect(sortBackupOffsets(compared, stored, { isActive: state === 'active' })).toEqual({
     missing: offsetsOf(expected, 'M'),
     reused: offsetsOf(expected, 'R'),
-    shared: offsetsOf(expected, 'S'),
   });
 });

@@ -13,7 +13,6 @@ const WITHOUT_FIRST = [{ first: 1n, last: 5n }];
 const OLD = {
   offsets: WHOLE,
   isCut: false,
-  sharesRecord: false,
   timestamp: 0n as bigint | null,
   startedAt: (WEEK_MS + 1n) as bigint | null,
 };
@@ -28,14 +27,13 @@ test.each<[string, boolean, Partial<typeof OLD>]>([
     false,
     { startedAt: null, timestamp: -2n * WEEK_MS },
   ],
-  ['shares a record', false, { sharesRecord: true }],
-  ['is old and corrupt', true, { offsets: WITH_GAP }],
+  ['is old, but shares its first record', false, { offsets: WITHOUT_FIRST }],
+  ['is old and corrupt', false, { offsets: WITH_GAP }],
   ['is old and longer than an active segment', true, { isCut: true }],
   ['is old, longer and corrupt', false, { isCut: true, offsets: WITH_GAP }],
-  ['is old, longer and corrupt at its start', false, { isCut: true, offsets: WITHOUT_FIRST }],
 ])('a backup that %s is ignored: %s', (_, expected, facts) => {
-  const { offsets, isCut, sharesRecord, timestamp, startedAt } = { ...OLD, ...facts };
+  const { offsets, isCut, timestamp, startedAt } = { ...OLD, ...facts };
   const records = { segment: 't-r0-s0', directory: 'backup', offsets, isCut, followsEnd: false };
   const probe = { baseOffset: () => 0n, firstTimestamp: () => timestamp } as CopyProbe;
-  expect(isOfEarlierSegment({ records, sharesRecord }, probe, startedAt)).toBe(expected);
+  expect(isOfEarlierSegment(records, probe, startedAt)).toBe(expected);
 });
