@@ -52,6 +52,10 @@ export const MODULES = {
     source: 'src/policy/assess/backup-offsets.ts',
     tests: 'test/policy/assess/backup-offsets.test.ts',
   },
+  'backup-runs': {
+    source: 'src/policy/assess/backup-runs.ts',
+    tests: 'test/policy/assess/backup-runs.test.ts',
+  },
   'earlier-backup': {
     source: 'src/policy/runbook/earlier-backup.ts',
     tests: 'test/policy/runbook/earlier-backup.test.ts',

@@ -17,6 +17,7 @@ import { isDamage } from '../../format/scan/tail.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { mapPositions } from '../../format/scan/walk.js';
 import { indexedEndOffset } from '../../format/sidecar/indexed-end.js';
+import { runsToList } from '../../policy/assess/backup-runs.js';
 import { subtractRanges, mergeRanges } from '../../policy/common/offset-ranges.js';
 import type { Digests } from '../../policy/digests/digests.js';
 import { disprovenRuns } from '../../policy/membership/placement.js';
@@ -185,10 +186,11 @@ export function flawsOf(
   };
 }
 
-/** Returns the runs whose offsets fit their position in the file. This excludes most misdirected writes. */
-export function plausibleRunsOf(copy: ReadCopy, openFiles: OpenFiles): Run[] {
-  const { allRuns, disproven } = placeRuns(copy, openFiles);
-  return runsOf(copy).filter((_, at) => !disproven.has(itemAt(allRuns, at)));
+/** Returns the runs that count as the records of a backup. See `runsToList`. */
+export function backupRunsOf(copy: ReadCopy, openFiles: OpenFiles): Run[] {
+  const { files, allRuns, disproven } = placeRuns(copy, openFiles);
+  const listed = new Set(runsToList(files, allRuns, disproven));
+  return runsOf(copy).filter((_, at) => listed.has(itemAt(allRuns, at)));
 }
 
 /** Judges the runs of a copy on its own. `allRuns` is parallel to `runsOf(copy)`, but numbers the files from 0. */

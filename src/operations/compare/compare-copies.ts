@@ -35,7 +35,7 @@ import {
   runsOf,
   flawsOf,
   whyUnchangeable,
-  plausibleRunsOf,
+  backupRunsOf,
   type CopiesRead,
   type CopiesToRead,
   type ReadCopy,
@@ -162,7 +162,7 @@ export function* compareCopiesSteps(
   }
 }
 
-/** A misdirected write can leave the frames of another log in a backup, so only the runs that fit their position count. */
+/** Compares exactly the runs that it reports as intact, so that no uncompared record counts as different. */
 function* compareBackup(
   disk: Disk,
   [backup, replica]: readonly LoadedCopy[],
@@ -173,7 +173,7 @@ function* compareBackup(
   const openFiles = new OpenFiles(disk);
   const bytesOf = openFiles.of(segmentRead.files);
   try {
-    const runs = plausibleRunsOf(backup.files, openFiles);
+    const runs = backupRunsOf(backup.files, openFiles);
     const intactOffsets = mergeRanges(runs.map(rangeOfRun));
     if (!replica?.reading.scanned || areEqual([backup.reading, replica.reading]))
       return { differs: [], intactOffsets };

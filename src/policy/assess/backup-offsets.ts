@@ -13,7 +13,7 @@ import { readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
 
 export interface ComparedBackup {
   readonly holding: CopyHolding;
-  /** The intact records, also after corruption. Omits the frames that their position in the file disproves. */
+  /** The intact records, also after corruption. `runsToList` selects them. */
   readonly intactOffsets: readonly OffsetRange[];
   /** The offsets at which the backup and a replica differ. May include those that only one of them has. */
   readonly differingOffsets: readonly OffsetRange[];
@@ -29,8 +29,8 @@ export interface BackupOffsets {
 /**
  * Sorts the records of a backup by what the replicas have at their offsets.
  *
- * A run after corruption counts even if it is `doubtful`, which only means that more bytes follow it. In a
- * preallocated file, blank space follows even the last run, which can be all that remains of acknowledged records.
+ * `intactOffsets` includes `doubtful` runs, in a sealed segment too. That mark only means that more bytes follow a run.
+ * In a preallocated file, blank space follows even the last run, which can be all that remains of acknowledged records.
  *
  * @param stored the offsets that the replicas have.
  */
@@ -39,19 +39,15 @@ export function sortBackupOffsets(
   stored: readonly OffsetRange[],
   { isActive }: { readonly isActive: boolean },
 ): BackupOffsets {
-  // A run that ends its file, or is longer than any value, counts even if it does not fit its position.
-  const certain = holding.behindDamage?.filter(({ doubtful }) => !doubtful) ?? [];
-  const records = mergeRanges([...intactOffsets, ...certain]);
-
   // Nothing shows where an active segment ended, so any sign of a further record counts there.
-  const possible = isActive ? [...records, ...signsOfRecords(holding)] : records;
+  const possible = isActive ? [...intactOffsets, ...signsOfRecords(holding)] : intactOffsets;
   const missing = subtractRanges(mergeRanges(possible), stored);
 
-  const inBoth = commonRanges(records, stored);
+  const inBoth = commonRanges(intactOffsets, stored);
   return { missing, reused: mergeRanges(commonRanges(inBoth, differingOffsets)) };
 }
 
-/** The offsets of frames with a valid checksum, even if they are undecodable or do not fit their position. */
+/** The offsets of frames with a valid checksum, even if they are undecodable or out of order. */
 function signsOfRecords({ files, behindDamage = [] }: CopyHolding): OffsetRange[] {
   const undecodable = files.filter((file) => file.firstUnreadablePosition !== undefined);
   return [...readableRangesOf({ files: undecodable }), ...behindDamage];

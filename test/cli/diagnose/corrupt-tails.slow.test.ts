@@ -15,7 +15,7 @@ import {
   sh,
   siteWith,
 } from '../../helpers/advice/active-segment.js';
-import { flipBit } from '../../helpers/clusters/order-batches.js';
+import { flipBit, orderBatch } from '../../helpers/clusters/order-batches.js';
 import { FRAME_BYTES, frames as recordFrames } from '../../helpers/gate/metadata.js';
 import { HOSTS, METADATA, logPath, type Site } from '../../helpers/gate/site.js';
 import { select } from '../../helpers/selection.js';
@@ -248,6 +248,19 @@ describe.each(['local', 'remote'])('beside a %s node, a backup', (access) => {
     site.write(BACKUP, padded(backup.fill('?', 4 * FRAME_BYTES, 5 * FRAME_BYTES)));
     site.write(LIVE, recordFrames(0, 40));
     expect(listedIn(site)).toEqual([]);
+  });
+
+  test('has the batch after a destroyed compressed one listed only if it differs', () => {
+    const site = siteWith(['n1']);
+    const batches = [orderBatch(0, 1000), orderBatch(1000, 1005)];
+    const backup = Buffer.concat(batches).fill('?', 0, 60);
+    site.write(BACKUP, backup);
+    site.write(LIVE, Buffer.concat(batches));
+    expect(listedIn(site)).toEqual([]);
+
+    site.write(BACKUP, padded(backup));
+    site.write(LIVE, recordFrames(0, 1100, 'excess'));
+    expect(listedIn(site)).toEqual([{ first: 1000, last: 1004 }]);
   });
 
   test('is ignored for its age only if it is intact', () => {

@@ -13,7 +13,7 @@ const offsetsOf = (pattern: string, kinds: string) =>
 
 /**
  * Each character is one offset. In the backup, `.` is readable, `u` is undecodable and `x` is corrupt. After the
- * corruption, `c` is a certain record and `d` is a doubtful one. In upper case, they do not fit their position.
+ * corruption, `c` is a certain record and `d` is a doubtful one. `D` is doubtful and out of order.
  */
 function holdingOf(backup: string): CopyHolding {
   const records = backup.replace(/x.*/, '').length;
@@ -23,7 +23,7 @@ function holdingOf(backup: string): CopyHolding {
   return {
     ...unmeasured('missing'),
     files: [{ baseOffset: 0n, records, size: 9, valid: 9, md5: '', ...unreadable }],
-    ...(backup.includes('x') && { behindDamage: [...runs('cC', false), ...runs('dD', true)] }),
+    ...(backup.includes('x') && { behindDamage: [...runs('c', false), ...runs('dD', true)] }),
   };
 }
 
@@ -41,7 +41,7 @@ test.each<[string, 'active' | 'sealed', string, string, string]>([
   ['a misplaced run after the end', 'active', '.xD', '=', '  M'],
   ['a misplaced run after the end', 'sealed', '.xD', '=', ''],
   ['a misplaced run at reused offsets', 'active', '.xD', '=oo', ''],
-  ['a misplaced run that ends the file', 'sealed', '.xCC', '=oo', '  RM'],
+  ['a run that ends the file', 'sealed', '.xcc', '=oo', '  RM'],
   ['an undecodable frame after the end', 'active', '.u.', '=', ' MM'],
   ['an undecodable frame after the end', 'sealed', '.u.', '=', '  M'],
   ['an undecodable frame that was repaired', 'active', '.u.', '=o=', ''],
