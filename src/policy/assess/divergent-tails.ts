@@ -10,7 +10,7 @@ import type { Evidence, TailComparison } from '../model/evidence.js';
 import { endOf, sourceOf, type Outline, type Source } from '../model/outline.js';
 
 /**
- * Returns all sources. Those whose tails belong to another history may supply nothing after the chosen records.
+ * Returns all sources. Those whose tails belong to another history are rejected from the end of the chosen records.
  *
  * @param ifUnknown what to do with a tail that is too corrupt to compare.
  */

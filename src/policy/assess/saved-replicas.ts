@@ -163,6 +163,7 @@ function mayBeExpired(
   // `findSuspects` checks the age of a donor, but not that of a sole replica.
   if (roleIfCurrent === 'donor') return false;
   const openedAt = target.openedAt ?? null;
+  // Producers set the timestamps, so `predates` tolerates a difference of one day.
   if (predates(time, openedAt)) return true;
 
   // A fence suggests that the copy was sealed and has since expired, unless its first record is later than the opening.

@@ -68,7 +68,10 @@ export function tailMayAddRecords(saved: SavedCopy, segment: LiveSegment): boole
   return replicasLackOffsetBefore(frames.end) || mayHaveDestroyedRecords();
 }
 
-/** The corrupt tail of a saved copy, if the live copy beside it is missing, or lacks some of its records. */
+/**
+ * The corrupt tail of a saved copy, if the live copy beside it is missing, or lacks some of its records.
+ * Neither flag is set if the live copy was truncated exactly before a single corrupt last record.
+ */
 export function removedTailOf({ tail, differsFromLive, extendsLive }: SavedCopy): LogTail | null {
   if (!differsFromLive && !extendsLive) return null;
   if (!tail || tail.damagedBytes === 0) return null;

@@ -7,14 +7,15 @@
  * `chooseRecords` in assess.ts first chooses the intact records. It then asks these questions, in this order:
  *
  * 1. Which frames does each tail have? `measureTail` (runs/corrupt-regions.ts) counts the frames whose lengths can
- *    be trusted. The bytes after them are "unidentified": they are garbage or destroyed records. A torn write is
- *    neither, because it was never acknowledged.
+ *    be trusted, and a last record that ends exactly where the data does. Any bytes after them are "unidentified":
+ *    they are garbage or destroyed records. A torn write is neither, because it was never acknowledged.
  * 2. Does a longest copy end corrupt? Then `rangeOf` (copy-range.ts) sets `damage` on its range, whatever the tail
  *    contains. It does the same for a shorter copy whose batch headers declare later offsets.
  * 3. Does any other tail have records after the chosen ones? If so, it is "uncovered", and `withUncoveredTails` sets
  *    `damage` too. It relies on two comparisons (repair/compare-tails.ts): `accountsFor` compares the size of the
  *    unidentified bytes with the chosen records. Unless `compareTail` finds the last chosen record in a tail that
  *    should contain it, that tail is marked `mayDiverge`: it is reported, but is no reason to reconstruct.
+ *    Unidentified bytes count only if most replicas end corrupt or are lost, or in a donor that is ahead of them all.
  * 4. Which tails may supply those records? `withoutDivergentTails` (divergent-tails.ts) excludes other histories.
  *    The repair then reconstructs as many records as it can.
  * 5. What remains? `withUncoveredTails` is asked again. The plan reports any `damage` that is left as DATA LOSS.

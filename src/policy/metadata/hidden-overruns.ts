@@ -2,6 +2,7 @@
  * Finds the overruns that the files show although the metadata has no seal for them. Example: a snapshot from before
  * a failover lists s3 as active. n1 and n2 have it up to offset 73, where an unlisted s4 starts, and n3 has it up to 76.
  * Only the seal can justify a truncation, so such a copy is reported, but never planned.
+ * The search covers only segments whose copies differ. It misses an overrun that is equal on all replicas.
  */
 import { compareBigints, larger, smaller } from '../../basics/bigints.js';
 import type { Interruptible } from '../../basics/interruptible.js';
@@ -133,7 +134,7 @@ function findOverrunCopies(
     const history = historyOf(copy, copies);
     const seal = presumeSeal(history, nextBaseOffsets);
 
-    // A segment cannot be sealed before its own start.
+    // A segment cannot be sealed before its own start. If the start is unknown, no seal can be presumed.
     if (baseOffset === null || baseOffset > seal.endOffset) return [];
     if (!mayExceed(copy, seal)) return [];
 

@@ -7,9 +7,9 @@
  *   parent      v/n1/, v/n2/, each a volume or a log directory
  *   ambiguous   segment directories that may be live, beside a log directory that may be live too
  *
- * Operators save files wherever they work, so structure decides, and a name like `backup` only
- * chooses between two candidates. One segment directory saved in v/ must not make v/ pass for a log directory:
- * `inspect v` would then miss the rot in v/n2/log.
+ * Operators save files wherever they work. One segment directory saved in v/ must not make v/ pass for a log
+ * directory: `inspect v` would then miss the rot in v/n2/log. So the structure is examined first. If both a directory
+ * and its subdirectories have segments, a name like `backup` counts against a subdirectory, even one with a marker.
  */
 import {
   FENCE_MARKER,
@@ -103,7 +103,8 @@ function findOwnKind(directory: Listing): OwnKind {
   if (isCopyByName(directory)) return 'copy';
 
   const mayBeLog = looksLikeLogDirectory(directory);
-  // The name log/ decides, whatever was saved inside. With Raft state, it may be a volume of that name.
+  // A log/ with segments or a marker is live, whatever was saved inside.
+  // With Raft state, it may be a volume of that name.
   if (mayBeLog && isLogDirectoryName(directory.name) && !hasRaftState(directory)) return 'log';
 
   const hasOwnData = mayBeLog || hasLogFiles(directory);
@@ -148,7 +149,7 @@ function findLiveData(directory: Listing): LiveData {
   const log = logIn(directory);
   const isMarked = hasMarker(directory);
 
-  // A directory with log/ and ra/ is a volume, and one with the volumes of several nodes is their parent.
+  // A directory with log/ and Raft state is a volume, and one with the volumes of several nodes is their parent.
   if (log.isListed && hasRaftState(directory)) return 'below';
   if (new Set(sources.flatMap(({ nodes }) => nodes)).size > 1) return 'below';
 
@@ -162,6 +163,7 @@ function findLiveData(directory: Listing): LiveData {
   if (!hasSegments(directory)) return isMarked && isSingleBackup(sources) ? 'here' : 'below';
 
   // A node's directory has a format marker or Raft state. A few saved segments have neither.
+  // A backup of a node's directory has them too, so one that is named like a backup does not count.
   if (!isMarked && sources.filter(isLikelyLive).some(isWrittenByNode)) return 'below';
 
   return findLiveSegments(directory, sources);
@@ -239,7 +241,7 @@ function isVolume(directory: Listing): boolean {
   const raft = raftIn(directory);
   const others = () => subdirectories(directory).filter((one) => one !== log && one !== raft);
 
-  // Without Raft state of its own, a log/ beside the volumes of several nodes was saved from one of them.
+  // If there is no ra/, not even an empty one, a log/ beside the volumes of several nodes was saved from one of them.
   if (!raft && new Set(others().flatMap(raftNodes)).size > 1) return false;
   if (hasLogData(log)) return true;
 
@@ -282,7 +284,7 @@ const BACKUP_NAMES = [
   /bak|backup|copy|copies|orig|prev|restore|sav|snap/i,
 ];
 
-/** A weak hint, which never chooses between two volumes. `snap1` can also be a live volume. */
+/** Only a hint: `snap1` can also be a live volume, so a name never hides the only candidate. */
 export function isNamedLikeBackup({ name }: Pick<Listing, 'name'>): boolean {
   return BACKUP_NAMES.some((pattern) => pattern.test(name));
 }

@@ -69,7 +69,8 @@ function checkFile(
   // A placeholder stands for a lost record, so a mismatch would say nothing about the other records.
   if (spans.some(({ version }) => version.isFilled)) return NO_VERDICT;
 
-  // The chosen records are those of the intact file itself, which the scan has already hashed.
+  // The chosen records are those of the intact file itself, which the scan has already hashed. Another hash refutes
+  // them only if the file has the size in its manifest. A file of any other size is trusted for its intact frames.
   if (!file.isCorrupt && spans.every((span) => isInFirstRun(span, file))) {
     if (manifest.isChanged) return { confirmed: [], refuted: offsetsOf(spans) };
     return { confirmed: offsetsOf(spans), refuted: [] };

@@ -48,7 +48,8 @@ export function batchBoundaryAfter(
 }
 
 /**
- * Follows the corrupt frames after a file's last run, for as long as their lengths can be trusted.
+ * Follows the corrupt frames after a file's last run, for as long as their lengths can be trusted. A last record
+ * counts even if its length is destroyed, provided that the sum of its field lengths ends where the data does.
  * The result's own `end` is the `declaredEndOffset` of a batch file.
  *
  * @param rejected the file's rejected runs. In a batch file, they and the frames after them are not part of the log.

@@ -25,6 +25,7 @@ export function combineLogFacts(nodes: readonly LogFacts[]): LogFacts {
   };
 }
 
+/** An absent member has no directory, as in a partial copy of the volume, but names.dets still registers it. */
 function registeredGroups({ members, absentMembers }: RaftNode): string[] {
   const registered = members.filter(({ isRegistered }) => isRegistered);
   return [...registered, ...absentMembers].map(({ group }) => group);
