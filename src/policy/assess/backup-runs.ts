@@ -7,10 +7,11 @@ import type { CatalogueFile, Run } from '../runs/catalogue.js';
 type BackupFile = Pick<CatalogueFile, 'baseOffset' | 'sizeBytes'>;
 
 /**
- * Omits only the runs that are both doubtful and out of order, such as the frames of a misdirected write.
+ * Omits a run only if it is doubtful, and has no offset between those of the well-placed runs around it. That is
+ * typical of a misdirected write.
  *
- * A repair demands more of a run, because it copies it. This result is only listed, and a run that it omits is never
- * mentioned to the operator.
+ * A repair demands more of a run, because it copies it. This result is only listed, so a false run costs less than
+ * an omitted one.
  *
  * @param runs all runs of the backup, in file order.
  * @param disproven the runs that do not fit their position. See `disprovenRuns`.
@@ -32,16 +33,11 @@ export function runsToList(
     const { baseOffset, sizeBytes } = itemAt(files, run.file);
     if (!isPossiblyEmbedded(run, sizeBytes)) return true;
 
-    // The corrupt bytes can seem too few for the offsets that a real run skips. Example: a compressed batch of 1,000
-    // records has lost its header, and the next batch follows 2 KB later.
+    // A real run can fail to fit its position. Example: a compressed batch of 1,000 records has lost its header, and
+    // the next batch follows only 2 KB later.
     const [before, after] = [placed[placedBefore - 1], placed[placedBefore]];
-    return isInOrder(run, before ? endOf(before) : baseOffset, after);
+    const gapStartOffset = before ? endOf(before) : baseOffset;
+    if (gapStartOffset !== null && endOf(run) <= gapStartOffset) return false;
+    return after === undefined || run.firstOffset < after.firstOffset;
   });
-}
-
-/** @param corruptOffset the offset of the first corrupt record before the run; `null` if unknown. */
-function isInOrder(run: Run, corruptOffset: bigint | null, after: Run | undefined): boolean {
-  // A frame with the offset of the corrupt record is part of its value.
-  if (corruptOffset !== null && run.firstOffset <= corruptOffset) return false;
-  return after === undefined || endOf(run) <= after.firstOffset;
 }
