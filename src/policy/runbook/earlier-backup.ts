@@ -8,7 +8,7 @@ const IDLE_RANGE_MS = 7n * 86_400_000n;
  * Whether a backup probably belongs to a deleted segment of the same name: it shares no record with the current
  * segment, and its first record is much older than the start of that segment.
  *
- * A backup with records after a corruption has a gap in its offsets, and is never ignored. Corruption is a reason
+ * A backup whose offsets have a gap, as around a corrupt record, is never ignored. Corruption is a reason
  * to empty a log by hand, and the timestamps look the same if the node then writes its next record a week later.
  */
 export function isOfEarlierSegment(
