@@ -53,8 +53,8 @@ export const MODULES = {
     tests: 'test/policy/assess/backup-offsets.test.ts',
   },
   'backup-runs': {
-    source: 'src/policy/assess/backup-runs.ts',
-    tests: 'test/policy/assess/backup-runs.test.ts',
+    source: 'src/policy/runbook/backup-runs.ts',
+    tests: 'test/policy/runbook/backup-runs.test.ts',
   },
   'earlier-backup': {
     source: 'src/policy/runbook/earlier-backup.ts',

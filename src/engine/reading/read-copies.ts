@@ -17,7 +17,7 @@ import { isDamage } from '../../format/scan/tail.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { mapPositions } from '../../format/scan/walk.js';
 import { indexedEndOffset } from '../../format/sidecar/indexed-end.js';
-import { runsToList } from '../../policy/assess/backup-runs.js';
+import { runsToList } from '../../policy/runbook/backup-runs.js';
 import { subtractRanges, mergeRanges } from '../../policy/common/offset-ranges.js';
 import type { Digests } from '../../policy/digests/digests.js';
 import { disprovenRuns } from '../../policy/membership/placement.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { runsToList } from '../../../src/policy/assess/backup-runs.js';
+import { runsToList } from '../../../src/policy/runbook/backup-runs.js';
 import type { Run } from '../../../src/policy/runs/catalogue.js';
 
 const RUN_BYTES = 100;
