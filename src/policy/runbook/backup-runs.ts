@@ -6,12 +6,22 @@ import type { CatalogueFile, Run } from '../runs/catalogue.js';
 
 type BackupFile = Pick<CatalogueFile, 'baseOffset' | 'sizeBytes'>;
 
+/** The nearest runs on either side that fit their position. */
+interface Neighbours {
+  readonly before: Run | undefined;
+  readonly after: Run | undefined;
+}
+
 /**
- * Omits a run only if it is doubtful, and its offsets cannot lie between the corrupt record before it and the next
- * well-placed run. That is typical of a misdirected write, and of frames inside a value.
+ * Returns the runs that count as the records of a backup. A run is omitted only if all of these apply, as is typical
+ * of a misdirected write and of frames inside a value:
  *
- * A repair demands more of a run, because it copies it. This result is only listed, so a false run costs less than
- * an omitted one.
+ * - The run does not fit its position.
+ * - The run may be part of a value: it is short, and more bytes follow it.
+ * - Its offsets cannot fill the gap between its neighbours.
+ *
+ * A repair is stricter, because it copies the runs. These runs are only listed, and omitting a real record is worse
+ * than listing a false one.
  *
  * @param runs all runs of the backup, in file order.
  * @param disproven the runs that do not fit their position. See `disprovenRuns`.
@@ -22,24 +32,32 @@ export function runsToList(
   disproven: ReadonlySet<Run>,
 ): Run[] {
   const placed = runs.filter((run) => !disproven.has(run));
+  const listed: Run[] = [];
   let placedBefore = 0;
-  return runs.filter((run) => {
+  for (const run of runs) {
     if (!disproven.has(run)) {
+      listed.push(run);
       placedBefore++;
-      return true;
+      continue;
     }
 
-    // A run that ends its file, or is longer than any value, is not doubtful.
     const { baseOffset, sizeBytes } = itemAt(files, run.file);
-    if (!isPossiblyEmbedded(run, sizeBytes)) return true;
+    const neighbours = { before: placed[placedBefore - 1], after: placed[placedBefore] };
+    if (!isPossiblyEmbedded(run, sizeBytes) || mayFillGap(run, neighbours, baseOffset))
+      listed.push(run);
+  }
+  return listed;
+}
 
-    // A real run can fail to fit its position. Example: a compressed batch of 1,000 records has lost its header, and
-    // the next batch follows only 2 KB later.
-    const [before, after] = [placed[placedBefore - 1], placed[placedBefore]];
-    if (after && run.firstOffset >= after.firstOffset) return false;
+/**
+ * Whether the run has an offset after the corrupt record and begins before the next well-placed run.
+ * Such a run can be real although it does not fit its position. Example: a compressed batch of 1,000 records has lost
+ * its header, and the next batch follows only 2 KB later.
+ */
+function mayFillGap(run: Run, { before, after }: Neighbours, baseOffset: bigint | null): boolean {
+  if (after && run.firstOffset >= after.firstOffset) return false;
 
-    // The first offset of the gap belongs to the corrupt record. A frame with that offset may be part of its value.
-    const corruptOffset = before ? endOf(before) : baseOffset;
-    return corruptOffset === null || rangeOfRun(run).last > corruptOffset;
-  });
+  // The gap begins with the corrupt record. A frame with that record's offset may be embedded in its value.
+  const corruptOffset = before ? endOf(before) : baseOffset;
+  return corruptOffset === null || rangeOfRun(run).last > corruptOffset;
 }

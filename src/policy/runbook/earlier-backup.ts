@@ -16,8 +16,12 @@ export function isOfEarlierSegment(
   backup: CopyProbe,
   startedAt: bigint | null,
 ): boolean {
-  if (startedAt === null || offsets.length > 1 || offsets[0]?.first !== backup.baseOffset())
-    return false;
+  if (startedAt === null) return false;
+
+  // `offsets` omits corrupt records, and records that the replicas also have.
+  const isContiguousFromStart = offsets.length === 1 && offsets[0]?.first === backup.baseOffset();
+  if (!isContiguousFromStart) return false;
+
   const timestamp = backup.firstTimestamp();
   return timestamp !== null && startedAt - timestamp > IDLE_RANGE_MS;
 }

@@ -26,7 +26,7 @@ function listedRuns(file: string, baseOffset: bigint | null): string {
   const files = [{ baseOffset, sizeBytes: words.length * RUN_BYTES }];
 
   const listed = runsToList(files, runs, disproven);
-  return entries.flatMap(({ word, run }) => (listed.includes(run) ? word : [])).join(' ');
+  return listed.map((run) => entries[runs.indexOf(run)]?.word).join(' ');
 }
 
 test.each<[string, string, string, bigint | null]>([
