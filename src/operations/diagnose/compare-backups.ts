@@ -21,7 +21,7 @@ import type { BackupRecords } from '../../policy/runbook/backups.js';
 import { compareJob } from '../compare/compare-job.js';
 import type { CopyToCompare } from '../compare/copy-location.js';
 import type { LocatedSegment } from './located-segment.js';
-import type { RereadContext } from './reread.js';
+import { requestForSegments, type RereadContext } from './reread.js';
 import { survey, type DiagnoseRequest } from './survey.js';
 
 export interface BackupContext extends Pick<RereadContext, 'disk' | 'request' | 'runner'> {
@@ -172,7 +172,6 @@ async function compareByDigests(
   };
 
   const compared = await request.resurvey?.(scope, async (source) => {
-    const { nodes, inventories = [], metadata, ignoreFormat, without, hosts } = source;
     let replica: CopyToCompare | undefined;
     const onCompared: DiagnoseRequest['onCompared'] = (examined) => {
       if (examined.segment.segment === segment)
@@ -180,7 +179,7 @@ async function compareByDigests(
     };
     const { rule } = await survey(
       disk,
-      { nodes, inventories, metadata, ignoreFormat, without, hosts, segments, onCompared },
+      { ...requestForSegments(source, segments), onCompared },
       {
         activities: new Map(),
         returning: [],

@@ -58,6 +58,14 @@ export function comparableWith(
   return inventories.length > 0 && isRunning ? withoutPositions(snapshot) : snapshot;
 }
 
+/** A request to read `segments` from the same nodes and metadata, without the callbacks and repair options. */
+export function requestForSegments(
+  { nodes, inventories = [], metadata, ignoreFormat, without = [], hosts }: DiagnoseRequest,
+  segments: readonly string[],
+): DiagnoseRequest {
+  return { nodes, inventories, metadata, ignoreFormat, without, hosts, segments };
+}
+
 /** @param earlier the metadata for the comparison, unless the Raft state is replayed. */
 export function reread(
   { disk, request, runner, review, backups = new Map(), returning = [] }: RereadContext,
@@ -66,20 +74,14 @@ export function reread(
 ): Promise<Rereading> {
   const { segments, readsRaft } = scope;
   const read = async (source: DiagnoseRequest): Promise<Rereading> => {
-    const { nodes, inventories = [], metadata, ignoreFormat, without = [], hosts } = source;
+    const { without = [], hosts } = source;
     const state = readsRaft ? replay(disk, source, earlier) : null;
     const readings = new Map<string, SegmentReading>();
     const result = { state, activities: hosts?.activities, readings };
     if (segments.length === 0) return { ...result, part: null };
     const current = state ?? earlier;
     const selection: DiagnoseRequest = {
-      nodes,
-      inventories,
-      metadata,
-      ignoreFormat,
-      without,
-      hosts,
-      segments,
+      ...requestForSegments(source, segments),
       onCompared: (examined) =>
         readings.set(examined.segment.segment, {
           facts: factsOf(examined, current.snapshot, without),
