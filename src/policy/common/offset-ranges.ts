@@ -51,7 +51,7 @@ export function intersectRanges(
   });
 }
 
-/** The offsets that are in both lists, in the order of `bounds`. */
+/** Intersects two lists of ranges. The result follows the order of `bounds` and is not merged. */
 export function commonRanges(
   ranges: readonly OffsetRange[],
   bounds: readonly OffsetRange[],
