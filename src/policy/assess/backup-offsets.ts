@@ -13,7 +13,7 @@ import { readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
 
 export interface ComparedBackup {
   readonly holding: CopyHolding;
-  /** The intact records, also after corruption. `runsToList` selects them. */
+  /** The offsets of the intact records, including those after corruption. See `runsToList`. */
   readonly intactOffsets: readonly OffsetRange[];
   /** The offsets at which the backup and a replica differ. May include those that only one of them has. */
   readonly differingOffsets: readonly OffsetRange[];

@@ -10,7 +10,8 @@ import type { Evidence, TailComparison } from '../model/evidence.js';
 import { endOf, sourceOf, type Outline, type Source } from '../model/outline.js';
 
 /**
- * Returns all sources. Those whose tails belong to another history are rejected from the end of the chosen records.
+ * Returns all sources. If a source's tail belongs to another history, sets its `rejectedFrom` so that the source
+ * supplies no record after the chosen ones.
  *
  * @param ifUnknown what to do with a tail that is too corrupt to compare.
  */

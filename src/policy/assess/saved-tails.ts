@@ -70,7 +70,7 @@ export function tailMayAddRecords(saved: SavedCopy, segment: LiveSegment): boole
 
 /**
  * The corrupt tail of a saved copy, if the live copy beside it is missing, or lacks some of its records.
- * Neither flag is set if the live copy was truncated exactly before a single corrupt last record.
+ * Returns `null` if the live copy was truncated exactly before a single corrupt last record.
  */
 export function removedTailOf({ tail, differsFromLive, extendsLive }: SavedCopy): LogTail | null {
   if (!differsFromLive && !extendsLive) return null;

@@ -8,7 +8,7 @@
  *
  * 1. Which frames does each tail have? `measureTail` (runs/corrupt-regions.ts) counts the frames whose lengths can
  *    be trusted, and a last record that ends exactly where the data does. Any bytes after them are "unidentified":
- *    they are garbage or destroyed records. A torn write is neither, because it was never acknowledged.
+ *    they may be garbage or destroyed records. A torn write does not count, because it was never acknowledged.
  * 2. Does a longest copy end corrupt? Then `rangeOf` (copy-range.ts) sets `damage` on its range, whatever the tail
  *    contains. It does the same for a shorter copy whose batch headers declare later offsets.
  * 3. Does any other tail have records after the chosen ones? If so, it is "uncovered", and `withUncoveredTails` sets

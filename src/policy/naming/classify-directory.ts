@@ -163,7 +163,7 @@ function findLiveData(directory: Listing): LiveData {
   if (!hasSegments(directory)) return isMarked && isSingleBackup(sources) ? 'here' : 'below';
 
   // A node's directory has a format marker or Raft state. A few saved segments have neither.
-  // A backup of a node's directory has them too, so one that is named like a backup does not count.
+  // A backup of a node's directory also has them, so subdirectories with a backup name are skipped.
   if (!isMarked && sources.filter(isLikelyLive).some(isWrittenByNode)) return 'below';
 
   return findLiveSegments(directory, sources);

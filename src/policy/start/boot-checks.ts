@@ -25,7 +25,7 @@ export function combineLogFacts(nodes: readonly LogFacts[]): LogFacts {
   };
 }
 
-/** An absent member has no directory, as in a partial copy of the volume, but names.dets still registers it. */
+/** Returns the groups that names.dets registers, even if a member's directory is missing from the volume. */
 function registeredGroups({ members, absentMembers }: RaftNode): string[] {
   const registered = members.filter(({ isRegistered }) => isRegistered);
   return [...registered, ...absentMembers].map(({ group }) => group);
