@@ -4,7 +4,7 @@ import type { Context } from '../context.js';
 import { missingTargets } from '../missing-targets.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
-import { listOption } from '../options/kinds.js';
+import { listOption, mainOptions } from '../options/kinds.js';
 import { OVERRUN_OPTIONS } from '../options/overrun.js';
 import { completeResult, printResult, reportProblemsAndRefusals } from '../print-result.js';
 import { resolverOf } from '../resolver.js';
@@ -12,6 +12,7 @@ import { shortenedErrors } from '../../output/error-list.js';
 
 const OPTIONS = {
   ...OVERRUN_OPTIONS,
+  ...mainOptions({ metadata: OVERRUN_OPTIONS.metadata }),
   ...HOST_OPTIONS,
   ...PROGRESS_OPTIONS,
   down: listOption(

@@ -12,16 +12,18 @@ import { missingTargets } from '../missing-targets.js';
 import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/changing.js';
 import { RUNNER_OPTIONS } from '../options/common.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
-import { flagOption, textOption } from '../options/kinds.js';
+import { flagOption, mainOptions, textOption } from '../options/kinds.js';
 import { OVERRUN_OPTIONS } from '../options/overrun.js';
 import { completeResult, reportProblems } from '../print-result.js';
 import { startRun } from '../quarantine/start-run.js';
 import { resolverOf } from '../resolver.js';
 import { errorsByCause, shortenedErrors } from '../../output/error-list.js';
 
+const CHANGE_OPTIONS = applyOptions('change the copies');
 const OPTIONS = {
   ...OVERRUN_OPTIONS,
-  ...applyOptions('change the copies'),
+  ...CHANGE_OPTIONS,
+  ...mainOptions({ metadata: OVERRUN_OPTIONS.metadata, apply: CHANGE_OPTIONS.apply }),
   ...QUARANTINE_OPTIONS,
   ...HOST_OPTIONS,
   ...RUNNER_OPTIONS,

@@ -85,6 +85,11 @@ export function optionGroup<Table extends OptionTable>(heading: string, table: T
   return Object.fromEntries(entries) as Table;
 }
 
+/** Lists shared options among a command's own, so that the first screen of its help shows them. */
+export function mainOptions<Table extends OptionTable>(table: Table): Table {
+  return optionGroup('Options:', table);
+}
+
 /** Maps commander's values to the table's keys. Absent or negated value options become `null`. */
 export function readOptions<Table extends OptionTable>(
   table: Table,

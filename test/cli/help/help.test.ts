@@ -42,7 +42,7 @@ test('help lists the everyday commands first, the advanced ones last, and no age
   expect([...everyday, ...(advanced ?? []), 'agent'].sort()).toEqual([...names, 'help'].sort());
 });
 
-test('lists a shared option under the same heading in every command', () => {
+test('lists a shared option under the heading of its group', () => {
   const groupOf = (command: string, flag: string) =>
     malachi(['help', command])
       .stdout.split('\n\n')
@@ -54,9 +54,18 @@ test('lists a shared option under the same heading in every command', () => {
   expect(groupOf('diagnose', '--fill-lost')).toMatch(/^Accepting the loss/);
   expect(groupOf('check', '--json')).toBe('Output');
   expect(groupOf('settle', '--plan')).toBe('Options');
-  expect(groupOf('settle', '--metadata')).toBe('Input');
+  expect(groupOf('diagnose', '--metadata')).toBe('Input');
+  expect(groupOf('settle', '--ra-dir')).toBe('Input');
   expect(groupOf('settle', '--after')).toBe('Batch');
   expect(groupOf('settle', '--quarantine')).toBe('Changes');
+});
+
+test.each([
+  ['plan-overrun', ['--metadata']],
+  ['settle', ['--metadata', '--apply']],
+])('the options of %s begin with %j, on a screen of 24 lines', (command, flags) => {
+  const screen = malachi([command, '--help']).stdout.split('\n').slice(0, 24).join('\n');
+  expect(screen.match(/(?<=^ {2})--\S+/gm)?.slice(0, flags.length)).toEqual(flags);
 });
 
 test('opens with the core commands, and then diagnose', () => {
