@@ -3,6 +3,19 @@
  * newest segment has expired, a restart therefore assigns its offsets again. Example: s0 had offsets 0 to 19, group
  * "billing" committed 20, and s0 expired. The new s0 has offsets 0 to 7. Taking that commit for proof of
  * offsets 8 to 19 would report the loss of 12 records that never existed.
+ *
+ * The replay therefore records each new beginning, and each deletion. A Raft snapshot and the export of a moved topic
+ * show neither. These rules would otherwise assume that names are used once, and that offsets only grow:
+ *
+ * - An unlisted name can be listed again, so its leftover is removed (dangerous-leftovers.ts). It stays if the Raft
+ *   state also lacks a live segment.
+ * - An older consumer position proves no record. It is marked `expired`, even if the group commits it again.
+ * - An older purge exempts no record from the checks. It is marked `purge_expired`.
+ * - A snapshot's primary may have an older history than a majority (`hasOutdatedPrimary`). The majority's `--prefer`
+ *   then comes first, and its intact copies stay even outside the listed replica set.
+ * - A higher segment number need not mean newer metadata (compare-age.ts).
+ * - A seal or a backup may describe an earlier segment of its name. Timestamps raise a doubt about the seal
+ *   (check-seal.ts), and exclude the backup.
  */
 import type { LoggedOffset, RangeState } from './machine-state.js';
 

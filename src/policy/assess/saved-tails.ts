@@ -100,7 +100,7 @@ function measureRemovedTail(saved: SavedCopy): MeasuredTail | null {
   return hasNoRecord && !tail.sealed ? null : { tailOffset, frames };
 }
 
-/** An inventory from before 0.11.0 has only the size of a tail, and the end offset that its batches declare. */
+/** An inventory without `tail.frames` has only the size of a tail, and the end offset that its batches declare. */
 function estimateFrames(tail: LogTail, tailOffset: bigint, holding: CopyHolding): TailFrames {
   const { damagedBytes, declaredEnd: endOffset = tailOffset } = tail;
   const lastFile = holding.files.at(-1);

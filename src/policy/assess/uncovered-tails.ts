@@ -194,7 +194,7 @@ function uncoveredPartOf<V extends VersionOutline>(
 ): CorruptTail | null {
   const { evidence, spans, startOffset, endOffset, earlier } = segment;
   const { tail, tailOffset } = itemAt(segment.sourceEnds, source);
-  // An inventory from before 0.11.0 lists no frames. The repair on the host then finds them.
+  // An old inventory lacks `tail.frames`. The repair on the host then finds the frames.
   const frames = tail?.frames;
   if (!frames) return null;
   const isAccountedFor = (): boolean => evidence.accountsFor(source, frames, spans);

@@ -151,6 +151,7 @@ function* doubtsAbout(
     yield { reason: 'expired', isProven: isDeleted };
   if (!claim.seal) {
     if (entry && check?.hasRolled(entry)) yield { reason: 'rolled' };
+    // A Raft majority knows whether a failover's seal was committed, so it needs no guess from the fences.
     if (entry && own.kind !== 'majority') yield checkFences(entry, files.copiesOf);
     const sizes = () => files.copiesOf(segment).flatMap((copy) => copy.logicalBytes() ?? []);
     yield sealedElsewhere(segment, own, endOfCopies, change.copiesRecords ? sizes : () => []);
