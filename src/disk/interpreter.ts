@@ -9,6 +9,9 @@ import type { HeldBy } from './disk.js';
  * Node.js has no API for file leases or ACLs, so a Perl or Python helper makes these system calls.
  * Nearly every host has one of the two. The helper keeps running, because starting it costs more
  * than checking a thousand files.
+ *
+ * Each lease is released at once. A node that was blocked on a lease during a change would then
+ * open the obsolete file.
  */
 
 /**

@@ -38,7 +38,8 @@ export function resolveQuarantine(disk: Disk, path: string, logRoots: readonly s
 }
 
 /**
- * Like `resolveQuarantine`, for a command that makes backups.
+ * Like `resolveQuarantine`, for a command that makes backups. They must be outside a Raft
+ * directory, because a rebuild replaces that directory.
  *
  * @throws RefusedError `EINSIDE` also if the path is in a node's Raft directory, `ELINK` if it is in
  *   another container.

@@ -42,7 +42,10 @@ export interface AgentProcess {
 /** A worker must first compile the code for inventories. An agent reads about this much in that time. */
 const MIN_PARALLEL_BYTES = 256 * 1024 * 1024;
 const HEARTBEAT_MS = 250;
-/** How long to wait for the controller's greeting. A timeout means that the command prefix buffers the output. */
+/**
+ * How long to wait for the controller's greeting. A timeout means that the command prefix buffers the output.
+ * The agent starts after the login, so a passphrase prompt is never mistaken for buffering.
+ */
 const ANSWER_MS = 3000;
 /** Unless it waits for a block, an agent keeps its locks at least this long after the controller's last byte. */
 const MIN_LOCK_SECONDS = 600;

@@ -68,7 +68,10 @@ export class AgentPool {
     await Promise.all([...this.#links].map((link) => link.close()));
   }
 
-  /** Questions need the terminal to themselves. Without one, the hosts are contacted at once. */
+  /**
+   * Questions need the terminal to themselves. Without one, the hosts are contacted at once, so that
+   * the timeouts of unreachable hosts do not add up.
+   */
   async #open(controller: LinkServices, command: HostCommand): Opening {
     const hasTerminal = this.#connector.hasTerminal();
     const open = async (): Opening => {
