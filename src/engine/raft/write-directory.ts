@@ -154,7 +154,15 @@ export interface WrittenGroup extends MergedGroup {
   readonly segments: readonly string[];
 }
 
-/** Creates `ra/<node>`, without a WAL. Segments and snapshots are symbolic links to the shared files. */
+/**
+ * Creates `ra/<node>`, without a WAL. Segments and snapshots are symbolic links to the shared files.
+ *
+ * - `UID/config`: a peer's file, with this node and uid. A member keeps its uid if it has one.
+ * - `UID/*.segment`: version 2, with 4,096 slots. Without a snapshot, the log starts with entry 0.
+ * - `UID/snapshots`: the newest valid snapshot. `checkpoints` and `recovery_checkpoint` are empty.
+ * - `names.dets`: the uid of each group.
+ * - `meta.dets`: the highest applied index, no vote, and a term above every recorded one.
+ */
 export function writeNodeDirectory(
   disk: Disk,
   node: string,

@@ -1,4 +1,4 @@
-/* Encodes the files of a new Raft directory. See docs/internals/raft-rebuild.md for the layouts. */
+/* Encodes the files of a new Raft directory. `writeNodeDirectory` lists them. See docs/internals/raft.md#rebuilding. */
 import { Md5 } from '../digest/md5.js';
 import { SEGMENT_HEADER_BYTES, entryCrc32 } from './log-files.js';
 import { TAG, TERM_VERSION, type Term } from './term.js';

@@ -132,7 +132,11 @@ function withMetadataMembers(members: readonly SurvivingMember[], group: string)
   return [...members.filter((one) => !matches(one)), ...named];
 }
 
-/** The groups to write empty. A cluster that can boot without them gets none, because its nodes form them. */
+/**
+ * The groups to write empty. A cluster that can boot without them gets none, because its nodes form them.
+ * Any other gets the groups for users, permissions and lockouts. It also gets the ring, policy and flag
+ * groups of later releases if `malachi.cluster` shows such a release, or if no group survives.
+ */
 function absentGroups(
   present: readonly Remains[],
   metadata: string,

@@ -1,6 +1,6 @@
 /*
  * Salvages the log of the metadata group. The surviving commands stay in order. A command is inserted only if
- * later commands or the log directories prove that it was lost. See docs/internals/raft-salvage.md.
+ * later commands or the log directories prove that it was lost. See docs/internals/raft.md#salvaging.
  */
 import { itemAt } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';

@@ -14,7 +14,12 @@ export interface SourceFacts {
   readonly hidesFindings: boolean;
 }
 
-/** Whether the Raft state of stopped nodes should replace the supplied metadata. */
+/**
+ * Whether the Raft state of stopped nodes should replace the supplied metadata. The nodes boot from that
+ * state, so it wins if it contradicts the supplied metadata, or shows a finding that the metadata hides.
+ * The state of a majority also wins if it is newer and there is any finding, or if the files put the
+ * supplied metadata in doubt and the state differs from it or resolves the doubt.
+ */
 export function prefersOwnState(facts: SourceFacts): boolean {
   const { newer, doubts } = facts;
   if (facts.hidesFindings || doubts.has('contradicted')) return true;

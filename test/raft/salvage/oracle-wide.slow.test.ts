@@ -2,6 +2,11 @@
  * Salvages histories of the wide profile, twice each. TEST_FIRST_SEED and TEST_SEEDS select a batch, which prints its counts.
  * WIDE_SHOW=SEED,... prints those histories. WIDE_PLANS=failures|refusals|all selects the salvages that
  * are also planned and applied, besides every fifth seed. The default is `failures` in a batch, and otherwise `refusals`.
+ *
+ * The histories have expired ranges, wrong clocks, failovers, preallocated files, a lost volume and a second outage.
+ * A salvage fails if a range can take no write, or if an acknowledged record is truncated, unlisted without being
+ * saved, or hidden by a purge that the review does not list. A truncation is accepted only with one replica, and
+ * only if the records are saved and counted.
  */
 import { afterAll, expect, test } from 'vitest';
 import { checkContract } from '../../helpers/raft-oracle/contract.js';
