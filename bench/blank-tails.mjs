@@ -1,6 +1,18 @@
 // Compares planning the blank tails that a crash leaves with settling them directly.
 //
 // Arguments: [SEGMENTS [MIB [RUNS]]] (8 64 5). Each open copy is preallocated to MIB.
+//
+// The segments are sealed and local, and each copy on a crashed node has 100 records. The target for
+// `diagnose --plan-out` is at most twice the CPU time of `settle --all --apply`, with no more memory.
+// The largest cost is one pass of SHA-256 over each distinct file.
+//
+// Medians of 3 runs on the EPYC machine. The last column is the ratio with OPENSSL_ia32cap=:~0x20000000.
+//
+//   Crashed nodes  Zeros    Plan           settle          Ratio  Without SHA instructions
+//   1              written  1.9 s, 91 MiB  1.5 s, 151 MiB  1.3    1.8
+//   1              sparse   2.0 s, 92 MiB  1.5 s, 149 MiB  1.4    2.0
+//   3              written  2.7 s, 92 MiB  4.1 s, 152 MiB  0.7    0.7
+//   3              sparse   2.6 s, 97 MiB  4.3 s, 153 MiB  0.6    1.0
 import { appendFileSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { NODES, commandsOn, logOf, writeCluster } from './cluster.mjs';

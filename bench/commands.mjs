@@ -1,4 +1,7 @@
 // Benchmarks the commands against each other and against minimal baselines.
+//
+// `npm run bench -- ratios search without` runs a `dump` by key and time that matches nothing, on 512 MiB
+// of 1 KiB values. A search uses one thread.
 import {
   closeSync,
   copyFileSync,

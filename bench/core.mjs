@@ -1,6 +1,13 @@
 // Compares the CPU time of the core commands on many small copies with that of GNU find.
 //
 // Arguments: [SEGMENTS [RUNS]] (10000 5). Each segment has three copies, and every tenth has one overrun.
+//
+// The copies are on disk. The helper process for leases and ACLs is not counted. As medians of 5 runs on
+// the Xeon machine, `inspect` takes 2.2 times as long as `find -exec cat`, and `plan-overrun` 2.9 times as
+// long as a `find` that prints sizes. docs/performance.md has the ratio of `settle`. The last two miss their targets.
+//
+// The main costs of `plan-overrun` are listing each copy, compiling its code and validating the metadata.
+// Those of `settle` are 15 fsync calls for each copy, and the checks for open files.
 import { appendFileSync, readdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { NODES, commandsOn, logOf, writeCluster } from './cluster.mjs';

@@ -1,6 +1,11 @@
 // Compares plan-overrun and a dry settle with an old snapshot and with a current one, on a healthy cluster.
 //
 // Arguments: [SEGMENTS [RECORDS [RUNS]]] (1000 16 5). The old snapshot lists only the first segment, as active.
+//
+// The old snapshot starts the search for hidden overruns. The commands run locally and through three agents,
+// whose CPU time and reads are included. The copies are equal record files, record files with blank tails
+// on the followers, or batch files that each node has divided differently. With blank tails, the current
+// snapshot also has copies to settle, so its `settle` does more work.
 import { readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packBatches } from '../dist/format/batch/pack.js';

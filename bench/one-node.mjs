@@ -1,5 +1,21 @@
 // The case one-node of recovery.mjs: `diagnose`, the `settle` that it prints, and `diagnose` again,
 // while the peers of a failed node keep serving. It also measures one batch of `settle`.
+//
+// Each of four ranges has four sealed segments and an active one. The stopped node failed halfway through
+// the third segment, so it has two overruns, two short copies and no later segments. Its peers hold their
+// Raft WALs open, and append 20 records a second to each range. Each peer has 1,280 MiB of log files, of
+// which 192 MiB are blank tails. The benchmark fails unless the verdicts are `settle` and then `start`.
+//
+// Results on the EPYC machine, from the same run as those in docs/performance.md. Memory is the peak of
+// a diagnosis. The figures in parentheses are for the same cluster with every node stopped.
+//
+//   Access           CPU time  Ratio to cat  Controller, MiB  Agent, MiB
+//   agents           7.8 s     23             78 (78)         93 (90)
+//   agents, --quick  7.0 s     21             78 (76)         92 (89)
+//   local            5.7 s     17            146 (139)
+//   local, --quick   5.7 s     17            147 (134)
+//
+// With local volumes, 3.4 s elapse, and a diagnosis reads 1.01 times each peer's log files.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import * as fs from 'node:fs';

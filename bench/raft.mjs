@@ -2,6 +2,20 @@
 // With the argument `rebuild`, compares `diagnose --rebuild-raft` with `metadata --ra-dir`.
 // With `salvage`, compares `--salvage-raft` with a plain rebuild and with a full diagnosis.
 // With `holes`, compares rebuilds after 6 and 60 MiB of garbage in a log file with one after 4 KiB.
+//
+// The log has 99% offset commits, and one segment per 200 entries. Unlike the bare loop, the command also
+// replays the entries. In a rebuild, each of three members has lost a `.segment` file.
+//
+// Results on the EPYC machine, besides those in docs/performance.md. A read is the fastest of three runs,
+// and the other cases run once.
+//
+//   Reading 500,000 entries in .segment files     4.1 times the bare loop
+//   The same in .wal files                        3.2 times the bare loop, 1.4 s, 80 MiB
+//   Rebuilding 5,000,000 entries                  3.9 times `metadata --ra-dir`, which misses the target
+//   Salvaging 500,000 entries with one gap        1.3 times a rebuild, 5.7 s, 161 MiB
+//   Salvaging 10,000 segments without Raft state  2.3 times a full diagnosis
+//
+// A hole of 60 MiB takes up to 5.4 times as long as one of 4 KiB in a `.wal` file, and 1.1 times in a `.segment` file.
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,8 @@
 // Measures each command's read amplification on 3 x 8 copies, two of them corrupt. Linux only.
 //
 // npm run bench -- reading [MIB_A_COPY [VALUE_BYTES]]   (64 1024)
+//
+// A copy that differs from its peers is read twice, so a diagnosis reads 1.09 times the size of the files.
 import { closeSync, openSync, statSync, writeSync } from 'node:fs';
 import { NODES, commandsOn, logOf, writeCluster } from './cluster.mjs';
 import { MIB, median, recordFrames, withDirectory } from './files.mjs';

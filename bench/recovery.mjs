@@ -4,6 +4,23 @@
 //
 // CASE is power-cut, quick, replaced-disk, many-segments or one-node (default: all). The sizes do not
 // apply to many-segments. one-node measures other commands: see one-node.mjs.
+//
+// Each of three hosts has 16 sealed segments of 64 MiB and 4 active ones of 32 MiB, with 1 KiB values.
+// Two hosts lack the last 5 and 10 records of each active segment. In replaced-disk, one host is empty.
+// many-segments has only 300 active segments of 200 records. Each host is an agent behind a pipe. The
+// bytes read include all processes and pipes.
+//
+// Medians of 4 runs on the EPYC machine, besides those in docs/performance.md:
+//
+//   Case           Time           Baseline                 Ratio  Controller
+//   power-cut      5.5 s CPU      cat of the cluster        17.9   81 MiB
+//   quick          3.7 s CPU      cat of the cluster        12.0   78 MiB
+//   replaced-disk  15 s CPU       cp and sync of one host    9.5  105 MiB
+//   many-segments  6.7 s elapsed  a local diagnose           6.6  113 MiB
+//
+// Each of the first three cases backs up 0.1 MiB. The plan takes 4 MiB for the replaced disk, and less
+// than 0.1 MiB for the power cut. The main costs are starting the agents, hashing each changed copy four
+// times, passing a replaced disk's data through two pipes, and the ten fsync calls that order each append.
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';

@@ -2,6 +2,9 @@
 // and staging space. Each host is a local agent behind a command prefix that records its traffic.
 //
 // npm run bench -- remote [SEGMENTS [DAMAGED [DIRECTORY]]]   (10000 500; DIRECTORY keeps the output)
+//
+// A damaged segment has one corrupt record in one copy. The benchmark fails if healthy records are
+// transferred, or if the calls, memory or staging space exceed their bounds.
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,5 +1,9 @@
 // npm run bench -- NAME [ARGUMENT...]   runs one benchmark. The top of its file describes the arguments.
 // npm run bench -- --tiny [NAME...]     checks that the benchmarks still run, and ignores their speed.
+//
+// docs/performance.md has the headline results, and describes the EPYC and Xeon machines. The top of each
+// script has its method and its other results. Times are CPU time (user and system, all threads) with a
+// warm cache, unless noted. A benchmark prints its targets beside its results.
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 

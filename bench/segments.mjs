@@ -2,6 +2,16 @@
 // 300,000 segments take 7 GiB of disk and 2.7 million inodes.
 //
 // npm run bench -- segments [SEGMENTS…]   (10000 30000 100000 300000)
+//
+// The segments are healthy and sealed, and each copy has four small records. The results were measured on tmpfs.
+// docs/performance.md has those for 100,000 segments. For 10,000 segments on the Xeon machine:
+//
+//   inspect       4.1 s, 102 MiB
+//   plan-overrun  2.6 s, 109 MiB
+//   diagnose      9.1 s, 128 MiB
+//
+// At 100,000 segments on the EPYC machine, the slowest command is a `scrub` of all three nodes (100 s),
+// and the largest is `report` (283 MiB).
 import { commandsOn, writeCluster } from './cluster.mjs';
 import { recordFrames, withDirectory } from './files.mjs';
 import { MACHINE, usageOf } from './processes.mjs';

@@ -2,6 +2,20 @@
 //
 // Usage: npm run bench -- speed [MIB_PER_COPY [RUNS [CASE...]]]. Defaults: 64, 5 and all cases.
 // `warm` and `cold` read 3 x 8 copies of that size. `cold-small` reads 30,000 copies of 4 records.
+//
+// The large copies have 1 KiB values, and GB/s counts all copies. A warm result is the time of one job,
+// minus that on segments of one record. The remote diagnosis includes three local agents and the controller.
+// A cold result includes start-up, with one job or `cat` per core. Only the contents of files are evicted:
+// directories and inodes stay cached. bare-scan.mjs shows the least time that Node needs for a cold scan.
+//
+// Results on the EPYC machine, besides those in docs/performance.md. All are medians of 31 runs, or of 5
+// for the small copies.
+//
+//   cold        cat 0.60 s, bare Node 0.70 s
+//   cold-small  cat 1.6 s, bare Node 1.3 s
+//   warm        compare 5.0 GB/s, compare --json 1.3 GB/s, unequal diagnose 1.5 GB/s
+//
+// With unequal files, every copy is verified and hashed.
 import { execFileSync } from 'node:child_process';
 import { statSync, truncateSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';

@@ -45,6 +45,9 @@ export function inflate(payload: Buffer, bytes: number): Buffer | null {
  * Prefers libzstd, which nodes use. Node's build decodes faster than the bundled one, but it creates
  * a stream for each call, which costs more than decoding a small frame. fzstd is the last resort: it
  * is slower, and some invalid frames make it hang.
+ *
+ * Node's decoder also doubles the peak memory of a scan of small batches, so it gets only the frames
+ * of more than 128 KiB. bench/batches.mjs has the rates of both decoders.
  */
 function decodeFrame(frame: Buffer, maxBytes: number): Buffer | null {
   if (!native || maxBytes <= BLOCK_BYTES) {

@@ -17,6 +17,10 @@ export function newHashKey(): string {
  * different inputs of n bytes collide with a probability of about n / 2^132, provided that they
  * were written without knowledge of the key.
  *
+ * On a virtual AMD EPYC core, `openssl speed -bytes 1048576` gives 5.8 GB/s for its GHASH, 1.4 GB/s for
+ * SHA-256 (0.4 without SHA instructions) and 0.6 GB/s for MD5. MD5 is therefore computed only to print
+ * it, or to compare with printed digests.
+ *
  * Use a new key for each comparison, and discard the digests afterwards. They reveal the key's
  * hash polynomial, so they cannot authenticate anything.
  */

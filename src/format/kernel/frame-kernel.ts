@@ -4,7 +4,7 @@ import type { SidecarBuilder } from '../sidecar/sidecar.js';
 /**
  * Size of the read buffer. Small enough that data is still in the CPU cache when it is checked.
  * Large enough that the per-window JavaScript stays cold, so JIT compilation does not compete with
- * the scan.
+ * the scan. Reads of 256 KiB or 4 MiB are no faster.
  */
 export const WINDOW_BYTES = 1024 * 1024;
 
