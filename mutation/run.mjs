@@ -1,6 +1,8 @@
 // npm run test:mutants -- [--only FILE[:FIRST-LAST]] [--workers N] [MODULE...]
 //
 // Runs Stryker on each module, prints the mutants that no test killed, and fails below 90%.
+// Only a module's direct tests count. They run in one process under mocha, so they may use only `test`,
+// `describe`, `expect` and `onTestFinished` of vitest, and no fixtures.
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { relative } from 'node:path';

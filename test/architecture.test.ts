@@ -1,22 +1,28 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 
 const at = (path: string): URL => new URL(`../${path}`, import.meta.url);
-const page = readFileSync(at('docs/internals/architecture.md'), 'utf8');
+const read = (path: string): string => readFileSync(at(path), 'utf8');
 
-test('every path on the architecture page exists', () => {
-  const paths = [...page.matchAll(/`([a-z][\w./-]*(?:\.ts|\/))`/g)].map(([, path]) => String(path));
-  const exists = (path: string): boolean => existsSync(at(`src/${path}`)) || existsSync(at(path));
-  expect(paths.length).toBeGreaterThan(0);
-  expect(paths.filter((path) => !exists(path))).toEqual([]);
-});
+describe.each(['src/README.md', 'docs/internals/architecture.md'])('%s', (file) => {
+  const page = read(file);
 
-test('every function in its tables is exported by the file beside it', () => {
-  const rows = [...page.matchAll(/\| `(\w+)` +\| `(\S+\.ts)` +\|$/gm)];
-  const isExported = ([, name, path]: RegExpExecArray): boolean =>
-    new RegExp(`^export (async )?(function\\*?|class|const) ${name}\\b`, 'm').test(
-      readFileSync(at(`src/${path}`), 'utf8'),
+  test('names only paths that exist', () => {
+    const paths = [...page.matchAll(/`([a-z][\w./-]*(?:\.ts|\/))`/g)].map(([, path]) =>
+      String(path),
     );
-  expect(rows.length).toBeGreaterThan(0);
-  expect(rows.filter((row) => !isExported(row)).map(([text]) => text)).toEqual([]);
+    const exists = (path: string): boolean => existsSync(at(`src/${path}`)) || existsSync(at(path));
+    expect(paths.length).toBeGreaterThan(0);
+    expect(paths.filter((path) => !exists(path))).toEqual([]);
+  });
+
+  test('lists each function beside the file that exports it', () => {
+    const rows = [...page.matchAll(/\| `(\w+)` +\| `(\S+\.ts)` +\|$/gm)];
+    const isExported = ([, name, path]: RegExpExecArray): boolean =>
+      new RegExp(`^export (async )?(function\\*?|class|const) ${name}\\b`, 'm').test(
+        read(`src/${path}`),
+      );
+    expect(rows.length).toBeGreaterThan(0);
+    expect(rows.filter((row) => !isExported(row)).map(([text]) => text)).toEqual([]);
+  });
 });

@@ -5,6 +5,7 @@ import { compile } from '../scripts/released/compile.mjs';
 import { runProgram } from '../scripts/released/run-program.mjs';
 import { segmentFiles, SegmentStore } from '../src/index.js';
 import { malachi } from './helpers/cli/cli.js';
+import { generateExceededSeal } from './helpers/clusters/exceeded-seal.js';
 import { fixtures } from './helpers/clusters/golden.js';
 
 const manual = readFileSync(join(fixtures, '../docs/library.md'), 'utf8');
@@ -21,6 +22,12 @@ test("the manual's examples compile against the package and print the documented
     const documented = code.match(/(?<=console\.log.*; \/\/ ).*\n/g)?.join('');
     expect(runProgram(emitted[`${at}.ts`] ?? '', undefined, makeDemo)).toBe(documented);
   }
+});
+
+test("the manual's first example stops if every replica exceeds a seal", () => {
+  const { emitted } = compile({ 'first.ts': examples[0] ?? '' });
+  const printed = runProgram(emitted['first.ts'] ?? '', undefined, generateExceededSeal);
+  expect(printed).toContain('Error: every replica exceeds the seal of orders-r0-s0');
 });
 
 test.each(['sealed', 'damaged_tail'])(

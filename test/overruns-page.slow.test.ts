@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { malachi } from './helpers/cli/cli.js';
 import { inShell } from './helpers/cli/shell.js';
+import { generateExceededSeal } from './helpers/clusters/exceeded-seal.js';
 import { tempDirectory } from './helpers/disk/temp.js';
 
 const hasJq = spawnSync('jq', ['--version']).status === 0;
@@ -50,6 +51,15 @@ test.skipIf(!hasJq)('one command undoes every batch of the loop', () => {
   expect(inShell(loop, cwd).status).toBe(0);
   expect(inShell(undoLoop.replace('--apply', '--apply --yes'), cwd).status).toBe(0);
   expect(spawnSync('diff', ['-r', join(withDemo(), 'demo'), join(cwd, 'demo')]).status).toBe(0);
+});
+
+test.skipIf(!hasJq)('the batch loop changes nothing if every replica exceeds a seal', () => {
+  const cwd = tempDirectory();
+  generateExceededSeal(cwd);
+  const { status, stdout, stderr } = inShell(loop, cwd);
+  expect([status, stdout]).toEqual([4, '']);
+  expect(stderr).toContain('every replica of orders-r0-s0 exceeds the seal');
+  expect(JSON.parse(planOverrun(cwd).stdout)).toMatchObject({ unsettled: 2 });
 });
 
 test.skipIf(!hasJq).each(['', 'not JSON'])(

@@ -13,7 +13,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const { files: packaged } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
   files: string[];
 };
-const directories = [root, join(root, 'docs'), join(root, 'docs', 'internals')];
+const directories = ['', 'src', 'docs', 'docs/internals'].map((name) => join(root, name));
 const walkthrough = join(root, 'docs', 'walkthrough.md');
 const pages = directories
   .flatMap((directory) => readdirSync(directory).map((name) => join(directory, name)))
@@ -56,8 +56,6 @@ test('the README shows the core commands before the outage commands, with their 
     'inspect',
     'plan-overrun',
     'settle',
-    'restore',
-    'settle',
     'settle',
     'check',
   ]);
@@ -68,32 +66,50 @@ test('the README shows the core commands before the outage commands, with their 
   expect(start).not.toContain('fixtures/');
 });
 
-test("the README's first commands settle a cluster, with malachi on the documented PATH", () => {
+test("the README's first commands settle real volumes, and its undo restores them", () => {
   const readme = readFileSync(join(root, 'README.md'), 'utf8');
-  const [commands = '', , preparation = ''] = [...readme.matchAll(/^```sh\n(.*?)^```$/gms)].map(
-    ([, block]) => block,
-  );
-  const script = `${preparation}
-    malachi fixture --example --out demo
-    ${commands.replaceAll('DIR', 'demo').replaceAll('[--metadata FILE]', '--metadata demo/metadata.json')}`;
+  const [, commands = ''] = /^```sh\n(.*?)^malachi check/ms.exec(readme) ?? [];
+  const [undo = ''] = /(?<=`)malachi restore [^`]+/.exec(readme) ?? [];
+  const [, unpack = ''] = /^\$ (node .*)$/m.exec(readFileSync(walkthrough, 'utf8')) ?? [];
+  const script = [unpack, commands.replaceAll('DIR', 'v'), undo].join('\n');
   const { status, stdout } = spawnSync('sh', ['-c', script], {
-    cwd: root,
-    env: { ...bareEnvironment, TMPDIR: tempDirectory() },
+    cwd: tempDirectory(),
+    env: {
+      ...bareEnvironment,
+      PATH: `${join(root, 'bin')}:${bareEnvironment.PATH}`,
+      OUTAGE: join(root, 'fixtures/golden-ordinary/206-0.tar.br'),
+    },
     encoding: 'utf8',
   });
-  expect(stdout).toMatch(/1 torn and 1 rot.*: 2 overrun.*Truncated 2 copies/s);
+  expect(stdout).toMatch(/ clean.*: 2 overrun.*Truncated 2 copies.*Restored 2 copies/s);
   expect(status).toBe(0);
 });
 
-test("the README's snapshot describes the first overrun of the example", () => {
+test("the manual's snapshot describes the first overrun of the example", () => {
   const [, snapshot = ''] =
-    /^```json\n(.*?)^```$/ms.exec(readFileSync(join(root, 'README.md'), 'utf8')) ?? [];
+    /^```json\n(.*?)^```$/ms.exec(readFileSync(join(root, 'docs', 'overruns.md'), 'utf8')) ?? [];
   const site = new Site([]);
   site.run('fixture --example --out demo');
   site.write('mine.json', snapshot);
   expect(site.run('settle demo --metadata mine.json').stdout).toMatch(
     /^Would truncate 1 copy \(3 intact/,
   );
+});
+
+test.each([
+  ['containers.md', 'containers'],
+  ['finding-records.md', 'producing-records-again'],
+  ['fixtures.md', 'damage-steps'],
+  ['fleet.md', 'ansible-playbooks'],
+  ['healing.md', 'unrecoverable-records'],
+  ['internals/healing.md', 'error-rates'],
+  ['overruns.md', 'the-snapshot'],
+  ['packages.md', 'installing-on-the-hosts'],
+  ['recovery.md', 'producing-records-again'],
+  ['recovery.md', 'saved-copies'],
+  ['scrub.md', 'scrubbing'],
+])('docs/%s, which a release prints, has the heading %s', (page, heading) => {
+  expect(headingsOf(join(root, 'docs', page))).toContain(heading);
 });
 
 test.each(

@@ -1,3 +1,7 @@
+/*
+ * Splits a large JSON array into elements for `JSON.parse`, as `topic-texts.ts` does. `@streamparser/json` is slower,
+ * rounds integers above 2^53, and omits the file positions that `compare` needs.
+ */
 import { createHash } from 'node:crypto';
 import { ByteList } from './byte-list.js';
 import {

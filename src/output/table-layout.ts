@@ -1,3 +1,4 @@
+// The more common `string-width` builds an `Intl.Segmenter` on load, which takes longer than a short command.
 import stringWidth from 'fast-string-width';
 import { itemAt } from '../basics/lists.js';
 import { abbreviateDistinct } from './words.js';

@@ -149,6 +149,7 @@ export class SegmentStore {
    * @returns the record's offset, or a refusal. Check it: a refused record is not stored, and `sync`
    *   still succeeds.
    * @throws RangeError if the record cannot be encoded as a frame. The handle stays usable.
+   * @throws TypeError if a key, value or header is a non-empty string instead of bytes. Nothing is stored.
    * @throws StorageError
    */
   append(record: NewRecord): AppendOutcome {

@@ -8,7 +8,7 @@ import { DEFAULT_FLUSH_BYTES, DEFAULT_FLUSH_COUNT } from './defaults.js';
 
 export interface SegmentStoreOptions {
   readonly disk?: OwnDisk;
-  /** Size in bytes to preallocate for each file. Default 0 (disabled). */
+  /** Size in bytes to preallocate for each file. `seal` and `close` truncate the unused space. Default 0 (disabled). */
   readonly preallocBytes?: number;
   /** Minimum distance in bytes between two index entries, at least 1. Default 4096. */
   readonly indexInterval?: number;

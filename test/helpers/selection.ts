@@ -1,4 +1,14 @@
-/* The default run has each distinct case once. TEST_FULL=1, which `.ci/run --full` sets, adds the repetitions. */
+/*
+ * The default run has each distinct case once. TEST_FULL=1, which `.ci/run --full` sets, adds the repetitions.
+ *
+ * Subject                             Default run                                     Full run
+ * A change during a read              Just before and after each phase starts         Every file access
+ * Real outages                        One of each kind                                All
+ * Several parameters                  Each value, or each pair of values              Every combination
+ * Tests that call `distinctSeeds`     The listed seeds                                The whole range
+ * Subsets of unsynced names           One for each crash point, except in Raft plans  Six, and one in Raft plans
+ * Agents, except in connection tests  In the command's process                        In their own processes
+ */
 export const IS_FULL = process.env['TEST_FULL'] === '1';
 
 /** Returns the cases that `isDistinct` accepts, or all cases in a full run. */

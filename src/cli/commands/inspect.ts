@@ -51,7 +51,8 @@ export const inspectCommand: CommandSpec<typeof OPTIONS> = {
     'A file given directly may have any name ending in .log. If the name is not a base ' +
       'offset, the offset of the first record is used.',
     'With --by-topic, a table of topics replaces the table of files, and --json adds "topics". ' +
-      'The totals count every replica given, and exclude records after corruption.',
+      'The totals count every replica given, and exclude records after corruption. ' +
+      'File bytes include preallocated space and corrupt data.',
   ],
   examples: [
     '$ malachi inspect /var/lib/malachi               # all segments of a node',

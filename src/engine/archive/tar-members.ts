@@ -1,6 +1,9 @@
 /*
  * Reads a tar archive in one pass. tar-stream decodes the headers, including long names and PAX
  * records. The contents bypass it, so that unwanted members of a plain archive are never read.
+ *
+ * Sparse maps are decoded here, because bsdtar writes them by default, and none of `tar-stream`, `tar` 7 and
+ * `modern-tar` 0.8 decodes them.
  */
 import { extract, type Header } from 'tar-stream';
 import { sumOf } from '../../basics/lists.js';

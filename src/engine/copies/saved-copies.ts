@@ -1,4 +1,15 @@
-/* Segment directories that an operator has copied or renamed inside a log directory. No node reads or deletes them. */
+/*
+ * Segment directories that an operator has copied or renamed inside a log directory. No node reads or deletes them.
+ *
+ * Three rules recognize a saved copy. Keep them separate: writing commands must protect every possible backup, but
+ * `diagnose` may dismiss only one that the metadata explains.
+ *
+ * - `isSavedCopy`, here: `recover`, `reindex` and `repair` skip any `SEG.bak`, and also a directory such as `broken`.
+ * - `isSavedDirectory`, in `policy/seal/skipped-copies.ts`: `plan-overrun` treats any `SEG.bak` as a backup, but not
+ *   `broken`.
+ * - `SavedCopies`, in `operations/compare/saved-copies.ts`: `diagnose` dismisses `SEG.bak` only if `SEG` is listed or
+ *   has expired, and the saved copy adds no records.
+ */
 import { basename, dirname, join, resolve } from 'node:path';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';

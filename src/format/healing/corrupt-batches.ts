@@ -1,3 +1,8 @@
+/*
+ * `diagnose` lists the offsets of truncated batches as `truncated` in JSON, and includes them in `lost_records`. The
+ * count comes from the corrupt batches' headers. A count that is too high is not detected. The total omits a batch
+ * whose header is destroyed, and all later ones.
+ */
 import { differInOneBit } from '../../basics/bigints.js';
 import { BATCH_FRONT_BYTES, parseBatchHead, type BatchHead } from '../batch/batch-head.js';
 import { hasPlausibleSizes } from '../batch/entries.js';

@@ -2,6 +2,8 @@
  * Decodes the Erlang external term format, within fixed limits.
  *
  * Raft files also contain password hashes, so no error from this folder quotes its input.
+ *
+ * `erlang_js` is not used because it rounds 64-bit integers, which would change offsets.
  */
 import { inflateSync } from 'node:zlib';
 import { MAX_U64 } from '../../basics/bigints.js';

@@ -1,3 +1,11 @@
+/*
+ * A copy is `short` if it ends before the sealed length or, without metadata, before the next segment starts. The
+ * copy must first have been unchanged for 5 seconds, because a backfill may be in progress. If the expected end is
+ * unknown, two signs of lost records are reported as `gaps`: index entries past the end of the file, and trailing
+ * zeros in a file with a `.sealed` marker. A node removes unused space before it writes that marker.
+ *
+ * Before a finding is reported, the directory is listed and the file is read again.
+ */
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk, FileStat } from '../../disk/disk.js';
 import { StorageError, isMissing, unlessMissing } from '../../errors.js';

@@ -1,3 +1,8 @@
+/*
+ * A recovery step holds typed commands. A plan runs the `repair` and `settle` calls of the steps itself, and reads
+ * their options back from these values (`operations/plan/staged-repair.ts`). Shell lines are only printed, and never
+ * parsed.
+ */
 import { shellWord } from '../../basics/safe-text.js';
 
 /** A command-line option: its long name and, if it takes one, its unparsed value. */

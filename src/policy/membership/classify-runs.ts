@@ -1,7 +1,18 @@
 /*
  * Decides which intact frames are records of the segment. A valid checksum shows only that a frame is
  * intact: it may come from a misdirected write, or be part of a corrupt record's value. Each run is
- * proven, rejected or unproven. docs/internals/record-verification.md states the rule.
+ * proven, rejected or unproven. docs/internals/record-verification.md explains why.
+ *
+ * 1. Proven: the run starts its file at the offset in the file's name, or starts a donor file, or shares its first
+ *    record with a proven run, or a manifest's hash confirms it. If two proven runs contradict each other, that is a
+ *    conflict, and whatever only they prove counts as unproven.
+ * 2. Rejected: it is not proven, and any of these is true. Its offsets are outside the seal, or cannot fit its
+ *    position in the file (`placement.ts`). It is embedded in another frame. It starts after the clean end of most
+ *    replicas of an active segment, so it was never acknowledged. It contradicts a proven record of its own copy, or
+ *    of a replica that has not diverged from that copy.
+ * 3. Unproven: everything else.
+ *
+ * The functions below have the exceptions, such as a run that a consumer has read, or one on the node of `--prefer`.
  */
 import { larger, smaller } from '../../basics/bigints.js';
 import type { Interruptible } from '../../basics/interruptible.js';

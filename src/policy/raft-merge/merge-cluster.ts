@@ -1,4 +1,14 @@
-/* Merges every Raft group of a cluster, and describes the result without any of its entries. */
+/*
+ * Merges every Raft group of a cluster, and describes the result without any of its entries.
+ *
+ * 1. Members share a history if they have an entry or a snapshot position in common, and nowhere differ at the same
+ *    index and term or at entry 1. Histories without commands are dropped. The operator chooses among the rest.
+ * 2. The merge starts at the highest term and index, and walks back to the newest valid snapshot or to entry 1.
+ * 3. A gap, a lost or replaced applied entry, or a deleted group stops the rebuild. A shorter log is never written,
+ *    because the nodes would delete the segments that it omits.
+ * 4. One member must show that the log is complete, by its `meta.dets` or an undamaged end of its log. It needs both
+ *    if another member is lost. Otherwise the operator must accept the log.
+ */
 import { sentenceList } from '../../basics/counting.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { InvalidInputError } from '../../errors.js';

@@ -1,4 +1,13 @@
-/* Decides whether nodes can be renamed, and which directories beside their own a plan moves aside. */
+/*
+ * Decides whether nodes can be renamed, and which directories beside their own a plan moves aside.
+ *
+ * With `--rename-node`, everything is planned under the old names. Every node then gets a new directory, in which all
+ * node names are replaced at once, so names can be swapped. The new directory is installed before the old one is
+ * moved aside, so the volume has its metadata at every moment.
+ *
+ * During these steps, the names in `ra/` do not identify a volume, so `apply` and `restore` recognize it by the IDs
+ * of its new members.
+ */
 import { sentenceList } from '../../basics/counting.js';
 import { groupBy } from '../../basics/lists.js';
 import { InvalidInputError, RefusedError } from '../../errors.js';

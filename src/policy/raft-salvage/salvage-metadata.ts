@@ -1,6 +1,36 @@
 /*
  * Salvages the log of the metadata group. The surviving commands stay in order. A command is inserted only if
  * later commands or the log directories prove that it was lost. See docs/internals/raft.md#salvaging.
+ *
+ * - `chain.ts` finds the surviving entries and the gaps.
+ * - `traces.ts` and `reconcile.ts` collect the evidence, and resolve its contradictions.
+ * - `range-history.ts` chooses each topic's history of splits and merges.
+ * - `segments.ts` infers lost registrations, seals and deletions.
+ * - `check-result.ts` checks the result, and corrects replica sets, consumer positions and purges.
+ * - `salvage-groups.ts` decides which groups keep their logs, and creates missing groups.
+ *
+ * Every step follows these rules:
+ *
+ * 1. A log that the files contradict is never kept, even if it looks complete.
+ * 2. There is one fallback. A range that fails the check against the files is registered from its directories, and
+ *    its consumers move back. A second failure is a refusal.
+ * 3. A deletion is replayed only if most replicas lack that segment, or a later deleted one. A lost volume counts as
+ *    having it.
+ * 4. Producers' clocks decide nothing.
+ * 5. Purges are replayed, because dropping them brings erased records back. A purge after a gap can hide more than
+ *    before, so the plan lists each segment whose records it hides.
+ * 6. Unlisted records are saved. Unless its deletion is confirmed, an unlisted directory moves to the quarantine, and
+ *    its records are written to `PLAN.discarded`.
+ * 7. Truncating most copies is a data loss. The plan marks the records `DATA LOSS`, and saves them. With one replica,
+ *    this applies to every overrun. A purged segment is never truncated, because the nodes delete it. If most of its
+ *    copies have records beyond the purge, the plan saves those records.
+ * 8. A segment with a fence on any node is sealed, because a fenced copy takes no write. The exceptions are batches
+ *    and copies that may diverge, which are repaired as an active segment.
+ * 9. Most copies choose the history. Copies of one segment name share a history if they start with the same record.
+ *    Size never breaks a tie. If tied histories need different seals, the operator must choose with `--prefer`,
+ *    because a written seal would rule out the others.
+ *
+ * The cost of these rules is that expired and unacknowledged records can be served.
  */
 import { itemAt } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';

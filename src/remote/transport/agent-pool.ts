@@ -1,4 +1,22 @@
-/* The agents of one command: one for each distinct command line, started when it is first needed. */
+/*
+ * The agents of one command: one for each distinct command line, started when it is first needed.
+ *
+ * Nodes on one host share an agent, which lives until the command or library call ends. `frames.ts` defines the
+ * greetings and the wire format. Some command prefixes hold back the input or the output until the agent exits. A
+ * missing greeting reveals that, and such a host gets one connection per call.
+ *
+ * Every call runs a `Procedure`. The agent validates the request, and the controller validates the response. Local
+ * nodes run the same procedures in the controller's process. Calls run concurrently, so a host serves as a source
+ * during its own install. A frame is limited to 256 MiB, a call's unconsumed blocks to 8 MiB plus one block
+ * (`flow.ts`), and a response to the procedure's `maxBlockBytes`, such as 1 GiB for `inspect`.
+ *
+ * A reading call is repeated on a new connection. A writing call is not repeated, because its outcome is unknown.
+ *
+ * A preview takes no lock, and the check is repeated after the prompt. A node without changes stays locked until all
+ * writes end. A prefix that buffers cannot hold a lock between calls, so its write locks the log directory and
+ * compares it with the plan again. An agent that hears no heartbeat from the controller releases its locks, and a
+ * blocked connection never delays that.
+ */
 import pLimit from 'p-limit';
 import type { Connection } from '../../network/connection.js';
 import { AgentLink, hostError, type LinkFailure, type LinkOptions } from './agent-link.js';

@@ -9,37 +9,46 @@ const HEADER = `# Command reference
 This page is generated from \`malachi help\`. To update it, edit the help in \`src/cli\`, rebuild, and run
 \`npx vitest run test/cli/help/reference.test.ts --update\`.
 
-Each command lists the [shared options](#shared-options) that it accepts by name only.`;
+Each command lists the [shared options](#shared-options) that it accepts by name only. \`malachi help COMMAND\` also prints examples.
+A [target](plans.md#targets) is a volume, a log directory, or a directory with one of these per node.`;
 
-/** The options under these headings are described once. Those under "Changes" differ by command. */
+/** The description of a target, which the header gives once. */
+const TARGET = /(?<=^ {2}target +)a volume .*HOST:PATH$/ms;
+
+/** The options under these headings are described once. */
 const shared = new Map(
-  [GROUPS.input, GROUPS.batch, GROUPS.hosts, GROUPS.output].map((heading) => [
-    heading,
-    new Map<string, string>(),
-  ]),
+  Object.values(GROUPS).map((heading) => [heading, new Map<string, string>()]),
 );
 const help = new Help();
 const textBlock = (sections: string[]) => ['```text', sections.join('\n\n'), '```'].join('\n');
 
-/** Reduces a group of shared options to its flags, and collects the descriptions in `shared`. */
+/**
+ * Reduces a group of shared options to its flags, and collects the descriptions in `shared`.
+ * Only an option under "Changes" may have another description in a later command, which then keeps it.
+ */
 function abridge(section: string): string {
   const [heading = '', ...entries] = section.split(/\n {2}(?=-)/);
   const descriptions = shared.get(heading);
-  if (!descriptions) return section;
-  const flags = entries.flatMap((entry) => {
+  if (!descriptions) return section.replace(TARGET, 'local, or [USER@]HOST:PATH');
+  const flags: string[] = [];
+  const differing: string[] = [];
+  for (const entry of entries) {
     const [term = '', ...lines] = entry.split(/\s{2,}/);
     const description = lines.join(' ');
-    expect(descriptions.get(term) ?? description, term).toBe(description);
-    descriptions.set(term, description);
-    return term.match(/--\S+/) ?? [];
-  });
-  return help.boxWrap(`${heading} ${flags.join(', ')}`, 78).replaceAll('\n', '\n  ');
+    if (!descriptions.has(term)) descriptions.set(term, description);
+    if (descriptions.get(term) === description) flags.push(...(term.match(/--\S+/) ?? []));
+    else differing.push(entry);
+  }
+  if (heading !== GROUPS.changes) expect(differing).toEqual([]);
+  const names = help.boxWrap(`${heading} ${flags.join(', ')}`, 78).split('\n');
+  return [...names, ...differing].join('\n  ');
 }
 
-function helpBlock(...command: string[]): string {
-  const { status, stdout } = malachi(['help', ...command]);
+function helpBlock(command: string): string {
+  const { status, stdout } = malachi(['help', command]);
   expect(status).toBe(0);
-  return textBlock(stdout.trimEnd().split('\n\n').map(abridge));
+  const sections = stdout.trimEnd().split('\n\n');
+  return textBlock(sections.filter((text) => !text.startsWith('Examples:')).map(abridge));
 }
 
 function sharedBlock(): string {
@@ -67,13 +76,8 @@ test('docs/commands.md matches the help of every command', async () => {
     `## ${title}`,
     ...names.flatMap((name) => [`### ${name}`, helpBlock(name)]),
   ]);
-  const page = [
-    HEADER,
-    contents.join('\n'),
-    helpBlock(),
-    ...sections,
-    '## Shared options',
-    sharedBlock(),
-  ].join('\n\n');
+  const page = [HEADER, contents.join('\n'), ...sections, '## Shared options', sharedBlock()].join(
+    '\n\n',
+  );
   await expect(`${page}\n`).toMatchFileSnapshot('../../../docs/commands.md');
 });

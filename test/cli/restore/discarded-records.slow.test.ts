@@ -131,8 +131,8 @@ test('undoes successive changes to a copy although the clock was set back, and c
 function replay(cwd: string) {
   const page = readFileSync(new URL('../../../docs/finding-records.md', import.meta.url), 'utf8');
   const script = /```js\n(.*?)```/s.exec(page)?.[1];
-  const client = `const produce = ({ topic, key, value, headers }) =>
-    console.log(topic, key, String(value), ...Object.entries(headers).map((one) => one.join('=')));`;
+  const client = `const produce = ({ topic, timestamp, key, value, headers }) =>
+    console.log(topic, timestamp, key, String(value), ...Object.entries(headers).map((one) => one.join('=')));`;
   writeFileSync(join(cwd, 'replay.mjs'), `${client}\n${script}`);
   return spawnSync(process.execPath, ['replay.mjs'], { cwd, encoding: 'utf8', env: {} });
 }
@@ -141,7 +141,7 @@ test('the documented script produces the discarded records again', () => {
   const cluster = diverged();
   cluster.text(PREFER);
   const lines = replay(cluster.cwd).stdout.trimEnd().split('\n');
-  expect([lines.length, lines[0]]).toEqual([50, 't null old 12...............']);
+  expect([lines.length, lines[0]]).toEqual([50, 't 1700000000000 null old 12...............']);
 });
 
 /** Replays a record without headers, and then one with `headers`, whose characters stand for bytes. */
@@ -167,13 +167,13 @@ function replayHeaders(headers: readonly (readonly [string, string])[]) {
   return replay(cwd);
 }
 
-test('the documented script keeps the headers', () => {
+test('the documented script keeps the timestamp and the headers', () => {
   const { stdout } = replayHeaders([
     ['trace', 'caf\xc3\xa9'],
     ['control', '\x01'],
     ['empty', ''],
   ]);
-  expect(stdout).toBe('t null v\nt null v trace=café control=\x01 empty=\n');
+  expect(stdout).toBe('t 1 null v\nt 1 null v trace=café control=\x01 empty=\n');
 });
 
 test.each([

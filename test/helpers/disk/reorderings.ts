@@ -1,6 +1,7 @@
 /*
  * Creations, removals and renames can reach the disk in any order until their directory is fsynced.
- * At each crash point, each seed selects one subset of them that survives the power loss.
+ * At each crash point, each seed selects one subset of them that survives the power loss. The tests also keep
+ * none of them, and all of them. A rename stays atomic, and changes to the same name stay in order.
  */
 import { randomFrom, type Random } from '../records/random.js';
 import { FIRST_SEED, seeds } from '../seeds.js';
