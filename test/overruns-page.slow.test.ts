@@ -41,7 +41,7 @@ test.skipIf(!hasJq).each([
   ['settles each copy once', loop, 0],
   ['ends in a dry run', loop.replace('--apply', ''), 1],
 ])('the batch loop %s', (_, script, expected) => {
-  const { status, stdout } = inShell(`set -eu\n${script}`, withDemo());
+  const { status, stdout } = inShell(`set -eu -o pipefail\n${script}`, withDemo());
   expect(stdout).toBe('orders-r0-s0/malachi@n3 trimmed\norders-r0-s1/malachi@n3 trimmed\n');
   expect(status).toBe(expected);
 });

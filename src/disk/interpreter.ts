@@ -10,7 +10,7 @@ import type { HeldBy } from './disk.js';
  * Nearly every host has one of the two. The helper keeps running, because starting it costs more
  * than checking a thousand files.
  *
- * Each lease is released at once. A node that was blocked on a lease during a change would then
+ * Each lease is released at once. Otherwise a node could block on it during a change, and then
  * open the obsolete file.
  */
 

@@ -88,7 +88,7 @@ export const repairCommand: CommandSpec<typeof OPTIONS> = {
   takesTargets: true,
   options: OPTIONS,
   notes: [
-    'Stop the given nodes first. Intact records are copied byte for byte. Copies with ' +
+    'Stop the nodes whose copies will change. Intact records are copied byte for byte. Copies with ' +
       'unrecoverable or conflicting records are skipped. Replaced data is backed up to the ' +
       'quarantine; use malachi restore to undo.',
   ],

@@ -32,23 +32,22 @@ const OPTIONS = {
     'settle a batch saved by malachi plan-overrun --json, on the given nodes only',
   ),
   all: flagOption('--all', 'settle all copies, ignoring --batch-size'),
-  dropRot: flagOption('--drop-rot', 'also truncate rot after the seal'),
+  dropRot: flagOption('--drop-rot', 'also truncate corrupt bytes (rot) after the seal'),
 };
 type Options = CommandOptions<typeof OPTIONS>;
 
 export const settleCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'truncate overrun copies to their sealed length',
   description:
-    'Truncates copies that are longer than their sealed length, and fences them against further ' +
-    'writes (seal_at). The lengths come from the Raft state in the volumes, or from a snapshot ' +
-    '(--metadata). This is a dry run unless --apply is given.',
+    'Backs up and truncates copies that are longer than their sealed length, and fences them against ' +
+    'further writes (seal_at). The lengths come from the Raft state in the volumes, or from a snapshot ' +
+    '(--metadata). Stop the nodes whose copies will change. This is a dry run unless --apply is given.',
   takesTargets: true,
   reachesHosts: true,
   options: OPTIONS,
   notes: [
-    'Stop the nodes whose copies will change. Their peers can keep running. ' +
-      'Truncated data is backed up to the quarantine; use malachi ' +
-      'restore to undo. On a remote host, a relative --quarantine starts beside the log directory.',
+    'The peers of the stopped nodes can keep running. Use malachi restore to undo. ' +
+      'On a remote host, a relative --quarantine starts beside the log directory.',
   ],
   examples: [
     '$ malachi settle n{1,2,3}:/var/lib/malachi    # dry run',

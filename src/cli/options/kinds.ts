@@ -76,18 +76,26 @@ export function inHelpOrder(table: OptionTable): Option[] {
   return Object.values(table).sort((one, other) => rank(one) - rank(other));
 }
 
-/** Lists options under a heading in the help. Returns copies, because commands share options. */
+/** Lists options under a heading in the help. */
 export function optionGroup<Table extends OptionTable>(heading: string, table: Table): Table {
-  const entries = Object.entries(table).map(([name, option]) => [
-    name,
-    Object.assign(new Option(option.flags), option).helpGroup(heading),
-  ]);
-  return Object.fromEntries(entries) as Table;
+  return copiesWithHeading(heading, table);
 }
 
 /** Lists shared options among a command's own, so that the first screen of its help shows them. */
 export function mainOptions<Table extends OptionTable>(table: Table): Table {
-  return optionGroup('Options:', table);
+  return copiesWithHeading(undefined, table);
+}
+
+/** Returns copies, because commands share options. */
+function copiesWithHeading<Table extends OptionTable>(
+  helpGroupHeading: string | undefined,
+  table: Table,
+): Table {
+  const entries = Object.entries(table).map(([name, option]) => [
+    name,
+    Object.assign(new Option(option.flags), option, { helpGroupHeading }),
+  ]);
+  return Object.fromEntries(entries) as Table;
 }
 
 /** Maps commander's values to the table's keys. Absent or negated value options become `null`. */

@@ -1,7 +1,7 @@
 /*
- * `diagnose` lists the offsets of truncated batches as `truncated` in JSON, and includes them in `lost_records`. The
- * count comes from the corrupt batches' headers. A count that is too high is not detected. The total omits a batch
- * whose header is destroyed, and all later ones.
+ * Counts the records of corrupt batches from their headers. A count that is too high is not detected, and the total
+ * omits a batch whose header is destroyed, and all later ones. `diagnose` lists the counted offsets as `truncated`
+ * in JSON, and includes them in `lost_records`.
  */
 import { differInOneBit } from '../../basics/bigints.js';
 import { BATCH_FRONT_BYTES, parseBatchHead, type BatchHead } from '../batch/batch-head.js';

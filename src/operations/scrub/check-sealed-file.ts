@@ -1,10 +1,12 @@
 /*
- * A copy is `short` if it ends before the sealed length or, without metadata, before the next segment starts. The
- * copy must first have been unchanged for 5 seconds, because a backfill may be in progress. If the expected end is
- * unknown, two signs of lost records are reported as `gaps`: index entries past the end of the file, and trailing
- * zeros in a file with a `.sealed` marker. A node removes unused space before it writes that marker.
+ * Checks one sealed file. Two rules find lost records:
  *
- * Before a finding is reported, the directory is listed and the file is read again.
+ * - A copy is `short` if it ends before the sealed length or, without metadata, before the next segment starts
+ *   (`shortCopy` in `policy/findings/copies.ts`). The copy must first have been unchanged for 5 seconds, because a
+ *   backfill may be in progress.
+ * - If the expected end is unknown, two signs are reported as `gaps` (`signOfLoss` in `policy/findings/files.ts`):
+ *   index entries past the end of the file, and trailing zeros in a file with a `.sealed` marker. A node removes
+ *   unused space before it writes that marker.
  */
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk, FileStat } from '../../disk/disk.js';

@@ -283,7 +283,10 @@ export async function workFromInputs(
   };
 }
 
-/** The nodes whose work a second reading can tell from a fault. */
+/**
+ * The nodes whose work a second reading can tell from a fault. With a snapshot, there are any only beside a stopped
+ * node and a serving majority.
+ */
 function activeNodes(
   disk: Disk,
   inputs: OverrunInputs,

@@ -24,7 +24,8 @@ export const errorCodes: ExplanationGroup = {
     code(
       'EPADDING',
       'a committed offset is too far beyond the end of its segment',
-      'The offset is wrong, or is from a deleted topic of the same name. See "malachi explain rewind".',
+      'The offset is wrong, or is from a deleted topic of the same name. repair exits 4, but still pads up to ' +
+        'the offsets of other groups. See "malachi explain rewind".',
     ),
     code(
       'ENOSHARD',

@@ -1,5 +1,6 @@
 /*
  * Merges every Raft group of a cluster, and describes the result without any of its entries.
+ * `histories.ts` has the first step, and `merge-group.ts` the merge itself.
  *
  * 1. Members share a history if they have an entry or a snapshot position in common, and nowhere differ at the same
  *    index and term or at entry 1. Histories without commands are dropped. The operator chooses among the rest.

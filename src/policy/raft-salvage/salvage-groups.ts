@@ -133,7 +133,8 @@ function withMetadataMembers(members: readonly SurvivingMember[], group: string)
 }
 
 /**
- * The groups to write empty. A cluster that can boot without them gets none, because its nodes form them.
+ * The groups to write empty. A cluster gets none if every surviving group merges and it can boot without them,
+ * because its nodes form them.
  * Any other gets the groups for users, permissions and lockouts. It also gets the ring, policy and flag
  * groups of later releases if `malachi.cluster` shows such a release, or if no group survives.
  */

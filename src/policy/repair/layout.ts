@@ -2,7 +2,7 @@
  * Chooses the sources and the codec of a repaired file, so that it stays within twice its size, plus any records that
  * it never had.
  *
- * Compression uses a bundled WebAssembly build of libzstd at level 3, so every host writes the same bytes. Without
+ * `format/batch/libzstd.ts` compresses with a bundled build at level 3, so every host writes the same bytes. Without
  * WebAssembly (`node --jitless`), new batches are valid but not compressed. Files can then exceed the limit, as they
  * can if the original was compressed far better than level 3 allows.
  */

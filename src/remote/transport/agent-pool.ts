@@ -10,12 +10,13 @@
  * during its own install. A frame is limited to 256 MiB, a call's unconsumed blocks to 8 MiB plus one block
  * (`flow.ts`), and a response to the procedure's `maxBlockBytes`, such as 1 GiB for `inspect`.
  *
- * A reading call is repeated on a new connection. A writing call is not repeated, because its outcome is unknown.
+ * `remote-host.ts` repeats a reading call on a new connection. It never repeats a writing call, whose outcome is
+ * unknown.
  *
  * A preview takes no lock, and the check is repeated after the prompt. A node without changes stays locked until all
  * writes end. A prefix that buffers cannot hold a lock between calls, so its write locks the log directory and
  * compares it with the plan again. An agent that hears no heartbeat from the controller releases its locks, and a
- * blocked connection never delays that.
+ * blocked connection never delays that (`remote/agent/serve.ts`).
  */
 import pLimit from 'p-limit';
 import type { Connection } from '../../network/connection.js';

@@ -29,6 +29,11 @@ test('generates a page for the program and for every command', () => {
   }
 });
 
+test("lists a command's main options with its own, under no subheading", () => {
+  const [first = ''] = (pages.get('malachi-settle.1')?.split('.Sh OPTIONS')[1] ?? '').split('.Ss');
+  expect(shown(first)).toMatch(/-metadata.*-apply.*-plan/);
+});
+
 test('lists the core commands first, and then diagnose', () => {
   const names = pages.get('malachi.1')?.match(/(?<=^\.It Xr malachi-)\S+/gm);
   expect(names?.slice(0, 4)).toEqual(['inspect', 'plan-overrun', 'settle', 'diagnose']);

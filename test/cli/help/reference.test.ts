@@ -6,8 +6,7 @@ import { malachi } from '../../helpers/cli/cli.js';
 
 const HEADER = `# Command reference
 
-This page is generated from \`malachi help\`. To update it, edit the help in \`src/cli\`, rebuild, and run
-\`npx vitest run test/cli/help/reference.test.ts --update\`.
+This page is generated from \`malachi help\`. To change it, see [Contributing](../CONTRIBUTING.md#test).
 
 Each command lists the [shared options](#shared-options) that it accepts by name only. \`malachi help COMMAND\` also prints examples.
 A [target](plans.md#targets) is a volume, a log directory, or a directory with one of these per node.`;

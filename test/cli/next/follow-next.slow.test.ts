@@ -2,6 +2,9 @@
  * Damages real and generated volumes, and runs the first `next` command until none is left.
  * TEST_SEEDS and TEST_FIRST_SEED select the seeds. NEXT_OUT names a directory for a line about each seed, and for
  * the damaged volumes of each seed that fails.
+ *
+ * Except in the cases that no command can resolve, each cluster must be healthy within six commands. An acknowledged
+ * record may be lost only after a command that was marked `data_loss`, or if no file shows that it ever existed.
  */
 import { appendFileSync, mkdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
