@@ -15,6 +15,9 @@ const { files: packaged } = JSON.parse(readFileSync(join(root, 'package.json'), 
 };
 const directories = ['', 'src', 'docs', 'docs/internals'].map((name) => join(root, name));
 const walkthrough = join(root, 'docs', 'walkthrough.md');
+const [, archive = ''] = /^OUTAGE="\$PWD\/(.*)"$/m.exec(readFileSync(walkthrough, 'utf8')) ?? [];
+/** The real volumes that the walk-through unpacks. */
+const OUTAGE = join(root, archive);
 const pages = directories
   .flatMap((directory) => readdirSync(directory).map((name) => join(directory, name)))
   .filter((path) => path !== walkthrough)
@@ -34,8 +37,7 @@ test.skipIf(process.env['MALACHI_ROOT'])(
   async () => {
     requireLinux(OPEN_FILES);
     const page = readFileSync(walkthrough, 'utf8');
-    const [, archive = ''] = /^OUTAGE="\$PWD\/(.*)"$/m.exec(page) ?? [];
-    const present = withCurrentOutput(page, tempDirectory('/tmp'), { OUTAGE: join(root, archive) });
+    const present = withCurrentOutput(page, tempDirectory('/tmp'), { OUTAGE });
     expect(present).toMatch(/: 2 overrun.*Would truncate 2 .*Truncated 2 .*malachi@n3 can start/s);
     expect(present).not.toMatch(/^\$ .*--metadata/m);
     await expect(present).toMatchFileSnapshot(walkthrough);
@@ -77,7 +79,7 @@ test("the README's first commands settle real volumes, and its undo restores the
     env: {
       ...bareEnvironment,
       PATH: `${join(root, 'bin')}:${bareEnvironment.PATH}`,
-      OUTAGE: join(root, 'fixtures/golden-ordinary/206-0.tar.br'),
+      OUTAGE,
     },
     encoding: 'utf8',
   });

@@ -76,18 +76,8 @@ export function inHelpOrder(table: OptionTable): Option[] {
   return Object.values(table).sort((one, other) => rank(one) - rank(other));
 }
 
-/** Lists options under a heading in the help. */
-export function optionGroup<Table extends OptionTable>(heading: string, table: Table): Table {
-  return copiesWithHeading(heading, table);
-}
-
-/** Lists shared options among a command's own, so that the first screen of its help shows them. */
-export function mainOptions<Table extends OptionTable>(table: Table): Table {
-  return copiesWithHeading(undefined, table);
-}
-
-/** Returns copies, because commands share options. */
-function copiesWithHeading<Table extends OptionTable>(
+/** Lists options under a heading in the help, or under none. Returns copies, because commands share options. */
+export function optionGroup<Table extends OptionTable>(
   helpGroupHeading: string | undefined,
   table: Table,
 ): Table {
@@ -96,6 +86,11 @@ function copiesWithHeading<Table extends OptionTable>(
     Object.assign(new Option(option.flags), option, { helpGroupHeading }),
   ]);
   return Object.fromEntries(entries) as Table;
+}
+
+/** Lists shared options among a command's own, so that the first screen of its help shows them. */
+export function mainOptions<Table extends OptionTable>(table: Table): Table {
+  return optionGroup(undefined, table);
 }
 
 /** Maps commander's values to the table's keys. Absent or negated value options become `null`. */
