@@ -7,15 +7,17 @@
  * The replay therefore records each new beginning, and each deletion. A Raft snapshot and the export of a moved topic
  * show neither. These rules would otherwise assume that names are used once, and that offsets only grow:
  *
- * - An unlisted name can be listed again, so its leftover is removed (dangerous-leftovers.ts). It stays if the Raft
- *   state also lacks a live segment.
- * - An older consumer position proves no record. It is marked `expired`, even if the group commits it again.
- * - An older purge exempts no record from the checks. It is marked `purge_expired`.
- * - A snapshot's primary may have an older history than a majority (`hasOutdatedPrimary`). The majority's `--prefer`
- *   then comes first, and its intact copies stay even outside the listed replica set.
+ * - The server can reuse an unlisted name, so a plan removes a leftover of that name (dangerous-leftovers.ts).
+ *   The plan keeps the leftover if the Raft state also lacks a live segment.
+ * - A consumer position from before the new beginning proves no record. The position is marked `expired`, even if
+ *   the group commits it again.
+ * - A purge from before the new beginning exempts no record from the checks, and is marked `purge_expired`.
+ * - The primary that a snapshot lists may have an older history than the majority (`hasOutdatedPrimary`).
+ *   `diagnose` then offers `--prefer` for the majority first, and keeps the majority's intact copies even outside
+ *   the listed replica set.
  * - A higher segment number need not mean newer metadata (compare-age.ts).
- * - A seal or a backup may describe an earlier segment of its name. Timestamps raise a doubt about the seal
- *   (check-seal.ts), and exclude the backup.
+ * - A seal or a backup may describe an earlier segment of the same name. Newer record timestamps raise a doubt
+ *   about the seal (check-seal.ts), and exclude the backup.
  */
 import type { LoggedOffset, RangeState } from './machine-state.js';
 

@@ -3,9 +3,9 @@
  * thread with spare capacity. Finished batches wait in a bounded backlog until all earlier batches
  * are done, so output order does not depend on scheduling.
  *
- * Jobs are numerous and short, so the pool batches them, also works on the calling thread, and reports progress. With
- * `tinypool` 2 or `piscina` 5, all of that, the order of results and embedding the worker in one executable would
- * still be custom code.
+ * Jobs are numerous and short, so batching matters. `tinypool` 2 and `piscina` 5 are not used, because batching,
+ * ordering, progress reports, work on the calling thread and embedding the worker in one executable would still be
+ * custom code.
  */
 import pLimit from 'p-limit';
 import { nodeDisk } from '../../disk/node-disk.js';

@@ -284,8 +284,8 @@ export async function workFromInputs(
 }
 
 /**
- * The nodes whose work a second reading can tell from a fault. With a snapshot, there are any only beside a stopped
- * node and a serving majority.
+ * Returns the running nodes, whose normal work can look like a fault until a second reading.
+ * If the metadata is a snapshot, returns them only while a node is stopped and a majority serves.
  */
 function activeNodes(
   disk: Disk,

@@ -6,10 +6,11 @@
  * 1. Proven: the run starts its file at the offset in the file's name, or starts a donor file, or shares its first
  *    record with a proven run, or a manifest's hash confirms it. If two proven runs contradict each other, that is a
  *    conflict, and whatever only they prove counts as unproven.
- * 2. Rejected: it is not proven, and any of these is true. Its offsets are outside the seal, or cannot fit its
- *    position in the file (`placement.ts`). It is embedded in another frame. It starts after the clean end of most
- *    replicas of an active segment, so it was never acknowledged. It contradicts a proven record of its own copy, or
- *    of a replica that has not diverged from that copy.
+ * 2. Rejected: the run is not proven, and any of these is true:
+ *    - Its offsets are outside the seal, or cannot fit its position in the file (`placement.ts`).
+ *    - It is embedded in another frame.
+ *    - It starts after the clean end of most replicas of an active segment, so it was never acknowledged.
+ *    - It contradicts a proven record of its own copy, or of a replica that has not diverged from that copy.
  * 3. Unproven: everything else.
  *
  * The functions below have the exceptions, such as a run that a consumer has read, or one on the node of `--prefer`.

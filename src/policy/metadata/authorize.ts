@@ -142,7 +142,7 @@ function* doubtsAbout(
   const { segment, saved, endOfCopies = null, agreeingSizes = [] } = change;
   const claim = claimOf(entry, saved);
   // Without a claim, a repair only restores records within the extent of each copy.
-  // It then exits 1 if the copies differ in length.
+  // If no metadata was given at all, `repair` exits 1 for copies of different lengths.
   if (!claim) return;
   if (entry?.uncertain) yield { reason: 'uncertain' };
   yield contradiction(segment, claim, own);

@@ -133,10 +133,11 @@ function withMetadataMembers(members: readonly SurvivingMember[], group: string)
 }
 
 /**
- * The groups to write empty. A cluster gets none if every surviving group merges and it can boot without them,
- * because its nodes form them.
- * Any other gets the groups for users, permissions and lockouts. It also gets the ring, policy and flag
- * groups of later releases if `malachi.cluster` shows such a release, or if no group survives.
+ * Returns the missing groups that the plan must create empty.
+ *
+ * If every surviving group merges and the cluster can boot, the nodes create the missing groups themselves.
+ * Otherwise the plan creates the groups for metadata, users, permissions and lockouts. It adds the ring, policy and
+ * flag groups of later releases if `malachi.cluster` shows such a release, or if no group survives.
  */
 function absentGroups(
   present: readonly Remains[],

@@ -1,10 +1,10 @@
 /*
- * Chooses the sources and the codec of a repaired file, so that it stays within twice its size, plus any records that
- * it never had.
+ * Chooses the sources and the codec of a repaired file. The file stays within twice its original size, plus the size
+ * of the records that it lacked.
  *
- * `format/batch/libzstd.ts` compresses with a bundled build at level 3, so every host writes the same bytes. Without
- * WebAssembly (`node --jitless`), new batches are valid but not compressed. Files can then exceed the limit, as they
- * can if the original was compressed far better than level 3 allows.
+ * `format/batch/libzstd.ts` compresses with a bundled build at level 3, so every host writes the same bytes.
+ * The file can exceed its size limit in two cases: the original was compressed far better than level 3 achieves, or
+ * WebAssembly is unavailable (`node --jitless`), so that new batches are stored uncompressed.
  */
 import { compareBigints } from '../../basics/bigints.js';
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';

@@ -2,8 +2,8 @@
  * The agents of one command: one for each distinct command line, started when it is first needed.
  *
  * Nodes on one host share an agent, which lives until the command or library call ends. `frames.ts` defines the
- * greetings and the wire format. Some command prefixes hold back the input or the output until the agent exits. A
- * missing greeting reveals that, and such a host gets one connection per call.
+ * greetings and the wire format. Some command prefixes buffer stdin or stdout until the agent exits. The greeting
+ * then times out, and the controller opens one connection per call to that host.
  *
  * Every call runs a `Procedure`. The agent validates the request, and the controller validates the response. Local
  * nodes run the same procedures in the controller's process. Calls run concurrently, so a host serves as a source
