@@ -37,11 +37,13 @@ function entriesOf(place, start) {
 }
 
 function run(place, words, killAfter = 0) {
-  const killing = ['--require', join(root, 'scripts/released/kill-after.cjs')];
+  const preloads = ['anonymous', 'kill-after'].map(
+    (name) => `--require=${root}/scripts/released/${name}.cjs`,
+  );
   const env = { PATH: process.env.PATH, KILL_AFTER: String(killAfter) };
   const bin = join(resolve(checkout), 'bin/malachi.js');
   const options = { cwd: place, env, encoding: 'utf8' };
-  return spawnSync(process.execPath, [...killing, bin, ...words], options);
+  return spawnSync(process.execPath, [...preloads, bin, ...words], options);
 }
 
 for (const note of notes) {
