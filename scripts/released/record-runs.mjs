@@ -47,11 +47,14 @@ const logBytes = (copy) =>
 function record(name, { prepare, plan, apply, killAt, isHalfApplied }) {
   for (const path of [cwd, planned]) rmSync(path, { recursive: true, force: true });
   prepare(cwd);
-  const { stdout } = run(plan);
-  if (!plan.includes('--plan-out')) writeFileSync(join(cwd, 'plan.json'), stdout);
+  if (plan) {
+    const { stdout } = run(plan);
+    if (!plan.includes('--plan-out')) writeFileSync(join(cwd, 'plan.json'), stdout);
+  }
   execFileSync('cp', ['-a', cwd, planned]);
   save(`${name}-unapplied`);
-  const args = [...apply, '--apply', '--yes', '--parallel', '1'];
+  // Only the commands that apply a plan have --parallel.
+  const args = [...apply, '--apply', '--yes', ...(plan ? ['--parallel', '1'] : [])];
   reset();
   run(args);
   save(`${name}-applied`);

@@ -1,6 +1,6 @@
 export interface Run {
   readonly prepare: (cwd: string) => void;
-  readonly plan: readonly string[];
+  readonly plan?: readonly string[];
   readonly apply: readonly string[];
   readonly undo: readonly string[];
 }
@@ -8,6 +8,7 @@ type RunName =
   | 'byte-ranges'
   | 'expired-copies'
   | 'fenced-followers'
+  | 'local-repair'
   | 'local-settle'
   | 'old-copy'
   | 'raft-rebuild'

@@ -50,7 +50,7 @@ const removalRun = (outage, copy) => ({
 });
 
 /**
- * `prepare` creates the damaged cluster, and `plan`, `apply` and `undo` are command lines.
+ * `prepare` creates the damaged cluster, and `plan`, `apply` and `undo` are command lines. A `repair` has no `plan`.
  * `isHalfApplied` recognizes the state to record from the paths that a killed `apply` left.
  * `killAt` limits the kills to the calls of one function of `fs`.
  */
@@ -105,6 +105,20 @@ export const RUNS = {
     '--rename-node',
     'malachi@n1=malachi@new',
   ]),
+  // The repair refills two missing copies, and replaces the log files of one short and two corrupt copies.
+  'local-repair': {
+    prepare(cwd) {
+      cpSync(fixture('incident'), cwd, { recursive: true });
+      cpSync(fixture('released/place/cluster.json'), join(cwd, 'cluster.json'));
+      halveLog(join(cwd, 'n1/orders-r0-s0'));
+      rmSync(join(cwd, 'n2/orders-r0-s2'), { recursive: true });
+    },
+    apply: ['repair', ...CLUSTER],
+    undo: ['restore', ...CLUSTER, '--run'],
+    // A missing copy has got its log file, but still has its intent marker.
+    isHalfApplied: (paths, sizeOf) =>
+      paths.includes('n2/orders-r0-s2/REPAIRING') && sizeOf('n2/orders-r0-s2') > 0,
+  },
   // The volumes have Raft state, so that their nodes can be renamed before the undo.
   'local-settle': {
     prepare: (cwd) => unpack(fixture('golden-raft/fast-producer/volumes.tar.gz'), cwd),

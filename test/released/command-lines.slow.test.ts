@@ -42,6 +42,7 @@ const COMMITS = [
   'e2e5bbf4',
   '6f418982',
   '2059760c',
+  'b78501cc',
 ];
 
 test.each(COMMITS)('supports every command and flag of %s', (commit) => {

@@ -24,7 +24,7 @@ const BATCHES = [
   'ac6370ce',
   'b8c38239',
 ];
-const SIZES = [...BATCHES, 'e2e5bbf4', '6f418982', '2059760c'];
+const SIZES = [...BATCHES, 'e2e5bbf4', '6f418982', '2059760c', 'b78501cc'];
 const RECORDS = [
   '964bf3d',
   '00fbef0',
@@ -40,6 +40,7 @@ const RECORDS = [
   'e2e5bbf4',
   '6f418982',
   '2059760c',
+  'b78501cc',
 ];
 const STATES = [
   ['f1a6d56', '2026-12-19T00:34'],
@@ -56,6 +57,7 @@ const STATES = [
   ['e2e5bbf4', '2027-01-02T02'],
   ['6f418982', '2027-01-02T15'],
   ['2059760c', '2027-01-03T13'],
+  ['b78501cc', '2027-01-04T16'],
 ];
 
 const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
@@ -135,6 +137,7 @@ test.each([
   ['snapshot', 'e2e5bbf4', ['--metadata', 'e2e5bbf4-minority-metadata.json', '--partial']],
   ['snapshot', '6f418982', ['--metadata', '6f418982-minority-metadata.json', '--partial']],
   ['snapshot', '2059760c', ['--metadata', '2059760c-minority-metadata.json', '--partial']],
+  ['snapshot', 'b78501cc', ['--metadata', 'b78501cc-minority-metadata.json', '--partial']],
 ])(
   'reports unverified copies from a %s that %s saved from a minority',
   (_kind, _commit, source) => {
@@ -147,7 +150,7 @@ test.each([
   },
 );
 
-test.each(['b8c38239', 'e2e5bbf4', '6f418982', '2059760c'])(
+test.each(['b8c38239', 'e2e5bbf4', '6f418982', '2059760c', 'b78501cc'])(
   'reads an expired consumer position from a snapshot and a plan of %s',
   (commit) => {
     const cwd = prepareCluster();
@@ -173,7 +176,7 @@ test('applies a batch with expired segments, saved by e2e5bbf4', () => {
   });
 });
 
-test.each(['e2e5bbf4', '6f418982', '2059760c'])(
+test.each(['e2e5bbf4', '6f418982', '2059760c', 'b78501cc'])(
   'compares an empty sealed file in an inventory of %s like the file itself',
   (commit) => {
     const cwd = prepareCluster();
@@ -192,7 +195,9 @@ test.each(['e2e5bbf4', '6f418982', '2059760c'])(
 test.each([
   ['differs from the live copy', '6f418982-saved-copy', /"differs_from_live":true/],
   ['differs from the live copy', '2059760c-saved-copy', /"differs_from_live":true/],
+  ['differs from the live copy', 'b78501cc-saved-copy', /"differs_from_live":true/],
   ['has a corrupt tail', '2059760c-saved-tail', /"extends_live":true.*"frames":\{"end":4,/],
+  ['has a corrupt tail', 'b78501cc-saved-tail', /"extends_live":true.*"frames":\{"end":4,/],
 ])('reports a saved copy that %s in the inventory %s', (_finding, name, keys) => {
   const cwd = prepareCluster();
   const inventory = `${name}-records.json`;
@@ -268,6 +273,7 @@ const SINCE_METADATA = [
   'e2e5bbf4',
   '6f418982',
   '2059760c',
+  'b78501cc',
 ];
 
 test.each(SINCE_METADATA)('reads a metadata file saved by %s', (commit) => {

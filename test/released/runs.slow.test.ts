@@ -36,6 +36,11 @@ const RECORDED = [
   ['expired-copies', 'b8c38239'],
   ['expired-copies', 'e2e5bbf4'],
   ['local-settle', '2059760c'],
+  ['local-settle', 'b78501cc'],
+  ['remote-settle', 'b78501cc'],
+  ['raft-rename', 'b78501cc'],
+  ['byte-ranges', 'b78501cc'],
+  ['local-repair', 'b78501cc'],
 ] as const;
 
 const LOCK = 'malachi-toolkit.lock.1';
@@ -87,11 +92,11 @@ test('reports the expired records that e2e5bbf4 counted in its plan and did not 
   });
 });
 
-describe('a backup of 2059760c, which has no stamp,', () => {
+describe('the backups of a settle', () => {
   const NODES = ['n1', 'n2', 'n3'];
   const RESTORE = ['restore', 'malachi-quarantine', '--apply'];
 
-  test('is restored after every node was renamed', () => {
+  test('of 2059760c, which have no stamp, are restored after every node was renamed', () => {
     const cwd = unpackRun('2059760c', 'local-settle', 'applied');
     const renames = NODES.map((node) => `--rename-node=malachi@${node}=malachi@new-${node}`);
     malachi(['diagnose', ...NODES, '--plan-out=rename.json', ...renames], { cwd });
@@ -102,8 +107,8 @@ describe('a backup of 2059760c, which has no stamp,', () => {
     expect(readTree(join(cwd, 'n1/log'))).toEqual(readTree(join(original, 'n1/log')));
   });
 
-  test("is refused on a peer's volume", () => {
-    const cwd = unpackRun('2059760c', 'local-settle', 'applied');
+  test.each(['2059760c', 'b78501cc'])("of %s are refused on a peer's volume", (commit) => {
+    const cwd = unpackRun(commit, 'local-settle', 'applied');
     rmSync(join(cwd, 'n1'), { recursive: true });
     renameSync(join(cwd, 'n2'), join(cwd, 'n1'));
     const before = readTree(cwd);
