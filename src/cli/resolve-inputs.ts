@@ -52,7 +52,7 @@ export async function resolveInputs(context: Context, command: ClusterCommand) {
   const resolved = await resolve(context, command, values, named);
   const cluster = await withNamedRaft(
     context,
-    resolved,
+    { ...resolved, isFromEnvironment: file?.isFromEnvironment === true },
     [...(values.raDir ?? []), ...metadata],
     file?.local,
   );

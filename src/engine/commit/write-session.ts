@@ -1,5 +1,5 @@
 /* The locks and access checks of a writing command. Every writer needs a `LockedVolume` from here. */
-import { basename, dirname, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { containsPath } from '../../basics/paths.js';
 import type { Disk } from '../../disk/disk.js';
 import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
@@ -9,10 +9,9 @@ import { currentProcess } from '../../disk/process-identity.js';
 import { requireMountedHere } from '../../disk/mounts.js';
 import type { WatchedFiles } from '../../disk/watched-files.js';
 import { MalachiError } from '../../errors.js';
-import { isShardName } from '../../format/layout/names.js';
 import type { NodeRoot } from '../cluster/nodes.js';
 import { requireOwnVolume } from '../cluster/volumes.js';
-import { checkFormat } from '../copies/log-root.js';
+import { checkFormat, withoutShard } from '../copies/log-root.js';
 import { marksToRecord, type LogMarks } from '../quarantine/volume-marks.js';
 import type { OnInterrupt } from '../runtime/interrupt.js';
 import { requireNoInterruptedPlan } from '../copies/plan-traces.js';
@@ -161,7 +160,8 @@ export class WriteSession {
     const disk = this.#disk;
     this.#requireNoPlan(volume);
     this.#requireOwner(volume);
-    const root = lockedRoot(disk.realPath(volume.root));
+    // A shard uses the lock of its log directory.
+    const root = withoutShard(disk.realPath(volume.root));
     const locked =
       this.#volumes.get(root) ??
       orError(() => {
@@ -201,7 +201,7 @@ export class WriteSession {
       let readable = false;
       const outcome = orError(() => {
         realRoot = disk.realPath(root);
-        this.#requireFormat(lockedRoot(realRoot));
+        this.#requireFormat(withoutShard(realRoot));
         readable = true;
         if (!apply) return null;
         const volume = this.open({ node: null, root, raftDirectories });
@@ -230,7 +230,7 @@ export class WriteSession {
 
   #requireNoPlan({ root, raftDirectories }: Pick<Volume, 'root' | 'raftDirectories'>): void {
     if (!this.#options.checksPlan)
-      requireNoInterruptedPlan(this.#disk, { root: lockedRoot(root), raftDirectories });
+      requireNoInterruptedPlan(this.#disk, { root: withoutShard(root), raftDirectories });
   }
 
   #requireOwner({ node, root }: Volume): void {
@@ -255,9 +255,4 @@ function orError<T>(work: () => T): T | MalachiError {
     if (error instanceof MalachiError) return error;
     throw error;
   }
-}
-
-/** Returns the directory to lock. A shard uses the lock of its parent log directory. */
-function lockedRoot(realRoot: string): string {
-  return isShardName(basename(realRoot)) ? dirname(realRoot) : realRoot;
 }

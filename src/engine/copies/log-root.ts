@@ -71,8 +71,12 @@ export function checkFormat(disk: Disk, root: string, marker = readFormat(disk, 
 
 /** Derives a copy's log directory from the path alone: the parent, skipping any `shard_<n>`. */
 export function logRootOfCopy(copyPath: string): string {
-  const parent = dirname(copyPath);
-  return isShardName(basename(parent)) ? dirname(parent) : parent;
+  return withoutShard(dirname(copyPath));
+}
+
+/** The log directory that contains a shard. Any other path is returned as is. */
+export function withoutShard(directory: string): string {
+  return isShardName(basename(directory)) ? dirname(directory) : directory;
 }
 
 /**

@@ -67,6 +67,11 @@ export function describeSiblings(disk: Disk, directory: string): RaftSibling[] {
   });
 }
 
+/** Whether `ra` has the metadata under any node's name. The directory of a failed start has none. */
+export function hasMetadataIn(disk: Disk, ra: string): boolean {
+  return nodeDirectoriesIn(disk, ra).nodes.some((path) => mayHaveMetadata(membersIn(disk, path)));
+}
+
 /** Stands for a node in the names of the directories that a plan swaps in and out of `ra/`. */
 export function swapMark(node: string): string {
   return digestOf(Buffer.from(node)).slice(0, 8);

@@ -1,6 +1,5 @@
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import type { Share } from '../../engine/quarantine/present-volumes.js';
 import {
   readHistory,
   requireRuns,
@@ -8,6 +7,7 @@ import {
   type StoredUndo,
 } from '../../engine/quarantine/quarantine-history.js';
 import type { Problem } from '../../engine/runtime/problem.js';
+import type { Share } from '../../policy/changes/shared-backups.js';
 import { selectEntries, selectUndos, type Selection } from './select-entries.js';
 import type { StoredRun } from '../../engine/quarantine/run-record.js';
 

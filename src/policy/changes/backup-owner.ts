@@ -1,6 +1,8 @@
 /*
- * Decides which volume a backup belongs to. The recorded path cannot: hosts, containers and exchanged
- * disks have different volumes at one path. Nor can the checksums: settled replicas are identical.
+ * Is a backup the volume's own? An undo asks this second, after `backup-place.ts` has found the volume.
+ *
+ * The recorded path cannot decide it: hosts, containers and exchanged disks have different volumes at one
+ * path. Nor can the checksums: settled replicas are identical.
  *
  * `decideOwnership` compares a backup with one volume. `assignBackup` chooses among the hosts that
  * share a quarantine.
@@ -39,6 +41,16 @@ export interface Rename {
   readonly logStamp: string | null;
 }
 
+/**
+ * Selects the renames that apply to a backup. An earlier rename does not: if n3 became n4 in March, a backup
+ * that n3 made in April is from a new node with the old name.
+ *
+ * @param startedAt the start of the run that made the backup.
+ */
+export function renamesSince(renames: readonly Rename[], startedAt: string): Rename[] {
+  return renames.filter(({ at }) => Date.parse(at) >= Date.parse(startedAt));
+}
+
 /** The volume that is now at the path of a backup. */
 export interface PresentVolume extends VolumeMarks {
   /** Its name or label from `--node` or the cluster file. Never an SSH destination. */
@@ -60,6 +72,10 @@ export type Ownership =
   /** The path decides, unless other hosts have a volume at that path too. */
   | { readonly kind: 'unknown' };
 
+/**
+ * Compares a backup with a volume by their stamps and their node names. A copy of a volume has the same
+ * name, so the backup is the copy's own too: `isOriginal` distinguishes the two.
+ */
 export function decideOwnership(backup: BackupSource, present: PresentVolume): Ownership {
   const backupNames = namesOfBackup(backup);
   const presentNames = namesOfVolume(present);
@@ -72,15 +88,24 @@ export function decideOwnership(backup: BackupSource, present: PresentVolume): O
   };
   const own = { kind: 'own', evidence: EVIDENCE.filter((kind) => matches[kind]) } as const;
 
+  // This is the very directory that was changed, whatever its node is called now.
   if (matches.copy_stamp) return own;
+
+  // A recorded rename overrules an equal name, which the volume may have taken from the backup's node.
   if (wasRenamedAsAnotherNode(backup, present)) return { kind: 'other' };
+
+  // The name survives if the volume is copied to another disk, or the copy is refilled.
   if (matches.name || matches.former_name) return own;
-  if (backupNames.length === 0 || presentNames.length === 0)
+
+  // Without a name on both sides, nothing can show that this is another volume.
+  if (backupNames.length === 0 || presentNames.length === 0) {
     return matches.log_stamp ? own : { kind: 'unknown' };
+  }
 
   // From here on, the names differ: either the node was renamed, or this is another volume.
-  if (!backup.volume)
+  if (!backup.volume) {
     return areTwoNodes(backupNames, present) ? { kind: 'other' } : { kind: 'unknown' };
+  }
   return isRenamedOriginal(backup, present) ? own : { kind: 'other' };
 }
 
@@ -209,32 +234,50 @@ export interface SharedBackup {
   readonly hasUnreadHost: boolean;
 }
 
-/** @param claims one for each host that sees the backup. */
+/**
+ * Chooses the host that handles a backup in a shared quarantine.
+ *
+ * @param claims one for each host that sees the backup.
+ */
 export function assignBackup<T extends Claim>(
   claims: readonly [T, ...T[]],
   { hasStamps, hasUnreadHost }: SharedBackup,
 ): Assignment<T> {
   const withVolume = claims.filter(({ ownership }) => ownership !== null);
-  const preferences = [
-    ...EVIDENCE.map((kind) => (claim: T) => hasEvidence(claim, kind)),
-    // Only the host of a target knows the name that the operator gave it.
-    ({ isTarget }: T) => isTarget,
-    ({ ownership }: T) => ownership?.kind === 'unknown',
-  ];
-  let best = withVolume;
-  for (const isPreferred of preferences)
-    if (best.some(isPreferred)) best = best.filter(isPreferred);
-
+  const best = strongestClaims(withVolume);
   const [claim = claims[0]] = best;
-  if (claim.ownership === null || claim.ownership.kind === 'other')
+
+  // No host has the volume. One of them must still report the backup.
+  if (claim.ownership === null || claim.ownership.kind === 'other') {
     return { claim, isContested: false };
+  }
+
   const isRival = ({ volumeId }: T): boolean => volumeId !== claim.volumeId;
   // The backup's own host may be missing from the command, so being the last candidate is not enough.
-  if (claim.ownership.kind === 'unknown' && hasStamps)
+  if (claim.ownership.kind === 'unknown' && hasStamps) {
     return { claim, isContested: hasUnreadHost || withVolume.some(isRival) };
+  }
   return { claim, isContested: best.some(isRival) };
 }
 
-function hasEvidence({ ownership }: Claim, kind: Evidence): boolean {
+/** Each criterion only breaks the ties that the earlier ones have left. */
+function strongestClaims<T extends Claim>(claims: readonly T[]): readonly T[] {
+  let best = claims;
+  for (const kind of EVIDENCE) {
+    best = preferring(best, ({ ownership }) => hasEvidence(ownership, kind));
+  }
+
+  // Only the host of a target knows the name that the operator gave it.
+  best = preferring(best, ({ isTarget }) => isTarget);
+
+  // A volume that may be the backup's own is better than one that is known to be another.
+  return preferring(best, ({ ownership }) => ownership?.kind === 'unknown');
+}
+
+function preferring<T>(claims: readonly T[], isPreferred: (claim: T) => boolean): readonly T[] {
+  return claims.some(isPreferred) ? claims.filter(isPreferred) : claims;
+}
+
+export function hasEvidence(ownership: Ownership | null, kind: Evidence): boolean {
   return ownership?.kind === 'own' && ownership.evidence.includes(kind);
 }
