@@ -6,6 +6,7 @@ import { RaftReplays } from '../engine/raft/raft-replays.js';
 import type { Problem } from '../engine/runtime/problem.js';
 import { DEFAULT_STAGING_GIB } from '../policy/common/plan-defaults.js';
 import type { ClusterPlan, NodeRun } from '../policy/plan/plan.js';
+import type { PlanRemoval } from '../policy/plan/undo-removals.js';
 import {
   parseClusterOptions,
   listOf,
@@ -95,6 +96,10 @@ export interface PlanRun {
   readonly errors: readonly Problem[];
   /** The ID under which `applyPlan` recorded this call in each host's quarantine. */
   readonly runId?: string;
+  /** The copies that `restorePlan` deletes, or takes records from. Absent if there are none. */
+  readonly removed?: readonly PlanRemoval[];
+  /** The shell commands that put back the records that `restorePlan` has backed up. Absent if there are none. */
+  readonly putBack?: readonly string[];
 }
 
 const COMMON_OPTIONS = [
@@ -208,7 +213,8 @@ export function applyPlan(path: string, options: PlanRunOptions = {}): Promise<W
 }
 
 /**
- * Returns every host to its state before the plan, and removes the plan's backups.
+ * Returns every host to its state before the plan, and removes the plan's backups. Records that the plan
+ * added are first backed up, unless the replicas that supplied them are still intact.
  *
  * @throws InvalidInputError for invalid options or an invalid plan.
  */
@@ -253,6 +259,10 @@ async function run(
         : listOf('confirmVolumes', options.confirmVolumes),
       assumeUnused: yes,
     });
+    if (result.removed) {
+      const { warnOfUnkeptRecords } = await import('../output/pages/removed-records.js');
+      warnOfUnkeptRecords(warnerOf(options), result.removed, result.applied);
+    }
     const diagnosis = result.diagnosis && (await withStepTexts(result.diagnosis));
     return {
       ...result,

@@ -12,6 +12,7 @@ import { requireAllHosts, type Cluster } from '../../operations/cluster/cluster.
 import { keptPlans, readPlanFile } from '../../operations/plan/plan-file.js';
 import { inputsOf } from '../../output/command-line.js';
 import { errorsBesidePage } from '../../output/diagnosis/remarks.js';
+import { removalPrompt, warnOfUnkeptRecords } from '../../output/pages/removed-records.js';
 import {
   countPending,
   planRunDocument,
@@ -102,10 +103,12 @@ export async function runPlanCommand(
     changes: (result) => countPending(result) + failures(result).length,
     question: (_, result) => {
       const loss = goal === 'apply' && losesData(plan) ? 'DATA LOSS is listed above. ' : '';
+      const removal = removalPrompt(result.removed ?? []);
       const action = goal === 'apply' ? 'Apply' : 'Undo';
-      return `${loss}The nodes must be stopped. ${action} the plan on ${changesText(plan, countPending(result))}?`;
+      return `${loss}${removal}The nodes must be stopped. ${action} the plan on ${changesText(plan, countPending(result))}?`;
     },
   });
+  if (run && options.json) warnOfUnkeptRecords(context.output.warn, run.removed ?? [], run.applied);
   if (run?.diagnosis?.summary.isHealthy === false) context.raise(1);
 }
 

@@ -130,7 +130,7 @@ export function occupied(bytes: number): number {
 /** @param needs in the order in which they arise. Their paths need not exist. */
 export function measureSpace(disk: Disk, needs: readonly SpaceNeed[]): FileSystemSpace[] {
   const located = needs.map((need) => ({ ...need, path: existingAncestor(disk, need.path) }));
-  const byDevice = groupBy(located, ({ path }) => itemAt(disk.stat(path).identity.split(':'), 0));
+  const byDevice = groupBy(located, ({ path }) => deviceOf(disk, path));
   return [...byDevice].map(([device, own]) => {
     const { path } = itemAt(own, 0);
     const withoutBackups = peakOf(own.filter(({ isBackup }) => isBackup !== true));
@@ -139,7 +139,12 @@ export function measureSpace(disk: Disk, needs: readonly SpaceNeed[]): FileSyste
   });
 }
 
-function peakOf(needs: readonly SpaceNeed[]): number {
+/** Identifies the file system of an existing path. */
+export function deviceOf(disk: Disk, path: string): string {
+  return itemAt(disk.stat(path).identity.split(':'), 0);
+}
+
+export function peakOf(needs: readonly SpaceNeed[]): number {
   let [used, peak] = [0, 0];
   for (const { bytes } of needs) peak = Math.max(peak, (used += bytes));
   return peak;

@@ -47,6 +47,36 @@ export function hashZeros(hash: Hash, count: number): void {
   }
 }
 
+const COMPARED_BYTES = 16 * 1024;
+
+/** Compares ranges of two files, with constant memory. */
+export class RangeComparison {
+  readonly #first: ByteSource;
+  readonly #second: ByteSource;
+  readonly #firstChunk = Buffer.allocUnsafe(COMPARED_BYTES);
+  readonly #secondChunk = Buffer.allocUnsafe(COMPARED_BYTES);
+
+  constructor(first: ByteSource, second: ByteSource) {
+    this.#first = first;
+    this.#second = second;
+  }
+
+  /** A range that exceeds the second file is not equal. */
+  isEqual(firstPosition: number, secondPosition: number, bytes: number): boolean {
+    if (secondPosition + bytes > this.#second.size) return false;
+
+    for (let done = 0; done < bytes; done += COMPARED_BYTES) {
+      const length = Math.min(COMPARED_BYTES, bytes - done);
+      const first = this.#firstChunk.subarray(0, length);
+      const second = this.#secondChunk.subarray(0, length);
+      this.#first.readInto(first, firstPosition + done);
+      this.#second.readInto(second, secondPosition + done);
+      if (!first.equals(second)) return false;
+    }
+    return true;
+  }
+}
+
 /** Copies a byte range to `position` in `target` without fsync. Returns the range's SHA-256. */
 export function copyRange(
   disk: Disk,

@@ -13,7 +13,7 @@ import { logRootOn } from '../copies/find-volumes.js';
 import { yieldToEventLoop } from '../runtime/event-loop.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 import { MANIFEST_NAME, readManifest, creatorOf, type Manifest } from './quarantine-manifest.js';
-import { isEntryName, isPlanDirectory } from './quarantine-name.js';
+import { isEntryName, isKeptPieceName, isPlanDirectory } from './quarantine-name.js';
 import { parseRunFile, type StoredRun } from './run-record.js';
 import { isUndoFileName, parseUndoRecord, type UndoRecord } from './undo-record.js';
 import { RAFT_LABEL, isRaftBackupName, readRaftBackup } from './raft-backup.js';
@@ -33,6 +33,8 @@ export interface StoredEntry extends Pick<
   readonly plan: string | null;
   readonly creator: StoredRun;
   readonly resumedBy: readonly StoredRun[];
+  /** When an undo stored each piece with removed records, as ISO 8601. */
+  readonly keptAt: readonly string[];
 }
 
 export interface StoredUndo extends UndoRecord {
@@ -135,7 +137,7 @@ function readRaftEntry(disk: Disk, entry: string, plan: string): StoredEntry | n
   // Version 0.2.0 recorded only `VOLUME/ra/NODE`.
   const logRoot = backup.logRoot ?? logRootOn(disk, dirname(dirname(directory)));
   const source = { node, logRoot, directory, volume };
-  return { ...facts, ...source, bytes, entry, plan, creator: run, resumedBy: [] };
+  return { ...facts, ...source, bytes, entry, plan, creator: run, resumedBy: [], keptAt: [] };
 }
 
 /** Returns `null` if the entry has no manifest. */
@@ -156,10 +158,25 @@ function readEntry(
     return parseRunFile(path, readSmallFile(disk, path, RUN_FILE_LIMIT_BYTES).toString()) ?? [];
   });
   const bytes = sumOf(names, (name) => disk.lstat(join(entry, name)).size);
+  const keptAt = names.filter(isKeptPieceName).map((name) => {
+    const { mtimeNs } = disk.lstat(join(entry, name));
+    return new Date(Number(mtimeNs / 1_000_000n)).toISOString();
+  });
   const { operation, createdAt, node, segment, logRoot, directory, volume, walPaths } = manifest;
   const source = { node, logRoot, directory, volume, walPaths };
   const creator = creatorOf(entry, manifest);
-  return { entry, operation, createdAt, segment, ...source, bytes, plan, creator, resumedBy };
+  return {
+    entry,
+    operation,
+    createdAt,
+    segment,
+    ...source,
+    bytes,
+    plan,
+    creator,
+    resumedBy,
+    keptAt,
+  };
 }
 
 export function runIdsOf({ entries, undos }: History): Set<string> {

@@ -39,6 +39,22 @@ export function copyOfEntry(name: string): string | null {
   return isEntryName(name) ? name.replace(ENTRY_SUFFIX, '') : null;
 }
 
+/**
+ * Names the piece in which an undo keeps a range of a log file. The leading zero distinguishes it from the
+ * change's own backup of the same range: `….log.0-1443` has the corrupt file, and `….log.00-1443` the repaired one.
+ */
+export function keptPieceName(range: {
+  readonly name: string;
+  readonly fromByte: number;
+  readonly toByte: number;
+}): string {
+  return `${range.name}.0${range.fromByte}-${range.toByte}`;
+}
+
+export function isKeptPieceName(name: string): boolean {
+  return /\.log\.0\d+-\d+$/.test(name);
+}
+
 /** Whether a subdirectory of a quarantine is named after a plan. */
 export function isPlanDirectory(name: string): boolean {
   return /^[\da-f]{16}$/.test(name);

@@ -20,22 +20,27 @@ export function selectEntries(
   selection: Selection,
 ): StoredEntry[] {
   return entries.filter((entry) =>
-    matches(selection, runsOf(entry), [entry.segment], entry.createdAt),
+    matches(selection, runsOf(entry), [entry.segment], [entry.createdAt, ...entry.keptAt]),
   );
 }
 
 export function selectUndos(undos: readonly StoredUndo[], selection: Selection): StoredUndo[] {
-  return undos.filter(({ run, segments }) => matches(selection, [run], segments, run.startedAt));
+  return undos.filter(({ run, segments }) => matches(selection, [run], segments, []));
 }
 
-/** The host's clock or the controller's may have been slow, so the newest recorded time counts. */
+/**
+ * The host's clock or the controller's may have been slow, so the newest recorded time counts.
+ *
+ * @param writtenAt includes the times of an undo's pieces. If last year's repair was undone today, the
+ *   entry may have the only copy of records that were live until today.
+ */
 function matches(
   { olderThanSeconds, runs: ids, topics }: Selection,
   runs: readonly StoredRun[],
   segments: readonly string[],
-  createdAt: string,
+  writtenAt: readonly string[],
 ): boolean {
-  const times = [createdAt, ...runs.map(({ startedAt }) => startedAt)];
+  const times = [...writtenAt, ...runs.map(({ startedAt }) => startedAt)];
   const isOld = (time: string): boolean =>
     olderThanSeconds === null || Date.now() - Date.parse(time) > olderThanSeconds * 1000;
   const hasTopic = (segment: string): boolean =>

@@ -1,11 +1,15 @@
-/* Builds the diagnosis that follows a restore, from its targets or from the inputs of the undone run. */
+/* Finds the cluster for the commands that follow a restore, from its targets or from the inputs of the undone run. */
 import { basename, dirname, join, relative, resolve } from 'node:path';
+import { groupBy, itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { readMetadata } from '../../engine/cluster/metadata.js';
+import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import { isMounted, logRootOfCopy } from '../../engine/copies/log-root.js';
 import { readManifest } from '../../engine/quarantine/quarantine-manifest.js';
 import { isPlanDirectory } from '../../engine/quarantine/quarantine-name.js';
 import type { Restoration } from '../../engine/quarantine/restore-entry.js';
+import type { RunSources } from '../../engine/quarantine/run-record.js';
 import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { isExpected, orNull } from '../../errors.js';
 import {
@@ -14,9 +18,12 @@ import {
   type CommandCall,
   type GivenOption,
   hasOption,
+  withOptions,
 } from '../../policy/common/command-call.js';
+import { pathOn } from '../hosts/places.js';
+import { putBackLocally, putBackWithPlan, type KeptEntry } from './put-back.js';
 
-const INPUTS = ['--node', '--metadata', '--ignore-format', '--sudo', '--remote-program'];
+const INPUTS = ['--node', '--ignore-format', '--sudo', '--remote-program'];
 
 /**
  * @param targetPaths if the operands of `call` may be volumes, the path of each on its host. Empty if they are quarantines or entries.
@@ -29,19 +36,108 @@ export function diagnosisAfterRestore(
   targetPaths: readonly string[],
 ): CommandCall | null {
   const restored = results.filter(({ files }) => files.length > 0);
-  const operands = targetPaths.length > 0 ? (call.operands ?? []) : [];
   if (targetPaths.some((path) => isQuarantine(path, restored))) return null;
-  const hasNodes = operands.length > 0 || hasOption(call, '--node');
-  const recorded = recordedInputs(disk, restored).filter(({ flag }) =>
-    flag === '--node' ? !hasNodes : !hasOption(call, flag),
+
+  const given = givenCluster(call, targetPaths);
+  const recorded = recordedInputs(disk, restored).filter(
+    ({ flag }) => flag !== '--node' || !namesVolumes(given),
   );
-  if (!hasNodes && recorded.length === 0) return null;
-  const given = call.options?.filter(({ flag }) => INPUTS.includes(flag)) ?? [];
-  return { name: 'diagnose', operands, options: [...recorded, ...given] };
+  if (!namesVolumes(given) && recorded.length === 0) return null;
+  return { ...given, options: [...recorded, ...(given.options ?? [])] };
+}
+
+/** A copy whose removed records were backed up. Both paths are on its host. */
+export interface KeptCopy extends KeptEntry {
+  readonly directory: string;
+}
+
+/**
+ * Returns the shell commands that put the removed records back. Unlike the diagnosis, they are needed most if
+ * a volume is gone, so they use whichever of the run's volumes remain.
+ *
+ * @param isRemote the restore has reached another host.
+ */
+export function putBackAfterRestore(
+  disk: Disk,
+  call: CommandCall,
+  kept: readonly KeptCopy[],
+  {
+    targetPaths,
+    isRemote,
+  }: { readonly targetPaths: readonly string[]; readonly isRemote: boolean },
+): string[] {
+  if (kept.length === 0) return [];
+
+  const commandsOf = isRemote ? putBackWithPlan : putBackLocally;
+  const hasQuarantine = targetPaths.some((path) => isQuarantine(path, kept));
+  const given = givenCluster(call, hasQuarantine ? [] : targetPaths);
+  const copies = kept.map((copy) => ({ ...copy, sources: sourcesOf(disk, copy) }));
+
+  if (namesVolumes(given)) {
+    return commandsOf(kept, withOptions(given, recordedSnapshots(disk, itemAt(copies, 0).sources)));
+  }
+
+  // One quarantine can have the runs of several clusters, such as a rehearsal and the real repair.
+  const clusters = groupBy(copies, ({ sources }) => String(sources?.replicas));
+  return [...clusters.values()].flatMap((group) => {
+    const { sources } = itemAt(group, 0);
+    const operands = [...new Set(group.flatMap(remoteTarget))];
+    const options = [
+      ...nodeOptions(remainingNodes(disk, group, sources)),
+      ...recordedSnapshots(disk, sources),
+    ];
+    return commandsOf(group, withOptions({ ...given, operands }, options));
+  });
+}
+
+function givenCluster(call: CommandCall, targetPaths: readonly string[]): CommandCall {
+  return {
+    name: 'diagnose',
+    operands: targetPaths.length > 0 ? (call.operands ?? []) : [],
+    options: call.options?.filter(({ flag }) => INPUTS.includes(flag)) ?? [],
+  };
+}
+
+function namesVolumes(call: CommandCall): boolean {
+  return Boolean(call.operands?.length) || hasOption(call, '--node');
+}
+
+function remoteTarget({ host, directory }: KeptCopy): string[] {
+  return host?.isRemote ? [pathOn(host, logRootOfCopy(directory))] : [];
+}
+
+function sourcesOf(disk: Disk, { host, entry }: KeptEntry): RunSources | undefined {
+  if (host?.isRemote) return undefined;
+  return orNull(() => readManifest(disk, entry).run?.sources, isExpected) ?? undefined;
+}
+
+/** The local nodes of the copies, and those of their peers that are still at their recorded paths. */
+function remainingNodes(
+  disk: Disk,
+  copies: readonly KeptCopy[],
+  sources: RunSources | undefined,
+): NodeRoot[] {
+  const recorded = recordedNodes(sources);
+  // Hosts usually have their volumes at one path, which then belongs to only one of the plan's nodes here.
+  const isUnique = ({ root }: NodeRoot): boolean =>
+    recorded.filter((other) => other.root === root).length === 1;
+  const peers = recorded.filter(
+    (one) => isUnique(one) && orNull(() => isMounted(disk, one.root), isExpected),
+  );
+
+  const nodes = new Map(peers.map((one) => [one.node, one]));
+  for (const { host, node, directory } of copies) {
+    if (node === null || host?.isRemote || nodes.has(node)) continue;
+    nodes.set(node, { node, root: logRootOfCopy(directory) });
+  }
+  return [...nodes.values()];
 }
 
 /** A quarantine contains backups, but not their copies. */
-function isQuarantine(targetPath: string, restored: readonly Restoration[]): boolean {
+function isQuarantine(
+  targetPath: string,
+  restored: readonly Pick<Restoration, 'entry' | 'directory'>[],
+): boolean {
   const path = join(targetPath, '/');
   return restored.some(({ entry, directory }) => entry.includes(path) && !directory.includes(path));
 }
@@ -56,27 +152,39 @@ function recordedInputs(disk: Disk, restored: readonly Restoration[]): GivenOpti
   );
   const [sources] = runs;
   if (!sources || runs.some((run) => String(run?.replicas) !== String(sources.replicas))) return [];
-  const nodes = sources.replicas.flatMap((replica) => {
-    const [, node, root] = /^([^=/]+)=(.+)$/.exec(replica) ?? [];
-    return node && root && pathExists(disk, root) ? { node, root } : [];
-  });
+
+  const nodes = recordedNodes(sources).filter(({ root }) => pathExists(disk, root));
   const roots = new Set(nodes.map(({ root }) => root));
   if (roots.size === 0 || roots.size < sources.replicas.length) return [];
+  return [...nodeOptions(nodes), ...recordedSnapshots(disk, sources)];
+}
+
+function recordedNodes(sources: RunSources | undefined): NodeRoot[] {
+  return (sources?.replicas ?? []).flatMap((replica) => {
+    const [, node, root] = /^([^=/]+)=(.+)$/.exec(replica) ?? [];
+    return node && root ? { node, root } : [];
+  });
+}
+
+function nodeOptions(nodes: readonly NodeRoot[]): GivenOption[] {
+  return optionsOf(
+    '--node',
+    nodes.map(({ node, root }) => `${node}=${shortPath(root)}`),
+  );
+}
+
+/** The run's metadata, except for the Raft state on its volumes, which the next command finds by itself. */
+function recordedSnapshots(disk: Disk, sources: RunSources | undefined): GivenOption[] {
+  const nodes = recordedNodes(sources).filter(({ root }) => pathExists(disk, root));
   const onVolumes = findRaftDirectories(disk, nodes).map((path) => resolve(path));
-  // The record lists saved batches with the metadata, and a file may be gone.
-  const metadata = sources.metadata.filter(
+  // The record lists saved batches and plans with the metadata, and a file may be gone.
+  const metadata = (sources?.metadata ?? []).filter(
     (path) =>
       !onVolumes.includes(path) &&
       !isPipePath(path) &&
       orNull(() => readMetadata(disk, [path]), isExpected),
   );
-  return [
-    ...optionsOf(
-      '--node',
-      nodes.map(({ node, root }) => `${node}=${shortPath(root)}`),
-    ),
-    ...optionsOf('--metadata', metadata.map(shortPath)),
-  ];
+  return optionsOf('--metadata', metadata.map(shortPath));
 }
 
 function shortPath(path: string): string {

@@ -27,7 +27,7 @@ import {
   type PlannedRoot,
 } from './planned-root.js';
 import { compareRaft } from './planned-raft.js';
-import { undoCopy } from './undo.js';
+import { checkUndo } from './check-undo.js';
 import { copyOfEntry, entryPrefix } from '../../engine/quarantine/quarantine-name.js';
 import { entriesIn, readManifest } from '../../engine/quarantine/quarantine-manifest.js';
 import { requireUnlocked } from '../../disk/lock.js';
@@ -58,10 +58,9 @@ export async function checkPlan(
     const planned = await comparePlan(agent, request, goal);
     const { root, quarantine, copies } = planned;
     const needs: SpaceNeed[] = [];
-    for (const copy of copies) {
-      if (goal === 'apply') needs.push(...spaceToResume(disk, copy, requireResumable(disk, copy)));
-      else undoCopy(disk, null, copy, planned, needs);
-    }
+    for (const copy of goal === 'apply' ? copies : [])
+      needs.push(...spaceToResume(disk, copy, requireResumable(disk, copy)));
+    const removed = goal === 'undo' ? await checkUndo(disk, request, planned, needs) : undefined;
     const raft = compareRaft(agent, request, planned);
     const target = goal === 'apply' ? 'after' : 'before';
     const changesRaft = raft !== undefined && raft.progress !== target;
@@ -97,6 +96,7 @@ export async function checkPlan(
       lacksBackups: lacksBackups || raft?.lacksBackup === true,
       wasUndone: goal === 'undo' && pathExists(disk, quarantine) && hasUndoRecord(disk, quarantine),
       states: copies.map(({ state }) => state),
+      removed,
       space,
       quarantine,
       volatileQuarantine: volatileQuarantine(disk, quarantine, [root]),

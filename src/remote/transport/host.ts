@@ -26,6 +26,8 @@ export interface Host {
   lockState(): 'none' | 'held' | 'lost';
   /** Converts a `malachi` command into one that runs on this host when typed on the controller. */
   commandLine(command: readonly string[]): string[];
+  /** The same for any other program. */
+  programLine(command: readonly string[]): string[];
 }
 
 /** The services and limits of the machine on which the operator works. */

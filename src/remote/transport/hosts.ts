@@ -234,6 +234,7 @@ export function localHost(
     isRemote: false,
     name: target.node,
     commandLine: (command) => [...command],
+    programLine: (command) => [...command],
     lockState: () => (locks.size > 0 ? 'held' : 'none'),
     call: (procedure, input, transfer) => procedure.run(agentOf(transfer), input),
   };

@@ -81,6 +81,7 @@ export function remoteHost(controller: Controller, target: Target, access: HostA
     isRemote: true,
     name: 'ssh' in access ? access.ssh : target.node,
     commandLine: command.commandLine,
+    programLine: command.programLine,
     call,
     lockState: () => (!lockHolder ? 'none' : lockHolder.isClosed ? 'lost' : 'held'),
   };

@@ -1,0 +1,156 @@
+/* `restore` without a plan: undoes entries, quarantines, or the runs that some volumes have backups of. */
+import { resolve } from 'node:path';
+import { containsPath } from '../../basics/paths.js';
+import { atRealRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
+import type { Preview } from '../../engine/commit/preview.js';
+import type { RunRecord } from '../../engine/quarantine/run-record.js';
+import { InvalidInputError } from '../../errors.js';
+import { remoteTargetOf } from '../../operations/cluster/remote-target.js';
+import {
+  diagnosisAfterRestore,
+  putBackAfterRestore,
+  type KeptCopy,
+} from '../../operations/restore/next-diagnosis.js';
+import { restoreEntries, type RestoreResult } from '../../operations/restore/restore-entries.js';
+import { removalPrompt, warnOfUnkeptRecords } from '../../output/pages/removed-records.js';
+import { removalsOf, renderRestoration } from '../../output/pages/restore.js';
+import { withoutOptions, type CommandCall } from '../../policy/common/command-call.js';
+import { sharedVolumeListener } from '../change-warnings.js';
+import { confirmAndRun } from '../confirm-and-run.js';
+import type { Context } from '../context.js';
+import type { ApplyOptions } from '../options/changing.js';
+import { hasRemotePath, requirePaths, type PlaceOptions } from '../places.js';
+import { completeResult } from '../print-result.js';
+import { hostQuarantines } from './host-quarantines.js';
+import { restoreScope, type RestoreScope } from './restore-scope.js';
+import { startRun } from './start-run.js';
+
+interface RestoreOptions extends ApplyOptions, PlaceOptions {
+  readonly nodes: readonly NodeRoot[];
+  readonly runs: readonly string[];
+  readonly planQuarantine: string;
+  readonly ignoreFormat: boolean;
+}
+
+interface Undo {
+  readonly scope: RestoreScope;
+  readonly operands: readonly string[];
+  readonly record: RunRecord;
+}
+
+export async function restoreBackups(
+  context: Context,
+  options: RestoreOptions,
+  operands: readonly string[],
+): Promise<void> {
+  requirePaths('restore', operands, options.nodes);
+  const scope = restoreScope(context, options.cluster, operands);
+  if (scope.kind === 'volumes' && options.runs.length === 0) {
+    throw new InvalidInputError(
+      'restore: expected a plan or --run ID for these nodes (see malachi quarantine list)',
+    );
+  }
+
+  const { record } = startRun(context, options.cluster, { nodes: options.nodes });
+  const undo = { scope, operands, record };
+  const result = await confirmAndRun(context, options, {
+    run: async (apply, preview) => {
+      const { restored, kept } = await restore(context, options, undo, { apply, preview });
+      const { putBack, diagnosis } = nextCommands(context, options, undo, restored, kept);
+      return completeResult({ ...restored, ...(putBack.length > 0 && { putBack }) }, (one, view) =>
+        renderRestoration(one, view, diagnosis()),
+      );
+    },
+    changes: ({ results }) => results.filter(({ files }) => files.length > 0).length,
+    question: (_, preview) =>
+      `${removalPrompt(removalsOf(preview))}The node must be stopped. Restore these backups?`,
+  });
+  if (!result) return;
+
+  if (options.json) warnOfUnkeptRecords(context.output.warn, removalsOf(result), result.applied);
+  for (const entry of result.unfinished) {
+    context.output.note(
+      `${entry} was not restored: it has no manifest.json. Either a run was interrupted before ` +
+        'it changed the copy, or the manifest was lost. Keep the entry until you have verified ' +
+        'that the copy is intact.',
+    );
+  }
+}
+
+/** @returns the result, and the copies whose removed records are now in their entries. */
+async function restore(
+  context: Context,
+  options: RestoreOptions,
+  { scope, operands, record }: Undo,
+  { apply, preview }: { readonly apply: boolean; readonly preview: Preview | undefined },
+): Promise<{ readonly restored: RestoreResult; readonly kept: readonly KeptCopy[] }> {
+  const { runs, ignoreFormat, yes: assumeUnused } = options;
+  const request = { runs, ignoreFormat, assumeUnused, record, apply };
+  const keptIn = ({ results }: RestoreResult) =>
+    results.filter(({ removed }) => apply && removed?.kept);
+
+  if (scope.kind === 'entries') {
+    const restored = await restoreEntries(context.disk, operands, {
+      ...request,
+      names: scope.names,
+      given: scope.given,
+      knownNodes: options.cluster.knownNodes,
+      preview,
+      progress: context.progress(options),
+      onLocked: sharedVolumeListener(context),
+      onRelocated: (recordedRoot, currentRoot) =>
+        context.output.note(`Using ${currentRoot} for entries that were made in ${recordedRoot}.`),
+    });
+    return { restored, kept: keptIn(restored) };
+  }
+
+  const { cluster, includesNodes } = scope;
+  const quarantines = await hostQuarantines(
+    context,
+    { ...options, cluster },
+    operands,
+    includesNodes,
+  );
+  const restored = await quarantines.restore(request, preview);
+  const kept = keptIn(restored).map((one) => {
+    const { host, path: entry } = quarantines.locate(one.entry);
+    return { ...one, host, entry, directory: quarantines.locate(one.directory).path };
+  });
+  return { restored, kept };
+}
+
+/** The diagnosis is a function, because only the text of a real run has it. */
+function nextCommands(
+  context: Context,
+  options: RestoreOptions,
+  { scope, operands }: Undo,
+  restored: RestoreResult,
+  kept: readonly KeptCopy[],
+) {
+  const { disk } = context;
+  const call = callOfRestoredVolumes(context, options, restored);
+  const targets = scope.kind === 'volumes' ? operands : [];
+  const targetPaths = targets.map((text) => remoteTargetOf(disk, text)?.path ?? resolve(text));
+  const isRemote = scope.kind === 'volumes' && hasRemotePath(context, scope.cluster, operands);
+
+  return {
+    putBack: putBackAfterRestore(disk, call, kept, { targetPaths, isRemote }),
+    diagnosis: () =>
+      restored.applied ? diagnosisAfterRestore(disk, call, restored.results, targetPaths) : null,
+  };
+}
+
+/** After the undo of a rehearsal, the next commands must not turn to the live volumes of `MALACHI_CLUSTER`. */
+function callOfRestoredVolumes(
+  { disk, call }: Context,
+  { cluster }: RestoreOptions,
+  { results }: RestoreResult,
+): CommandCall {
+  if (!cluster.isFromEnvironment || !call.operands?.length) return call;
+
+  const roots = cluster.nodes.map((node) => atRealRoot(disk, node).root);
+  const isInCluster = results.every(({ directory }) =>
+    roots.some((root) => containsPath(root, directory)),
+  );
+  return isInCluster ? call : withoutOptions(call, ['--node']);
+}

@@ -1,0 +1,81 @@
+/* Builds the commands that return the records which an undo has removed and backed up. */
+import { basename, dirname } from 'node:path';
+import { groupBy, itemAt } from '../../basics/lists.js';
+import { shellWord } from '../../basics/safe-text.js';
+import {
+  optionsOf,
+  renderCommand,
+  withOptions,
+  withoutOptions,
+  type CommandCall,
+} from '../../policy/common/command-call.js';
+import type { Host } from '../../remote/transport/host.js';
+
+/** An entry in which an undo has backed up records. */
+export interface KeptEntry {
+  /** The path on its host. */
+  readonly entry: string;
+  readonly node: string | null;
+  readonly segment: string;
+  /** Absent for this host. */
+  readonly host?: Host | undefined;
+}
+
+/** The options of a diagnosis that `repair` takes too. */
+const REPAIR_INPUTS = ['--node', '--metadata', '--without', '--ignore-format'];
+const PLAN_FILE = 'put-back.json';
+
+/**
+ * For a cluster on this host, one `repair` reads the entries in place.
+ *
+ * @param diagnosis the command that diagnoses the cluster, which supplies the nodes and the metadata.
+ */
+export function putBackLocally(kept: readonly KeptEntry[], diagnosis: CommandCall): string[] {
+  const segments = new Set(kept.map(({ segment }) => segment));
+  const options = [
+    ...(diagnosis.options ?? []).filter(({ flag }) => REPAIR_INPUTS.includes(flag)),
+    ...optionsOf('--segment', segments),
+    ...optionsOf('--donor', new Set(kept.map(({ entry }) => entry))),
+    // The default limit takes many missing copies, or an empty log directory, for an unmounted volume.
+    { flag: '--max-mend', value: `${segments.size}` },
+    { flag: '--apply' },
+  ];
+  return [renderCommand({ ...diagnosis, name: 'repair', options })];
+}
+
+/**
+ * Only a plan reaches other hosts, and it reads its donors on this one. So the entries are first copied to the
+ * working directory. Their names are distinct, because they start with the node's.
+ */
+export function putBackWithPlan(kept: readonly KeptEntry[], diagnosis: CommandCall): string[] {
+  const remote = kept.filter(({ host }) => host?.isRemote);
+  const byDirectory = groupBy(remote, ({ host, entry }) => `${host?.name}:${dirname(entry)}`);
+  const fetches = [...byDirectory.values()].map(fetchCommand);
+
+  const donors = kept.map(({ host, entry }) => (host?.isRemote ? basename(entry) : entry));
+  const planning = withOptions(diagnosis, [
+    ...optionsOf('--donor', donors),
+    { flag: '--plan-out', value: PLAN_FILE },
+  ]);
+  // The plan records the other options.
+  const nodes = withoutOptions(diagnosis, ['--without', '--backfill', '--ignore-format']);
+  const applying = withOptions(
+    { ...nodes, name: 'apply', operands: [PLAN_FILE, ...(nodes.operands ?? [])] },
+    [{ flag: '--apply' }],
+  );
+  return [...fetches, renderCommand(planning), renderCommand(applying)];
+}
+
+/** @param entries in one directory of one host. */
+function fetchCommand(entries: readonly KeptEntry[]): string {
+  const { host, entry } = itemAt(entries, 0);
+  const pack = [
+    'tar',
+    '-cf',
+    '-',
+    '-C',
+    dirname(entry),
+    ...entries.map((one) => basename(one.entry)),
+  ];
+  return `${(host?.programLine(pack) ?? pack).map(shellWord).join(' ')} | tar -xf -`;
+}

@@ -1,0 +1,116 @@
+/*
+ * Decides which records the undo of a plan backs up before it removes them. The undo deletes the plan's
+ * backups, so it keeps nothing that it has just read on another replica. Only the controller sees every host.
+ */
+import { groupBy, itemAt } from '../../basics/lists.js';
+import { KeepingBudget } from '../changes/keeping-budget.js';
+import { segmentOf } from './copy-files.js';
+import type { ClusterPlan, CopyPlan } from './plan.js';
+
+type Sources = Pick<ClusterPlan, 'nodes' | 'donated' | 'reconstructed'> & {
+  readonly options: Pick<ClusterPlan['options'], 'donors'>;
+};
+
+/** The segments to which a plan added records, by the origin of those records. */
+export interface RecordSources {
+  /** Only from replicas. The hosts must read their copies of these segments. */
+  readonly fromReplicas: string[];
+  /** At least in part from a donor, which the undo does not read, or reconstructed from corrupt copies. */
+  readonly fromElsewhere: string[];
+}
+
+export function recordSourcesOf({
+  nodes,
+  donated,
+  reconstructed,
+  options,
+}: Sources): RecordSources {
+  const hasCopiedRecords = ({ copiedRecords }: CopyPlan): boolean => copiedRecords > 0n;
+  const filled = new Set(
+    nodes.flatMap(({ copies }) => copies.filter(hasCopiedRecords)).map(segmentOf),
+  );
+
+  // A plan of version 0.1.0 does not say which records its donors supplied.
+  const mayAllBeDonated = donated === undefined && options.donors.length > 0;
+  const listed = [...(donated ?? []), ...reconstructed].map(({ segment }) => segment);
+  const fromElsewhere = new Set(mayAllBeDonated ? [...filled, ...listed] : listed);
+
+  return {
+    fromReplicas: [...filled].filter((segment) => !fromElsewhere.has(segment)),
+    fromElsewhere: [...fromElsewhere],
+  };
+}
+
+/** A copy that the undo deletes or takes records from, as its host has found it. */
+export interface PendingRemoval {
+  readonly segment: string;
+  readonly records: number;
+  readonly deleted: boolean;
+  /** The space for a backup of the records; `null` if the entry is not writable. */
+  readonly keptBytes: number | null;
+  /** The size of the plan's own backup, which then stays too. */
+  readonly backupBytes: number;
+}
+
+export interface HostRemovals {
+  readonly node: string;
+  readonly removals: readonly PendingRemoval[];
+  /** The segments of `fromReplicas` whose copy on this host no longer has the contents that the plan read. */
+  readonly changedSources: readonly string[];
+  /** Identifies the file system of the host's quarantine, among those of all hosts. */
+  readonly fileSystem: string;
+  readonly freeBytes: number;
+  /** What the undo itself needs on that file system, on all hosts together. */
+  readonly reservedBytes: number;
+}
+
+/** A copy that the undo of a plan deletes, or takes records from. */
+export interface PlanRemoval {
+  readonly node: string;
+  readonly segment: string;
+  readonly records: number;
+  /** The plan created the copy. */
+  readonly deleted: boolean;
+  /** The replicas that supplied the records were read, and still have them. */
+  readonly hasSource: boolean;
+  /** The quarantine has a backup of the records. A dry run predicts this. */
+  readonly kept: boolean;
+}
+
+export interface UndoRemovals {
+  /** The segments whose added records may exist nowhere else. */
+  readonly withoutSource: string[];
+  readonly removals: readonly PlanRemoval[];
+}
+
+export function decideRemovals(
+  { fromElsewhere }: RecordSources,
+  hosts: readonly HostRemovals[],
+): UndoRemovals {
+  const withoutSource = new Set([
+    ...fromElsewhere,
+    ...hosts.flatMap((host) => host.changedSources),
+  ]);
+
+  const removals: PlanRemoval[] = [];
+  for (const sharing of groupBy(hosts, ({ fileSystem }) => fileSystem).values()) {
+    const { freeBytes, reservedBytes } = itemAt(sharing, 0);
+    const budget = new KeepingBudget(freeBytes, reservedBytes);
+    const takeSpace = ({ keptBytes, backupBytes }: PendingRemoval): boolean => {
+      if (keptBytes === null) return false;
+      if (keptBytes === 0) return true;
+      // The undo has counted on the space of each backup that it deletes, and this one now stays.
+      return budget.take(reservedBytes > 0 ? keptBytes + backupBytes : keptBytes);
+    };
+
+    for (const { node, removals: pending } of sharing) {
+      for (const removal of pending) {
+        const { segment, records, deleted } = removal;
+        const hasSource = !withoutSource.has(segment);
+        const kept = !hasSource && records > 0 && takeSpace(removal);
+        removals.push({ node, segment, records, deleted, hasSource, kept });
+      }
+    }
+  }
+  return { withoutSource: [...withoutSource], removals };
+}
