@@ -14,6 +14,7 @@ import {
 import { NO_SIDECARS } from '../copies/file-targets.js';
 import { isLogBackupName } from '../quarantine/padded-backups.js';
 import { MANIFEST_NAME, readManifest } from '../quarantine/quarantine-manifest.js';
+import { isEntryName, isKeptPieceName } from '../quarantine/quarantine-name.js';
 import type { FileToRead } from '../reading/read-in-lockstep.js';
 import { badName } from '../runtime/problem.js';
 import { isOfAnotherHistory } from './loose-files.js';
@@ -98,16 +99,36 @@ export function resolveDonors(
     throw new NoSegmentError(name, `expected ${expectation}, found no log file in it`);
   }
   const directory = isDirectory ? path : dirname(path);
-  const claims = [
-    segmentIn(claimedSegment(disk, directory)),
-    isDirectory ? segmentIn(basename(path)) : segmentInFileName(basename(path), topics),
-  ];
+  const claims = [segmentIn(claimedSegment(disk, directory))];
+  if (!isDirectory) claims.push(segmentInFileName(basename(path), topics));
+  // The name of an entry starts with its node, which would be taken for a part of the topic.
+  else if (!isEntryName(basename(path))) claims.push(segmentIn(basename(path)));
   // If the directory and the file name disagree, the name of another segment wins.
   const claim =
     claims.find((one) => one !== null && !segments.has(one)) ??
     claims.findLast((one) => one !== null) ??
     basename(directory);
-  return [{ name, segment: segmentOf(name, claim, segments, isDirectory), files }];
+  return splitByUndo({ name, segment: segmentOf(name, claim, segments, isDirectory), files });
+}
+
+/** The name under which an entry supplies the records that its undo removed. */
+export function removedRecordsName(entry: string): string {
+  return `${entry}:removed`;
+}
+
+/**
+ * After an undo, an entry can have records from before and from after its repair. If the repair replaced a
+ * divergent copy, those are two histories, and `--prefer` must be able to choose one.
+ */
+function splitByUndo(donor: Donor): Donor[] {
+  const removed = donor.files.filter(({ path }) => isKeptPieceName(basename(path)));
+  const backedUp = donor.files.filter((file) => !removed.includes(file));
+  if (removed.length === 0 || backedUp.length === 0) return [donor];
+
+  return [
+    { ...donor, files: backedUp },
+    { ...donor, name: removedRecordsName(donor.name), files: removed },
+  ];
 }
 
 interface SearchedBackup {

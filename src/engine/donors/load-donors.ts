@@ -20,6 +20,7 @@ import {
   donorsOfCopies,
   fileToRead,
   listDonorFiles,
+  removedRecordsName,
   resolveDonors,
   NoSegmentError,
   topicsOfSegments,
@@ -172,7 +173,8 @@ export function isPartOfDonor(name: string, donor: string): boolean {
 function requireOneHistory(prefer: string, name: string, donors: readonly Donor[]): void {
   if (!isPartOfDonor(prefer, name)) return;
   const names = new Set(donors.map((donor) => donor.name));
-  const isValid = prefer === name ? [...names].every((one) => one === name) : names.has(prefer);
+  const isWhole = (one: string): boolean => one === name || one === removedRecordsName(name);
+  const isValid = prefer === name ? [...names].every(isWhole) : names.has(prefer);
   if (isValid || names.size === 0) return;
   const options = [...names].filter((one) => one !== prefer).join(', ');
   throw new InvalidInputError(`--prefer ${prefer}: expected one copy in the backup: ${options}`);

@@ -21,23 +21,26 @@ function isLost({ records, kept, hasSource }: CopyRemoval): boolean {
 }
 
 export function removalSentences(removals: readonly CopyRemoval[], applied: boolean): string[] {
-  const finding = (records: number): string =>
-    `The undo ${applied ? 'removed' : 'removes'} ${count(records, 'record')}`;
+  const verb = applied ? 'removed' : 'removes';
   const sentences: string[] = [];
 
   const withSource = countRemoved(removals.filter(({ hasSource }) => hasSource));
   if (withSource > 0) {
     sentences.push(
-      `${finding(withSource)} that the plan copied. Their sources were read, and are intact.`,
+      `The undo ${verb} ${count(withSource, 'record')} that the plan copied from other replicas. Those replicas were read, and are unchanged.`,
     );
   }
 
   const kept = countRemoved(removals.filter(({ kept }) => kept));
   if (kept > 0) {
-    const backup = applied ? 'has a backup' : 'gets a backup';
-    sentences.push(
-      `${finding(kept)} that a repair wrote. The quarantine ${backup}, which stays until you prune it.`,
-    );
+    const finding =
+      withSource > 0
+        ? `It also ${verb} ${count(kept, 'record')} that no replica is known to have.`
+        : `The undo ${verb} ${count(kept, 'record')} that a repair wrote.`;
+    const backup = applied
+      ? 'A backup is in the quarantine'
+      : 'A backup goes to the quarantine first';
+    sentences.push(`${finding} ${backup}, and stays until you prune it.`);
   }
 
   const loss = lossText(removals, applied);
