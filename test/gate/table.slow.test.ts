@@ -6,7 +6,6 @@
 import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';
-import type { CliResult } from '../helpers/cli/standby.js';
 import { contentState } from '../helpers/disk/tree-state.js';
 import {
   BEYOND_SEAL,
@@ -20,7 +19,7 @@ import {
   type Layout,
 } from '../helpers/gate/hazards.js';
 import { ROUTES, type Route } from '../helpers/gate/routes.js';
-import type { Site } from '../helpers/gate/site.js';
+import { outputOf, type Site } from '../helpers/gate/site.js';
 import { isLinux } from '../helpers/machine/linux.js';
 
 const HOLD_WARNING = /under\s+legal\s+hold/;
@@ -56,15 +55,12 @@ function attempt(route: Route, site: Site) {
   const after = state();
   const isPlanned = route.writesPlan === true && plansChange(site);
   return {
-    output: describe(result),
+    output: outputOf(result),
     wrote: isPlanned || !isDeepStrictEqual(after[0], before[0]),
     truncated: isPlanned || !site.read(LOG).includes(BEYOND_SEAL),
     isPristine: !route.writesPlan && isDeepStrictEqual(after, before),
   };
 }
-
-const describe = ({ status, stdout, stderr }: CliResult): string =>
-  `exit ${status}\n${stdout}${stderr}`;
 
 const cases = Object.entries(ROUTES).flatMap(([name, route]) =>
   LAYOUTS.filter((layout) =>

@@ -60,6 +60,18 @@ fs.unlinkSync = (path) => {
     fs.writeFileSync('unlocked-while-marked', '');
 };
 
+// SILENT_ROT maps the stamp of a rotten file to its times before the rot, which a real disk leaves unchanged.
+for (const name of ['statSync', 'lstatSync', 'fstatSync']) {
+  const stat = fs[name];
+  fs[name] = (...args) => {
+    const stats = stat(...args);
+    const { SILENT_ROT } = process.env;
+    const times = SILENT_ROT && JSON.parse(SILENT_ROT)[`${stats?.ino} ${stats?.ctimeNs}`];
+    if (times) [stats.mtimeNs, stats.ctimeNs] = times.map(BigInt);
+    return stats;
+  };
+}
+
 // An agent retries a lock for five seconds. Skip the pauses between its attempts.
 timers.setTimeout = (ms, value, options) => sleep(options ? ms : 0, value, options);
 require('node:module').syncBuiltinESMExports();
@@ -86,10 +98,25 @@ async function callLibrary(name, encodedArguments) {
   }
 }
 
-// `library NAME ARGUMENTS` is a library call. Every other command line goes to the CLI.
+async function runWithVariable(assignment, args) {
+  const [, name, value] = /^(\w+)=(.*)/.exec(assignment);
+  process.env[name] = value;
+  try {
+    return await run(args);
+  } finally {
+    delete process.env[name];
+  }
+}
+
+/**
+ * A leading `NAME=VALUE` sets a variable, as in a shell. `library NAME ARGUMENTS` is a library call. Every other
+ * command line goes to the CLI.
+ */
+function run(args) {
+  if (/^\w+=/.test(args[0])) return runWithVariable(args[0], args.slice(1));
+  return args[0] === 'library' ? callLibrary(args[1], args[2]) : bundle.run(args);
+}
+
 const main = require.resolve('../../../dist/bundle/main.js');
 const bundle = require(main);
-require.cache[main].exports = {
-  ...bundle,
-  run: (args) => (args[0] === 'library' ? callLibrary(args[1], args[2]) : bundle.run(args)),
-};
+require.cache[main].exports = { ...bundle, run };

@@ -1,12 +1,16 @@
 /* The rows of the gate table. Every hazard applies to a row, unless the row gives a reason. */
 import type { CliResult } from '../cli/standby.js';
+import { entriesOf, printedRun } from './backups.js';
 import { SEALED, type Column, type Damage } from './hazards.js';
 import { FRAME_BYTES, nameOf, nodeOf } from './metadata.js';
-import { copyPath, LOCAL, METADATA, REMOTE, type Site } from './site.js';
+import { LOCAL, METADATA, QUARANTINE, REMOTE, type Site } from './site.js';
 
 type Exemptions = Readonly<Partial<Record<Column, string>>>;
 
-/** The name of a route starts with its command or export. */
+/**
+ * The name of a route starts with its command or export. `write` takes its volumes from the site's cluster
+ * files or getters, so that a test can name other volumes.
+ */
 export interface Route {
   readonly damage: Damage;
   /** The earlier steps, which run before the hazard begins. */
@@ -14,6 +18,8 @@ export interface Route {
   readonly write: (site: Site) => CliResult;
   /** The route writes `plan.json`, which is judged in place of the volumes. */
   readonly writesPlan?: true;
+  /** `write` names only backups, or is a printed command. It therefore applies to the volumes of `prepare`. */
+  readonly followsBackups?: true;
   /** The hazards that do not apply, with the reason. */
   readonly exempt?: Exemptions;
   /** The hazards of which a flipped bit destroys the only evidence that the route reads. */
@@ -68,23 +74,28 @@ const APPLY = '--apply --quiet';
 const SETTLE = `settle ${LOCAL} ${METADATA} ${APPLY}`;
 const SETTLE_REMOTE = `settle ${REMOTE} ${METADATA} ${APPLY}`;
 const REPAIR = `repair ${LOCAL} ${METADATA} ${APPLY}`;
-const RECOVER = `recover v/n1/log ${LOCAL} ${APPLY}`;
-const RESTORE = `restore malachi-quarantine ${LOCAL} ${APPLY}`;
+const recover = (site: Site) => `recover ${site.firstLog} ${LOCAL} ${APPLY}`;
+const RESTORE = `restore ${QUARANTINE} ${LOCAL} ${APPLY}`;
 const planOut = (cluster: string) => `diagnose ${cluster} ${METADATA} --plan-out plan.json`;
 const applyPlan = (cluster: string) => `apply plan.json ${cluster} ${APPLY}`;
 
+type Line = string | ((site: Site) => string);
+
+const textOf = (line: Line, site: Site): string => (typeof line === 'string' ? line : line(site));
+
 /** Runs command lines in order, and returns the result of the last. */
-function run(first: string, ...more: string[]) {
-  return (site: Site): CliResult => more.reduce((_, line) => site.run(line), site.run(first));
+function run(first: Line, ...more: Line[]) {
+  return (site: Site): CliResult =>
+    more.reduce((_, line) => site.run(textOf(line, site)), site.run(textOf(first, site)));
 }
 
 const batch = (cluster: string) => (site: Site) => site.saveBatch(`${cluster} ${METADATA}`);
 
 /** Kills a command after its intent marker and before its first change, and then runs it again. */
-function resumed(line: string, marker: string, earlier?: string): Pick<Route, 'prepare' | 'write'> {
+function resumed(line: Line, marker: string, earlier?: string): Pick<Route, 'prepare' | 'write'> {
   const prepare = (site: Site): void => {
     if (earlier !== undefined) site.run(earlier);
-    site.interrupt(line, marker);
+    site.interrupt(textOf(line, site), marker);
   };
   return { prepare, write: run(line) };
 }
@@ -100,23 +111,40 @@ const remote = (site: Site) => ({
   metadata: 'metadata.json',
 });
 
+function savedRun(site: Site) {
+  const saved = printedRun(site.read('run.json').toString());
+  if (!saved) throw new Error(`the change printed no undo: ${site.read('run.json').toString()}`);
+  return saved;
+}
+
 /** Makes a change, and then runs the command in its `run.undo`. */
 function printedUndo(damage: Damage, change: (site: Site) => CliResult): Route {
   return {
     damage,
     prepare: (site) => site.write('run.json', change(site).stdout),
-    write: (site) => {
-      const { run } = JSON.parse(site.read('run.json').toString()) as { run: { undo: string[] } };
-      return site.run(run.undo.slice(1).join(' '));
-    },
+    write: run((site) => savedRun(site).undo),
+    followsBackups: true,
     exempt: UNDO,
   };
 }
 
+/** Settles the overrun, and then runs a command that selects this run among the backups of `volumes`. */
+function onRun(settle: string, command: string, volumes: Line): Route {
+  return {
+    damage: 'overrun',
+    prepare: (site) => site.write('run.json', site.run(`${settle} --json`).stdout),
+    write: run((site) => `${command} ${textOf(volumes, site)} --run ${savedRun(site).id} ${APPLY}`),
+    exempt: UNDO,
+  };
+}
+
+const WAYS = {
+  local: { cluster: LOCAL, settle: SETTLE, targets: (site: Site) => site.localTargets },
+  remote: { cluster: REMOTE, settle: SETTLE_REMOTE, targets: (site: Site) => site.remoteTargets },
+};
+
 function commandRoutes(where: 'local' | 'remote'): Record<string, Route> {
-  const cluster = where === 'local' ? LOCAL : REMOTE;
-  const targets = (site: Site): string => (where === 'local' ? 'v' : site.remoteTargets);
-  const settle = where === 'local' ? SETTLE : SETTLE_REMOTE;
+  const { cluster, settle, targets } = WAYS[where];
   const damage = 'overrun';
   return {
     [`settle, ${where}`]: { damage, write: run(settle) },
@@ -158,15 +186,8 @@ function commandRoutes(where: 'local' | 'remote'): Record<string, Route> {
       write: run(`restore plan.json ${cluster} ${APPLY}`),
       exempt: UNDO,
     },
-    [`restore --run, ${where}`]: {
-      damage,
-      prepare: (site) => site.write('run.json', site.run(`${settle} --json`).stdout),
-      write: (site) => {
-        const settled = JSON.parse(site.read('run.json').toString()) as { run: { id: string } };
-        return site.run(`restore ${cluster} --run ${settled.run.id} ${APPLY}`);
-      },
-      exempt: UNDO,
-    },
+    [`restore --run, ${where}`]: onRun(settle, 'restore', cluster),
+    [`restore TARGET --run, ${where}`]: onRun(settle, 'restore', targets),
   };
 }
 
@@ -196,17 +217,18 @@ function libraryRoutes(where: 'local' | 'remote'): Record<string, Route> {
   };
 }
 
+const repairInLibrary = (site: Site) => site.call('repair', { ...local(site), apply: true });
+
 function sealAt(site: Site): CliResult {
   const copy = {
     replica: nodeOf('n1'),
     segment: nameOf(SEALED),
-    logRoot: 'v/n1/log',
-    directory: copyPath('n1', SEALED),
+    logRoot: site.firstLog,
+    directory: `${site.firstLog}/${nameOf(SEALED)}`,
     seal: { startOffset: 0n, endOffset: 5n, byteSize: BigInt(5 * FRAME_BYTES) },
     plannedBytes: null,
   };
-  const quarantine = 'malachi-quarantine';
-  const options = { apply: true, assumeUnused: false, dropRot: false, quarantine };
+  const options = { apply: true, assumeUnused: false, dropRot: false, quarantine: QUARANTINE };
   return site.call('sealAtSteps', copy, options);
 }
 
@@ -217,17 +239,17 @@ export const COMMAND_ROUTES: Readonly<Record<string, Route>> = {
   'repair, resumed': { damage: 'corrupt overrun', ...resumed(REPAIR, 'REPAIRING') },
   recover: {
     damage: 'torn tail',
-    write: run(RECOVER),
+    write: run(recover),
     exempt: { ...NO_METADATA, ...NO_NODE_NAMES },
   },
   'recover, resumed': {
     damage: 'torn tail',
-    ...resumed(RECOVER, 'RECOVERING'),
+    ...resumed(recover, 'RECOVERING'),
     exempt: { ...NO_METADATA, ...NO_NODE_NAMES },
   },
   reindex: {
     damage: 'bad index',
-    write: run(`reindex v/n1/log ${APPLY}`),
+    write: run((site) => `reindex ${site.firstLog} ${APPLY}`),
     exempt: { ...NO_RA_DIR, ...NO_METADATA, ...NO_NODE_NAMES },
   },
   'restore QUARANTINE': {
@@ -236,8 +258,19 @@ export const COMMAND_ROUTES: Readonly<Record<string, Route>> = {
     write: run(RESTORE),
     exempt: UNDO,
   },
+  'restore ENTRY': {
+    damage: 'overrun',
+    prepare: run(SETTLE),
+    write: run((site) => `restore ${entriesOf(site).join(' ')} ${APPLY}`),
+    followsBackups: true,
+    exempt: UNDO,
+  },
+  'restore --node --run': onRun(SETTLE, 'restore', (site) => site.nodeOptions),
   'restore of a repair': printedUndo('corrupt overrun', run(`${REPAIR} --json`)),
-  'restore of a recover': printedUndo('torn tail', run(`${RECOVER} --json`)),
+  'restore of a recover': printedUndo(
+    'torn tail',
+    run((site) => `${recover(site)} --json`),
+  ),
   'restore, resumed': { damage: 'overrun', ...resumed(RESTORE, 'RESTORING', SETTLE), exempt: UNDO },
   'restore of an interrupted settle': {
     damage: 'overrun',
@@ -250,10 +283,7 @@ export const COMMAND_ROUTES: Readonly<Record<string, Route>> = {
 export const LIBRARY_ROUTES: Readonly<Record<string, Route>> = {
   ...libraryRoutes('local'),
   ...libraryRoutes('remote'),
-  'repair, library': {
-    damage: 'corrupt overrun',
-    write: (site) => site.call('repair', { ...local(site), apply: true }),
-  },
+  'repair, library': { damage: 'corrupt overrun', write: repairInLibrary },
   sealAtSteps: {
     damage: 'overrun',
     write: sealAt,
@@ -271,3 +301,49 @@ export const LIBRARY_ROUTES: Readonly<Record<string, Route>> = {
 };
 
 export const ROUTES = { ...COMMAND_ROUTES, ...LIBRARY_ROUTES };
+
+function variantsOn(where: 'local' | 'remote'): Record<string, Route> {
+  const { cluster, settle, targets } = WAYS[where];
+  const damage = 'overrun';
+  const rebuildRaft = (site: Site): void => {
+    site.remove('v/n1/ra/malachi@n1/names.dets');
+    site.run(`diagnose ${cluster} --plan-out plan.json --rebuild-raft`);
+    site.write('run.json', site.run(`${applyPlan(cluster)} --yes --json`).stdout);
+  };
+  return {
+    [`run.undo of settle, ${where}`]: printedUndo(damage, run(`${settle} --json`)),
+    [`run.undo of settle TARGET, ${where}`]: printedUndo(
+      damage,
+      run((site) => `settle ${targets(site)} ${APPLY} --json`),
+    ),
+    [`run.undo of apply TARGET, ${where}`]: printedUndo(
+      damage,
+      run(planOut(cluster), (site) => `${applyPlan(targets(site))} --json`),
+    ),
+    [`restore PLAN TARGET, ${where}`]: {
+      damage,
+      prepare: run(planOut(cluster), applyPlan(cluster)),
+      write: run((site) => `restore plan.json ${targets(site)} ${APPLY}`),
+    },
+    [`restore PLAN of a Raft rebuild, ${where}`]: {
+      damage,
+      prepare: rebuildRaft,
+      write: run(`restore plan.json ${cluster} ${APPLY} --yes`),
+    },
+    [`quarantine prune, ${where}`]: onRun(settle, 'quarantine prune', cluster),
+    [`quarantine prune TARGET, ${where}`]: onRun(settle, 'quarantine prune', targets),
+    [`quarantine prune TARGET of a Raft rebuild, ${where}`]: {
+      ...onRun(settle, 'quarantine prune', targets),
+      prepare: rebuildRaft,
+    },
+  };
+}
+
+/** Routes that the table needs no row for: `prune`, and further ways to name the volumes of an undo. */
+export const VARIANT_ROUTES: Readonly<Record<string, Route>> = {
+  ...variantsOn('local'),
+  ...variantsOn('remote'),
+  'restore QUARANTINE --node': onRun(SETTLE, `restore ${QUARANTINE}`, (site) => site.nodeOptions),
+  'run.undo of repair, library': printedUndo('corrupt overrun', repairInLibrary),
+  'quarantine prune --node': onRun(SETTLE, 'quarantine prune', (site) => site.nodeOptions),
+};

@@ -1,5 +1,13 @@
 /* A directory with the volumes of a small cluster, in which commands and library calls run. */
-import { mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { serialize } from 'node:v8';
@@ -18,6 +26,7 @@ export const HOSTS: readonly string[] = ['n1', 'n2', 'n3'];
 export const LOCAL = '--cluster local.json';
 export const REMOTE = '--cluster remote.json';
 export const METADATA = '--metadata metadata.json';
+export const QUARANTINE = 'malachi-quarantine';
 
 type Library = typeof library;
 type Arguments = {
@@ -29,10 +38,15 @@ type Arguments = {
 let standby: Standby | null = null;
 
 /** Runs the CLI in a reused process. Its agents run in that process too, behind the real protocol. */
-export function runInOneProcess(words: readonly string[], cwd: string): CliResult {
+export function runInOneProcess(
+  words: readonly string[],
+  cwd: string,
+  variables: Readonly<Record<string, string>> = {},
+): CliResult {
   requireOwnServer(words);
   standby ??= new Standby(ENVIRONMENT);
-  return standby.run(words, cwd);
+  const assignments = Object.entries(variables).map(([name, value]) => `${name}=${value}`);
+  return standby.run([...assignments, ...words], cwd);
 }
 
 /** The volume of host `n1` is `v/n1`. `local.json` and `remote.json` are cluster files. */
@@ -41,6 +55,10 @@ export class Site {
   readonly hosts: readonly string[];
   /** Whether the Raft directories are in `raft/`, and not on the volumes. */
   readonly hasRaftElsewhere: boolean;
+  /** The environment variables of the following commands. */
+  readonly variables: Record<string, string> = {};
+  #named: { readonly parent: string; readonly hosts: readonly string[] };
+  readonly #timesBeforeRot: Record<string, string[]> = {};
 
   constructor(hosts = HOSTS, hasRaftElsewhere = false) {
     this.hosts = hosts;
@@ -49,7 +67,18 @@ export class Site {
       this.write(`v/${host}/log/malachi.format`, 'format=1\nwritten_by=0.22.0\nrequires=0.12.0\n');
       this.write(`v/${host}/log/malachi.cluster`, `cluster=${GROUP}\n`);
     }
-    const { nodes, remoteHosts, raDirs } = this;
+    this.#named = { parent: 'v', hosts };
+    this.#writeClusterFiles();
+  }
+
+  /** Makes the cluster files, the nodes and the targets name only these volumes of `parent`. */
+  nameVolumes(parent: string, hosts = this.hosts): void {
+    this.#named = { parent, hosts };
+    this.#writeClusterFiles();
+  }
+
+  #writeClusterFiles(): void {
+    const { nodes, remoteHosts, raDirs, hasRaftElsewhere } = this;
     this.write(
       'local.json',
       JSON.stringify({ nodes, ...(hasRaftElsewhere && { ra_dirs: raDirs }) }),
@@ -58,22 +87,45 @@ export class Site {
   }
 
   get nodes(): Record<string, string> {
-    return Object.fromEntries(this.hosts.map((host) => [nodeOf(host), this.at(`v/${host}/log`)]));
+    const { parent, hosts } = this.#named;
+    return Object.fromEntries(
+      hosts.map((host) => [nodeOf(host), this.at(`${parent}/${host}/log`)]),
+    );
+  }
+
+  /** The log directory of the first volume that is named. */
+  get firstLog(): string {
+    const { parent, hosts } = this.#named;
+    return `${parent}/${String(hosts[0])}/log`;
+  }
+
+  get nodeOptions(): string {
+    return Object.entries(this.nodes)
+      .map(([node, log]) => `--node ${node}=${log}`)
+      .join(' ');
   }
 
   get remoteHosts(): Record<string, library.RemoteHost> {
     const access = (ssh: string) =>
       this.hasRaftElsewhere ? { ssh, ra_dir: this.at(this.raDir(ssh)) } : { ssh };
-    return Object.fromEntries(this.hosts.map((host) => [nodeOf(host), access(host)]));
+    return Object.fromEntries(this.#named.hosts.map((host) => [nodeOf(host), access(host)]));
   }
 
   get raDirs(): string[] {
     return this.hosts.map((host) => this.at(this.raDir(host)));
   }
 
+  /** The volumes as operands. Their parent stands for all of them. */
+  get localTargets(): string {
+    const { parent, hosts } = this.#named;
+    if (hosts.length === this.hosts.length) return parent;
+    return hosts.map((host) => `${parent}/${host}`).join(' ');
+  }
+
   /** The volumes as `HOST:PATH` operands. */
   get remoteTargets(): string {
-    return this.hosts.map((host) => `${host}:${this.at(`v/${host}`)}`).join(' ');
+    const { parent, hosts } = this.#named;
+    return hosts.map((host) => `${host}:${this.at(`${parent}/${host}`)}`).join(' ');
   }
 
   at(path: string): string {
@@ -91,6 +143,18 @@ export class Site {
   write(path: string, contents: string | Uint8Array): void {
     mkdirSync(dirname(this.at(path)), { recursive: true });
     writeFileSync(this.at(path), contents);
+  }
+
+  /** Overwrites a part of a file as rot does: the following commands see the file's earlier times. */
+  rot(path: string, from: number, to: number): void {
+    const stat = () => statSync(this.at(path), { bigint: true });
+    const before = stat();
+    this.write(path, this.read(path).fill('X', from, to));
+
+    const times = [before.mtimeNs, before.ctimeNs].map(String);
+    this.#timesBeforeRot[`${before.ino} ${stat().ctimeNs}`] =
+      this.#timesBeforeRot[`${before.ino} ${before.ctimeNs}`] ?? times;
+    this.variables['SILENT_ROT'] = JSON.stringify(this.#timesBeforeRot);
   }
 
   move(from: string, to: string): void {
@@ -122,7 +186,7 @@ export class Site {
 
   /** Runs a command line whose words need no quoting. */
   run(line: string): CliResult {
-    const result = runInOneProcess(line.split(' '), this.cwd);
+    const result = runInOneProcess(line.split(' '), this.cwd, this.variables);
     if (result.stderr.includes('internal error')) throw new Error(`${line}: ${result.stderr}`);
     return result;
   }
@@ -139,7 +203,7 @@ export class Site {
 
   /** Runs a command, and kills it as soon as it has written this intent marker. */
   interrupt(line: string, marker: string): void {
-    const environment = { ...ENVIRONMENT, KILL_AT_MARKER: marker };
+    const environment = { ...ENVIRONMENT, ...this.variables, KILL_AT_MARKER: marker };
     const ran = malachiInNewProcess(line.split(' '), { cwd: this.cwd, environment });
     if (ran.signal !== 'SIGKILL')
       throw new Error(`${line}: wrote no ${marker} marker: ${ran.stdout}${ran.stderr}`);
@@ -151,3 +215,6 @@ export const copyPath = (host: string, { seq }: Segment): string =>
 
 export const logPath = (host: string, segment: Segment, suffix = '.log'): string =>
   `${copyPath(host, segment)}/${logName(segment.start, suffix)}`;
+
+export const outputOf = ({ status, stdout, stderr }: CliResult): string =>
+  `exit ${status}\n${stdout}${stderr}`;
