@@ -1,0 +1,251 @@
+/* Random histories of a cluster: damage, repairs, settles, lost sources and undos. */
+import { existsSync } from 'node:fs';
+import { randomFrom, type Random } from '../records/random.js';
+import {
+  entriesOf,
+  hasRecords,
+  liveRecords,
+  missingFrom,
+  printedRun,
+  quarantineOf,
+  recordsOf,
+  storedRecords,
+} from './backups.js';
+import { FRAME_BYTES, frames, type Segment } from './metadata.js';
+import { copyPath, LOCAL, logPath, outputOf, REMOTE, Site } from './site.js';
+
+const SEGMENTS: readonly Segment[] = [
+  { seq: 0, start: 0, length: 5 },
+  { seq: 1, start: 5, length: 4 },
+  { seq: 2, start: 9, length: null },
+];
+const ACTIVE_RECORDS = 3;
+const STEPS = 24;
+
+const endOf = ({ start, length }: Segment): number => start + (length ?? ACTIVE_RECORDS);
+const intactLog = (segment: Segment): Buffer => frames(segment.start, endOf(segment));
+const ACKNOWLEDGED = SEGMENTS.flatMap((segment) => recordsOf(intactLog(segment)));
+
+type Phase = 'damage' | 'change' | 'loss' | 'undo';
+
+/** A step usually belongs to a successor of the last phase, because uniform choices rarely endanger a record. */
+const SUCCESSORS: Readonly<Record<Phase, readonly Phase[]>> = {
+  damage: ['damage', 'change', 'change', 'change'],
+  change: ['damage', 'loss', 'loss', 'undo'],
+  loss: ['undo'],
+  undo: ['damage', 'change', 'change', 'undo'],
+};
+
+export interface Outcome {
+  /** The steps up to the first loss. */
+  readonly steps: readonly string[];
+  /** The first command that lost acknowledged records without saying `DATA LOSS`, with its output. */
+  readonly loss: string | null;
+  /** The kinds of undo that removed the last instance of a record from the log directories, and kept it. */
+  readonly rescuingUndos: ReadonlySet<UndoKind>;
+}
+
+export const UNDO_KINDS = ['printed', 'QUARANTINE', 'ENTRY', 'PLAN'] as const;
+
+type UndoKind = (typeof UNDO_KINDS)[number];
+
+class History implements Outcome {
+  readonly steps: string[] = [];
+  loss: string | null = null;
+  readonly rescuingUndos = new Set<UndoKind>();
+
+  readonly #site = new Site();
+  readonly #random: Random;
+  readonly #printedUndos: string[] = [];
+  /** The operands that undo each applied plan. */
+  readonly #plans: string[] = [];
+  /** In the order of their creation. The names are random, and must not influence a choice. */
+  readonly #entries = new Set<string>();
+  /** The copy that was damaged last. */
+  #victim = { host: 'n1', segment: SEGMENTS[0] as Segment };
+
+  constructor(seed: number) {
+    // The first values for neighboring seeds are similar, so spread the seeds.
+    this.#random = randomFrom(Math.imul(seed, 0x9e3779b1) >>> 2);
+    for (const host of this.#site.hosts) {
+      for (const segment of SEGMENTS) this.#site.write(logPath(host, segment), intactLog(segment));
+    }
+    this.#site.writeRaft(SEGMENTS);
+  }
+
+  play(): void {
+    const actions: Record<Phase, () => void> = {
+      damage: () => this.#damage(),
+      change: () => this.#change(),
+      loss: () => this.#loseSources(),
+      undo: () => this.#undo(),
+    };
+    let phase: Phase = 'damage';
+    for (let step = 0; step < STEPS && this.loss === null; step++) {
+      actions[phase]();
+      phase = this.#pick(this.#oneIn(5) ? (Object.keys(actions) as Phase[]) : SUCCESSORS[phase]);
+    }
+  }
+
+  #pick<T>(items: readonly T[]): T {
+    return items[this.#random(items.length)] as T;
+  }
+
+  /** Prefers the last item, because an undo is refused if its copy has changed since. */
+  #pickRecent<T>(items: readonly T[]): T | undefined {
+    return this.#oneIn(2) || items.length === 0 ? items.at(-1) : this.#pick(items);
+  }
+
+  #oneIn(cases: number): boolean {
+    return this.#random(cases) === 0;
+  }
+
+  #damage(): void {
+    const site = this.#site;
+    const host = this.#pick(site.hosts);
+    const segment = this.#oneIn(2) ? this.#victim.segment : this.#pick(SEGMENTS);
+    this.#victim = { host, segment };
+    const path = logPath(host, segment);
+    const log = existsSync(site.at(path)) ? site.read(path) : Buffer.of();
+    const kind = log.length === 0 ? 'lost' : this.#pick(['rot', 'lost', 'short', 'overrun']);
+
+    if (kind === 'lost') {
+      this.#loseCopy(host, segment);
+    } else if (kind === 'overrun' && segment.length !== null) {
+      const excess = frames(endOf(segment), endOf(segment) + 1 + this.#random(2), 'excess');
+      site.write(path, Buffer.concat([log, excess]));
+      this.steps.push(`append ${excess.length / FRAME_BYTES} records to ${path}`);
+    } else if (kind === 'rot') {
+      const from = this.#random(log.length);
+      this.#rot(path, from, Math.min(log.length, from + 1 + this.#random(FRAME_BYTES)));
+    } else {
+      const bytes = this.#random(log.length);
+      const size = this.#oneIn(2) ? bytes : bytes - (bytes % FRAME_BYTES);
+      site.write(path, log.subarray(0, size));
+      this.steps.push(`truncate ${path} to ${size} bytes`);
+    }
+  }
+
+  #loseCopy(host: string, segment: Segment): void {
+    this.#site.remove(copyPath(host, segment));
+    this.steps.push(`delete ${copyPath(host, segment)}`);
+  }
+
+  #rot(path: string, from: number, to: number): void {
+    this.#site.rot(path, from, to);
+    this.steps.push(`rot in ${path}, bytes ${from} to ${to}`);
+  }
+
+  /** Destroys the copies from which the last victim can have been repaired. */
+  #loseSources(): void {
+    const site = this.#site;
+    const { host, segment } = this.#victim;
+    const rots = this.#oneIn(2);
+    for (const peer of site.hosts.filter((other) => other !== host)) {
+      const path = logPath(peer, segment);
+      if (rots && existsSync(site.at(path))) this.#rot(path, 0, site.read(path).length);
+      else this.#loseCopy(peer, segment);
+    }
+  }
+
+  #change(): void {
+    const cluster = this.#pick([LOCAL, REMOTE]);
+    const kind = this.#pick(['settle', 'repair', 'repair', 'plan', 'plan', 'plan']);
+    if (kind === 'settle') {
+      this.#apply(`settle ${cluster}`);
+    } else if (kind === 'repair') {
+      this.#apply(`repair ${LOCAL}${this.#donorOptions()}`);
+    } else {
+      const plan = `plan-${this.steps.length}.json`;
+      this.#run(`diagnose ${cluster}${this.#backupOption()} --plan-out ${plan}`);
+      if (existsSync(this.#site.at(plan))) {
+        this.#apply(`apply ${plan} ${cluster}`);
+        this.#plans.push(`${plan} ${cluster}`);
+      }
+    }
+    // A backup serves one repair, and is then lost.
+    this.#site.remove('donor');
+  }
+
+  /** Sometimes offers a quarantine entry as the donor of its segment. */
+  #donorOptions(): string {
+    const entry = this.#oneIn(4) ? this.#pickEntry() : undefined;
+    if (entry === undefined || !hasRecords(this.#site, entry)) return this.#backupOption();
+    return ` --donor ${entry} --segment ${this.#manifestOf(entry).segment}`;
+  }
+
+  /** Sometimes offers a complete backup as a donor, and usually once the volumes lack a record. */
+  #backupOption(): string {
+    const isIncomplete = missingFrom(liveRecords(this.#site), ACKNOWLEDGED).length > 0;
+    if (isIncomplete ? this.#oneIn(4) : !this.#oneIn(4)) return '';
+
+    for (const segment of SEGMENTS) {
+      this.#site.write(logPath('n1', segment).replace('v/n1/log', 'donor'), intactLog(segment));
+    }
+    return ' --donor donor';
+  }
+
+  #apply(command: string): void {
+    const run = printedRun(this.#run(`${command} --apply --yes --json`));
+    if (run) this.#printedUndos.push(run.undo);
+
+    const copyOf = (entry: string): string => this.#manifestOf(entry).directory;
+    const entries = entriesOf(this.#site).sort((a, b) => copyOf(a).localeCompare(copyOf(b)));
+    for (const entry of entries) this.#entries.add(entry);
+  }
+
+  #manifestOf(entry: string) {
+    const text = this.#site.read(`${entry}/manifest.json`).toString();
+    return JSON.parse(text) as { directory: string; segment: string };
+  }
+
+  #pickEntry(): string | undefined {
+    return this.#pickRecent([...this.#entries].filter((entry) => existsSync(this.#site.at(entry))));
+  }
+
+  #undo(): void {
+    const kind = this.#pick(UNDO_KINDS);
+    const line = this.#undoLine(kind);
+    if (line === undefined) return;
+
+    const before = liveRecords(this.#site);
+    this.#run(line);
+
+    const removed = missingFrom(liveRecords(this.#site), ACKNOWLEDGED).filter((one) =>
+      before.has(one),
+    );
+    const isKept = missingFrom(storedRecords(this.#site), removed).length === 0;
+    if (removed.length > 0 && isKept) this.rescuingUndos.add(kind);
+  }
+
+  #undoLine(kind: UndoKind): string | undefined {
+    if (kind === 'printed') return this.#pickRecent(this.#printedUndos);
+    if (kind === 'PLAN') {
+      const plan = this.#pickRecent(this.#plans);
+      return plan && `restore ${plan} --apply`;
+    }
+    const entry = this.#pickEntry();
+    return entry && `restore ${kind === 'ENTRY' ? entry : quarantineOf(entry)} --apply`;
+  }
+
+  /** Runs a command, and records whether it lost a record. Returns its standard output. */
+  #run(line: string): string {
+    const before = storedRecords(this.#site);
+    const result = this.#site.run(line);
+    this.steps.push(`malachi ${line}: exit ${result.status}`);
+
+    const lost = missingFrom(storedRecords(this.#site), ACKNOWLEDGED).filter((one) =>
+      before.has(one),
+    );
+    if (lost.length > 0 && !/DATA\s+LOSS/.test(outputOf(result))) {
+      this.loss ??= `malachi ${line} lost ${lost.join(', ')}: ${outputOf(result)}`;
+    }
+    return result.stdout;
+  }
+}
+
+export function playHistory(seed: number): Outcome {
+  const history = new History(seed);
+  history.play();
+  return history;
+}
