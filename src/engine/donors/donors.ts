@@ -14,7 +14,11 @@ import {
 import { NO_SIDECARS } from '../copies/file-targets.js';
 import { isLogBackupName } from '../quarantine/padded-backups.js';
 import { MANIFEST_NAME, readManifest } from '../quarantine/quarantine-manifest.js';
-import { isEntryName, isKeptPieceName } from '../quarantine/quarantine-name.js';
+import {
+  REMOVED_RECORDS_SUFFIX,
+  isEntryName,
+  isKeptPieceName,
+} from '../quarantine/quarantine-name.js';
 import type { FileToRead } from '../reading/read-in-lockstep.js';
 import { badName } from '../runtime/problem.js';
 import { isOfAnotherHistory } from './loose-files.js';
@@ -111,11 +115,6 @@ export function resolveDonors(
   return splitByUndo({ name, segment: segmentOf(name, claim, segments, isDirectory), files });
 }
 
-/** The name under which an entry supplies the records that its undo removed. */
-export function removedRecordsName(entry: string): string {
-  return `${entry}:removed`;
-}
-
 /**
  * After an undo, an entry can have records from before and from after its repair. If the repair replaced a
  * divergent copy, those are two histories, and `--prefer` must be able to choose one.
@@ -127,7 +126,7 @@ function splitByUndo(donor: Donor): Donor[] {
 
   return [
     { ...donor, files: backedUp },
-    { ...donor, name: removedRecordsName(donor.name), files: removed },
+    { ...donor, name: donor.name + REMOVED_RECORDS_SUFFIX, files: removed },
   ];
 }
 

@@ -14,13 +14,13 @@ import {
 import { ArchiveError, archiveKindOf, type ArchiveKind } from '../archive/archive-kind.js';
 import { clusterInputAt, requireOneCluster, type ClusterInput } from '../cluster/one-cluster.js';
 import { checkFormat, enclosingLogRoot, readFormat } from '../copies/log-root.js';
+import { REMOVED_RECORDS_SUFFIX } from '../quarantine/quarantine-name.js';
 import type { Progress } from '../runtime/progress.js';
 import { isMarker, type DonorArchives, type Extraction } from './donor-archives.js';
 import {
   donorsOfCopies,
   fileToRead,
   listDonorFiles,
-  removedRecordsName,
   resolveDonors,
   NoSegmentError,
   topicsOfSegments,
@@ -173,7 +173,7 @@ export function isPartOfDonor(name: string, donor: string): boolean {
 function requireOneHistory(prefer: string, name: string, donors: readonly Donor[]): void {
   if (!isPartOfDonor(prefer, name)) return;
   const names = new Set(donors.map((donor) => donor.name));
-  const isWhole = (one: string): boolean => one === name || one === removedRecordsName(name);
+  const isWhole = (one: string): boolean => one === name || one === name + REMOVED_RECORDS_SUFFIX;
   const isValid = prefer === name ? [...names].every(isWhole) : names.has(prefer);
   if (isValid || names.size === 0) return;
   const options = [...names].filter((one) => one !== prefer).join(', ');

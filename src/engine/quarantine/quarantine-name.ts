@@ -51,6 +51,9 @@ export function keptPieceName(range: {
   return `${range.name}.0${range.fromByte}-${range.toByte}`;
 }
 
+/** As a donor, an entry supplies the records that its undo removed under its own path with this suffix. */
+export const REMOVED_RECORDS_SUFFIX = ':removed';
+
 export function isKeptPieceName(name: string): boolean {
   return /\.log\.0\d+-\d+$/.test(name);
 }

@@ -171,7 +171,9 @@ function filesInOrder(
   files: readonly FileTarget[],
   { fromOffset, reverse }: DumpOptions,
 ): readonly FileTarget[] {
-  const first = files.findLastIndex(({ baseOffset }) => baseOffset <= fromOffset);
+  const start = files.findLast(({ baseOffset }) => baseOffset <= fromOffset);
+  // After an undo, a quarantine entry can have two pieces of one log file.
+  const first = files.findIndex(({ baseOffset }) => baseOffset === start?.baseOffset);
   const dumpedFiles = files.slice(Math.max(0, first));
   return reverse ? dumpedFiles.reverse() : dumpedFiles;
 }

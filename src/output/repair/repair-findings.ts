@@ -1,4 +1,5 @@
 import { itemAt } from '../../basics/lists.js';
+import { REMOVED_RECORDS_SUFFIX } from '../../engine/quarantine/quarantine-name.js';
 import type { RepairedCopy, RepairedSegment } from '../../operations/repair/repair-result.js';
 import { renderCommand } from '../../policy/common/command-call.js';
 import { countOffsets, mergeRanges, subtractRanges } from '../../policy/common/offset-ranges.js';
@@ -132,6 +133,12 @@ export function versionLines(
   ];
   return first.versions.map((version) => {
     const name = itemAt(version.in, 0);
+    if (name.endsWith(REMOVED_RECORDS_SUFFIX)) {
+      // The entry has the other version too, which is printed first.
+      const entry = name.slice(0, -REMOVED_RECORDS_SUFFIX.length);
+      const both = [...options, { flag: '--include-out-of-sequence' }];
+      return renderCommand({ name: 'salvage', operands: [entry], options: both });
+    }
     const directory = copies.find(({ replica }) => replica === name)?.directory ?? name;
     return renderCommand({ name: 'salvage', operands: [directory], options });
   });
