@@ -25,7 +25,10 @@ const NAMING = select(
   ALL.filter(([, route]) => !route.followsBackups),
   readsPaths,
 );
-const FOLLOWING = ALL.filter(([, route]) => route.followsBackups);
+
+/** Without `--run`, the default cluster can name the new disk of a node. `default-cluster.test.ts` covers that. */
+const UNMOVED = ALL.filter(([name]) => name !== 'restore ENTRY');
+const FOLLOWING = UNMOVED.filter(([, route]) => route.followsBackups);
 
 function prepared(route: Route): Site {
   const site = damagedSite('default', route.damage);
@@ -93,7 +96,7 @@ describe('with only the peers named', () => {
 });
 
 describe('with a clone in MALACHI_CLUSTER', () => {
-  test.each(ALL)('%s changes only the original, and loses no record', (name, route) => {
+  test.each(UNMOVED)('%s changes only the original, and loses no record', (name, route) => {
     const site = damagedSite('default', route.damage);
     makeCloneTheDefault(site, name);
     route.prepare?.(site);

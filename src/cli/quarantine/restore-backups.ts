@@ -14,7 +14,7 @@ import {
 import { restoreEntries, type RestoreResult } from '../../operations/restore/restore-entries.js';
 import { removalPrompt, warnOfUnkeptRecords } from '../../output/pages/removed-records.js';
 import { removalsOf, renderRestoration } from '../../output/pages/restore.js';
-import { withoutOptions, type CommandCall } from '../../policy/common/command-call.js';
+import { withoutOptions } from '../../policy/common/command-call.js';
 import { sharedVolumeListener } from '../change-warnings.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import type { Context } from '../context.js';
@@ -44,7 +44,7 @@ export async function restoreBackups(
   operands: readonly string[],
 ): Promise<void> {
   requirePaths('restore', operands, options.nodes);
-  const scope = restoreScope(context, options.cluster, operands);
+  const scope = restoreScope(context, options, operands);
   if (scope.kind === 'volumes' && options.runs.length === 0) {
     throw new InvalidInputError(
       'restore: expected a plan or --run ID for these nodes (see malachi quarantine list)',
@@ -68,6 +68,12 @@ export async function restoreBackups(
   if (!result) return;
 
   if (options.json) warnOfUnkeptRecords(context.output.warn, removalsOf(result), result.applied);
+  if (scope.kind === 'entries' && isBesideDefaultCluster(context, options, result)) {
+    context.output.note(
+      'This undo applies to the volumes that the backups came from, and not to those of ' +
+        'MALACHI_CLUSTER. To restore those instead, pass the file with --cluster.',
+    );
+  }
   for (const entry of result.unfinished) {
     context.output.note(
       `${entry} was not restored: it has no manifest.json. Either a run was interrupted before ` +
@@ -92,8 +98,7 @@ async function restore(
   if (scope.kind === 'entries') {
     const restored = await restoreEntries(context.disk, operands, {
       ...request,
-      names: scope.names,
-      given: scope.given,
+      ...scope,
       knownNodes: options.cluster.knownNodes,
       preview,
       progress: context.progress(options),
@@ -128,7 +133,9 @@ function nextCommands(
   kept: readonly KeptCopy[],
 ) {
   const { disk } = context;
-  const call = callOfRestoredVolumes(context, options, restored);
+  const call = isBesideDefaultCluster(context, options, restored)
+    ? withoutOptions(context.call, ['--node'])
+    : context.call;
   const targets = scope.kind === 'volumes' ? operands : [];
   const targetPaths = targets.map((text) => remoteTargetOf(disk, text)?.path ?? resolve(text));
   const isRemote = scope.kind === 'volumes' && hasRemotePath(context, scope.cluster, operands);
@@ -140,17 +147,14 @@ function nextCommands(
   };
 }
 
-/** After the undo of a rehearsal, the next commands must not turn to the live volumes of `MALACHI_CLUSTER`. */
-function callOfRestoredVolumes(
+/** Whether `MALACHI_CLUSTER` has other volumes than the restored ones, as after a rehearsal on a copy. */
+function isBesideDefaultCluster(
   { disk, call }: Context,
   { cluster }: RestoreOptions,
   { results }: RestoreResult,
-): CommandCall {
-  if (!cluster.isFromEnvironment || !call.operands?.length) return call;
+): boolean {
+  if (!cluster.isFromEnvironment || !call.operands?.length) return false;
 
   const roots = cluster.nodes.map((node) => atRealRoot(disk, node).root);
-  const isInCluster = results.every(({ directory }) =>
-    roots.some((root) => containsPath(root, directory)),
-  );
-  return isInCluster ? call : withoutOptions(call, ['--node']);
+  return results.some(({ directory }) => !roots.some((root) => containsPath(root, directory)));
 }

@@ -9,7 +9,7 @@ import { namesNodes } from './host-quarantines.js';
 
 export type RestoreScope =
   /** The operands are quarantines or entries on this host. */
-  | ({ readonly kind: 'entries' } & Pick<OwnerOptions, 'names' | 'given'>)
+  | ({ readonly kind: 'entries' } & Pick<OwnerOptions, 'names' | 'given' | 'followsCopies'>)
   /** The backups must be found through the volumes. */
   | {
       readonly kind: 'volumes';
@@ -21,7 +21,7 @@ export type RestoreScope =
 /** @throws InvalidInputError for a local quarantine beside a cluster file with remote nodes. */
 export function restoreScope(
   context: Context,
-  cluster: Cluster,
+  { cluster, runs }: { readonly cluster: Cluster; readonly runs: readonly string[] },
   operands: readonly string[],
 ): RestoreScope {
   if (operands.length === 0) return { kind: 'volumes', cluster, includesNodes: true };
@@ -37,7 +37,7 @@ export function restoreScope(
     throw remoteNodesError('restore ENTRY', 'the cluster file', cluster.hosts);
   }
 
-  if (!operands.some(isTarget)) return entriesScope(cluster);
+  if (!operands.some(isTarget)) return entriesScope(cluster, runs.length > 0);
   if (cluster.isFromEnvironment) return { kind: 'volumes', cluster: local, includesNodes: false };
 
   // Targets replace the nodes of a cluster file, as for every command. Remote nodes are the exception:
@@ -46,10 +46,16 @@ export function restoreScope(
   return { kind: 'volumes', cluster, includesNodes };
 }
 
-/** The nodes of `MALACHI_CLUSTER` only say where a volume has moved, because the command does not name them. */
-function entriesScope({ nodes, isFromEnvironment }: Cluster): RestoreScope {
+/**
+ * The command does not name the nodes of `MALACHI_CLUSTER`, so they only say where a volume has moved.
+ *
+ * @param hasRuns every printed undo has `--run`. It stays on the volumes that its run changed, while they exist.
+ */
+function entriesScope({ nodes, isFromEnvironment }: Cluster, hasRuns: boolean): RestoreScope {
   const names = { nodes, elsewhere: [] };
-  if (nodes.length === 0 || isFromEnvironment) return { kind: 'entries', names };
+  if (nodes.length === 0) return { kind: 'entries', names };
+  if (isFromEnvironment) return { kind: 'entries', names, followsCopies: !hasRuns };
+
   const roots = nodes.map(({ root }) => resolve(root));
   return { kind: 'entries', names, given: { roots, targets: [] } };
 }

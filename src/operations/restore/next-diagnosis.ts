@@ -20,7 +20,6 @@ import {
   hasOption,
   withOptions,
 } from '../../policy/common/command-call.js';
-import { pathOn } from '../hosts/places.js';
 import { putBackLocally, putBackWithPlan, type KeptEntry } from './put-back.js';
 
 const INPUTS = ['--node', '--ignore-format', '--sudo', '--remote-program'];
@@ -103,7 +102,7 @@ function namesVolumes(call: CommandCall): boolean {
 }
 
 function remoteTarget({ host, directory }: KeptCopy): string[] {
-  return host?.isRemote ? [pathOn(host, logRootOfCopy(directory))] : [];
+  return host?.isRemote ? [`${host.name}:${logRootOfCopy(directory)}`] : [];
 }
 
 function sourcesOf(disk: Disk, { host, entry }: KeptEntry): RunSources | undefined {

@@ -17,6 +17,8 @@ export interface Candidate {
   readonly ownership: Ownership | null;
   /** The result of `isOriginal`: this is not merely a copy of the backup's volume. */
   readonly isOriginal: boolean;
+  /** If it is given for the backup's node, it counts as the node's new disk, although the old one is still mounted. */
+  readonly replacesOriginal: boolean;
 }
 
 export type Location<T> =
@@ -38,7 +40,7 @@ export function locateBackup<T extends Candidate>(candidates: readonly T[]): Loc
 
   // After a rehearsal on a copy, MALACHI_CLUSTER gives the node's name to the live volume.
   // The undo of the rehearsal must still go to the copy.
-  if (recorded && hasNotMoved(recorded)) return found(recorded);
+  if (recorded && hasNotMoved(recorded) && !named?.replacesOriginal) return found(recorded);
 
   // The operator has said where the node is now.
   if (named && named.ownership?.kind !== 'other') return found(named);
