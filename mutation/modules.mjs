@@ -6,6 +6,14 @@ export const MODULES = {
     source: 'src/policy/changes/backup-owner.ts',
     tests: 'test/policy/changes/backup-owner.test.ts',
   },
+  'backup-place': {
+    source: 'src/policy/changes/{backup-place,shared-backups,keeping-budget}.ts',
+    tests: 'test/policy/changes/',
+  },
+  'undo-removals': {
+    source: 'src/policy/plan/undo-removals.ts',
+    tests: 'test/policy/plan/undo-removals.test.ts',
+  },
   gate: {
     source: 'src/policy/metadata/{authorize,check-seal,contradictions}.ts',
     tests: 'test/policy/metadata/authorize.test.ts',

@@ -4,6 +4,7 @@ import {
   decideOwnership,
   isConfirmedByVolume,
   isOriginal,
+  renamesSince,
   type BackupSource,
   type Claim,
   type Evidence,
@@ -352,4 +353,15 @@ describe('an entry of a shared quarantine', () => {
     const { claim, isContested } = assignBackup([claimOf(first, 0), ...rest], backup);
     expect(isContested ? 'contested' : claim.host).toBe(expected);
   });
+});
+
+test('a backup counts the renames from the start of its own run on', () => {
+  const renameOn = (day: number): Rename => ({
+    from: N3,
+    to: NEW,
+    at: `2026-03-0${day}T00:00:00.000Z`,
+    logStamp: null,
+  });
+
+  expect(renamesSince([1, 2, 3].map(renameOn), renameOn(2).at)).toEqual([2, 3].map(renameOn));
 });
