@@ -26,7 +26,7 @@ const NAMING = select(
   readsPaths,
 );
 
-/** Without `--run`, the default cluster can name the new disk of a node. `default-cluster.test.ts` covers that. */
+/** Without `--run`, the default cluster can name the new disk of a node. `given-volumes.test.ts` covers that. */
 const UNMOVED = ALL.filter(([name]) => name !== 'restore ENTRY');
 const FOLLOWING = UNMOVED.filter(([, route]) => route.followsBackups);
 

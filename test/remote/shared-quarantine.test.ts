@@ -9,6 +9,8 @@ import { HostQuarantines } from '../../src/operations/hosts/quarantine-hosts.js'
 import { restoreEntries } from '../../src/operations/restore/restore-entries.js';
 import { sealAtSteps } from '../../src/operations/settle/seal-at.js';
 import { openHosts } from '../../src/remote/transport/hosts.js';
+import { FaultyDisk, type DiskCall } from '../helpers/disk/faulty-disk.js';
+import { withoutProcesses } from '../helpers/disk/quiet-disk.js';
 import { readTree } from '../helpers/disk/tree.js';
 import {
   backupRecords,
@@ -33,6 +35,10 @@ class SharedQuarantine {
   readonly original: Map<string, string>;
   readonly runs: string[];
   readonly #root = this.site.at('data/log');
+  /** The path that a command gives for each host. */
+  target = this.#root;
+  /** A directory of mode 700 that belongs to another user. */
+  unreadable: string | null = null;
   readonly #names: Names;
 
   constructor(names: Names) {
@@ -69,7 +75,12 @@ class SharedQuarantine {
   }
 
   diskOf(host: string) {
-    return mountedAt(quietDisk, this.site.at('data'), this.site.at(`v/${host}`));
+    const isDenied = ({ name, path }: DiskCall): boolean =>
+      dirname(path) === this.unreadable || (path === this.unreadable && name === 'readDirectory');
+    const disk = this.unreadable
+      ? withoutProcesses(new FaultyDisk().inject({ kind: 'fail', code: 'EACCES' }, isDenied))
+      : quietDisk;
+    return mountedAt(disk, this.site.at('data'), this.site.at(`v/${host}`));
   }
 
   #settle(host: string, quarantine: string | null): string {
@@ -92,7 +103,7 @@ class SharedQuarantine {
   #on<T>(hosts: readonly string[], work: (quarantines: HostQuarantines) => Promise<T>): Promise<T> {
     const isNamed = this.#names === 'the cluster file';
     const nameOfHost = (host: string) => (isNamed ? nodeOf(host) : `root@${host}`);
-    const remote = new MemoryHosts(new Map(hosts.map((host) => [nameOfHost(host), this.#root])));
+    const remote = new MemoryHosts(new Map(hosts.map((host) => [nameOfHost(host), this.target])));
     remote.disks = new Map(hosts.map((host) => [nameOfHost(host), this.diskOf(host)]));
     return remote.command((controller) => {
       const places = openHosts(controller, remote.cluster).map((host) => ({ host }));
@@ -227,4 +238,40 @@ test('reports an unfinished entry and an interrupted prune once', async () => {
   expect(await shared.list()).toMatchObject(withPruned);
   expect(await shared.restore()).toMatchObject(once);
   for (const apply of [false, true]) expect(await shared.prune(apply)).toMatchObject(withPruned);
+});
+
+describe('an unreadable directory on a host', () => {
+  /** The backup of n3 is on its volume. Only root can read `directory` there. */
+  function withUnreadable(directory: string): SharedQuarantine {
+    const shared = new SharedQuarantine('ra/');
+    shared.site.move('backups', 'v/n3/backups');
+    shared.location = 'backups';
+    shared.target = shared.site.at('data');
+    for (const host of HOSTS)
+      mkdirSync(shared.site.at(`v/${host}/${directory}`), { recursive: true });
+    shared.unreadable = shared.site.at(`v/n1/${directory}`);
+    return shared;
+  }
+
+  test('is ignored if it is lost+found', async () => {
+    const shared = withUnreadable('lost+found');
+
+    const { results, errors } = await shared.restore();
+    const pruning = await shared.prune(true);
+
+    expect([results.length, errors]).toEqual([1, []]);
+    expect([pruning.pruned.length, pruning.errors]).toEqual([1, []]);
+  });
+
+  test.each([
+    ['the quarantine', 'backups'],
+    ['an entry', 'backups/malachi@n1.orders-r0-s0.0-1.20260101T000000.000Z'],
+  ])('is an error if it is %s, which may have a part of the run', async (_, directory) => {
+    const shared = withUnreadable(directory);
+
+    const { results, errors } = await shared.restore();
+
+    expect(results).toHaveLength(1);
+    expect(errors).toMatchObject([{ code: 'EACCES', exitCode: 3 }]);
+  });
 });

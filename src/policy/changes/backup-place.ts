@@ -45,6 +45,9 @@ export function locateBackup<T extends Candidate>(candidates: readonly T[]): Loc
   // The operator has said where the node is now.
   if (named && named.ownership?.kind !== 'other') return found(named);
 
+  // A peer's disk at the recorded path means that the mounts are mixed up, and the operator must learn of that.
+  if (recorded?.ownership?.kind === 'other') return found(named ?? recorded);
+
   // A target has no name, so the volume must identify itself.
   const recognized = candidates.filter(isRecognized);
   if (recognized.length === 1) return found(itemAt(recognized, 0));

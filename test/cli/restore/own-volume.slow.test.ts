@@ -239,3 +239,32 @@ test('refuses the undo of a plan on a disk whose two Raft directories are both o
   expect(status).toBe(4);
   expect(readTree(at('v'))).toEqual(before);
 });
+
+describe('prune after a rename', () => {
+  function renamed() {
+    const volumes = cluster();
+    volumes.rename();
+    const { stdout } = volumes.succeed('quarantine list elsewhere --json');
+    const { runs } = JSON.parse(stdout) as { runs: { id: string }[] };
+    return { ...volumes, prune: `quarantine prune elsewhere --run ${runs[0]?.id} --apply` };
+  }
+
+  test('deletes the Raft backups under the old names', () => {
+    const { at, succeed, prune } = renamed();
+
+    succeed(prune);
+
+    expect(backupRecords(at('elsewhere'))).toEqual([]);
+  });
+
+  test('keeps the only Raft state of a node, also beside the directory of a failed start', () => {
+    const { at, run, prune } = renamed();
+    rmSync(at('v/n1/ra/malachi@new-n1'), { recursive: true });
+    mkdirSync(at('v/n1/ra/malachi@n1.example'));
+
+    expect(run(prune).status).toBe(4);
+    expect(backupRecords(at('elsewhere'))).toContainEqual(
+      expect.stringContaining('raft.malachi@n1/'),
+    );
+  });
+});

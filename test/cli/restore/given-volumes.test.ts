@@ -1,0 +1,149 @@
+/* `restore` and `prune` find a backup's volume among those given. `test/gate` checks that no other one changes. */
+import { statSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { copyVolume } from '../../helpers/disk/volumes.js';
+import { entriesOf, printedRun } from '../../helpers/gate/backups.js';
+import { BEYOND_SEAL, damagedSite, LOG, type Layout } from '../../helpers/gate/hazards.js';
+import { METADATA, outputOf, QUARANTINE, REMOTE, type Site } from '../../helpers/gate/site.js';
+
+/** Settles the overrun of n1. */
+function settle(site: Site, volumes: string) {
+  const settled = site.run(`settle ${volumes} ${METADATA} --apply --yes --json`);
+  const run = printedRun(settled.stdout);
+  if (!run) throw new Error(outputOf(settled));
+  return run;
+}
+
+function settled(layout: Layout = 'default', volumes = '--cluster local.json') {
+  const site = damagedSite(layout, 'overrun');
+  return { site, ...settle(site, volumes) };
+}
+
+const isRestored = (site: Site, parent: string): boolean =>
+  site.read(LOG.replace('v/', `${parent}/`)).includes(BEYOND_SEAL);
+
+function succeed(site: Site, line: string) {
+  const result = site.run(line);
+  expect(result.status, outputOf(result)).toBe(0);
+  return result;
+}
+
+describe.each([
+  ['moved', (site: Site) => site.move('v', 'new')],
+  ['copied', (site: Site) => copyVolume(site.at('v'), site.at('new'))],
+])('a volume that was %s', (_, relocate) => {
+  test.each([
+    ['default', 'new'],
+    ['default', 'new/n1/log'],
+    ['default', `${QUARANTINE} new`],
+    ['default', '--node label=new/n1/log'],
+    ['no Raft', '--node malachi@n1=new/n1/log'],
+  ] as const)('is restored in the layout "%s" with %s', (layout, volumes) => {
+    const { site, id } = settled(layout);
+    relocate(site);
+
+    succeed(site, `restore ${volumes} --run ${id} --apply`);
+
+    expect(isRestored(site, 'new')).toBe(true);
+  });
+
+  test('is restored and pruned on its host, with its own quarantine', () => {
+    const { site, id } = settled('default', REMOTE);
+    relocate(site);
+    site.nameVolumes('new');
+
+    succeed(site, `restore ${site.remoteTargets} --run ${id} --apply`);
+    const pruned = succeed(site, `quarantine prune ${site.remoteTargets} --run ${id} --apply`);
+
+    expect(isRestored(site, 'new')).toBe(true);
+    expect(pruned.stdout).toContain('Deleted 1 entry');
+  });
+});
+
+test('a copy without a name is refused, and the advised --node restores it', () => {
+  const { site, id } = settled('no Raft');
+  copyVolume(site.at('v'), site.at('new'));
+
+  const refused = site.run(`restore new/n1/log --run ${id} --apply`);
+  const option = /--node \S+=(?=DIR)/.exec(refused.stderr)?.[0];
+  succeed(site, `restore new/n1/log --run ${id} --apply ${option}new/n1/log`);
+
+  expect([refused.status, isRestored(site, 'new'), isRestored(site, 'v')]).toEqual([
+    4,
+    true,
+    false,
+  ]);
+});
+
+test('two copies are refused, and the original is preferred to a copy', () => {
+  const { site, id } = settled();
+  for (const parent of ['a', 'b']) copyVolume(site.at('v'), site.at(parent));
+
+  const refused = site.run(`restore a b --run ${id} --apply`);
+  succeed(site, `restore a v --run ${id} --apply`);
+
+  expect([refused.status, refused.stderr]).toEqual([4, expect.stringContaining('give only one')]);
+  expect(['a', 'b', 'v'].map((parent) => isRestored(site, parent))).toEqual([false, false, true]);
+});
+
+test('the undo of a library call restores both its hosts and its targets', () => {
+  const site = damagedSite('default', 'overrun');
+  const targets = `n1:${site.at('v/n1')}`;
+  site.nameVolumes('v', ['n2', 'n3']);
+  site.write('cluster.json', site.read('remote.json'));
+  const inputs = { nodes: site.nodes, hosts: site.remoteHosts, targets };
+
+  const run = printedRun(site.call('settle', { ...inputs, apply: true }).stdout);
+  expect(isRestored(site, 'v')).toBe(false);
+  succeed(site, String(run?.undo));
+
+  expect(isRestored(site, 'v')).toBe(true);
+});
+
+describe('with the live volumes in MALACHI_CLUSTER', () => {
+  /** Settles a copy with its own quarantine, and then the live volumes. */
+  function rehearsed(isSetForRehearsal: boolean) {
+    const site = damagedSite('default', 'overrun');
+    copyVolume(site.at('v'), site.at('copy'));
+    const setVariable = () => (site.variables['MALACHI_CLUSTER'] = site.at('local.json'));
+    if (isSetForRehearsal) setVariable();
+    const { undo } = settle(site, 'copy --quarantine rehearsal');
+    setVariable();
+    settle(site, 'v');
+    return { site, undo };
+  }
+
+  test("the undo of a rehearsal's quarantine stays on the copy, and so does the next command", ({
+    skip,
+  }) => {
+    const { site } = rehearsed(false);
+    if (statSync(site.cwd).birthtimeMs === 0) skip('the file system has no birth times');
+
+    const { stdout, stderr } = succeed(site, 'restore rehearsal --apply');
+
+    expect([isRestored(site, 'copy'), isRestored(site, 'v')]).toEqual([true, false]);
+    expect(stdout).toContain('malachi diagnose --node malachi@n1=copy/n1/log');
+    expect(stderr).toContain('not to those of MALACHI_CLUSTER');
+  });
+
+  test('the printed undo of a rehearsal fails once the copy is deleted', () => {
+    const { site, undo } = rehearsed(true);
+    site.remove('copy');
+
+    expect([site.run(undo).status, isRestored(site, 'v')]).toEqual([2, false]);
+  });
+});
+
+test.each([
+  ['restore QUARANTINE', () => `restore ${QUARANTINE} --apply`],
+  ['restore ENTRY', (site: Site) => `restore ${entriesOf(site).join(' ')} --apply`],
+])('%s follows MALACHI_CLUSTER to a new disk, although the old one is mounted', (_, line) => {
+  const { site } = settled();
+  copyVolume(site.at('v'), site.at('new'));
+  site.nameVolumes('new');
+  site.variables['MALACHI_CLUSTER'] = site.at('local.json');
+
+  succeed(site, line(site));
+
+  expect([isRestored(site, 'new'), isRestored(site, 'v')]).toEqual([true, false]);
+});
