@@ -64,7 +64,9 @@ test('plans, reviews, applies and undoes through a prefix that prints a banner',
     status: 0,
     stdout: expect.stringContaining('Healthy: 4 segments') as string,
   });
-  expect(run('restore', 'plan.json').stdout).toMatch(/Undoing plan \w+ restores 3 copies/);
+  expect(run('restore', 'plan.json').stdout).toMatch(
+    /Undoing plan \w+ restores 2 copies, and deletes 1 copy/,
+  );
   expect(run('restore', 'plan.json', '--apply').status).toBe(0);
   expectRestored(join(directory, 'n1'), original);
 });

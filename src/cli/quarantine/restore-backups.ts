@@ -1,11 +1,15 @@
 /* `restore` without a plan: undoes entries, quarantines, or the runs that some volumes have backups of. */
 import { resolve } from 'node:path';
 import { containsPath } from '../../basics/paths.js';
+import type { Disk } from '../../disk/disk.js';
 import { atRealRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
 import type { Preview } from '../../engine/commit/preview.js';
-import type { RunRecord } from '../../engine/quarantine/run-record.js';
-import { InvalidInputError } from '../../errors.js';
+import { readManifest } from '../../engine/quarantine/quarantine-manifest.js';
+import type { Restoration } from '../../engine/quarantine/restore-entry.js';
+import type { RunRecord, RunSources } from '../../engine/quarantine/run-record.js';
+import { InvalidInputError, isExpected, orNull } from '../../errors.js';
 import { remoteTargetOf } from '../../operations/cluster/remote-target.js';
+import type { HostQuarantines } from '../../operations/hosts/quarantine-hosts.js';
 import {
   diagnosisAfterRestore,
   putBackAfterRestore,
@@ -93,7 +97,7 @@ async function restore(
   const { runs, ignoreFormat, yes: assumeUnused } = options;
   const request = { runs, ignoreFormat, assumeUnused, record, apply };
   const keptIn = ({ results }: RestoreResult) =>
-    results.filter(({ removed }) => apply && removed?.kept);
+    results.filter(({ hasRemovedRecords }) => apply && hasRemovedRecords);
 
   if (scope.kind === 'entries') {
     const restored = await restoreEntries(context.disk, operands, {
@@ -106,7 +110,11 @@ async function restore(
       onRelocated: (recordedRoot, currentRoot) =>
         context.output.note(`Using ${currentRoot} for entries that were made in ${recordedRoot}.`),
     });
-    return { restored, kept: keptIn(restored) };
+    const kept = keptIn(restored).map((one) => ({
+      ...one,
+      sources: runSourcesOf(context.disk, one.entry),
+    }));
+    return { restored, kept };
   }
 
   const { cluster, includesNodes } = scope;
@@ -117,11 +125,35 @@ async function restore(
     includesNodes,
   );
   const restored = await quarantines.restore(request, preview);
-  const kept = keptIn(restored).map((one) => {
+  return { restored, kept: await keptOnHosts(quarantines, keptIn(restored)) };
+}
+
+function runSourcesOf(disk: Disk, entry: string): RunSources | null {
+  return orNull(() => readManifest(disk, entry).run?.sources ?? null, isExpected);
+}
+
+async function keptOnHosts(
+  quarantines: HostQuarantines,
+  restorations: readonly Restoration[],
+): Promise<KeptCopy[]> {
+  if (restorations.length === 0) return [];
+
+  // The undo is complete, so a host that fails now must not hide its result.
+  const ids = [...new Set(restorations.map(({ runId }) => runId))];
+  const runs = await quarantines.list({ runs: ids, topics: [], olderThanSeconds: null }).then(
+    (list) => list.runs,
+    (error: unknown) => {
+      if (!isExpected(error)) throw error;
+      return [];
+    },
+  );
+
+  return restorations.map((one) => {
     const { host, path: entry } = quarantines.locate(one.entry);
-    return { ...one, host, entry, directory: quarantines.locate(one.directory).path };
+    const directory = quarantines.locate(one.directory).path;
+    const sources = runs.find(({ id }) => id === one.runId)?.sources ?? null;
+    return { ...one, host, entry, directory, sources };
   });
-  return { restored, kept };
 }
 
 /** The diagnosis is a function, because only the text of a real run has it. */

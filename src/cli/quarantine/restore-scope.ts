@@ -9,7 +9,7 @@ import { namesNodes } from './host-quarantines.js';
 
 export type RestoreScope =
   /** The operands are quarantines or entries on this host. */
-  | ({ readonly kind: 'entries' } & Pick<OwnerOptions, 'names' | 'given' | 'followsCopies'>)
+  | ({ readonly kind: 'entries' } & Pick<OwnerOptions, 'names' | 'given' | 'nameSource'>)
   /** The backups must be found through the volumes. */
   | {
       readonly kind: 'volumes';
@@ -46,15 +46,13 @@ export function restoreScope(
   return { kind: 'volumes', cluster, includesNodes };
 }
 
-/**
- * The command does not name the nodes of `MALACHI_CLUSTER`, so they only say where a volume has moved.
- *
- * @param hasRuns every printed undo has `--run`. It stays on the volumes that its run changed, while they exist.
- */
+/** The command does not name the nodes of `MALACHI_CLUSTER`, so they exclude no volume. */
 function entriesScope({ nodes, isFromEnvironment }: Cluster, hasRuns: boolean): RestoreScope {
   const names = { nodes, elsewhere: [] };
   if (nodes.length === 0) return { kind: 'entries', names };
-  if (isFromEnvironment) return { kind: 'entries', names, followsCopies: !hasRuns };
+  if (isFromEnvironment) {
+    return { kind: 'entries', names, nameSource: hasRuns ? 'environment_with_run' : 'environment' };
+  }
 
   const roots = nodes.map(({ root }) => resolve(root));
   return { kind: 'entries', names, given: { roots, targets: [] } };

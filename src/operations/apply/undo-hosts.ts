@@ -54,22 +54,25 @@ export async function undoOnHost(
 
   const predicted = removals.filter(({ node }) => node === body.plan.node);
   const keeps = predicted.filter(({ kept }) => kept).map(({ segment }) => segment);
-  const { changedCopies, keptBackups, keptRecords } = await host.call(
+  const { changedCopies, foreignBackups, stored, keptEntries } = await host.call(
     { ...undoProcedure, locking },
     { ...body, run, withoutSource, keeps },
   );
 
-  if (keptBackups > 0) {
+  if (foreignBackups > 0) {
     note(
-      `${host.target.node}: kept ${count(keptBackups, 'backup')} in ${quarantine} that came from another path or another copy of the volume.`,
+      `${host.target.node}: kept ${count(foreignBackups, 'backup')} in ${quarantine} that came from another path or another copy of the volume.`,
     );
   }
 
   // A write can fail although the check has found room.
-  const stored = new Set(keptRecords.map(({ segment }) => segment));
+  const storedSegments = new Set(stored);
   return {
     changedCopies,
-    removed: predicted.map((removal) => ({ ...removal, kept: stored.has(removal.segment) })),
-    kept: keptRecords.map((one) => ({ ...one, node: body.plan.node, host })),
+    removed: predicted.map((removal) => ({
+      ...removal,
+      kept: storedSegments.has(removal.segment),
+    })),
+    kept: keptEntries.map((one) => ({ ...one, node: body.plan.node, host })),
   };
 }

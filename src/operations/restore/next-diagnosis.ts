@@ -45,9 +45,9 @@ export function diagnosisAfterRestore(
   return { ...given, options: [...recorded, ...(given.options ?? [])] };
 }
 
-/** A copy whose removed records were backed up. Both paths are on its host. */
 export interface KeptCopy extends KeptEntry {
-  readonly directory: string;
+  /** The inputs of the run that made the entry. */
+  readonly sources: RunSources | null;
 }
 
 /**
@@ -70,20 +70,19 @@ export function putBackAfterRestore(
   const commandsOf = isRemote ? putBackWithPlan : putBackLocally;
   const hasQuarantine = targetPaths.some((path) => isQuarantine(path, kept));
   const given = givenCluster(call, hasQuarantine ? [] : targetPaths);
-  const copies = kept.map((copy) => ({ ...copy, sources: sourcesOf(disk, copy) }));
 
   if (namesVolumes(given)) {
-    return commandsOf(kept, withOptions(given, recordedSnapshots(disk, itemAt(copies, 0).sources)));
+    return commandsOf(kept, withOptions(given, snapshotsToPutBack(disk, itemAt(kept, 0))));
   }
 
   // One quarantine can have the runs of several clusters, such as a rehearsal and the real repair.
-  const clusters = groupBy(copies, ({ sources }) => String(sources?.replicas));
+  const clusters = groupBy(kept, ({ sources }) => String(sources?.replicas));
   return [...clusters.values()].flatMap((group) => {
-    const { sources } = itemAt(group, 0);
+    const first = itemAt(group, 0);
     const operands = [...new Set(group.flatMap(remoteTarget))];
     const options = [
-      ...nodeOptions(remainingNodes(disk, group, sources)),
-      ...recordedSnapshots(disk, sources),
+      ...nodeOptions(remainingNodes(disk, group, first.sources)),
+      ...snapshotsToPutBack(disk, first),
     ];
     return commandsOf(group, withOptions({ ...given, operands }, options));
   });
@@ -105,18 +104,33 @@ function remoteTarget({ host, directory }: KeptCopy): string[] {
   return host?.isRemote ? [`${host.name}:${logRootOfCopy(directory)}`] : [];
 }
 
-function sourcesOf(disk: Disk, { host, entry }: KeptEntry): RunSources | undefined {
-  if (host?.isRemote) return undefined;
-  return orNull(() => readManifest(disk, entry).run?.sources, isExpected) ?? undefined;
+/**
+ * Without metadata, a repair does not know that a deleted copy belongs on its node, and would report success.
+ * So if the run's snapshot is gone or was piped, the command has a placeholder for it.
+ */
+function snapshotsToPutBack(disk: Disk, { entry, sources }: KeptCopy): GivenOption[] {
+  const snapshots = recordedSnapshots(disk, sources);
+  if (snapshots.length > 0) return snapshots;
+
+  // The first input of a plan's run is the plan, and a Raft directory is named after its node.
+  const inputs = sources?.metadata.slice(isPlanDirectory(basename(dirname(entry))) ? 1 : 0) ?? [];
+  const hadSnapshot = inputs.some((path) => !basename(path).includes('@'));
+  const hasRaftState = findRaftDirectories(disk, existingNodes(disk, sources)).length > 0;
+  return hadSnapshot && !hasRaftState ? optionsOf('--metadata', ['SNAPSHOT']) : [];
+}
+
+function existingNodes(disk: Disk, sources: RunSources | null): NodeRoot[] {
+  return recordedNodes(sources).filter(({ root }) => pathExists(disk, root));
 }
 
 /** The local nodes of the copies, and those of their peers that are still at their recorded paths. */
 function remainingNodes(
   disk: Disk,
   copies: readonly KeptCopy[],
-  sources: RunSources | undefined,
+  sources: RunSources | null,
 ): NodeRoot[] {
-  const recorded = recordedNodes(sources);
+  // The paths in the record of a remote entry are on other hosts.
+  const recorded = copies.some(({ host }) => host?.isRemote) ? [] : recordedNodes(sources);
   // Hosts usually have their volumes at one path, which then belongs to only one of the plan's nodes here.
   const isUnique = ({ root }: NodeRoot): boolean =>
     recorded.filter((other) => other.root === root).length === 1;
@@ -152,13 +166,13 @@ function recordedInputs(disk: Disk, restored: readonly Restoration[]): GivenOpti
   const [sources] = runs;
   if (!sources || runs.some((run) => String(run?.replicas) !== String(sources.replicas))) return [];
 
-  const nodes = recordedNodes(sources).filter(({ root }) => pathExists(disk, root));
+  const nodes = existingNodes(disk, sources);
   const roots = new Set(nodes.map(({ root }) => root));
   if (roots.size === 0 || roots.size < sources.replicas.length) return [];
   return [...nodeOptions(nodes), ...recordedSnapshots(disk, sources)];
 }
 
-function recordedNodes(sources: RunSources | undefined): NodeRoot[] {
+function recordedNodes(sources: RunSources | null): NodeRoot[] {
   return (sources?.replicas ?? []).flatMap((replica) => {
     const [, node, root] = /^([^=/]+)=(.+)$/.exec(replica) ?? [];
     return node && root ? { node, root } : [];
@@ -173,8 +187,8 @@ function nodeOptions(nodes: readonly NodeRoot[]): GivenOption[] {
 }
 
 /** The run's metadata, except for the Raft state on its volumes, which the next command finds by itself. */
-function recordedSnapshots(disk: Disk, sources: RunSources | undefined): GivenOption[] {
-  const nodes = recordedNodes(sources).filter(({ root }) => pathExists(disk, root));
+function recordedSnapshots(disk: Disk, sources: RunSources | null): GivenOption[] {
+  const nodes = existingNodes(disk, sources);
   const onVolumes = findRaftDirectories(disk, nodes).map((path) => resolve(path));
   // The record lists saved batches and plans with the metadata, and a file may be gone.
   const metadata = (sources?.metadata ?? []).filter(

@@ -2,12 +2,14 @@
 import { basename, dirname } from 'node:path';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { shellWord } from '../../basics/safe-text.js';
+import { shardOf } from '../../format/layout/names.js';
 import {
   optionsOf,
   renderCommand,
   withOptions,
   withoutOptions,
   type CommandCall,
+  type GivenOption,
 } from '../../policy/common/command-call.js';
 import type { Host } from '../../remote/transport/host.js';
 
@@ -15,6 +17,8 @@ import type { Host } from '../../remote/transport/host.js';
 export interface KeptEntry {
   /** The path on its host. */
   readonly entry: string;
+  /** The copy's directory on that host. */
+  readonly directory: string;
   readonly node: string | null;
   readonly segment: string;
   /** Absent for this host. */
@@ -36,6 +40,7 @@ export function putBackLocally(kept: readonly KeptEntry[], diagnosis: CommandCal
     ...(diagnosis.options ?? []).filter(({ flag }) => REPAIR_INPUTS.includes(flag)),
     ...optionsOf('--segment', segments),
     ...optionsOf('--donor', new Set(kept.map(({ entry }) => entry))),
+    ...shardOption(kept),
     // The default limit takes many missing copies, or an empty log directory, for an unmounted volume.
     { flag: '--max-mend', value: `${segments.size}` },
     { flag: '--apply' },
@@ -43,17 +48,30 @@ export function putBackLocally(kept: readonly KeptEntry[], diagnosis: CommandCal
   return [renderCommand({ ...diagnosis, name: 'repair', options })];
 }
 
+/** A node without another segment of the topic needs to be told the shard of a copy that it lacks. */
+function shardOption(kept: readonly KeptEntry[]): GivenOption[] {
+  const [shard = null, ...others] = new Set(kept.map(({ directory }) => shardOf(directory)));
+  return shard === null || others.length > 0 ? [] : [{ flag: '--shard', value: `${shard}` }];
+}
+
 /**
  * Only a plan reaches other hosts, and it reads its donors on this one. So the entries are first copied to the
  * working directory. Their names are distinct, because they start with the node's.
+ *
+ * @param earlier the options with which an undone plan was made and applied, if the new plan needs them too.
  */
-export function putBackWithPlan(kept: readonly KeptEntry[], diagnosis: CommandCall): string[] {
+export function putBackWithPlan(
+  kept: readonly KeptEntry[],
+  diagnosis: CommandCall,
+  earlier: Record<'planning' | 'applying', readonly GivenOption[]> = { planning: [], applying: [] },
+): string[] {
   const remote = kept.filter(({ host }) => host?.isRemote);
   const byDirectory = groupBy(remote, ({ host, entry }) => `${host?.name}:${dirname(entry)}`);
   const fetches = [...byDirectory.values()].map(fetchCommand);
 
   const donors = kept.map(({ host, entry }) => (host?.isRemote ? basename(entry) : entry));
   const planning = withOptions(diagnosis, [
+    ...earlier.planning,
     ...optionsOf('--donor', donors),
     { flag: '--plan-out', value: PLAN_FILE },
   ]);
@@ -61,7 +79,7 @@ export function putBackWithPlan(kept: readonly KeptEntry[], diagnosis: CommandCa
   const nodes = withoutOptions(diagnosis, ['--without', '--backfill', '--ignore-format']);
   const applying = withOptions(
     { ...nodes, name: 'apply', operands: [PLAN_FILE, ...(nodes.operands ?? [])] },
-    [{ flag: '--apply' }],
+    [...earlier.applying, { flag: '--apply' }],
   );
   return [...fetches, renderCommand(planning), renderCommand(applying)];
 }

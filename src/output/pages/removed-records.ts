@@ -27,7 +27,7 @@ export function removalSentences(removals: readonly CopyRemoval[], applied: bool
   const withSource = countRemoved(removals.filter(({ hasSource }) => hasSource));
   if (withSource > 0) {
     sentences.push(
-      `The undo ${verb} ${count(withSource, 'record')} that the plan copied from other replicas. Those replicas were read, and are unchanged.`,
+      `The undo ${verb} ${count(withSource, 'record')} that the plan copied or reconstructed. Their sources on the replicas were read, and are unchanged.`,
     );
   }
 
@@ -83,14 +83,14 @@ export function removalPrompt(removals: readonly CopyRemoval[]): string {
 
   const places = [];
   if (removals.some(({ kept }) => kept)) places.push('in the quarantine');
-  if (removals.some(({ hasSource }) => hasSource)) places.push('on other replicas');
+  if (removals.some(({ hasSource }) => hasSource)) places.push('in their sources');
   return `This removes ${count(total, 'record')}, kept ${places.join(' or ')}. `;
 }
 
 export function putBackText(commands: readonly string[], { style }: RunView): string {
-  return suggestCommands(
-    'To put the removed records back, before you start a stopped node',
-    commands,
-    style,
-  );
+  const usesPlan = commands.some((line) => line.startsWith('malachi apply '));
+  const purpose = usesPlan
+    ? 'To put the removed records back, make a new plan before you start a stopped node. It has every other repair that the cluster needs too, so review it before you apply it'
+    : 'To put the removed records back, before you start a stopped node';
+  return suggestCommands(purpose, commands, style);
 }

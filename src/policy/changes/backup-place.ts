@@ -17,9 +17,20 @@ export interface Candidate {
   readonly ownership: Ownership | null;
   /** The result of `isOriginal`: this is not merely a copy of the backup's volume. */
   readonly isOriginal: boolean;
-  /** If it is given for the backup's node, it counts as the node's new disk, although the old one is still mounted. */
-  readonly replacesOriginal: boolean;
+  /** The log directory was created after the backup, or its age is unknown. */
+  readonly isNewer: boolean;
+  /** The same for the directory of the backup's segment in it. */
+  readonly hasNewerCopy: boolean;
 }
+
+/**
+ * Where the names of the nodes come from. A command does not name the nodes of `MALACHI_CLUSTER`.
+ *
+ * - `command`: from `--node` or `--cluster`
+ * - `environment`: from `MALACHI_CLUSTER`
+ * - `environment_with_run`: the same, in a command with `--run`, which every printed undo has
+ */
+export type NameSource = 'command' | 'environment' | 'environment_with_run';
 
 export type Location<T> =
   /** The volume may still be another node's. */
@@ -33,14 +44,20 @@ export type Location<T> =
  *
  * @param candidates they include the recorded path only if the command allows it.
  */
-export function locateBackup<T extends Candidate>(candidates: readonly T[]): Location<T> {
+export function locateBackup<T extends Candidate>(
+  allCandidates: readonly T[],
+  source: NameSource,
+): Location<T> {
   const found = (candidate: T): Location<T> => ({ kind: 'found', candidate });
+  const candidates = source === 'command' ? allCandidates : allCandidates.filter(mayHaveTheChange);
   const recorded = candidates.find(({ isRecorded }) => isRecorded);
   const named = candidates.find(({ givenFor }) => givenFor === 'its_node');
 
-  // After a rehearsal on a copy, MALACHI_CLUSTER gives the node's name to the live volume.
-  // The undo of the rehearsal must still go to the copy.
-  if (recorded && hasNotMoved(recorded) && !named?.replacesOriginal) return found(recorded);
+  // The default cluster has the node on a new disk, and the old one is still mounted.
+  if (source === 'environment' && named?.isNewer) return found(named);
+
+  // Otherwise the original comes before any copy of it.
+  if (recorded && hasNotMoved(recorded)) return found(recorded);
 
   // The operator has said where the node is now.
   if (named && named.ownership?.kind !== 'other') return found(named);
@@ -61,13 +78,23 @@ export function locateBackup<T extends Candidate>(candidates: readonly T[]): Loc
     : { kind: 'not_given' };
 }
 
+/**
+ * Whether a volume can be the changed one, or a later copy of it. After a rehearsal on a copy, the live volume has
+ * the same name, and may have the same files. But it is older than the backup.
+ */
+function mayHaveTheChange({ isRecorded, isOriginal, isNewer, hasNewerCopy }: Candidate): boolean {
+  return isRecorded || isOriginal || isNewer || hasNewerCopy;
+}
+
 /** Whether the volume that was changed is still at the recorded path. */
 function hasNotMoved({ ownership, givenFor, isOriginal }: Candidate): boolean {
-  if (hasEvidence(ownership, 'copy_stamp')) return true;
+  const hasChangedCopy = hasEvidence(ownership, 'copy_stamp');
 
-  // Weaker evidence yields to the operator, who may have exchanged the mount points of two nodes.
-  if (givenFor === 'another_node') return false;
-  return isOriginal && ownership !== null && ownership.kind !== 'other';
+  // The operator has given the path to another node, and that counts unless the node was renamed. After n1
+  // to n0 and n2 to n1, the backup of n1 belongs to n0.
+  if (givenFor === 'another_node') return hasChangedCopy && !hasEvidence(ownership, 'name');
+
+  return hasChangedCopy || (isOriginal && ownership !== null && ownership.kind !== 'other');
 }
 
 /** The log directory's stamp is not enough: without birth times, new file systems give it the same inode. */

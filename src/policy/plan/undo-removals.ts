@@ -5,7 +5,7 @@
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { KeepingBudget } from '../changes/keeping-budget.js';
 import { segmentOf } from './copy-files.js';
-import type { ClusterPlan, CopyPlan } from './plan.js';
+import type { ClusterPlan, SegmentOffsets } from './plan.js';
 
 type Sources = Pick<ClusterPlan, 'nodes' | 'donated' | 'reconstructed'> & {
   readonly options: Pick<ClusterPlan['options'], 'donors'>;
@@ -13,10 +13,10 @@ type Sources = Pick<ClusterPlan, 'nodes' | 'donated' | 'reconstructed'> & {
 
 /** The segments to which a plan added records, by the origin of those records. */
 export interface RecordSources {
-  /** Only from replicas. The hosts must read their copies of these segments. */
+  /** Copied or reconstructed only from replicas. The hosts must read their copies of these segments. */
   readonly fromReplicas: string[];
-  /** At least in part from a donor, which the undo does not read, or reconstructed from corrupt copies. */
-  readonly fromElsewhere: string[];
+  /** At least in part from a donor, which the undo does not read. */
+  readonly fromDonors: string[];
 }
 
 export function recordSourcesOf({
@@ -25,19 +25,20 @@ export function recordSourcesOf({
   reconstructed,
   options,
 }: Sources): RecordSources {
-  const hasCopiedRecords = ({ copiedRecords }: CopyPlan): boolean => copiedRecords > 0n;
-  const filled = new Set(
-    nodes.flatMap(({ copies }) => copies.filter(hasCopiedRecords)).map(segmentOf),
-  );
+  const segmentsOf = (list: readonly SegmentOffsets[]): string[] =>
+    list.map(({ segment }) => segment);
+  const filledCopies = nodes
+    .flatMap(({ copies }) => copies)
+    .filter(({ copiedRecords }) => copiedRecords > 0n);
+  const filled = new Set([...filledCopies.map(segmentOf), ...segmentsOf(reconstructed)]);
 
-  // A plan of version 0.1.0 does not say which records its donors supplied.
-  const mayAllBeDonated = donated === undefined && options.donors.length > 0;
-  const listed = [...(donated ?? []), ...reconstructed].map(({ segment }) => segment);
-  const fromElsewhere = new Set(mayAllBeDonated ? [...filled, ...listed] : listed);
+  // A plan of version 0.1.0 does not list its donors' records, and no plan lists their share in a reconstruction.
+  const mayBeDonated = donated ? segmentsOf([...donated, ...reconstructed]) : filled;
+  const fromDonors = new Set(options.donors.length > 0 ? mayBeDonated : segmentsOf(donated ?? []));
 
   return {
-    fromReplicas: [...filled].filter((segment) => !fromElsewhere.has(segment)),
-    fromElsewhere: [...fromElsewhere],
+    fromReplicas: [...filled].filter((segment) => !fromDonors.has(segment)),
+    fromDonors: [...fromDonors],
   };
 }
 
@@ -71,7 +72,7 @@ export interface PlanRemoval {
   readonly records: number;
   /** The plan created the copy. */
   readonly deleted: boolean;
-  /** The replicas that supplied the records were read, and still have them. */
+  /** The replicas that supplied the records were read, and are unchanged. */
   readonly hasSource: boolean;
   /** The quarantine has a backup of the records. A dry run predicts this. */
   readonly kept: boolean;
@@ -84,13 +85,10 @@ export interface UndoRemovals {
 }
 
 export function decideRemovals(
-  { fromElsewhere }: RecordSources,
+  { fromDonors }: RecordSources,
   hosts: readonly HostRemovals[],
 ): UndoRemovals {
-  const withoutSource = new Set([
-    ...fromElsewhere,
-    ...hosts.flatMap((host) => host.changedSources),
-  ]);
+  const withoutSource = new Set([...fromDonors, ...hosts.flatMap((host) => host.changedSources)]);
 
   const removals: PlanRemoval[] = [];
   for (const sharing of groupBy(hosts, ({ fileSystem }) => fileSystem).values()) {

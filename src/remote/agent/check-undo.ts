@@ -23,11 +23,11 @@ import { backupToUndo } from './undo.js';
  */
 export async function checkUndo(
   disk: Disk,
-  { plan, sources = { fromReplicas: [], fromElsewhere: [] } }: Requests['check'],
+  { plan, sources = { fromReplicas: [], fromDonors: [] } }: Requests['check'],
   planned: PlannedRoot,
   forecast: SpaceNeed[],
 ): Promise<Responses['check']['removed']> {
-  const filled = new Set([...sources.fromReplicas, ...sources.fromElsewhere]);
+  const filled = new Set([...sources.fromReplicas, ...sources.fromDonors]);
   const removals: PendingRemoval[] = [];
   for (const copy of planned.copies.filter(({ state }) => state !== 'before')) {
     const hasAddedRecords = filled.has(copy.segment) && copy.plan.action !== 'truncate';

@@ -100,6 +100,24 @@ test('the undo of a library call restores both its hosts and its targets', () =>
   expect(isRestored(site, 'v')).toBe(true);
 });
 
+test("a copy of a node's volume beside the hosts of a cluster file changes nothing", () => {
+  const { site, id } = settled('default', REMOTE);
+  copyVolume(site.at('v'), site.at('new'));
+
+  const { status, stderr } = site.run(`restore new/n1 ${REMOTE} --run ${id} --apply`);
+
+  expect([status, stderr]).toEqual([2, expect.stringContaining('either the targets or --cluster')]);
+  expect([isRestored(site, 'v'), isRestored(site, 'new')]).toEqual([false, false]);
+});
+
+test('a quarantine beside a target stands for the volume that it is on', () => {
+  const { site, id } = settled('default', REMOTE);
+
+  succeed(site, `restore v/n2 v/n1/${QUARANTINE} --run ${id} --apply`);
+
+  expect(isRestored(site, 'v')).toBe(true);
+});
+
 describe('with the live volumes in MALACHI_CLUSTER', () => {
   /** Settles a copy with its own quarantine, and then the live volumes. */
   function rehearsed(isSetForRehearsal: boolean) {
@@ -126,11 +144,24 @@ describe('with the live volumes in MALACHI_CLUSTER', () => {
     expect(stderr).toContain('not to those of MALACHI_CLUSTER');
   });
 
-  test('the printed undo of a rehearsal fails once the copy is deleted', () => {
-    const { site, undo } = rehearsed(true);
-    site.remove('copy');
+  test.for([
+    ['set', true, 2],
+    ['not yet set', false, 4],
+  ] as const)(
+    'the printed undo of a deleted rehearsal fails, if the variable was %s',
+    ([, isSet, status], { skip }) => {
+      const { site, undo } = rehearsed(isSet);
+      if (statSync(site.cwd).birthtimeMs === 0) skip('the file system has no birth times');
+      site.remove('copy');
 
-    expect([site.run(undo).status, isRestored(site, 'v')]).toEqual([2, false]);
+      expect([site.run(undo).status, isRestored(site, 'v')]).toEqual([status, false]);
+    },
+  );
+
+  test('the printed undo of a rehearsal works from any directory', () => {
+    const { site, undo } = rehearsed(true);
+
+    expect(undo).toContain(`--node malachi@n1=${site.at('copy/n1/log')}`);
   });
 });
 

@@ -93,6 +93,53 @@ test.each(['default', 'no Raft'] as const)(
   },
 );
 
+test('a second undo prints the command again, because the first may have been killed', () => {
+  const site = withoutCopy();
+  const { undo } = repair(site);
+
+  const [first, second] = [site.run(undo), site.run(undo)];
+
+  expect(putBackLine(second)).toBe(putBackLine(first));
+  expect(putBackLine(first)).toContain('--donor');
+});
+
+test('the printed command fails without the snapshot that a deleted copy needs', () => {
+  const site = withoutCopy('no Raft');
+  const { undo } = repair(site, `${LOCAL} ${METADATA} --yes`);
+  site.move('metadata.json', 'moved.json');
+  const putBack = putBackLine(site.run(undo));
+
+  const statuses = [putBack, putBack.replace('SNAPSHOT', 'moved.json')].map(
+    (line) => site.run(line).status,
+  );
+
+  expect([statuses, site.read(LOG)]).toEqual([[2, 0], INTACT]);
+});
+
+test('the printed command for other hosts has the snapshot of the run', () => {
+  const site = withoutCopy('no Raft');
+  site.run(`diagnose ${REMOTE} ${METADATA} --plan-out plan.json`);
+  const run = printedRun(site.run(`apply plan.json ${REMOTE} --apply --yes --json`).stdout);
+
+  const { stdout } = site.run(`restore ${REMOTE} --run ${run?.id} --apply`);
+
+  expect(stdout).toMatch(/malachi diagnose .*--metadata metadata.json .*--plan-out/);
+});
+
+test('the entry that an undone plan has left does not fail a later undo', () => {
+  const site = withoutCopy();
+  site.run(`diagnose ${LOCAL} --plan-out plan.json`);
+  site.run(`apply plan.json ${LOCAL} --apply --yes`);
+  site.rot(logPath('n2', SEALED), 0, 20);
+  site.rot(logPath('n3', SEALED), 0, 20);
+  site.run(`restore plan.json ${LOCAL} --apply`);
+  site.write(LOG, frames(0, 3));
+
+  const undone = site.run(`restore ${QUARANTINE} --apply`);
+
+  expect([entriesOf(site).length, undone.status], outputOf(undone)).toEqual([1, 0]);
+});
+
 test('dump shows the backup of a file together with the records that its undo removed', () => {
   const site = damagedSite('default', 'overrun');
   site.write(LOG, frames(0, 2));

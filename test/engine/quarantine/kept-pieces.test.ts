@@ -30,6 +30,7 @@ const DAMAGES = {
   missing: (site) => site.remove(copyPath('n1', SEALED)),
   short: (site) => site.write(LOG, frames(0, 2)),
   corrupt: (site) => site.write(LOG, corrupt(INTACT)),
+  shifted: (site) => site.write(LOG, Buffer.concat([frames(0, 1), frames(1, 5).subarray(7)])),
   'corrupt on every replica': (site) => {
     for (const host of site.hosts) site.write(logPath(host, SEALED), corrupt(INTACT));
   },
@@ -58,6 +59,7 @@ test.each([
   ['missing', 0, 5],
   ['short', 2, 5],
   ['corrupt', 1, 2],
+  ['shifted', 1, 2],
 ] as const)('keeps only the records that a %s copy lacked', async (damage, first, end) => {
   const { site, entry, damaged, undo, keptPieces } = repaired(damage);
   const expected = { records: end - first, kept: true };

@@ -21,8 +21,8 @@ test.each([
   [[], ''],
   [[EMPTY_COPY], ''],
   [[KEPT, KEPT], 'This removes 6 records, kept in the quarantine. '],
-  [[WITH_SOURCE], 'This removes 20 records, kept on other replicas. '],
-  [[KEPT, WITH_SOURCE], 'This removes 23 records, kept in the quarantine or on other replicas. '],
+  [[WITH_SOURCE], 'This removes 20 records, kept in their sources. '],
+  [[KEPT, WITH_SOURCE], 'This removes 23 records, kept in the quarantine or in their sources. '],
 ])('reports no loss for %j', (removals, prompt) => {
   expect(removalPrompt(removals)).toBe(prompt);
   expect(removalSentences(removals, false).join(' ')).not.toContain('DATA LOSS');

@@ -22,18 +22,24 @@ describe('recordSourcesOf', () => {
       [],
     ],
     ['a donor', { donated: ofB, options: { donors: ['backup'] } }, ['a'], ['b']],
-    ['a reconstruction', { donated: [], reconstructed: ofB }, ['a'], ['b']],
+    ['a reconstruction', { donated: [], reconstructed: ofB }, ['a', 'b'], []],
+    [
+      'a reconstruction beside a donor',
+      { donated: [], reconstructed: ofB, options: { donors: ['backup'] } },
+      ['a'],
+      ['b'],
+    ],
     ['a plan of 0.1.0 without a donor', {}, ['a', 'b'], []],
     ['a plan of 0.1.0 with a donor', { options: { donors: ['backup'] } }, [], ['a', 'b']],
-  ])('finds the sources for %s', (_, facts, fromReplicas, fromElsewhere) => {
+  ])('finds the sources for %s', (_, facts, fromReplicas, fromDonors) => {
     const plan = { nodes, reconstructed: [], options: { donors: [] }, ...facts };
 
-    expect(recordSourcesOf(plan)).toEqual({ fromReplicas, fromElsewhere });
+    expect(recordSourcesOf(plan)).toEqual({ fromReplicas, fromDonors });
   });
 });
 
 describe('decideRemovals', () => {
-  const SOURCES = { fromReplicas: ['copied'], fromElsewhere: ['donated'] };
+  const SOURCES = { fromReplicas: ['copied'], fromDonors: ['donated'] };
 
   const removal = (segment: string, facts: Partial<PendingRemoval> = {}): PendingRemoval => ({
     segment,
