@@ -118,6 +118,15 @@ test('a quarantine beside a target stands for the volume that it is on', () => {
   expect(isRestored(site, 'v')).toBe(true);
 });
 
+test('a quarantine beside a copy of its volume does not stand for the original', () => {
+  const { site, id } = settled('default', REMOTE);
+  copyVolume(site.at('v'), site.at('new'));
+
+  succeed(site, `restore v/n1/${QUARANTINE} new/n1 --run ${id} --apply`);
+
+  expect([isRestored(site, 'new'), isRestored(site, 'v')]).toEqual([true, false]);
+});
+
 describe('with the live volumes in MALACHI_CLUSTER', () => {
   /** Settles a copy with its own quarantine, and then the live volumes. */
   function rehearsed(isSetForRehearsal: boolean) {

@@ -7,7 +7,7 @@ import { schemaViolations } from '../../helpers/cli/schema.js';
 import type { CliResult } from '../../helpers/cli/standby.js';
 import { onTerminal } from '../../helpers/cli/terminal.js';
 import { copyVolume } from '../../helpers/disk/volumes.js';
-import { entriesOf, printedRun } from '../../helpers/gate/backups.js';
+import { entriesOf, liveRecords, printedRun, recordsOf } from '../../helpers/gate/backups.js';
 import { damagedSite, LOG, SEALED } from '../../helpers/gate/hazards.js';
 import { corrupt, frames } from '../../helpers/gate/metadata.js';
 import {
@@ -138,6 +138,23 @@ test('the entry that an undone plan has left does not fail a later undo', () => 
   const undone = site.run(`restore ${QUARANTINE} --apply`);
 
   expect([entriesOf(site).length, undone.status], outputOf(undone)).toEqual([1, 0]);
+});
+
+test("the printed commands return a donor's records after the undo has removed a log directory", () => {
+  const site = damagedSite('default', 'overrun');
+  site.write(LOG.replace('v/n1/log', 'donor'), INTACT);
+  for (const host of ['n2', 'n3']) site.write(logPath(host, SEALED), corrupt(INTACT));
+  for (const directory of ['log', 'ra']) site.remove(`v/n1/${directory}`);
+  site.run(`diagnose ${LOCAL} --donor donor --rebuild-raft --plan-out plan.json`);
+  site.run(`apply plan.json ${LOCAL} --apply --yes`);
+  site.remove('donor');
+
+  const { stdout } = site.run(`restore plan.json ${LOCAL} --apply --yes --json`);
+  const { put_back: commands } = JSON.parse(stdout) as { put_back: string[] };
+  const outputs = commands.map((line) => outputOf(site.run(line.replace('malachi ', ''))));
+
+  expect(liveRecords(site), outputs.join('')).toEqual(new Set(recordsOf(INTACT)));
+  expect(site.read(LOG)).toEqual(INTACT);
 });
 
 test('dump shows the backup of a file together with the records that its undo removed', () => {
