@@ -73,7 +73,8 @@ test("the README's first commands settle real volumes, and its undo restores the
   const [, commands = ''] = /^```sh\n(.*?)^malachi check/ms.exec(readme) ?? [];
   const [undo = ''] = /(?<=`)malachi restore [^`]+/.exec(readme) ?? [];
   const [, unpack = ''] = /^\$ (node .*)$/m.exec(readFileSync(walkthrough, 'utf8')) ?? [];
-  const script = [unpack, commands.replaceAll('DIR', 'v'), undo].join('\n');
+  const id = `$(malachi quarantine list | sed -n 's/^Run //p')`;
+  const script = [unpack, commands.replaceAll('DIR', 'v'), undo.replace('ID', id)].join('\n');
   const { status, stdout } = spawnSync('sh', ['-c', script], {
     cwd: tempDirectory(),
     env: {

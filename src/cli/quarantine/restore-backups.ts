@@ -57,13 +57,17 @@ export async function restoreBackups(
 
   const { record } = startRun(context, options.cluster, { nodes: options.nodes });
   const undo = { scope, operands, record };
+  let lacksPeers = false;
   const result = await confirmAndRun(context, options, {
     run: async (apply, preview) => {
       const { restored, kept } = await restore(context, options, undo, { apply, preview });
       const { putBack, diagnosis } = nextCommands(context, options, undo, restored, kept);
-      return completeResult({ ...restored, ...(putBack.length > 0 && { putBack }) }, (one, view) =>
-        renderRestoration(one, view, diagnosis()),
-      );
+      lacksPeers = putBack.lacksPeers;
+      const whole = {
+        ...restored,
+        ...(putBack.commands.length > 0 && { putBack: putBack.commands }),
+      };
+      return completeResult(whole, (one, view) => renderRestoration(one, view, diagnosis()));
     },
     changes: ({ results }) => results.filter(({ files }) => files.length > 0).length,
     question: (_, preview) =>
@@ -72,6 +76,12 @@ export async function restoreBackups(
   if (!result) return;
 
   if (options.json) warnOfUnkeptRecords(context.output.warn, removalsOf(result), result.applied);
+  if (lacksPeers) {
+    context.output.note(
+      'The command that puts the records back lacks some nodes of the undone run. If it reports stale ' +
+        'metadata, add those nodes. For other hosts, pass its --donor entries to malachi diagnose --plan-out.',
+    );
+  }
   if (scope.kind === 'entries' && isBesideDefaultCluster(context, options, result)) {
     context.output.note(
       'This undo applies to the volumes that the backups came from, and not to those of ' +

@@ -47,7 +47,7 @@ export function hashZeros(hash: Hash, count: number): void {
   }
 }
 
-const COMPARED_BYTES = 16 * 1024;
+const COMPARED_BYTES = 64 * 1024;
 
 /** Compares ranges of two files, with constant memory. */
 export class RangeComparison {
@@ -75,6 +75,25 @@ export class RangeComparison {
     }
     return true;
   }
+}
+
+/** Returns a range that includes every byte of `first` that `second` lacks or has otherwise; `null` if there is none. */
+export function differingRange(
+  first: ByteSource,
+  second: ByteSource,
+): { readonly from: number; readonly to: number } | null {
+  const comparison = new RangeComparison(first, second);
+  const isEqual = (from: number, to: number): boolean => comparison.isEqual(from, from, to - from);
+
+  let from = 0;
+  while (from < first.size && isEqual(from, Math.min(first.size, from + COMPARED_BYTES))) {
+    from += COMPARED_BYTES;
+  }
+  if (from >= first.size) return null;
+
+  let to = first.size;
+  while (to - COMPARED_BYTES > from && isEqual(to - COMPARED_BYTES, to)) to -= COMPARED_BYTES;
+  return { from, to };
 }
 
 /** Copies a byte range to `position` in `target` without fsync. Returns the range's SHA-256. */

@@ -5,6 +5,7 @@ import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { readMetadata } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import { findUsedRoots } from '../../engine/cluster/volumes.js';
 import { isMounted, logRootOfCopy } from '../../engine/copies/log-root.js';
 import { readManifest } from '../../engine/quarantine/quarantine-manifest.js';
 import { isPlanDirectory } from '../../engine/quarantine/quarantine-name.js';
@@ -18,6 +19,7 @@ import {
   type CommandCall,
   type GivenOption,
   hasOption,
+  valuesOf,
   withOptions,
 } from '../../policy/common/command-call.js';
 import { putBackLocally, putBackWithPlan, type KeptEntry } from './put-back.js';
@@ -50,6 +52,12 @@ export interface KeptCopy extends KeptEntry {
   readonly sources: RunSources | null;
 }
 
+export interface PutBack {
+  readonly commands: readonly string[];
+  /** A command has fewer nodes than the undone run. Their Raft state alone may be outdated, which stops a repair. */
+  readonly lacksPeers: boolean;
+}
+
 /**
  * Returns the shell commands that put the removed records back. Unlike the diagnosis, they are needed most if
  * a volume is gone, so they use whichever of the run's volumes remain.
@@ -64,28 +72,43 @@ export function putBackAfterRestore(
     targetPaths,
     isRemote,
   }: { readonly targetPaths: readonly string[]; readonly isRemote: boolean },
-): string[] {
-  if (kept.length === 0) return [];
-
-  const commandsOf = isRemote ? putBackWithPlan : putBackLocally;
+): PutBack {
   const hasQuarantine = targetPaths.some((path) => isQuarantine(path, kept));
   const given = givenCluster(call, hasQuarantine ? [] : targetPaths);
-
-  if (namesVolumes(given)) {
-    return commandsOf(kept, withOptions(given, snapshotsToPutBack(disk, itemAt(kept, 0))));
-  }
-
   // One quarantine can have the runs of several clusters, such as a rehearsal and the real repair.
-  const clusters = groupBy(kept, ({ sources }) => String(sources?.replicas));
-  return [...clusters.values()].flatMap((group) => {
-    const first = itemAt(group, 0);
-    const operands = [...new Set(group.flatMap(remoteTarget))];
-    const options = [
-      ...nodeOptions(remainingNodes(disk, group, first.sources)),
-      ...snapshotsToPutBack(disk, first),
-    ];
-    return commandsOf(group, withOptions({ ...given, operands }, options));
-  });
+  const clusterOf = ({ sources }: KeptCopy) =>
+    namesVolumes(given) ? '' : String(sources?.replicas);
+
+  const commands: string[] = [];
+  let lacksPeers = false;
+  for (const copies of groupBy(kept, clusterOf).values()) {
+    const first = itemAt(copies, 0);
+    const volumes = namesVolumes(given) ? given : withRemainingVolumes(disk, given, copies);
+    const diagnosis = withOptions(volumes, snapshotsToPutBack(disk, first));
+
+    if (isRemote) {
+      commands.push(...putBackWithPlan(copies, diagnosis));
+    } else {
+      commands.push(...putBackLocally(copies, diagnosis));
+      lacksPeers ||= countLocalNodes(disk, volumes) < recordedNodes(first.sources).length;
+    }
+  }
+  return { commands, lacksPeers };
+}
+
+function withRemainingVolumes(
+  disk: Disk,
+  call: CommandCall,
+  copies: readonly KeptCopy[],
+): CommandCall {
+  const operands = [...new Set(copies.flatMap(remoteTarget))];
+  const nodes = remainingNodes(disk, copies, itemAt(copies, 0).sources);
+  return withOptions({ ...call, operands }, nodeOptions(nodes));
+}
+
+function countLocalNodes(disk: Disk, call: CommandCall): number {
+  const inTargets = (call.operands ?? []).flatMap((target) => findUsedRoots(disk, target));
+  return inTargets.length + valuesOf(call, '--node').length;
 }
 
 function givenCluster(call: CommandCall, targetPaths: readonly string[]): CommandCall {

@@ -20,27 +20,31 @@ function isLost({ records, kept, hasSource }: CopyRemoval): boolean {
   return records > 0 && !kept && !hasSource;
 }
 
+/** Each copy counts its own records, so a record on three replicas counts three times. */
+function recordsText(removals: readonly CopyRemoval[]): string {
+  const copies = removals.filter(({ records }) => records > 0).length;
+  return `${count(countRemoved(removals), 'record')} from ${count(copies, 'copy', 'copies')}`;
+}
+
 export function removalSentences(removals: readonly CopyRemoval[], applied: boolean): string[] {
   const verb = applied ? 'removed' : 'removes';
   const sentences: string[] = [];
 
-  const withSource = countRemoved(removals.filter(({ hasSource }) => hasSource));
-  if (withSource > 0) {
+  const withSource = removals.filter(({ hasSource }) => hasSource);
+  if (countRemoved(withSource) > 0) {
     sentences.push(
-      `The undo ${verb} ${count(withSource, 'record')} that the plan copied or reconstructed. Their sources on the replicas were read, and are unchanged.`,
+      `The undo ${verb} ${recordsText(withSource)}. The replicas that supplied them were read, and are unchanged.`,
     );
   }
 
-  const kept = countRemoved(removals.filter(({ kept }) => kept));
-  if (kept > 0) {
+  const kept = removals.filter(({ kept }) => kept);
+  if (countRemoved(kept) > 0) {
     const finding =
-      withSource > 0
-        ? `It also ${verb} ${count(kept, 'record')} that no replica is known to have.`
-        : `The undo ${verb} ${count(kept, 'record')} that a repair wrote.`;
-    const backup = applied
-      ? 'A backup is in the quarantine'
-      : 'A backup goes to the quarantine first';
-    sentences.push(`${finding} ${backup}, and stays until you prune it.`);
+      sentences.length > 0
+        ? `It also ${verb} ${recordsText(kept)}, whose source was a donor or has changed.`
+        : `The undo ${verb} ${recordsText(kept)}.`;
+    const backup = applied ? 'They are backed up' : 'It first backs them up';
+    sentences.push(`${finding} ${backup} in the quarantine, until you prune it.`);
   }
 
   const loss = lossText(removals, applied);
@@ -49,16 +53,14 @@ export function removalSentences(removals: readonly CopyRemoval[], applied: bool
 
 /** The warning about records without a backup, without its final period; `null` if there are none. */
 function lossText(removals: readonly CopyRemoval[], applied: boolean): string | null {
-  const records = countRemoved(removals.filter(isLost));
-  if (records === 0) return null;
+  const lost = removals.filter(isLost);
+  if (lost.length === 0) return null;
 
-  const [verb, outcome] = applied
-    ? ['removed', 'Keep the replica or donor that supplied the repair: it may have the last copy']
-    : [
-        'removes',
-        'First free space there or make it writable, unless you have checked the source of the repair',
-      ];
-  return `${DATA_LOSS}the undo ${verb} ${count(records, 'record')} without a backup, because the quarantine is too full or not writable. ${outcome}`;
+  const finding = `the undo ${applied ? 'removed' : 'removes'} ${recordsText(lost)} without a backup, because the quarantine is too full or not writable`;
+  const advice = applied
+    ? 'Keep the replica or donor that supplied the repair, which may be their last source'
+    : 'Correct that first, unless the replica or donor that supplied the repair still has them';
+  return `${DATA_LOSS}${finding}. ${advice}`;
 }
 
 /** For `--json` and the library, whose results no person may read. */
@@ -76,21 +78,21 @@ export function removalPrompt(removals: readonly CopyRemoval[]): string {
   const total = countRemoved(removals);
   if (total === 0) return '';
 
+  const records = count(total, 'record');
   const lost = countRemoved(removals.filter(isLost));
-  if (lost > 0) {
-    return `${DATA_LOSS}this removes ${count(total, 'record')}, ${number(lost)} without a backup. `;
-  }
+  if (lost === total) return `${DATA_LOSS}this removes ${records} without a backup. `;
+  if (lost > 0) return `${DATA_LOSS}this removes ${records}, ${number(lost)} without a backup. `;
 
-  const places = [];
-  if (removals.some(({ kept }) => kept)) places.push('in the quarantine');
-  if (removals.some(({ hasSource }) => hasSource)) places.push('in their sources');
-  return `This removes ${count(total, 'record')}, kept ${places.join(' or ')}. `;
+  const kept = countRemoved(removals.filter(({ kept }) => kept));
+  if (kept === total) return `This backs up and removes ${records}. `;
+  if (kept === 0) return `This removes ${records} that the replicas can supply again. `;
+  return `This removes ${records}, and backs up the ${number(kept)} without another source. `;
 }
 
 export function putBackText(commands: readonly string[], { style }: RunView): string {
   const usesPlan = commands.some((line) => line.startsWith('malachi apply '));
   const purpose = usesPlan
-    ? 'To put the removed records back, make a new plan before you start a stopped node. It has every other repair that the cluster needs too, so review it before you apply it'
-    : 'To put the removed records back, before you start a stopped node';
+    ? 'To put the backed-up records back, apply a new plan before you start a stopped node. Review that plan first: it also includes any other repairs and truncations that the cluster needs'
+    : 'To put the backed-up records back, before you start a stopped node';
   return suggestCommands(purpose, commands, style);
 }

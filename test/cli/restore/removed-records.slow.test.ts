@@ -7,7 +7,13 @@ import { schemaViolations } from '../../helpers/cli/schema.js';
 import type { CliResult } from '../../helpers/cli/standby.js';
 import { onTerminal } from '../../helpers/cli/terminal.js';
 import { copyVolume } from '../../helpers/disk/volumes.js';
-import { entriesOf, liveRecords, printedRun, recordsOf } from '../../helpers/gate/backups.js';
+import {
+  entriesOf,
+  liveRecords,
+  printedRun,
+  recordsOf,
+  storedRecords,
+} from '../../helpers/gate/backups.js';
 import { damagedSite, LOG, SEALED } from '../../helpers/gate/hazards.js';
 import { corrupt, frames } from '../../helpers/gate/metadata.js';
 import {
@@ -50,7 +56,9 @@ test('calls a deleted copy deleted, and counts its records in the text and in JS
   const { stdout } = site.run(`${undo} --json`);
 
   expect(prose(preview)).toMatch(/^Would delete 1 copy that a repair created\..* would delete /);
-  expect(prose(preview)).toContain('The undo removes 5 records that a repair wrote. A backup goes');
+  expect(prose(preview)).toContain(
+    'The undo removes 5 records from 1 copy. It first backs them up',
+  );
   expect(schemaViolations(stdout)).toEqual([]);
   expect(JSON.parse(stdout)).toMatchObject({
     results: [{ run_id: id, deleted: true, removed: { records: 5, kept: true } }],
@@ -64,7 +72,7 @@ test('the prompt counts the records', () => {
 
   const { terminal } = onTerminal(repair(site).undo.split(' '), 'n\n', site.cwd);
 
-  expect(terminal).toMatch(/^This removes 5 records, kept in the quarantine\. The node must/m);
+  expect(terminal).toMatch(/^This backs up and removes 5 records\. The node must/m);
 });
 
 test('the undo of a whole quarantine lists its runs', () => {
@@ -92,6 +100,19 @@ test.each(['default', 'no Raft'] as const)(
     expect([putBack.status, site.read(LOG)], outputOf(putBack)).toEqual([0, INTACT]);
   },
 );
+
+test('warns that the printed command lacks some nodes of the run', () => {
+  const site = withoutCopy();
+  const { undo } = repair(site);
+
+  const alone = site.run(`${undo} --node malachi@n1=v/n1/log`);
+  const withPeers = site.run(undo);
+
+  expect([alone, withPeers].map(({ stderr }) => /lacks some nodes/.test(stderr))).toEqual([
+    true,
+    false,
+  ]);
+});
 
 test('a second undo prints the command again, because the first may have been killed', () => {
   const site = withoutCopy();
@@ -211,6 +232,21 @@ describe.each([
       removed: [{ node: 'malachi@n1', records: 5, deleted: true, has_source: true, kept: false }],
     });
     expect(entriesOf(site)).toEqual([]);
+  });
+
+  test('is refused if a source is gone, and the advised undo of the run backs the records up', () => {
+    const site = applied();
+    for (const host of ['n2', 'n3']) site.remove(copyPath(host, SEALED));
+
+    const refused = site.run(`restore plan.json ${cluster} --apply`);
+    const { runs } = JSON.parse(site.run(`quarantine list ${cluster} --json`).stdout) as {
+      runs: { id: string }[];
+    };
+    const advised = String(/^ {2}malachi (restore .*)/m.exec(refused.stdout)?.[1]);
+    const undone = site.run(`${advised.replace('RUN_ID', String(runs[0]?.id))} --apply`);
+
+    expect([refused.status, undone.status], outputOf(undone)).toEqual([4, 0]);
+    expect([liveRecords(site).size, storedRecords(site).size]).toEqual([0, 5]);
   });
 
   test('proceeds if the source has rotted, and a second undo leaves the backup', () => {

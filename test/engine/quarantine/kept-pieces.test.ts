@@ -20,7 +20,7 @@ import { tempCopy } from '../../helpers/disk/temp.js';
 import { entriesOf, recordsOf } from '../../helpers/gate/backups.js';
 import { damagedSite, LOG, SEALED } from '../../helpers/gate/hazards.js';
 import { corrupt, FRAME_BYTES, frames } from '../../helpers/gate/metadata.js';
-import { copyPath, LOCAL, logPath, QUARANTINE, type Site } from '../../helpers/gate/site.js';
+import { copyPath, LOCAL, logPath, METADATA, QUARANTINE, Site } from '../../helpers/gate/site.js';
 import { lockedVolume } from '../../helpers/operations/locking.js';
 
 const INTACT = frames(0, 5);
@@ -71,6 +71,28 @@ test.each([
   expect(keptPieces()).toEqual([piece]);
   expect(readFileSync(join(entry, piece))).toEqual(frames(first, end));
   expect(readTree(site.at('v/n1/log'))).toEqual(damaged);
+});
+
+test('finds the removed records between the equal parts of a large file', async () => {
+  const site = new Site();
+  const segment = { ...SEALED, length: 6000 };
+  const intact = frames(0, 6000);
+  site.writeMetadata([segment]);
+  for (const host of site.hosts) site.write(logPath(host, segment), intact);
+  const rotten = Buffer.from(intact);
+  for (const offset of [2000, 3500]) rotten.write('X', offset * FRAME_BYTES + 20);
+  site.write(LOG, rotten);
+  site.run(`repair ${LOCAL} ${METADATA} --apply --yes`);
+  const entry = site.at(String(entriesOf(site)[0]));
+
+  const { results } = await restoreEntries(withoutProcesses(nodeDisk), [entry], {
+    apply: true,
+    assumeUnused: false,
+  });
+
+  const piece = `${NAME}.0${2000 * FRAME_BYTES}-${3501 * FRAME_BYTES}`;
+  expect(results[0]?.removed).toEqual({ records: 2, kept: true });
+  expect(readFileSync(join(entry, piece)).equals(frames(2000, 3501))).toBe(true);
 });
 
 test('keeps nothing if the repair only inserted a placeholder', async () => {

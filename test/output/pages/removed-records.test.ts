@@ -20,9 +20,9 @@ function warningsOf(removals: readonly CopyRemoval[]): string[] {
 test.each([
   [[], ''],
   [[EMPTY_COPY], ''],
-  [[KEPT, KEPT], 'This removes 6 records, kept in the quarantine. '],
-  [[WITH_SOURCE], 'This removes 20 records, kept in their sources. '],
-  [[KEPT, WITH_SOURCE], 'This removes 23 records, kept in the quarantine or in their sources. '],
+  [[KEPT, KEPT], 'This backs up and removes 6 records. '],
+  [[WITH_SOURCE], 'This removes 20 records that the replicas can supply again. '],
+  [[KEPT, WITH_SOURCE], 'This removes 23 records, and backs up the 3 without another source. '],
 ])('reports no loss for %j', (removals, prompt) => {
   expect(removalPrompt(removals)).toBe(prompt);
   expect(removalSentences(removals, false).join(' ')).not.toContain('DATA LOSS');
@@ -33,11 +33,12 @@ test('the dry run, the prompt, the result and the warning count the records with
   const removals = [KEPT, WITH_SOURCE, LOST];
 
   expect(removalSentences(removals, false).at(-1)).toMatch(
-    /^DATA LOSS: the undo removes 1,000 records without a backup/,
+    /^DATA LOSS: the undo removes 1,000 records from 1 copy without a backup/,
   );
   expect(removalPrompt(removals)).toBe(
     'DATA LOSS: this removes 1,023 records, 1,000 without a backup. ',
   );
+  expect(removalPrompt([LOST])).toBe('DATA LOSS: this removes 1,000 records without a backup. ');
   expect(warningsOf(removals).map((text) => `${text}.`)).toEqual(
     removalSentences(removals, true).slice(-1),
   );
