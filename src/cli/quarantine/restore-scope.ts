@@ -26,6 +26,7 @@ export function restoreScope(
 ): RestoreScope {
   if (operands.length === 0) return { kind: 'volumes', cluster, includesNodes: true };
 
+  // The hosts of `MALACHI_CLUSTER` are ignored beside targets.
   const local = {
     ...cluster,
     nodes: localNodes(cluster),

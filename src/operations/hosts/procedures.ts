@@ -1,3 +1,4 @@
+import { findProcedure } from './find-quarantines.js';
 import type { Procedure } from '../../remote/agent/agent.js';
 import * as planProcedures from '../../remote/agent/handlers.js';
 import { digestProcedure } from './digest-hosts.js';
@@ -5,12 +6,7 @@ import { dumpProcedure, selectProcedure } from './dump-hosts.js';
 import { inspectProcedure } from './inspect-hosts.js';
 import { probeProcedure } from './host-files.js';
 import { measureProcedure } from './measure-hosts.js';
-import {
-  findProcedure,
-  listRunsProcedure,
-  pruneProcedure,
-  restoreProcedure,
-} from './quarantine-hosts.js';
+import { listRunsProcedure, pruneProcedure, restoreProcedure } from './quarantine-hosts.js';
 import { sealProcedure } from './settle-hosts.js';
 
 /** The operations that `malachi agent` runs for a controller. */

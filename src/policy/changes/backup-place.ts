@@ -42,7 +42,7 @@ export type Location<T> =
 /**
  * Chooses the log directory in which to restore a backup.
  *
- * @param candidates they include the recorded path only if the command allows it.
+ * @param allCandidates they include the recorded path only if the command allows it.
  */
 export function locateBackup<T extends Candidate>(
   allCandidates: readonly T[],
