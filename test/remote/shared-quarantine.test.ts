@@ -263,6 +263,15 @@ describe('an unreadable directory on a host', () => {
     expect([pruning.pruned.length, pruning.errors]).toEqual([1, []]);
   });
 
+  test('is ignored if it is the log directory of a node without backups', async () => {
+    const shared = new SharedQuarantine('the cluster file');
+    shared.unreadable = shared.site.at('v/n1/log');
+
+    const { results, errors } = await shared.restore();
+
+    expect([results.length, errors]).toEqual([1, []]);
+  });
+
   test.each([
     ['the quarantine', 'backups'],
     ['an entry', 'backups/malachi@n1.orders-r0-s0.0-1.20260101T000000.000Z'],

@@ -12,7 +12,7 @@ import type { GivenVolumes } from '../../engine/quarantine/given-roots.js';
 import type { NodeNames } from '../../engine/quarantine/present-volumes.js';
 import { readHistory, runIdsOf } from '../../engine/quarantine/quarantine-history.js';
 import { entriesIn } from '../../engine/quarantine/quarantine-manifest.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, isStorageError, orNull } from '../../errors.js';
 import { divideEntries, type SeenEntry } from '../../policy/changes/shared-backups.js';
 import { ownPath, volumeOf, type Procedure } from '../../remote/agent/agent.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
@@ -36,6 +36,8 @@ export interface SearchedPlaces {
 interface Search {
   readonly locations: readonly string[];
   readonly names: NodeNames;
+  /** The path is that of `--node` or the cluster file, so it is a log directory even if it is empty or unreadable. */
+  readonly isNode: boolean;
   /** Other hosts may see the same quarantine, so the result must describe each entry. */
   readonly hasOtherHosts: boolean;
   readonly action: Action;
@@ -75,6 +77,7 @@ export const findProcedure: Procedure<Search, Found> = {
   request: v.object({
     locations: texts,
     names: nodeNames,
+    isNode: flag,
     hasOtherHosts: flag,
     action: v.picklist(['list', 'prune', 'restore']),
   }),
@@ -88,17 +91,21 @@ export const findProcedure: Procedure<Search, Found> = {
       v.object({ path: text, runs: texts, hasErrors: flag, entries: v.array(seenEntry) }),
     ),
   }),
-  run: async (agent, { locations, names, hasOtherHosts, action }) => {
+  run: async (agent, { locations, names, isNode, hasOtherHosts, action }) => {
     const { disk } = agent;
     const path = realDirectory(disk, ownPath(agent));
     if (path === null)
       throw new InvalidInputError(`${ownPath(agent)}: no such directory`, 'ENOENT');
     if (action !== 'list') requireMountedHere(disk, path);
 
-    const roots = [...new Set([path, ownPath(agent)].flatMap((one) => findUsedRoots(disk, one)))];
+    const paths = [...new Set([path, ownPath(agent)])];
+    const used = [...new Set(paths.flatMap((one) => findUsedRoots(disk, one)))];
+    const roots = used.length === 0 && isNode ? paths : used;
     const realRoots = roots.flatMap((root) => realDirectory(disk, root) ?? []);
+
+    const isQuarantine = roots.length === 0 || hasEntries(disk, path, used.length > 0);
     const candidates = [
-      ...(roots.length === 0 || entriesIn(disk, path).length > 0 ? [path] : []),
+      ...(isQuarantine ? [path] : []),
       // If a log directory is a link, the quarantine may be beside either end.
       ...[...roots, ...realRoots].flatMap((root) =>
         locations.map((location) => resolve(dirname(root), location)),
@@ -125,6 +132,15 @@ export const findProcedure: Procedure<Search, Found> = {
     return { ...place, quarantines };
   },
 };
+
+/** @param isVolume otherwise the path is a node's log directory, which matters only if a backup is from there. */
+function hasEntries(disk: Disk, path: string, isVolume: boolean): boolean {
+  const entries = orNull(
+    () => entriesIn(disk, path),
+    (error) => !isVolume && isStorageError(error),
+  );
+  return entries !== null && entries.length > 0;
+}
 
 function homeOf(disk: Disk, quarantine: string): NodeRoot | null {
   const root = logRootOn(disk, dirname(quarantine));
@@ -156,10 +172,12 @@ export async function findQuarantines(
 ) {
   const { local, remote } = locations;
   const hasOtherHosts = new Set(places.map(({ host }) => machineOf(host))).size > 1;
-  const search = async ({ host }: Place) => {
+  const search = async (place: Place) => {
+    const { host } = place;
     const request = {
       locations: host.isRemote ? [remote] : [local, remote],
       names: namesOn(host, named),
+      isNode: named.includes(place),
       hasOtherHosts,
       action,
     };
@@ -167,11 +185,8 @@ export async function findQuarantines(
   };
   const outcomes = await onEachHost(controller, { label: 'Listing' }, places, search);
   const [found, failures] = [valuesAmong(outcomes), problemsAmong(outcomes)];
-  if (action === 'restore')
-    requireDistinctNodes(
-      found,
-      named.filter((place) => places.includes(place)),
-    );
+  const searchedNodes = named.filter((place) => places.includes(place));
+  if (action === 'restore') requireDistinctNodes(found, searchedNodes);
 
   const seen = found.flatMap(({ host, quarantines }) => {
     const machine = machineOf(host);

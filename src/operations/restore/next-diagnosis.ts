@@ -22,7 +22,7 @@ import {
   valuesOf,
   withOptions,
 } from '../../policy/common/command-call.js';
-import { putBackLocally, putBackWithPlan, type KeptEntry } from './put-back.js';
+import { groupSegments, putBackLocally, putBackWithPlan, type KeptEntry } from './put-back.js';
 
 const INPUTS = ['--node', '--ignore-format', '--sudo', '--remote-program'];
 
@@ -79,9 +79,14 @@ export function putBackAfterRestore(
   const clusterOf = ({ sources }: KeptCopy) =>
     namesVolumes(given) ? '' : String(sources?.replicas);
 
+  // Each run may have had its own snapshot, such as one of a single topic.
+  const groups = [...groupBy(kept, clusterOf).values()].flatMap((ofCluster) => [
+    ...groupSegments(ofCluster, (copy) => String(metadataInputsOf(copy))).values(),
+  ]);
+
   const commands: string[] = [];
   let lacksPeers = false;
-  for (const copies of groupBy(kept, clusterOf).values()) {
+  for (const copies of groups) {
     const first = itemAt(copies, 0);
     const volumes = namesVolumes(given) ? given : withRemainingVolumes(disk, given, copies);
     const diagnosis = withOptions(volumes, snapshotsToPutBack(disk, first));
@@ -131,15 +136,20 @@ function remoteTarget({ host, directory }: KeptCopy): string[] {
  * Without metadata, a repair does not know that a deleted copy belongs on its node, and would report success.
  * So if the run's snapshot is gone or was piped, the command has a placeholder for it.
  */
-function snapshotsToPutBack(disk: Disk, { entry, sources }: KeptCopy): GivenOption[] {
+function snapshotsToPutBack(disk: Disk, copy: KeptCopy): GivenOption[] {
+  const { sources } = copy;
   const snapshots = recordedSnapshots(disk, sources);
   if (snapshots.length > 0) return snapshots;
 
-  // The first input of a plan's run is the plan, and a Raft directory is named after its node.
-  const inputs = sources?.metadata.slice(isPlanDirectory(basename(dirname(entry))) ? 1 : 0) ?? [];
-  const hadSnapshot = inputs.some((path) => !basename(path).includes('@'));
+  // A Raft directory is named after its node.
+  const hadSnapshot = metadataInputsOf(copy).some((path) => !basename(path).includes('@'));
   const hasRaftState = findRaftDirectories(disk, existingNodes(disk, sources)).length > 0;
   return hadSnapshot && !hasRaftState ? optionsOf('--metadata', ['SNAPSHOT']) : [];
+}
+
+/** The first input of a plan's run is the plan itself. */
+function metadataInputsOf({ entry, sources }: KeptCopy): string[] {
+  return sources?.metadata.slice(isPlanDirectory(basename(dirname(entry))) ? 1 : 0) ?? [];
 }
 
 function existingNodes(disk: Disk, sources: RunSources | null): NodeRoot[] {

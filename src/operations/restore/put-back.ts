@@ -30,28 +30,38 @@ const REPAIR_INPUTS = ['--node', '--metadata', '--without', '--ignore-format'];
 const PLAN_FILE = 'put-back.json';
 
 /**
- * For a cluster on this host, one `repair` reads the entries in place.
+ * For a cluster on this host, `repair` reads the entries in place. It takes one shard for the copies that it creates,
+ * so each shard gets its own command.
  *
  * @param diagnosis the command that diagnoses the cluster, which supplies the nodes and the metadata.
  */
 export function putBackLocally(kept: readonly KeptEntry[], diagnosis: CommandCall): string[] {
-  const segments = new Set(kept.map(({ segment }) => segment));
-  const options = [
-    ...(diagnosis.options ?? []).filter(({ flag }) => REPAIR_INPUTS.includes(flag)),
-    ...optionsOf('--segment', segments),
-    ...optionsOf('--donor', new Set(kept.map(({ entry }) => entry))),
-    ...shardOption(kept),
-    // The default limit takes many missing copies, or an empty log directory, for an unmounted volume.
-    { flag: '--max-mend', value: `${segments.size}` },
-    { flag: '--apply' },
-  ];
-  return [renderCommand({ ...diagnosis, name: 'repair', options })];
+  const inputs = (diagnosis.options ?? []).filter(({ flag }) => REPAIR_INPUTS.includes(flag));
+  const byShard = groupSegments(kept, ({ directory }) => shardOf(directory));
+
+  return [...byShard].map(([shard, entries]) => {
+    const segments = new Set(entries.map(({ segment }) => segment));
+    const options = [
+      ...inputs,
+      ...optionsOf('--segment', segments),
+      ...optionsOf('--donor', new Set(entries.map(({ entry }) => entry))),
+      ...optionsOf('--shard', shard === null ? [] : [`${shard}`]),
+      // The default limit takes many missing copies, or an empty log directory, for an unmounted volume.
+      { flag: '--max-mend', value: `${segments.size}` },
+      { flag: '--apply' },
+    ];
+    return renderCommand({ ...diagnosis, name: 'repair', options });
+  });
 }
 
-/** A node without another segment of the topic needs to be told the shard of a copy that it lacks. */
-function shardOption(kept: readonly KeptEntry[]): GivenOption[] {
-  const [shard = null, ...others] = new Set(kept.map(({ directory }) => shardOf(directory)));
-  return shard === null || others.length > 0 ? [] : [{ flag: '--shard', value: `${shard}` }];
+/** Groups entries by the key of their segment's first entry, because a segment may need all its entries at once. */
+export function groupSegments<T extends KeptEntry, Key>(
+  kept: readonly T[],
+  keyOf: (entry: T) => Key,
+): Map<Key, T[]> {
+  const segments = [...groupBy(kept, ({ segment }) => segment).values()];
+  const groups = groupBy(segments, (entries) => keyOf(itemAt(entries, 0)));
+  return new Map([...groups].map(([key, group]) => [key, group.flat()]));
 }
 
 /**

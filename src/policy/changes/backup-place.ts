@@ -98,6 +98,6 @@ function hasNotMoved({ ownership, givenFor, isOriginal }: Candidate): boolean {
 }
 
 /** The log directory's stamp is not enough: without birth times, new file systems give it the same inode. */
-function isRecognized({ ownership }: Candidate): boolean {
+export function isRecognized({ ownership }: Pick<Candidate, 'ownership'>): boolean {
   return ownership?.kind === 'own' && ownership.evidence.some((kind) => kind !== 'log_stamp');
 }

@@ -127,6 +127,38 @@ test('a quarantine beside a copy of its volume does not stand for the original',
   expect([isRestored(site, 'new'), isRestored(site, 'v')]).toEqual([true, false]);
 });
 
+describe('prune of a volume that stores a quarantine', () => {
+  test.each(['default', 'no Raft'] as const)(
+    'deletes the copied entries of a clone, and not those of the original (layout: %s)',
+    (layout) => {
+      const { site, id } = settled(layout, REMOTE);
+      copyVolume(site.at('v'), site.at('new'));
+
+      const { stdout } = succeed(site, `quarantine prune new/n1 --run ${id} --apply`);
+
+      expect([stdout, entriesOf(site).length]).toEqual([expect.stringContaining('Deleted 1'), 1]);
+    },
+  );
+
+  test("refuses a peer's entry, although no name shows whose it is", () => {
+    const { site, id } = settled('no Raft', `--cluster local.json --quarantine v/n2/${QUARANTINE}`);
+
+    const { status } = site.run(`quarantine prune v/n2 --run ${id} --apply`);
+
+    expect([status, entriesOf(site).length]).toEqual([4, 1]);
+  });
+
+  test('refuses an entry that an interrupted change on the original needs', () => {
+    const site = damagedSite('default', 'overrun');
+    copyVolume(site.at('v/n1'), site.at('new'));
+    site.interrupt(`settle v --quarantine new/${QUARANTINE} --apply`, 'SETTLING');
+
+    const { status, stderr } = site.run('quarantine prune new --topic orders --apply');
+
+    expect([status, stderr]).toEqual([4, expect.stringContaining('has an interrupted settle')]);
+  });
+});
+
 describe('with the live volumes in MALACHI_CLUSTER', () => {
   /** Settles a copy with its own quarantine, and then the live volumes. */
   function rehearsed(isSetForRehearsal: boolean) {

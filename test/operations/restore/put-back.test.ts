@@ -1,0 +1,51 @@
+import { expect, test } from 'vitest';
+import { nodeDisk } from '../../../src/disk/node-disk.js';
+import {
+  putBackAfterRestore,
+  type KeptCopy,
+} from '../../../src/operations/restore/next-diagnosis.js';
+import { SEALED } from '../../helpers/gate/hazards.js';
+import { Site } from '../../helpers/gate/site.js';
+
+const CALL = { name: 'restore', operands: ['q'], options: [{ flag: '--node', value: 'n1=log' }] };
+
+function kept(entry: string, path: string, metadata: string[] = []): KeptCopy {
+  const sources = { replicas: ['n1=/log'], donors: [], metadata };
+  const segment = path.replace(/.*\//, '');
+  return { entry, node: 'n1', segment, directory: `/log/${path}`, sources };
+}
+
+function commandsFor(...copies: KeptCopy[]): readonly string[] {
+  return putBackAfterRestore(nodeDisk, CALL, copies, { targetPaths: [], isRemote: false }).commands;
+}
+
+test('each shard gets its own repair, with all the entries of its segments', () => {
+  const commands = commandsFor(
+    kept('e1', 'shard_0/a'),
+    kept('e2', 'shard_1/b'),
+    kept('e3', 'shard_0/a'),
+  );
+
+  expect(commands).toEqual([
+    'malachi repair --node n1=log --segment a --donor e1 --donor e3 --shard 0 --max-mend 1 --apply',
+    'malachi repair --node n1=log --segment b --donor e2 --shard 1 --max-mend 1 --apply',
+  ]);
+});
+
+test('each segment is repaired with the snapshot of its newest run', () => {
+  const site = new Site();
+  site.writeMetadata([SEALED]);
+  site.write('other.json', site.read('metadata.json'));
+  const [newer, older] = [site.at('metadata.json'), site.at('other.json')];
+
+  const commands = commandsFor(
+    kept('e1', 'a', [newer]),
+    kept('e2', 'b', [older]),
+    kept('e3', 'a', [older]),
+  );
+
+  expect(commands).toEqual([
+    expect.stringContaining('metadata.json --segment a --donor e1 --donor e3 '),
+    expect.stringContaining('other.json --segment b --donor e2 '),
+  ]);
+});
