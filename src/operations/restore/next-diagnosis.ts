@@ -79,24 +79,31 @@ export function putBackAfterRestore(
   const clusterOf = ({ sources }: KeptCopy) =>
     namesVolumes(given) ? '' : String(sources?.replicas);
 
-  // Each run may have had its own snapshot, such as one of a single topic.
-  const groups = [...groupBy(kept, clusterOf).values()].flatMap((ofCluster) => [
-    ...groupSegments(ofCluster, (copy) => String(metadataInputsOf(copy))).values(),
-  ]);
-
   const commands: string[] = [];
   let lacksPeers = false;
-  for (const copies of groups) {
-    const first = itemAt(copies, 0);
+  for (const copies of groupBy(kept, clusterOf).values()) {
     const volumes = namesVolumes(given) ? given : withRemainingVolumes(disk, given, copies);
-    const diagnosis = withOptions(volumes, snapshotsToPutBack(disk, first));
+    const withSnapshots = (paths: Iterable<string>) =>
+      withOptions(volumes, optionsOf('--metadata', paths));
+
+    // Each run may have had its own snapshot, such as one of a single topic.
+    const byMetadata = [
+      ...groupSegments(copies, (copy) => String(metadataInputsOf(copy))).values(),
+    ];
+    const snapshotsOf = (group: readonly KeptCopy[]) => snapshotsToPutBack(disk, itemAt(group, 0));
 
     if (isRemote) {
-      commands.push(...putBackWithPlan(copies, diagnosis));
-    } else {
-      commands.push(...putBackLocally(copies, diagnosis));
-      lacksPeers ||= countLocalNodes(disk, volumes) < recordedNodes(first.sources).length;
+      // A plan covers every segment, so it needs all the snapshots at once.
+      const snapshots = new Set(byMetadata.flatMap(snapshotsOf));
+      commands.push(...putBackWithPlan(copies, withSnapshots(snapshots)));
+      continue;
     }
+
+    for (const group of byMetadata) {
+      commands.push(...putBackLocally(group, withSnapshots(snapshotsOf(group))));
+    }
+    const nodesOfRun = recordedNodes(itemAt(copies, 0).sources);
+    lacksPeers ||= countLocalNodes(disk, volumes) < nodesOfRun.length;
   }
   return { commands, lacksPeers };
 }
@@ -136,7 +143,7 @@ function remoteTarget({ host, directory }: KeptCopy): string[] {
  * Without metadata, a repair does not know that a deleted copy belongs on its node, and would report success.
  * So if the run's snapshot is gone or was piped, the command has a placeholder for it.
  */
-function snapshotsToPutBack(disk: Disk, copy: KeptCopy): GivenOption[] {
+function snapshotsToPutBack(disk: Disk, copy: KeptCopy): string[] {
   const { sources } = copy;
   const snapshots = recordedSnapshots(disk, sources);
   if (snapshots.length > 0) return snapshots;
@@ -144,7 +151,7 @@ function snapshotsToPutBack(disk: Disk, copy: KeptCopy): GivenOption[] {
   // A Raft directory is named after its node.
   const hadSnapshot = metadataInputsOf(copy).some((path) => !basename(path).includes('@'));
   const hasRaftState = findRaftDirectories(disk, existingNodes(disk, sources)).length > 0;
-  return hadSnapshot && !hasRaftState ? optionsOf('--metadata', ['SNAPSHOT']) : [];
+  return hadSnapshot && !hasRaftState ? ['SNAPSHOT'] : [];
 }
 
 /** The first input of a plan's run is the plan itself. */
@@ -202,7 +209,7 @@ function recordedInputs(disk: Disk, restored: readonly Restoration[]): GivenOpti
   const nodes = existingNodes(disk, sources);
   const roots = new Set(nodes.map(({ root }) => root));
   if (roots.size === 0 || roots.size < sources.replicas.length) return [];
-  return [...nodeOptions(nodes), ...recordedSnapshots(disk, sources)];
+  return [...nodeOptions(nodes), ...optionsOf('--metadata', recordedSnapshots(disk, sources))];
 }
 
 function recordedNodes(sources: RunSources | null): NodeRoot[] {
@@ -220,7 +227,7 @@ function nodeOptions(nodes: readonly NodeRoot[]): GivenOption[] {
 }
 
 /** The run's metadata, except for the Raft state on its volumes, which the next command finds by itself. */
-function recordedSnapshots(disk: Disk, sources: RunSources | null): GivenOption[] {
+function recordedSnapshots(disk: Disk, sources: RunSources | null): string[] {
   const nodes = existingNodes(disk, sources);
   const onVolumes = findRaftDirectories(disk, nodes).map((path) => resolve(path));
   // The record lists saved batches and plans with the metadata, and a file may be gone.
@@ -230,7 +237,7 @@ function recordedSnapshots(disk: Disk, sources: RunSources | null): GivenOption[
       !isPipePath(path) &&
       orNull(() => readMetadata(disk, [path]), isExpected),
   );
-  return optionsOf('--metadata', metadata.map(shortPath));
+  return metadata.map(shortPath);
 }
 
 function shortPath(path: string): string {

@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { copyVolume } from '../../helpers/disk/volumes.js';
-import { entriesOf, printedRun } from '../../helpers/gate/backups.js';
+import { entriesOf, filesIn, printedRun } from '../../helpers/gate/backups.js';
 import { BEYOND_SEAL, damagedSite, LOG, type Layout } from '../../helpers/gate/hazards.js';
 import { METADATA, outputOf, QUARANTINE, REMOTE, type Site } from '../../helpers/gate/site.js';
 
@@ -21,6 +21,9 @@ function settled(layout: Layout = 'default', volumes = '--cluster local.json') {
 
 const isRestored = (site: Site, parent: string): boolean =>
   site.read(LOG.replace('v/', `${parent}/`)).includes(BEYOND_SEAL);
+
+const NO_BIRTH_TIMES = 'the file system has no birth times';
+const hasBirthTimes = (site: Site): boolean => statSync(site.cwd).birthtimeMs > 0;
 
 function succeed(site: Site, line: string) {
   const result = site.run(line);
@@ -140,18 +143,45 @@ describe('prune of a volume that stores a quarantine', () => {
     },
   );
 
-  test("refuses a peer's entry, although no name shows whose it is", () => {
-    const { site, id } = settled('no Raft', `--cluster local.json --quarantine v/n2/${QUARANTINE}`);
+  test('deletes the copied entries of a nameless clone after those of the original', () => {
+    const { site, id } = settled('no Raft', REMOTE);
+    copyVolume(site.at('v'), site.at('new'));
 
-    const { status } = site.run(`quarantine prune v/n2 --run ${id} --apply`);
+    for (const volume of ['v/n1', 'new/n1'])
+      succeed(site, `quarantine prune ${volume} --run ${id} --apply`);
 
-    expect([status, entriesOf(site).length]).toEqual([4, 1]);
+    expect(filesIn(site, `new/n1/${QUARANTINE}`)).toEqual([]);
   });
 
-  test('refuses an entry that an interrupted change on the original needs', () => {
-    const site = damagedSite('default', 'overrun');
+  test("deletes a peer's entry in a clone of the whole cluster", () => {
+    const { site, id } = settled('default', `--cluster local.json --quarantine v/n2/${QUARANTINE}`);
+    copyVolume(site.at('v'), site.at('new'));
+
+    succeed(site, `quarantine prune new --run ${id} --apply`);
+
+    expect([filesIn(site, `new/n2/${QUARANTINE}`), entriesOf(site).length]).toEqual([[], 1]);
+  });
+
+  test.for([
+    ["a peer's entry, although no name shows whose it is", 'no Raft', 'v/n2'],
+    ["the original's entry on an older clone", 'default', 'new'],
+  ] as const)('refuses %s', ([, layout, volume], { skip }) => {
+    const site = damagedSite(layout, 'overrun');
+    if (!hasBirthTimes(site)) skip(NO_BIRTH_TIMES);
     copyVolume(site.at('v/n1'), site.at('new'));
-    site.interrupt(`settle v --quarantine new/${QUARANTINE} --apply`, 'SETTLING');
+    const { id } = settle(site, `--cluster local.json --quarantine ${volume}/${QUARANTINE}`);
+
+    const { status } = site.run(`quarantine prune ${volume} --run ${id} --apply`);
+
+    expect(status).toBe(4);
+    expect(filesIn(site, `${volume}/${QUARANTINE}`)).not.toEqual([]);
+  });
+
+  test('refuses a copied entry while the original has an interrupted change', () => {
+    const site = damagedSite('default', 'overrun');
+    site.interrupt(`settle v --quarantine v/n1/${QUARANTINE} --apply`, 'SETTLING');
+    copyVolume(site.at('v/n1'), site.at('new'));
+    site.remove('new/log/orders-r0-s0');
 
     const { status, stderr } = site.run('quarantine prune new --topic orders --apply');
 
@@ -176,7 +206,7 @@ describe('with the live volumes in MALACHI_CLUSTER', () => {
     skip,
   }) => {
     const { site } = rehearsed(false);
-    if (statSync(site.cwd).birthtimeMs === 0) skip('the file system has no birth times');
+    if (!hasBirthTimes(site)) skip(NO_BIRTH_TIMES);
 
     const { stdout, stderr } = succeed(site, 'restore rehearsal --apply');
 
@@ -192,7 +222,7 @@ describe('with the live volumes in MALACHI_CLUSTER', () => {
     'the printed undo of a deleted rehearsal fails, if the variable was %s',
     ([, isSet, status], { skip }) => {
       const { site, undo } = rehearsed(isSet);
-      if (statSync(site.cwd).birthtimeMs === 0) skip('the file system has no birth times');
+      if (!hasBirthTimes(site)) skip(NO_BIRTH_TIMES);
       site.remove('copy');
 
       expect([site.run(undo).status, isRestored(site, 'v')]).toEqual([status, false]);

@@ -32,11 +32,32 @@ test('each shard gets its own repair, with all the entries of its segments', () 
   ]);
 });
 
-test('each segment is repaired with the snapshot of its newest run', () => {
+function twoSnapshots(): [string, string] {
   const site = new Site();
   site.writeMetadata([SEALED]);
   site.write('other.json', site.read('metadata.json'));
-  const [newer, older] = [site.at('metadata.json'), site.at('other.json')];
+  return [site.at('metadata.json'), site.at('other.json')];
+}
+
+test('one plan gets the snapshots of all runs', () => {
+  const [newer, older] = twoSnapshots();
+  const copies = [kept('e1', 'a', [newer]), kept('e2', 'b', [older])];
+
+  const { commands } = putBackAfterRestore(nodeDisk, CALL, copies, {
+    targetPaths: [],
+    isRemote: true,
+  });
+
+  expect(commands).toEqual([
+    expect.stringContaining(
+      `--metadata ${newer} --metadata ${older} --donor e1 --donor e2 --plan-out`,
+    ),
+    expect.stringMatching(/^malachi apply /),
+  ]);
+});
+
+test('each segment is repaired with the snapshot of its newest run', () => {
+  const [newer, older] = twoSnapshots();
 
   const commands = commandsFor(
     kept('e1', 'a', [newer]),
