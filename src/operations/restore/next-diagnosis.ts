@@ -48,6 +48,8 @@ export function diagnosisAfterRestore(
 }
 
 export interface KeptCopy extends KeptEntry {
+  /** It starts with the time of the run. */
+  readonly runId: string;
   /** The inputs of the run that made the entry. */
   readonly sources: RunSources | null;
 }
@@ -87,14 +89,15 @@ export function putBackAfterRestore(
       withOptions(volumes, optionsOf('--metadata', paths));
 
     // Each run may have had its own snapshot, such as one of a single topic.
+    const newestFirst = copies.toSorted((a, b) => b.runId.localeCompare(a.runId));
     const byMetadata = [
-      ...groupSegments(copies, (copy) => String(metadataInputsOf(copy))).values(),
+      ...groupSegments(newestFirst, (copy) => String(metadataInputsOf(copy))).values(),
     ];
     const snapshotsOf = (group: readonly KeptCopy[]) => snapshotsToPutBack(disk, itemAt(group, 0));
 
     if (isRemote) {
       // A plan covers every segment, so it needs all the snapshots at once.
-      const snapshots = new Set(byMetadata.flatMap(snapshotsOf));
+      const snapshots = compatibleSnapshots(disk, byMetadata.map(snapshotsOf));
       commands.push(...putBackWithPlan(copies, withSnapshots(snapshots)));
       continue;
     }
@@ -106,6 +109,20 @@ export function putBackAfterRestore(
     lacksPeers ||= countLocalNodes(disk, volumes) < nodesOfRun.length;
   }
   return { commands, lacksPeers };
+}
+
+/**
+ * Combines the snapshots of several runs. An older one is omitted if it contradicts a newer one, as after a seal.
+ *
+ * @param byRun newest first.
+ */
+function compatibleSnapshots(disk: Disk, byRun: readonly (readonly string[])[]): string[] {
+  let chosen = [...itemAt(byRun, 0)];
+  for (const paths of byRun.slice(1)) {
+    const combined = [...new Set([...chosen, ...paths])];
+    if (orNull(() => readMetadata(disk, combined), isExpected)) chosen = combined;
+  }
+  return chosen;
 }
 
 function withRemainingVolumes(

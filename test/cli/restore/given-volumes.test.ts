@@ -153,6 +153,17 @@ describe('prune of a volume that stores a quarantine', () => {
     expect(filesIn(site, `new/n1/${QUARANTINE}`)).toEqual([]);
   });
 
+  test('deletes the entries that were synced to an older standby', () => {
+    const site = damagedSite('default', 'overrun');
+    copyVolume(site.at('v/n1'), site.at('standby'));
+    const { id } = settle(site, REMOTE);
+    copyVolume(`${site.at('v/n1')}/.`, site.at('standby'));
+
+    succeed(site, `quarantine prune standby --run ${id} --apply`);
+
+    expect([filesIn(site, `standby/${QUARANTINE}`), entriesOf(site).length]).toEqual([[], 1]);
+  });
+
   test("deletes a peer's entry in a clone of the whole cluster", () => {
     const { site, id } = settled('default', `--cluster local.json --quarantine v/n2/${QUARANTINE}`);
     copyVolume(site.at('v'), site.at('new'));

@@ -12,7 +12,7 @@ const CALL = { name: 'restore', operands: ['q'], options: [{ flag: '--node', val
 function kept(entry: string, path: string, metadata: string[] = []): KeptCopy {
   const sources = { replicas: ['n1=/log'], donors: [], metadata };
   const segment = path.replace(/.*\//, '');
-  return { entry, node: 'n1', segment, directory: `/log/${path}`, sources };
+  return { entry, runId: 'run', node: 'n1', segment, directory: `/log/${path}`, sources };
 }
 
 function commandsFor(...copies: KeptCopy[]): readonly string[] {
@@ -54,6 +54,24 @@ test('one plan gets the snapshots of all runs', () => {
     ),
     expect.stringMatching(/^malachi apply /),
   ]);
+});
+
+test("a plan omits an older run's snapshot that contradicts the newer one", () => {
+  const site = new Site();
+  site.writeMetadata([{ ...SEALED, length: null }]);
+  site.move('metadata.json', 'old.json');
+  site.writeMetadata([SEALED]);
+  const copies = [
+    { ...kept('e1', 'a', [site.at('old.json')]), runId: '20260101-120000-ffffff' },
+    { ...kept('e2', 'b', [site.at('metadata.json')]), runId: '20260102-120000-000000' },
+  ];
+
+  const { commands } = putBackAfterRestore(nodeDisk, CALL, copies, {
+    targetPaths: [],
+    isRemote: true,
+  });
+
+  expect(commands[0]?.match(/\w+\.json(?= --)/g)).toEqual(['metadata.json']);
 });
 
 test('each segment is repaired with the snapshot of its newest run', () => {
