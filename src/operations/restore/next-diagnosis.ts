@@ -25,6 +25,8 @@ import {
 import { groupSegments, putBackLocally, putBackWithPlan, type KeptEntry } from './put-back.js';
 
 const INPUTS = ['--node', '--ignore-format', '--sudo', '--remote-program'];
+/** Stands for a snapshot that is gone, or was piped. */
+const SNAPSHOT_PLACEHOLDER = 'SNAPSHOT';
 
 /**
  * @param targetPaths if the operands of `call` may be volumes, the path of each on its host. Empty if they are quarantines or entries.
@@ -120,7 +122,9 @@ function compatibleSnapshots(disk: Disk, byRun: readonly (readonly string[])[]):
   let chosen = [...itemAt(byRun, 0)];
   for (const paths of byRun.slice(1)) {
     const combined = [...new Set([...chosen, ...paths])];
-    if (orNull(() => readMetadata(disk, combined), isExpected)) chosen = combined;
+    const files = combined.filter((path) => path !== SNAPSHOT_PLACEHOLDER);
+    const isCompatible = files.length < 2 || orNull(() => readMetadata(disk, files), isExpected);
+    if (isCompatible) chosen = combined;
   }
   return chosen;
 }
@@ -168,7 +172,7 @@ function snapshotsToPutBack(disk: Disk, copy: KeptCopy): string[] {
   // A Raft directory is named after its node.
   const hadSnapshot = metadataInputsOf(copy).some((path) => !basename(path).includes('@'));
   const hasRaftState = findRaftDirectories(disk, existingNodes(disk, sources)).length > 0;
-  return hadSnapshot && !hasRaftState ? ['SNAPSHOT'] : [];
+  return hadSnapshot && !hasRaftState ? [SNAPSHOT_PLACEHOLDER] : [];
 }
 
 /** The first input of a plan's run is the plan itself. */

@@ -74,6 +74,23 @@ test("a plan omits an older run's snapshot that contradicts the newer one", () =
   expect(commands[0]?.match(/\w+\.json(?= --)/g)).toEqual(['metadata.json']);
 });
 
+test.each(['newer', 'older'])(
+  'a plan has a placeholder beside the other snapshot if the %s one is gone',
+  (gone) => {
+    const [present] = twoSnapshots();
+    const paths = gone === 'newer' ? ['/gone.json', present] : [present, '/gone.json'];
+    const copies = paths.map((path, at) => kept(`e${at}`, `s${at}`, [path]));
+
+    const { commands } = putBackAfterRestore(nodeDisk, CALL, copies, {
+      targetPaths: [],
+      isRemote: true,
+    });
+
+    expect(commands[0]).toContain('--metadata SNAPSHOT');
+    expect(commands[0]).toContain(`--metadata ${present}`);
+  },
+);
+
 test('each segment is repaired with the snapshot of its newest run', () => {
   const [newer, older] = twoSnapshots();
 
