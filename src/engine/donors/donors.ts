@@ -117,7 +117,7 @@ export function resolveDonors(
 
 /**
  * After an undo, an entry can have records from before and from after its repair. If the repair replaced a
- * divergent copy, those are two histories, and `--prefer` must be able to choose one.
+ * divergent copy, the two sets conflict, and `--prefer` must be able to choose one.
  */
 function splitByUndo(donor: Donor): Donor[] {
   const removed = donor.files.filter(({ path }) => isKeptPieceName(basename(path)));

@@ -77,7 +77,7 @@ export class RangeComparison {
   }
 }
 
-/** Returns a range that includes every byte of `first` that `second` lacks or has otherwise; `null` if there is none. */
+/** Returns a range that includes every byte of `first` that is missing or different in `second`, or `null`. */
 export function differingRange(
   first: ByteSource,
   second: ByteSource,

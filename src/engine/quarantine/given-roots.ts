@@ -3,11 +3,11 @@ import { dirname, resolve } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
 import { containsPath } from '../../basics/paths.js';
 import type { Disk } from '../../disk/disk.js';
-import { isStorageError, orNull } from '../../errors.js';
 import type { Candidate } from '../../policy/changes/backup-place.js';
 import type { NodeRoot } from '../cluster/nodes.js';
 import { hasLogName } from '../copies/find-volumes.js';
 import { withoutShard } from '../copies/log-root.js';
+import { realPathOf } from '../raft/read-raft.js';
 
 /** The volumes that a command names on one host. All paths are absolute. */
 export interface GivenVolumes {
@@ -76,5 +76,5 @@ export class GivenRoots {
 
 /** A path that cannot be resolved is reported when it is used. */
 function realLogRoot(disk: Disk, path: string): string {
-  return withoutShard(orNull(() => disk.realPath(path), isStorageError) ?? resolve(path));
+  return withoutShard(resolve(realPathOf(disk, path)));
 }

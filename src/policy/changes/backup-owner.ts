@@ -1,5 +1,5 @@
 /*
- * Is a backup the volume's own? An undo asks this second, after `backup-place.ts` has found the volume.
+ * Decides whether a backup belongs to the volume that `backup-place.ts` has found for it.
  *
  * The recorded path cannot decide it: hosts, containers and exchanged disks have different volumes at one
  * path. Nor can the checksums: settled replicas are identical.

@@ -1,4 +1,4 @@
-/* The part of a host's check that precedes the undo of a plan: the backups, and the records that would go. */
+/* The part of a host's check that precedes the undo of a plan: the backups, and the records to be removed. */
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { deviceOf, type SpaceNeed } from '../../engine/commit/space.js';

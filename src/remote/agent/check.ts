@@ -58,8 +58,10 @@ export async function checkPlan(
     const planned = await comparePlan(agent, request, goal);
     const { root, quarantine, copies } = planned;
     const needs: SpaceNeed[] = [];
-    for (const copy of goal === 'apply' ? copies : [])
-      needs.push(...spaceToResume(disk, copy, requireResumable(disk, copy)));
+    if (goal === 'apply') {
+      for (const copy of copies)
+        needs.push(...spaceToResume(disk, copy, requireResumable(disk, copy)));
+    }
     const removed = goal === 'undo' ? await checkUndo(disk, request, planned, needs) : undefined;
     const raft = compareRaft(agent, request, planned);
     const target = goal === 'apply' ? 'after' : 'before';
