@@ -1,3 +1,4 @@
+import { DATA_LOSS } from '../../basics/next-command.js';
 import type { Beyond } from '../../format/scan/find-frames.js';
 import type { TailAction } from '../../format/scan/tail.js';
 
@@ -44,6 +45,11 @@ export interface RecoveryDecision {
   readonly reason: string | null;
 }
 
+/** A plan needs no other replica to correct a flipped bit, so it comes first on a single node too. */
+const WAYS_OUT =
+  'Run "malachi diagnose" on all volumes with --plan-out plan.json: a plan keeps the intact records. ' +
+  `${DATA_LOSS}to discard them instead, salvage them first and add --discard-recoverable`;
+
 /**
  * Decides how to recover a log's last file. Mirrors a node restart (`action_for/2`, then extension
  * to the preallocation size), with two differences:
@@ -64,8 +70,8 @@ export function decideRecovery(file: RecoverableFile, options: RecoveryOptions):
       beyond.newFrames === 1
         ? '1 intact record follows'
         : `${beyond.newFrames} intact records follow`;
-    const next = 'salvage them first, or add --discard-recoverable';
-    return { ...unchanged('refused', fileBytes), reason: `${records} the corruption: ${next}` };
+    const reason = `${records} the corruption. ${WAYS_OUT}`;
+    return { ...unchanged('refused', fileBytes), reason };
   }
   const truncates = discards && preallocBytes === 0;
   const keptBytes = truncates ? validBytes : fileBytes;
