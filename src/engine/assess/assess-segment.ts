@@ -42,6 +42,7 @@ export function* readAndAssessSteps(disk: Disk, task: RepairTask): Interruptible
     endOffset: null,
     tolerant: true,
     hashing: null,
+    live: task.runningNodes !== undefined,
   });
   const files = new OpenFiles(disk);
   try {

@@ -45,6 +45,8 @@ export interface RepairTask extends SegmentTarget {
   readonly donors: readonly Donor[];
   /** Directories such as `orders-r0-s0.bak`. They are not donors, but a repair that would lose their records is refused. */
   readonly savedCopies?: readonly string[];
+  /** Set only for an active segment whose primary is among these nodes. Its copies may grow during the reading. */
+  readonly runningNodes?: readonly string[];
   readonly prefer: string | null;
   readonly reconstruction: ReconstructionOptions;
   readonly unproven?: UnprovenChoice | undefined;

@@ -182,7 +182,11 @@ function requireSourcesUnchanged(disk: Disk, files: readonly SeenFile[]): void {
   }
 }
 
-function isUnchanged(disk: Disk, { path, storedBytes, mtimeNs, identity }: SeenFile): boolean {
+/** Whether a file is still as it was read. */
+export function isUnchanged(
+  disk: Disk,
+  { path, storedBytes, mtimeNs, identity }: SeenFile,
+): boolean {
   const now = unlessMissing(() => disk.stat(path));
   return now?.size === storedBytes && now.mtimeNs === mtimeNs && now.identity === identity;
 }

@@ -32,6 +32,8 @@ export type DonorsBySegment = ReadonlyMap<string, readonly Donor[]>;
 export interface TaskInputs {
   readonly nodes: readonly NodeToRepair[];
   readonly snapshot: Snapshot | null;
+  /** The nodes that are seen running. */
+  readonly runningNodes: readonly string[];
   /** Segment names; empty selects all segments. */
   readonly segments: readonly string[];
   /** Proceed without these nodes' replicas. */
@@ -116,8 +118,11 @@ function taskOf(
     whySkipped(isUnlisted(segment, snapshot), false) ??
     (isBackup ? 'the directory is a saved copy' : null);
   const placeIn = (listing: RootListing) => listing.placeFor(segment, listings, shard);
+  const { runningNodes } = inputs;
+  const isLive = entry?.state === 'active' && runningNodes.some((node) => node === entry.primary);
   return {
     segment,
+    ...(isLive && { runningNodes }),
     ...segmentTargetOf(entry, nodeNames, without, snapshot),
     copies: nodes.flatMap((node) => copyOf(disk, segment, node, entry, leftOut, placeIn) ?? []),
     donors,

@@ -15,6 +15,8 @@ import type { ChangeOptions } from '../../engine/commit/change-copy.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
 import { readClusterState } from '../../engine/cluster/cluster-state.js';
+import { observeNodes } from '../../engine/cluster/running-nodes.js';
+import { nodesThatAre } from '../../policy/rejoin/situation.js';
 import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { runEach, type JobRunner } from '../../engine/runtime/jobs.js';
@@ -30,6 +32,7 @@ import {
   type LockedVolumes,
 } from './apply-repairs.js';
 import { guardRepair, additiveRepair, withoutMetadata, hiddenRepairs } from './metadata-guard.js';
+import { withoutLagRefusals } from './live-segments.js';
 import { planTasks, type NodeToRepair } from './plan-tasks.js';
 import {
   emptyRepairSummary,
@@ -111,7 +114,8 @@ export async function* repairStream(
     const list = () => listNodes(disk, accessByNode.values(), request, listener.progress);
     const listedNodes = await list();
     const evidence = evidenceOf(state, filesOf(disk, listedNodes), request.trustMetadata);
-    const inputs = { ...request, nodes: listedNodes, snapshot };
+    const runningNodes = runningAmong(disk, accessByNode.values(), snapshot);
+    const inputs = { ...request, nodes: listedNodes, snapshot, runningNodes };
     const bySegment = await taskDonors(disk, inputs, { ...listener, archives });
     const changeOptions = { quarantine, run: request.run };
     const resumeOptions = { ...changeOptions, apply, preview, legalHold: listener.legalHold };
@@ -132,7 +136,8 @@ export async function* repairStream(
     const unproven: SegmentUnproven[] = [];
     const errors = listedNodes.flatMap((node) => node.listing?.problems ?? []);
     const forecast: SpaceNeed[] = [];
-    for await (const { segment, problems, rebuilds } of results) {
+    for await (const { segment: result, problems, rebuilds, live } of results) {
+      const segment = live ? withoutLagRefusals(disk, result, live) : result;
       if (!isWritten) forecast.push(...spaceToRepair(disk, rebuilds, changeOptions, errors));
       for (const { outcome } of segment.copies) summary[outcome]++;
       errors.push(...problems);
@@ -160,6 +165,18 @@ export async function* repairStream(
 
 function quarantineOf(disk: Disk, { quarantine }: RepairRequest, roots: string[]): string | null {
   return quarantine === null ? null : resolveNewQuarantine(disk, quarantine, roots);
+}
+
+/** Without metadata, no primary is known, so the result would decide nothing. */
+function runningAmong(
+  disk: Disk,
+  nodes: Iterable<NodeAccess>,
+  snapshot: Snapshot | null,
+): string[] {
+  if (!snapshot?.segments.some(({ state }) => state === 'active')) return [];
+  // A volume is locked only if its node is not seen running.
+  const unlocked = [...nodes].filter(({ volume }) => volume === null);
+  return nodesThatAre('running', observeNodes(disk, unlocked));
 }
 
 async function listNodes(

@@ -7,6 +7,7 @@ import {
   type AssessedCopy,
   type SegmentRebuild,
 } from '../../engine/assess/segment-rebuild.js';
+import { liveSegmentOf, type LiveSegment } from './live-segments.js';
 import type { RepairedCopy, RepairedSegment } from './repair-result.js';
 import type { RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
 import type { Permit } from '../../policy/metadata/authorize.js';
@@ -21,15 +22,18 @@ export interface PendingSegment {
   readonly permit?: Permit;
   /** The segment is skipped because its metadata is missing or may be stale. */
   readonly isWithheld?: true;
+  /** Set for an active segment whose primary is running. */
+  readonly live?: LiveSegment | undefined;
   /** See `Assessment.endBeforeCommit`. */
   readonly endBeforeCommit?: bigint | undefined;
 }
 
 export function pendingSegmentOf(
-  { segment, copies }: RepairTask,
+  task: RepairTask,
   entry: ListedSegment | null,
   outcome: Outcome<SegmentRebuild>,
 ): PendingSegment {
+  const { segment, copies } = task;
   const result = outcome.ok ? outcome.value : NOTHING_TO_REBUILD;
   const failure = outcome.ok ? null : outcome.problem;
   const pendingCopies = [
@@ -58,6 +62,7 @@ export function pendingSegmentOf(
     },
     rebuilds: pendingCopies.map(({ rebuild }) => rebuild),
     problems,
+    live: liveSegmentOf(task, result.copies),
     endBeforeCommit,
   };
 }

@@ -88,7 +88,8 @@ export const repairing: ExplanationGroup = {
       summary: 'a copy that this run does not repair',
       what:
         'The segment is not in the metadata, the node is not a replica, or there are no ' +
-        'records to write. The copy is still used as a source for other copies.',
+        'records to write. A copy of an active segment is also skipped if it only lags behind its ' +
+        'running primary, and cannot be extended. The copy is still used as a source for other copies.',
     },
     {
       term: 'donor',

@@ -71,6 +71,8 @@ export interface CopyRebuild {
   readonly byteSize: bigint | null;
   /** Write a `SEALED` marker as the last step. */
   readonly fence: boolean;
+  /** The end offset of an active copy that lacks only the latest records. Absent for any other repair. */
+  readonly lagsFrom?: bigint;
   /** Ascending by base offset. */
   readonly files: readonly FileRebuild[];
   /** Names of the log files (with their indexes and markers) and copy markers to remove. */

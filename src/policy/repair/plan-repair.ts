@@ -13,6 +13,7 @@ import type { Catalogue } from '../runs/catalogue.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import type { Version } from '../runs/span.js';
 import type { Seal } from '../seal/seal-decision.js';
+import { endOfLaggingCopy } from './lagging-copies.js';
 import { layOutCopy, type CopyLayout, type Taken } from './layout.js';
 
 /** A local copy that the repair can write to. */
@@ -99,6 +100,10 @@ function rebuildOf(
   );
   const losesFence =
     isActive && fenced && !fence && !keepsFence({ sources }, { fenced, source }, start);
+  const mayCatchUp = isActive && !fence && !fenced && !settled;
+  const lagsFrom = mayCatchUp
+    ? endOfLaggingCopy({ files: ownFiles, start, end, taken: layout.taken })
+    : null;
   return {
     node,
     segment,
@@ -109,6 +114,7 @@ function rebuildOf(
     endOffset: end,
     byteSize: seal && seal.byteSize,
     fence,
+    ...(lagsFrom !== null && { lagsFrom }),
     files: layout.files,
     removes: [
       ...ownFiles.map(({ path }) => basename(path)).filter((name) => !names.has(name)),

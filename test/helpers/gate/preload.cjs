@@ -72,6 +72,28 @@ for (const name of ['statSync', 'lstatSync', 'fstatSync']) {
   };
 }
 
+// BUSY_LOGS describes log files that all grow by one step of `next-records` whenever a call touches one of them.
+for (const name of ['closeSync', 'readSync']) {
+  const call = fs[name];
+  let isGrowing = false;
+  fs[name] = (fd, ...args) => {
+    const { after, paths, size, step } = JSON.parse(process.env.BUSY_LOGS ?? '{}');
+    const isWatched =
+      after === name && !isGrowing && paths.includes(fs.readlinkSync(`/proc/self/fd/${fd}`));
+    const result = call(fd, ...args);
+    if (!isWatched) return result;
+
+    isGrowing = true;
+    const records = fs.readFileSync('next-records');
+    for (const path of paths) {
+      const at = fs.statSync(path).size - size;
+      fs.appendFileSync(path, records.subarray(at, at + step));
+    }
+    isGrowing = false;
+    return result;
+  };
+}
+
 // An agent retries a lock for five seconds. Skip the pauses between its attempts.
 timers.setTimeout = (ms, value, options) => sleep(options ? ms : 0, value, options);
 require('node:module').syncBuiltinESMExports();

@@ -1,5 +1,5 @@
 /* Three volumes, of which n1 and n2 serve while n3 is stopped. The peers do a server's work on request. */
-import { appendFileSync, existsSync } from 'node:fs';
+import { appendFileSync, existsSync, realpathSync } from 'node:fs';
 import type { Disk } from '../../../src/disk/disk.js';
 import { overlay } from '../../../src/disk/overlay.js';
 import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
@@ -82,6 +82,18 @@ export class ServingCluster extends Site {
 
   append(hosts: readonly string[], entry: Segment, bytes: Buffer): void {
     for (const host of hosts) appendFileSync(this.at(logPath(host, entry)), bytes);
+  }
+
+  /**
+   * Makes the copies of `ACTIVE` on these hosts grow by one record after each such call of the following commands.
+   *
+   * @param end the offset at which the shortest of them ends.
+   */
+  keepWriting(hosts: readonly string[], end: number, after: 'closeSync' | 'readSync'): void {
+    this.write('next-records', frames(end, end + 2000));
+    const paths = hosts.map((host) => realpathSync(this.at(logPath(host, ACTIVE))));
+    const size = (end - ACTIVE.start) * FRAME_BYTES;
+    this.variables['BUSY_LOGS'] = JSON.stringify({ after, paths, size, step: FRAME_BYTES });
   }
 
   fence(hosts: readonly string[], entry: Segment): void {

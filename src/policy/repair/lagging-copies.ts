@@ -1,0 +1,83 @@
+/*
+ * A repair of one stopped node runs beside peers that keep writing. Their active segments grow between the
+ * reading and the change, so those copies can never be brought to the same length. That is no fault: a running
+ * primary sends a follower the missing records with its next write.
+ */
+import { sumOf } from '../../basics/lists.js';
+import { isDamage } from '../../format/scan/tail.js';
+import { isEmptyAndSealed, unfinishedWriteIn, type FileOutline } from '../model/outline.js';
+import type { Taken } from './layout.js';
+
+/** What a repair would do with an unfenced copy of an active segment. */
+export interface PlannedExtension {
+  /** The copy's log files, in order. */
+  readonly files: readonly FileOutline[];
+  readonly start: bigint;
+  /** The end of the copy after the repair. */
+  readonly end: bigint;
+  readonly taken: readonly Pick<Taken, 'first'>[];
+}
+
+/** Returns the end offset of a copy that lacks only the latest records; `null` if it needs any other repair. */
+export function endOfLaggingCopy({ files, start, end, taken }: PlannedExtension): bigint | null {
+  const last = files.at(-1);
+  const ownEnd = start + BigInt(sumOf(files, ({ records }) => records));
+  const isContiguous = !last || last.baseOffset === ownEnd - BigInt(last.records);
+  if (!isContiguous || !files.every((file) => isSound(file, file === last))) return null;
+
+  const onlyAppends = end >= ownEnd && taken.every(({ first }) => first >= ownEnd);
+  const endsInTornWrite = last !== undefined && isDamage(last.verdict);
+  return onlyAppends && (end > ownEnd || endsInTornWrite) ? ownEnd : null;
+}
+
+/** A node drops a torn write by itself, and then catches up. */
+function isSound(file: FileOutline, isLast: boolean): boolean {
+  if (isEmptyAndSealed(file) || (file.sealed && file.badIndex)) return false;
+  return !isDamage(file.verdict) || (isLast && unfinishedWriteIn(file) === 'dropped');
+}
+
+/** How a copy of an active segment compares with the longest copy. */
+export type Standing =
+  | { readonly kind: 'complete' }
+  | { readonly kind: 'lagging'; readonly end: bigint }
+  | { readonly kind: 'faulty' };
+
+export interface LiveCopy {
+  readonly node: string;
+  readonly isRunning: boolean;
+  readonly standing: Standing;
+}
+
+/**
+ * Returns the nodes whose copies catch up without a repair.
+ *
+ * @param primary a running node.
+ * @param hasPrimaryWritten whether the primary's copy has changed since it was read.
+ */
+export function nodesThatCatchUp(
+  copies: readonly LiveCopy[],
+  primary: string,
+  hasPrimaryWritten: () => boolean,
+): string[] {
+  const standing = copies.find(({ node }) => node === primary)?.standing;
+  const isPrimarySound =
+    standing?.kind === 'complete' ||
+    (standing?.kind === 'lagging' && wasReadTooEarly(standing.end, copies, hasPrimaryWritten));
+  if (!isPrimarySound) return [];
+  return copies.filter(({ standing }) => standing.kind === 'lagging').map(({ node }) => node);
+}
+
+/**
+ * A follower that is ahead of its primary loses acknowledged records in the next failover, so it stays a finding.
+ * But the copies are read one after another. Example: the primary is read up to offset 40, then both nodes store
+ * offset 40, and then the follower is read. Only a running follower of a primary that writes can seem ahead like this.
+ */
+function wasReadTooEarly(
+  primaryEnd: bigint,
+  copies: readonly LiveCopy[],
+  hasPrimaryWritten: () => boolean,
+): boolean {
+  const isNotAhead = ({ standing }: LiveCopy): boolean =>
+    standing.kind === 'lagging' && standing.end <= primaryEnd;
+  return copies.every((copy) => copy.isRunning || isNotAhead(copy)) && hasPrimaryWritten();
+}
