@@ -1,3 +1,4 @@
+import { withStopAdviceOnce } from '../basics/stop-advice.js';
 import { JsonPage, renderJson } from '../basics/json-output.js';
 import { adviceOf } from '../engine/runtime/problem.js';
 import type { AnswerStream } from '../engine/runtime/stream.js';
@@ -119,9 +120,8 @@ export function reportProblems(
   unlisted = problems,
 ): void {
   for (const { exitCode = 0 } of problems) context.raise(exitCode);
-  for (const message of new Set(unlisted.map((problem) => problem.message))) {
-    context.output.error(message);
-  }
+  const messages = [...new Set(unlisted.map(({ message }) => message))];
+  for (const message of withStopAdviceOnce(messages)) context.output.error(message);
 }
 
 /** Like `reportProblems`, for a command that the write gate can refuse. With `--json`, each error stays one message. */

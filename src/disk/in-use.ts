@@ -4,6 +4,7 @@
  * out a running node, the operator must confirm with --yes.
  */
 import { join } from 'node:path';
+import { BEFORE_A_STOP, MAY_BE_RUNNING } from '../basics/stop-advice.js';
 import { sleepMs } from '../basics/sleep.js';
 import { RefusedError, isStorageError, orNull } from '../errors.js';
 import type { Disk, OpenFileCheck } from './disk.js';
@@ -152,8 +153,8 @@ function blockerAmong(holders: readonly FileHolder[]): Blocker | null {
 
 /** Advice for each role, most serious first. */
 const ADVICE_BY_ROLE = [
-  ['node', 'stop the node first'],
-  ['writer', 'stop the process first'],
+  ['node', `the node is running. ${BEFORE_A_STOP}`],
+  ['writer', `that process can write to the file, and may be a node. ${BEFORE_A_STOP}`],
   ['reader', 'wait for the process to finish'],
   // The process may be a writer that reopens its files, so the scan is repeated.
   ['closed', 'wait for the process to finish'],
@@ -173,7 +174,7 @@ function blockerFromLeases(
   const writers = findWriters(disk, watchedFiles);
   if (writers.kind === 'held') {
     return inUse(
-      `a process that is not visible from here has ${writers.path} open: stop the node first`,
+      `a process that is not visible from here has ${writers.path} open: ${MAY_BE_RUNNING}`,
     );
   }
   if (blindSpot === null) return null;
@@ -200,7 +201,7 @@ function inUse(reason: string, isTransient = false): Blocker {
   return { error: new RefusedError('EINUSE', `refused, ${reason}`), isTransient };
 }
 
-const CONFIRM_STOPPED = 'make sure that the node is stopped, then add --yes';
+const CONFIRM_STOPPED = `add --yes if the node is already stopped. ${BEFORE_A_STOP}`;
 /** `--yes` comes last, because it would change the copies of a running node that the owner can detect. */
 const RUN_AS_OWNER = `run malachi as the files' owner or as root (over SSH, use --sudo). Only if that is impossible, ${CONFIRM_STOPPED}`;
 

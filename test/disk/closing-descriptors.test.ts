@@ -62,7 +62,7 @@ test.each([
 
 test('a writing command refuses if the process has reopened a file for writing', () => {
   const { disk, root } = scanWith(LOG, (reopen) => reopen('log/t-r0-s0/SEALED'));
-  expect(() => requireUnused(disk, { root }, true)).toThrow('stop the process first');
+  expect(() => requireUnused(disk, { root }, true)).toThrow('that process can write to the file');
 });
 
 test('an open descriptor whose flags cannot be read counts as a writer', () => {
@@ -73,5 +73,7 @@ test('an open descriptor whose flags cannot be read counts as a writer', () => {
       return disk.open(path, ...rest);
     },
   });
-  expect(() => requireUnused(denying, { root }, true)).toThrow('stop the process first');
+  expect(() => requireUnused(denying, { root }, true)).toThrow(
+    'that process can write to the file',
+  );
 });

@@ -17,7 +17,7 @@ vi.mock('../../src/disk/file-systems.js', async (load) => ({
 }));
 
 const { EACCES, EAGAIN, EINVAL, ENOLCK } = constants.errno;
-const CONFIRM = 'make sure that the node is stopped, then add --yes';
+const CONFIRM = 'add --yes if the node is already stopped';
 const OWNER_FIRST = `run malachi as the files' owner or as root (over SSH, use --sudo). Only if that is impossible, ${CONFIRM}`;
 
 /** @param errnos the result of a lease on each file. By default, the lease is granted. */

@@ -157,7 +157,7 @@ describe('the in-use check', () => {
     const pid = await holdOpen(file, 'O_RDONLY | O_NONBLOCK');
     const disk = new FakeProcDisk({ [`/proc/${pid}/comm`]: 'beam.smp' });
     expect(() => requireUnused(disk, { root }, true)).toThrow(
-      refusal('EINUSE', `process ${pid} (beam.smp) has ${file} open: stop the node first`),
+      refusal('EINUSE', `process ${pid} (beam.smp) has ${file} open: the node is running`),
     );
   });
 

@@ -21,6 +21,7 @@ import {
 import { ROUTES, type Route } from '../helpers/gate/routes.js';
 import { outputOf, type Site } from '../helpers/gate/site.js';
 import { isLinux } from '../helpers/machine/linux.js';
+import { stopOrderIn } from '../helpers/stop-orders.js';
 
 const HOLD_WARNING = /under\s+legal\s+hold/;
 
@@ -62,6 +63,12 @@ function attempt(route: Route, site: Site) {
   };
 }
 
+/** A refusal cannot know whether the peers can spare the node. */
+function expectSafeAdvice(label: string, output: string): void {
+  expect.soft(output, `[${label}] does not name diagnose`).toContain('malachi diagnose');
+  expect.soft(stopOrderIn(output), `[${label}] orders a stop: ${output}`).toBeNull();
+}
+
 const cases = Object.entries(ROUTES).flatMap(([name, route]) =>
   LAYOUTS.filter((layout) =>
     layout === 'held' ? !route.exempt?.['legal hold'] : hazardsOf(route, layout).length > 0,
@@ -72,7 +79,7 @@ test.each(cases)('%s (layout: %s)', async (_, layout, route) => {
   let site = prepared(route, layout);
   for (const [name, hazard] of hazardsOf(route, layout)) {
     // Only Linux can detect a running node.
-    if (!isLinux && name.startsWith('running node')) continue;
+    if (!isLinux && hazard.isRunningNode) continue;
     for (const isFlipped of route.exemptIfFlipped?.[name as Column] ? [false] : [false, true]) {
       const undo = hazard.begin(site);
       const unflip = isFlipped ? flipBit(site, hazard.evidence(site)) : null;
@@ -83,6 +90,8 @@ test.each(cases)('%s (layout: %s)', async (_, layout, route) => {
       expect
         .soft(hazard.concernsSeal ? truncated : wrote, `[${label}] wrote: ${output}`)
         .toBe(false);
+      // A route that writes a plan is a diagnosis, and may order a stop.
+      if (hazard.isRunningNode && !route.writesPlan) expectSafeAdvice(label, output);
       if (!isPristine) site = prepared(route, layout);
     }
   }

@@ -55,7 +55,7 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
   const { planBatch } = await import('../../operations/hosts/overruns.js');
   const { offersSnapshot } = await import('../../output/pages/batch-findings.js');
   const { renderOverrunPlan } = await import('../../output/pages/plan-overrun.js');
-  const { result, exitCodes, isLive } = await planBatch(
+  const { result, exitCodes, running } = await planBatch(
     resolverOf(context, options),
     options.cluster,
     options,
@@ -67,7 +67,12 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
   if (options.json) for (const warning of batchWarnings(result)) options.warn(warning);
   const peers = await missingTargets(context, options.cluster, result);
   const printable = completeResult(result, (batch, view) =>
-    renderOverrunPlan(batch, { ...view, peers, isLive: isLive() }),
+    renderOverrunPlan(batch, {
+      ...view,
+      peers,
+      isLive: running.areAll(),
+      canExpire: batch.unreached.length > 0 && running.isAny(),
+    }),
   );
   await printResult(context, options, printable);
   const listed = options.json ? errors : shortenedErrors(errors);

@@ -1,4 +1,5 @@
 import { Argument } from 'commander';
+import { DECLINE_IF_RUNNING } from '../../basics/stop-advice.js';
 import { count } from '../../output/words.js';
 import { streamedResult } from '../print-result.js';
 import { sharedVolumeListener } from '../change-warnings.js';
@@ -101,7 +102,7 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
     question: (files, { summary: { discardedRecords: records } }) => {
       const loss =
         records > 0 ? `DATA LOSS: ${count(records, 'intact record')} will be discarded. ` : '';
-      return `${loss}The node must be stopped. Recover ${count(files, 'file')} (${describeBackup(options)})?`;
+      return `${DECLINE_IF_RUNNING} ${loss}Recover ${count(files, 'file')} (${describeBackup(options)})?`;
     },
     exitCodes: ({ summary }) => [
       summary.refused > 0 ? 4 : 0,

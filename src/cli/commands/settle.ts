@@ -1,3 +1,4 @@
+import { DECLINE_IF_RUNNING } from '../../basics/stop-advice.js';
 import { InvalidInputError } from '../../errors.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
 import { PLANNING_FLAGS } from '../../operations/settle/planning-flags.js';
@@ -111,7 +112,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     },
     changes: ({ results }) => results.filter(({ changedFiles }) => changedFiles > 0).length,
     question: (copies) =>
-      `The affected nodes must be stopped. Settle ${count(copies, 'copy', 'copies')} (${describeBackup(options)})?`,
+      `${DECLINE_IF_RUNNING} Settle ${count(copies, 'copy', 'copies')} (${describeBackup(options)})?`,
     errorsBesideText: ({ errors, results }) => [
       ...shortenedErrors(errors),
       ...shortenedErrors(errorsByCause(results)),

@@ -1,4 +1,5 @@
 /* The parts that `apply` and `restore PLAN` share. */
+import { DECLINE_IF_RUNNING } from '../../basics/stop-advice.js';
 import { RaftReplays } from '../../engine/raft/raft-replays.js';
 import { wasFinishedHere } from '../../operations/apply/check-hosts.js';
 import {
@@ -105,7 +106,7 @@ export async function runPlanCommand(
       const loss = goal === 'apply' && losesData(plan) ? 'DATA LOSS is listed above. ' : '';
       const removal = removalPrompt(result.removed ?? []);
       const action = goal === 'apply' ? 'Apply' : 'Undo';
-      return `${loss}${removal}The nodes must be stopped. ${action} the plan on ${changesText(plan, countPending(result))}?`;
+      return `${DECLINE_IF_RUNNING} ${loss}${removal}${action} the plan on ${changesText(plan, countPending(result))}?`;
     },
   });
   if (run && options.json) warnOfUnkeptRecords(context.output.warn, run.removed ?? [], run.applied);

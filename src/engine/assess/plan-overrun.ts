@@ -415,19 +415,27 @@ export function observeSituation(
   return situationOf({ ...facts, replicas: [] });
 }
 
-/** Whether every measured node is seen running. An inventory file does not show that. */
-export function isEveryNodeRunning(
+/** How many of the measured nodes are seen running. An inventory file does not show that. */
+export interface RunningNodes {
+  readonly areAll: () => boolean;
+  readonly isAny: () => boolean;
+}
+
+/** Each observation searches all processes, so a question observes only the nodes that decide it. */
+export function runningNodesOf(
   disk: Disk,
   { measured, nodes }: OverrunInputs,
   { supplied }: Measured,
-): boolean {
-  const activityOf = (node: string) => {
-    if (measured?.activities) return measured.activities.get(node);
+): RunningNodes {
+  const isRunning = ({ node }: { readonly node: string }): boolean => {
+    if (measured?.activities) return measured.activities.get(node) === 'running';
     const volume = nodes.find((one) => one.node === node);
-    return volume && activityOn(disk, volume);
+    return volume !== undefined && activityOn(disk, volume) === 'running';
   };
-  // Each observation searches all processes, so stop at the first node that is not running.
-  return supplied.every(({ node }) => activityOf(node) === 'running') && supplied.length > 0;
+  return {
+    areAll: () => supplied.length > 0 && supplied.every(isRunning),
+    isAny: () => supplied.some(isRunning),
+  };
 }
 
 /** Applies `--segment`. If every named segment has expired, no segment is selected. */

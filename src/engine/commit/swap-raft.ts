@@ -211,7 +211,7 @@ export class RaftSwap {
     throw new RefusedError(
       'ENOCOPY',
       `${this.#change.directory}: refused, the old Raft directory cannot be restored: ` +
-        `${this.#damage}. Keep the nodes stopped, and finish the plan with malachi apply`,
+        `${this.#damage}. Finish the plan with malachi apply before you start a node`,
     );
   }
 

@@ -1,8 +1,8 @@
 import { dirname } from 'node:path';
+import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
-import { withFileSteps, type FileSource } from '../../disk/file-source.js';
-import { StorageError } from '../../errors.js';
+import { concurrentWriteError, withFileSteps, type FileSource } from '../../disk/file-source.js';
 import type { Rules } from '../../format/frame-format.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { PlaceholderCollector } from '../../format/healing/placeholder-collector.js';
@@ -121,7 +121,8 @@ function* inspectSource(
   const isDamaged = isDamage(classification);
   const hasBadSidecar =
     index.status === 'bad' || index.status === 'stale' || manifest.status === 'bad';
-  if ((isDamaged || hasBadSidecar) && source.changed()) throw changed(target.path);
+  if ((isDamaged || hasBadSidecar) && source.changed())
+    throw concurrentWriteError(target.path, `inspect a copy of the file. ${BEFORE_A_STOP}`);
   map ??= newMap(validBytes);
   const report: FileReport = Object.assign(facts, {
     ...(filled.ranges.length > 0 && { filled: filled.ranges }),
@@ -129,9 +130,4 @@ function* inspectSource(
     ...(options.hex === true && isDamaged && { hex: readDamageView(source, validBytes) }),
   });
   return { report, problems };
-}
-
-function changed(path: string): StorageError {
-  const message = `${path} was written to while it was read: stop the node, or inspect a copy of the file`;
-  return new StorageError('ECHANGED', path, message);
 }

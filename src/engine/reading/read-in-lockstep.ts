@@ -1,7 +1,8 @@
+import { MAY_BE_RUNNING } from '../../basics/stop-advice.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { isBytes } from '../../basics/realms.js';
 import type { Disk } from '../../disk/disk.js';
-import { FileSource } from '../../disk/file-source.js';
+import { concurrentWriteError, FileSource } from '../../disk/file-source.js';
 import { StorageError, isMediaError } from '../../errors.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import { sidecarPath } from '../../format/layout/names.js';
@@ -178,12 +179,7 @@ function* scanLead(
   // Modification times are coarse, so a write into preallocated space may not have changed them.
   else if (mayGrow && !tolerantSource?.firstError)
     reading = (yield* withoutPendingAppend(disk, path, reading, source)) ?? reading;
-  if (!reading)
-    throw new StorageError(
-      'ECHANGED',
-      path,
-      `${path} was written to while it was read: stop the node, or work on copies of the files`,
-    );
+  if (!reading) throw concurrentWriteError(path, MAY_BE_RUNNING);
   const unread = tolerantSource && tolerantSource.firstError;
   const { scanned, runs } = reading;
   // In record format, run positions are file positions.

@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { formatOf, storedPosition, type FrameFormat } from '../../format/frame-format.js';
 import { offsetAt } from '../../format/frame/frame-header.js';
@@ -119,7 +120,7 @@ export function dumpFileSteps(
           for (const endStep of endSteps(target, storedFile, format, end, maxSearchBytes)) {
             if (typeof endStep === 'number') reachInPass(endStep);
             else if ('damage' in endStep)
-              requireUnchanged(opened, 'stop the node, or dump a copy of the file');
+              requireUnchanged(opened, `dump a copy of the file. ${BEFORE_A_STOP}`);
             yield endStep;
           }
           const problem = badSectorsIn(target.path, storedFile);

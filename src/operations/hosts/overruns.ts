@@ -1,7 +1,8 @@
 /* `plan-overrun` and `settle` on a local or remote cluster. The commands and the library both start here. */
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import {
-  isEveryNodeRunning,
+  runningNodesOf,
+  type RunningNodes,
   needsAttention,
   overrunPlanFromInputs,
   type OverrunInputs,
@@ -25,8 +26,7 @@ export interface BatchResult extends OverrunPlanResult {
 export interface PlannedBatch {
   readonly result: BatchResult;
   readonly exitCodes: readonly ExitCode[];
-  /** Checks whether every node that was read is running. */
-  readonly isLive: () => boolean;
+  readonly running: RunningNodes;
 }
 
 /** @throws InvalidInputError as `overrunPlanFromInputs` does, and for an unknown node in `down`. */
@@ -47,7 +47,7 @@ export async function planBatch(
   return {
     result,
     exitCodes: [needsAttention(planned) ? 1 : 0, ...answer.errors.map(({ exitCode }) => exitCode)],
-    isLive: () => isEveryNodeRunning(disk, inputs, planned),
+    running: runningNodesOf(disk, inputs, planned),
   };
 }
 

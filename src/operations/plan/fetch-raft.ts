@@ -1,5 +1,6 @@
 /* Makes every node's Raft directory readable on the controller. Copies are private to their owner. */
 import { join } from 'node:path';
+import { MAY_BE_RUNNING } from '../../basics/stop-advice.js';
 import type { Disk } from '../../disk/disk.js';
 import { requireFreeSpace, writeFully } from '../../disk/durable.js';
 import { removeTree } from '../../disk/tree.js';
@@ -107,10 +108,7 @@ async function download({ disk, progress }: Controller, host: Host, parent: stri
 
 function requireDigest({ directory, digest }: Responses['raft'], actual: string | null): void {
   if (actual === digest) return;
-  throw new RefusedError(
-    'EOUTDATED',
-    `${directory} changed while it was read. Check that the node is stopped`,
-  );
+  throw new RefusedError('EOUTDATED', `${directory} changed while it was read: ${MAY_BE_RUNNING}`);
 }
 
 /** Takes one block at each `next`, and ends at the first surplus block. */

@@ -3,6 +3,7 @@
  * questions that inventories leave open, and repairing them there yields the files of a plan.
  */
 import { basename, join } from 'node:path';
+import { MAY_BE_RUNNING } from '../../basics/stop-advice.js';
 import { addTo, groupBy, sumOf } from '../../basics/lists.js';
 import { requireFreeSpace } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
@@ -359,7 +360,7 @@ function listHosts(
     if (listing.stamp !== stamp)
       throw new RefusedError(
         'EOUTDATED',
-        `${listing.root}: files changed during the diagnosis. Stop the node and run the command again`,
+        `${listing.root}: files changed during the diagnosis: ${MAY_BE_RUNNING}`,
       );
     return {
       ...listing,

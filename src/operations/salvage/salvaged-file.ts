@@ -1,3 +1,4 @@
+import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import type { Disk, FileStat } from '../../disk/disk.js';
 import { FileSource, requireUnchanged, concurrentWriteError } from '../../disk/file-source.js';
 import { FORMATS, formatOf } from '../../format/frame-format.js';
@@ -10,7 +11,7 @@ import { TolerantSource, type Hole } from '../../format/scan/tolerant-source.js'
 import { badSectorsIn } from '../../engine/runtime/bad-sectors.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 
-const ADVICE = 'stop the node, or salvage a copy of the file';
+const ADVICE = `salvage a copy of the file. ${BEFORE_A_STOP}`;
 
 /** An input file that must not change between the two passes. */
 export class SalvagedFile {

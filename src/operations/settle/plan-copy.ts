@@ -1,4 +1,5 @@
 import { join, basename } from 'node:path';
+import { MAY_BE_RUNNING } from '../../basics/stop-advice.js';
 import { sumOf, itemAt } from '../../basics/lists.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
@@ -122,7 +123,7 @@ export function* planSealSteps(
   if (!isSameListing(presentFiles, listForChange(disk, logRoot, directory))) {
     throw new RefusedError(
       'EOUTDATED',
-      `${segment}: the copy changed while it was being read. Stop the node and retry`,
+      `${segment}: the copy changed while it was being read: ${MAY_BE_RUNNING}`,
     );
   }
   const decision = decideSeal(files, seal, dropRot);

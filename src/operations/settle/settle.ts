@@ -15,7 +15,7 @@ import type { Previewed } from '../../engine/commit/preview.js';
 import { WriteSession, type SessionListener } from '../../engine/commit/write-session.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.js';
-import { toProblem, withAdvice, type Problem } from '../../engine/runtime/problem.js';
+import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { BatchFindings } from '../../policy/metadata/batch-findings.js';
 import { nodesThatAre } from '../../policy/rejoin/situation.js';
 import { SEAL_OUTCOMES, type SealOutcome } from '../../policy/seal/seal-decision.js';
@@ -28,6 +28,7 @@ import {
 } from './read-batch.js';
 import { sealCopies, type SealCopiesOptions, type SealServices } from './seal-copies.js';
 import type { SealResult } from './seal-result.js';
+import { withVerdict } from './with-verdict.js';
 import type { BatchCounts, OverrunFindings, WorkItem } from './settle-work.js';
 
 export interface SettleRequest extends SealCopiesOptions, BatchRequest, Previewed {
@@ -125,15 +126,11 @@ export async function settleCluster(
     if (verdict.legalHold !== null) listener.legalHold?.(verdict.legalHold);
     return { copy, permit: verdict.permit };
   });
-  const { results, errors } = await cluster.seal(items);
-
-  // A remote host returns a refusal without its advice, so the advice is attached here.
+  const sealed = await cluster.seal(items);
   const verdictOn = new Map(verdicts.map(({ copy, verdict }) => [copyName(copy), verdict]));
-  for (const result of results) {
-    const verdict = verdictOn.get(copyName(result));
-    if (verdict?.kind === 'refused' && result.error?.code === 'EMETADATA')
-      withAdvice(result.error, verdict.advice);
-  }
+  const results = sealed.results.map((result) =>
+    withVerdict(result, verdictOn.get(copyName(result))),
+  );
 
   const runningNodes = apply ? [] : runningOwners(disk, cluster.inputs, results);
   const outcomes = results.map(({ outcome }) => outcome);
@@ -147,7 +144,7 @@ export async function settleCluster(
     unreached: batch.unreached?.(results) ?? null,
     ...(runningNodes.length > 0 && { runningNodes }),
     summary: countsOf(SEAL_OUTCOMES, outcomes),
-    errors: [...batch.errors, ...errors],
+    errors: [...batch.errors, ...sealed.errors],
     ...request.run?.result(),
   };
 }

@@ -1,3 +1,4 @@
+import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import { itemAt, groupBy, sumOf } from '../../basics/lists.js';
 import type { ComparisonEnd, PlacedPiece } from '../../operations/compare/compare.js';
 import { damagedVerdict, missingCopy } from '../../policy/findings/copies.js';
@@ -270,6 +271,9 @@ function repairSteps(
       lines: [renderCommand(['mkdir', '-p', stagingDirectoryOf(root)])],
     },
     { text: 'Copy these files into that directory:', lines: files },
-    { text: `${conflicts}Stop the node, then preview the repair on its host:`, lines: repairs },
+    {
+      text: `${conflicts}The repair cannot change a running node. ${BEFORE_A_STOP}. To preview the repair on its host:`,
+      lines: repairs,
+    },
   ];
 }

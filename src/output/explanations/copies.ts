@@ -1,3 +1,4 @@
+import { MAY_BE_RUNNING } from '../../basics/stop-advice.js';
 import type { Explanation } from '../../policy/findings/finding.js';
 import type { ExplanationGroup } from './explanation.js';
 import { FETCH_COMMAND } from '../../policy/common/command-call.js';
@@ -6,9 +7,7 @@ export const staleCopy: Explanation = {
   term: 'stale',
   summary: 'the copy changed since it was planned',
   what: 'Settle or repair skipped the copy because its files changed after they were checked.',
-  next:
-    'Make sure that the nodes are stopped and run the command again. Regenerate any saved ' +
-    'batch.',
+  next: `Regenerate any saved batch, and run the command again. If the files change again, ${MAY_BE_RUNNING}.`,
 };
 
 export const copies: ExplanationGroup = {
@@ -120,7 +119,7 @@ export const copies: ExplanationGroup = {
         'seal, the sealed end is before the start of the segment, or the saved batch lists the ' +
         'copy as refused. For recover, the tail contains intact records. The copy was not changed.',
       next:
-        'Depending on the reported reason, stop the node, refresh the metadata, or salvage the ' +
+        'Depending on the reported reason, run "malachi diagnose", refresh the metadata, or salvage the ' +
         'records first. If a contradicted seal is right, add --trust-metadata SEGMENT.',
     },
     {

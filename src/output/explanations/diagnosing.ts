@@ -44,7 +44,7 @@ export const needs: ExplanationGroup = {
         'have been lost, replaced or restored from an older backup.',
       node: 'A node deletes the segments that its control plane does not list.',
       next:
-        'Keep the nodes stopped. Pass the volume of every node to diagnose, fix any read ' +
+        'Do not start a stopped node yet. Pass the volume of every node to diagnose, fix any read ' +
         'errors, and run the command that it recommends.',
     },
     {

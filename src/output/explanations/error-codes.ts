@@ -1,3 +1,4 @@
+import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 import { code, type ExplanationGroup } from './explanation.js';
 
@@ -64,8 +65,8 @@ export const errorCodes: ExplanationGroup = {
       'EROTATED',
       'a stray file may have records that the log lacks',
       'Nodes only read SEGMENT/NAME.log, and neither NAME.log.1 nor a directory such as SEGMENT.bak. ' +
-        'Never replace the log file, which may have newer records. With the nodes ' +
-        'stopped, "malachi diagnose" prints the commands that make the stray file a --donor, or restore the name of a corrupt saved copy. Until then, repairs ' +
+        'Never replace the log file, which may have newer records. For a stopped ' +
+        'cluster, "malachi diagnose" prints the commands that make the stray file a --donor, or restore the name of a corrupt saved copy. Until then, repairs ' +
         'that accept a loss are refused. DATA LOSS: to go on without its records, move the file out of the log directory.',
     ),
     code('EEXTRALOG', 'a stray file, in an inventory of version 0.4.0', 'Take a new inventory.'),
@@ -106,11 +107,15 @@ export const errorCodes: ExplanationGroup = {
       'expected a quarantine entry, found a quarantine directory',
       'restore accepts either. Given a quarantine directory, it restores all entries.',
     ),
-    code('EINUSE', 'a process has a file of the copy open', 'Stop the node first.'),
+    code(
+      'EINUSE',
+      'a process has a file of the copy open',
+      `Usually that process is the node. ${BEFORE_A_STOP}.`,
+    ),
     code(
       'EUNCHECKED',
       'cannot check whether a file is in use',
-      "If permission was denied, run malachi as the files' owner or as root. Otherwise, make sure that the node is stopped, then add --yes.",
+      `If permission was denied, run malachi as the files' owner or as root. Otherwise, add --yes if the node is already stopped. ${BEFORE_A_STOP}.`,
     ),
     code(
       'ELOCKED',
@@ -121,7 +126,7 @@ export const errorCodes: ExplanationGroup = {
       'EOUTDATED',
       'the files do not match the plan or quarantine entry',
       'A file or the metadata has changed, usually because a node was running. The affected copies ' +
-        'were not changed. Stop the nodes and create a new plan. If the message says so, first undo ' +
+        'were not changed. Run "malachi diagnose" with --plan-out again. If the message says so, first undo ' +
         'the old plan with "malachi restore PLAN". An undo is refused after a node has written, ' +
         'because it could lose records.',
     ),
@@ -228,7 +233,7 @@ export const errorCodes: ExplanationGroup = {
     code(
       'ECHANGED',
       'a file was written to while it was read',
-      'Stop the node, or look at a copy of the file.',
+      `Look at a copy of the file. ${BEFORE_A_STOP}.`,
     ),
     code('ENOTREG', 'the path is not a regular file', 'The path is a device, a pipe or a socket.'),
     code(

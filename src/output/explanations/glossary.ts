@@ -1,3 +1,4 @@
+import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import type { ExplanationGroup } from './explanation.js';
 
 const SNAPSHOT_EXAMPLE = `{
@@ -147,9 +148,10 @@ export const glossary: ExplanationGroup = {
       aliases: ['restore', 'rollback', 'roll back', 'revert'],
       summary: 'roll back a plan, repair, settle or recover',
       what:
-        'Stop the node and run "malachi restore DIR --run ID --apply", as printed at the end of ' +
+        'Run "malachi restore DIR --run ID --apply", as printed at the end of ' +
         'the command. The copy must not have changed since that command. To undo a plan ' +
-        'on every host, run "malachi restore PLAN --apply" before any node starts.',
+        'on every host, run "malachi restore PLAN --apply" before any node starts. ' +
+        `An undo cannot change a running node. ${BEFORE_A_STOP}.`,
     },
   ],
 };

@@ -13,7 +13,7 @@ export const plans: ExplanationGroup = {
         'contains no commands. The data that the nodes lack is stored in FILE.blocks, which ' +
         'contains records. A plan becomes stale when a log directory or the metadata changes.',
       next:
-        'Keep the nodes stopped, and review the plan with "malachi apply FILE". Keep both files ' +
+        'Review the plan with "malachi apply FILE", and start no node until it is applied. Keep both files ' +
         'together. Do not edit a plan: create a new one with other options.',
     },
     {

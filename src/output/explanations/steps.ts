@@ -18,14 +18,14 @@ export const steps: ExplanationGroup = {
     },
     {
       term: 'stop',
-      summary: 'stop the nodes whose copies must be changed',
+      summary: 'the step of a diagnosis that lists the nodes to stop',
       what:
         'A copy cannot be changed while its node is running. If one node has every fault and its ' +
         'peers can replace its copies, diagnose stops only that node. Lag and blank tails need no stop. ' +
         'If a majority serves, a stop of all nodes comes with its reason.',
       next:
-        'If you use a metadata file, refresh it while a node is still running. Then stop the ' +
-        'nodes that the step lists, and diagnose again.',
+        'If you use a metadata file, refresh it while a node is still running. Then follow the ' +
+        'step, only for the nodes that it lists, and diagnose again.',
     },
     {
       term: 'volume',

@@ -1,3 +1,4 @@
+import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import type { ExplanationGroup } from './explanation.js';
 
 export const usingMalachi: ExplanationGroup = {
@@ -87,8 +88,8 @@ export const usingMalachi: ExplanationGroup = {
         'Keep the corrupt file, and check the output with "malachi inspect" and "malachi ' +
         'dump". If offsets are missing, do not put the output in a log directory; export with ' +
         '"--format ndjson" and replay the records. If none are missing and no good replica ' +
-        'exists, stop the node and replace the corrupt file with the output, named after its ' +
-        'first offset.',
+        'exists, the output can replace the corrupt file of a stopped node. Name it after its ' +
+        `first offset. ${BEFORE_A_STOP}.`,
     },
     {
       term: 'scrub',

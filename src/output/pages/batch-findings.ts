@@ -1,4 +1,5 @@
 /* The findings that `plan-overrun` and `settle` share, and the commands that supply what was not read. */
+import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import { listOrCount, namesText } from '../../basics/counting.js';
 import { batchWarnings } from '../../control-plane/lost-safeguards.js';
 import {
@@ -85,8 +86,7 @@ function reliesOnSnapshot({ missingNodes, skipped }: Findings, call: CommandCall
   );
 }
 
-const REPAIR_FENCES =
-  'To repair that, stop the nodes and run malachi diagnose on all volumes with --plan-out plan.json.';
+const REPAIR_FENCES = `A plan repairs that. ${BEFORE_A_STOP}.`;
 
 /** The commands that complete the result. Empty if it needs no further input. */
 export function missingInputText(findings: Findings, view: BatchView): string {

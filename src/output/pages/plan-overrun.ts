@@ -56,6 +56,8 @@ const SHOWN_ACTIONS = 1000;
 interface PlanView extends BatchView {
   /** Every node that was read is running, so sizes alone cannot tell a fault from normal work. */
   readonly isLive?: boolean;
+  /** Some node is running, and may have deleted an expired segment after its Raft state was read. */
+  readonly canExpire?: boolean;
 }
 
 /** Text output of `plan-overrun`. */
@@ -67,7 +69,7 @@ export function renderOverrunPlan(batch: OverrunPlanResult, view: PlanView): str
       rows: joinSections([renderBatch(batch, style), renderOthers(batch, style)]),
       exceptions:
         paragraphs(possiblyExpiredSentences(batch), style) +
-        (view.isLive ? '' : unreachedText(batch.unreached, style)) +
+        unreachedText(batch.unreached, style, view.canExpire) +
         paragraphs(exceptionsOf(batch, view), style),
       next: nextText(batch, view),
     },
@@ -175,11 +177,6 @@ function exceptionsOf(batch: OverrunPlanResult, view: PlanView): string[] {
       : []),
     ...wrapAroundSentences(batch),
     ...(!isLive && short.some(({ segment }) => !lostSegments.has(segment)) ? [shortAdvice] : []),
-    ...(isLive && lostSegments.size > 0
-      ? [
-          `Expired during the scan, or short on every node that was read: ${namesText([...lostSegments])}.`,
-        ]
-      : []),
     ...(orphanedFences.length > 0 ? [ORPHANED] : []),
     ...findingSentences(batch, call),
     ...confirmedSentences(batch.confirmed.length),
@@ -256,9 +253,5 @@ function verifyingText({ call, style }: RunView): string {
   const line = planCommandLine(call);
   return line === null
     ? paragraph('Run malachi inspect on each host to verify the records.', style)
-    : suggestCommand(
-        'To verify the records and plan any repair, with the nodes stopped',
-        line,
-        style,
-      );
+    : suggestCommand('To verify the records and plan any repair', line, style);
 }

@@ -34,11 +34,26 @@ const ALARM = 'NO COMPLETE COPY';
 /**
  * Describes the segments in which no copy that was read reaches the sealed length. A replica that was not
  * read may be complete, so only the other segments raise the alarm.
+ *
+ * @param canExpire a node ran during the only reading, so a missing segment is no proof of a loss.
  */
-export function unreachedText(segments: readonly UnreachedSegment[], style: Style): string {
+export function unreachedText(
+  segments: readonly UnreachedSegment[],
+  style: Style,
+  canExpire = false,
+): string {
+  if (canExpire) return paragraphs(expirySentences(segments), style);
   const lost = segments.filter(isIncompleteEverywhere);
   const undecided = segments.filter((segment) => !isIncompleteEverywhere(segment));
   return alarmText(lost, style) + paragraphs(undecidedSentences(undecided), style);
+}
+
+function expirySentences(segments: readonly UnreachedSegment[]): string[] {
+  if (segments.length === 0) return [];
+  return [
+    `Incomplete on every node that was read: ${namesText(segmentsOf(segments))}. A node is running, so such a segment may have expired ` +
+      'during the scan. Confirm the finding with malachi diagnose before you start a stopped node.',
+  ];
 }
 
 function isIncompleteEverywhere({ unknown }: UnreachedSegment): boolean {
@@ -61,7 +76,7 @@ function alarmText(segments: readonly UnreachedSegment[], style: Style): string 
     (rest) => `${ALARM} of ${count(rest, 'more segment')}: see --json.`,
   );
   const advice =
-    'Backfill needs a complete copy, so it cannot fix this. Back up every copy. Do not start the nodes: they may ' +
+    'Backfill needs a complete copy, so it cannot fix this. Back up every copy. Do not start a stopped node: it may ' +
     'discard the remaining records. Run malachi diagnose --plan-out to see whether the copies together contain every record. ' +
     'An old snapshot can also cause this finding. If the snapshot was written by hand, first check its topic name, length and byte_size.';
   return style.chalk.red.bold(paragraphs(heads, style)) + paragraph(advice, style);

@@ -1,3 +1,4 @@
+import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import { offsetsText } from '../../basics/counting.js';
 import { sumOf } from '../../basics/lists.js';
 import { safeText, shellWord } from '../../basics/safe-text.js';
@@ -152,9 +153,9 @@ function unownedText({ unowned, results, applied }: SettleResult, style: Style):
 
 function runningSentences({ runningNodes }: SettleResult): string[] {
   if (!runningNodes) return [];
-  const [verb, nodes] = runningNodes.length === 1 ? ['is', 'that node'] : ['are', 'those nodes'];
+  const [verb, owner] = runningNodes.length === 1 ? ['is', 'its'] : ['are', 'their'];
   return [
-    `${sentenceList(runningNodes)} ${verb} running, so --apply would refuse until you stop ${nodes}. If the cluster serves, ask diagnose before any stop.`,
+    `${sentenceList(runningNodes)} ${verb} running, so --apply would refuse ${owner} copies. ${BEFORE_A_STOP}.`,
   ];
 }
 

@@ -83,9 +83,7 @@ export const shortCopy: CopyFinding & SealedFinding = {
     'For an active segment, the copy is shorter than another and cannot be resynced while a replica is unavailable, ' +
     'or it ends before an offset that a consumer group has committed.',
   node: 'A running node backfills sealed segments from another replica, but not active segments.',
-  next:
-    'Stop the nodes and run "malachi repair --node NAME=LOG_DIR --node NAME=LOG_DIR ' +
-    '--metadata FILE". Alternatively, let the node backfill once "malachi diagnose" reports that starting is safe.',
+  next: 'Run "malachi diagnose" on all volumes. It says whether the node can backfill the copy, or needs "malachi repair".',
   tone: 'bad',
   meaning: 'The copy ends before the sealed length or a committed offset.',
   dependsOnSeal: true,

@@ -52,7 +52,7 @@ export const fencedFollowers: SegmentFinding = {
   summary: 'an interrupted failover blocks writes to a range',
   what: 'At least half the replicas of an active segment have a SEALED marker or are lost, but its primary has none.',
   node: 'No write reaches a majority. The server seals the segment only if the primary is fenced or down.',
-  next: 'Stop the nodes and run the repair that "malachi diagnose" prints. It resyncs the copies and fences the primary. The server seals the segment after the start.',
+  next: 'Run "malachi diagnose" on all volumes, and follow its steps. The repair resyncs the copies and fences the primary. The server seals the segment after the start.',
   describe: (segments) =>
     segments.flatMap(({ segment, primary, fencedFollowers: nodes }) =>
       nodes
@@ -280,7 +280,7 @@ const OPEN_QUESTIONS: Readonly<Record<NotKnown['what'], string>> = {
   byte_size: 'match the sealed size. Repair and settle check this',
   damaged_end: 'together contain every record of a corrupt tail. Run "malachi repair" to check',
   keeps_up:
-    'are keeping up. Check again later. If the same node is reported, stop the nodes and diagnose them',
+    'are keeping up. Check again later. If the same node is reported, diagnose the volumes instead of their inventories',
 };
 
 export function notKnownOf(segment: string, { notKnown }: SegmentLosses): SegmentNotKnown[] {

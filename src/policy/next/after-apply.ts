@@ -72,8 +72,8 @@ function candidateAfter(facts: RunFacts): Candidate {
       // No plan is written beside one that has begun to change the Raft state.
       commands: [...(plan.raftGroups ? [undoing(apply)] : []), replan],
       reason:
-        'A replica that the plan copies from is unreadable. Keep the nodes stopped, ' +
-        `${plan.raftGroups ? 'undo the plan, ' : ''}and create a new plan from the other replicas.`,
+        'A replica that the plan copies from is unreadable. Before you start a stopped node, ' +
+        `${plan.raftGroups ? 'undo the plan and ' : ''}create a new plan from the other replicas.`,
     };
   if (codes.length === 0 && hasPendingChanges) return { ...candidate, reason: applyReason(plan) };
   if (codes.length === 0)
@@ -86,7 +86,7 @@ function candidateAfter(facts: RunFacts): Candidate {
     };
   const reason = codes.every((code) => code === 'EWANTSYES')
     ? 'Check that the right volumes are mounted, and then apply the plan.'
-    : 'Keep the nodes stopped and fix the errors. Then apply the plan again, which resumes any interrupted change.';
+    : 'Before you start a stopped node, fix the errors. Then apply the plan again, which resumes any interrupted change.';
   return { ...candidate, reason };
 }
 

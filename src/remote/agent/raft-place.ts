@@ -1,5 +1,6 @@
 /* Finds the directory that a node boots from, and sends it to a controller that rebuilds the Raft state. */
 import { basename, dirname, join, resolve } from 'node:path';
+import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import { pathExists } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { activityOn } from '../../engine/cluster/running-nodes.js';
@@ -109,7 +110,7 @@ export async function exportRaft(
   if (root && activityOn(disk, volumeOf(agent)) === 'running')
     throw new RefusedError(
       'EINUSE',
-      'refused, the node is running. Stop all nodes to rebuild the Raft state',
+      `refused, the Raft state cannot be rebuilt while the node is running. ${BEFORE_A_STOP}`,
     );
   const tree = pathExists(disk, directory) ? readTree(disk, directory) : null;
   if (tree && sendsFiles) await agent.send(encodeJson(tree));

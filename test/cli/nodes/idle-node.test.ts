@@ -49,7 +49,7 @@ test.each([
   openWal(volume);
   const before = readTree(volume);
   const { status, stdout } = run(`${command} ${args} --apply --yes --json`);
-  expect(stdout).toContain(`${WAL} open: stop the node first`);
+  expect(stdout).toContain(`${WAL} open: the node is running`);
   expect(status).toBe(4);
   expect(readTree(volume)).toEqual(before);
 });
@@ -92,5 +92,5 @@ test('detects an idle node in another container', ({ skip }) => {
   expect(observeNode(disk, { root })).toBe('stopped');
   openWal(volume);
   expect(observeNode(disk, { root })).toBe('running');
-  expect(() => requireUnused(disk, { root }, true)).toThrow(`${WAL} open: stop the node first`);
+  expect(() => requireUnused(disk, { root }, true)).toThrow(`${WAL} open: the node may be running`);
 });

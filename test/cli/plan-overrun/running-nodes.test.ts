@@ -28,8 +28,15 @@ describe.each(['local', 'remote'])(
       expect(stdout).not.toMatch(/NO COMPLETE COPY|--plan-out/);
     });
 
-    test('raises the alarm and advises settle if a node is stopped', () => {
+    test('allows for an expiry while some nodes run, and advises settle', () => {
       const { stdout, commands } = planWhile(PEERS);
+      expect(commands).toContain('settle');
+      expect(stdout).toMatch(/may\s+have\s+expired/);
+      expect(stdout).not.toMatch(/NO COMPLETE COPY|Do not start/);
+    });
+
+    test('raises the alarm if no node runs', () => {
+      const { stdout, commands } = planWhile([]);
       expect(commands).toContain('settle');
       expect(stdout).toContain('NO COMPLETE COPY');
     });

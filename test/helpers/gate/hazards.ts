@@ -46,6 +46,7 @@ export interface Hazard {
   readonly layout: Layout;
   /** Whether only the records beyond the seal are protected, and not the entire log directory. */
   readonly concernsSeal?: true;
+  readonly isRunningNode?: true;
   /** Introduces the hazard on n1, and returns the function that removes it. */
   readonly begin: (site: Site) => Undo;
   /** Returns a byte of the evidence for the hazard. The hazard must also be recognized with a bit flipped there. */
@@ -153,6 +154,7 @@ function extendPeers(site: Site): Undo {
 
 const running = (layout: Layout): Hazard => ({
   layout,
+  isRunningNode: true,
   begin: startNode,
   evidence: (site) => [walOf(site), 0],
 });

@@ -112,7 +112,7 @@ test('shows the offsets of each action, and offers --all only beside a next batc
 test('summarizes an empty plan, including paths that could not be measured', () => {
   expect(renderOverrunPlan({ ...nothing, measured: 3 }, { call, style })).toBe(
     '3 copies compared with the sealed size: none overrun.\nThe copies were checked by size only, so they can still be corrupt.\nTo verify ' +
-      "the records and plan any repair, with the nodes stopped:\n  malachi diagnose --node 'o'\\''neil@n1=/x' --plan-out plan.json\n",
+      "the records and plan any repair:\n  malachi diagnose --node 'o'\\''neil@n1=/x' --plan-out plan.json\n",
   );
   const problem = { path: '/x', code: 'EACCES', message: 'no', exitCode: 3 } as const;
   expect(renderOverrunPlan({ ...nothing, errors: [problem] }, { call, style })).toBe(

@@ -1,7 +1,7 @@
 ---
 namespace: malachi
 name: kit
-version: 1.2.1
+version: 1.2.2
 readme: README.md
 authors:
   - The malachi-kit maintainers

@@ -25,7 +25,8 @@
     that: not malachi_risks
     quiet: true
     fail_msg: >-
-      not restarted because {{ malachi_risks | join('; ') }}. Stop all nodes and resync the copies
+      not restarted because {{ malachi_risks | join('; ') }}.
+      Run malachi diagnose on all volumes before you stop or start a node.
   when: malachi_runs or malachi_was_stopped
 
 - name: Record which primary copies must be repaired before the node restarts

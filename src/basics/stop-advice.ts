@@ -1,0 +1,22 @@
+/*
+ * Only a diagnosis tells anyone to stop a node. Any other message sees one volume, so it cannot know whether the
+ * peers can spare that node. Example: n3 is down, and n2 has an overrun. Stopping n2 to settle it would end the
+ * majority, and with it all writes. Such a message states its fact, and adds the sentence below.
+ */
+
+/** Has no final period, like the errors that it ends. */
+export const BEFORE_A_STOP =
+  'Before you stop a node, run "malachi diagnose" on all volumes: a stop can end the majority';
+
+/** Follows the finding that a node's files changed unexpectedly. */
+export const MAY_BE_RUNNING = `the node may be running. ${BEFORE_A_STOP}`;
+
+/** Precedes the question of a prompt. A node on another host, as with NFS, cannot be detected. */
+export const DECLINE_IF_RUNNING = `Answer no if an affected node is running. ${BEFORE_A_STOP}.`;
+
+/** Moves the sentence to a message of its own, if several messages have it. A running node fails every copy alike. */
+export function withStopAdviceOnce(messages: readonly string[]): readonly string[] {
+  const advice = `. ${BEFORE_A_STOP}`;
+  if (messages.filter((message) => message.includes(advice)).length < 2) return messages;
+  return [...messages.map((message) => message.replace(advice, '')), BEFORE_A_STOP];
+}

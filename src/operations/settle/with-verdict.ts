@@ -1,0 +1,23 @@
+/* A volume is checked before the seal of its copy, so the error of a copy can lack what `authorize` has found. */
+import { withAdvice } from '../../engine/runtime/problem.js';
+import type { Verdict } from '../../policy/metadata/authorize.js';
+import type { SealResult } from './seal-result.js';
+
+const CAUSED_BY_RUNNING_NODE = ['EINUSE', 'EUNCHECKED', 'EOUTDATED'];
+
+/** Completes the error of a copy whose seal is refused. The code of the error stays. */
+export function withVerdict(result: SealResult, verdict: Verdict | undefined): SealResult {
+  const { error } = result;
+  if (verdict?.kind !== 'refused' || !error) return result;
+
+  // A remote host returns a refusal without its advice.
+  if (error.code === 'EMETADATA') return { ...result, error: withAdvice(error, verdict.advice) };
+
+  // An outdated batch is `EOUTDATED` too, and then the error already is the verdict.
+  const isVerdict = error.message.includes(verdict.message);
+  if (isVerdict || !CAUSED_BY_RUNNING_NODE.includes(error.code)) return result;
+
+  // Without this, the operator would stop a serving node, only to be refused again.
+  const message = `${error.message}. A stop would not help, because the seal is refused too: ${verdict.message}`;
+  return { ...result, error: { ...error, message } };
+}
