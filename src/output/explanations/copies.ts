@@ -1,3 +1,4 @@
+import { DATA_LOSS } from '../../basics/next-command.js';
 import { MAY_BE_RUNNING } from '../../basics/stop-advice.js';
 import type { Explanation } from '../../policy/findings/finding.js';
 import type { ExplanationGroup } from './explanation.js';
@@ -120,7 +121,7 @@ export const copies: ExplanationGroup = {
         'copy as refused. For recover, the tail contains intact records. The copy was not changed.',
       next:
         'Depending on the reported reason, run "malachi diagnose", refresh the metadata, or salvage the ' +
-        'records first. If a contradicted seal is right, add --trust-metadata SEGMENT.',
+        `records first. ${DATA_LOSS}only if a contradicted seal is right, add --trust-metadata SEGMENT.`,
     },
     {
       term: 'failed',

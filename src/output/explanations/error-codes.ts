@@ -1,3 +1,4 @@
+import { DATA_LOSS } from '../../basics/next-command.js';
 import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 import { code, type ExplanationGroup } from './explanation.js';
@@ -152,7 +153,9 @@ export const errorCodes: ExplanationGroup = {
     code(
       'EMETADATA',
       'the metadata of a segment is missing or may be stale',
-      `Refresh it with ${FETCH_COMMAND}. If it is current, add --trust-metadata SEGMENT.`,
+      'Follow the advice in the message, or run "malachi diagnose" on all volumes. If a node is running, refresh the metadata with ' +
+        `${FETCH_COMMAND}. That does not help if the Raft state is an old backup. ` +
+        `${DATA_LOSS}only if you have verified the seal, add --trust-metadata SEGMENT.`,
     ),
     code(
       'ERAFT',

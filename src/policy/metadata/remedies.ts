@@ -38,6 +38,8 @@ export interface RefusalAdvice {
   readonly nodes?: readonly string[];
   /** Only other metadata can help, so the remedies `diagnose` and `refresh` do not offer `--trust-metadata`. */
   readonly isOutdated?: boolean;
+  /** The files question the seal itself, so trusting the metadata can truncate acknowledged records. */
+  readonly isSealInDoubt?: true;
 }
 
 export interface MetadataSources {
@@ -66,6 +68,7 @@ export function adviceAbout(
     wayOut,
     nodes: [...nodesToAsk(segment, snapshot), ...peers],
     isOutdated: check?.lacksAcknowledgedSegment() === true,
+    ...(doubtsSeal(doubt.reason) && { isSealInDoubt: true }),
     ...(mayBeMistyped && { hint: CHECK_SEALED_AT }),
   };
 }

@@ -55,6 +55,7 @@ const SALVAGE_OPTIONS = [{ flag: '--plan-out', value: 'plan.json' }, { flag: '--
 
 const inBothForms = (text: string) => ({ line: text, terminal: text });
 const IF_CURRENT = inBothForms('If the metadata is current');
+const IF_SEAL_IS_RIGHT = inBothForms(`${DATA_LOSS}only if the metadata is current and correct`);
 
 const WORDING: Readonly<Record<WayOut, Wording>> = {
   own_state: {
@@ -102,6 +103,14 @@ const WORDING: Readonly<Record<WayOut, Wording>> = {
   },
 };
 
+/** Introduces one offer of `--trust-metadata` for refusals that have the same `wayOut`. */
+function trustWording(refusals: readonly RefusalAdvice[]): Wording['trust'] {
+  const [first] = refusals;
+  const trust = first && WORDING[first.wayOut].trust;
+  const canDiscard = refusals.some(({ isSealInDoubt }) => isSealInDoubt);
+  return trust === IF_CURRENT && canDiscard ? IF_SEAL_IS_RIGHT : trust;
+}
+
 function usingRaftState({ dryRun }: Commands): Offer {
   // No option overrides the key of a cluster file, and an inventory has no Raft state.
   const isFromClusterFile = dryRun.options?.some(
@@ -122,7 +131,8 @@ function usingRaftState({ dryRun }: Commands): Offer {
  */
 export function refusalText(advice: RefusalAdvice, snapshot: Snapshot | null): string {
   const { segment, finding, hint, wayOut, nodes } = advice;
-  const { line, trust } = WORDING[wayOut];
+  const { line } = WORDING[wayOut];
+  const trust = trustWording([advice]);
   const fetch = `"${renderCommand(metadataCall(nodes))}"`;
   const metadataOptions = snapshot
     ? '--metadata and --ra-dir, and their keys in a cluster file'
@@ -144,9 +154,8 @@ export function terminalOffers(
   const offers = [WORDING[remedy].terminal(commands)];
 
   const trustable = refusalsToTrust(remedy, group);
-  const [first] = trustable;
   // These refusals have the same `wayOut`. It can differ from the group's: `overrule` is grouped with `own_state`.
-  const trust = first && WORDING[first.wayOut].trust;
+  const trust = trustWording(trustable);
   if (trust) {
     const options = optionsOf(TRUST_FLAG, new Set(trustable.map(({ segment }) => segment)));
     offers.push([trust.terminal, renderCommand(withOptions(commands.dryRun, options))]);

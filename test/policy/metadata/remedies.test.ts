@@ -203,6 +203,16 @@ describe('the advice about a doubt', () => {
     expect(hint.includes('sealed_at')).toBe(expected);
   });
 
+  test.each<[Doubt['reason'], true | undefined]>([
+    ['reused', true],
+    ['exceeded', true],
+    ['unowned', true],
+    ['rolled', undefined],
+    ['expired', undefined],
+  ])('the doubt %s questions the seal itself: %s', (reason, expected) => {
+    expect(adviceAbout(SEGMENT, { reason }, sources({})).isSealInDoubt).toBe(expected);
+  });
+
   const checkFinding = (isLacking: boolean) =>
     ({ lacksAcknowledgedSegment: () => isLacking }) as MetadataCheck;
   test.each<[string, boolean, MetadataCheck | null]>([
