@@ -1,7 +1,7 @@
 /* Follows the advice of messages that offer a flag which can discard records. */
 import { expect, test } from 'vitest';
 import type { CliResult } from '../helpers/cli/standby.js';
-import { frames, WRITTEN_AT } from '../helpers/gate/metadata.js';
+import { corrupt, FRAME_BYTES, frames, WRITTEN_AT } from '../helpers/gate/metadata.js';
 import { HOSTS, logPath, METADATA, Site } from '../helpers/gate/site.js';
 
 const SEALED = { seq: 0, start: 0, length: 10 };
@@ -39,4 +39,40 @@ test('explain EMETADATA leads to a diagnosis, which keeps the records after an o
   site.run('diagnose v --plan-out plan.json --salvage-raft');
   expect(site.run('apply plan.json --apply --yes').status).toBe(0);
   expect(site.read(logPath('n1', SEALED))).toEqual(frames(0, 15));
+});
+
+/** Destroys the second record, so that nothing can reconstruct it. */
+const destroyed = (log: Buffer): Buffer =>
+  corrupt(log).fill('X', FRAME_BYTES + 10, 2 * FRAME_BYTES);
+
+test('asks for the unread copy that has a lost record, and marks --without as a loss', () => {
+  const site = siteWith((host) => (host === 'n3' ? frames(0, 10) : destroyed(frames(0, 10))));
+  site.writeMetadata([SEALED]);
+  expect(proseOf(site.run(`repair v/n1 v/n2 ${METADATA} --fill-lost`))).toContain(
+    'Supply every copy. DATA LOSS: only if that copy is permanently lost, add --without malachi@n3.',
+  );
+  site.run(`repair v ${METADATA} --fill-lost --apply --yes`);
+  expect(site.read(logPath('n1', SEALED))).toEqual(frames(0, 10));
+});
+
+test('marks --without as a loss if an active copy was not read', () => {
+  const site = siteWith((host) => frames(0, host === 'n1' ? 5 : 10));
+  site.writeMetadata([{ ...SEALED, length: null }]);
+  expect(proseOf(site.run(`repair v/n1 v/n2 ${METADATA}`))).toMatch(
+    /DATA LOSS: [^.]*--without malachi@n3/,
+  );
+});
+
+test('marks --discard-unproven as a loss if a wrong sealed size prevents placeholders', () => {
+  const site = siteWith(() => destroyed(frames(0, 10)));
+  site.writeMetadata([SEALED]);
+  const metadata = site.read('metadata.json').toString();
+  const size = 10 * FRAME_BYTES;
+  site.write('metadata.json', metadata.replace(`"byte_size":${size}`, `"byte_size":${size - 30}`));
+  expect(proseOf(site.run(`repair v ${METADATA} --fill-lost`))).toMatch(
+    /Refresh the metadata\. DATA LOSS: [^.]*--discard-unproven/,
+  );
+  site.write('metadata.json', metadata);
+  site.run(`repair v ${METADATA} --fill-lost --apply --yes`);
+  expect(site.read(logPath('n1', SEALED)).subarray(2 * FRAME_BYTES)).toEqual(frames(2, 10));
 });

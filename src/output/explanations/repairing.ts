@@ -1,3 +1,4 @@
+import { DATA_LOSS } from '../../basics/next-command.js';
 import type { Explanation } from '../../policy/findings/finding.js';
 import type { ExplanationGroup } from './explanation.js';
 
@@ -79,7 +80,7 @@ export const repairing: ExplanationGroup = {
         'order does not matter. Divergent replicas are left unchanged. An unavailable copy may ' +
         'be the longest, so the others may lack records even if they agree.',
       next:
-        "Pass every replica's log directory with --node. If a copy is permanently lost, resync " +
+        `Pass every replica's log directory with --node. ${DATA_LOSS}only if a copy is permanently lost, resync ` +
         'the others with --without NODE, and never start that node with its old copy.',
     },
     ...Object.values(OUTCOME_TERMS),

@@ -1,3 +1,4 @@
+import { DATA_LOSS } from '../../basics/next-command.js';
 import {
   REPAIR_OUTCOMES,
   countCopies,
@@ -145,7 +146,7 @@ function absentText({ absent, absentSegments }: RepairTally): string {
   const isLost = nodes.length === 1 ? 'the node is' : 'the nodes are';
   return (
     `Not available: the copies of ${segments} on ${sentenceList(nodes)}. They may have additional records, ` +
-    `which would be lost when the nodes start. Include them with --node ${itemAt(nodes, 0)}=LOG_DIR. If ${isLost} permanently lost, ` +
+    `which would be lost when the nodes start. Include them with --node ${itemAt(nodes, 0)}=LOG_DIR. ${DATA_LOSS}only if ${isLost} permanently lost, ` +
     `resync the other copies with ${options}.`
   );
 }

@@ -1,3 +1,4 @@
+import { DATA_LOSS } from '../../basics/next-command.js';
 import { count, offsetRangesText } from '../../basics/counting.js';
 import { sumOf, itemAt } from '../../basics/lists.js';
 import { isDamage } from '../../format/scan/tail.js';
@@ -80,9 +81,9 @@ function whyIncomplete(
   if (unread.length > 0) return 'an unreadable copy may have the missing records';
   if (reconstruction.fillLost !== true) return null;
   if (absent.length === 0)
-    return `no placeholders inserted: they do not fit the sealed size. Refresh the metadata${unproven?.size ? ', or add --discard-unproven SEGMENT' : ''}`;
+    return `no placeholders inserted: they do not fit the sealed size. Refresh the metadata${unproven?.size ? `. ${DATA_LOSS}to drop the unproven records instead, add --discard-unproven SEGMENT` : ''}`;
   const options = absent.map((node) => `--without ${node}`).join(' ');
-  return `no placeholders inserted: ${absent.join(', ')} may have the missing records. Supply every copy, or add ${options}`;
+  return `no placeholders inserted: ${absent.join(', ')} may have the missing records. Supply every copy. ${DATA_LOSS}only if ${absent.length === 1 ? 'that copy is' : 'those copies are'} permanently lost, add ${options}`;
 }
 
 function describeRejection({ sources }: Outline, { source }: CopyRange): string | null {

@@ -1,4 +1,5 @@
 /* The states of a copy. `kinds.ts` lists them in order of precedence. */
+import { DATA_LOSS } from '../../basics/next-command.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { hasInvalidFrames, hasBadIndex, isMeasured } from '../model/copy-holding.js';
 import { sealStatusOf, type UnsealedCopy, type CopyFinding } from './copy-facts.js';
@@ -152,7 +153,7 @@ export const unknownCopy: CopyFinding = {
     'settle, the host did not respond, and the JSON sets "outcome_unknown".',
   next:
     'Pass its log directory with --node, or the output of "malachi inventory --records" with --inventory. ' +
-    'Fix any read errors. If the disk is permanently lost, run diagnose with --without NODE.',
+    `Fix any read errors. ${DATA_LOSS}only if the disk is permanently lost, run diagnose with --without NODE.`,
   tone: 'unknown',
   meaning: 'The copy was not supplied or could not be read.',
   describeCopy: () => 'not supplied or unreadable',

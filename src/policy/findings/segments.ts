@@ -1,4 +1,5 @@
 /* Findings from comparing all copies of a segment. `kinds.ts` lists them in order of precedence. */
+import { DATA_LOSS } from '../../basics/next-command.js';
 import {
   sentenceList,
   offsetRangesText,
@@ -214,7 +215,7 @@ export const unprovenRecords: SegmentFinding = {
     'even with the same offsets. No other replica, donor or manifest confirms these records. A repair drops them if their position ' +
     'in the file or most replicas contradict them. Otherwise it keeps them in their own copy, provided that no record is missing. ' +
     'It also copies them to other replicas if they complete a sealed segment at exactly its sealed size. In any other case, you decide.',
-  next: 'Print the records with the given command. --prefer and --fill-lost keep them. --discard-unproven SEGMENT drops them.',
+  next: `Print the records with the given command. --prefer and --fill-lost keep them. ${DATA_LOSS}--discard-unproven SEGMENT drops them.`,
   describe: (segments) =>
     segments.flatMap(({ segment, unproven = [] }) =>
       unproven
