@@ -5,6 +5,7 @@ import { corrupt, FRAME_BYTES, frames, WRITTEN_AT } from '../helpers/gate/metada
 import { HOSTS, logPath, METADATA, Site } from '../helpers/gate/site.js';
 
 const SEALED = { seq: 0, start: 0, length: 10 };
+const NEXT = { seq: 1, start: 10, length: null };
 
 const proseOf = ({ stdout, stderr }: CliResult): string => (stdout + stderr).replace(/\s+/g, ' ');
 
@@ -75,4 +76,23 @@ test('marks --discard-unproven as a loss if a wrong sealed size prevents placeho
   site.write('metadata.json', metadata);
   site.run(`repair v ${METADATA} --fill-lost --apply --yes`);
   expect(site.read(logPath('n1', SEALED)).subarray(2 * FRAME_BYTES)).toEqual(frames(2, 10));
+});
+
+test('the advised padding reconstructs a record if it can, and fills no other segment', () => {
+  const site = siteWith(() => destroyed(frames(0, 10)));
+  const flipped = frames(10, 15);
+  const at = flipped.lastIndexOf('stored');
+  flipped.writeUInt8(flipped.readUInt8(at) ^ 1, at);
+  for (const host of HOSTS) site.write(logPath(host, NEXT), flipped);
+  site.writeMetadata([SEALED, NEXT]);
+  const positions = '"consumer_positions":[{"group":"g","range":0,"offset":15}],"ranges"';
+  site.write('metadata.json', site.read('metadata.json').toString().replace('"ranges"', positions));
+
+  const [, flags] =
+    /DATA LOSS: if no backup has the records[^.]*: add ([^.]*)\./.exec(
+      proseOf(site.run(`repair v ${METADATA}`)),
+    ) ?? [];
+  expect(site.run(`repair v ${METADATA} ${flags} --apply --yes`).status).toBe(0);
+  expect(site.read(logPath('n1', NEXT))).toEqual(frames(10, 15));
+  expect(site.read(logPath('n1', SEALED))).toEqual(destroyed(frames(0, 10)));
 });

@@ -40,7 +40,7 @@ export const OUTCOME_TERMS = {
     next:
       'Search backups, quarantine entries and other replicas, and pass them with --donor. ' +
       '--heal-bits and --splice can reconstruct records, within the limits that "malachi explain ' +
-      'healed" gives. As a last resort, --fill-lost inserts placeholders so that later records become readable.',
+      `healed" gives. ${DATA_LOSS}as a last resort, add --fill-lost to both options. It inserts placeholders so that later records become readable.`,
   },
 } satisfies Record<string, Explanation>;
 

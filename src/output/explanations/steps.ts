@@ -1,3 +1,4 @@
+import { DATA_LOSS } from '../../basics/next-command.js';
 import type { ExplanationGroup } from './explanation.js';
 
 /** The steps of `diagnose` that are not named after a command or a need. */
@@ -98,8 +99,8 @@ export const steps: ExplanationGroup = {
       summary: 'replace unrecoverable records with placeholders',
       what:
         'Consumers cannot read past a lost record, and an affected active segment refuses ' +
-        'writes. "malachi repair --fill-lost" inserts an empty record at each lost offset (see ' +
-        'placeholder).',
+        `writes. ${DATA_LOSS}"malachi repair --heal-bits --splice --fill-lost" inserts an empty record at each offset ` +
+        'that it cannot reconstruct (see placeholder).',
       next:
         'Report the offsets to the owners of the consumers, which may fail to parse an empty ' +
         'value.',

@@ -322,7 +322,7 @@ const UNRESOLVED: Readonly<Record<UnresolvedSegment['reason'], (segment: string)
   conflict: (segment) =>
     `Choose which records to keep, and plan again with --prefer ${segment}=NODE or another choice that malachi diagnose lists.`,
   lost: (segment) =>
-    `Records are not intact on any replica. Plan again with --donor BACKUP, or with --fill-lost ${segment} to accept the loss.`,
+    `Records are not intact on any replica. Plan again with --donor BACKUP. ${DATA_LOSS}without a backup, plan again with --fill-lost ${segment}.`,
   metadata: () => 'The metadata may be stale. See the steps of malachi diagnose.',
   other: () => 'See the steps of malachi diagnose.',
 };

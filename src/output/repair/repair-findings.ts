@@ -1,3 +1,4 @@
+import { DATA_LOSS } from '../../basics/next-command.js';
 import { itemAt } from '../../basics/lists.js';
 import { REMOVED_RECORDS_SUFFIX } from '../../engine/quarantine/quarantine-name.js';
 import type { RepairedCopy, RepairedSegment } from '../../operations/repair/repair-result.js';
@@ -39,9 +40,11 @@ export function missingText(losses: readonly LostRecords[], allCopiesRead: boole
 }
 
 /** Lists the groups that would skip new records after the repair. */
-export function consumerText(gaps: readonly ConsumerGap[] = []): string[] {
+export function consumerText(segment: string, gaps: readonly ConsumerGap[] = []): string[] {
+  // Alone, --fill-lost would also replace records that can be reconstructed, and those of other segments.
   const advice =
-    'If no backup has the records, add --fill-lost to pad the segment with placeholders.';
+    `Pass any backup with --donor. ${DATA_LOSS}if no backup has the records, pad the segment with placeholders: ` +
+    `add --segment ${segment} --heal-bits --splice --fill-lost.`;
   return [
     ...consumerSentences(gaps),
     ...(gaps.filter(provesRecords).some(isWithinPaddingLimit) ? [advice] : []),

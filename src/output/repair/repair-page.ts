@@ -155,7 +155,7 @@ function findingsText(
       missing,
       copies.every(({ error }) => error === null),
     ),
-    ...consumerText(rest.consumerGroups),
+    ...consumerText(segment, rest.consumerGroups),
     ...conflictText(conflicts, conflictRecords),
     ...unusedText(rest),
     ...healedText(healed),
