@@ -96,3 +96,17 @@ test('the advised padding reconstructs a record if it can, and fills no other se
   expect(site.read(logPath('n1', NEXT))).toEqual(frames(10, 15));
   expect(site.read(logPath('n1', SEALED))).toEqual(destroyed(frames(0, 10)));
 });
+
+test('the advised --prefer is marked as a loss, and decides only one segment', () => {
+  const valueOf = (host: string) => (host === 'n3' ? 'excess' : 'stored');
+  const site = siteWith((host) => frames(0, 10, valueOf(host)));
+  for (const host of HOSTS) site.write(logPath(host, NEXT), frames(10, 15, valueOf(host)));
+  site.writeMetadata([SEALED, NEXT]);
+
+  const [, flags = ''] =
+    /DATA LOSS: [^.]*repair with ([^.]*)\./.exec(proseOf(site.run(`repair v ${METADATA}`))) ?? [];
+  const choice = flags.replace('SEGMENT', 'orders-r0-s0').replace('NODE', 'malachi@n3');
+  expect(site.run(`repair v ${METADATA} ${choice} --apply --yes`).status).toBe(0);
+  expect(site.read(logPath('n1', SEALED))).toEqual(frames(0, 10, 'excess'));
+  expect(site.read(logPath('n1', NEXT))).toEqual(frames(10, 15));
+});

@@ -1,3 +1,4 @@
+import { DATA_LOSS } from '../../basics/next-command.js';
 import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import { itemAt, groupBy, sumOf } from '../../basics/lists.js';
 import type { ComparisonEnd, PlacedPiece } from '../../operations/compare/compare.js';
@@ -258,7 +259,7 @@ function repairSteps(
   const metadata = optionsOf('--metadata', valuesOf(call, '--metadata'));
   const conflicts = shownExports.some(({ reason }) => reason === 'differs')
     ? `${node} has conflicting versions of some records. repair lists the conflicts. ` +
-      'Use --prefer to choose the node or donor whose version to keep. '
+      `${DATA_LOSS}--prefer keeps the version of one node or donor, and discards the others. `
     : '';
   const repairs = [...groupBy(shownExports, (piece) => piece.segment)].map(([segment, group]) =>
     renderCommand(remoteRepairCall({ node, root, segment, pieces: group, run }, metadata)),

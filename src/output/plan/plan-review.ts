@@ -320,7 +320,7 @@ export function protectedGroupSentences({ consumerGroups = [] }: ClusterPlan): s
 
 const UNRESOLVED: Readonly<Record<UnresolvedSegment['reason'], (segment: string) => string>> = {
   conflict: (segment) =>
-    `Choose which records to keep, and plan again with --prefer ${segment}=NODE or another choice that malachi diagnose lists.`,
+    `Choose which records to keep: malachi diagnose lists the choices. ${DATA_LOSS}to discard the other versions, plan again with --prefer ${segment}=NODE.`,
   lost: (segment) =>
     `Records are not intact on any replica. Plan again with --donor BACKUP. ${DATA_LOSS}without a backup, plan again with --fill-lost ${segment}.`,
   metadata: () => 'The metadata may be stale. See the steps of malachi diagnose.',

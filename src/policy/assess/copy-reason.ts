@@ -166,7 +166,7 @@ function describeTruncation(
   const run = outline.runs.find((one) => one.chain && runContains(one, end));
   const supplier = run && ownerOf(outline, run);
   if (supplier && supplier.role !== 'donor') {
-    const reason = `${cut}. Add --prefer ${supplier.name} to restore the records from that node`;
+    const reason = `${cut}. Add --prefer ${supplier.name} to restore the records from that node. If other segments have conflicts, select only this segment with --segment`;
     return { reason, prefer: supplier.name };
   }
   if (!damage.isOfDonor && segmentFormat(outline, source) === 'batch') {

@@ -52,7 +52,7 @@ export const divergedCopy: CopyFinding = {
   term: 'diverged',
   summary: 'a copy whose intact records differ from those of another replica',
   what: 'Each version may have been acknowledged, and a majority is not necessarily right.',
-  next: 'Review the versions with the commands that "malachi diagnose" prints, then choose with --prefer.',
+  next: `Review the versions with the commands that "malachi diagnose" prints. ${DATA_LOSS}to keep one version and discard the others, run its command with --prefer.`,
   tone: 'bad',
   meaning: 'The copy is intact, but another replica has different records at the same offsets.',
   describeCopy: (records) => `diverged, ${records}`,

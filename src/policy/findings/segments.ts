@@ -38,7 +38,7 @@ export const reusedName: SegmentFinding = {
   term: 'reused name',
   summary: 'a copy that may belong to a deleted segment of the same name',
   what: 'A recreated topic starts again at segment 0. A node that missed the deletion still has the old files.',
-  next: 'Check the records with "malachi dump". Repair with --prefer for that node to keep them, or for another node to discard them.',
+  next: `Check the records with "malachi dump". To keep them, repair with --segment SEGMENT and --prefer for that node. ${DATA_LOSS}to discard them, prefer another node.`,
   describe: (segments) =>
     segments.flatMap(({ segment, copies }) =>
       copies
@@ -231,7 +231,7 @@ export const changedRecords: SegmentFinding = {
   term: 'changed records',
   summary: 'intact records that do not match the hash in the manifest of their sealed file',
   what: 'The file had other records when it was sealed. A misdirected write may have replaced some of them.',
-  next: 'Review the records. Pass a backup with --donor and prefer it, or accept them with --prefer NODE, which rebuilds the manifest.',
+  next: 'Review the records. Pass a backup with --donor and prefer it, or accept them with --segment SEGMENT --prefer NODE, which rebuilds the manifest.',
   describe: (segments) =>
     segments
       .filter(({ conflictCause }) => conflictCause === 'manifest')
@@ -247,7 +247,7 @@ export const conflictingRecords: SegmentFinding = {
   aliases: ['divergent replicas', 'divergent', 'diverge', 'two histories'],
   summary: 'replicas have different records at the same offset',
   what: 'Both versions are intact, so repair leaves the segment unchanged.',
-  next: 'The majority is not necessarily right. Review both versions with the commands that "malachi repair" prints, then choose with --prefer NODE.',
+  next: `The majority is not necessarily right. Review both versions with the commands that "malachi repair" prints. ${DATA_LOSS}to keep one node's version and discard the others, repair with --segment SEGMENT --prefer NODE.`,
   describe: (segments) =>
     segments.flatMap(({ conflictRecords, conflictCause }) =>
       conflictCause ? [] : describeConflict(conflictRecords),
