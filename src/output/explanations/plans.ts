@@ -1,3 +1,4 @@
+import { DATA_LOSS } from '../../basics/next-command.js';
 import { code, type ExplanationGroup } from './explanation.js';
 
 export const plans: ExplanationGroup = {
@@ -43,8 +44,8 @@ export const plans: ExplanationGroup = {
       what:
         '"malachi diagnose --plan-out FILE --rebuild-raft" merges the surviving entries of each Raft ' +
         'group. Applying the plan replaces the Raft directory of each node that needs it, and moves ' +
-        'the old directory to the quarantine. If the members have unrelated logs, choose one with --raft-history. ' +
-        'If entries are lost on every member, use --salvage-raft.',
+        `the old directory to the quarantine. ${DATA_LOSS}if the members have unrelated logs, keep only one with --raft-history. ` +
+        `${DATA_LOSS}if entries are lost on every member, use --salvage-raft.`,
       next: 'Give the volumes of all nodes, including empty ones. Protect FILE.blocks: it contains password hashes.',
     },
     {

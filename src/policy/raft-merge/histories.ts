@@ -80,9 +80,14 @@ export class RebuildRefusal extends RefusedError {
   }
 }
 
-export function refuseRebuild(reason: string, waysOn: WaysOn = {}): RefusedError {
+/** @param lastResort a clause that follows the offer of a salvage. */
+export function refuseRebuild(
+  reason: string,
+  waysOn: WaysOn = {},
+  lastResort?: string,
+): RefusedError {
   const advice = waysOn.remedies?.includes(SALVAGE)
-    ? `. ${DATA_LOSS}otherwise plan with --salvage-raft`
+    ? `. ${DATA_LOSS}otherwise plan with --salvage-raft${lastResort ? `, or ${lastResort}` : ''}`
     : '';
   return new RebuildRefusal(`refused to rebuild the Raft state: ${reason}${advice}`, waysOn);
 }

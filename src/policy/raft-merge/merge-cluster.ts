@@ -96,7 +96,7 @@ export function chooseHistories({ choices, ...request }: MergeRequest): ChosenGr
 function question(histories: readonly History[]): string {
   const { group } = itemAt(itemAt(histories, 0), 0);
   const options = histories.map((history) => `--raft-history ${nameOf(history)}`).join(' or ');
-  return `group ${group} has ${histories.length} unrelated histories. Keep one with ${options}`;
+  return `group ${group} has ${histories.length} unrelated histories. ${DATA_LOSS}keep only one, with ${options}`;
 }
 
 /** @throws RefusedError `ERAFT` */
@@ -109,7 +109,7 @@ export function requireAllVolumes(
   );
   if (absent.length > 0)
     throw refuseRebuild(
-      `the volume of ${sentenceList(absent)} was not given, and may have newer entries. Add the volume, even if it is empty. If its disk is permanently lost, add --without NODE`,
+      `the volume of ${sentenceList(absent)} was not given, and may have newer entries. Add the volume, even if it is empty. ${DATA_LOSS}only if its disk is permanently lost, add --without NODE`,
       { absent },
     );
 }
@@ -161,8 +161,9 @@ function unknownEnd({ group, members }: MergedGroup): Error {
   };
   return refuseRebuild(
     `group ${group} may have lost its newest entries: the end of the log or meta.dets is damaged on ${sentenceList(nodes)}, and no other member survives. ` +
-      `Find another Raft directory, or accept the log as it is with --raft-history ${node}`,
+      'Find another Raft directory',
     { remedies: [SALVAGE, accepting] },
+    `accept the log as it is with --raft-history ${node}`,
   );
 }
 

@@ -67,7 +67,7 @@ test('asks about all groups with unrelated histories at once', () => {
   const empty = { log: 'A', origin: 2 };
   const { message, waysOn } = refusal(['Aa', OTHER, empty, ...users, { group: 'x', log: 'Aa' }]);
   expect(message).toContain(
-    'n1/U4. Also, group log has 2 unrelated histories. Keep one with --raft-history n2/U2 or --raft-history n1/U1',
+    'n1/U4. Also, group log has 2 unrelated histories. DATA LOSS: keep only one, with --raft-history n2/U2 or --raft-history n1/U1',
   );
   expect(waysOn.undecided?.map((group) => group.flatMap(nodesOf))).toEqual([
     ['n1', 'n1'],
@@ -137,7 +137,9 @@ test.each<[string, Spec[]]>([
 ])('needs the operator to accept the log of %s', (_, specs) => {
   const other = { group: 'x', log: 'A', node: 'n3', uid: 'X' };
   const { message, waysOn } = refusal([...specs, other], { choices: ['n3/X'] });
-  expect(message).toMatch(/group log may have lost its newest entries.*--raft-history n1/);
+  expect(message).toMatch(
+    /group log may have lost its newest entries.*DATA LOSS: .*--salvage-raft.*--raft-history n1$/,
+  );
   expect(waysOn.remedies).toMatchObject([
     SALVAGE,
     { options: [{ flag: '--raft-history', value: 'n1' }], dataLoss: true },
