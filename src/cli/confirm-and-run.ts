@@ -1,3 +1,4 @@
+import { DATA_LOSS } from '../basics/next-command.js';
 import type { Preview } from '../engine/commit/preview.js';
 import type { CurrentRun } from '../engine/quarantine/current-run.js';
 import { RefusedError, type ExitCode } from '../errors.js';
@@ -129,7 +130,7 @@ async function confirm<End>(
     if (options.hasQuarantine !== false) return {};
     throw new RefusedError(
       'EWANTSYES',
-      'refused: --no-quarantine discards removed data permanently; add --yes to confirm',
+      `refused: --no-quarantine makes no backup. Omit it, and use --quarantine DIR if the backup needs another disk. ${DATA_LOSS}to discard the removed data permanently, add --yes`,
     );
   }
   const sink = new BufferedResult();

@@ -110,3 +110,26 @@ test('the advised --prefer is marked as a loss, and decides only one segment', (
   expect(site.read(logPath('n1', SEALED))).toEqual(frames(0, 10, 'excess'));
   expect(site.read(logPath('n1', NEXT))).toEqual(frames(10, 15));
 });
+
+test('offers a backup on another disk before it offers to confirm --no-quarantine', () => {
+  const site = siteWith((host) => frames(0, host === 'n3' ? 15 : 10));
+  site.writeMetadata([SEALED]);
+  expect(proseOf(site.run(`settle v ${METADATA} --apply --no-quarantine`))).toMatch(
+    /--quarantine DIR.*DATA LOSS: [^.]*--yes/,
+  );
+  expect(site.run(`settle v ${METADATA} --apply --quarantine other`).status).toBe(0);
+  site.run('restore other --apply --yes');
+  expect(site.read(logPath('n3', SEALED))).toEqual(frames(0, 15));
+});
+
+test('explain EFORMAT repairs a malformed marker without --ignore-format, which it marks as a loss', () => {
+  const site = siteWith(() => frames(0, 10));
+  site.writeMetadata([SEALED]);
+  site.write('v/n3/log/malachi.format', 'garbage');
+  expect(site.run(`repair v ${METADATA}`).status).toBe(4);
+  expect(proseOf(site.run('explain EFORMAT'))).toMatch(
+    /from another node.*DATA LOSS: with --ignore-format and --apply/,
+  );
+  site.write('v/n3/log/malachi.format', site.read('v/n1/log/malachi.format'));
+  expect(site.run(`repair v ${METADATA}`).status).toBe(0);
+});

@@ -87,8 +87,9 @@ export const errorCodes: ExplanationGroup = {
     code(
       'EFORMAT',
       'the log directory has an unknown format',
-      'malachi.format is malformed or specifies an unsupported version. Use the release that ' +
-        'it requires, or add --ignore-format.',
+      'malachi.format is malformed or specifies an unsupported version. Replace a malformed file with a copy from another node of the cluster. ' +
+        'For a newer format, upgrade malachi. To only read the files, add --ignore-format. ' +
+        `${DATA_LOSS}with --ignore-format and --apply, records of a newer format can be truncated as corrupt.`,
     ),
     code(
       'ENOSTART',
@@ -224,9 +225,9 @@ export const errorCodes: ExplanationGroup = {
     code(
       'EWANTSYES',
       'the change needs explicit confirmation',
-      'Nothing was changed. With --no-quarantine, add --yes to discard the removed data ' +
-        'permanently. A plan needs confirmation for a log directory that is empty or seems to ' +
-        'belong to another node: check that the right volume is mounted, then add --confirm-volume NODE.',
+      'Nothing was changed. A plan needs confirmation for a log directory that is empty or seems to ' +
+        'belong to another node: check that the right volume is mounted, then add --confirm-volume NODE. ' +
+        `If you gave --no-quarantine, omit it. ${DATA_LOSS}to discard the removed data permanently instead, add --yes.`,
     ),
     code(
       'ECRASHED',
