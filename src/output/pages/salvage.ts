@@ -57,7 +57,7 @@ export function renderSalvage(result: Salvage, output: string | null, style: Sty
   }
   if (missing.list.length > SHOWN) lines.push(`  … ${count(missing.offsets, 'offset')} missing`);
   const rows = lines.length === 0 ? '' : `${bold(safeText(result.path))}\n${lines.join('\n')}\n`;
-  const exceptions = paragraphs(remarks(result), style);
+  const exceptions = paragraphs(remarks(result, output), style);
   return renderResult({ verdict: verdictOf(result, output), rows, exceptions }, { style });
 }
 
@@ -82,7 +82,7 @@ function verdictOf(result: Salvage, output: string | null): string {
   return losses.length === 0 ? written : `${written} The source has ${sentenceList(losses)}.`;
 }
 
-function remarks(result: Salvage): string[] {
+function remarks(result: Salvage, output: string | null): string[] {
   return [
     ...(result.healed.count > 0
       ? [
@@ -91,7 +91,9 @@ function remarks(result: Salvage): string[] {
         ]
       : []),
     ...(result.outOfSequence.count > 0 && !result.outOfSequence.kept
-      ? ['Add --include-out-of-sequence to write the records that were left out.']
+      ? [
+          `Add --include-out-of-sequence to write the records that were left out${output === null ? '' : ', and choose another --out'}.`,
+        ]
       : []),
   ];
 }

@@ -85,8 +85,8 @@ test('reports out-of-sequence records and includes them on request', () => {
   expect(stdout).toContain(
     'offset 4 at byte 205: not above the previous salvaged offset; left out',
   );
-  expect(stdout).toContain(
-    'Add --include-out-of-sequence to write the records that were left out.',
+  expect(stdout.replaceAll('\n', ' ')).toContain(
+    'Add --include-out-of-sequence to write the records that were left out, and choose another --out.',
   );
   const all = join(directory, 'all.log');
   const args = ['salvage', golden('offsets-repeat'), '--out', all, '--include-out-of-sequence'];
