@@ -275,3 +275,10 @@ describe('coverage of the terms in the output', () => {
 test.each(['investigate', 'to investigate', 'look'])('explains both causes of "%s"', (word) => {
   expect(findExplanation(word)?.what).toMatch(/not supplied.*metadata does not list/);
 });
+
+test.each(['conflict', 'diverged', 'unproven', 'unknown', 'refused', 'fill', 'rebuild'])(
+  'explain %s marks the flag that discards records',
+  (term) => {
+    expect(malachi(['explain', term]).stdout).toMatch(/DATA\s+LOSS:[^.]*--/);
+  },
+);
