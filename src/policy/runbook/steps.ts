@@ -28,7 +28,7 @@ import { isFirstBootFailure, offerRebuild, offeredBan } from './rebuild-offer.js
 import { addMountCheck } from './volume-steps.js';
 import { smaller } from '../../basics/bigints.js';
 import { addCorrections, addMoves, addResumeSteps } from './correction-steps.js';
-import { lacksLogDirectory } from '../start/assess-volumes.js';
+import { lacksLogDirectory, movedLogFindings } from '../start/assess-volumes.js';
 import { addStrayFileSteps, awaitsStrayFile, addStrayFileReview } from './stray-file-steps.js';
 
 /**
@@ -119,6 +119,12 @@ function addRecovery(
   savesRaftState: boolean,
 ): Step[] {
   const { steps, inputs, diagnoses } = runbook;
+  // With no copy to repair, the mount check would be the only step before a start on the empty log directory.
+  const movedLogs = movedLogFindings(inputs.raftRemains.volumes);
+  if (movedLogs.length > 0 && diagnoses.length + inputs.running.length === 0) {
+    steps.add({ action: 'fix_errors', obstacles: movedLogs });
+    return addDiagnosis(runbook, 'diagnose');
+  }
   if (!isForbidden(inputs)) addMountCheck(steps, inputs);
   if (inputs.running.length > 0) addStrayFileReview(steps, inputs);
   else if (!savesRaftState) addStrayFileSteps(steps, inputs);

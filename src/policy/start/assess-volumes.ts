@@ -1,5 +1,6 @@
 /* Compares the volumes of a cluster. Each is described on its own host, so local and remote ones get the same findings. */
 import { join } from 'node:path';
+import { DATA_LOSS } from '../../basics/next-command.js';
 import { InvalidInputError } from '../../errors.js';
 import type { LogFacts } from './boot-checks.js';
 import { isLogDirectoryName } from '../../format/layout/volume-names.js';
@@ -75,7 +76,7 @@ export function movedLogFindings(
   return volumes.flatMap(({ node, otherLog }) =>
     otherLog === undefined
       ? []
-      : `${node} would start on an empty log directory, although ${otherLog} has copies. Move them back, or move that directory off the volume`,
+      : `${node} would start on an empty log directory, although ${otherLog} has copies. Move the copies back into the log directory. ${DATA_LOSS}only if they are obsolete, move ${otherLog} off the volume instead`,
   );
 }
 
