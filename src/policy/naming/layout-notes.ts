@@ -1,6 +1,7 @@
 /* Reports which directories a command reads, and which it passes over. */
-import { basename, dirname } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { sentenceList } from '../../basics/counting.js';
+import { pairedRaftName, TEMPLATE_PAIR } from '../../format/layout/volume-names.js';
 import { isNamedLikeBackup } from './classify-directory.js';
 import { descendedInto, type TargetPlace } from './layout.js';
 import type { TargetVolume } from './name-volumes.js';
@@ -23,6 +24,7 @@ export function layoutNotes(volumes: readonly TargetVolume[]): string[] {
   const used = volumes.filter(({ isBlank }) => !isBlank);
   const misplaced = volumes.flatMap((volume) => {
     const { path, root, otherRoots = [], otherRaft = [] } = volume;
+    const raft = join(path, pairedRaftName(basename(root)) ?? TEMPLATE_PAIR.raft);
     return [
       ...otherRoots.map(
         (other) =>
@@ -30,7 +32,7 @@ export function layoutNotes(volumes: readonly TargetVolume[]): string[] {
       ),
       ...otherRaft.map(
         (other) =>
-          `Warning: ${on(volume, path)} has no Raft state where its node will look, and ${other} was not read. ${remedy(other, 'If that state is current, move it back before you rebuild anything.')}`,
+          `Warning: ${on(volume, path)} has no Raft state where its node will look, and ${other} was not read. ${remedy(other, `If that state is current, move the contents of that directory into ${raft}/ before you rebuild anything.`)}`,
       ),
     ];
   });
