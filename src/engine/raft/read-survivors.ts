@@ -1,5 +1,6 @@
 /* Reads whatever is intact in one `ra/<node>` directory, including the members that it no longer uses. */
 import { basename, dirname, join } from 'node:path';
+import { DATA_LOSS } from '../../basics/next-command.js';
 import { SurvivingLog } from '../../control-plane/raft/surviving-log.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists, realDirectory } from '../../disk/durable.js';
@@ -103,7 +104,7 @@ export function salvageFile(
 function unsupported(node: string, path: string, { message }: RaftFormatError): Error {
   const name = join(basename(dirname(path)), basename(path));
   return refuseRebuild(
-    `${node}: ${name}: ${message}. Upgrade malachi or, if the file is corrupt, move it aside`,
+    `${node}: ${name}: ${message}. Upgrade malachi. ${DATA_LOSS}if the file is corrupt, move it out of ra/. The rebuild then lacks whatever no other member has`,
   );
 }
 

@@ -1,5 +1,6 @@
 /* Makes every node's Raft directory readable on the controller. Copies are private to their owner. */
 import { join } from 'node:path';
+import { DATA_LOSS } from '../../basics/next-command.js';
 import { MAY_BE_RUNNING } from '../../basics/stop-advice.js';
 import type { Disk } from '../../disk/disk.js';
 import { requireFreeSpace, writeFully } from '../../disk/durable.js';
@@ -51,8 +52,7 @@ export async function fetchRaft(
       return { node: host.target.node, ...(await read) };
     } catch (error) {
       if (!isMediaError(error) || error.path.startsWith(scratch)) throw error;
-      const advice =
-        "Repair the file system with fsck. To rebuild without this node's entries, move its Raft directory out of ra/";
+      const advice = `Repair the file system with fsck. ${DATA_LOSS}to rebuild without this node's entries, move its Raft directory out of ra/`;
       throw new StorageError(error.code, error.path, `${error.message}. ${advice}`);
     }
   });

@@ -10,6 +10,7 @@
  */
 import { sentenceList } from '../../basics/counting.js';
 import { groupBy } from '../../basics/lists.js';
+import { DATA_LOSS } from '../../basics/next-command.js';
 import { InvalidInputError, RefusedError } from '../../errors.js';
 import { renameInConfig } from '../../format/raft/config.js';
 import { showsSharding } from '../../format/raft/groups.js';
@@ -139,8 +140,8 @@ export function leftoversOf(
     throw refuseRebuild(
       `the volume of ${node} has metadata under another name, in the Raft directory of ${sentenceList(rivals)}. ` +
         'If a plan has renamed the node, finish it with malachi apply, and omit --rename-node from now on. ' +
-        'Otherwise move the obsolete directory out of ra/, or correct the node name. ' +
-        'To give that state another name, use --rename-node OLD=NEW',
+        'Otherwise correct the node name. To give that state another name, use --rename-node OLD=NEW. ' +
+        `${DATA_LOSS}only if that state is obsolete, move its directory out of ra/`,
     );
   const leftovers = own.flatMap(({ name, digest, kind }) =>
     kind === 'failed_start' && digest !== null ? { name, digest } : [],

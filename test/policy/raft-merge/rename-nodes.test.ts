@@ -124,7 +124,7 @@ describe('other directories in ra/', () => {
   test('other metadata stops a salvage or a rename, but not a plain rebuild', () => {
     expect(decide([RIVAL], 'm@a', false)).toEqual([]);
     expect(() => decide([RIVAL])).toThrow(
-      /metadata under another name.* m@z\. .*finish it with malachi apply.*move the obsolete directory/,
+      /metadata under another name.* m@z\. .*finish it with malachi apply.*correct the node name.*DATA LOSS: only if/,
     );
   });
 
