@@ -58,8 +58,9 @@ export const errorCodes: ExplanationGroup = {
     code(
       'ENOLOG',
       'an index, a seal, a manifest or a nested copy without its log file',
-      'If the .log file was removed by mistake, put it back or repair the copy. If no ' +
-        'replica has the file, its deletion was interrupted and you can remove the leftover. ' +
+      'A nested copy (SEGMENT/SEGMENT) may have the only records: move its files up. ' +
+        'If the .log file was removed by mistake, put it back or repair the copy. If no ' +
+        'replica has the file, its deletion was interrupted and you can remove the leftover index, seal or manifest. ' +
         'This is a finding (exit code 1), not a read error.',
     ),
     code(
