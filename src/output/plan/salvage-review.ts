@@ -190,7 +190,7 @@ function expirySentences({ unresolved = [] }: RaftPart): string[] {
   if (segments.length === 0) return [];
   return [
     `The missing records of ${listOf(segments)} may have expired, because a deletion can be among the lost entries.`,
-    'If they are older than your retention, move their segments and the older ones of the same range aside on every node, and plan again.',
+    'If they are older than your retention, move their segments and the older ones of the same range out of every log directory, and plan again.',
   ];
 }
 
