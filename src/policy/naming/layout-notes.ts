@@ -32,7 +32,7 @@ export function layoutNotes(volumes: readonly TargetVolume[]): string[] {
       ),
       ...otherRaft.map(
         (other) =>
-          `Warning: ${on(volume, path)} has no Raft state where its node will look, and ${other} was not read. ${remedy(other, `If that state is current, move the contents of that directory into ${raft}/ before you rebuild anything.`)}`,
+          `Warning: ${on(volume, path)} has no Raft state where its node will look, and ${other} was not read. ${remedy(other, `If it is the node's MALACHI_RA_DATA_DIR, leave it there, and name each node's Raft directory with --ra-dir or in a cluster file. Otherwise, if that state is current, move the contents of that directory into ${raft}/ before you rebuild anything.`)}`,
       ),
     ];
   });

@@ -145,7 +145,7 @@ function describeMove(
 ): string | null {
   const home = blanks.find((blank) => wasMovedFrom(volume, blank, live));
   if (!home) return null;
-  return `${volume.path}: this volume seems to have been moved aside, because ${home.path} has no data. ${EMPTY_START}. Move the data back, or name each volume that the nodes will use`;
+  return `${volume.path}: this volume seems to have been moved aside, because ${home.path} has no data. ${EMPTY_START}. If its node uses ${volume.path}, name each volume that the nodes will use. Otherwise move the data back`;
 }
 
 /** `disk4/backup` raises no doubt if its node has another volume. */
@@ -157,7 +157,7 @@ function describeInnerVolume(blank: Listing, live: readonly Listing[]): string |
       hasSegments(logIn(child)) && !raftNodes(child).some((node) => liveNodes.includes(node)),
   );
   if (!inner || isLogDirectoryName(inner.name)) return null;
-  return `${blank.path}: expected a volume like those beside it, found one inside, in ${inner.path}. ${EMPTY_START}. Move the data up, or name each volume that the nodes will use`;
+  return `${blank.path}: expected a volume like those beside it, found one inside, in ${inner.path}. ${EMPTY_START}. If its node uses ${inner.path}, name each volume that the nodes will use. Otherwise move the data up`;
 }
 
 function areDifferentNodes(volume: Listing, other: Listing): boolean {

@@ -30,7 +30,8 @@ test.each(PAIRS)('names where misplaced Raft state belongs, beside $log', ({ nam
   execSync(FORGET_FAILED_START, { cwd });
   renameIn(root);
   execSync(named('mv v/n1/ra v/n1/saved && mkdir v/n1/ra'), { cwd });
-  const advice = /and (\S+) was not read\. .* move the contents of that directory into (\S+)/;
+  const advice =
+    /and (\S+) was not read\. .* leave it there.* move the contents of that directory into (\S+)/;
   const [, source, destination] = advice.exec(run('diagnose v').stderr) ?? [];
   expect(destination).toBe(named('v/n1/ra/'));
   execSync(`mv ${source}/* ${destination}`, { cwd });
@@ -95,4 +96,16 @@ test('salvages without an expired segment once it is out of every log directory'
   const page = salvage();
   expect(page).toContain('Wrote plan.json');
   expect(page).not.toContain('bills-r0-s2');
+});
+
+test.each([
+  ['v/n1/data', 'mv v/n1 moving && mkdir v/n1 && mv moving v/n1/data'],
+  ['v/n1.old', 'mv v/n1 v/n1.old && mkdir v/n1'],
+])('advises no move of %s if its node uses that directory', (volume, script) => {
+  const { cwd, run } = realVolumes('short');
+  execSync(script, { cwd });
+  expect(run('diagnose v').stderr).toContain(
+    `If its node uses ${volume}, name each volume that the nodes will use. Otherwise move`,
+  );
+  expect(run(`diagnose ${volume} v/n2 v/n3`).stdout).toContain('orders-r0-s5');
 });
