@@ -4,7 +4,6 @@ import { groupBy } from '../../basics/lists.js';
 import type { Command, GivenOption } from '../common/command-call.js';
 import { UNKNOWN_ROOT, metadataToCopy, stagingDirectoryOf } from '../digests/export-commands.js';
 import {
-  byHost,
   rootOf,
   optionsOn,
   sharedOptions,
@@ -48,7 +47,7 @@ export function addResumeSteps(
   inputs: StepInputs,
 ): void {
   const { restoring } = inputs;
-  for (const [host, group] of byHost(copies, inputs)) {
+  for (const [host, group] of groupBy(copies, (one) => hostToResumeOn(one, inputs))) {
     if (host !== null) {
       const commands = [['mkdir', '-p', stagingDirectoryOf(rootOf(host, inputs))]];
       steps.addFor(group, {
@@ -65,6 +64,15 @@ export function addResumeSteps(
     const blockers = obstacles.length > 0 ? { obstacles } : {};
     steps.addFor(group, { action: 'resume', host, commands: [...distinct.values()], ...blockers });
   }
+}
+
+/**
+ * Returns `null` for the machine that has diagnosed. A settle needs the seal, which the Raft state of one host can
+ * lack: a failed primary never saw its own failover. With agents, the settle therefore gets all targets again.
+ */
+function hostToResumeOn({ copy }: TargetCopy, { isRemote, hasAgents }: StepInputs): string | null {
+  const usesAgents = hasAgents && copy.unfinished === 'settle';
+  return isRemote && !usesAgents ? copy.node : null;
 }
 
 function obstacleTo(restore: InterruptedRestore | undefined): string[] {
