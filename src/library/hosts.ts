@@ -1,3 +1,4 @@
+import { nextEventLoopTurn } from '../engine/runtime/event-loop.js';
 import { buildVersion } from '../disk/package-files.js';
 import { readHosts } from '../control-plane/cluster-file.js';
 import { JsonNode } from '../control-plane/json-node.js';
@@ -162,6 +163,8 @@ export async function withController<T>(
     throw error instanceof MultipleErrors ? error.toExported() : error;
   } finally {
     await controller.agents.close();
+    // `process.emitWarning` prints on a later tick, which a program that exits right after the call never reaches.
+    await nextEventLoopTurn();
   }
 }
 
