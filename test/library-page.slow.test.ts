@@ -27,7 +27,7 @@ test("the manual's examples compile against the package and print the documented
 test("the manual's first example stops if every replica exceeds a seal", () => {
   const { emitted } = compile({ 'first.ts': examples[0] ?? '' });
   const printed = runProgram(emitted['first.ts'] ?? '', undefined, generateExceededSeal);
-  expect(printed).toContain('Error: every replica exceeds the seal of orders-r0-s0');
+  expect(printed).toContain('Error: a majority exceeds the seal of orders-r0-s0');
 });
 
 test.each(['sealed', 'damaged_tail'])(

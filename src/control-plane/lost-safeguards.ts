@@ -6,16 +6,21 @@ import { namesText } from '../basics/counting.js';
 import { similarNames } from '../basics/nearest.js';
 import type { JsonNode } from './json-node.js';
 
-/** @param findings of a batch of `plan-overrun` or `settle`. */
-export function batchWarnings({
+/** @param findings of a batch, a diagnosis or a plan. */
+export function sealWarnings({
   exceededSeals,
 }: {
-  readonly exceededSeals?: readonly string[];
+  readonly exceededSeals?: readonly string[] | undefined;
 }): string[] {
   if (!exceededSeals) return [];
   return [
-    `every replica of ${namesText(exceededSeals)} exceeds the seal. A failover leaves at least one at the sealed length, so the extra records may have been acknowledged. Check that the metadata is current and correct`,
+    `every replica of ${namesText(exceededSeals)} exceeds the seal, or a majority does. A failover normally leaves extra records only on a minority, so these may have been acknowledged. Check that the metadata is current and correct`,
   ];
+}
+
+/** The same warnings, for a page of text. */
+export function sealWarningSentences(findings: Parameters<typeof sealWarnings>[0]): string[] {
+  return sealWarnings(findings).map((text) => `WARNING: ${text}.`);
 }
 
 const UNCHECKED =

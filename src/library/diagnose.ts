@@ -1,3 +1,4 @@
+import { sealWarnings } from '../control-plane/lost-safeguards.js';
 import type { NextCommand } from '../basics/next-command.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import type * as inner from '../operations/diagnose/diagnose.js';
@@ -5,6 +6,7 @@ import { commandArgv } from '../policy/common/command-call.js';
 import type { FlatStep } from '../output/diagnosis/step-document.js';
 import type { StartDecision } from '../policy/start/decide-start.js';
 import {
+  warnerOf,
   parseClusterOptions,
   listOf,
   runnerOf,
@@ -60,6 +62,7 @@ export async function diagnose(options: DiagnoseOptions): Promise<WithNext<Diagn
       connect: () => Promise.resolve({ controller, cluster: request }),
       report: (interruption) => interruption,
     });
+    sealWarnings(diagnosis).forEach(warnerOf(options));
     return withStepTexts(diagnosis);
   });
 }

@@ -1,4 +1,4 @@
-import { batchWarnings } from '../control-plane/lost-safeguards.js';
+import { sealWarnings } from '../control-plane/lost-safeguards.js';
 import { CurrentRun } from '../engine/quarantine/current-run.js';
 import { libraryRunRecord } from '../engine/quarantine/run-record.js';
 import type { ExitCode } from '../errors.js';
@@ -42,7 +42,7 @@ export async function planOverrun(options: PlanOverrunOptions): Promise<OverrunB
   return withCluster(options, spec, async (services, cluster) => {
     const request = { ...inputs, ...cluster, down };
     const { result, exitCodes } = await planBatch(services, cluster, request, options.progress);
-    for (const warning of batchWarnings(result)) inputs.warn(warning);
+    for (const warning of sealWarnings(result)) inputs.warn(warning);
     return { ...result, isDone: isDone(cluster, exitCodes) };
   });
 }

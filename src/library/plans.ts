@@ -1,3 +1,4 @@
+import { sealWarnings } from '../control-plane/lost-safeguards.js';
 import { unlessInterrupted } from '../operations/apply/unless-interrupted.js';
 import { resolve } from 'node:path';
 import { nodeDisk } from '../disk/node-disk.js';
@@ -191,6 +192,7 @@ export async function createPlan(
       connect: () => Promise.resolve({ controller, cluster: planRequest }),
       report: (diagnosis) => ({ diagnosis, plan: null, previousPlan: null, unproven: [] }),
     });
+    sealWarnings(diagnosis).forEach(warnerOf(options));
     const shown = await withStepTexts(diagnosis);
     return { diagnosis: shown, plan, previousPlan, next: shown.next };
   });
@@ -240,6 +242,8 @@ async function run(
       goal === 'apply' ? 'applyPlan' : 'restorePlan',
       planRunInputs(path, plan, cluster.nodes),
     );
+    const warn = warnerOf(options);
+    if (goal === 'apply') sealWarnings(plan).forEach(warn);
     const result = await runPlan(controller, {
       run: record,
       goal,
@@ -251,7 +255,7 @@ async function run(
       metadata: cluster.metadata,
       ...(cluster.inputs && { inputs: cluster.inputs }),
       replays: cluster.replays ?? new RaftReplays(),
-      warn: warnerOf(options),
+      warn,
       hasExplicitMetadata: options.metadata !== undefined,
       quarantine: { local: resolve(quarantine), remote: quarantine },
       confirmedVolumes: yes
@@ -261,7 +265,7 @@ async function run(
     });
     if (result.removed) {
       const { warnOfUnkeptRecords } = await import('../output/pages/removed-records.js');
-      warnOfUnkeptRecords(warnerOf(options), result.removed, result.applied);
+      warnOfUnkeptRecords(warn, result.removed, result.applied);
     }
     const diagnosis = result.diagnosis && (await withStepTexts(result.diagnosis));
     return {

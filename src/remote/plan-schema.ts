@@ -277,6 +277,7 @@ export const planAdvice: Schema<PlanAdvice> = v.object({
     v.array(v.object({ flag: v.picklist(SEGMENT_FLAGS), segment, node: v.optional(nodeName) })),
   ),
   expiredRecords: v.optional(u64),
+  exceededSeals: v.optional(v.array(segment)),
 });
 
 function hasOwnSources(nodes: NodePlan[]): boolean {

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../src/disk/node-disk.js';
+import { overlay } from '../../src/disk/overlay.js';
 import { probeCopy } from '../../src/engine/cluster/probe-copy.js';
 import { encodeFrame } from '../../src/format/frame/frame.js';
 import {
@@ -213,6 +214,19 @@ test.each<[string, Files, boolean]>([
   ],
 ])('samples a copy with %s at the sealed size', (_, files, expected) => {
   expect(probeCopy(nodeDisk, N1, writeCopy(files)).looksBlankFrom?.(FRAMES_BYTES)).toBe(expected);
+});
+
+test('samples a copy whose seal is in an earlier file without reading its records', () => {
+  const files = { ...log(0, frames(0, 9000)), ...log(9000, frames(9000, 9001), BLANK) };
+  let bytesRead = 0;
+  const disk = overlay(nodeDisk, {
+    read: (fd, target, position) => {
+      bytesRead += target.length;
+      return nodeDisk.read(fd, target, position);
+    },
+  });
+  expect(probeCopy(disk, N1, writeCopy(files)).looksBlankFrom?.(FRAMES_BYTES)).toBe(false);
+  expect(bytesRead).toBeLessThanOrEqual(4096);
 });
 
 test('finds an overrun in batches that are smaller than the sealed size', () => {

@@ -1,3 +1,4 @@
+import { sealWarnings } from '../../control-plane/lost-safeguards.js';
 import { InvalidInputError } from '../../errors.js';
 import { inputsOf } from '../../output/command-line.js';
 import { DEFAULT_STAGING_GIB } from '../../policy/common/plan-defaults.js';
@@ -225,6 +226,8 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
   });
   if (!diagnosis.summary.isHealthy) context.raise(1);
   warnOfEmptyLogDirs(context, options.cluster);
+  // Text output has these warnings in its result.
+  if (options.json) sealWarnings(diagnosis).forEach(context.output.warn);
   // The steps of local nodes are the individual commands.
   const detailed = { ...advised, steps: diagnosis.steps };
   const isFollowUp = inputsOf(context.call, ANSWER_FLAGS).length > 0;

@@ -1,4 +1,5 @@
 /* The parts that `apply` and `restore PLAN` share. */
+import { sealWarnings } from '../../control-plane/lost-safeguards.js';
 import { DECLINE_IF_RUNNING } from '../../basics/stop-advice.js';
 import { RaftReplays } from '../../engine/raft/raft-replays.js';
 import { wasFinishedHere } from '../../operations/apply/check-hosts.js';
@@ -76,6 +77,9 @@ export async function runPlanCommand(
     warn: context.output.warn,
     legalHold: legalHoldWarner(context),
   };
+  // The text of a dry run has these warnings in its review.
+  if (goal === 'apply' && (options.json || options.apply))
+    sealWarnings(plan).forEach(context.output.warn);
   const controller = controllerOf(context, options);
   const run = await confirmAndRun<PlanRun>(context, options, {
     printsResume: true,

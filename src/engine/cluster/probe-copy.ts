@@ -73,7 +73,11 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
     looksBlankFrom: (size) =>
       sample((files) => {
         const position = Number(size - sizeOf(files.slice(0, -1)));
-        return hasBlankPage(disk, files.at(-1), position) ?? recordBytes(files) <= size;
+        const isBlank = hasBlankPage(disk, files.at(-1), position);
+        if (isBlank !== null) return isBlank;
+        // A file without blank space counts in full, which usually spares reading the records.
+        const full = files.filter((file) => !endsInBlankSpace(disk, [file]));
+        return sizeOf(full) <= size && recordBytes(files) <= size;
       }),
     looksPreallocated: () => sample((files) => endsInBlankSpace(disk, files)),
   };

@@ -26,6 +26,7 @@ import type { CommandCall, GivenOption } from '../../policy/common/command-call.
 import { countOffsets } from '../../policy/common/offset-ranges.js';
 import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
 import { consumerGaps } from '../../policy/metadata/consumer-gaps.js';
+import { isExceededByRecords } from '../../policy/metadata/exceeded-seals.js';
 import { withoutPurged } from '../../policy/metadata/purges.js';
 import type { RangeGap } from '../../policy/metadata/range-gaps.js';
 import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
@@ -125,6 +126,8 @@ export interface Diagnosis extends ClusterNotices, ExpiryFindings, SituationFind
     /** The nodes whose volumes show the interruption. */
     readonly nodes: readonly string[];
   };
+  /** The segments in which a majority of the replicas has records beyond the seal; absent if there are none. */
+  readonly exceededSeals?: readonly string[];
   /** Recovery steps, in execution order. */
   readonly steps: readonly Step[];
   /** The commands that continue the recovery: alternatives, best first. Absent if only some segments were checked. */
@@ -202,6 +205,7 @@ export function conclude(
     examination.start && offeredBan(steps) ? forbidStart(examination.start) : examination.start;
   const reported = asReported(segments, inputs, examination, rejoin !== null);
   const reportedNames = new Set(segments.map(({ segment }) => segment));
+  const exceededSeals = exceededSealsIn(examination);
   return unlessLocked({
     nodes: [...cluster.nodes.keys()],
     directory: disk.realPath('.'),
@@ -227,6 +231,7 @@ export function conclude(
     ...(earlierBackups.length > 0 && { earlierBackups }),
     ...clusterNotices(segments, snapshot, cluster.rangeGaps, start, request.segments),
     ...(consumerGroups.length > 0 && { consumerGroups }),
+    ...(exceededSeals.length > 0 && { exceededSeals }),
     steps,
     ...(request.inventories?.length && { inventoryRoots: inventoryRoots(cluster) }),
     summary: {
@@ -268,6 +273,13 @@ function asReported(
     deferred,
     moves.map(({ segment, copy }) => ({ segment, node: copy.node })),
   );
+}
+
+function exceededSealsIn({ snapshot, unhealthy }: Examination): string[] {
+  return unhealthy.flatMap(({ segment, copies }) => {
+    const entry = snapshot?.byName.get(segment);
+    return entry?.state === 'sealed' && isExceededByRecords(entry, copies) ? segment : [];
+  });
 }
 
 function leftoverFields(

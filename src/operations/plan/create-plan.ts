@@ -269,7 +269,7 @@ async function planSegments(
     };
     const contents = {
       ...planContentsOf(request, survey, staged, { diagnosis, examination }),
-      ...planAdvice(request, staged, trusted, open),
+      ...planAdvice(request, staged, diagnosis, trusted, open),
     };
     const draft = identifyPlan(request.out, rebuild ? withRebuild(contents, rebuild) : contents, {
       createdAt: new Date().toISOString(),

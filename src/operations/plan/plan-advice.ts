@@ -1,3 +1,4 @@
+import type { Diagnosis } from '../diagnose/diagnose.js';
 import { itemAt } from '../../basics/lists.js';
 import { renderCommand, type CommandCall } from '../../policy/common/command-call.js';
 import { combineDecisions } from '../../policy/next/decisions.js';
@@ -11,6 +12,7 @@ import type { StagedCluster } from './stage-segments.js';
 export function planAdvice(
   request: PlanInvocation,
   { batches, effects }: StagedCluster,
+  diagnosis: Pick<Diagnosis, 'exceededSeals'>,
   trusted: readonly string[],
   open: Parameters<typeof openDecisions>[0],
 ): PlanAdvice {
@@ -25,11 +27,14 @@ export function planAdvice(
     .flatMap((batch) => batch.keeping)
     .map((choice) => ({ ...choice, command: renderCommand(keepingCall(request, choice)) }));
   const decisions = combineDecisions(openDecisions(open));
+  const truncated = new Set(effects.overruns.map(({ segment }) => segment));
+  const exceededSeals = diagnosis.exceededSeals?.filter((segment) => truncated.has(segment)) ?? [];
   return {
     ...(decisions.length > 0 && { decisions }),
     ...(alternatives.length > 0 && { alternatives }),
     ...(ineffectiveOptions.length > 0 && { ineffectiveOptions }),
     ...(effects.expired.length > 0 && { expiredRecords: effects.expiredRecords }),
+    ...(exceededSeals.length > 0 && { exceededSeals }),
   };
 }
 

@@ -5,7 +5,7 @@
  */
 import { countsOf } from '../../basics/lists.js';
 import { copyName } from '../../control-plane/copy-key.js';
-import { batchWarnings } from '../../control-plane/lost-safeguards.js';
+import { sealWarnings } from '../../control-plane/lost-safeguards.js';
 import type { Disk } from '../../disk/disk.js';
 import type { OverrunInputs } from '../../engine/assess/plan-overrun.js';
 import { refusalOf } from '../../engine/cluster/cluster-files.js';
@@ -114,7 +114,7 @@ export async function settleCluster(
   const { apply } = request;
   const batch = await readSteadyBatch(disk, request, initial, listener);
   const { cluster, verdicts } = batch;
-  for (const warning of batchWarnings(batch.findings)) listener.warn?.(warning);
+  for (const warning of sealWarnings(batch.findings)) listener.warn?.(warning);
 
   // A verdict is the result of `authorize` for one copy: a permit to change the copy, or a refusal.
   const items = verdicts.map(({ copy, verdict, refusal }): WorkItem => {

@@ -1,3 +1,4 @@
+import { sealWarningSentences } from '../../control-plane/lost-safeguards.js';
 import type { Overview } from '../../report-viewer/data/model.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { Origin } from '../../operations/report/origin.js';
@@ -66,6 +67,7 @@ export function overviewOf(
     steps: steps.map((step) => shownStep(step, steps)),
     remarks: [
       ...(takenAt === null ? [] : [ageSentence(takenAt)]),
+      ...sealWarningSentences(diagnosis),
       ...expiredSentences(diagnosis),
       ...nodeRemarks(diagnosis),
       ...uncheckedStateSentences(diagnosis),

@@ -1,7 +1,7 @@
 /* The findings that `plan-overrun` and `settle` share, and the commands that supply what was not read. */
 import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import { listOrCount, namesText } from '../../basics/counting.js';
-import { batchWarnings } from '../../control-plane/lost-safeguards.js';
+import { sealWarningSentences } from '../../control-plane/lost-safeguards.js';
 import {
   hasNodesFromClusterFile,
   hasOption,
@@ -52,7 +52,7 @@ export function findingSentences(findings: Findings, call: CommandCall): string[
     sentences.push(
       `Skipped ${count(skippedExpired.length, 'expired segment')}: ${namesText(skippedExpired)}.`,
     );
-  sentences.push(...batchWarnings(findings).map((text) => `WARNING: ${text}.`));
+  sentences.push(...sealWarningSentences(findings));
   if (unverifiedCopies)
     sentences.push(
       `The metadata comes from a Raft minority, which may have missed a failover. It has no seal for ${namesText(segmentsOf(unverifiedCopies))}.`,

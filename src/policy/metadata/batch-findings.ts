@@ -3,11 +3,10 @@ import type { NodeCopies } from '../../control-plane/inventory.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { CopyName } from '../seal/orphaned-fence.js';
-import { sealOf } from '../seal/seal-decision.js';
 import { isSavedDirectory, type SkippedCopy } from '../seal/skipped-copies.js';
 import type { SealEvidence } from './authorize.js';
-import { mayExceed } from './check-seal.js';
 import { blockingFollowers } from './blocking-followers.js';
+import { isExceededBySize } from './exceeded-seals.js';
 import type { ExpiryFindings } from './expiry.js';
 
 /** Each key is absent if it would be empty or false. */
@@ -20,7 +19,7 @@ export interface BatchFindings extends ExpiryFindings {
   readonly fencedFollowers?: readonly CopyName[];
   /** Those fences were not compared with a Raft majority, so they may belong to a failover that has finished. */
   readonly fencesUnconfirmed?: true;
-  /** The segments of the batch in which every replica has records beyond the seal. */
+  /** The segments of the batch in which a majority of the replicas has records beyond the seal. */
   readonly exceededSeals?: readonly string[];
   /** The nodes of the metadata that were not given, or did not answer. */
   readonly missingNodes?: readonly string[];
@@ -47,9 +46,10 @@ export function batchFindings(evidence: SealEvidence, facts: BatchFacts): BatchF
   const unlisted = segmentsOf(skipped.filter(({ reason }) => reason === 'not_in_metadata'));
   const leftovers = unlisted.filter((segment) => check?.classify(segment) === 'leftover');
   const fencedFollowers = blockingFollowers(snapshot, nodes, own);
-  const exceededSeals = segmentsOf(actions).filter((segment) =>
-    isExceeded(segment, nodes, evidence),
-  );
+  const exceededSeals = segmentsOf(actions).filter((segment) => {
+    const entry = evidence.snapshot?.byName.get(segment);
+    return entry?.state === 'sealed' && isExceededBySize(entry, nodes, evidence.files);
+  });
   const missingNodes = [...snapshot.nodes].filter((node) => !nodes.has(node)).sort(compareUtf8);
   const metadataFromMinority = evidence.snapshot?.isFromMinority === true;
   // A majority on the volumes checks the metadata by itself. If every node was read, a failover shows in
@@ -120,20 +120,4 @@ function copiesWithoutSeal(
         .filter(({ copies }) => copies.has(segment))
         .map(({ node }) => ({ replica: node, segment })),
     );
-}
-
-/** Preallocated space does not count, except in an inventory, which has only sizes. */
-function isExceeded(
-  segment: string,
-  nodes: ReadonlyMap<string, NodeCopies>,
-  { snapshot, files }: SealEvidence,
-): boolean {
-  const entry = snapshot?.byName.get(segment);
-  if (entry?.state !== 'sealed') return false;
-  const copies = entry.replicaSet.map((node) => nodes.get(node)?.copies.get(segment));
-  if (!copies.every((copy) => copy && copy.storedBytes > entry.byteSize)) return false;
-  return files
-    .copiesOf(segment)
-    .filter(({ node }) => entry.replicaSet.includes(node))
-    .every((copy) => mayExceed(copy, sealOf(entry)));
 }

@@ -364,6 +364,8 @@ export interface PlanAdvice {
   readonly ineffectiveOptions?: readonly SegmentOption[] | undefined;
   /** The number of distinct records in `expired`. Absent in plans of 0.8.0, which saved them in `<plan>.discarded`. */
   readonly expiredRecords?: bigint | undefined;
+  /** The segments in `overruns` in which a majority of the replicas has records beyond the seal. */
+  readonly exceededSeals?: readonly string[] | undefined;
 }
 
 export interface ClusterPlan extends PlanContents, PlanAdvice {

@@ -1,4 +1,5 @@
 /* Text, `--json` and the library deliver the same warnings about a lost safeguard. */
+import { spawnSync } from 'node:child_process';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { planOverrun, settle } from '../../../src/index.js';
 import { frames } from '../../helpers/gate/metadata.js';
@@ -44,6 +45,7 @@ const CASES: [string, Case, string[]][] = [
     { overrun: ALL, time: '"sealed_at":"May"' },
     ['exceeded', 'unreadable'],
   ],
+  ['a majority beyond the seal', { overrun: ['n2', 'n3'] }, ['exceeded']],
   ['a misspelled time', { overrun: ['n3'], time: '"sealedAt":1' }, ['misspelled']],
 ];
 
@@ -68,6 +70,40 @@ describe.each(CASES)('given %s', (_, row, expected) => {
       expect(outputs.map(warningsIn), line).toEqual([expected, expected, expected]);
       expect([text.status, json.status]).toEqual([1, 1]);
     }
+  });
+});
+
+describe.each<[string, readonly string[], string[]]>([
+  ['a minority', ['n3'], []],
+  ['a majority', ['n2', 'n3'], ['exceeded']],
+])('given records beyond the seal on %s', (_, overrun, expected) => {
+  test.each(['local', 'remote'])('diagnose and apply warn each caller once (%s)', (place) => {
+    const site = siteOf({ overrun });
+    const targets = place === 'local' ? 'v' : site.remoteTargets;
+    const cluster = { targets: targets.split(' '), metadata: 'metadata.json' };
+    const diagnose = `diagnose ${targets} ${METADATA}`;
+    const lines = [diagnose, `${diagnose} --plan-out plan.json`, `apply plan.json ${targets}`];
+    for (const line of lines) {
+      const text = site.run(line);
+      const json = site.run(`${line} --json --quiet`);
+      expect([text.stdout + text.stderr, json.stderr].map(warningsIn), line).toEqual([
+        expected,
+        expected,
+      ]);
+      expect(json.stdout.includes('"exceeded_seals"'), line).toBe(expected.length > 0);
+      expect(json.stdout, line).not.toContain('"data_loss": true');
+    }
+
+    const outputs = [
+      site.call('diagnose', cluster).stderr,
+      site.call('createPlan', { ...cluster, out: 'plan.json' }).stderr,
+      site.call('applyPlan', 'plan.json', cluster).stderr,
+    ];
+    expect(outputs.map(warningsIn)).toEqual([expected, expected, expected]);
+
+    const applied = site.run(`apply plan.json ${targets} --apply --yes`);
+    expect([applied.status, warningsIn(applied.stdout + applied.stderr)]).toEqual([0, expected]);
+    expect(warningsIn(site.run(`restore plan.json ${targets} --apply`).stderr)).toEqual([]);
   });
 });
 
@@ -105,6 +141,16 @@ describe('in the library', () => {
       expect(texts.flatMap(warningsIn)).toEqual(['misspelled', 'exceeded']);
     },
   );
+
+  test('they are printed even if the program exits right after the call', () => {
+    const library = JSON.stringify(new URL('../../../dist/index.js', import.meta.url));
+    const options = JSON.stringify(optionsOf(siteOf({ overrun: ALL })));
+    const program = `await (await import(${library})).planOverrun(${options}); process.exit(0);`;
+    const { stderr } = spawnSync(process.execPath, ['--input-type=module', '--eval', program], {
+      encoding: 'utf8',
+    });
+    expect(warningsIn(stderr)).toEqual(['exceeded']);
+  });
 
   test('other notes are no process warnings', async () => {
     const texts = emitted();

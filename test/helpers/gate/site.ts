@@ -31,7 +31,8 @@ export const QUARANTINE = 'malachi-quarantine';
 type Library = typeof library;
 type Arguments = {
   [
-    Name in 'planOverrun' | 'settle' | 'repair' | 'createPlan' | 'applyPlan' | 'restorePlan'
+    Name in
+      'planOverrun' | 'settle' | 'diagnose' | 'repair' | 'createPlan' | 'applyPlan' | 'restorePlan'
   ]: Parameters<Library[Name]>;
 } & { sealAtSteps: [library.CopyToSeal, library.SealOptions] };
 
