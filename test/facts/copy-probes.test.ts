@@ -216,6 +216,27 @@ test.each<[string, Files, boolean]>([
   expect(probeCopy(nodeDisk, N1, writeCopy(files)).looksBlankFrom?.(FRAMES_BYTES)).toBe(expected);
 });
 
+const LARGE = encodeFrame({ ...recordAt(3), value: Buffer.alloc(9000, 'x') });
+
+test.each<[string, Files, boolean]>([
+  ['a blank tail', log(0, frames(0, 3), BLANK), false],
+  ['a torn write', log(0, frames(0, 4).subarray(0, -12)), false],
+  ['a torn header', log(0, frames(0, 3), frames(3, 4).subarray(0, 4)), false],
+  ['a torn write in blank space', log(0, frames(0, 4).subarray(0, -20), BLANK), false],
+  ['a large torn write', log(0, frames(0, 3), LARGE.subarray(0, 8000)), false],
+  ['a record', log(0, frames(0, 4)), true],
+  ['a record and a blank tail', log(0, frames(0, 4), BLANK), true],
+  ['a record and a torn write', log(0, frames(0, 5).subarray(0, -12)), true],
+  ['a large record', log(0, frames(0, 3), LARGE), true],
+  ['a corrupt record', log(0, frames(0, 3), corrupt(frames(3, 4), 12)), true],
+  ['records after a corrupt length', log(0, frames(0, 3), corrupt(frames(3, 6), 3)), true],
+  ['a record in its next file', { ...log(0, frames(0, 3)), ...log(3, frames(3, 4)) }, true],
+  ['batches', log(0, batch(0, 9), BLANK), true],
+])('samples whether %s exceeds the sealed size', (_, files, expected) => {
+  const probe = probeCopy(nodeDisk, N1, writeCopy(files));
+  expect(probe.looksExceededFrom?.(FRAMES_BYTES)).toBe(expected);
+});
+
 test('samples a copy whose seal is in an earlier file without reading its records', () => {
   const files = { ...log(0, frames(0, 9000)), ...log(9000, frames(9000, 9001), BLANK) };
   let bytesRead = 0;
@@ -225,7 +246,7 @@ test('samples a copy whose seal is in an earlier file without reading its record
       return nodeDisk.read(fd, target, position);
     },
   });
-  expect(probeCopy(disk, N1, writeCopy(files)).looksBlankFrom?.(FRAMES_BYTES)).toBe(false);
+  expect(probeCopy(disk, N1, writeCopy(files)).looksExceededFrom?.(FRAMES_BYTES)).toBe(true);
   expect(bytesRead).toBeLessThanOrEqual(4096);
 });
 

@@ -106,15 +106,17 @@ export async function runPlanCommand(
       result.diagnosis ? errorsBesidePage(result.diagnosis) : failures(result),
     // A failed check must not skip the prompt, because the next check may pass.
     changes: (result) => countPending(result) + failures(result).length,
-    question: (_, result) => {
-      const loss = goal === 'apply' && losesData(plan) ? 'DATA LOSS is listed above. ' : '';
-      const removal = removalPrompt(result.removed ?? []);
-      const action = goal === 'apply' ? 'Apply' : 'Undo';
-      return `${DECLINE_IF_RUNNING} ${loss}${removal}${action} the plan on ${changesText(plan, countPending(result))}?`;
-    },
+    question: (_, result) => questionAbout(result, goal),
   });
   if (run && options.json) warnOfUnkeptRecords(context.output.warn, run.removed ?? [], run.applied);
   if (run?.diagnosis?.summary.isHealthy === false) context.raise(1);
+}
+
+function questionAbout(preview: PlanRun, goal: 'apply' | 'undo'): string {
+  const { plan, removed = [] } = preview;
+  const loss = goal === 'apply' && losesData(plan) ? 'DATA LOSS is listed above. ' : '';
+  const action = goal === 'apply' ? 'Apply' : 'Undo';
+  return `${DECLINE_IF_RUNNING} ${loss}${removalPrompt(removed)}${action} the plan on ${changesText(plan, countPending(preview))}?`;
 }
 
 /** A replaced plan is a finding, which the page reports. */

@@ -5,8 +5,13 @@ import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { formatOf } from '../../format/frame-format.js';
 import { readChain, recordsOf } from '../../format/frame/frame-chain.js';
-import { startsWithMagic } from '../../format/frame/frame-header.js';
+import {
+  frameChecksumMatches,
+  readFrameHead,
+  startsWithMagic,
+} from '../../format/frame/frame-header.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
+import { isUnfinished } from '../../format/frame/rotted-record.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import {
@@ -55,6 +60,17 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
     BigInt(sumOf(files, (file) => probeFile(disk, file)));
   const recordBytes = (files: readonly LogFile[]) =>
     BigInt(sumOf(files, (file) => recordBytesIn(disk, file)));
+  /** The position of a logical size in the last file. */
+  const positionOf = (files: readonly LogFile[], size: bigint) =>
+    Number(size - sizeOf(files.slice(0, -1)));
+  const isBlankFrom = (files: readonly LogFile[], size: bigint): boolean => {
+    const isBlank = hasBlankPage(disk, files.at(-1), positionOf(files, size));
+    if (isBlank !== null) return isBlank;
+
+    // A file without blank space counts in full, which usually spares reading the records.
+    const full = files.filter((file) => !endsInBlankSpace(disk, [file]));
+    return sizeOf(full) <= size && recordBytes(files) <= size;
+  };
   const end = probe((files) => endOf(disk, files.at(-1)));
   const firstTimestamp = probe(([first]) =>
     first ? withRecords(disk, first, (records) => timestampAt(records, 0)) : null,
@@ -70,15 +86,12 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
     firstTimestamp,
     logicalBytes: probe(sizeOf),
     recordBytes: probe(recordBytes),
-    looksBlankFrom: (size) =>
-      sample((files) => {
-        const position = Number(size - sizeOf(files.slice(0, -1)));
-        const isBlank = hasBlankPage(disk, files.at(-1), position);
-        if (isBlank !== null) return isBlank;
-        // A file without blank space counts in full, which usually spares reading the records.
-        const full = files.filter((file) => !endsInBlankSpace(disk, [file]));
-        return sizeOf(full) <= size && recordBytes(files) <= size;
-      }),
+    looksBlankFrom: (size) => sample((files) => isBlankFrom(files, size)),
+    looksExceededFrom: (size) =>
+      sample(
+        (files) =>
+          !isBlankFrom(files, size) && !isTornAt(disk, files.at(-1), positionOf(files, size)),
+      ),
     looksPreallocated: () => sample((files) => endsInBlankSpace(disk, files)),
   };
 }
@@ -113,6 +126,18 @@ function hasBlankPage(disk: Disk, logFile: LogFile | undefined, position: number
   return withFile(disk, logFile.path, (file) => {
     if (position > file.size || !countsBySize(file)) return null;
     return isAllZero(readBytes(file, position, Math.min(SAMPLE_BYTES, file.size - position)));
+  });
+}
+
+/** Whether an interrupted write starts at this position. A frame that is longer than the sample counts as a record if the file contains it. */
+function isTornAt(disk: Disk, logFile: LogFile | undefined, position: number): boolean {
+  if (!logFile || logFile.sealed || position < 0) return false;
+  return withFile(disk, logFile.path, (file) => {
+    if (position > file.size || !countsBySize(file)) return false;
+    const sample = prefixSource(file, Math.min(file.size, position + SAMPLE_BYTES));
+    const head = readFrameHead(file, position);
+    const isRecord = head && (head.end > sample.size || frameChecksumMatches(file, head));
+    return !isRecord && isUnfinished(sample, position);
   });
 }
 

@@ -205,7 +205,6 @@ export function conclude(
     examination.start && offeredBan(steps) ? forbidStart(examination.start) : examination.start;
   const reported = asReported(segments, inputs, examination, rejoin !== null);
   const reportedNames = new Set(segments.map(({ segment }) => segment));
-  const exceededSeals = exceededSealsIn(examination);
   return unlessLocked({
     nodes: [...cluster.nodes.keys()],
     directory: disk.realPath('.'),
@@ -231,7 +230,7 @@ export function conclude(
     ...(earlierBackups.length > 0 && { earlierBackups }),
     ...clusterNotices(segments, snapshot, cluster.rangeGaps, start, request.segments),
     ...(consumerGroups.length > 0 && { consumerGroups }),
-    ...(exceededSeals.length > 0 && { exceededSeals }),
+    ...exceededSealsField(examination),
     steps,
     ...(request.inventories?.length && { inventoryRoots: inventoryRoots(cluster) }),
     summary: {
@@ -275,11 +274,15 @@ function asReported(
   );
 }
 
-function exceededSealsIn({ snapshot, unhealthy }: Examination): string[] {
-  return unhealthy.flatMap(({ segment, copies }) => {
+function exceededSealsField({
+  snapshot,
+  unhealthy,
+}: Examination): Pick<Diagnosis, 'exceededSeals'> {
+  const exceededSeals = unhealthy.flatMap(({ segment, copies }) => {
     const entry = snapshot?.byName.get(segment);
     return entry?.state === 'sealed' && isExceededByRecords(entry, copies) ? segment : [];
   });
+  return exceededSeals.length > 0 ? { exceededSeals } : {};
 }
 
 function leftoverFields(

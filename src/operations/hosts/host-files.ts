@@ -26,13 +26,18 @@ export interface HostCopies {
   readonly complete: boolean;
 }
 
-/** `looksPreallocated`, or the argument of `looksBlankFrom`. The result is sent as 0 or 1. */
-type Sample = 'looksPreallocated' | bigint;
+const SIZE_SAMPLES = ['looksBlankFrom', 'looksExceededFrom'] as const;
+
+/** The name of a sample, with its argument if it takes one. The result is sent as 0 or 1. */
+type Sample = 'looksPreallocated' | readonly [name: (typeof SIZE_SAMPLES)[number], size: bigint];
 type Subject = CopyFact | Sample;
 type Question = readonly [segment: string, subject: Subject];
 
 function readSubject(probe: CopyProbe | undefined, subject: Subject): bigint | null {
-  if (typeof subject === 'bigint') return probe?.looksBlankFrom?.(subject) ? 1n : 0n;
+  if (typeof subject !== 'string') {
+    const [name, size] = subject;
+    return probe?.[name]?.(size) ? 1n : 0n;
+  }
   if (subject === 'looksPreallocated') return probe?.looksPreallocated?.() ? 1n : 0n;
   return probe?.[subject]() ?? null;
 }
@@ -41,7 +46,13 @@ export const probeProcedure: Procedure<readonly Question[], readonly (bigint | n
   name: 'probe',
   isReadOnly: true,
   request: v.array(
-    v.tuple([text, v.union([v.picklist([...COPY_FACTS, 'looksPreallocated']), big])]),
+    v.tuple([
+      text,
+      v.union([
+        v.picklist([...COPY_FACTS, 'looksPreallocated']),
+        v.tuple([v.picklist(SIZE_SAMPLES), big]),
+      ]),
+    ]),
   ),
   response: v.array(v.nullable(big)),
   run: async ({ disk, target }, questions) => {
@@ -129,7 +140,8 @@ function remoteProbe(
     firstTimestamp: fact('firstTimestamp'),
     logicalBytes: fact('logicalBytes'),
     recordBytes: fact('recordBytes'),
-    looksBlankFrom: sample,
+    looksBlankFrom: (size) => sample(['looksBlankFrom', size]),
+    looksExceededFrom: (size) => sample(['looksExceededFrom', size]),
     looksPreallocated: () => sample('looksPreallocated'),
   };
 }
@@ -164,4 +176,4 @@ class HostFacts {
   }
 }
 
-const keyOf = (segment: string, subject: Subject): string => `${segment}/${subject}`;
+const keyOf = (segment: string, subject: Subject): string => `${segment}/${String(subject)}`;

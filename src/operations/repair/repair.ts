@@ -136,8 +136,7 @@ export async function* repairStream(
     const unproven: SegmentUnproven[] = [];
     const errors = listedNodes.flatMap((node) => node.listing?.problems ?? []);
     const forecast: SpaceNeed[] = [];
-    for await (const { segment: result, problems, rebuilds, live } of results) {
-      const segment = live ? withoutLagRefusals(disk, result, live) : result;
+    for await (const { segment, problems, rebuilds } of results) {
       if (!isWritten) forecast.push(...spaceToRepair(disk, rebuilds, changeOptions, errors));
       for (const { outcome } of segment.copies) summary[outcome]++;
       errors.push(...problems);
@@ -280,7 +279,11 @@ async function* executeRepairs(
   for await (const pending of pendingStream) pendingSegments.push(pending);
   if (out === null) {
     if (!yes) refuseTooMany(nodesPastLimit(needs.nodes, maxMend));
-    yield* applyRepairs(disk, volumes, pendingSegments, changeOptions, listener);
+    const applied = applyRepairs(disk, volumes, pendingSegments, changeOptions, listener);
+    for await (const result of applied) {
+      const { segment, live } = result;
+      yield live ? { ...result, segment: withoutLagRefusals(disk, segment, live) } : result;
+    }
     return;
   }
   const roots = nodes.map(({ root }) => root);

@@ -31,6 +31,8 @@ export interface CopyProbe extends Readonly<Record<CopyFact, () => bigint | null
    * copy's host has responded.
    */
   readonly looksBlankFrom?: (size: bigint) => boolean | null;
+  /** Whether more than blank space or a torn write follows this logical size. A sample too, of a few pages. */
+  readonly looksExceededFrom?: (size: bigint) => boolean | null;
   /** Whether `logicalBytes` may include preallocated space. A sample too, and absent or `null` in the same cases. */
   readonly looksPreallocated?: () => boolean | null;
 }

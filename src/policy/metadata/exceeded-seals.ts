@@ -20,9 +20,10 @@ export function isExceededBySize(
   files: Pick<ClusterFiles, 'copiesOf'>,
 ): boolean {
   const { name, replicaSet, byteSize } = entry;
-  const larger = replicaSet.filter(
-    (node) => (nodes.get(node)?.copies.get(name)?.storedBytes ?? 0n) > byteSize,
-  );
+  const larger = replicaSet.filter((node) => {
+    const copy = nodes.get(node)?.copies.get(name);
+    return copy && copy.storedBytes > byteSize;
+  });
   if (!isMajority(larger.length, replicaSet.length)) return false;
 
   // An inventory has only sizes, and blank tails on the followers are normal. Sizes therefore count only if every
@@ -33,8 +34,8 @@ export function isExceededBySize(
     isMajority(copies.length, replicaSet.length) ||
     (isEveryCopyLarger && copies.length === available.length);
 
-  // One page of each copy tells data from a blank tail.
-  const withData = available.filter((copy) => copy.looksBlankFrom?.(byteSize) === false);
+  // A sample of each copy tells records from a blank tail or a torn write.
+  const withData = available.filter((copy) => copy.looksExceededFrom?.(byteSize) === true);
   if (!raiseDoubt(withData)) return false;
   if (!isEveryCopyLarger) return true;
 

@@ -60,14 +60,14 @@ test.each<[(keyof typeof COPIES)[], number, boolean, boolean]>([
     const [node, copy] = [nodeAt(index), COPIES[kind]];
     if (!copy) continue;
     const { storedBytes, end, isBlank } = copy;
-    const copies = new Map([[entry.name, { storedBytes, fenced: false }]]);
+    const copies = new Map([[entry.name, { storedBytes, fenced: false, settled: null }]]);
     nodes.set(node, { node, copies, complete: true });
     const endOffset = () => {
       isReadInFull = true;
       return end;
     };
     if (end !== null)
-      probes.push({ ...UNKNOWN_FACTS, node, endOffset, looksBlankFrom: () => isBlank });
+      probes.push({ ...UNKNOWN_FACTS, node, endOffset, looksExceededFrom: () => !isBlank });
   }
   expect([isExceededBySize(entry, nodes, { copiesOf: () => probes }), isReadInFull]).toEqual(
     expected,
