@@ -34,8 +34,13 @@ export function isExceededBySize(
     isMajority(copies.length, replicaSet.length) ||
     (isEveryCopyLarger && copies.length === available.length);
 
-  // A sample of each copy tells records from a blank tail or a torn write.
-  const withData = available.filter((copy) => copy.looksExceededFrom?.(byteSize) === true);
+  // A sample tells records from a blank tail or a torn write. On a healthy cluster, the first one decides.
+  let withData = available;
+  for (const copy of available) {
+    if (!raiseDoubt(withData)) return false;
+    if (copy.looksExceededFrom?.(byteSize) !== true)
+      withData = withData.filter((one) => one !== copy);
+  }
   if (!raiseDoubt(withData)) return false;
   if (!isEveryCopyLarger) return true;
 
