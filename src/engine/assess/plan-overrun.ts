@@ -169,22 +169,10 @@ export async function overrunPlanFromInputs(
     disk,
     inputs,
     measures,
-    async (evidence) => {
-      const { copiesOf } = evidence.files;
-      const refusals = refusalsOf(evidence, segments);
-      const seals = segments.flatMap((name) => {
-        const entry = refusals.has(name) ? undefined : metadata.byName.get(name);
-        if (entry?.state !== 'sealed') return [];
-        const context = sealContextOf(entry, metadata, copiesOf);
-        // A batch does not record --trust-metadata.
-        return evidence.trusted.includes(name) ? context : withConfirmation(context, copiesOf);
-      });
-      return {
-        refusals,
-        seals,
-        ...(await reviewBatch(evidence, measures, batch, inputs.failed, ['rolled'])),
-      };
-    },
+    async (evidence) => ({
+      ...judgeSeals(evidence, metadata, segments),
+      ...(await reviewBatch(evidence, measures, batch, inputs.failed, ['rolled'])),
+    }),
   );
   const refused = batch.actions.flatMap((action) => {
     const refusal = refusals.get(action.segment);
@@ -204,10 +192,34 @@ export async function overrunPlanFromInputs(
   return { ...measures, answer, waitingOverruns };
 }
 
+/**
+ * Returns the refusal of each segment, or the context that a saved batch keeps for its seal. Both need the same
+ * facts about the copies, and those are remembered only for the latest segments, so one pass derives both.
+ */
+function judgeSeals(evidence: SealEvidence, metadata: Snapshot, segments: readonly string[]) {
+  const { copiesOf } = evidence.files;
+  const refusals = new Map<string, Refusal>();
+  const seals: SealContext[] = [];
+  for (const segment of segments) {
+    const verdict = authorize(evidence, { segment });
+    const entry = metadata.byName.get(segment);
+    if (verdict.kind === 'refused') {
+      refusals.set(segment, verdict);
+    } else if (entry?.state === 'sealed') {
+      const context = sealContextOf(entry, metadata, copiesOf);
+      // A batch does not record --trust-metadata.
+      seals.push(
+        evidence.trusted.includes(segment) ? context : withConfirmation(context, copiesOf),
+      );
+    }
+  }
+  return { refusals, seals };
+}
+
 function refusalsOf(
   evidence: SealEvidence,
   segments: readonly string[],
-  ignores: readonly StalenessReason[] = [],
+  ignores: readonly StalenessReason[],
 ): Map<string, Refusal> {
   return new Map(
     segments.flatMap((segment) => {
