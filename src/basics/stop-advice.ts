@@ -8,11 +8,11 @@
 export const BEFORE_A_STOP =
   'Before you stop a node, run "malachi diagnose" on all volumes: a stop can end the majority';
 
-/** Follows the finding that a node's files changed unexpectedly. */
-export const MAY_BE_RUNNING = `the node may be running. ${BEFORE_A_STOP}`;
+/** Follows the finding that files changed unexpectedly. */
+export const RETRY_IF_CHANGED = `run the command again. If the error recurs, a node may be running. ${BEFORE_A_STOP}`;
 
 /** Precedes the question of a prompt. A node on another host, as with NFS, cannot be detected. */
-export const DECLINE_IF_RUNNING = `Answer no if an affected node is running. ${BEFORE_A_STOP}.`;
+export const ONLY_STOPPED_NODES = `Only the copies of stopped nodes may change. ${BEFORE_A_STOP}.`;
 
 /** Moves the sentence to a message of its own, if several messages have it. A running node fails every copy alike. */
 export function withStopAdviceOnce(messages: readonly string[]): readonly string[] {

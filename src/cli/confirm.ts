@@ -27,7 +27,8 @@ export function confirmingTerminal(
 /** Asks a yes-or-no question; anything but yes is no. */
 export async function ask(question: string, output: NodeJS.WriteStream): Promise<boolean> {
   // The terminal would break a long line inside a word. Leave room for the answer.
-  const lines = wrap(`${question} [y/N]`, (output.columns || 80) - 5);
+  const width = (output.columns || 80) - 5;
+  const lines = `${question} [y/N]`.split('\n').flatMap((text) => wrap(text, width));
   const last = lines.pop();
   for (const line of lines) output.write(`${line}\n`);
   return /^y(es)?$/i.test(await askLine(`${last} `, output));

@@ -4,7 +4,7 @@
  * out a running node, the operator must confirm with --yes.
  */
 import { join } from 'node:path';
-import { BEFORE_A_STOP, MAY_BE_RUNNING } from '../basics/stop-advice.js';
+import { BEFORE_A_STOP } from '../basics/stop-advice.js';
 import { sleepMs } from '../basics/sleep.js';
 import { RefusedError, isStorageError, orNull } from '../errors.js';
 import type { Disk, OpenFileCheck } from './disk.js';
@@ -174,7 +174,7 @@ function blockerFromLeases(
   const writers = findWriters(disk, watchedFiles);
   if (writers.kind === 'held') {
     return inUse(
-      `a process that is not visible from here has ${writers.path} open: ${MAY_BE_RUNNING}`,
+      `a process that is not visible from here has ${writers.path} open: the node may be running. ${BEFORE_A_STOP}`,
     );
   }
   if (blindSpot === null) return null;

@@ -115,6 +115,6 @@ test('where nodes cannot be detected, only a private copy is changed without --y
   const options = { cwd, environment: { TEST_PLATFORM: 'darwin' } };
   expect(malachi(['check', '.'], options).stdout).toBe('1 case: 1 passed.\n');
   const direct = malachi(args, options);
-  expect(direct.stderr).toContain('then add --yes');
+  expect(direct.stderr).toContain('add --yes if the node is already stopped');
   expect(direct.status).toBe(4);
 });

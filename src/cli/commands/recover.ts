@@ -1,5 +1,5 @@
 import { Argument } from 'commander';
-import { DECLINE_IF_RUNNING } from '../../basics/stop-advice.js';
+import { ONLY_STOPPED_NODES } from '../../basics/stop-advice.js';
 import { count } from '../../output/words.js';
 import { streamedResult } from '../print-result.js';
 import { sharedVolumeListener } from '../change-warnings.js';
@@ -101,8 +101,8 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
     changes: ({ summary }) => summary.due,
     question: (files, { summary: { discardedRecords: records } }) => {
       const loss =
-        records > 0 ? `DATA LOSS: ${count(records, 'intact record')} will be discarded. ` : '';
-      return `${DECLINE_IF_RUNNING} ${loss}Recover ${count(files, 'file')} (${describeBackup(options)})?`;
+        records > 0 ? `DATA LOSS: ${count(records, 'intact record')} will be discarded.\n` : '';
+      return `${ONLY_STOPPED_NODES}\n${loss}Recover ${count(files, 'file')} (${describeBackup(options)})?`;
     },
     exitCodes: ({ summary }) => [
       summary.refused > 0 ? 4 : 0,

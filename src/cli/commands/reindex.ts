@@ -1,5 +1,5 @@
 import { Argument } from 'commander';
-import { DECLINE_IF_RUNNING } from '../../basics/stop-advice.js';
+import { ONLY_STOPPED_NODES } from '../../basics/stop-advice.js';
 import { count } from '../../output/words.js';
 import { completeResult } from '../print-result.js';
 import { sharedVolumeListener } from '../change-warnings.js';
@@ -71,7 +71,7 @@ async function runReindex(context: Context, options: Options, paths: string[]): 
         renderReindex,
       ),
     changes: ({ summary }) => summary.rebuilt,
-    question: (indexes) => `${DECLINE_IF_RUNNING} Write ${count(indexes, 'index', 'indexes')}?`,
+    question: (indexes) => `${ONLY_STOPPED_NODES}\nWrite ${count(indexes, 'index', 'indexes')}?`,
     exitCodes: ({ summary }) => [summary.damaged + summary.lost_end > 0 ? 1 : 0],
   });
 }

@@ -1,4 +1,4 @@
-import { DECLINE_IF_RUNNING } from '../../basics/stop-advice.js';
+import { ONLY_STOPPED_NODES } from '../../basics/stop-advice.js';
 import type { DonorArchives } from '../../engine/donors/donor-archives.js';
 import { InvalidInputError } from '../../errors.js';
 import { countCopies, exitCodesOf, countRepaired } from '../../operations/repair/repair-result.js';
@@ -186,7 +186,7 @@ async function repairWith(
         summary.filled > 0
           ? 'DATA LOSS: placeholders will replace the unrecoverable records listed above. '
           : '';
-      return `${DECLINE_IF_RUNNING} ${loss}Repair ${count(copies, 'copy', 'copies')} (${describeBackup(options)})?`;
+      return `${ONLY_STOPPED_NODES}\n${loss}Repair ${count(copies, 'copy', 'copies')} (${describeBackup(options)})?`;
     },
     // A run that assessed no copies must not report success.
     exitCodes: ({ summary }) => [countCopies(summary) === summary.skipped ? 1 : 0],

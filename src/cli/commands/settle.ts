@@ -1,4 +1,4 @@
-import { DECLINE_IF_RUNNING } from '../../basics/stop-advice.js';
+import { ONLY_STOPPED_NODES } from '../../basics/stop-advice.js';
 import { InvalidInputError } from '../../errors.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
 import { PLANNING_FLAGS } from '../../operations/settle/planning-flags.js';
@@ -112,7 +112,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     },
     changes: ({ results }) => results.filter(({ changedFiles }) => changedFiles > 0).length,
     question: (copies) =>
-      `${DECLINE_IF_RUNNING} Settle ${count(copies, 'copy', 'copies')} (${describeBackup(options)})?`,
+      `${ONLY_STOPPED_NODES}\nSettle ${count(copies, 'copy', 'copies')} (${describeBackup(options)})?`,
     errorsBesideText: ({ errors, results }) => [
       ...shortenedErrors(errors),
       ...shortenedErrors(errorsByCause(results)),

@@ -1,6 +1,6 @@
 /* `restore` without a plan: undoes entries, quarantines, or the runs that some volumes have backups of. */
 import { resolve } from 'node:path';
-import { DECLINE_IF_RUNNING } from '../../basics/stop-advice.js';
+import { ONLY_STOPPED_NODES } from '../../basics/stop-advice.js';
 import { containsPath } from '../../basics/paths.js';
 import type { Disk } from '../../disk/disk.js';
 import { atRealRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
@@ -72,7 +72,7 @@ export async function restoreBackups(
     },
     changes: ({ results }) => results.filter(({ files }) => files.length > 0).length,
     question: (_, preview) =>
-      `${DECLINE_IF_RUNNING} ${removalPrompt(removalsOf(preview))}Restore these backups?`,
+      `${ONLY_STOPPED_NODES}\n${removalPrompt(removalsOf(preview))}Restore these backups?`,
   });
   if (!result) return;
 

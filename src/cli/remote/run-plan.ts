@@ -1,6 +1,6 @@
 /* The parts that `apply` and `restore PLAN` share. */
 import { sealWarnings } from '../../control-plane/lost-safeguards.js';
-import { DECLINE_IF_RUNNING } from '../../basics/stop-advice.js';
+import { ONLY_STOPPED_NODES } from '../../basics/stop-advice.js';
 import { RaftReplays } from '../../engine/raft/raft-replays.js';
 import { wasFinishedHere } from '../../operations/apply/check-hosts.js';
 import {
@@ -116,7 +116,7 @@ function questionAbout(preview: PlanRun, goal: 'apply' | 'undo'): string {
   const { plan, removed = [] } = preview;
   const loss = goal === 'apply' && losesData(plan) ? 'DATA LOSS is listed above. ' : '';
   const action = goal === 'apply' ? 'Apply' : 'Undo';
-  return `${DECLINE_IF_RUNNING} ${loss}${removalPrompt(removed)}${action} the plan on ${changesText(plan, countPending(preview))}?`;
+  return `${ONLY_STOPPED_NODES}\n${loss}${removalPrompt(removed)}${action} the plan on ${changesText(plan, countPending(preview))}?`;
 }
 
 /** A replaced plan is a finding, which the page reports. */

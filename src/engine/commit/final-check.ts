@@ -1,5 +1,5 @@
 /* The check that precedes every change to a node's files, after any slow preparation. */
-import { MAY_BE_RUNNING } from '../../basics/stop-advice.js';
+import { RETRY_IF_CHANGED } from '../../basics/stop-advice.js';
 import type { Disk } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
 import { isSameListing, type ListedFile } from '../copies/copy-directory.js';
@@ -36,6 +36,6 @@ export function finalCheck(
 /** @throws RefusedError `EOUTDATED` */
 export function requireSameListing({ path, noun, files, list }: ListedDirectory): void {
   if (isSameListing(files, list())) return;
-  const reason = `the ${noun} changed after it was read: ${MAY_BE_RUNNING}`;
+  const reason = `the ${noun} changed after it was read: ${RETRY_IF_CHANGED}`;
   throw new RefusedError('EOUTDATED', `${path}: refused, ${reason}`);
 }

@@ -1,4 +1,4 @@
-import { MAY_BE_RUNNING } from '../../basics/stop-advice.js';
+import { RETRY_IF_CHANGED } from '../../basics/stop-advice.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { isBytes } from '../../basics/realms.js';
 import type { Disk } from '../../disk/disk.js';
@@ -179,7 +179,7 @@ function* scanLead(
   // Modification times are coarse, so a write into preallocated space may not have changed them.
   else if (mayGrow && !tolerantSource?.firstError)
     reading = (yield* withoutPendingAppend(disk, path, reading, source)) ?? reading;
-  if (!reading) throw concurrentWriteError(path, MAY_BE_RUNNING);
+  if (!reading) throw concurrentWriteError(path, RETRY_IF_CHANGED);
   const unread = tolerantSource && tolerantSource.firstError;
   const { scanned, runs } = reading;
   // In record format, run positions are file positions.

@@ -1,4 +1,5 @@
 import { dirname, join } from 'node:path';
+import { RETRY_IF_CHANGED } from '../../basics/stop-advice.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { bestEffort, createFile, pathExists } from '../../disk/durable.js';
@@ -177,16 +178,12 @@ function requireSourcesUnchanged(disk: Disk, files: readonly SeenFile[]): void {
     if (isUnchanged(view, file)) continue;
     throw new RefusedError(
       'EOUTDATED',
-      `${file.path} changed after it was read: run the command again`,
+      `${file.path} changed after it was read: ${RETRY_IF_CHANGED}`,
     );
   }
 }
 
-/** Whether a file is still as it was read. */
-export function isUnchanged(
-  disk: Disk,
-  { path, storedBytes, mtimeNs, identity }: SeenFile,
-): boolean {
+function isUnchanged(disk: Disk, { path, storedBytes, mtimeNs, identity }: SeenFile): boolean {
   const now = unlessMissing(() => disk.stat(path));
   return now?.size === storedBytes && now.mtimeNs === mtimeNs && now.identity === identity;
 }

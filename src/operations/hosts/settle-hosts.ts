@@ -4,7 +4,7 @@
  */
 import * as v from 'valibot';
 import { dirname, resolve } from 'node:path';
-import { MAY_BE_RUNNING } from '../../basics/stop-advice.js';
+import { RETRY_IF_CHANGED } from '../../basics/stop-advice.js';
 import { itemAt } from '../../basics/lists.js';
 import { WriteSession } from '../../engine/commit/write-session.js';
 import { CurrentRun } from '../../engine/quarantine/current-run.js';
@@ -49,7 +49,7 @@ interface SealOutput extends SealedCopies {
 
 const RAFT_CHANGED: Blocker = {
   code: 'EOUTDATED',
-  message: `refused, the Raft state changed after it was read: ${MAY_BE_RUNNING}`,
+  message: `refused, the Raft state changed after it was read: ${RETRY_IF_CHANGED}`,
   exitCode: 4,
 };
 

@@ -1,7 +1,7 @@
 /* Makes every node's Raft directory readable on the controller. Copies are private to their owner. */
 import { join } from 'node:path';
 import { DATA_LOSS } from '../../basics/next-command.js';
-import { MAY_BE_RUNNING } from '../../basics/stop-advice.js';
+import { RETRY_IF_CHANGED } from '../../basics/stop-advice.js';
 import type { Disk } from '../../disk/disk.js';
 import { requireFreeSpace, writeFully } from '../../disk/durable.js';
 import { removeTree } from '../../disk/tree.js';
@@ -108,7 +108,10 @@ async function download({ disk, progress }: Controller, host: Host, parent: stri
 
 function requireDigest({ directory, digest }: Responses['raft'], actual: string | null): void {
   if (actual === digest) return;
-  throw new RefusedError('EOUTDATED', `${directory} changed while it was read: ${MAY_BE_RUNNING}`);
+  throw new RefusedError(
+    'EOUTDATED',
+    `${directory} changed while it was read: ${RETRY_IF_CHANGED}`,
+  );
 }
 
 /** Takes one block at each `next`, and ends at the first surplus block. */

@@ -3,7 +3,7 @@
  * questions that inventories leave open, and repairing them there yields the files of a plan.
  */
 import { basename, join } from 'node:path';
-import { MAY_BE_RUNNING } from '../../basics/stop-advice.js';
+import { RETRY_IF_CHANGED } from '../../basics/stop-advice.js';
 import { addTo, groupBy, sumOf } from '../../basics/lists.js';
 import { requireFreeSpace } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
@@ -97,7 +97,7 @@ export interface StagedCluster extends Pick<StagingRequest, 'donors'> {
 }
 
 const STAGING_ADVICE =
-  'nothing was changed. Write the plan to a larger disk, lower --staging-size, or add --backfill for a replaced disk';
+  'nothing was changed. Write the plan to a larger disk. Unless one large segment needs the space, you can also lower --staging-size, or add --backfill for a replaced disk';
 
 /** @throws MultipleErrors if hosts fail or their files change; StorageError. */
 export async function stageSegments(
@@ -360,7 +360,7 @@ function listHosts(
     if (listing.stamp !== stamp)
       throw new RefusedError(
         'EOUTDATED',
-        `${listing.root}: files changed during the diagnosis: ${MAY_BE_RUNNING}`,
+        `${listing.root}: files changed during the diagnosis: ${RETRY_IF_CHANGED}`,
       );
     return {
       ...listing,

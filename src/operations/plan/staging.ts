@@ -4,7 +4,7 @@
  * the current batch are on disk. The others are empty and exist in memory, where they take no disk block.
  */
 import { basename, dirname, join } from 'node:path';
-import { MAY_BE_RUNNING } from '../../basics/stop-advice.js';
+import { RETRY_IF_CHANGED } from '../../basics/stop-advice.js';
 import { addTo, groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import {
@@ -226,7 +226,7 @@ export class Staging {
         if (bytes.length !== block.bytes || digestOf(bytes) !== block.sha256)
           throw new RefusedError(
             'EOUTDATED',
-            `${join(host.target.root, block.path, block.name)} changed while it was read: ${MAY_BE_RUNNING}`,
+            `${join(host.target.root, block.path, block.name)} changed while it was read: ${RETRY_IF_CHANGED}`,
           );
         store(block.sha256, bytes);
         progress?.advance(bytes.length);

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { MAY_BE_RUNNING } from '../../basics/stop-advice.js';
+import { RETRY_IF_CHANGED } from '../../basics/stop-advice.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { isBytes } from '../../basics/realms.js';
 import type { Disk } from '../../disk/disk.js';
@@ -161,7 +161,7 @@ function* planSteps(
   const oldManifest = findManifest(disk, target);
   const content = oldManifest ? new FileContent() : undefined;
   const reading = yield* readLogFile(source, kernel, { baseOffset, parse: true, sidecar, content });
-  requireUnchanged(source, MAY_BE_RUNNING);
+  requireUnchanged(source, RETRY_IF_CHANGED);
   const { classification, validBytes } = reading;
   const isDamaged = isDamage(classification);
   const newManifest = content?.manifest(source.size) ?? null;

@@ -1,10 +1,9 @@
 /* Active segments whose primary is running. `policy/repair/lagging-copies.ts` has the rule. */
-import { dirname } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
 import type { AssessedCopy } from '../../engine/assess/segment-rebuild.js';
-import { isUnchanged } from '../../engine/rebuild/prepare.js';
-import type { SeenFile } from '../../policy/model/rebuild.js';
+import { probeCopy } from '../../engine/cluster/probe-copy.js';
+import { FENCE_MARKER } from '../../format/layout/names.js';
 import {
   nodesThatCatchUp,
   type LiveCopy,
@@ -14,26 +13,26 @@ import type { RepairedCopy, RepairedSegment } from './repair-result.js';
 
 /** What the reading of such a segment has found. */
 export interface LiveSegment {
-  readonly primary: string;
+  readonly primary: { readonly node: string; readonly directory: string };
   readonly copies: readonly LiveCopy[];
-  /** The primary's log files, as they were read. Empty unless its copy needs a repair. */
-  readonly primaryFiles: readonly SeenFile[];
 }
 
-/** Returns `undefined` unless the segment is active and its primary is running. */
+/** Returns `undefined` unless the segment is active, and its primary is running and accepts writes. */
 export function liveSegmentOf(
-  { runningNodes, primary }: RepairTask,
+  task: RepairTask,
   assessed: readonly AssessedCopy[],
 ): LiveSegment | undefined {
-  if (!runningNodes || !primary) return undefined;
+  const { runningNodes } = task;
+  const primary = task.copies.find(({ node }) => node === task.primary);
+  if (!runningNodes || !primary?.cachedListing) return undefined;
+  if (primary.cachedListing.entries.some(({ name }) => name === FENCE_MARKER)) return undefined;
+
   const copies = assessed.flatMap(({ replica: node, assessment }) =>
     node === null
       ? []
       : { node, isRunning: runningNodes.includes(node), standing: standingOf(assessment) },
   );
-  const rebuild = assessed.find(({ replica }) => replica === primary)?.assessment?.rebuild;
-  const primaryFiles = rebuild?.seen.filter(({ path }) => dirname(path) === rebuild.directory);
-  return { primary, copies, primaryFiles: primaryFiles ?? [] };
+  return { primary: { node: primary.node, directory: primary.directory }, copies };
 }
 
 function standingOf(assessment: AssessedCopy['assessment']): Standing {
@@ -45,16 +44,19 @@ function standingOf(assessment: AssessedCopy['assessment']): Standing {
 /** The refusals that a running node causes, by holding its own copy or by appending to a source. Nothing was changed. */
 const CAUSED_BY_WRITES = ['EINUSE', 'EOUTDATED'];
 
-const CATCHES_UP = 'the primary is running, so the copy catches up with the next write';
+const CATCHES_UP = 'the copy only lacked the latest records, and the running primary supplies them';
 
 /** Reports a copy as skipped if it only lags, and could not be extended. */
 export function withoutLagRefusals(
   disk: Disk,
   segment: RepairedSegment,
-  { primary, copies, primaryFiles }: LiveSegment,
+  { primary, copies }: LiveSegment,
 ): RepairedSegment {
-  const hasPrimaryWritten = () => primaryFiles.some((file) => !isUnchanged(disk, file));
-  const lagging = nodesThatCatchUp(copies, primary, hasPrimaryWritten);
+  const hasPrimaryCaughtUp = (): boolean => {
+    const end = probeCopy(disk, primary.node, primary.directory).endOffset();
+    return end !== null && segment.endOffset !== null && end >= segment.endOffset;
+  };
+  const lagging = nodesThatCatchUp(copies, primary.node, hasPrimaryCaughtUp);
   const isOnlyLagging = ({ replica, error, begun }: RepairedCopy): boolean =>
     replica !== null &&
     lagging.includes(replica) &&

@@ -1,5 +1,5 @@
 import { join, basename } from 'node:path';
-import { MAY_BE_RUNNING } from '../../basics/stop-advice.js';
+import { RETRY_IF_CHANGED } from '../../basics/stop-advice.js';
 import { sumOf, itemAt } from '../../basics/lists.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
@@ -123,7 +123,7 @@ export function* planSealSteps(
   if (!isSameListing(presentFiles, listForChange(disk, logRoot, directory))) {
     throw new RefusedError(
       'EOUTDATED',
-      `${segment}: the copy changed while it was being read: ${MAY_BE_RUNNING}`,
+      `${segment}: the copy changed while it was being read: ${RETRY_IF_CHANGED}`,
     );
   }
   const decision = decideSeal(files, seal, dropRot);

@@ -1,5 +1,5 @@
 import { DATA_LOSS } from '../../basics/next-command.js';
-import { MAY_BE_RUNNING } from '../../basics/stop-advice.js';
+import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import type { Explanation } from '../../policy/findings/finding.js';
 import type { ExplanationGroup } from './explanation.js';
 import { FETCH_COMMAND } from '../../policy/common/command-call.js';
@@ -8,7 +8,7 @@ export const staleCopy: Explanation = {
   term: 'stale',
   summary: 'the copy changed since it was planned',
   what: 'Settle or repair skipped the copy because its files changed after they were checked.',
-  next: `Regenerate any saved batch, and run the command again. If the files change again, ${MAY_BE_RUNNING}.`,
+  next: `Regenerate any saved batch, and run the command again. If the files change again, a node may be running. ${BEFORE_A_STOP}.`,
 };
 
 export const copies: ExplanationGroup = {

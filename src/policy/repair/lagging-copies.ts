@@ -49,35 +49,35 @@ export interface LiveCopy {
 }
 
 /**
- * Returns the nodes whose copies catch up without a repair.
+ * Returns the nodes whose copies need no repair although they lack records.
  *
- * @param primary a running node.
- * @param hasPrimaryWritten whether the primary's copy has changed since it was read.
+ * @param primary a running node whose copy is not fenced.
+ * @param hasPrimaryCaughtUp whether its copy has since reached the end of the longest copy that was read.
  */
 export function nodesThatCatchUp(
   copies: readonly LiveCopy[],
   primary: string,
-  hasPrimaryWritten: () => boolean,
+  hasPrimaryCaughtUp: () => boolean,
 ): string[] {
   const standing = copies.find(({ node }) => node === primary)?.standing;
   const isPrimarySound =
     standing?.kind === 'complete' ||
-    (standing?.kind === 'lagging' && wasReadTooEarly(standing.end, copies, hasPrimaryWritten));
+    (standing?.kind === 'lagging' && wasReadTooEarly(standing.end, copies, hasPrimaryCaughtUp));
   if (!isPrimarySound) return [];
-  return copies.filter(({ standing }) => standing.kind === 'lagging').map(({ node }) => node);
+  return copies.filter((copy) => copy.standing.kind === 'lagging').map(({ node }) => node);
 }
 
 /**
  * A follower that is ahead of its primary loses acknowledged records in the next failover, so it stays a finding.
  * But the copies are read one after another. Example: the primary is read up to offset 40, then both nodes store
- * offset 40, and then the follower is read. Only a running follower of a primary that writes can seem ahead like this.
+ * offset 40, and then the follower is read. Only a running follower can seem ahead like this, and only for a moment.
  */
 function wasReadTooEarly(
   primaryEnd: bigint,
   copies: readonly LiveCopy[],
-  hasPrimaryWritten: () => boolean,
+  hasPrimaryCaughtUp: () => boolean,
 ): boolean {
   const isNotAhead = ({ standing }: LiveCopy): boolean =>
     standing.kind === 'lagging' && standing.end <= primaryEnd;
-  return copies.every((copy) => copy.isRunning || isNotAhead(copy)) && hasPrimaryWritten();
+  return copies.every((copy) => copy.isRunning || isNotAhead(copy)) && hasPrimaryCaughtUp();
 }

@@ -51,7 +51,7 @@ test('skips a running follower that lags, and extends the stopped one', () => {
 
 test('exits 0 if the primary is read before a write, and its follower after it', () => {
   const result = repair((cluster) => {
-    cluster.append(['n2'], ACTIVE, frames(30, 60));
+    cluster.append(['n2'], ACTIVE, frames(30, 31));
     cluster.keepWriting(['n1'], 30, 'closeSync');
   });
   expect(result).toEqual([0, 'skipped', 'whole', 'mended']);
@@ -70,12 +70,23 @@ test.each(['n2', 'n3'])('reports that %s is ahead of its idle primary', (host) =
   expect([status, primary]).toEqual([4, 'refused']);
 });
 
-test('reports that the stopped node is ahead of its busy primary', () => {
+test.each([
+  ['n2', ['n1']],
+  ['n3', PEERS],
+])('reports that %s is far ahead of its busy primary', (host, writers) => {
   const [status, primary] = repair((cluster) => {
-    cluster.append(['n3'], ACTIVE, frames(30, 60));
-    cluster.keepWriting(PEERS, 30, 'closeSync');
+    cluster.append([host], ACTIVE, frames(30, 90));
+    cluster.keepWriting(writers, 30, 'closeSync');
   });
   expect([status, primary]).toEqual([4, 'refused']);
+});
+
+test('reports a running follower that lags behind a fenced primary', () => {
+  const [status, , follower] = repair((cluster) => {
+    cluster.append(['n1'], ACTIVE, frames(30, 32));
+    cluster.fence(['n1'], ACTIVE);
+  });
+  expect([status, follower]).toEqual([4, 'refused']);
 });
 
 test('reports a running follower that lags behind a stopped primary', () => {

@@ -72,7 +72,7 @@ test('the prompt counts the records', () => {
 
   const { terminal } = onTerminal(repair(site).undo.split(' '), 'n\n', site.cwd);
 
-  expect(terminal).toMatch(/^This backs up and removes 5 records\. The node must/m);
+  expect(terminal).toMatch(/^This backs up and removes 5 records\. Restore these/m);
 });
 
 test('the undo of a whole quarantine lists its runs', () => {

@@ -56,20 +56,20 @@ const COMPLETE: Standing = { kind: 'complete' };
 const FAULTY: Standing = { kind: 'faulty' };
 const at = (end: bigint): Standing => ({ kind: 'lagging', end });
 
-// n1 is the primary, n2 is running and n3 is stopped. The flag: n1 has written since it was read.
+// n1 is the primary, n2 is running and n3 is stopped. The flag: n1 has caught up since it was read.
 test.each<[string, [Standing, Standing, Standing], boolean, string[]]>([
   ['the followers lag', [COMPLETE, at(9n), at(5n)], false, ['n2', 'n3']],
   ['a follower is corrupt', [COMPLETE, at(9n), FAULTY], false, ['n2']],
   ['the primary is corrupt', [FAULTY, COMPLETE, at(5n)], true, []],
   ['the primary was read before a write', [at(9n), COMPLETE, at(9n)], true, ['n1', 'n3']],
-  ['a follower is ahead of an idle primary', [at(9n), COMPLETE, at(5n)], false, []],
+  ['a follower is still ahead of the primary', [at(9n), COMPLETE, at(5n)], false, []],
   ['the stopped follower is the longest', [at(9n), at(9n), COMPLETE], true, []],
   ['the stopped follower is ahead, but not the longest', [at(7n), COMPLETE, at(8n)], true, []],
-])('finds the nodes that catch up if %s', (_, standings, hasWritten, expected) => {
+])('finds the nodes that catch up if %s', (_, standings, hasCaughtUp, expected) => {
   const copies = standings.map((standing, index): LiveCopy => ({
     node: `n${index + 1}`,
     isRunning: index < 2,
     standing,
   }));
-  expect(nodesThatCatchUp(copies, 'n1', () => hasWritten)).toEqual(expected);
+  expect(nodesThatCatchUp(copies, 'n1', () => hasCaughtUp)).toEqual(expected);
 });

@@ -45,7 +45,7 @@ describe.each([
     const before = readTree(volumes);
     const undo = await run('restore', disk);
     expect(undo.exitCode).toBe(4);
-    expect(undo.stderr).toContain(`of ${wal}. Keep the nodes stopped, and finish the plan`);
+    expect(undo.stderr).toContain(`of ${wal}. Finish the plan`);
     expect(readTree(volumes)).toEqual(before);
 
     const { stdout } = await runInProcess(['diagnose', volumes, '--json'], disk);
