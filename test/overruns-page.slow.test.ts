@@ -58,7 +58,7 @@ test.skipIf(!hasJq)('the batch loop changes nothing if every replica exceeds a s
   generateExceededSeal(cwd);
   const { status, stdout, stderr } = inShell(loop, cwd);
   expect([status, stdout]).toEqual([4, '']);
-  expect(stderr).toContain('every replica of orders-r0-s0 exceeds the seal');
+  expect(stderr).toContain('replicas of orders-r0-s0 has records beyond the seal');
   expect(JSON.parse(planOverrun(cwd).stdout)).toMatchObject({ unsettled: 2 });
 });
 

@@ -14,7 +14,7 @@ export function sealWarnings({
 }): string[] {
   if (!exceededSeals) return [];
   return [
-    `every replica of ${namesText(exceededSeals)} exceeds the seal, or a majority does. A failover normally leaves extra records only on a minority, so these may have been acknowledged. Check that the metadata is current and correct`,
+    `a majority of the replicas of ${namesText(exceededSeals)} has records beyond the seal, so they may have been acknowledged. The seal removes them from every replica. Check that the metadata is current and correct`,
   ];
 }
 

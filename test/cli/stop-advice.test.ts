@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { BEFORE_A_STOP } from '../../src/basics/stop-advice.js';
 import { explanations } from '../../src/output/explanations/index.js';
 import { HAZARDS, LOG, damagedSite } from '../helpers/gate/hazards.js';
-import { frames } from '../helpers/gate/metadata.js';
+import { frames, nameOf } from '../helpers/gate/metadata.js';
 import { ROUTES } from '../helpers/gate/routes.js';
 import { HOSTS, logPath, outputOf } from '../helpers/gate/site.js';
 import { BLANK } from '../helpers/operations/busy-sweep.js';
@@ -47,6 +47,24 @@ test.each(['inspect', 'dump'])('%s names diagnose beside a write in flight', (co
   expect(stderr).toContain(BEFORE_A_STOP);
   expect(stopOrderIn(stderr)).toBeNull();
 });
+
+test.each(['local', 'remote'])(
+  'explain SEGMENT leads to diagnose beside serving peers (%s)',
+  (place) => {
+    const cluster = new ServingCluster();
+    cluster.append(PEERS, ACTIVE, frames(30, 33));
+    cluster.append(['n3'], SEALED, frames(20, 22));
+    start(cluster, PEERS);
+    const targets = place === 'local' ? 'v' : cluster.remoteTargets;
+    for (const segment of [ACTIVE, SEALED]) {
+      const line = `explain ${nameOf(segment)} ${targets}`;
+      const { status, stdout } = cluster.run(line);
+      expect([status, stopOrderIn(stdout)]).toEqual([1, null]);
+      expect(stdout).toContain(`malachi diagnose ${targets}\n`);
+      expect(cluster.run(`${line} --json`).stdout).not.toContain('"kind": "stop"');
+    }
+  },
+);
 
 test('prints the advice once for several refusals, and keeps it in each JSON error', () => {
   const cluster = new ServingCluster();

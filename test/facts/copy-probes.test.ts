@@ -8,6 +8,7 @@ import {
   COPY_FACTS,
   type CopyFact,
   type CopyProbe,
+  type SealSample,
 } from '../../src/policy/metadata/cluster-files.js';
 import { frames, tornAt } from '../helpers/clusters/copies.js';
 import { recordAt } from '../helpers/clusters/log-files.js';
@@ -216,25 +217,27 @@ test.each<[string, Files, boolean]>([
   expect(probeCopy(nodeDisk, N1, writeCopy(files)).looksBlankFrom?.(FRAMES_BYTES)).toBe(expected);
 });
 
+const SEAL = { byteSize: FRAMES_BYTES, endOffset: 3n };
 const LARGE = encodeFrame({ ...recordAt(3), value: Buffer.alloc(9000, 'x') });
 
-test.each<[string, Files, boolean]>([
-  ['a blank tail', log(0, frames(0, 3), BLANK), false],
-  ['a torn write', log(0, frames(0, 4).subarray(0, -12)), false],
-  ['a torn header', log(0, frames(0, 3), frames(3, 4).subarray(0, 4)), false],
-  ['a torn write in blank space', log(0, frames(0, 4).subarray(0, -20), BLANK), false],
-  ['a large torn write', log(0, frames(0, 3), LARGE.subarray(0, 8000)), false],
-  ['a record', log(0, frames(0, 4)), true],
-  ['a record and a blank tail', log(0, frames(0, 4), BLANK), true],
-  ['a record and a torn write', log(0, frames(0, 5).subarray(0, -12)), true],
-  ['a large record', log(0, frames(0, 3), LARGE), true],
-  ['a corrupt record', log(0, frames(0, 3), corrupt(frames(3, 4), 12)), true],
-  ['records after a corrupt length', log(0, frames(0, 3), corrupt(frames(3, 6), 3)), true],
-  ['a record in its next file', { ...log(0, frames(0, 3)), ...log(3, frames(3, 4)) }, true],
-  ['batches', log(0, batch(0, 9), BLANK), true],
-])('samples whether %s exceeds the sealed size', (_, files, expected) => {
+test.each<[string, Files, SealSample]>([
+  ['a blank tail', log(0, frames(0, 3), BLANK), 'ends'],
+  ['a torn write', log(0, frames(0, 4).subarray(0, -12)), 'ends'],
+  ['a torn header', log(0, frames(0, 3), frames(3, 4).subarray(0, 4)), 'ends'],
+  ['a torn write in blank space', log(0, frames(0, 4).subarray(0, -20), BLANK), 'ends'],
+  ['a large torn write', log(0, frames(0, 3), LARGE.subarray(0, 8000)), 'ends'],
+  ['a record', log(0, frames(0, 4)), 'exceeds'],
+  ['a record and a blank tail', log(0, frames(0, 4), BLANK), 'exceeds'],
+  ['a record and a torn write', log(0, frames(0, 5).subarray(0, -12)), 'exceeds'],
+  ['a large record', log(0, frames(0, 3), LARGE), 'exceeds'],
+  ['a corrupt record', log(0, frames(0, 3), corrupt(frames(3, 4), 12)), 'undecided'],
+  ['records after a corrupt length', log(0, frames(0, 3), corrupt(frames(3, 6), 3)), 'undecided'],
+  ['a record in its next file', { ...log(0, frames(0, 3)), ...log(3, frames(3, 4)) }, 'exceeds'],
+  ['a sealed record', log(0, frames(0, 3), frames(2, 3)), 'undecided'],
+  ['batches', log(0, batch(0, 9), BLANK), 'undecided'],
+])('samples %s after the seal', (_, files, expected) => {
   const probe = probeCopy(nodeDisk, N1, writeCopy(files));
-  expect(probe.looksExceededFrom?.(FRAMES_BYTES)).toBe(expected);
+  expect(probe.sampleSeal?.(SEAL)).toBe(expected);
 });
 
 test('samples a copy whose seal is in an earlier file without reading its records', () => {
@@ -246,7 +249,7 @@ test('samples a copy whose seal is in an earlier file without reading its record
       return nodeDisk.read(fd, target, position);
     },
   });
-  expect(probeCopy(disk, N1, writeCopy(files)).looksExceededFrom?.(FRAMES_BYTES)).toBe(true);
+  expect(probeCopy(disk, N1, writeCopy(files)).sampleSeal?.(SEAL)).toBe('exceeds');
   expect(bytesRead).toBeLessThanOrEqual(4096);
 });
 

@@ -1,4 +1,5 @@
 import { Argument } from 'commander';
+import { sealWarnings } from '../../control-plane/lost-safeguards.js';
 import { InvalidInputError } from '../../errors.js';
 import { parseSegmentName } from '../../format/layout/names.js';
 import { nearest } from '../../basics/nearest.js';
@@ -98,7 +99,13 @@ async function explainSegment(context: Context, options: Options, name: string):
   if (!diagnosis.summary.isHealthy) context.raise(1);
   const { diagnosisDocument } = await import('../../output/diagnosis/diagnosis-page.js');
   const { renderSegmentDetails } = await import('../../output/diagnosis/segment-details.js');
-  const story = completeResult(result, renderSegmentDetails, () => diagnosisDocument(diagnosis));
+  const { withoutStop } = await import('../../policy/runbook/without-stop.js');
+  const steps = withoutStop(diagnosis.steps, inputs);
+  const story = completeResult(result, renderSegmentDetails, () =>
+    diagnosisDocument({ ...diagnosis, steps }),
+  );
+  // Text output has these warnings in its result.
+  if (options.json) sealWarnings(diagnosis).forEach(context.output.warn);
   await printResult(context, options, story);
   reportProblems(context, diagnosis.errors);
 }

@@ -26,7 +26,11 @@ import { loadBytes } from '../../format/scan/loaded-bytes.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { runToEnd } from '../../format/scan/walk.js';
-import { recordBytesOf, type CopyProbe } from '../../policy/metadata/cluster-files.js';
+import {
+  recordBytesOf,
+  type CopyProbe,
+  type SealSample,
+} from '../../policy/metadata/cluster-files.js';
 import { listCopyFiles, type LogFile } from '../copies/copy-files.js';
 import { probeFile } from '../reading/probe.js';
 import { orProblem } from '../runtime/problem.js';
@@ -52,10 +56,12 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
     };
   };
   // A sample justifies no write, so it can reuse the listing from which the size was taken.
-  const sample = (read: (files: readonly LogFile[]) => boolean): boolean =>
-    directory !== null &&
-    orProblem(directory, [], () => read(latestFiles ?? listCopyFiles(disk, directory).logFiles)) ===
-      true;
+  const readSample = <T>(read: (files: readonly LogFile[]) => T): T | null =>
+    directory === null
+      ? null
+      : orProblem(directory, [], () =>
+          read(latestFiles ?? listCopyFiles(disk, directory).logFiles),
+        );
   const sizeOf = (files: readonly LogFile[]) =>
     BigInt(sumOf(files, (file) => probeFile(disk, file)));
   const recordBytes = (files: readonly LogFile[]) =>
@@ -86,13 +92,13 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
     firstTimestamp,
     logicalBytes: probe(sizeOf),
     recordBytes: probe(recordBytes),
-    looksBlankFrom: (size) => sample((files) => isBlankFrom(files, size)),
-    looksExceededFrom: (size) =>
-      sample(
-        (files) =>
-          !isBlankFrom(files, size) && !isTornAt(disk, files.at(-1), positionOf(files, size)),
-      ),
-    looksPreallocated: () => sample((files) => endsInBlankSpace(disk, files)),
+    looksBlankFrom: (size) => readSample((files) => isBlankFrom(files, size)) === true,
+    sampleSeal: ({ byteSize, endOffset }) =>
+      readSample((files) => {
+        if (isBlankFrom(files, byteSize)) return 'ends';
+        return sampleFrame(disk, files.at(-1), positionOf(files, byteSize), endOffset);
+      }) ?? 'undecided',
+    looksPreallocated: () => readSample((files) => endsInBlankSpace(disk, files)) === true,
   };
 }
 
@@ -129,15 +135,27 @@ function hasBlankPage(disk: Disk, logFile: LogFile | undefined, position: number
   });
 }
 
-/** Whether an interrupted write starts at this position. A frame that is longer than the sample counts as a record if the file contains it. */
-function isTornAt(disk: Disk, logFile: LogFile | undefined, position: number): boolean {
-  if (!logFile || logFile.sealed || position < 0) return false;
+/**
+ * Judges the frame at the sealed size, which is not blank. Only its header is read if it is longer than a page.
+ *
+ * @param position of the sealed size in the last file. It is negative if the seal is in an earlier file.
+ */
+function sampleFrame(
+  disk: Disk,
+  logFile: LogFile | undefined,
+  position: number,
+  endOffset: bigint,
+): SealSample {
+  if (!logFile) return 'undecided';
+  if (logFile.baseOffset > endOffset) return 'exceeds';
   return withFile(disk, logFile.path, (file) => {
-    if (position > file.size || !countsBySize(file)) return false;
-    const sample = prefixSource(file, Math.min(file.size, position + SAMPLE_BYTES));
+    if (position < 0 || position > file.size || !countsBySize(file)) return 'undecided';
+
+    const page = prefixSource(file, Math.min(file.size, position + SAMPLE_BYTES));
     const head = readFrameHead(file, position);
-    const isRecord = head && (head.end > sample.size || frameChecksumMatches(file, head));
-    return !isRecord && isUnfinished(sample, position);
+    if (head && (head.end > page.size || frameChecksumMatches(file, head)))
+      return head.offset >= endOffset ? 'exceeds' : 'undecided';
+    return !logFile.sealed && isUnfinished(page, position) ? 'ends' : 'undecided';
   });
 }
 

@@ -7,6 +7,7 @@ import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
 import { isTimeSliceOver, yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import {
   COPY_FACTS,
+  SEAL_SAMPLES,
   type ClusterFiles,
   type CopyProbe,
   type CopyFact,
@@ -26,18 +27,21 @@ export interface HostCopies {
   readonly complete: boolean;
 }
 
-const SIZE_SAMPLES = ['looksBlankFrom', 'looksExceededFrom'] as const;
-
-/** The name of a sample, with its argument if it takes one. The result is sent as 0 or 1. */
-type Sample = 'looksPreallocated' | readonly [name: (typeof SIZE_SAMPLES)[number], size: bigint];
-type Subject = CopyFact | Sample;
+/** `looksPreallocated`, or the argument of `looksBlankFrom`. The result is sent as 0 or 1. */
+type Sample = 'looksPreallocated' | bigint;
+/** The argument of `sampleSeal`. The result is sent as an index into `SEAL_SAMPLES`. */
+type SampledSeal = readonly [byteSize: bigint, endOffset: bigint];
+type Subject = CopyFact | Sample | SampledSeal;
 type Question = readonly [segment: string, subject: Subject];
 
 function readSubject(probe: CopyProbe | undefined, subject: Subject): bigint | null {
-  if (typeof subject !== 'string') {
-    const [name, size] = subject;
-    return probe?.[name]?.(size) ? 1n : 0n;
+  if (typeof subject === 'object') {
+    const [byteSize, endOffset] = subject;
+    return BigInt(
+      SEAL_SAMPLES.indexOf(probe?.sampleSeal?.({ byteSize, endOffset }) ?? 'undecided'),
+    );
   }
+  if (typeof subject === 'bigint') return probe?.looksBlankFrom?.(subject) ? 1n : 0n;
   if (subject === 'looksPreallocated') return probe?.looksPreallocated?.() ? 1n : 0n;
   return probe?.[subject]() ?? null;
 }
@@ -48,10 +52,7 @@ export const probeProcedure: Procedure<readonly Question[], readonly (bigint | n
   request: v.array(
     v.tuple([
       text,
-      v.union([
-        v.picklist([...COPY_FACTS, 'looksPreallocated']),
-        v.tuple([v.picklist(SIZE_SAMPLES), big]),
-      ]),
+      v.union([v.picklist([...COPY_FACTS, 'looksPreallocated']), big, v.tuple([big, big])]),
     ]),
   ),
   response: v.array(v.nullable(big)),
@@ -124,9 +125,12 @@ function remoteProbe(
     return value;
   };
   // A sample that suits one copy can take a full read of another, such as a file of batches.
-  const sample = (subject: Sample) => {
+  const ask = (subject: Subject) => {
     facts.request(segment, subject);
-    const value = facts.get(segment, subject);
+    return facts.get(segment, subject);
+  };
+  const sample = (subject: Sample) => {
+    const value = ask(subject);
     return value === null ? null : value === 1n;
   };
   // Not built from `COPY_FACTS`: a literal is cheaper, and each rule creates a probe for each copy.
@@ -140,8 +144,11 @@ function remoteProbe(
     firstTimestamp: fact('firstTimestamp'),
     logicalBytes: fact('logicalBytes'),
     recordBytes: fact('recordBytes'),
-    looksBlankFrom: (size) => sample(['looksBlankFrom', size]),
-    looksExceededFrom: (size) => sample(['looksExceededFrom', size]),
+    looksBlankFrom: sample,
+    sampleSeal: ({ byteSize, endOffset }) => {
+      const index = ask([byteSize, endOffset]);
+      return index === null ? null : (SEAL_SAMPLES[Number(index)] ?? 'undecided');
+    },
     looksPreallocated: () => sample('looksPreallocated'),
   };
 }

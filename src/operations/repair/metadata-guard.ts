@@ -1,4 +1,6 @@
 /* Applies the verdicts of `authorize` to the planned repairs. */
+import { isExceededBySize } from '../../policy/metadata/exceeded-seals.js';
+import { sealWarnings } from '../../control-plane/lost-safeguards.js';
 import { larger } from '../../basics/bigints.js';
 import type { Disk } from '../../disk/disk.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
@@ -24,6 +26,7 @@ export interface GuardOptions {
   /** The segments that the operator has selected. */
   readonly segments: readonly string[];
   readonly legalHold?: ((topic: string) => void) | undefined;
+  readonly warn?: ((text: string) => void) | undefined;
 }
 
 /** Gives a segment's plans their permit, or cancels them and reports the segment as unrepaired. */
@@ -31,7 +34,7 @@ export function guardRepair(
   evidence: SealEvidence,
   task: RepairTask,
   pending: PendingSegment,
-  { segments: selected, legalHold }: GuardOptions,
+  { segments: selected, legalHold, warn }: GuardOptions,
 ): PendingSegment {
   const { snapshot, own, check, expiry } = evidence;
   const { segment } = task;
@@ -84,7 +87,24 @@ export function guardRepair(
     return withheld(skip('the metadata may be stale'), refusalText(advice, snapshot), advice);
   }
   if (verdict.legalHold !== null && hasChanges) legalHold?.(verdict.legalHold);
+  if (warn && truncatesExceededSeal(evidence, pending))
+    sealWarnings({ exceededSeals: [segment] }).forEach(warn);
   return { ...reported, permit: verdict.permit };
+}
+
+/** A repair leaves an overrun to `settle`, unless it rewrites that copy anyway. */
+function truncatesExceededSeal(
+  { snapshot, files }: SealEvidence,
+  pending: PendingSegment,
+): boolean {
+  const entry = snapshot?.byName.get(pending.segment.segment);
+  const rewritten = pending.rebuilds.flatMap((rebuild) => (rebuild?.exists ? rebuild.node : []));
+  if (entry?.state !== 'sealed' || rewritten.length === 0) return false;
+
+  const copies = files.copiesOf(entry.name);
+  const sizeOn = (node: string) => copies.find((copy) => copy.node === node)?.logicalBytes();
+  const truncates = rewritten.some((node) => (sizeOn(node) ?? entry.byteSize) > entry.byteSize);
+  return truncates && isExceededBySize(entry, sizeOn, { copiesOf: () => copies });
 }
 
 /** Without metadata, a truncated copy looks the same as an overrun on the other replicas. */

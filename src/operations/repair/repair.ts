@@ -204,12 +204,12 @@ function filesOf(disk: Disk, nodes: readonly NodeToRepair[]): ClusterFiles {
 function reviewer(
   disk: Disk,
   evidence: SealEvidence,
-  { segments, isMetadataImplicit, apply, preview }: RepairRequest,
+  { segments, isMetadataImplicit, apply, preview, warn }: RepairRequest,
   { legalHold }: RepairListener,
   resumed: (tasks: Iterable<RepairTask>) => Iterable<RepairTask>,
 ): Review {
   const guardWith = (facts: SealEvidence) => (task: RepairTask, pending: PendingSegment) =>
-    guardRepair(facts, task, pending, { segments, legalHold });
+    guardRepair(facts, task, pending, { segments, legalHold, warn });
   const unconfirmed = ({ directory, files }: CopyRebuild): Problem | null => {
     const refusal = preview?.review(
       apply,

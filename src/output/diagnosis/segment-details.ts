@@ -1,4 +1,7 @@
 import { basename } from 'node:path';
+import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
+import { sealWarningSentences } from '../../control-plane/lost-safeguards.js';
+import { diagnoseCommandLine } from '../command-line.js';
 import { fileStem } from '../../format/layout/names.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { DamagedFile } from '../../engine/reading/damaged-file.js';
@@ -7,9 +10,8 @@ import type { ReportedCopy, ReportedSegment } from '../../operations/report/repo
 import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
 import { findExplanation } from '../explanations/index.js';
 import type { RunView } from '../page.js';
-import { listEntry, paragraphs } from '../prose.js';
+import { indented, listEntry, paragraphs } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
-import type { Style } from '../style.js';
 import { count, leftoversText, number, sentenceList } from '../words.js';
 import { renderLosses, renderSteps } from './diagnosis-page.js';
 import { shownState } from '../../policy/assess/copy-state.js';
@@ -19,14 +21,15 @@ import { expiredSentences, possiblyExpiredSentences } from '../expiry-text.js';
 const UNCERTAIN = ' The Raft state does not prove this.';
 
 /** Renders `explain SEGMENT`: the state of each copy, any corruption, and the recovery steps. */
-export function renderSegmentDetails({ diagnosis, segments }: Report, { style }: RunView): string {
+export function renderSegmentDetails({ diagnosis, segments }: Report, view: RunView): string {
+  const { style } = view;
   const [segment] = segments();
   if (!segment) throw new RangeError('the report contains no segment');
   // The copies of a harmless leftover were not assessed, and most nodes have none.
   if (!segment.control && ignoredLeftovers(diagnosis).includes(segment.segment))
     return (
       paragraphs([leftoversText([segment.segment]), ...reuseWarnings(diagnosis)], style) +
-      adviceText(diagnosis, style)
+      adviceText(diagnosis, view)
     );
   const entry = (text: string, indent = ''): string =>
     listEntry(indent, safeText(text), style, indent.length + 2);
@@ -36,24 +39,32 @@ export function renderSegmentDetails({ diagnosis, segments }: Report, { style }:
     ...corruptionLines(copy).map((text) => entry(text, '  ')),
   ]);
 
-  return `${entry(headOf(segment) + (isUncertain ? UNCERTAIN : ''))}${copies.join('')}\n${adviceText(diagnosis, style)}`;
+  return `${entry(headOf(segment) + (isUncertain ? UNCERTAIN : ''))}${copies.join('')}\n${adviceText(diagnosis, view)}`;
 }
 
-function adviceText(diagnosis: Diagnosis, style: Style): string {
-  const { summary, steps } = diagnosis;
+function adviceText(diagnosis: Diagnosis, view: RunView): string {
+  const { summary, steps, running } = diagnosis;
+  const { style } = view;
   if (summary.isHealthy) return `${style.chalk.green('Nothing to do.')}\n`;
   return (
     renderLosses(diagnosis, style) +
     paragraphs(
       [
+        ...sealWarningSentences(diagnosis),
         ...expiredSentences(diagnosis),
         ...possiblyExpiredSentences(diagnosis),
         ...possibleExpiryRemarks(diagnosis),
       ],
       style,
     ) +
-    renderSteps(steps, style)
+    (running.length > 0 ? referralText(running, view) : renderSteps(steps, style))
   );
+}
+
+/** The steps for one segment assume that no node runs. */
+function referralText(running: readonly string[], { call, style }: RunView): string {
+  const fact = `${sentenceList(running)} ${running.length === 1 ? 'is' : 'are'} running, so the next step depends on the whole cluster.`;
+  return paragraphs([`${fact} ${BEFORE_A_STOP}.`], style) + indented([diagnoseCommandLine(call)]);
 }
 
 function headOf({ segment, control }: ReportedSegment): string {

@@ -48,7 +48,8 @@ export function batchFindings(evidence: SealEvidence, facts: BatchFacts): BatchF
   const fencedFollowers = blockingFollowers(snapshot, nodes, own);
   const exceededSeals = segmentsOf(actions).filter((segment) => {
     const entry = evidence.snapshot?.byName.get(segment);
-    return entry?.state === 'sealed' && isExceededBySize(entry, nodes, evidence.files);
+    const sizeOn = (node: string) => nodes.get(node)?.copies.get(segment)?.storedBytes;
+    return entry?.state === 'sealed' && isExceededBySize(entry, sizeOn, evidence.files);
   });
   const missingNodes = [...snapshot.nodes].filter((node) => !nodes.has(node)).sort(compareUtf8);
   const metadataFromMinority = evidence.snapshot?.isFromMinority === true;

@@ -1,5 +1,6 @@
 /* The facts about the files on the volumes with which the metadata is compared. */
 import { isDamage, type TailClass } from '../../format/scan/tail.js';
+import type { Seal } from '../seal/seal-decision.js';
 
 export const COPY_FACTS = [
   'baseOffset',
@@ -22,6 +23,15 @@ export const COPY_FACTS = [
 
 export type CopyFact = (typeof COPY_FACTS)[number];
 
+/**
+ * - `ends`: only blank space or a torn write follows
+ * - `exceeds`: a record beyond the seal starts there
+ * - `undecided`: only a full read can tell, as with corruption, batches or a wrong sealed size
+ */
+export const SEAL_SAMPLES = ['ends', 'exceeds', 'undecided'] as const;
+
+export type SealSample = (typeof SEAL_SAMPLES)[number];
+
 /** Facts about one copy, read on demand. `null` means unknown or not applicable. */
 export interface CopyProbe extends Readonly<Record<CopyFact, () => bigint | null>> {
   readonly node: string;
@@ -31,8 +41,8 @@ export interface CopyProbe extends Readonly<Record<CopyFact, () => bigint | null
    * copy's host has responded.
    */
   readonly looksBlankFrom?: (size: bigint) => boolean | null;
-  /** Whether more than blank space or a torn write follows this logical size. A sample too, of a few pages. */
-  readonly looksExceededFrom?: (size: bigint) => boolean | null;
+  /** What follows the sealed size. A sample too, of a few pages, and absent or `null` in the same cases. */
+  readonly sampleSeal?: (seal: Pick<Seal, 'byteSize' | 'endOffset'>) => SealSample | null;
   /** Whether `logicalBytes` may include preallocated space. A sample too, and absent or `null` in the same cases. */
   readonly looksPreallocated?: () => boolean | null;
 }

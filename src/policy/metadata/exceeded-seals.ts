@@ -5,47 +5,50 @@
  *
  * This is no proof, because a late catch-up can spread an overrun. It raises a warning, and refuses nothing.
  */
-import { isMajority } from '../../basics/majority.js';
-import type { NodeCopies } from '../../control-plane/inventory.js';
+import { isMajority, majorityOf } from '../../basics/majority.js';
 import { endOffset, type SealedSegment } from '../../control-plane/listed-segment.js';
 import { readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
-import { sealOf } from '../seal/seal-decision.js';
+import { sealOf, type Seal } from '../seal/seal-decision.js';
 import { mayExceed } from './check-seal.js';
 import type { ClusterFiles, CopyProbe } from './cluster-files.js';
 
-/** For `plan-overrun` and `settle`, which have only measured the copies. */
+/**
+ * For the commands that have only measured the copies.
+ *
+ * @param sizeOn returns the logical size of a node's copy, if it is known.
+ */
 export function isExceededBySize(
   entry: SealedSegment,
-  nodes: ReadonlyMap<string, NodeCopies>,
+  sizeOn: (node: string) => bigint | null | undefined,
   files: Pick<ClusterFiles, 'copiesOf'>,
 ): boolean {
   const { name, replicaSet, byteSize } = entry;
-  const larger = replicaSet.filter((node) => {
-    const copy = nodes.get(node)?.copies.get(name);
-    return copy && copy.storedBytes > byteSize;
-  });
+  const larger = replicaSet.filter((node) => (sizeOn(node) ?? byteSize) > byteSize);
   if (!isMajority(larger.length, replicaSet.length)) return false;
 
-  // An inventory has only sizes, and blank tails on the followers are normal. Sizes therefore count only if every
-  // replica is too large, and no copy that can be read explains that.
-  const isEveryCopyLarger = larger.length === replicaSet.length;
+  // An inventory has only sizes, and blank tails on the followers are normal. Its copies therefore count only if
+  // every replica is too large, and every available copy has records beyond the seal.
   const available = files.copiesOf(name).filter(({ node }) => larger.includes(node));
-  const raiseDoubt = (copies: readonly CopyProbe[]): boolean =>
-    isMajority(copies.length, replicaSet.length) ||
-    (isEveryCopyLarger && copies.length === available.length);
+  const majority = majorityOf(replicaSet.length);
+  const isEveryCopyLarger = larger.length === replicaSet.length;
+  const required = isEveryCopyLarger ? Math.min(majority, available.length) : majority;
+  return haveRecordsBeyond(available, required, sealOf(entry));
+}
 
-  // A sample tells records from a blank tail or a torn write. On a healthy cluster, the first one decides.
-  let withData = available;
-  for (const copy of available) {
-    if (!raiseDoubt(withData)) return false;
-    if (copy.looksExceededFrom?.(byteSize) !== true)
-      withData = withData.filter((one) => one !== copy);
+/** Whether at least `required` of the copies have records beyond the seal. Reads no more than that takes. */
+function haveRecordsBeyond(copies: readonly CopyProbe[], required: number, seal: Seal): boolean {
+  let candidates = copies.length;
+  const undecided: CopyProbe[] = [];
+  for (const copy of copies) {
+    if (candidates < required) return false;
+    const sample = copy.sampleSeal?.(seal);
+    if (sample === 'undecided') undecided.push(copy);
+    else if (sample !== 'exceeds') candidates--;
   }
-  if (!raiseDoubt(withData)) return false;
-  if (!isEveryCopyLarger) return true;
+  if (candidates < required) return false;
 
-  // No copy confirms the sealed size. If only that size is wrong, the records still end at the seal.
-  return raiseDoubt(withData.filter((copy) => mayExceed(copy, sealOf(entry))));
+  const missing = required - (candidates - undecided.length);
+  return missing <= 0 || undecided.filter((copy) => mayExceed(copy, seal)).length >= missing;
 }
 
 /**

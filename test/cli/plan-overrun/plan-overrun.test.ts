@@ -74,7 +74,7 @@ describe('the golden cluster', () => {
     });
     expect(stderr.split('\n')).toEqual([
       '--failed Z-r0-s0/malachi@n7: the metadata has no such replica (its replicas are malachi@n3, malachi@n1, malachi@n2)',
-      'malachi: warning: every replica of Z-r0-s4, Z-r0-s5, Z-r1-s2, events-r0-s7, events-r1-s1 and 3 more (see --json) exceeds the seal, or a majority does. A failover normally leaves extra records only on a minority, so these may have been acknowledged. Check that the metadata is current and correct',
+      'malachi: warning: a majority of the replicas of Z-r0-s4, Z-r0-s5, Z-r1-s2, events-r0-s7, events-r1-s1 and 3 more (see --json) has records beyond the seal, so they may have been acknowledged. The seal removes them from every replica. Check that the metadata is current and correct',
       '',
     ]);
   });

@@ -2,12 +2,13 @@
 import { spawnSync } from 'node:child_process';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { planOverrun, settle } from '../../../src/index.js';
-import { frames } from '../../helpers/gate/metadata.js';
+import { corrupt, frames } from '../../helpers/gate/metadata.js';
 import { logPath, METADATA, Site } from '../../helpers/gate/site.js';
 
 const SEALED = { seq: 0, start: 0, length: 10 };
 const WARNINGS = {
-  exceeded: /every replica of orders-r0-s0 exceeds the seal.*? current and correct/g,
+  exceeded:
+    /a majority of the replicas of orders-r0-s0 has records beyond the seal.*? current and correct/g,
   unreadable: /\/sealed_at: expected milliseconds.*? truncate live records/g,
   misspelled: /the key "sealedAt" is ignored.*? truncate live records/g,
 };
@@ -82,7 +83,12 @@ describe.each<[string, readonly string[], string[]]>([
     const targets = place === 'local' ? 'v' : site.remoteTargets;
     const cluster = { targets: targets.split(' '), metadata: 'metadata.json' };
     const diagnose = `diagnose ${targets} ${METADATA}`;
-    const lines = [diagnose, `${diagnose} --plan-out plan.json`, `apply plan.json ${targets}`];
+    const lines = [
+      `explain orders-r0-s0 ${targets} ${METADATA}`,
+      diagnose,
+      `${diagnose} --plan-out plan.json`,
+      `apply plan.json ${targets}`,
+    ];
     for (const line of lines) {
       const text = site.run(line);
       const json = site.run(`${line} --json --quiet`);
@@ -104,6 +110,17 @@ describe.each<[string, readonly string[], string[]]>([
     const applied = site.run(`apply plan.json ${targets} --apply --yes`);
     expect([applied.status, warningsIn(applied.stdout + applied.stderr)]).toEqual([0, expected]);
     expect(warningsIn(site.run(`restore plan.json ${targets} --apply`).stderr)).toEqual([]);
+  });
+
+  test.each([
+    ['n3', true],
+    ['n1', false],
+  ])('a repair of %s warns only if it truncates that copy', (host, truncates) => {
+    const site = siteOf({ overrun });
+    site.write(logPath(host, SEALED), corrupt(site.read(logPath(host, SEALED))));
+    const { stderr } = site.run(`repair v ${METADATA} --apply --yes`);
+    expect(site.read(logPath(host, SEALED))).toEqual(frames(0, 10));
+    expect(warningsIn(stderr)).toEqual(truncates ? expected : []);
   });
 });
 

@@ -33,7 +33,9 @@ describe.each(['plan-overrun', 'settle'])('%s', (command) => {
     for (const host of site.hosts) site.write(logPath(host, SEALED), frames(0, 12));
     for (const targets of ['v', site.remoteTargets]) {
       const line = `${command} ${targets} ${METADATA} --batch-size 1`;
-      expect(site.run(line).stdout).toContain('WARNING: every replica of orders-r0-s0');
+      expect(site.run(line).stdout).toContain(
+        'WARNING: a majority of the replicas of orders-r0-s0',
+      );
       const { stdout } = site.run(`${line} --json`);
       expect(schemaViolations(stdout)).toEqual([]);
       expect(JSON.parse(stdout)).toMatchObject({

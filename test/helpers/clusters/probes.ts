@@ -35,7 +35,7 @@ export function probedFiles(
           time === undefined || corrupt === 'first record' ? null : BigInt(time),
         logicalBytes: () => allocated ?? bytes ?? null,
         recordBytes: () => bytes ?? null,
-        looksExceededFrom: (size: bigint) => bytes !== undefined && bytes > size,
+        sampleSeal: () => 'undecided' as const,
       }));
   return {
     segments: copies.map(nameOf),

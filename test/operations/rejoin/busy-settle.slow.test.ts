@@ -88,7 +88,8 @@ describe.each(ACCESSES)('through %s', (access) => {
         result.possiblyExpired,
       ].flatMap<unknown>((list) => list ?? []);
       const fault = { segment: nameOf(SEALED), replica: 'malachi@n2', outcome: 'refused' };
-      expect(alarms, moment).toMatchObject(hasFault ? [fault] : []);
+      // The faulty peer and n3 are a majority with records beyond the seal.
+      expect(alarms, moment).toMatchObject(hasFault ? [fault, nameOf(SEALED)] : []);
       expect(result.exitCode, moment).toBe(hasFault ? 4 : result.blankTails ? 1 : 0);
       expect(result.log, moment).toEqual(frames(10, 20));
     }

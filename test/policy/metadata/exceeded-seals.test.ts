@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import type { NodeCopies } from '../../../src/control-plane/inventory.js';
 import type { SealedSegment } from '../../../src/control-plane/listed-segment.js';
 import { UNKNOWN_FACTS, type CopyProbe } from '../../../src/policy/metadata/cluster-files.js';
 import {
@@ -19,59 +18,56 @@ function sealedOn(replicas: number): SealedSegment {
 }
 
 const COPIES = {
-  exact: { storedBytes: 123n, end: 3n, isBlank: true },
-  short: { storedBytes: 41n, end: 1n, isBlank: true },
-  blank: { storedBytes: 4096n, end: 3n, isBlank: true },
-  overrun: { storedBytes: 205n, end: 5n, isBlank: false },
+  exact: { storedBytes: 123n, end: 3n, sample: 'ends' },
+  short: { storedBytes: 41n, end: 1n, sample: 'ends' },
+  blank: { storedBytes: 4096n, end: 3n, sample: 'ends' },
+  overrun: { storedBytes: 205n, end: 5n, sample: 'exceeds' },
+  batches: { storedBytes: 205n, end: 5n, sample: 'undecided' },
   /** The records end at the seal, but the sealed size is too small. */
-  missized: { storedBytes: 205n, end: 3n, isBlank: false },
+  missized: { storedBytes: 205n, end: 3n, sample: 'undecided' },
   /** An inventory lists it as too large. */
-  listed: { storedBytes: 205n, end: null, isBlank: null },
-  unread: null,
-};
+  listed: { storedBytes: 205n, end: null, sample: null },
+  unread: { storedBytes: null, end: null, sample: null },
+} as const;
 
 // The last two columns: whether the seal is exceeded, and whether that takes a full read of a copy.
 test.each<[(keyof typeof COPIES)[], number, boolean, boolean]>([
   [['overrun', 'exact', 'exact'], 3, false, false],
   [['overrun', 'blank', 'blank'], 3, false, false],
+  [['batches', 'blank', 'blank'], 3, false, false],
   [['short', 'blank', 'blank'], 3, false, false],
   [['blank', 'blank', 'blank'], 3, false, false],
   [['exact', 'overrun', 'overrun'], 3, true, false],
   [['short', 'overrun', 'overrun'], 3, true, false],
   [['unread', 'overrun', 'overrun'], 3, true, false],
   [['unread', 'unread', 'overrun'], 3, false, false],
-  [['blank', 'overrun', 'overrun'], 3, true, true],
-  [['overrun', 'overrun', 'overrun'], 3, true, true],
+  [['blank', 'overrun', 'overrun'], 3, true, false],
+  [['batches', 'overrun', 'overrun'], 3, true, false],
+  [['batches', 'overrun', 'exact'], 3, true, true],
   [['missized', 'missized', 'missized'], 3, false, true],
+  [['missized', 'missized', 'short'], 3, false, true],
   [['listed', 'listed', 'listed'], 3, true, false],
-  [['overrun', 'listed', 'listed'], 3, true, true],
+  [['overrun', 'listed', 'listed'], 3, true, false],
   [['blank', 'listed', 'listed'], 3, false, false],
   [['unread', 'listed', 'listed'], 3, false, false],
   [['exact', 'overrun'], 2, false, false],
-  [['overrun'], 1, true, true],
+  [['overrun'], 1, true, false],
   [['overrun', 'exact', 'exact', 'overrun'], 3, false, false],
   [['overrun', 'overrun', 'exact', 'exact'], 4, false, false],
 ])('judges the sizes of %j, of which %i are replicas', (kinds, replicas, ...expected) => {
-  const entry = sealedOn(replicas);
-  const nodes = new Map<string, NodeCopies>();
-  const probes: CopyProbe[] = [];
+  const byNode = new Map(kinds.map((kind, index) => [nodeAt(index), COPIES[kind]]));
   let isReadInFull = false;
-  for (const [index, kind] of kinds.entries()) {
-    const [node, copy] = [nodeAt(index), COPIES[kind]];
-    if (!copy) continue;
-    const { storedBytes, end, isBlank } = copy;
-    const copies = new Map([[entry.name, { storedBytes, fenced: false, settled: null }]]);
-    nodes.set(node, { node, copies, complete: true });
+  const probes = [...byNode].flatMap(([node, { end, sample }]): CopyProbe[] => {
     const endOffset = () => {
       isReadInFull = true;
       return end;
     };
-    if (end !== null)
-      probes.push({ ...UNKNOWN_FACTS, node, endOffset, looksExceededFrom: () => !isBlank });
-  }
-  expect([isExceededBySize(entry, nodes, { copiesOf: () => probes }), isReadInFull]).toEqual(
-    expected,
-  );
+    return end === null ? [] : [{ ...UNKNOWN_FACTS, node, endOffset, sampleSeal: () => sample }];
+  });
+
+  const sizeOn = (node: string) => byNode.get(node)?.storedBytes;
+  const isExceeded = isExceededBySize(sealedOn(replicas), sizeOn, { copiesOf: () => probes });
+  expect([isExceeded, isReadInFull]).toEqual(expected);
 });
 
 function holding(records: number, lastAfterCorruption?: bigint): CopyHolding {
