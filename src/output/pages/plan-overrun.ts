@@ -1,3 +1,4 @@
+import { segmentsOf } from '../../policy/metadata/batch-findings.js';
 import { namesText } from '../../basics/counting.js';
 import { compareCopyKeys, copyName, parseCopyKey } from '../../control-plane/copy-key.js';
 import type { PlannedAction } from '../../control-plane/overrun-plan-document.js';
@@ -69,12 +70,19 @@ export function renderOverrunPlan(batch: OverrunPlanResult, view: PlanView): str
       rows: joinSections([renderBatch(batch, style), renderOthers(batch, style)]),
       exceptions:
         paragraphs(possiblyExpiredSentences(batch), style) +
-        unreachedText(batch.unreached, style, view.canExpire) +
+        unreachedText(batch.unreached, style, mayHaveExpired(batch, view)) +
         paragraphs(exceptionsOf(batch, view), style),
       next: nextText(batch, view),
     },
     view,
   );
+}
+
+/** An expiry deletes a copy. While a node is stopped, a segment whose copies are all just short stays an alarm. */
+function mayHaveExpired({ unreached, short }: OverrunPlanResult, view: PlanView): string[] {
+  if (!view.canExpire) return [];
+  const vanished = new Set(segmentsOf(short.filter(({ storedBytes }) => storedBytes === 0n)));
+  return segmentsOf(unreached).filter((segment) => view.isLive === true || vanished.has(segment));
 }
 
 const WHILE_RUNNING =

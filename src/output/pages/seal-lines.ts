@@ -35,23 +35,24 @@ const ALARM = 'NO COMPLETE COPY';
  * Describes the segments in which no copy that was read reaches the sealed length. A replica that was not
  * read may be complete, so only the other segments raise the alarm.
  *
- * @param canExpire a node ran during the only reading, so a missing segment is no proof of a loss.
+ * @param mayHaveExpired the segments that a running node may have deleted during the only reading.
  */
 export function unreachedText(
   segments: readonly UnreachedSegment[],
   style: Style,
-  canExpire = false,
+  mayHaveExpired: readonly string[] = [],
 ): string {
-  if (canExpire) return paragraphs(expirySentences(segments), style);
-  const lost = segments.filter(isIncompleteEverywhere);
+  const vanished = new Set(mayHaveExpired);
+  const lost = segments.filter((one) => isIncompleteEverywhere(one) && !vanished.has(one.segment));
   const undecided = segments.filter((segment) => !isIncompleteEverywhere(segment));
-  return alarmText(lost, style) + paragraphs(undecidedSentences(undecided), style);
+  const sentences = [...undecidedSentences(undecided), ...expirySentences(mayHaveExpired)];
+  return alarmText(lost, style) + paragraphs(sentences, style);
 }
 
-function expirySentences(segments: readonly UnreachedSegment[]): string[] {
+function expirySentences(segments: readonly string[]): string[] {
   if (segments.length === 0) return [];
   return [
-    `Incomplete on every node that was read: ${namesText(segmentsOf(segments))}. A node is running, so such a segment may have expired ` +
+    `No complete copy of ${namesText(segments)} was found. A node is running, so such a segment may have expired ` +
       'during the scan. Confirm the finding with malachi diagnose before you start a stopped node.',
   ];
 }

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { frames } from '../../helpers/gate/metadata.js';
 import { HOSTS, copyPath } from '../../helpers/gate/site.js';
 import { BLANK } from '../../helpers/operations/busy-sweep.js';
 import { start } from '../../helpers/operations/running-nodes.js';
@@ -7,10 +8,11 @@ import { OLDEST, PEERS, SEALED, ServingCluster } from '../../helpers/operations/
 describe.each(['local', 'remote'])(
   'with %s volumes, a blank tail and a vanished segment',
   (place) => {
-    function planWhile(running: readonly string[]) {
+    function planWhile(running: readonly string[], isTruncated = false) {
       const cluster = new ServingCluster();
       cluster.append(['n2', 'n3'], SEALED, BLANK);
       for (const host of HOSTS) cluster.remove(copyPath(host, OLDEST));
+      if (isTruncated) cluster.store(HOSTS, OLDEST, frames(0, 1));
       start(cluster, running);
       const line = `plan-overrun ${place === 'local' ? 'v' : cluster.remoteTargets}`;
       const { status, stdout } = cluster.run(line);
@@ -33,6 +35,10 @@ describe.each(['local', 'remote'])(
       expect(commands).toContain('settle');
       expect(stdout).toMatch(/may\s+have\s+expired/);
       expect(stdout).not.toMatch(/NO COMPLETE COPY|Do not start/);
+    });
+
+    test('raises the alarm for copies that are truncated instead, while some nodes run', () => {
+      expect(planWhile(PEERS, true).stdout).toContain('NO COMPLETE COPY');
     });
 
     test('raises the alarm if no node runs', () => {
