@@ -109,7 +109,9 @@ function directoryIdentity(disk: Disk, root: string): string {
     // An inaccessible directory is reported when it is read, and must not block other nodes.
     if (!isMissing(error)) return root;
     const isOnVolume = hasLogName(root) && pathExists(disk, dirname(root));
-    const advice = isOnVolume ? ". If the node's disk was replaced, run malachi diagnose" : '';
+    const advice = isOnVolume
+      ? ". If it was renamed, restore its name. If the node's disk was replaced, run malachi diagnose on all volumes with --plan-out plan.json"
+      : '';
     throw new InvalidInputError(`${root}: no such file or directory${advice}`, 'ENOENT');
   }
   throw new InvalidInputError(`${root}: expected a log directory, found a file`);

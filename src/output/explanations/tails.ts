@@ -33,7 +33,7 @@ export const tails: ExplanationGroup = {
         'frames are old versions of earlier records and are safe to discard.',
       node: 'The node does not read past corruption.',
       next:
-        'Export the records with "malachi salvage FILE --out NEW.log". recover refuses to ' +
+        'Run "malachi diagnose" on all volumes with --plan-out plan.json. To only export the records, run "malachi salvage FILE --out NEW.log". recover refuses to ' +
         'discard new records.',
     },
     {

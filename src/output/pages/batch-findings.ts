@@ -86,7 +86,7 @@ function reliesOnSnapshot({ missingNodes, skipped }: Findings, call: CommandCall
   );
 }
 
-const REPAIR_FENCES = `A plan repairs that. ${BEFORE_A_STOP}.`;
+const REPAIR_FENCES = `The plan of malachi diagnose --plan-out repairs that. ${BEFORE_A_STOP}.`;
 
 /** The commands that complete the result. Empty if it needs no further input. */
 export function missingInputText(findings: Findings, view: BatchView): string {

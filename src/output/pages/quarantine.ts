@@ -1,3 +1,4 @@
+import { DATA_LOSS } from '../../basics/next-command.js';
 import { groupBy, sumOf } from '../../basics/lists.js';
 import type { ListedRun, RunList } from '../../operations/quarantine/list-runs.js';
 import type { PruneResult } from '../../operations/quarantine/prune.js';
@@ -55,7 +56,7 @@ function unfinishedText(entries: readonly string[], { style }: RunView): string 
   if (entries.length === 0) return '';
   const text =
     'These entries have no manifest, so they are neither restored nor pruned. They may contain ' +
-    'records. Delete them with rm -r once you have verified that their copies are intact:';
+    `the only copy of the records that a change removed. ${DATA_LOSS}if you do not need those records, delete the entries with rm -r:`;
   return paragraphs([text], style) + indented(entries.map(safeText));
 }
 

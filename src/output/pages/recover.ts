@@ -107,7 +107,7 @@ function remarks(
     lines.push(noBackupWarning('the discarded data'));
   if (summary.preserved > 0)
     lines.push(
-      'After a restart, the node keeps the corrupt data of a preserved file and rejects appends. Repair such a copy from another replica.',
+      'After a restart, the node keeps the corrupt data of a preserved file and rejects appends. To repair such a copy, run malachi diagnose on all volumes with --plan-out plan.json.',
     );
   if (summary.gaps > 0) lines.push('Repair a copy with a gap or an overlap from another replica.');
   return lines;

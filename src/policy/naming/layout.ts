@@ -22,7 +22,7 @@ import {
   isPlainBackup,
   isSameSeries,
 } from './directory-names.js';
-import { dataIn, linkDestinations, segmentsIn } from './other-data.js';
+import { OWN_OUTPUT, dataIn, linkDestinations, segmentsIn } from './other-data.js';
 import { volumePathOf } from './other-volumes.js';
 import { isLogDirectoryName, VOLUME_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
 
@@ -246,7 +246,9 @@ function isCopyIn(parent: Listing, data: Listing): boolean {
 export function otherRaftDirectories({ directory, root }: VolumePlace): Listing[] {
   if (directory === root || hasRaftState(directory)) return [];
   const nested = raftDirectories(directory).flatMap(subdirectories);
-  return [...subdirectories(directory), ...nested].filter((one) => nodeNames(one).length > 0);
+  // The name of a quarantine entry starts with that of its node.
+  const beside = subdirectories(directory).filter(({ name }) => !OWN_OUTPUT.test(name));
+  return [...beside, ...nested].filter((one) => nodeNames(one).length > 0);
 }
 
 /** A volume with data, and the target in which it was found. */

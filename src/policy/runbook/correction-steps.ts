@@ -58,7 +58,7 @@ export function addResumeSteps(
       });
     }
     const options = optionsOn(host, inputs);
-    const commands = group.flatMap((one) => resumeCommands(one, options, restoring));
+    const commands = group.flatMap((one) => resumeCommands(one, options, inputs));
     const distinct = new Map(commands.map((command) => [JSON.stringify(command), command]));
     const obstacles = group.flatMap(({ copy }) => obstacleTo(restoring.get(copy)));
     const blockers = obstacles.length > 0 ? { obstacles } : {};
@@ -87,12 +87,13 @@ function obstacleTo(restore: InterruptedRestore | undefined): string[] {
 function resumeCommands(
   { segment, copy }: TargetCopy,
   inputOptions: readonly GivenOption[],
-  restoring: StepInputs['restoring'],
+  { restoring, absent, without }: StepInputs,
 ): Command[] {
   const { unfinished, directory } = copy;
   const segmentOptions = [...inputOptions, { flag: '--segment', value: segment }];
   if (unfinished === 'settle') {
-    return [{ name: 'settle', options: [...segmentOptions, { flag: '--all' }, APPLY] }];
+    const partial = absent.length + without.length > 0 ? [{ flag: '--partial' }] : [];
+    return [{ name: 'settle', options: [...segmentOptions, ...partial, { flag: '--all' }, APPLY] }];
   }
   if (unfinished === 'repair') {
     return [{ name: 'repair', options: [...segmentOptions, APPLY] }];

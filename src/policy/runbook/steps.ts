@@ -121,7 +121,8 @@ function addRecovery(
   const { steps, inputs, diagnoses } = runbook;
   // With no copy to repair, the mount check would be the only step before a start on the empty log directory.
   const movedLogs = movedLogFindings(inputs.raftRemains.volumes);
-  if (movedLogs.length > 0 && diagnoses.length + inputs.running.length === 0) {
+  const isStartNext = diagnoses.length === 0 && inputs.running.length === 0;
+  if (movedLogs.length > 0 && isStartNext) {
     steps.add({ action: 'fix_errors', obstacles: movedLogs });
     return addDiagnosis(runbook, 'diagnose');
   }

@@ -96,7 +96,7 @@ export function requireSegmentsInPlace(
   if (!peer || !displaced) return;
   throw new InvalidInputError(
     `${displaced.root}: expected the segments of ${displaced.node} in ${peer.rootName}/, as on ${peer.node}, found them beside its Raft directory. ` +
-      `Before the node starts, move them and the malachi.* files to ${join(displaced.root, peer.rootName)}. ` +
+      `Before the node starts, create ${join(displaced.root, peer.rootName)}, and move them and the malachi.* files into it. ` +
       "If the node is configured this way, name each node's Raft directory with --ra-dir or in a cluster file",
   );
 }

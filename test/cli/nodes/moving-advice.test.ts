@@ -3,6 +3,7 @@ import { execSync } from 'node:child_process';
 import { readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { damagedSite } from '../../helpers/gate/hazards.js';
 import { unpackOutage } from '../../helpers/advice/real-outages.js';
 import { malachi } from '../../helpers/cli/cli.js';
 import { PAIRS } from '../../helpers/disk/directory-pairs.js';
@@ -36,6 +37,14 @@ test.each(PAIRS)('names where misplaced Raft state belongs, beside $log', ({ nam
   expect(destination).toBe(named('v/n1/ra/'));
   execSync(`mv ${source}/* ${destination}`, { cwd });
   expect(run('diagnose v').status).toBe(0);
+});
+
+test('does not take the quarantine on a volume for misplaced Raft state', () => {
+  const site = damagedSite('default', 'overrun');
+  expect(site.run(`settle ${site.remoteTargets} --apply`).status).toBe(0);
+  expect(site.run('quarantine list v/n1/malachi-quarantine').stdout).toContain('settle');
+  site.remove('v/n1/ra');
+  expect(site.run('diagnose v').stderr).not.toContain('malachi-quarantine');
 });
 
 test('advises no start until the copies of a renamed log directory are moved back', () => {

@@ -135,7 +135,7 @@ describe('segments beside the Raft directory', () => {
 
   test.each(['log', 'malachi_log'])('are refused if a peer has %s', (rootName) => {
     expect(check([{ rootName }, FLAT])).toThrow(
-      new RegExp(`^v/n2: .* files to v/n2/${rootName}\\. .*--ra-dir`),
+      new RegExp(`^v/n2: .* create v/n2/${rootName}, .* files into it\\. .*--ra-dir`),
     );
   });
 
