@@ -69,14 +69,6 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
   /** The position of a logical size in the last file. */
   const positionOf = (files: readonly LogFile[], size: bigint) =>
     Number(size - sizeOf(files.slice(0, -1)));
-  const isBlankFrom = (files: readonly LogFile[], size: bigint): boolean => {
-    const isBlank = hasBlankPage(disk, files.at(-1), positionOf(files, size));
-    if (isBlank !== null) return isBlank;
-
-    // A file without blank space counts in full, which usually spares reading the records.
-    const full = files.filter((file) => !endsInBlankSpace(disk, [file]));
-    return sizeOf(full) <= size && recordBytes(files) <= size;
-  };
   const end = probe((files) => endOf(disk, files.at(-1)));
   const firstTimestamp = probe(([first]) =>
     first ? withRecords(disk, first, (records) => timestampAt(records, 0)) : null,
@@ -92,12 +84,15 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
     firstTimestamp,
     logicalBytes: probe(sizeOf),
     recordBytes: probe(recordBytes),
-    looksBlankFrom: (size) => readSample((files) => isBlankFrom(files, size)) === true,
+    looksBlankFrom: (size) =>
+      readSample(
+        (files) =>
+          hasBlankPage(disk, files.at(-1), positionOf(files, size)) ?? recordBytes(files) <= size,
+      ) === true,
     sampleSeal: ({ byteSize, endOffset }) =>
-      readSample((files) => {
-        if (isBlankFrom(files, byteSize)) return 'ends';
-        return sampleFrame(disk, files.at(-1), positionOf(files, byteSize), endOffset);
-      }) ?? 'undecided',
+      readSample((files) =>
+        sampleLastFile(disk, files.at(-1), positionOf(files, byteSize), endOffset),
+      ) ?? 'undecided',
     looksPreallocated: () => readSample((files) => endsInBlankSpace(disk, files)) === true,
   };
 }
@@ -113,7 +108,7 @@ function endsInBlankSpace(disk: Disk, files: readonly LogFile[]): boolean {
     const isBlank = withFile(disk, path, (file) => {
       isEmpty &&= file.size === 0;
       if (file.size < FRAME_HEADER_BYTES || !countsBySize(file)) return null;
-      return isAllZero(readBytes(file, file.size - FRAME_HEADER_BYTES, FRAME_HEADER_BYTES));
+      return isBlankBefore(file, file.size);
     });
     if (isBlank !== null) return isBlank;
   }
@@ -135,12 +130,8 @@ function hasBlankPage(disk: Disk, logFile: LogFile | undefined, position: number
   });
 }
 
-/**
- * Judges the frame at the sealed size, which is not blank. Only its header is read if it is longer than a page.
- *
- * @param position of the sealed size in the last file. It is negative if the seal is in an earlier file.
- */
-function sampleFrame(
+/** @param position of the sealed size in this file. It is negative if the seal is in an earlier file. */
+function sampleLastFile(
   disk: Disk,
   logFile: LogFile | undefined,
   position: number,
@@ -151,12 +142,28 @@ function sampleFrame(
   return withFile(disk, logFile.path, (file) => {
     if (position < 0 || position > file.size || !countsBySize(file)) return 'undecided';
 
-    const page = prefixSource(file, Math.min(file.size, position + SAMPLE_BYTES));
+    // Corruption can zero a page too, but then the file does not end in blank space.
+    const pageEnd = Math.min(file.size, position + SAMPLE_BYTES);
+    if (isAllZero(readBytes(file, position, pageEnd - position)))
+      return pageEnd === file.size || isBlankBefore(file, file.size) ? 'ends' : 'undecided';
+
+    // A frame that is longer than the page is not verified. Its last bytes show that its write finished.
     const head = readFrameHead(file, position);
-    if (head && (head.end > page.size || frameChecksumMatches(file, head)))
-      return head.offset >= endOffset ? 'exceeds' : 'undecided';
-    return !logFile.sealed && isUnfinished(page, position) ? 'ends' : 'undecided';
+    const isInPage = (head?.end ?? file.size) <= pageEnd;
+    const isRecord =
+      head !== null &&
+      (isInPage ? frameChecksumMatches(file, head) : !isBlankBefore(file, head.end));
+    if (isRecord) return head.offset >= endOffset ? 'exceeds' : 'undecided';
+
+    const isTorn =
+      isInPage && !logFile.sealed && isUnfinished(prefixSource(file, pageEnd), position);
+    return isTorn ? 'ends' : 'undecided';
   });
+}
+
+/** A record normally ends in fewer zeros than a frame header has bytes. */
+function isBlankBefore(file: ByteSource, end: number): boolean {
+  return isAllZero(readBytes(file, end - FRAME_HEADER_BYTES, FRAME_HEADER_BYTES));
 }
 
 /** Decides by the first frame header alone. A follower that stored no record has only zeros. */
