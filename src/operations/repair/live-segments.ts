@@ -1,9 +1,11 @@
 /* Active segments whose primary is running. `policy/repair/lagging-copies.ts` has the rule. */
 import type { Disk } from '../../disk/disk.js';
+import { readAndAssessSteps } from '../../engine/assess/assess-segment.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
 import type { AssessedCopy } from '../../engine/assess/segment-rebuild.js';
-import { probeCopy } from '../../engine/cluster/probe-copy.js';
+import { orProblem } from '../../engine/runtime/problem.js';
 import { FENCE_MARKER } from '../../format/layout/names.js';
+import { runToEnd } from '../../format/scan/walk.js';
 import {
   nodesThatCatchUp,
   type LiveCopy,
@@ -13,7 +15,8 @@ import type { RepairedCopy, RepairedSegment } from './repair-result.js';
 
 /** What the reading of such a segment has found. */
 export interface LiveSegment {
-  readonly primary: { readonly node: string; readonly directory: string };
+  readonly task: RepairTask;
+  readonly primary: string;
   readonly copies: readonly LiveCopy[];
 }
 
@@ -32,7 +35,7 @@ export function liveSegmentOf(
       ? []
       : { node, isRunning: runningNodes.includes(node), standing: standingOf(assessment) },
   );
-  return { primary: { node: primary.node, directory: primary.directory }, copies };
+  return { task, primary: primary.node, copies };
 }
 
 function standingOf(assessment: AssessedCopy['assessment']): Standing {
@@ -50,13 +53,11 @@ const CATCHES_UP = 'the copy only lacked the latest records, and the running pri
 export function withoutLagRefusals(
   disk: Disk,
   segment: RepairedSegment,
-  { primary, copies }: LiveSegment,
+  live: LiveSegment,
 ): RepairedSegment {
-  const hasPrimaryCaughtUp = (): boolean => {
-    const end = probeCopy(disk, primary.node, primary.directory).endOffset();
-    return end !== null && segment.endOffset !== null && end >= segment.endOffset;
-  };
-  const lagging = nodesThatCatchUp(copies, primary.node, hasPrimaryCaughtUp);
+  const lagging = nodesThatCatchUp(live.copies, live.primary, () =>
+    hasPrimaryReached(disk, live, segment.endOffset),
+  );
   const isOnlyLagging = ({ replica, error, begun }: RepairedCopy): boolean =>
     replica !== null &&
     lagging.includes(replica) &&
@@ -70,4 +71,17 @@ export function withoutLagRefusals(
       isOnlyLagging(copy) ? { ...copy, outcome: 'skipped', reason: CATCHES_UP, error: null } : copy,
     ),
   };
+}
+
+/** Reads the segment once more. Comparing the ends is not enough: a primary that lost its tail writes other records there. */
+function hasPrimaryReached(
+  disk: Disk,
+  { task, primary }: LiveSegment,
+  end: bigint | null,
+): boolean {
+  const later = orProblem(task.segment, [], () => runToEnd(readAndAssessSteps(disk, task)));
+  const copy = later?.copies.find(({ replica }) => replica === primary);
+  if (!copy || end === null) return false;
+  const standing = standingOf(copy.assessment);
+  return standing.kind === 'complete' || (standing.kind === 'lagging' && standing.end >= end);
 }

@@ -52,7 +52,7 @@ export interface LiveCopy {
  * Returns the nodes whose copies need no repair although they lack records.
  *
  * @param primary a running node whose copy is not fenced.
- * @param hasPrimaryCaughtUp whether its copy has since reached the end of the longest copy that was read.
+ * @param hasPrimaryCaughtUp whether its copy now has every record that was read on the followers.
  */
 export function nodesThatCatchUp(
   copies: readonly LiveCopy[],

@@ -81,6 +81,14 @@ test.each([
   expect([status, primary]).toEqual([4, 'refused']);
 });
 
+test('reports a follower that is ahead, if the primary then writes other records', () => {
+  const [status, primary] = repair((cluster) => {
+    cluster.append(['n2'], ACTIVE, frames(30, 31, 'excess'));
+    cluster.keepWriting(['n1'], 30, 'closeSync');
+  });
+  expect([status, primary]).toEqual([4, 'refused']);
+});
+
 test('reports a running follower that lags behind a fenced primary', () => {
   const [status, , follower] = repair((cluster) => {
     cluster.append(['n1'], ACTIVE, frames(30, 32));
