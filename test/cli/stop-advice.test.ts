@@ -61,7 +61,9 @@ test.each(['local', 'remote'])(
       const { status, stdout } = cluster.run(line);
       expect([status, stopOrderIn(stdout)]).toEqual([1, null]);
       expect(stdout).toContain(`malachi diagnose ${targets}\n`);
-      expect(cluster.run(`${line} --json`).stdout).not.toContain('"kind": "stop"');
+      expect(cluster.run(`${line} --json`).stdout).not.toMatch(
+        /"kind": "stop"|nodes (are )?stopped/,
+      );
     }
   },
 );

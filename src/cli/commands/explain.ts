@@ -99,10 +99,9 @@ async function explainSegment(context: Context, options: Options, name: string):
   if (!diagnosis.summary.isHealthy) context.raise(1);
   const { diagnosisDocument } = await import('../../output/diagnosis/diagnosis-page.js');
   const { renderSegmentDetails } = await import('../../output/diagnosis/segment-details.js');
-  const { withoutStop } = await import('../../policy/runbook/without-stop.js');
-  const steps = withoutStop(diagnosis.steps, inputs);
+  const { withoutStop } = await import('../../policy/runbook/segment-advice.js');
   const story = completeResult(result, renderSegmentDetails, () =>
-    diagnosisDocument({ ...diagnosis, steps }),
+    diagnosisDocument(withoutStop(diagnosis, inputs)),
   );
   // Text output has these warnings in its result.
   if (options.json) sealWarnings(diagnosis).forEach(context.output.warn);

@@ -71,7 +71,7 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
       ...view,
       peers,
       isLive: running.areAll(),
-      canExpire: batch.unreached.length > 0 && running.isAny(),
+      isRunning: running.has,
     }),
   );
   await printResult(context, options, printable);

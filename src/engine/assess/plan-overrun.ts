@@ -427,27 +427,25 @@ export function observeSituation(
   return situationOf({ ...facts, replicas: [] });
 }
 
-/** How many of the measured nodes are seen running. An inventory file does not show that. */
+/** Which of the measured nodes are seen running. An inventory file does not show that. */
 export interface RunningNodes {
+  readonly has: (node: string) => boolean;
   readonly areAll: () => boolean;
-  readonly isAny: () => boolean;
 }
 
-/** Each observation searches all processes, so a question observes only the nodes that decide it. */
+/** Each observation searches all processes, so a node is observed only on demand, and only once. */
 export function runningNodesOf(
   disk: Disk,
   { measured, nodes }: OverrunInputs,
   { supplied }: Measured,
 ): RunningNodes {
-  const isRunning = ({ node }: { readonly node: string }): boolean => {
-    if (measured?.activities) return measured.activities.get(node) === 'running';
-    const volume = nodes.find((one) => one.node === node);
-    return volume !== undefined && activityOn(disk, volume) === 'running';
+  const activities = new Map(measured?.activities);
+  const has = (node: string): boolean => {
+    const volume = measured?.activities ? undefined : nodes.find((one) => one.node === node);
+    if (volume && !activities.has(node)) activities.set(node, activityOn(disk, volume));
+    return activities.get(node) === 'running';
   };
-  return {
-    areAll: () => supplied.length > 0 && supplied.every(isRunning),
-    isAny: () => supplied.some(isRunning),
-  };
+  return { has, areAll: () => supplied.length > 0 && supplied.every(({ node }) => has(node)) };
 }
 
 /** Applies `--segment`. If every named segment has expired, no segment is selected. */

@@ -1,7 +1,7 @@
+import { QUARANTINE_ENTRY_SUFFIX } from '../../format/layout/names.js';
 import { digestOf } from './file-pieces.js';
 
 const PART_BYTES = 80;
-const ENTRY_SUFFIX = /\.\d+-\d+\.[+-]?\d+T\d{6}\.\d{3}Z(-\d+)?$/;
 
 /**
  * Builds the entry name `NODE.SEGMENT.FROM-TO.UTC` from file-name-safe characters. A shortened or
@@ -26,7 +26,7 @@ export function stampOf(time: Date): string {
 
 /** Whether a name has the form produced by `entryName`, with an optional numeric suffix. */
 export function isEntryName(name: string): boolean {
-  return ENTRY_SUFFIX.test(name);
+  return QUARANTINE_ENTRY_SUFFIX.test(name);
 }
 
 /** The part of an entry's name that identifies the copy. */
@@ -36,7 +36,7 @@ export function entryPrefix({ node, segment }: Record<'node' | 'segment', string
 
 /** Returns the `entryPrefix` in a name, or `null` if it is not the name of an entry. */
 export function copyOfEntry(name: string): string | null {
-  return isEntryName(name) ? name.replace(ENTRY_SUFFIX, '') : null;
+  return isEntryName(name) ? name.replace(QUARANTINE_ENTRY_SUFFIX, '') : null;
 }
 
 /**

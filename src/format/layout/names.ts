@@ -37,6 +37,8 @@ export const SIDECAR_SUFFIX = '.idx';
 export const SEALED_SUFFIX = '.sealed';
 /** Since 0.26, the server writes a manifest next to each sealed file. */
 export const MANIFEST_SUFFIX = '.manifest';
+/** Ends the name of a quarantine entry: its byte range and its time. */
+export const QUARANTINE_ENTRY_SUFFIX = /\.\d+-\d+\.[+-]?\d+T\d{6}\.\d{3}Z(-\d+)?$/;
 
 const BASE_OFFSET_DIGITS = 20;
 

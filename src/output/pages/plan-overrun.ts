@@ -57,8 +57,7 @@ const SHOWN_ACTIONS = 1000;
 interface PlanView extends BatchView {
   /** Every node that was read is running, so sizes alone cannot tell a fault from normal work. */
   readonly isLive?: boolean;
-  /** Some node is running, and may have deleted an expired segment after its Raft state was read. */
-  readonly canExpire?: boolean;
+  readonly isRunning?: (node: string) => boolean;
 }
 
 /** Text output of `plan-overrun`. */
@@ -78,11 +77,18 @@ export function renderOverrunPlan(batch: OverrunPlanResult, view: PlanView): str
   );
 }
 
-/** An expiry deletes a copy. While a node is stopped, a segment whose copies are all just short stays an alarm. */
+/**
+ * A running node can delete an expired copy after its Raft state was read. While another node is stopped, a
+ * segment stays an alarm unless a running node has no copy of it.
+ */
 function mayHaveExpired({ unreached, short }: OverrunPlanResult, view: PlanView): string[] {
-  if (!view.canExpire) return [];
-  const vanished = new Set(segmentsOf(short.filter(({ storedBytes }) => storedBytes === 0n)));
-  return segmentsOf(unreached).filter((segment) => view.isLive === true || vanished.has(segment));
+  const segments = segmentsOf(unreached);
+  if (view.isLive || segments.length === 0) return segments;
+  const gone = short.filter(
+    ({ replica, storedBytes }) => storedBytes === 0n && view.isRunning?.(replica),
+  );
+  const vanished = new Set(segmentsOf(gone));
+  return segments.filter((segment) => vanished.has(segment));
 }
 
 const WHILE_RUNNING =

@@ -1,5 +1,6 @@
 /* Divides the directories below a target into the nodes' live data and everything that is passed over. */
 import { basename } from 'node:path';
+import { QUARANTINE_ENTRY_SUFFIX } from '../../format/layout/names.js';
 import {
   BEFORE_RESTORE,
   classifyDirectory,
@@ -22,7 +23,7 @@ import {
   isPlainBackup,
   isSameSeries,
 } from './directory-names.js';
-import { OWN_OUTPUT, dataIn, linkDestinations, segmentsIn } from './other-data.js';
+import { dataIn, linkDestinations, segmentsIn } from './other-data.js';
 import { volumePathOf } from './other-volumes.js';
 import { isLogDirectoryName, VOLUME_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
 
@@ -247,8 +248,9 @@ export function otherRaftDirectories({ directory, root }: VolumePlace): Listing[
   if (directory === root || hasRaftState(directory)) return [];
   const nested = raftDirectories(directory).flatMap(subdirectories);
   // The name of a quarantine entry starts with that of its node.
-  const beside = subdirectories(directory).filter(({ name }) => !OWN_OUTPUT.test(name));
-  return [...beside, ...nested].filter((one) => nodeNames(one).length > 0);
+  const hasNode = (one: Listing) =>
+    nodeNames(one).some((name) => !QUARANTINE_ENTRY_SUFFIX.test(name));
+  return [...subdirectories(directory), ...nested].filter(hasNode);
 }
 
 /** A volume with data, and the target in which it was found. */

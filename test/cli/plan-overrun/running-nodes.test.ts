@@ -12,7 +12,7 @@ describe.each(['local', 'remote'])(
       const cluster = new ServingCluster();
       cluster.append(['n2', 'n3'], SEALED, BLANK);
       for (const host of HOSTS) cluster.remove(copyPath(host, OLDEST));
-      if (isTruncated) cluster.store(HOSTS, OLDEST, frames(0, 1));
+      if (isTruncated) cluster.store(PEERS, OLDEST, frames(0, 1));
       start(cluster, running);
       const line = `plan-overrun ${place === 'local' ? 'v' : cluster.remoteTargets}`;
       const { status, stdout } = cluster.run(line);
@@ -37,7 +37,7 @@ describe.each(['local', 'remote'])(
       expect(stdout).not.toMatch(/NO COMPLETE COPY|Do not start/);
     });
 
-    test('raises the alarm for copies that are truncated instead, while some nodes run', () => {
+    test('raises the alarm if the running nodes have truncated copies instead', () => {
       expect(planWhile(PEERS, true).stdout).toContain('NO COMPLETE COPY');
     });
 
