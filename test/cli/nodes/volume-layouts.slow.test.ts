@@ -211,7 +211,10 @@ describe.each(PAIRS)('volumes with $log', ({ log, named, renameIn }) => {
       ' --plan-out plan.json --salvage-raft',
     ]) {
       const { status, stderr } = run(`diagnose v${options}`);
-      expect([status, stderr]).toEqual([2, expect.stringContaining(`files to v/n3/${log}.`)]);
+      expect([status, stderr]).toEqual([
+        2,
+        expect.stringContaining(`create v/n3/${log}, and move`),
+      ]);
     }
     expect(run('diagnose v --ra-dir v/n1 --ra-dir v/n2 --ra-dir v/n3').status).toBe(1);
   });
