@@ -29,6 +29,14 @@ test('marks --trust-metadata as a loss if the records are newer than the seal', 
   );
 });
 
+test('does not mark it if a peer that was not read could confirm the seal', () => {
+  const site = siteWith(() => frames(0, 15, 'stored', WRITTEN_AT + 86_400_000));
+  site.writeMetadata([SEALED]);
+  const prose = proseOf(site.run(`settle v/n1 --partial ${METADATA}`));
+  expect(prose).toContain('--trust-metadata orders-r0-s0');
+  expect(prose).not.toContain('DATA LOSS');
+});
+
 test('explain EMETADATA leads to a diagnosis, which keeps the records after an old seal', () => {
   const site = siteWith(() => frames(0, 15));
   site.writeRaft([SEALED]);

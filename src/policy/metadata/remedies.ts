@@ -1,4 +1,5 @@
 /* Chooses the remedy for metadata that is in doubt. One cause gets one remedy, which remedy-text.ts words. */
+import type { ClusterFiles } from './cluster-files.js';
 import { groupBy } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { MetadataCheck } from './check-metadata.js';
@@ -50,6 +51,7 @@ export interface MetadataSources {
   readonly check: MetadataCheck | null;
   /** Compares `snapshot` with the Raft majority on the volumes; `null` without either. */
   readonly newerSource: () => NewerSource | null;
+  readonly files?: ClusterFiles;
 }
 
 /** @param peers the nodes of a saved batch. */
@@ -62,15 +64,26 @@ export function adviceAbout(
   const { snapshot, check } = sources;
   const wayOut = wayOutOf(segment, doubt, sources);
   const mayBeMistyped = doubt.restsOnSealedAt && !isRaftState(snapshot) && wayOut !== 'own_state';
+  // A producer's fast clock looks like a reused name until a peer confirms the seal. An unread peer justifies no alarm.
+  const awaitsPeer = doubt.reason === 'reused' && hasUnreadReplica(segment, sources);
   return {
     segment,
     finding: `${segment} ${findingOf(segment, doubt, snapshot)}`,
     wayOut,
     nodes: [...nodesToAsk(segment, snapshot), ...peers],
     isOutdated: check?.lacksAcknowledgedSegment() === true,
-    ...(doubtsSeal(doubt.reason) && { isSealInDoubt: true }),
+    ...(doubtsSeal(doubt.reason) && !awaitsPeer && { isSealInDoubt: true }),
     ...(mayBeMistyped && { hint: CHECK_SEALED_AT }),
   };
+}
+
+/** Without metadata, as with a saved batch, the replicas are not known. */
+function hasUnreadReplica(segment: string, { snapshot, files }: MetadataSources): boolean {
+  if (!files) return false;
+  const holders = files.copiesOf(segment).map(({ node }) => node);
+  const read = [...holders, ...files.missingOn(segment), ...files.emptyNodes];
+  const replicas = snapshot?.byName.get(segment)?.replicaSet;
+  return !replicas || replicas.some((node) => !read.includes(node));
 }
 
 /**
