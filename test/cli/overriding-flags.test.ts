@@ -29,6 +29,15 @@ test('marks --trust-metadata as a loss if the records are newer than the seal', 
   );
 });
 
+test('marks it for a saved batch too, if every node is read', () => {
+  const site = siteWith((host) => frames(0, host === 'n1' ? 12 : 10));
+  site.writeMetadata([SEALED]);
+  site.saveBatch(`v ${METADATA}`);
+  for (const host of site.hosts)
+    site.write(logPath(host, SEALED), frames(0, 15, 'stored', WRITTEN_AT + 86_400_000));
+  expect(proseOf(site.run('settle v --plan batch.json'))).toMatch(/DATA LOSS: .*--trust-metadata/);
+});
+
 test('does not mark it if a peer that was not read could confirm the seal', () => {
   const site = siteWith(() => frames(0, 15, 'stored', WRITTEN_AT + 86_400_000));
   site.writeMetadata([SEALED]);

@@ -65,7 +65,7 @@ export function adviceAbout(
   const wayOut = wayOutOf(segment, doubt, sources);
   const mayBeMistyped = doubt.restsOnSealedAt && !isRaftState(snapshot) && wayOut !== 'own_state';
   // A producer's fast clock looks like a reused name until a peer confirms the seal. An unread peer justifies no alarm.
-  const awaitsPeer = doubt.reason === 'reused' && hasUnreadReplica(segment, sources);
+  const awaitsPeer = doubt.reason === 'reused' && hasUnreadReplica(segment, sources, peers);
   return {
     segment,
     finding: `${segment} ${findingOf(segment, doubt, snapshot)}`,
@@ -77,13 +77,17 @@ export function adviceAbout(
   };
 }
 
-/** Without metadata, as with a saved batch, the replicas are not known. */
-function hasUnreadReplica(segment: string, { snapshot, files }: MetadataSources): boolean {
+/** @param peers the nodes of a saved batch, which stand for the replicas if there is no metadata. */
+function hasUnreadReplica(
+  segment: string,
+  { snapshot, files }: MetadataSources,
+  peers: readonly string[],
+): boolean {
   if (!files) return false;
   const holders = files.copiesOf(segment).map(({ node }) => node);
   const read = [...holders, ...files.missingOn(segment), ...files.emptyNodes];
-  const replicas = snapshot?.byName.get(segment)?.replicaSet;
-  return !replicas || replicas.some((node) => !read.includes(node));
+  const replicas = snapshot?.byName.get(segment)?.replicaSet ?? peers;
+  return replicas.some((node) => !read.includes(node));
 }
 
 /**
