@@ -10,7 +10,7 @@ export function withVerdict(result: SealResult, verdict: Verdict | undefined): S
   const { error } = result;
   if (verdict?.kind !== 'refused' || !error) return result;
 
-  // A remote host returns a refusal without its advice.
+  // The agent protocol does not carry the advice of a refusal, so it is attached here.
   if (error.code === 'EMETADATA') return { ...result, error: withAdvice(error, verdict.advice) };
 
   // An outdated batch is `EOUTDATED` too, and then the error already is the verdict.

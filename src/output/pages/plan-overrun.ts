@@ -78,8 +78,8 @@ export function renderOverrunPlan(batch: OverrunPlanResult, view: PlanView): str
 }
 
 /**
- * A running node can delete an expired copy after its Raft state was read. While another node is stopped, a
- * segment stays an alarm unless a running node has no copy of it.
+ * Returns the incomplete segments that a running node may have expired after its Raft state was read. If every node
+ * runs, all of them qualify. Otherwise a segment qualifies only if a running node has no data for it.
  */
 function mayHaveExpired({ unreached, short }: OverrunPlanResult, view: PlanView): string[] {
   const segments = segmentsOf(unreached);

@@ -45,7 +45,7 @@ export interface RecoveryDecision {
   readonly reason: string | null;
 }
 
-/** A plan needs no other replica to correct a flipped bit, so it comes first on a single node too. */
+/** A plan can correct a flipped bit without another replica, so it is offered first even on a single node. */
 const WAYS_OUT =
   'Run "malachi diagnose" on all volumes with --plan-out plan.json: a plan keeps the intact records. ' +
   `${DATA_LOSS}to discard them instead, salvage them first and add --discard-recoverable`;

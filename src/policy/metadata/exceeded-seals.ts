@@ -3,7 +3,7 @@
  * seal on a majority of the replica set therefore put the seal in doubt. Example: an old snapshot seals s0 at
  * offset 2. n2 and n3 have 6 records, and n1 was down. Settling removes 4 acknowledged records from the cluster.
  *
- * This is no proof, because a late catch-up can spread an overrun. It raises a warning, and refuses nothing.
+ * A late catch-up can also spread an overrun, so this finding raises a warning and never causes a refusal.
  */
 import { isMajority, majorityOf } from '../../basics/majority.js';
 import { endOffset, type SealedSegment } from '../../control-plane/listed-segment.js';
@@ -13,7 +13,7 @@ import { mayExceed } from './check-seal.js';
 import type { ClusterFiles, CopyProbe } from './cluster-files.js';
 
 /**
- * For the commands that have only measured the copies.
+ * Whether a majority of the replicas has records beyond the seal, judged by their sizes and by samples.
  *
  * @param sizeOn returns the logical size of a node's copy, if it is known.
  */
@@ -35,7 +35,7 @@ export function isExceededBySize(
   return haveRecordsBeyond(available, required, sealOf(entry));
 }
 
-/** Whether at least `required` of the copies have records beyond the seal. Reads no more than that takes. */
+/** Whether at least `required` of the copies have records beyond the seal. Reads copies in full only if the samples cannot decide. */
 function haveRecordsBeyond(copies: readonly CopyProbe[], required: number, seal: Seal): boolean {
   let candidates = copies.length;
   const undecided: CopyProbe[] = [];
@@ -52,9 +52,9 @@ function haveRecordsBeyond(copies: readonly CopyProbe[], required: number, seal:
 }
 
 /**
- * For a diagnosis, which has read the records.
+ * Whether a majority of the replicas has intact records beyond the seal, judged by a full read.
  *
- * @param copies by node. Those outside the replica set do not count.
+ * @param copies keyed by node. Copies outside the replica set are ignored.
  */
 export function isExceededByRecords(
   entry: SealedSegment,

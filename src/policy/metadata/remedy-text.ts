@@ -103,7 +103,7 @@ const WORDING: Readonly<Record<WayOut, Wording>> = {
   },
 };
 
-/** Introduces one offer of `--trust-metadata` for refusals that have the same `wayOut`. */
+/** Returns the words that precede the offer of `--trust-metadata`. The refusals must have the same `wayOut`. */
 function trustWording(refusals: readonly RefusalAdvice[]): Wording['trust'] {
   const [first] = refusals;
   const trust = first && WORDING[first.wayOut].trust;

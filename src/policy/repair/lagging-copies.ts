@@ -1,7 +1,7 @@
 /*
- * A repair of one stopped node runs beside peers that keep writing. Their active segments grow between the
- * reading and the change, so those copies can never be brought to the same length. That is no fault: a running
- * primary sends a follower the missing records with its next write.
+ * One stopped node can be repaired while its peers keep writing. Their active segments grow between the read and
+ * the write, so the repair cannot resync those copies. This lag is harmless: a running primary sends a follower
+ * the missing records with its next write.
  */
 import { sumOf } from '../../basics/lists.js';
 import { isDamage } from '../../format/scan/tail.js';
@@ -68,9 +68,9 @@ export function nodesThatCatchUp(
 }
 
 /**
- * A follower that is ahead of its primary loses acknowledged records in the next failover, so it stays a finding.
- * But the copies are read one after another. Example: the primary is read up to offset 40, then both nodes store
- * offset 40, and then the follower is read. Only a running follower can seem ahead like this, and only for a moment.
+ * Whether the primary only appears to lag because the copies are read one after another. Example: the primary is
+ * read up to offset 39, both nodes store offset 40, and then the follower is read. A stopped follower does not
+ * grow, so its lead is real. A real lead stays a finding, because the next failover loses acknowledged records.
  */
 function wasReadTooEarly(
   primaryEnd: bigint,
