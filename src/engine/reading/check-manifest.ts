@@ -3,11 +3,7 @@ import { readSmallFile } from '../../disk/file-source.js';
 import { StorageError, isMediaError, isMissing } from '../../errors.js';
 import type { ScanState } from '../../format/kernel/scan-state.js';
 import { manifestPath } from '../../format/layout/names.js';
-import {
-  trustedLogicalBytes,
-  recordsBeforeTruncation,
-  parseManifest,
-} from '../../format/sidecar/file-manifest.js';
+import { recordsBeforeTruncation, parseManifest } from '../../format/sidecar/file-manifest.js';
 import type { ManifestStatus } from '../../policy/findings/file-facts.js';
 import type { LogFile } from '../copies/copy-files.js';
 import type { CatalogueFile } from '../../policy/runs/catalogue.js';
@@ -32,17 +28,20 @@ export function findManifest(
   }
 }
 
-/** Whether the stored manifest differs from the one computed from the frames. */
+/**
+ * Whether an intact file has another manifest than its frames give. An absent manifest is never bad.
+ *
+ * @param ofFrames `null` if the file must have no manifest.
+ */
 export function isBadManifest(onDisk: Uint8Array | null, ofFrames: Uint8Array | null): boolean {
-  if (onDisk === null || ofFrames === null || Buffer.compare(onDisk, ofFrames) === 0) return false;
-  // An empty log file has no detectable format, so a manifest of either format is valid.
-  return [onDisk, ofFrames].some((manifest) => trustedLogicalBytes(Buffer.from(manifest), 0) !== 0);
+  if (onDisk === null) return false;
+  return ofFrames === null || Buffer.compare(onDisk, ofFrames) !== 0;
 }
 
 /**
- * Describes an intact manifest. The records have changed if the file has the recorded size and another hash.
+ * Describes an intact manifest. The records have changed if their frames have the recorded size and another hash.
  *
- * @param ofFrames the manifest computed from the frames; `null` if the file is corrupt.
+ * @param ofFrames the manifest computed from the frames; `null` if the file is corrupt or empty.
  */
 export function describeManifest(
   onDisk: Uint8Array | null,

@@ -81,7 +81,7 @@ export function* examineFile(
       ? indexOf(target.path, sidecar, builder, source, validBytes, problems)
       : null;
   const isManifestBad =
-    !isDamaged && content !== undefined && isBadManifest(manifest, content.manifest(source.size));
+    !isDamaged && content !== undefined && isBadManifest(manifest, content.manifest(validBytes));
   const facts: FileFacts = {
     path: target.path,
     segment: target.segment,

@@ -57,7 +57,7 @@ export interface CopyFileReading {
   readonly readable: Omit<CatalogueFile, keyof SeenFile | 'source' | 'sealed'>;
   /** The intact records. */
   readonly runs: readonly Run[];
-  /** The expected manifest; `null` if the file is corrupt or no manifest was requested. */
+  /** The expected manifest; `null` if the file is corrupt or empty, or no manifest was requested. */
   readonly manifest: Uint8Array | null;
   readonly damage: DamagedFile | null;
   readonly digests: FileDigests | null;
@@ -125,7 +125,7 @@ export function* readCopyFile(
       unfinished: unfinishedAt(source, scan),
     },
     runs,
-    manifest: !isDamaged && content ? content.manifest(source.size) : null,
+    manifest: !isDamaged && content ? content.manifest(stored.validBytes) : null,
     damage: drawn && isDamaged ? yield* drawDamage(source, kernel, path, scan) : null,
     digests: digester && (yield* digester.finish()),
   };

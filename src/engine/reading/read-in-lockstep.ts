@@ -1,3 +1,4 @@
+import { isDamage } from '../../format/scan/tail.js';
 import { RETRY_IF_CHANGED } from '../../basics/stop-advice.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { isBytes } from '../../basics/realms.js';
@@ -207,6 +208,8 @@ function readFileOf(
 ): ReadFile {
   const { scanned, readable, runs, digests, damage } = reading;
   const { size: storedBytes, mtimeNs, identity } = source.opened;
+  const hasBadManifest =
+    !isDamage(scanned.classification) && isBadManifest(manifest, reading.manifest);
   const file = {
     ...readable,
     path,
@@ -217,7 +220,7 @@ function readFileOf(
     // Decoded batch files are only known to match if the files are identical, so each group of
     // identical files gets its own family.
     diff: scanned.format === 'record' ? diff : { family: -1 - lead.number, deviations: [] },
-    badIndex: (index !== null && readable.badIndex) || isBadManifest(manifest, reading.manifest),
+    badIndex: (index !== null && readable.badIndex) || hasBadManifest,
     manifest: describeManifest(manifest, reading.manifest),
     namedEnd:
       endInManifest(manifest, scanned, scanned.validBytes) ??

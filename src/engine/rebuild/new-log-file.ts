@@ -27,8 +27,8 @@ import { withLogFile } from '../reading/scan-log-file.js';
 export interface VerifiedFile extends Digested {
   /** The correct sidecar index for the file. */
   readonly sidecar: Uint8Array;
-  /** The correct manifest for the file, for nodes that use manifests. */
-  readonly manifest: Uint8Array;
+  /** The correct manifest for the file, for nodes that use manifests; `null` if the file must have none. */
+  readonly manifest: Uint8Array | null;
 }
 
 /**

@@ -139,7 +139,7 @@ function* prepareFiles(
     if (file.sealed) {
       prepareSmallFile(index, sidecar);
       prepareSmallFile(seal, new Uint8Array(0));
-      if (byName.has(manifestName)) prepareSmallFile(manifestName, manifest);
+      if (manifest && byName.has(manifestName)) prepareSmallFile(manifestName, manifest);
     } else if (file.kept) {
       retained.add(seal).add(manifestName);
       if (!file.badIndex) retained.add(index);

@@ -46,7 +46,7 @@ export interface RecordsBelowEnd {
   readonly lastBatch: Uint8Array | null;
   /** Index of these records; `null` unless the `sidecar` option was given. */
   readonly index: Uint8Array | null;
-  /** Manifest for exactly these records; `null` unless the `content` option was given. */
+  /** Manifest for exactly these records; `null` if there are none, or without the `content` option. */
   readonly manifest: Uint8Array | null;
 }
 

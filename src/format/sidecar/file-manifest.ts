@@ -11,7 +11,7 @@ import { FRAME_HEADER_BYTES } from '../frame/frame.js';
  *
  * The logical hash is the CRC-32 of the concatenated payloads (for batches, the decompressed
  * entries). The final CRC covers the preceding 34 bytes. In a record file, the logical size is the
- * total size of the frames.
+ * total size of the frames. The stored bytes are the end of the frames, even if blank space follows.
  */
 export const FILE_MANIFEST_BYTES = 38;
 const MAGIC = 'MLMF';
@@ -52,8 +52,16 @@ export class FileContent {
     this.format = BATCH_FORMAT;
   }
 
-  /** Encodes the manifest for a file of `storedBytes` bytes. */
-  manifest(storedBytes: number): Uint8Array {
+  /**
+   * Encodes the manifest for a file whose frames end at `storedBytes`.
+   *
+   * Returns `null` for a file without frames, which must have none. The server cannot tell the format of such a
+   * file, so it rejects any manifest, and then fails to rebuild one. Example: a copy is settled at length 0.
+   * With a manifest, it crashes the scrubber in every pass, and later segments are never checked.
+   */
+  manifest(storedBytes: number): Uint8Array | null {
+    if (storedBytes === 0) return null;
+
     const bytes = Buffer.alloc(FILE_MANIFEST_BYTES);
     bytes.write(MAGIC, 'latin1');
     bytes.writeUInt8(VERSION, 4);

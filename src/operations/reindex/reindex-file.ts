@@ -77,7 +77,7 @@ export interface ReindexedFile {
   /** Number of entries in the existing index. */
   readonly entries: number | null;
   readonly rebuiltEntries: number | null;
-  /** The file's manifest, written by Malachi 0.26 and later. A missing manifest is not created. */
+  /** The file's manifest, written by Malachi 0.26 and later. A missing one is not created, and that of an empty file is removed. */
   readonly manifest: { readonly status: ManifestStatus };
   /** Whether the index or manifest was rebuilt, or would be in a dry run. */
   readonly rebuilt: boolean;
@@ -164,7 +164,7 @@ function* planSteps(
   requireUnchanged(source, RETRY_IF_CHANGED);
   const { classification, validBytes } = reading;
   const isDamaged = isDamage(classification);
-  const newManifest = content?.manifest(source.size) ?? null;
+  const newManifest = content?.manifest(validBytes) ?? null;
   const status = manifestStatus(
     target,
     oldManifest !== null && !isDamaged,
@@ -182,8 +182,12 @@ function* planSteps(
   const changes: FileChange[] = [];
   if (file.state === 'other' ? indexInterval !== null : file.state !== 'ok')
     changes.push({ kind: 'write', name: basename(sidecarPath(path)), bytes: sidecar.bytes() });
-  if (status === 'bad' && newManifest)
-    changes.push({ kind: 'write', name: basename(manifestPath(path)), bytes: newManifest });
+  if (status === 'bad') {
+    const name = basename(manifestPath(path));
+    changes.push(
+      newManifest ? { kind: 'write', name, bytes: newManifest } : { kind: 'remove', name },
+    );
+  }
   return [{ ...file, rebuiltEntries: sidecar.entries, rebuilt: changes.length > 0 }, changes];
 }
 

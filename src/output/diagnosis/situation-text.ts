@@ -35,7 +35,7 @@ export const SITUATION_TEXT = {
   },
   revive_nodes: (_, { nodes }) =>
     `Check ${nodes}. If a node has just started, let it catch up. If it is cut off, restore its network. If it hangs, stop it, and keep it from restarting by itself.`,
-  reindex: (_, { segments, at }) => `Rebuild the indexes of ${segments}${at}.`,
+  reindex: (_, { segments, at }) => `Correct the indexes and manifests of ${segments}${at}.`,
   observe_nodes: (_, { nodes }) =>
     `Run malachi as root or as the node's user on the host of ${nodes} (over SSH, use --sudo). Without that, --running can check nodes that all run. For a repair, you must then ${FULL_STOP}.`,
   confirm_stopped: ({ commands }, { nodes }) =>

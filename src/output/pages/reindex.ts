@@ -32,7 +32,11 @@ export function renderReindex(result: ReindexResult, view: RunView): string {
     verdict: verdictOf(result),
     rows: rows.replace(/\n$/, ''),
     exceptions: paragraphs(
-      [...(summary.lost_end > 0 ? [PRESERVED] : []), ...ignoredFilesRemarks(result.ignoredFiles)],
+      [
+        ...(summary.lost_end > 0 ? [PRESERVED] : []),
+        ...(result.files.some(losesManifest) ? [REMOVED] : []),
+        ...ignoredFilesRemarks(result.ignoredFiles),
+      ],
       style,
     ),
     next: applyText(run, summary.rebuilt > 0, errors),
@@ -42,6 +46,13 @@ export function renderReindex(result: ReindexResult, view: RunView): string {
 
 const PRESERVED =
   'Indexes that refer to lost records are preserved as evidence. See malachi explain lost_end.';
+
+const REMOVED =
+  'A file without records must have no manifest, so its manifest is removed instead of rebuilt.';
+
+function losesManifest({ manifest, rebuilt, rebuiltEntries }: ReindexedFile): boolean {
+  return rebuilt && manifest.status === 'bad' && rebuiltEntries === 0;
+}
 
 /** The key order is also the order of states in the summary line. */
 const COLOURS = {

@@ -204,12 +204,13 @@ export const badIndex: FileFinding & CopyFinding = {
   what:
     'The .idx file maps offsets to byte positions in a sealed log file. An entry points to the wrong position, ' +
     'the entries are out of order, or the size is not a multiple of 16. The records are intact: the index is only a hint ' +
-    'and has no checksum. reindex also reports "missing" indexes and "other" ones (valid, with a different interval).',
+    'and has no checksum. reindex also reports "missing" indexes and "other" ones (valid, with a different interval). ' +
+    'As the state of a copy, it also covers a bad manifest (see bad_manifest).',
   node: 'The node reports the index and falls back to a slower scan from the start of the file.',
   next: 'Rebuild the index with "malachi reindex PATH --apply".',
   tone: 'work',
-  meaning: 'The records are intact, but the sidecar index is corrupt.',
-  describeCopy: (records) => `${records}, with a corrupt index`,
+  meaning: 'The records are intact, but a sidecar index or manifest is wrong.',
+  describeCopy: (records) => `${records}, with a bad index or manifest`,
   counted: 'with a bad index',
   holds: (file) => file.index.status === 'bad' && !provesLoss(file),
   describe: ({ index }) => [`The sidecar index ${faultOf(index)}. ${ONLY_SLOWER}`],
@@ -262,14 +263,19 @@ export const badManifest: FileFinding = {
   aliases: ['bad manifest', 'manifest'],
   summary: 'a manifest that does not match its log file',
   what:
-    'Since 0.26, each sealed .log has a .manifest with its record count, size and checksum. This manifest is truncated or ' +
-    'describes different records. The records are intact. The manifest of an unsealed file is only a cache and is never reported.',
-  node: 'The node trusts a manifest with the right size without reading the log file, so it may misjudge the copy.',
-  next: 'Rebuild the manifest with "malachi reindex PATH --apply".',
+    'Since 0.26, each sealed .log has a .manifest with its record count, size and checksum. This manifest is truncated, ' +
+    'describes different records, or belongs to an empty file, which must have none. The records are intact. ' +
+    'The manifest of an unsealed file is only a cache and is never reported.',
+  node:
+    'The node trusts a manifest with the right size without reading the log file, so it may misjudge the copy. ' +
+    'The manifest of an empty file crashes its scrubber, which then never checks later segments.',
+  next: 'Run "malachi reindex PATH --apply". It rebuilds the manifest, or removes that of an empty file.',
   counted: 'with a bad manifest',
   holds: (file) => file.manifest.status === 'bad' && !provesLoss(file),
-  describe: () => [
-    'The manifest does not match the records. A node trusts the manifest without reading them.',
+  describe: ({ records }) => [
+    records === 0
+      ? "The file has no records, but a manifest. That crashes the node's scrubber, which then never checks later segments."
+      : 'The manifest does not match the records. A node trusts the manifest without reading them.',
   ],
   remedy: () => 'reindex',
   scrubbedAs: 'bad_index',

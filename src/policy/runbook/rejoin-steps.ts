@@ -10,6 +10,7 @@ import { SET_ASIDE, backupDirectoryOf, copyAsideCommands } from './backups.js';
 import { addCorrections, addMoves, addResumeSteps } from './correction-steps.js';
 import { addRaftMetadataStep, diagnoseStep } from './input-steps.js';
 import { addRewindStep, settleCommands } from './repair-steps.js';
+import { addReindexStep } from './situation-steps.js';
 import { addStartSteps } from './start-steps.js';
 import { backupLocationOn, type StepInputs } from './step-inputs.js';
 import { StepList } from './step-list.js';
@@ -141,6 +142,7 @@ function startingSteps({ running, stopped, segments }: Rejoin, inputs: StepInput
   const bare = inputs.bareNodes.map(({ node }) => node).filter((node) => stopped.includes(node));
   const emptyNodes = inputs.emptyNodes.filter((node) => bare.includes(node));
   addMountCheck(steps, { emptyNodes, mostlyDamagedNodes: [] });
+  addManifestRemovals(steps, segments, stopped, inputs);
   addStartSteps(
     steps,
     { ...inputs, start: onlyNodes(inputs.start, stopped) },
@@ -155,6 +157,23 @@ function startingSteps({ running, stopped, segments }: Rejoin, inputs: StepInput
   return steps.all.map((step) =>
     does('start', 'rejoin', 'check')(step) ? { ...step, keepRunning: running } : step,
   );
+}
+
+/** A bad index only slows reads, so it delays no start. The manifest of an empty copy would crash the node's scrubber. */
+function addManifestRemovals(
+  steps: StepList,
+  segments: Rejoin['segments'],
+  stopped: readonly string[],
+  inputs: StepInputs,
+): void {
+  const copies = copiesWhere(
+    segments,
+    ({ state, records }) => state === 'bad_index' && records === 0n,
+  );
+  for (const node of stopped) {
+    const ofNode = copies.filter(({ copy }) => copy.node === node);
+    addReindexStep(steps, node, ofNode, inputs);
+  }
 }
 
 /** Leaves out the Raft directories of the running nodes, which must be neither copied nor moved. */

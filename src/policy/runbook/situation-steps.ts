@@ -3,7 +3,7 @@ import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { FULL_STOP_REASONS } from '../rejoin/reasons.js';
 import { isRaftHealthy } from '../start/decide-start.js';
 import { addAbsentNodeSteps, addRaftMetadataStep, fetchMetadataCommands } from './input-steps.js';
-import { copiesWhere } from './target-copies.js';
+import { copiesWhere, type TargetCopy } from './target-copies.js';
 import { APPLY, type StepInputs } from './step-inputs.js';
 import type { StepList } from './step-list.js';
 
@@ -34,7 +34,12 @@ export function addSituationSteps(
     case 'stop_one': {
       const keepRunning = running.filter((node) => node !== situation.node);
       steps.add({ action: 'stop', nodes: [situation.node], keepRunning });
-      addReindexStep(steps, situation.node, segments, inputs);
+      // A bad index does not delay a start, so the verdict on the stopped node would leave it as it is.
+      const badIndexes = copiesWhere(
+        segments,
+        ({ node, state }) => node === situation.node && state === 'bad_index',
+      );
+      addReindexStep(steps, situation.node, badIndexes, inputs);
       return true;
     }
     case 'stop_all': {
@@ -62,14 +67,13 @@ export function situationFlags({ situation: { kind }, needsSudo, isQuick }: Step
   return [...quick, ...(needsSudo ? ['--sudo'] : [])];
 }
 
-/** A bad index does not delay a start, so the verdict on the stopped node would leave it as it is. */
-function addReindexStep(
+/** Rebuilds the bad indexes and manifests of copies on one stopped node. */
+export function addReindexStep(
   steps: StepList,
   node: string,
-  segments: readonly SegmentDiagnosis[],
+  copies: readonly TargetCopy[],
   { isRemote, inputOptions }: StepInputs,
 ): void {
-  const copies = copiesWhere(segments, (copy) => copy.node === node && copy.state === 'bad_index');
   const operands = copies.flatMap(({ copy }) => copy.directory ?? []);
   const options = [
     ...inputOptions.filter(({ flag }) => flag === '--ignore-format').map(({ flag }) => ({ flag })),

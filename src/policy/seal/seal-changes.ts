@@ -22,7 +22,7 @@ export type PresentNames = ReadonlyMap<
 
 export interface ExpectedSidecars {
   readonly index: Uint8Array;
-  /** `null` if the file should have no manifest: it had none, or has bytes after its records. */
+  /** `null` if the file should have no manifest: it had none, has no records, or has bytes after them. */
   readonly manifest: Uint8Array | null;
 }
 

@@ -93,8 +93,8 @@ async function digestCopy(agent: Agent, directory: string, query: SourceQuery | 
     files.push({ name, ...hash.digest(), data, prefixes: hash.prefixes });
     const stem = fileStem(baseOffset);
     if (sidecar) derived.push(await sendFile(agent, stem + SIDECAR_SUFFIX, sidecar.bytes()));
-    if (content)
-      derived.push(await sendFile(agent, stem + MANIFEST_SUFFIX, content.manifest(validBytes)));
+    const manifest = content?.manifest(validBytes);
+    if (manifest) derived.push(await sendFile(agent, stem + MANIFEST_SUFFIX, manifest));
   }
   return { files, derived };
 }

@@ -11,7 +11,7 @@ import { fixtures } from '../../helpers/clusters/golden.js';
 import { manifestOf } from '../../helpers/records/sidecar-consistency.js';
 
 /** Builds a manifest with a scan window that is smaller than some frames. */
-function buildManifest(bytes: Uint8Array): Uint8Array {
+function buildManifest(bytes: Uint8Array): Uint8Array | null {
   const content = new FileContent();
   const options = { baseOffset: 0n, parse: true, content };
   runToEnd(walkSteps(memorySource(bytes), createPlainKernel(256), options));
@@ -21,7 +21,11 @@ function buildManifest(bytes: Uint8Array): Uint8Array {
 test("rebuilds the server's manifest byte for byte", () => {
   const stem = join(fixtures, 'sealed-records', '00000000000000000000');
   const rebuilt = buildManifest(readFileSync(`${stem}.log`));
-  expect(Buffer.from(rebuilt).toString('hex')).toBe(readFileSync(`${stem}.manifest`, 'hex'));
+  expect(rebuilt).toEqual(readFileSync(`${stem}.manifest`));
+});
+
+test('gives an empty file no manifest', () => {
+  expect(buildManifest(new Uint8Array(0))).toBeNull();
 });
 
 test('combines frame checksums into the checksum of the concatenated payloads', () => {
@@ -32,7 +36,7 @@ test('combines frame checksums into the checksum of the concatenated payloads', 
       return Buffer.from(encodeFrame(record));
     });
     const file = Buffer.concat(frames);
-    expect(Buffer.from(buildManifest(file)).equals(manifestOf(frames, file.length))).toBe(true);
+    expect(buildManifest(file)).toEqual(frames.length > 0 ? manifestOf(frames, file.length) : null);
   });
   fc.assert(check, { seed: 26, numRuns: 100 });
 });
