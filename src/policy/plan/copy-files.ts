@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
-import { parseLogName } from '../../format/layout/names.js';
+import { manifestPath, parseLogName } from '../../format/layout/names.js';
 import type { FileChange } from '../changes/copy-change.js';
 import {
   BLOCK_BYTES,
@@ -54,6 +54,25 @@ export function areSameFiles(a: Files, b: Files): boolean {
 
 export function writtenFiles({ before, after }: BeforeAndAfter): FileContents[] {
   return differingFiles(after, before);
+}
+
+/**
+ * The files that applying a plan leaves. Plans of releases up to 0.12.0 can write a manifest for an empty log
+ * file, which crashes the server's scrubber. The copy is complete without that manifest.
+ */
+export function filesToInstall(copy: BeforeAndAfter): Files {
+  const { after } = copy;
+  if (after === null) return null;
+
+  const emptyLogs = after.filter(({ name, bytes }) => bytes === 0 && parseLogName(name) !== null);
+  const forbidden = emptyLogs.map(({ name }) => manifestPath(name));
+  const omitted = writtenFiles(copy).filter(({ name }) => forbidden.includes(name));
+  return after.filter((file) => !omitted.includes(file));
+}
+
+/** Whether the files are the result of the plan, as this release or an earlier one applies it. */
+export function isInstalled(files: Files, copy: BeforeAndAfter): boolean {
+  return areSameFiles(files, copy.after) || areSameFiles(files, filesToInstall(copy));
 }
 
 /** The files that are changed or removed. */

@@ -20,7 +20,12 @@ import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { orDiscard } from '../../engine/runtime/interrupt.js';
 import { RefusedError, StorageError } from '../../errors.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
-import { areSameFiles, removalsOf, writtenFiles } from '../../policy/plan/copy-files.js';
+import {
+  filesToInstall,
+  isInstalled,
+  removalsOf,
+  writtenFiles,
+} from '../../policy/plan/copy-files.js';
 import { hashCopy } from '../copy-contents.js';
 import type { Requests, Responses } from '../messages.js';
 import type { Agent } from './agent.js';
@@ -107,15 +112,22 @@ async function installCopy(
     makeIfMissing(disk, dirname(directory));
     makeIfMissing(disk, directory);
     removeTemporaryFiles(disk, directory);
-    const changes = removalsOf(plan);
-    for (const file of writtenFiles(plan)) changes.push(await prepareFile(agent, copy, file));
+
+    const after = filesToInstall(plan);
+    const changes = removalsOf({ ...plan, after });
+    for (const file of writtenFiles(plan)) {
+      // The controller sends every file of the plan, so an omitted one must be received too.
+      const prepared = await prepareFile(agent, copy, file);
+      if (after?.includes(file)) changes.push(prepared);
+    }
     disk.syncDirectory(directory);
+
     const change = {
       ...copy,
       permit,
       operation: 'repair',
       changes,
-      after: plan.after,
+      after,
       directoryMade: plan.before === null,
       bringsBatches,
     } as const;
@@ -125,7 +137,7 @@ async function installCopy(
 
 /** Reads the copy back. */
 function requireInstalled(disk: Disk, { directory, plan }: PlannedCopy): void {
-  if (areSameFiles(hashCopy(disk, directory, false), plan.after)) return;
+  if (isInstalled(hashCopy(disk, directory, false), plan)) return;
   const message = `${directory} does not match the plan after writing: check the disk`;
   throw new StorageError('ECHANGED', directory, message);
 }

@@ -20,7 +20,7 @@ import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { RefusedError } from '../../errors.js';
 import { isUpgradedMarker } from '../../format/layout/markers.js';
 import { FORMAT_MARKER, INTENT_MARKERS } from '../../format/layout/names.js';
-import { areSameFiles, segmentOf } from '../../policy/plan/copy-files.js';
+import { areSameFiles, isInstalled, segmentOf } from '../../policy/plan/copy-files.js';
 import type { CopyPlan } from '../../policy/plan/plan.js';
 import { hashCopy } from '../copy-contents.js';
 import type { CopyProgress, Requests } from '../messages.js';
@@ -198,7 +198,7 @@ function stateOf(
   if (trustsStamp && copy.stamp && copy.stamp === copyStamp(disk, directory)) return 'before';
   const files = hashCopy(disk, directory, false);
   if (areSameFiles(files, copy.before)) return 'before';
-  if (copy.action !== 'none' && areSameFiles(files, copy.after)) return 'after';
+  if (copy.action !== 'none' && isInstalled(files, copy)) return 'after';
   throw stalePlan(directory, 'the copy has changed since the plan was made');
 }
 
