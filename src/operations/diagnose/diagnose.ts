@@ -128,6 +128,8 @@ export interface Diagnosis extends ClusterNotices, ExpiryFindings, SituationFind
   };
   /** The segments in which a majority of the replicas has records beyond the seal; absent if there are none. */
   readonly exceededSeals?: readonly string[];
+  /** The segments of a serving cluster whose seal has the right length, but a wrong size; absent if there are none. */
+  readonly wrongSealedSizes?: readonly string[];
   /** Recovery steps, in execution order. */
   readonly steps: readonly Step[];
   /** The commands that continue the recovery: alternatives, best first. Absent if only some segments were checked. */
@@ -184,7 +186,8 @@ export function conclude(
   const { assumedRunning, newerThanMetadata, backupRecords, earlierBackups } = examination;
   const { staleness } = examination.review;
   const { comparison, repairPreviews, running } = cluster;
-  const { segments, leftovers, reusableLeftovers, rejoin } = segmentFindings(request, examination);
+  const findings = segmentFindings(request, examination);
+  const { segments, leftovers, reusableLeftovers, wrongSizes, rejoin } = findings;
   const fileless = [...cluster.placement.fileless, ...examination.hidden.fileless];
   const failures = request.hosts?.failures ?? [];
   const errors = uniqueProblems([
@@ -231,6 +234,7 @@ export function conclude(
     ...clusterNotices(segments, snapshot, cluster.rangeGaps, start, request.segments),
     ...(consumerGroups.length > 0 && { consumerGroups }),
     ...exceededSealsField(examination),
+    ...(wrongSizes.length > 0 && { wrongSealedSizes: wrongSizes }),
     steps,
     ...(request.inventories?.length && { inventoryRoots: inventoryRoots(cluster) }),
     summary: {

@@ -7,9 +7,12 @@ import {
   diagnoseSegment,
   type SegmentDiagnosis,
 } from '../../policy/assess/diagnose-segment.js';
+import type { SegmentReading } from '../../policy/assess/running-copies.js';
 import { decideRejoin, type Rejoin } from '../../policy/rejoin/decide-rejoin.js';
 import { NO_FINDINGS } from '../../policy/rejoin/judge-segment.js';
 import { diagnoseLiveSegment } from '../../policy/rejoin/live-diagnosis.js';
+import type { SoleFault } from '../../policy/rejoin/sole-fault.js';
+import { judgedByLength, replicasWithOtherSize } from '../../policy/rejoin/wrong-size.js';
 import { withBackfills } from '../../policy/runbook/backfills.js';
 import { movedLogFindings } from '../../policy/start/assess-volumes.js';
 import { strandedNodes } from '../../policy/start/decide-start.js';
@@ -26,6 +29,8 @@ export interface SegmentFindings {
   readonly leftovers: readonly string[];
   /** The leftovers whose names can be listed again, and that no step removes. */
   readonly reusableLeftovers: readonly string[];
+  /** The segments whose replicas count as sound, although their size differs from the seal's. */
+  readonly wrongSizes: readonly string[];
   /** `null` unless some nodes are stopped while their peers serve. */
   readonly rejoin: Rejoin | null;
 }
@@ -34,9 +39,15 @@ export function segmentFindings(
   request: DiagnoseRequest,
   examination: Examination,
 ): SegmentFindings {
-  const { cluster, unhealthy, catchingUp, review } = examination;
+  const { cluster, unhealthy, catchingUp, soleFaults, review, snapshot } = examination;
   const rejoin = rejoinOf(examination);
   const { expired, reusable } = splitDangerous(examination);
+  const readings = readingsOf({ ...cluster, unhealthy });
+  const wrongSizes = readings
+    .filter((reading) => snapshot && replicasWithOtherSize(reading, snapshot).length > 0)
+    .map(({ facts }) => facts.segment)
+    .filter((segment) => rejoin !== null || catchingUp.has(segment) || soleFaults.has(segment));
+
   if (rejoin) {
     const leftovers = new Set([...review.leftovers, ...rejoin.leftovers]);
     for (const { segment } of rejoin.segments) leftovers.delete(segment);
@@ -44,12 +55,18 @@ export function segmentFindings(
       segments: rejoin.segments.toSorted(compareSeverity),
       leftovers: [...leftovers],
       reusableLeftovers: reusable.filter((segment) => leftovers.has(segment)),
+      wrongSizes,
       rejoin,
     };
   }
-  const segments = readingsOf({ ...cluster, unhealthy }).flatMap((reading) => {
-    if (catchingUp.has(reading.facts.segment))
-      return diagnoseLiveSegment(reading, NO_FINDINGS, cluster.running) ?? [];
+
+  const segments = readings.flatMap((reading) => {
+    const { segment } = reading.facts;
+    if (catchingUp.has(segment)) return diagnoseRunningSegment(reading, examination) ?? [];
+    // An offline repair would wait for other metadata, and so hide the faulty copy.
+    if (wrongSizes.includes(segment)) {
+      return diagnoseRunningSegment(reading, examination, soleFaults.get(segment)) ?? [];
+    }
     const diagnosis = diagnoseSegment(reading.facts, reading.preview);
     return request.backfill ? withBackfills(diagnosis) : diagnosis;
   });
@@ -57,6 +74,7 @@ export function segmentFindings(
     segments: [...segments, ...expired].sort(compareSeverity),
     leftovers: [...review.leftovers],
     reusableLeftovers: reusable,
+    wrongSizes,
     rejoin,
   };
 }
@@ -65,16 +83,30 @@ export function segmentFindings(
 export function withSoleFaults(
   segments: readonly SegmentDiagnosis[],
   node: string,
-  { cluster, soleFaults }: Examination,
+  examination: Examination,
 ): SegmentDiagnosis[] {
+  const { cluster, soleFaults } = examination;
   const readings = new Map(readingsOf(cluster).map((one) => [one.facts.segment, one]));
   return segments.map((diagnosis) => {
-    const { segment } = diagnosis;
-    const [reading, fault] = [readings.get(segment), soleFaults.get(segment)];
+    const reading = readings.get(diagnosis.segment);
+    const fault = soleFaults.get(diagnosis.segment);
     if (!reading || fault?.node !== node) return diagnosis;
-    const judgement = { ...NO_FINDINGS, obstacles: [{ ...fault, segment }] };
-    return diagnoseLiveSegment(reading, judgement, [node]) ?? diagnosis;
+    return diagnoseRunningSegment(reading, examination, fault) ?? diagnosis;
   });
+}
+
+/** For a segment whose nodes all run, and that has at most one faulty copy. */
+function diagnoseRunningSegment(
+  asRead: SegmentReading,
+  { cluster, snapshot }: Examination,
+  fault?: SoleFault,
+): SegmentDiagnosis | null {
+  const reading = snapshot ? judgedByLength(asRead, snapshot) : asRead;
+  const { segment } = reading.facts;
+  if (!fault) return diagnoseLiveSegment(reading, NO_FINDINGS, cluster.running);
+
+  const judgement = { ...NO_FINDINGS, obstacles: [{ ...fault, segment }] };
+  return diagnoseLiveSegment(reading, judgement, [fault.node]);
 }
 
 /** Divides the dangerous leftovers into those to remove, and those that only get a warning. */

@@ -38,6 +38,7 @@ const MAX_LISTED_BACKUPS = 3;
 export function remarksOf(diagnosis: Diagnosis): string[] {
   return [
     ...sealWarningSentences(diagnosis),
+    ...wrongSizeRemarks(diagnosis),
     ...sizeOnlyRemarks(diagnosis),
     ...noticeSentences(diagnosis),
     ...pastLossRemarks(diagnosis),
@@ -49,6 +50,13 @@ export function remarksOf(diagnosis: Diagnosis): string[] {
     ...misnamedRemarks(diagnosis),
     ...nodeRemarks(diagnosis),
     ...backfillRemarks(diagnosis),
+  ];
+}
+
+function wrongSizeRemarks({ wrongSealedSizes }: Diagnosis): string[] {
+  if (!wrongSealedSizes) return [];
+  return [
+    `The metadata has a wrong size for ${shortList(wrongSealedSizes, SHOWN_NAMES)}. The sealed records are readable, and no repair changes that size.`,
   ];
 }
 

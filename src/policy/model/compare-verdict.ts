@@ -122,7 +122,7 @@ export function segmentVerdictOf(segment: SegmentCopies): SegmentVerdict {
 }
 
 /** Whether a copy contains exactly the sealed range. */
-function holdsOffsets(
+export function holdsOffsets(
   { records, firstOffset, nextOffset, gaps }: CopyHolding,
   { startOffset, length }: Extract<ControlFacts, { state: 'sealed' }>,
 ): boolean {

@@ -119,6 +119,11 @@ export function unmeasured(status: 'unreadable' | 'missing'): CopyHolding {
   return { status, ...nothing, ...offsets, files: [] };
 }
 
+/** The size that healing measures for a copy that its node has not opened. Blank space counts, except after batches. */
+export function closedSizeOf({ files }: Pick<CopyHolding, 'files'>): number {
+  return sumOf(files, ({ size, logicalBytes }) => logicalBytes ?? size);
+}
+
 /** A range of intact records that follow corruption in their file. */
 export interface UnreachableRange extends OffsetRange {
   /** A node restart discards these records along with the torn tail. */

@@ -21,6 +21,7 @@ import {
   type Obstacle,
   type Verdict,
 } from './verdicts.js';
+import { judgedByLength } from './wrong-size.js';
 import { parseSegmentName } from '../../format/layout/names.js';
 import { futureNames } from '../metadata/future-names.js';
 import type { StartDecision } from '../start/decide-start.js';
@@ -84,7 +85,7 @@ export function decideRejoin(facts: RejoinFacts): Rejoin {
       continue;
     }
     obstacles.push(...judgement.obstacles);
-    const diagnosis = diagnoseLiveSegment(reading, judgement, stopped);
+    const diagnosis = diagnoseLiveSegment(judgedByLength(reading, snapshot), judgement, stopped);
     if (diagnosis) segments.push(diagnosis);
   }
   // These come last, because a seal can make the files needless, and a full stop makes them donors.
@@ -119,7 +120,8 @@ export function isSealDoubted(
   doubt: StalenessReason | undefined,
 ): boolean {
   if (!doubt || control?.state !== 'sealed') return false;
-  return cause === 'overrun' || (VERDICT_OF[cause] === 'set_aside' && doubt !== 'reused');
+  const verdict = VERDICT_OF[cause];
+  return verdict === 'settle' || (verdict === 'set_aside' && doubt !== 'reused');
 }
 
 function judgeListed(reading: SegmentReading, facts: RejoinFacts): SegmentJudgement | null {

@@ -21,6 +21,7 @@ const NEED_OF: Readonly<Partial<Record<Cause, Need>>> = {
   changing: 'retake',
   failover: 'seal',
   overrun: 'settle',
+  lasting_overrun: 'settle',
   expired: 'repair',
   fenced: 'repair',
   unfillable: 'repair',

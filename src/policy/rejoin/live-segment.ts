@@ -15,16 +15,20 @@ import { isDamaged } from '../findings/copies.js';
 import type { NotKnown } from '../findings/segment-facts.js';
 import { passes, type ControlFacts } from '../model/compare-verdict.js';
 import {
+  closedSizeOf,
   hasIntactLogs,
   isMeasured,
   readableRangesOf,
   type CopyHolding,
+  type MeasuredHolding,
 } from '../model/copy-holding.js';
+import { judgedByLength, replicasWithOtherSize } from './wrong-size.js';
 
 /**
  * - `intact`: consecutive records from the segment's start, and at most a torn write that a start drops
  * - `blank_tail`, `overrun`: every sealed record, followed by preallocated space or by other bytes
- * - `unfillable`: a short copy or an open follower that ends with an empty sealed file. A refill needs that file's name.
+ * - `lasting_overrun`: an overrun that the server may never trim, because it has rot or the copy is marked as settled
+ * - `unfillable`: a short copy or an open follower that the server cannot complete.
  * - `expired`: the records of an earlier segment of this name, whose deletion is committed
  * - `foreign`: records that belong to another segment, without that proof
  * - `interrupted`: a command other than `settle` has not finished changing the copy
@@ -34,6 +38,7 @@ export type Condition =
   | 'intact'
   | 'blank_tail'
   | 'overrun'
+  | 'lasting_overrun'
   | 'unfillable'
   | 'corrupt'
   | 'expired'
@@ -61,6 +66,8 @@ export interface LiveSegment {
   readonly sealedEnd: bigint | null;
   /** Some records are intact in no copy. */
   readonly hasLoss: boolean;
+  /** The seal has the right length, but a wrong size. See `wrong-size.ts`. */
+  readonly hasWrongSize?: boolean;
   readonly copies: readonly LiveCopy[];
   /** The replicas that have no entry in `copies`, because their nodes are lost. The server still counts them. */
   readonly lost: readonly string[];
@@ -68,14 +75,17 @@ export interface LiveSegment {
 
 /** Returns `null` unless the metadata listed the segment when it was read, and `snapshot` still does. */
 export function liveSegmentOf(
-  reading: SegmentReading,
+  asRead: SegmentReading,
   snapshot: Snapshot,
   running: readonly string[],
 ): LiveSegment | null {
+  const reading = judgedByLength(asRead, snapshot);
   const { facts, preview } = reading;
   const { segment, control } = facts;
   const entry = snapshot.byName.get(segment);
   if (!control || !entry) return null;
+
+  const hasWrongSize = replicasWithOtherSize(asRead, snapshot).length > 0;
   const primary = control.state === 'active' ? facts.primary : null;
   const wasAssessed = preview.copies.size > 0 || (passes(facts.verdict) && facts.strays.size === 0);
   const leftover = snapshot.deleted?.get(segment)?.every(isDeletionCommitted)
@@ -88,7 +98,11 @@ export function liveSegmentOf(
     condition:
       preview.leftovers.includes(node) && !facts.unfinished.has(node)
         ? leftover
-        : conditionOf(node, copy, reading, control),
+        : conditionOf(node, copy, reading, {
+            control,
+            hasWrongSize,
+            isRunning: running.includes(node),
+          }),
     end: offsetsIn(copy).reduce((end, { last }) => larger(end, last + 1n), control.startOffset),
     isFenced: copy.fenced === true,
     rivals: preview.copies.get(node)?.rivals ?? [],
@@ -97,9 +111,16 @@ export function liveSegmentOf(
       questionsAbout(copy, reading).length === 0 &&
       !hasUnmatchedFrames(node, reading),
   }));
+
   const sealedEnd = control.state === 'sealed' ? endOffset(control) : null;
   const lost = entry.replicaSet.filter((node) => !facts.copies.has(node));
-  return { sealedEnd, hasLoss: preview.lost.length > 0, copies, lost };
+  return {
+    sealedEnd,
+    hasLoss: preview.lost.length > 0,
+    ...(hasWrongSize && { hasWrongSize }),
+    copies,
+    lost,
+  };
 }
 
 /** By node, including the strays. */
@@ -107,30 +128,70 @@ export function allCopiesOf({ copies, strays }: ComparedFacts): [string, CopyHol
   return [...copies, ...strays];
 }
 
+interface CopyContext {
+  readonly control: ControlFacts;
+  readonly hasWrongSize: boolean;
+  readonly isRunning: boolean;
+}
+
 function conditionOf(
   node: string,
   copy: CopyHolding,
   { facts, preview }: SegmentReading,
-  control: ControlFacts,
+  context: CopyContext,
 ): Condition {
+  const { control } = context;
+  const { startOffset, length, byteSize } = control;
   const command = facts.unfinished.get(node);
-  const standing = facts.seal?.copies.get(node)?.standing;
+  const atSeal = facts.seal?.copies.get(node);
+
   // Settling again resumes an interrupted settle.
-  if (command) return command === 'settle' && standing ? 'overrun' : 'interrupted';
+  if (command) return command === 'settle' && atSeal ? 'overrun' : 'interrupted';
   if (copy.status === 'unreadable') return 'unreadable';
   if (!isMeasured(copy) || !hasLogFile(copy)) return 'missing';
   if (startsOutside(copy, control)) return 'foreign';
   if (hidesRecords(copy, facts)) return 'corrupt';
-  if (standing === 'good') return 'intact';
-  const { startOffset, length, byteSize } = control;
-  if (standing === 'good_after_settle')
-    return hasIntactLogs(copy) && BigInt(copy.records) === length ? 'blank_tail' : 'overrun';
+  if (atSeal?.standing === 'good' || atSeal?.standing === 'good_after_settle') {
+    return conditionOfComplete(copy, atSeal.standing, length);
+  }
+
   const isPrefix = copy.firstOffset === startOffset && !isDamaged({ copy, startOffset });
-  const fitsSeal = !standing || length === null || (copy.records < length && copy.bytes < byteSize);
+  const fitsSeal = !atSeal || length === null || (copy.records < length && copy.bytes < byteSize);
   if (!isPrefix || !fitsSeal) return 'corrupt';
+
   // A failover can fence an empty follower, and then seal the segment without records.
-  const mustGrow = standing ?? (facts.copies.has(node) && node !== facts.primary && !copy.fenced);
-  return mustGrow && preview.copies.get(node)?.endsEmptyAndSealed ? 'unfillable' : 'intact';
+  const isOpenFollower = facts.copies.has(node) && node !== facts.primary && !copy.fenced;
+  if (!atSeal && !isOpenFollower) return 'intact';
+  // A refill begins a new file at the copy's end, and an empty sealed file already has that name.
+  const isNameTaken = preview.copies.get(node)?.endsEmptyAndSealed === true;
+  return isNameTaken || misleadsHealing(copy, context) ? 'unfillable' : 'intact';
+}
+
+/** For a copy that has every sealed record. If more follows although it is `good`, it has a `SETTLED` marker. */
+function conditionOfComplete(
+  copy: MeasuredHolding,
+  standing: 'good' | 'good_after_settle',
+  length: bigint | null,
+): Condition {
+  const endsAtSeal = hasIntactLogs(copy) && BigInt(copy.records) === length;
+  if (standing === 'good') return endsAtSeal ? 'intact' : 'lasting_overrun';
+  if (endsAtSeal) return 'blank_tail';
+  return copy.status === 'rot' ? 'lasting_overrun' : 'overrun';
+}
+
+/** Whether the blank space in a short copy of a sealed segment keeps healing from refilling it. */
+function misleadsHealing(copy: MeasuredHolding, context: CopyContext): boolean {
+  const { control, hasWrongSize, isRunning } = context;
+  if (control.state !== 'sealed') return false;
+  const size = BigInt(closedSizeOf(copy));
+
+  // A wrong size is that of a preallocated file, so any such file looks complete. With the right size, the scrubber would step in.
+  if (hasWrongSize && size === control.byteSize) return true;
+
+  // Healing takes a copy that is too large for an overrun, and seals its files. That takes the name of an empty last file.
+  // Example: n1 has one file of 16,384 zeros, and the seal has 1,242 bytes. On a running node, a refill may have just created that file.
+  const endsWithoutRecords = copy.files.at(-1)?.records === 0;
+  return !isRunning && size > control.byteSize && endsWithoutRecords;
 }
 
 function startsOutside({ firstOffset }: CopyHolding, control: ControlFacts): boolean {
@@ -201,7 +262,11 @@ export function peersIn(segment: LiveSegment): LiveCopy[] {
 
 /** Whether the copy has every record from the segment's start to its own end. */
 export function isSound({ condition }: LiveCopy): boolean {
-  return ['missing', 'intact', 'blank_tail', 'overrun'].includes(condition);
+  return ['missing', 'intact', 'blank_tail'].includes(condition) || hasOverrun({ condition });
+}
+
+export function hasOverrun({ condition }: Pick<LiveCopy, 'condition'>): boolean {
+  return condition === 'overrun' || condition === 'lasting_overrun';
 }
 
 export function differsFrom({ rivals }: LiveCopy, others: readonly LiveCopy[]): boolean {

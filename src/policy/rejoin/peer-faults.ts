@@ -2,6 +2,7 @@
 import {
   differsFrom,
   endOfLongest,
+  hasOverrun,
   isFencedOut,
   isSound,
   peersIn,
@@ -19,20 +20,20 @@ export function faultyPeers(segment: LiveSegment): string[] {
   const isFaulty = (copy: LiveCopy): boolean => {
     if (differsFrom(copy, peers) || isFencedOut(copy, segment)) return true;
     if (copy.role === 'stray') return copy.condition === 'expired' || copy.condition === 'foreign';
-    if (!isSound(copy) || copy.condition === 'overrun') return true;
+    if (!isSound(copy) || hasOverrun(copy)) return true;
     if (segment.sealedEnd !== null) return segment.hasLoss;
     return copy.role === 'primary' && copy.end < end;
   };
   return segment.copies.filter((copy) => copy.isRunning && isFaulty(copy)).map(({ node }) => node);
 }
 
-/** Whether the copies of a segment, whose nodes all run, differ only in ways that the server resolves. */
+/** Whether the copies of a segment, whose nodes all run, differ from each other and from the seal only in ways that need no repair. */
 export function isCatchingUp(segment: LiveSegment): boolean {
-  const { sealedEnd, hasLoss, copies } = segment;
+  const { sealedEnd, hasLoss, hasWrongSize = false, copies } = segment;
   if (hasLoss || copies.some(({ isCompared }) => !isCompared) || faultyPeers(segment).length > 0)
     return false;
   const peers = peersIn(segment);
   const end = sealedEnd ?? endOfLongest(segment.copies);
   const hasWork = peers.some((copy) => copy.end < end || copy.condition === 'blank_tail');
-  return hasWork && endOfLongest(peers) >= end;
+  return (hasWork || hasWrongSize) && endOfLongest(peers) >= end;
 }

@@ -44,9 +44,11 @@ const REASONS: Readonly<Record<Cause | 'misnamed', (nodes: string, segments: str
     `Readers could get the expired records of ${segments} from ${nodes}, because segment names are reused`,
   fenced: (nodes, segments) => `A fence would keep ${nodes} from catching up in ${segments}`,
   unfillable: (nodes, segments) =>
-    `An empty sealed file would keep ${nodes} from fetching the records of ${segments}`,
+    `An empty file or blank space would keep ${nodes} from fetching the records of ${segments}`,
   overrun: (nodes, segments) =>
     `After a start, ${nodes} would truncate ${segments} without a backup`,
+  lasting_overrun: (nodes, segments) =>
+    `A start may leave the overrun of ${segments} on ${nodes}, because it is corrupt or marked as settled`,
 };
 
 /** One text for each cause, without a final period. */

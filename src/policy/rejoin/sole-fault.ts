@@ -24,8 +24,8 @@ export function soleFaultOf(segment: LiveSegment): SoleFault | null {
 function correctableCause(copy: LiveCopy, segment: LiveSegment): Cause | null {
   const cause = judgeCopy(copy, segment);
   if (cause === 'failover') return isOnlyCorrupt(copy) ? 'corrupt' : null;
-  if (cause === 'overrun' || cause === 'interrupted') return cause;
-  return cause && VERDICT_OF[cause] === 'set_aside' ? cause : null;
+  if (cause === null || cause === 'interrupted') return cause;
+  return ['settle', 'set_aside'].includes(VERDICT_OF[cause]) ? cause : null;
 }
 
 /** A primary that is behind or has diverged may have acknowledged records that no follower stored. */

@@ -40,6 +40,7 @@ export const VERDICT_OF = {
   fenced: 'set_aside',
   unfillable: 'set_aside',
   overrun: 'settle',
+  lasting_overrun: 'settle',
 } as const satisfies Record<string, Verdict>;
 export type Cause = keyof typeof VERDICT_OF;
 
@@ -79,7 +80,7 @@ export function judgeCopy(copy: LiveCopy, segment: LiveSegment): Cause | null {
   if (!source && differsFrom(copy, replicasIn(segment))) return 'disagreement';
   if (!copy.isCompared || (!source && peers.some(mayHideHistory))) return 'not_compared';
   // A node trims a blank tail after its start, and there is no record to back up.
-  if (condition === 'overrun') return 'overrun';
+  if (condition === 'overrun' || condition === 'lasting_overrun') return condition;
   const isStored = replicasIn(segment).some((replica) => isSource(replica, segment));
   return isStored || segment.sealedEnd === null ? null : 'no_source';
 }

@@ -58,9 +58,12 @@ export function hasOnlyOverruns(
   segments: readonly SegmentDiagnosis[],
   start: StartDecision,
 ): boolean {
+  // The server fails a copy whose overrun has rot, and skips one that is marked as settled.
+  const isTrimmed = ({ need, status, keepsRot }: CopyDiagnosis): boolean =>
+    need === 'settle' && status !== 'rot' && !keepsRot;
   return (
     nodesIn(start, 'damaged').length === 0 &&
-    copiesWhere(segments, isFault).every(({ copy }) => copy.need === 'settle' && !copy.keepsRot)
+    copiesWhere(segments, isFault).every(({ copy }) => isTrimmed(copy))
   );
 }
 

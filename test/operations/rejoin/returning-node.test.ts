@@ -34,7 +34,7 @@ describe.each(ACCESSES)('through %s', (access) => {
     ['a blank tail', null, '', SEALED, frames(10, 20), BLANK],
     [
       'a record after blank space',
-      'overrun',
+      'lasting_overrun',
       SETTLE,
       SEALED,
       frames(10, 20),

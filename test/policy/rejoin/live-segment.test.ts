@@ -71,6 +71,17 @@ function liveOf(reading: SegmentReading, running = 'ab', snapshot = SNAPSHOT): L
   return live;
 }
 
+/** A copy that starts at offset 10. Each file has this many records, and blank space up to this size. */
+function inFiles(...layout: readonly (readonly [records: number, size: number])[]): CopyHolding {
+  let end = 10;
+  const files = layout.map(([records, size]) => {
+    const baseOffset = BigInt(end);
+    end += records;
+    return { baseOffset, size, valid: 10 * records, records, md5: '' };
+  });
+  return upTo(end, { files });
+}
+
 const LONGER = sealedAs('good_after_settle');
 const SHORT = sealedAs('short');
 const CLOSED = onC({ endsEmptyAndSealed: true });
@@ -106,6 +117,16 @@ test.each<[string, Condition, CopyHolding, ...Details]>([
   ['blank space', 'blank_tail', FULL, LONGER],
   ['a fragment after the seal', 'overrun', upTo(20, { status: 'torn' }), LONGER],
   ['a record after the seal', 'overrun', upTo(21), LONGER],
+  ['rot after the seal', 'lasting_overrun', upTo(20, { status: 'rot' }), LONGER],
+  ['rot that a settle kept', 'lasting_overrun', upTo(20, { status: 'rot' }), sealedAs('good')],
+  ['a record after the seal of a settled copy', 'lasting_overrun', upTo(21), sealedAs('good')],
+  ['blank space in a settled copy', 'intact', inFiles([10, 500]), sealedAs('good')],
+  ['a file of zeros that exceeds the sealed size', 'unfillable', inFiles([0, 101]), SHORT],
+  ['a file of zeros with the sealed size', 'intact', inFiles([0, 100]), SHORT],
+  ['a last file of zeros that exceeds it', 'unfillable', inFiles([5, 50], [0, 51]), SHORT],
+  ['a last file of zeros that does not', 'intact', inFiles([5, 50], [0, 49]), SHORT],
+  ['blank space after a record of a short copy', 'intact', inFiles([1, 500]), SHORT],
+  ['a file of zeros in an active segment', 'intact', inFiles([0, 500])],
   ['an empty sealed file', 'unfillable', upTo(10), SHORT, CLOSED],
   ['an empty sealed file on a follower', 'unfillable', upTo(10), {}, CLOSED],
   ['the same on a fenced follower', 'intact', upTo(10, { fenced: true }), {}, CLOSED],
@@ -137,6 +158,41 @@ test.each<[string, Condition, CopyHolding, ...Details]>([
     condition,
   );
 });
+
+test('takes a file of zeros on a running node for the start of a refill', () => {
+  const reading = readingOf({ c: inFiles([0, 101]), a: FULL }, SHORT);
+  expect(liveOf(reading, 'abc').copies[0]?.condition).toBe('intact');
+});
+
+test.each<[string, Condition, CopyHolding]>([
+  ['every record', 'intact', FULL],
+  ['a smaller short copy', 'intact', inFiles([5, 499])],
+  ['a short copy of the same preallocated size', 'unfillable', inFiles([5, 500])],
+  ['an overrun, which settle would refuse', 'corrupt', upTo(21)],
+])(
+  'beside a seal with the size of a preallocated file, classifies %s as %s',
+  (_, condition, copy) => {
+    const padded = { ...inFiles([10, 500]), fenced: true } as CopyHolding;
+    const damaged = { ...UNKNOWN_COPY, standing: 'damaged' } as const;
+    const reading = readingOf(
+      { c: copy, a: padded },
+      {
+        control: { state: 'sealed', startOffset: 10n, length: 10n, byteSize: 500n },
+        seal: standingOfSegment(
+          new Map([
+            ['a', damaged],
+            ['c', damaged],
+          ]),
+        ),
+      },
+    );
+
+    const live = liveOf(reading, 'ab', { ...SNAPSHOT, isCurrent: true });
+
+    expect(live.copies.map((one) => one.condition)).toEqual([condition, 'intact']);
+    expect(live.hasWrongSize).toBe(true);
+  },
+);
 
 test.each<[string, Condition, Partial<DeletedSegment>[]?]>([
   ['committed', 'expired', [{}]],
