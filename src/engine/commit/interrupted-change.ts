@@ -1,5 +1,6 @@
 import { basename, isAbsolute, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { forbiddenManifests } from '../../format/sidecar/file-manifest.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
@@ -109,7 +110,7 @@ export function resumeInterruptedRepair(
   const work =
     checkRepairIntent(disk, copy, typeof options.quarantine === 'string') ??
     checkResumable(disk, copy, isInvalidEntryError, (_, states) =>
-      [...states].flatMap(([file, state]) => remainingChange(disk, directory, file, state) ?? []),
+      changesLeftIn(disk, directory, states),
     );
   const { changes = [], entry = NO_ENTRY } = work?.outcome === 'finished' ? work : {};
   if (clearance) {
@@ -201,6 +202,18 @@ function ownManifest(disk: Disk, entry: string, copy: MarkedCopy): Manifest {
 /** Whether the backup has no other hard link through which it could be truncated or modified. */
 function hasIndependentBackup(disk: Disk, entry: string, { before }: ManifestFile): boolean {
   return !before?.piece || disk.lstat(join(entry, before.piece.file)).linkCount === 1;
+}
+
+/** The rest of a repair. Releases up to 0.12.0 could prepare a manifest for an empty file, which must have none. */
+function changesLeftIn(disk: Disk, directory: string, states: FileStates): FileChange[] {
+  const files = [...states.keys()].flatMap(({ name, after }) => (after ? { name, ...after } : []));
+  const forbidden = forbiddenManifests(files);
+
+  return [...states].flatMap(([file, state]): FileChange | FileChange[] => {
+    if (forbidden.includes(file.name) && !isUntouched(file))
+      return { kind: 'remove', name: file.name };
+    return remainingChange(disk, directory, file, state) ?? [];
+  });
 }
 
 /** A change in place is repeated even if it looks complete, because it may not be durable yet. */

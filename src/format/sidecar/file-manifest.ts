@@ -2,6 +2,7 @@ import type { BatchTotals } from '../batch/batch-head.js';
 import { crc32 } from '../frame/crc32.js';
 import { crc32OfBoth } from '../frame/crc32-combine.js';
 import { FRAME_HEADER_BYTES } from '../frame/frame.js';
+import { manifestPath, parseLogName } from '../layout/names.js';
 
 /*
  * Since 0.26, the server writes a manifest that summarizes each sealed file, to avoid scanning it:
@@ -73,6 +74,15 @@ export class FileContent {
     bytes.writeUInt32BE(crc32(bytes.subarray(0, 34)), 34);
     return bytes;
   }
+}
+
+/** The names of the manifests that the empty log files among a copy's files must not have. */
+export function forbiddenManifests(
+  files: readonly { readonly name: string; readonly bytes: number }[],
+): string[] {
+  return files
+    .filter(({ name, bytes }) => bytes === 0 && parseLogName(name) !== null)
+    .map(({ name }) => manifestPath(name));
 }
 
 /**

@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
-import { manifestPath, parseLogName } from '../../format/layout/names.js';
+import { parseLogName } from '../../format/layout/names.js';
+import { forbiddenManifests } from '../../format/sidecar/file-manifest.js';
 import type { FileChange } from '../changes/copy-change.js';
 import {
   BLOCK_BYTES,
@@ -64,8 +65,7 @@ export function filesToInstall(copy: BeforeAndAfter): Files {
   const { after } = copy;
   if (after === null) return null;
 
-  const emptyLogs = after.filter(({ name, bytes }) => bytes === 0 && parseLogName(name) !== null);
-  const forbidden = emptyLogs.map(({ name }) => manifestPath(name));
+  const forbidden = forbiddenManifests(after);
   const omitted = writtenFiles(copy).filter(({ name }) => forbidden.includes(name));
   return after.filter((file) => !omitted.includes(file));
 }
