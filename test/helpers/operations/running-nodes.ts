@@ -56,7 +56,10 @@ export function start(site: Site, hosts: readonly string[]): () => Promise<unkno
 }
 
 /** Like `start`, for any files. */
-export function holdOpen(site: Site, paths: readonly string[]): () => Promise<unknown> {
+export function holdOpen(
+  site: Pick<Site, 'at' | 'write'>,
+  paths: readonly string[],
+): () => Promise<unknown> {
   const files = paths.map((path) => openSync(path, 'a'));
   // Another user recognizes a node only by the name of its program.
   const program = site.at('beam.smp');
