@@ -15,7 +15,7 @@ type Size = number | 'absent';
 type Differences = Record<string, [ours: Size, theirs: Size]>;
 
 /** Settles n1, checks the ledger, the verdict and the undo, and returns the settled log directory. */
-function settleBesidePeers(cluster: UnpackedCluster): Map<string, string> {
+function settleBesidePeers(cluster: UnpackedCluster, verdict: RegExp): Map<string, string> {
   const [original, records] = [cluster.files(), cluster.records()];
   cluster.start(PEERS);
 
@@ -24,7 +24,7 @@ function settleBesidePeers(cluster: UnpackedCluster): Map<string, string> {
   const changed = differingPaths(cluster.files(), original);
   expect(changed.filter((path) => !path.startsWith('n1/log/'))).toEqual([]);
   expectLedgerKept(cluster, records);
-  expect(cluster.diagnose(PEERS).text).toMatch(/^malachi@malachi1 can start/);
+  expect(cluster.diagnose(PEERS).text).toMatch(verdict);
 
   expectUndone(cluster, String(undo), original);
   return settled;
@@ -34,8 +34,8 @@ function settleBesidePeers(cluster: UnpackedCluster): Map<string, string> {
  * The sizes of the files that differ. Omits the manifests that only the server has: `settle` writes none for a file
  * that had none, and the server accepts a sealed file without a manifest.
  */
-function differencesFromServer(cluster: UnpackedCluster): Differences {
-  const ours = settleBesidePeers(cluster);
+function differencesFromServer(cluster: UnpackedCluster, verdict: RegExp): Differences {
+  const ours = settleBesidePeers(cluster, verdict);
   const theirs = readTree(cluster.at('sealed-by-server'), 'latin1');
   const paths = differingPaths(ours, theirs).filter(
     (path) => ours.has(path) || !path.endsWith('.manifest'),
@@ -62,7 +62,7 @@ test.each(['failover', 'failover-unpreallocated'])(
     expect(emptied).toHaveLength(3);
     const emptyFiles = emptied.flatMap((path) => [`${path}.idx`, `${path}.log`, `${path}.sealed`]);
 
-    expect(differencesFromServer(cluster)).toEqual(
+    expect(differencesFromServer(cluster, /^malachi@malachi1 can start/)).toEqual(
       Object.fromEntries(emptyFiles.map((path) => [path, [0, 'absent']])),
     );
   },
@@ -72,8 +72,9 @@ test('damaged-overruns: settle differs from the server only at rot and at a file
   const cluster = new UnpackedCluster('drills/damaged-overruns/failed');
   const [rotFirst, rotLater] = [stem('rotfirst-r0-s0', 0), stem('rotlater-r0-s0', 0)];
   const [onlyFile, lastFile] = [stem('zero1-r0-s0', 0), stem('zero2-r0-s0', 96)];
+  const onlyRotRemains = /First settle 1 segment .* --segment rotfirst-r0-s0 --all --drop-rot/;
 
-  expect(differencesFromServer(cluster)).toEqual({
+  expect(differencesFromServer(cluster, onlyRotRemains)).toEqual({
     // The server fails both copies with `damaged_tail`, and changes neither.
     // `settle` keeps rot that directly follows the seal, and fences the copy.
     [`${rotFirst}.idx`]: [16, 'absent'],
