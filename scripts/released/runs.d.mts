@@ -7,6 +7,7 @@ export interface Run {
 type RunName =
   | 'byte-ranges'
   | 'expired-copies'
+  | 'empty-seal'
   | 'fenced-followers'
   | 'local-repair'
   | 'local-settle'

@@ -22,6 +22,7 @@ function halveLog(directory) {
 }
 
 const CLUSTER = ['--cluster', 'cluster.json'];
+const EMPTIED = 'n2/log/mail-r0-s0';
 
 /** A plan that replaces the Raft state of a single node. */
 const singleNodeRun = (volumes, options) => ({
@@ -34,15 +35,20 @@ const singleNodeRun = (volumes, options) => ({
   isHalfApplied: (paths) => count(paths, /^n1\/ra\/\.malachi-old-[^/]+$/) > 0,
 });
 
-/** A plan that removes `copy` from an outage of `fixtures/golden-ordinary`. */
-const removalRun = (outage, copy) => ({
+/** A plan for the three nodes of a packed outage. */
+const planRun = (outage) => ({
   prepare(cwd) {
-    unpack(fixture(`golden-ordinary/${outage}.tar.br`), cwd);
+    unpack(fixture(`${outage}.tar.br`), cwd);
     for (const node of NODES) renameSync(join(cwd, 'v', node), join(cwd, node));
   },
   plan: ['diagnose', ...NODES, '--plan-out', 'plan.json'],
   apply: ['apply', 'plan.json', ...NODES],
   undo: ['restore', 'plan.json', ...NODES],
+});
+
+/** A plan that removes `copy` from an outage of `fixtures/golden-ordinary`. */
+const removalRun = (outage, copy) => ({
+  ...planRun(`golden-ordinary/${outage}`),
   // The copy has lost its log file, but still has its intent marker.
   isHalfApplied: (paths) =>
     paths.includes(`${copy}/REPAIRING`) &&
@@ -92,6 +98,16 @@ export const RUNS = {
   'old-copy': removalRun('reused-and-fenced/adopted-leftover', 'n3/log/rolled-r0-s0'),
   // The plan removes three expired copies whose names will be reused.
   'expired-copies': removalRun('expired-ranges/expired-while-down', 'n3/log/idle0-r0-s0'),
+  // The plan truncates a copy to length 0, and gives its empty file a manifest.
+  'empty-seal': {
+    ...planRun('golden-current/seals/sealed-empty'),
+    killAt: 'renameSync',
+    // The file is empty, and its manifest is still prepared.
+    isHalfApplied: (paths, sizeOf) =>
+      paths.includes(`${EMPTIED}/00000000000000000000.manifest.malachi-new`) &&
+      paths.includes(`${EMPTIED}/REPAIRING`) &&
+      sizeOf(EMPTIED) === 0,
+  },
   'raft-rebuild': {
     prepare: (cwd) => unpack(fixture('golden-raft/raft-wal-corrupt/volumes.tar.gz'), cwd),
     plan: ['diagnose', ...NODES, '--plan-out', 'plan.json', '--rebuild-raft'],

@@ -92,6 +92,50 @@ test('reports the expired records that e2e5bbf4 counted in its plan and did not 
   });
 });
 
+describe('a plan of b78501cc that gives an empty file a manifest', () => {
+  const { apply, undo } = RUNS['empty-seal'];
+  const APPLY = ['--apply', '--yes'];
+  const MANIFEST = 'n2/log/mail-r0-s0/00000000000000000000.manifest';
+
+  function stored(state: State): string {
+    const cwd = unpackRun('b78501cc', 'empty-seal', state);
+    for (const node of ['n1', 'n2', 'n3']) rmSync(join(cwd, node, 'log', LOCK), { force: true });
+    return cwd;
+  }
+
+  function expectUndone(cwd: string): void {
+    expect(malachi([...undo, ...APPLY], { cwd }).status).toBe(0);
+    expect(contentsOf(cwd)).toEqual(contentsOf(stored('unapplied')));
+  }
+
+  test.each<State>(['unapplied', 'half-applied'])(
+    'is completed without it if %s, and can be undone',
+    (state) => {
+      const cwd = stored(state);
+      const expected = stored('applied');
+      rmSync(join(expected, MANIFEST));
+
+      expect(malachi([...apply, ...APPLY], { cwd }).status).toBe(0);
+
+      expect(contentsOf(cwd)).toEqual(contentsOf(expected));
+      expect(malachi([...apply, ...APPLY], { cwd }).stdout).toContain('was already applied');
+      expectUndone(cwd);
+    },
+  );
+
+  test('is reported once applied, and can still be undone after reindex has removed the manifest', () => {
+    const cwd = stored('applied');
+    const again = malachi([...apply, ...APPLY], { cwd });
+    expect(again.status).toBe(1);
+    expect(again.stdout).toMatch(/was already applied[^]*mail-r0-s0 .* bad index/);
+
+    expect(malachi(['reindex', 'n2', ...APPLY], { cwd }).status).toBe(0);
+
+    expect(malachi([...apply, ...APPLY], { cwd }).status).toBe(0);
+    expectUndone(cwd);
+  });
+});
+
 describe('the backups of a settle', () => {
   const NODES = ['n1', 'n2', 'n3'];
   const RESTORE = ['restore', 'malachi-quarantine', '--apply'];
