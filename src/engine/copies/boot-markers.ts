@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { unlessMissing } from '../../errors.js';
+import { isValidClusterMarker } from '../../format/layout/markers.js';
 import { CLUSTER_MARKER, INCARNATION_MARKER } from '../../format/layout/names.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 import { interruptedPlanOn } from './plan-traces.js';
@@ -13,13 +14,13 @@ export const NO_START = 'ENOSTART';
 const IDENTITY_MARKERS = [
   {
     name: CLUSTER_MARKER,
-    pattern: /^[ \t]*cluster[ \t]*=[ \t]*[^\s\0][^\n\0]*\n+$/,
-    expected: 'one line cluster=<name> that ends with a newline',
-    advice: 'Copy the file from another node of this cluster',
+    isValid: isValidClusterMarker,
+    expected: 'exactly cluster=<name> and one newline, without a carriage return or padding',
+    advice: 'Move the file out of the log directory: the node writes it again when it starts',
   },
   {
     name: INCARNATION_MARKER,
-    pattern: /^\s*\+?\d+\s*$/,
+    isValid: (text: string) => /^\s*\+?\d+\s*$/.test(text),
     expected: 'one non-negative integer',
     advice: 'Move the file out of the log directory. Do not copy it from another node',
   },
@@ -34,12 +35,12 @@ export function bootProblem(path: string, expected: string, advice: string): Pro
 export function checkRootMarkers(disk: Disk, root: string): Problem[] {
   const interrupted = interruptedPlanOn(disk, { root });
   const problems: Problem[] = interrupted ? [interrupted] : [];
-  for (const { name, pattern, expected, advice } of IDENTITY_MARKERS) {
+  for (const { name, isValid, expected, advice } of IDENTITY_MARKERS) {
     const path = join(root, name);
     const bytes = orProblem(path, problems, () =>
       unlessMissing(() => readSmallFile(disk, path, MARKER_LIMIT_BYTES)),
     );
-    if (bytes && !pattern.test(bytes.toString('latin1')))
+    if (bytes && !isValid(bytes.toString('latin1')))
       problems.push(bootProblem(path, expected, advice));
   }
   return problems;

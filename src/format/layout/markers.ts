@@ -41,6 +41,15 @@ export function renderKeyValues(
   return text;
 }
 
+/**
+ * Whether a node can accept this `malachi.cluster`. Unlike `malachi.format`, it must have exactly the bytes
+ * `cluster=NAME` and a newline. The operator configures the name, so `prod eu` is valid, but whitespace around
+ * the name comes from an editor.
+ */
+export function isValidClusterMarker(text: string): boolean {
+  return /^cluster=(?![ \t])[^\r\n\0]+(?<![ \t])\n$/.test(text);
+}
+
 /** The result of parsing a log directory's `malachi.format`. */
 export type FormatVerdict =
   | { readonly kind: 'known'; readonly format: number; readonly requires: string | null }

@@ -96,8 +96,8 @@ export const errorCodes: ExplanationGroup = {
       'ENOSTART',
       'a node would not start on this log directory',
       'A node refuses to start if malachi.format, malachi.cluster or malachi.incarnation is malformed. The segment files are ' +
-        'not affected. Copy malachi.format or malachi.cluster from another node of the cluster. Move a malformed ' +
-        'malachi.incarnation out of the log directory: a node starts without it.',
+        'not affected. Copy malachi.format from another node of the cluster. Move a malformed ' +
+        'malachi.cluster or malachi.incarnation out of the log directory: a node starts without it.',
     ),
     code(
       'ECLUSTER',
