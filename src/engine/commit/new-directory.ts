@@ -48,7 +48,7 @@ function resolveTarget(disk: Disk, path: string): string {
   if (root !== null) {
     throw new RefusedError(
       'EINSIDE',
-      `${path}: refused, it is inside the log directory ${root}, where a node deletes unknown files: ` +
+      `${path}: refused, it is inside the log directory ${root}, which is reserved for the node's files: ` +
         'choose a path outside it',
     );
   }

@@ -116,6 +116,6 @@ export function logRootsAbove(disk: Disk, file: string): string[] {
 function inside(output: string, place: string): RefusedError {
   return new RefusedError(
     'EINSIDE',
-    `${output}: refused, it is inside ${place}, where a node deletes unknown files: choose a path outside it`,
+    `${output}: refused, it is inside ${place}, which is reserved for the node's files: choose a path outside it`,
   );
 }

@@ -15,7 +15,7 @@ export const QUARANTINE_ADVICE = 'choose another location with --quarantine DIR'
  *
  * @param path neither the path nor its parents need to exist.
  * @param logRoots the log directories of this run.
- * @throws RefusedError `EINSIDE` if the path is in any log directory, where a node would delete it.
+ * @throws RefusedError `EINSIDE` if the path is in any log directory.
  * @throws InvalidInputError if the path exists and is not a directory.
  */
 export function resolveQuarantine(disk: Disk, path: string, logRoots: readonly string[]): string {
@@ -29,8 +29,8 @@ export function resolveQuarantine(disk: Disk, path: string, logRoots: readonly s
   if (root !== null) {
     throw new RefusedError(
       'EINSIDE',
-      `${path}: refused as a quarantine, it is inside the log directory ${root}, where a node deletes ` +
-        `unknown files: ${QUARANTINE_ADVICE}`,
+      `${path}: refused as a quarantine, it is inside the log directory ${root}, which is reserved ` +
+        `for the node's files: ${QUARANTINE_ADVICE}`,
     );
   }
   const names = missingPaths.map((parent) => parent.slice(dirname(parent).length));

@@ -110,7 +110,7 @@ export function reuseWarnings({ reusableLeftovers, running, start }: Diagnosis):
   if (!reusableLeftovers || start?.order.kind === 'forbidden') return [];
   const advice =
     running.length > 0
-      ? 'Pause the producers of each such topic until the nodes have deleted the old copies. A node deletes 50 copies every five minutes, beginning about 15 minutes after its start.'
+      ? 'Pause the producers of each such topic until the nodes have deleted the old copies. A node deletes 50 copies every five minutes, beginning about 10 minutes after its start.'
       : "Before a start, diagnose with every node's ra/, so that a plan can remove the old copies. Otherwise, pause the producers until the nodes have deleted them.";
   return [
     `Warning: a new segment can get the name of ${shortList(reusableLeftovers, SHOWN_NAMES)}, and a node could then serve old records in place of new ones. ${advice}`,

@@ -167,7 +167,7 @@ export const errorCodes: ExplanationGroup = {
     code(
       'EINSIDE',
       'the path is inside a log directory',
-      'Nodes delete unknown entries there. Choose another path.',
+      'It is reserved for the files of its node, which deletes any unlisted directory with a segment name. Choose another path.',
     ),
     code(
       'ENOCOPY',

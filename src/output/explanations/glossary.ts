@@ -24,7 +24,7 @@ export const glossary: ExplanationGroup = {
       summary: 'the directory in which a node stores its segments',
       what:
         'It has one subdirectory per segment copy, optionally grouped into shard directories. ' +
-        'Store nothing else there: the node deletes directories that it does not know.',
+        'Store nothing else there: the node deletes any directory that has a segment name and is not in the metadata.',
     },
     {
       term: 'segment',

@@ -28,7 +28,7 @@ export const usingMalachi: ExplanationGroup = {
       what:
         'Before removing data, malachi syncs it to the quarantine with a manifest of its ' +
         'origin and checksums. Entries are never overwritten. The quarantine must be outside ' +
-        'the log directory, where a node would delete it. If the quarantine is full, nothing ' +
+        'the log directory. If the quarantine is full, nothing ' +
         'is removed.',
       next:
         'See what was done with "malachi quarantine list DIR". Delete entries that you no longer ' +

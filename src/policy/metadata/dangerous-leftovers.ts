@@ -1,5 +1,5 @@
 /*
- * A node deletes a leftover about 15 minutes after it starts, but only if the name is still unlisted then.
+ * A node deletes a leftover about 10 minutes after it starts, but only if the name is still unlisted then.
  * Example: a range has expired completely, and n3, which was down, still has its s0. The first write after
  * the start lists s0 again. n3 stores none of the new records, and a failover prefers its longer, expired copy.
  */

@@ -70,7 +70,7 @@ export function exportRecordsCommand(
 }
 
 export interface BackupLocation {
-  /** A directory outside every log directory, because nodes delete unknown entries there. */
+  /** A directory outside every log directory, where a backup could be taken for a segment. */
   readonly outside: string;
   /** Unique to this diagnosis, so that earlier backups are never overwritten. */
   readonly run: string;
