@@ -1,6 +1,6 @@
 /* The text of the steps that fetch or refresh the metadata. */
 import { STALENESS_TEXT, UNKNOWN_RULES_TEXT } from '../../policy/metadata/staleness.js';
-import type { Step } from '../../policy/runbook/step.js';
+import { movesMinority, type Step } from '../../policy/runbook/step.js';
 import type { StepTexts } from './step-phrases.js';
 
 const MORE_METADATA =
@@ -17,7 +17,7 @@ const NO_NODE =
 
 export const METADATA_TEXT = {
   refresh_metadata: (step, { segments }) =>
-    canFetch(step) ? refreshText(segments, step) : ownStateText(segments),
+    canFetch(step) ? refreshText(segments, step) : ownStateText(segments, step),
   omit_metadata: ({ clusterFile }) =>
     'The supplied metadata may be stale, and the nodes boot from their own Raft state. ' +
     (clusterFile
@@ -35,7 +35,10 @@ export function canFetch({ commands, isFetchNext }: Step): boolean {
   return commands.length > 0 || isFetchNext === true;
 }
 
-function ownStateText(segments: string): string {
+function ownStateText(segments: string, { choices = [] }: Step): string {
+  if (choices.some(movesMinority))
+    return `Review ${segments}, which the Raft state does not list and only a minority of the nodes has. If the cluster needs the records, use the plan that is offered below.`;
+
   return (
     `Correct the Raft state: it does not match the files of ${segments}, and a refresh cannot help. ` +
     'Restore a newer backup of ra/, or use the plan that is offered below.'
@@ -50,7 +53,7 @@ function fetchMetadataText(segments: string, step: Step<'fetch_metadata'>): stri
       'restore ra/ from a backup, or export the records with malachi dump. ' +
       'A salvage cannot recreate a vnode. To confirm, fetch the metadata from a running node.'
     );
-  if (!canFetch(step)) return ownStateText(segments);
+  if (!canFetch(step)) return ownStateText(segments, step);
   if (segments !== '')
     return `${REFRESH}: it does not list ${segments}. Nodes delete copies that the control plane does not list.`;
   return (

@@ -297,14 +297,23 @@ export class UnlistedSegments {
 
   /** Whether any segment after the listed ones may be live. All of them then stay findings. */
   #hasAdvanced(range: string): boolean {
-    const newest = this.#ranges.get(range)?.at(-1);
-    const mayBeLive = (segment: string): boolean =>
-      !this.isOnMinority(segment) ||
-      (newest ? this.#continues(newest, segment) : this.#beginsRange(segment));
     const result =
-      this.#mayHaveAdvanced.get(range) ?? this.#later.get(range)?.some(mayBeLive) ?? true;
+      this.#mayHaveAdvanced.get(range) ??
+      this.#later.get(range)?.some((segment) => this.mayBeLive(segment)) ??
+      true;
     this.#mayHaveAdvanced.set(range, result);
     return result;
+  }
+
+  /** Whether the files suggest that the cluster wrote a segment: a write quorum may have it, or it continues a listed topic. */
+  mayBeLive(segment: string): boolean {
+    if (!this.isOnMinority(segment)) return true;
+
+    const id = parseSegmentName(segment);
+    if (!id || !this.#newestRanges.has(id.topic)) return false;
+
+    const newest = this.#ranges.get(rangeKey(id))?.at(-1);
+    return newest ? this.#continues(newest, segment) : this.#beginsRange(segment);
   }
 
   /** Whether this may be the first write to an empty range. An expired segment predates the newest listed seal. */

@@ -20,7 +20,14 @@ import {
 import type { Remedy } from '../common/remedy.js';
 import { preventsPlanning, rebuildsRaft, type PlanCommands } from '../plan/plan-steps.js';
 import { offeredBan } from '../runbook/rebuild-offer.js';
-import { does, takesInventory, type Choice, type Step, type StepAction } from '../runbook/step.js';
+import {
+  does,
+  movesMinority,
+  takesInventory,
+  type Choice,
+  type Step,
+  type StepAction,
+} from '../runbook/step.js';
 import { renumbered } from '../runbook/step-list.js';
 import { rank, type Candidate } from './candidates.js';
 import { addingTargets, includingNodes, type GuessedTargets } from './missing-nodes.js';
@@ -153,7 +160,9 @@ function blockedBy(absent: readonly string[], facts: NextFacts): Candidate[] | n
 function waysOn(facts: NextFacts): Candidate[] {
   const { steps, commands, planned, decisions } = facts;
   const offers = offersOf(steps);
+  const discards = choicesOf(steps.filter(offersToDiscard));
   const candidates = [
+    ...discarding(discards.filter(movesMinority), facts),
     ...offers.map((offer) => afterCorrections(candidateOf(offer), facts)),
     ...corrections(facts),
     ...omittingMetadata(facts),
@@ -161,7 +170,7 @@ function waysOn(facts: NextFacts): Candidate[] {
     // A plan with the decisions replaces the written one, so a loss needs to be applied only once.
     ...replanning(commands.diagnose, decisions),
     ...planned,
-    ...(offers.length > 0 ? [] : [...replacingLostNodes(facts), ...discarding(facts)]),
+    ...(offers.length > 0 ? [] : [...replacingLostNodes(facts), ...discarding(discards, facts)]),
   ];
   // Fetching needs a running node, so a plan that prevents a loss at the start comes first.
   const fetches = fetching(facts).flatMap((fetch) => [
@@ -350,11 +359,11 @@ function offersToDiscard(step: Step): boolean {
 }
 
 /** The choices that move a conflicting Raft log or unlisted segments aside. */
-function discarding(facts: NextFacts): Candidate[] {
-  return choicesOf(facts.steps.filter(offersToDiscard)).map((choice) => ({
+function discarding(choices: readonly Choice[], facts: NextFacts): Candidate[] {
+  return choices.map((choice) => ({
     commands: [...runnable(choice, facts), facts.commands.diagnose([])],
     dataLoss: choice.loss !== undefined,
-    reason: `${choice.when}. This moves the files aside, and plans again.`,
+    reason: `${choice.when}. This ${movesMinority(choice) ? 'deletes nothing' : 'moves the files aside'}, and plans again.`,
   }));
 }
 

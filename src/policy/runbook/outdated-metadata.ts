@@ -4,10 +4,10 @@
  * placeholders would fill segments that no longer exist. So no loss is decided until the metadata is corrected.
  */
 import { MetadataCheck } from '../metadata/check-metadata.js';
-import type { Unlisted } from '../metadata/unlisted.js';
+import { UnlistedSegments, type Unlisted } from '../metadata/unlisted.js';
 import type { StepInputs } from './step-inputs.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
-import { requiresNewerMetadata } from '../metadata/staleness.js';
+import { doubtsSeal, requiresNewerMetadata } from '../metadata/staleness.js';
 
 export function isMetadataOutdated({
   prefersOwnState,
@@ -56,6 +56,35 @@ export function mayShowDeletions({
   // The state that the nodes boot from cannot be refreshed, and a sharded one cannot be salvaged either.
   if (usesRaftState && !start.offVolume?.length) return true;
   return !new MetadataCheck(snapshot, files).mayLackAcknowledgedSegment();
+}
+
+/**
+ * Whether the unlisted segments look like directories that an operator has left, and nothing suggests old metadata.
+ *
+ * Example: after `cp -a orders-r0-s0 old-orders-r0-s0` on one node of three, a salvage would invent the topic
+ * `old-orders`, so the move comes first. If any other segment shows that the metadata is old, a copy on one node may
+ * instead be the last that the sweep has left of a live segment.
+ */
+export function isUnlistedOnlyOnMinority({
+  snapshot,
+  files,
+  unlisted,
+  boot,
+  staleness,
+  expiries,
+}: Pick<
+  StepInputs,
+  'snapshot' | 'files' | 'unlisted' | 'boot' | 'staleness' | 'expiries'
+>): boolean {
+  const segments = [...unlisted, ...boot.unlisted].flatMap(([segment, kind]) =>
+    kind === 'older' ? [] : segment,
+  );
+  const isDoubted =
+    [...staleness.values()].some(doubtsSeal) || [...expiries.values()].includes('outdated');
+  if (!snapshot || segments.length === 0 || isDoubted) return false;
+
+  const listing = new UnlistedSegments(snapshot, files);
+  return segments.every((segment) => unlisted.has(segment) && !listing.mayBeLive(segment));
 }
 
 /** The segments that wait for better metadata. All others can be repaired now. */

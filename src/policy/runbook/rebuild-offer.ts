@@ -12,7 +12,7 @@ import {
   type SalvageReason,
 } from '../start/offer-rebuild.js';
 import type { StepInputs } from './step-inputs.js';
-import { does, type Choice, type Step } from './step.js';
+import { does, movesMinority, type Choice, type Step } from './step.js';
 import { carriedInputs } from '../common/carried-inputs.js';
 
 const SALVAGE: GivenOption = { flag: '--salvage-raft' };
@@ -27,7 +27,7 @@ const REASONS: Readonly<Record<SalvageReason, string>> = {
   doubted_seal: 'the files do not match a seal in the Raft state',
 };
 
-/** Each offer is a choice of the first step that it replaces. */
+/** Each offer is a choice of the first step that it replaces. Only a move of what a minority has precedes it. */
 export function offerRebuild(steps: readonly Step[], inputs: StepInputs): Step[] {
   const first =
     steps.find(does('back_up_raft', 'keep_stopped', 'create_log_directory')) ??
@@ -53,11 +53,11 @@ export function offerRebuild(steps: readonly Step[], inputs: StepInputs): Step[]
     choices.push({ ...planChoice(options, inputs), when, ...(salvages && { loss: 'certain' }) });
   }
   const offers = choices.map((choice) => withPrecondition(choice, inputs));
-  return steps.map((step) =>
-    step === first && offers.length > 0
-      ? { ...step, choices: [...offers, ...(step.choices ?? [])] }
-      : step,
-  );
+  if (offers.length === 0) return [...steps];
+
+  const { choices: own = [] } = first;
+  const ordered = own.some(movesMinority) ? [...own, ...offers] : [...offers, ...own];
+  return steps.map((step) => (step === first ? { ...step, choices: ordered } : step));
 }
 
 /** A rebuild refuses `--ra-dir`, and no option overrides that of a cluster file. */
@@ -138,7 +138,7 @@ function textOf(
 ): Pick<Choice, 'when' | 'loss' | 'finding'> {
   const isBlank = first.action === 'create_log_directory';
   const isForbidden = inputs.start.order.kind === 'forbidden' && !isBlank;
-  const finding = isForbidden || isBlank ? null : findingOf(offer, inputs);
+  const finding = isForbidden || isBlank ? null : findingOf(offer, first, inputs);
   const when =
     offer.kind === 'salvage'
       ? `${salvageOpening(offer.reason, inputs)}, because ${REASONS[offer.reason]}. ` +
@@ -165,8 +165,22 @@ function salvageOpening(reason: SalvageReason, { nodes, without }: StepInputs): 
     : 'Once every volume of the cluster is given, plan a salvage';
 }
 
+/** A manual copy such as `old-orders-r0-s0` on a single node, or on every node, looks like a topic that the state has lost. */
+function unlistedAdvice({ choices = [] }: Step, inputs: StepInputs): string {
+  if (choices.some(movesMinority))
+    return 'Too few nodes have the files for a write to have been acknowledged.';
+
+  const restore = 'If a newer backup of ra/ exists, restore it.';
+  const mayBeManualCopies = unlistedSegments(inputs).every(
+    (segment) => inputs.boot.unlisted.get(segment) === 'topic',
+  );
+  return mayBeManualCopies
+    ? `If such a directory is a manual copy, move it out of the log directory and diagnose again. ${restore}`
+    : restore;
+}
+
 /** Why the usual steps, which fetch the metadata from a running node, are not the way on. */
-function findingOf(offer: RebuildOffer, inputs: StepInputs): string | null {
+function findingOf(offer: RebuildOffer, first: Step, inputs: StepInputs): string | null {
   if (offer.kind === 'salvage' && offer.reason === 'no_state')
     return (
       'Do not start any node: no Raft state was found, and a node without it can delete every segment. ' +
@@ -175,7 +189,7 @@ function findingOf(offer: RebuildOffer, inputs: StepInputs): string | null {
     );
   if (offer.kind === 'salvage' && offer.reason === 'unlisted') {
     const list = listOrCount(unlistedSegments(inputs), 'segment');
-    return `Do not start any node: the Raft state does not list ${list}, which the nodes would delete. If a newer backup of ra/ exists, restore it.`;
+    return `Do not start any node: the Raft state does not list ${list}, which the nodes would delete. ${unlistedAdvice(first, inputs)}`;
   }
   if (offer.kind === 'salvage' && offer.reason === 'doubted_seal') {
     const doubted = [...inputs.staleness].flatMap(([name, doubt]) =>

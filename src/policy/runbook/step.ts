@@ -262,11 +262,15 @@ export interface Choice extends Pick<StepBase, 'host' | 'commands'> {
   readonly loss?: 'certain' | 'possible';
   /** The choice resolves a conflict. If it spans hosts, it has one entry per host, and they share this value. */
   readonly history?: KeptRecords;
+  /** The commands move unlisted directories that only a minority has. The choice precedes any offer of a salvage. */
+  readonly isOnMinority?: true;
   /** The commands plan a rebuild of the Raft state, which replaces all steps. */
   readonly rebuildsRaft?: true;
   /** With `rebuildsRaft`: why the steps are not the way on. The text shows it in their place. */
   readonly finding?: string;
 }
+
+export const movesMinority = ({ isOnMinority }: Choice): boolean => isOnMinority === true;
 
 /** The records that a choice keeps. */
 export interface KeptRecords {
