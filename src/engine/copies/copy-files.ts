@@ -22,7 +22,7 @@ import {
   toProblem,
   type Problem,
 } from '../runtime/problem.js';
-import { isStrayName } from './stray-files.js';
+import { isStrayName, isTemporaryName } from './stray-files.js';
 
 const NOTES = [...INTENT_MARKERS];
 const MISNAMED_LOG_ADVICE = `${LOG_NAME_ADVICE}. To read it, pass the file itself to malachi inspect`;
@@ -58,6 +58,8 @@ export interface CopyFiles {
   readonly strayPaths: readonly string[];
   /** Set if the directory has subdirectories, which no node reads. */
   readonly hasFolders?: true;
+  /** Set if the directory has no log file, but has entries that neither a node nor `malachi` writes. */
+  readonly hasOtherContents?: true;
 }
 
 /**
@@ -99,11 +101,12 @@ export function listCopyFiles(
   }
   const inner = logFiles.length === 0 && entries.find(({ name }) => name === basename(path));
   if (inner && inner.kind !== 'file') problems.push(nestedCopyProblem(path));
+
+  const hasOtherContents =
+    logFiles.length === 0 && entries.some((one) => !isCopyEntry(one) && !isTemporaryName(one.name));
   return {
     path,
-    entries: entries.filter(
-      ({ name }) => matchesLogGlob(name) || INTENT_MARKERS.has(name) || parseCopyFileName(name),
-    ),
+    entries: entries.filter(isCopyEntry),
     logFiles,
     fenced: names.has(FENCE_MARKER),
     settledMarker: names.has(SETTLED_MARKER),
@@ -111,7 +114,12 @@ export function listCopyFiles(
     problems,
     strayPaths,
     ...(entries.some(({ kind }) => kind === 'directory') && { hasFolders: true }),
+    ...(hasOtherContents && { hasOtherContents }),
   };
+}
+
+function isCopyEntry({ name }: DirectoryEntry): boolean {
+  return matchesLogGlob(name) || INTENT_MARKERS.has(name) || parseCopyFileName(name) !== null;
 }
 
 /** A listing cached when the job was queued, possibly hours before the copy is read. */

@@ -20,8 +20,12 @@ import { orProblem, type Problem } from '../runtime/problem.js';
 /** The temporary files of the server and of `malachi`. */
 const TEMPORARY = /\.(log\.rewrite|manifest\.tmp|malachi-new|malachi-tmp)$/;
 
+export function isTemporaryName(name: string): boolean {
+  return TEMPORARY.test(name);
+}
+
 export function isStrayName(name: string): boolean {
-  return parseCopyFileName(name) === null && logNameIn(name) !== null && !TEMPORARY.test(name);
+  return parseCopyFileName(name) === null && logNameIn(name) !== null && !isTemporaryName(name);
 }
 
 /**

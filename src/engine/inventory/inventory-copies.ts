@@ -55,6 +55,7 @@ export interface InventoriedCopy extends Measured {
   /** Why commands would refuse to change the copy; absent if it can be changed. */
   readonly refusal?: string;
   readonly strayFiles?: readonly StrayFile[];
+  readonly hasOtherContents?: true;
   readonly differsFromLive?: true;
   readonly extendsLive?: true;
   readonly log: InventoriedLog;
@@ -132,6 +133,7 @@ export function* inventoryCopiesSteps(
         ...measure(disk, copy.path, reading),
         ...(refusal !== null && { refusal }),
         ...(reading.strayFiles && { strayFiles: reading.strayFiles }),
+        ...(reading.hasOtherContents && { hasOtherContents: true }),
         ...(reading.differsFromLive && { differsFromLive: true }),
         ...(reading.extendsLive && { extendsLive: true }),
         log,

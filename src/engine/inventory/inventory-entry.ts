@@ -96,6 +96,7 @@ function readInventoryEntry(
       ...(shard !== null && { shard }),
       ...readSettledClaim(copy),
       ...(copy.has('stray_files') && { strayFiles: readStrayFiles(copy.field('stray_files')) }),
+      ...(copy.has('has_other_contents') && { hasOtherContents: true }),
       ...(copy.has('differs_from_live') && { differsFromLive: true }),
       ...(copy.has('extends_live') && { extendsLive: true }),
       ...(copy.has('unfinished') && { unfinished: copy.field('unfinished').text('a command') }),

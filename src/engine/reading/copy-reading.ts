@@ -12,6 +12,8 @@ export interface CopyReading extends SettledClaim {
   /** Read errors and other problems in the copy's directory. */
   readonly problems: readonly Problem[];
   readonly strayFiles?: readonly StrayFile[];
+  /** See `CopyFiles`. */
+  readonly hasOtherContents?: true;
   /** Only for a saved copy. See `compareWithLiveCopy`. */
   readonly differsFromLive?: true;
   /** Only for a corrupt saved copy: the live copy beside it is a prefix that lacks records. */

@@ -82,6 +82,7 @@ export function sumUpCopy(disk: Disk, copy: ReadCopy, substitute?: string): Copy
   return {
     holding,
     ...(strayFiles.length > 0 && { strayFiles }),
+    ...(listing.hasOtherContents && { hasOtherContents: true as const }),
     ...(saved?.differs && { differsFromLive: true as const }),
     ...corruption,
     problems: [...listing.problems, ...errors],

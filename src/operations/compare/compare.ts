@@ -39,7 +39,13 @@ import {
   type ComparedNodes,
 } from './compared-nodes.js';
 import { isSound, comparedSegment } from './compared-segment.js';
-import { directoriesOf, unreadAt, type CopyToCompare, type CopyLocation } from './copy-location.js';
+import {
+  directoriesOf,
+  pathOfCopy,
+  unreadAt,
+  type CopyToCompare,
+  type CopyLocation,
+} from './copy-location.js';
 import { basename } from 'node:path';
 import { ruleFor } from '../../policy/model/digested-range.js';
 import { segmentTargetOf } from '../../policy/model/assessment-request.js';
@@ -53,6 +59,7 @@ import { strayFilesOf } from '../../policy/assess/stray-files.js';
 import { expiredAmong, withoutExpired, type ExpiryFindings } from '../../policy/metadata/expiry.js';
 import { excerptEntry } from './excerpt-entry.js';
 import type { SavedReplica } from '../../policy/assess/saved-replicas.js';
+import { isCopyName } from '../../format/layout/names.js';
 import { SavedCopies } from './saved-copies.js';
 
 /** A range to export, with the receiving node's log directory (`null` if unknown). */
@@ -104,7 +111,11 @@ export async function* compareStream(
   runner: JobRunner,
 ): AnswerStream<ComparedSegment, ComparisonEnd> {
   const examined = examineStream(disk, roots, snapshot, { ...options, withExcerpt: true }, runner);
-  const { savedReplicas: _, ...end } = yield* mapStream(examined, ({ segment }) => segment);
+  const {
+    savedReplicas: _,
+    unlistedFolders: __,
+    ...end
+  } = yield* mapStream(examined, ({ segment }) => segment);
   return end;
 }
 
@@ -148,7 +159,14 @@ export interface ExaminedSegment {
   readonly problems: readonly Problem[];
 }
 
+/** A directory with a segment name that holds other contents than a copy, such as `saved-r0-s0/orders-r0-s0`. */
+export interface UnlistedFolder {
+  readonly node: string;
+  readonly path: string;
+}
+
 export interface ExaminedEnd extends ComparisonEnd {
+  readonly unlistedFolders: readonly UnlistedFolder[];
   readonly savedReplicas: readonly SavedReplica[];
 }
 
@@ -173,6 +191,7 @@ export async function* examineStream(
   const notKnown: SegmentNotKnown[] = [];
   const unsoundEntries: ListedSegment[] = [];
   const strayFiles: LocatedStrayFile[] = [];
+  const unlistedFolders: UnlistedFolder[] = [];
   const tally = new ComparisonTally(snapshot !== null);
   const saved = new SavedCopies(disk, cluster.segments(), snapshot, options);
   const skip = (other: UncomparedSegment) => skipped.push(other);
@@ -190,6 +209,7 @@ export async function* examineStream(
     for (const reading of result.readings) errors.push(...reading.problems);
     pieces.push(...placedPieces(input, repairPreview));
     notKnown.push(...notKnownOf(name, repairPreview));
+    if (isUnlisted(name, snapshot)) unlistedFolders.push(...foldersAmong(input, result));
     if (entry === null && result.readings.every(isMissingOrEmpty)) continue;
     const segment = comparedSegment({
       segment: name,
@@ -223,6 +243,7 @@ export async function* examineStream(
     takenAt: cluster.takenAt,
     ...(strayFiles.length > 0 && { strayFiles }),
     savedReplicas: saved.replicas,
+    unlistedFolders,
     errors,
     summary,
   };
@@ -278,6 +299,21 @@ function jobFor(disk: Disk, { input }: ChosenSegment): Job<CopiesToCompare> {
     bytes: totalBytes(cachedListings),
     input: { cachedListings, ...input },
   };
+}
+
+/** The sweep goes by the name alone, so it also deletes a directory in which there is no copy to compare. */
+function foldersAmong(
+  { segment, copies }: CopiesToCompare,
+  { readings }: CopiesCompared,
+): UnlistedFolder[] {
+  if (!isCopyName(segment)) return [];
+
+  return copies.flatMap((copy, at) => {
+    const reading = itemAt(readings, at);
+    return reading.hasOtherContents
+      ? { node: copy.node, path: pathOfCopy(segment, copy, reading) }
+      : [];
+  });
 }
 
 /** Whether the copy is missing, or is an empty leftover directory without markers. */

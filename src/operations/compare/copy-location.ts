@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { unmeasured } from '../../policy/model/copy-holding.js';
 import type { EntryLocation } from '../../engine/inventory/entry-index.js';
 import { unreadable, type CopyReading } from '../../engine/reading/copy-reading.js';
@@ -21,6 +22,17 @@ export type CopyLocation =
 
 export function directoriesOf(copies: readonly CopyToCompare[]): string[] {
   return copies.flatMap(({ place }) => (place.kind === 'directory' ? place.path : []));
+}
+
+/** The directory of a copy that was read, on its own host. */
+export function pathOfCopy(
+  name: string,
+  { root, place }: CopyToCompare,
+  { shard = '' }: CopyReading,
+): string {
+  if (place.kind === 'directory') return place.path;
+  // An old inventory does not record its log directory.
+  return root === null ? join(shard, name) : join(root, shard, name);
 }
 
 /** The reading for a copy that was not read. `problems` are the errors of a failed attempt. */

@@ -33,7 +33,7 @@ import {
   type CopiesOfSegment,
   type SavedReplica,
 } from '../../policy/assess/saved-replicas.js';
-import type { CopyToCompare } from './copy-location.js';
+import { pathOfCopy, type CopyToCompare } from './copy-location.js';
 
 interface Original {
   readonly segment: string;
@@ -164,11 +164,9 @@ export class SavedCopies {
     return nodes.size;
   }
 
-  #probed(name: string, { node, root, place }: CopyToCompare, reading: CopyReading) {
-    const { shard = '' } = reading;
-    // An old inventory does not record its log directory.
-    const inventoried = root === null ? join(shard, name) : join(root, shard, name);
-    const directory = place.kind === 'directory' ? place.path : inventoried;
+  #probed(name: string, copy: CopyToCompare, reading: CopyReading) {
+    const { node, place } = copy;
+    const directory = pathOfCopy(name, copy, reading);
     // The reading of a local copy has no timestamp.
     const probe =
       place.kind === 'directory'

@@ -50,6 +50,7 @@ import {
   nodesIn,
   type StartDecision,
 } from '../../policy/start/decide-start.js';
+import type { UnlistedFolder } from '../compare/compare.js';
 import { examine, type Examination } from './examine.js';
 import { unlessLocked } from './locked-cluster.js';
 import { awaitingMetadata } from './metadata-review.js';
@@ -109,6 +110,8 @@ export interface Diagnosis extends ClusterNotices, ExpiryFindings, SituationFind
   readonly presumedLeftovers?: readonly string[];
   /** The leftovers whose names can be listed again, and that no step removes. */
   readonly reusableLeftovers?: readonly string[];
+  /** Folders with segment names, which the nodes delete with their contents; absent if there are none. */
+  readonly unlistedFolders?: readonly UnlistedFolder[];
   /** The nodes that were not given, and may have such leftovers. */
   readonly unreadHolders?: readonly string[];
   /** The metadata must be corrected before any loss is decided. */
@@ -188,6 +191,7 @@ export function conclude(
   const { comparison, repairPreviews, running } = cluster;
   const findings = segmentFindings(request, examination);
   const { segments, leftovers, reusableLeftovers, wrongSizes, rejoin } = findings;
+  const { unlistedFolders } = comparison;
   const fileless = [...cluster.placement.fileless, ...examination.hidden.fileless];
   const failures = request.hosts?.failures ?? [];
   const errors = uniqueProblems([
@@ -229,6 +233,7 @@ export function conclude(
     ...leftoverFields(leftovers, inputs),
     ...expiryFindings([...inputs.expiries]),
     ...(reusableLeftovers.length > 0 && { reusableLeftovers }),
+    ...(unlistedFolders.length > 0 && { unlistedFolders }),
     ...(isMetadataOutdated(inputs) && { hasOutdatedMetadata: true }),
     ...(earlierBackups.length > 0 && { earlierBackups }),
     ...clusterNotices(segments, snapshot, cluster.rangeGaps, start, request.segments),

@@ -45,6 +45,7 @@ export function remarksOf(diagnosis: Diagnosis): string[] {
     ...leftoverRemarks(diagnosis),
     ...expiredSentences(diagnosis),
     ...reuseWarnings(diagnosis),
+    ...sweepWarnings(diagnosis),
     ...unreadHolderRemarks(diagnosis),
     ...ignoredFilesRemarks(ignoredPaths(diagnosis.strayFiles)),
     ...misnamedRemarks(diagnosis),
@@ -114,6 +115,18 @@ export function reuseWarnings({ reusableLeftovers, running, start }: Diagnosis):
       : "Before a start, diagnose with every node's ra/, so that a plan can remove the old copies. Otherwise, pause the producers until the nodes have deleted them.";
   return [
     `Warning: a new segment can get the name of ${shortList(reusableLeftovers, SHOWN_NAMES)}, and a node could then serve old records in place of new ones. ${advice}`,
+  ];
+}
+
+export function sweepWarnings({ unlistedFolders }: Diagnosis): string[] {
+  if (!unlistedFolders) return [];
+
+  const places = unlistedFolders.map(({ node, path }) => `${path} on ${node}`);
+  const list = sentenceList(firstOf(places, SHOWN_NAMES, (rest) => `${rest} more (see --json)`));
+  return [
+    `Warning: the orphan sweep will delete ${list}, with all contents. ` +
+      'About 10 minutes after its start, a node begins to delete the directories that have a segment name and are not in the metadata. ' +
+      'Move any files that you need out of the log directory.',
   ];
 }
 

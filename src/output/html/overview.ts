@@ -10,6 +10,7 @@ import { uncheckedStateSentences } from '../diagnosis/start-text.js';
 import { headlineOf, headlineText } from '../diagnosis/headline.js';
 import {
   nodeRemarks,
+  sweepWarnings,
   readErrors,
   pastLossRemarks,
   ageSentence,
@@ -69,6 +70,7 @@ export function overviewOf(
       ...(takenAt === null ? [] : [ageSentence(takenAt)]),
       ...sealWarningSentences(diagnosis),
       ...expiredSentences(diagnosis),
+      ...sweepWarnings(diagnosis),
       ...nodeRemarks(diagnosis),
       ...uncheckedStateSentences(diagnosis),
       ...workingDirectoryNotes(diagnosis, origin),
