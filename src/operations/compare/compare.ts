@@ -59,7 +59,7 @@ import { strayFilesOf } from '../../policy/assess/stray-files.js';
 import { expiredAmong, withoutExpired, type ExpiryFindings } from '../../policy/metadata/expiry.js';
 import { excerptEntry } from './excerpt-entry.js';
 import type { SavedReplica } from '../../policy/assess/saved-replicas.js';
-import { isCopyName } from '../../format/layout/names.js';
+import type { FoundFolder } from '../../policy/metadata/unlisted-folders.js';
 import { SavedCopies } from './saved-copies.js';
 
 /** A range to export, with the receiving node's log directory (`null` if unknown). */
@@ -159,14 +159,8 @@ export interface ExaminedSegment {
   readonly problems: readonly Problem[];
 }
 
-/** A directory with a segment name that holds other contents than a copy, such as `saved-r0-s0/orders-r0-s0`. */
-export interface UnlistedFolder {
-  readonly node: string;
-  readonly path: string;
-}
-
 export interface ExaminedEnd extends ComparisonEnd {
-  readonly unlistedFolders: readonly UnlistedFolder[];
+  readonly unlistedFolders: readonly FoundFolder[];
   readonly savedReplicas: readonly SavedReplica[];
 }
 
@@ -191,7 +185,7 @@ export async function* examineStream(
   const notKnown: SegmentNotKnown[] = [];
   const unsoundEntries: ListedSegment[] = [];
   const strayFiles: LocatedStrayFile[] = [];
-  const unlistedFolders: UnlistedFolder[] = [];
+  const unlistedFolders: FoundFolder[] = [];
   const tally = new ComparisonTally(snapshot !== null);
   const saved = new SavedCopies(disk, cluster.segments(), snapshot, options);
   const skip = (other: UncomparedSegment) => skipped.push(other);
@@ -301,18 +295,18 @@ function jobFor(disk: Disk, { input }: ChosenSegment): Job<CopiesToCompare> {
   };
 }
 
-/** The sweep goes by the name alone, so it also deletes a directory in which there is no copy to compare. */
+/** The directories that have no log file, and are not empty. */
 function foldersAmong(
   { segment, copies }: CopiesToCompare,
   { readings }: CopiesCompared,
-): UnlistedFolder[] {
-  if (!isCopyName(segment)) return [];
-
+): FoundFolder[] {
   return copies.flatMap((copy, at) => {
     const reading = itemAt(readings, at);
-    return reading.hasOtherContents
-      ? { node: copy.node, path: pathOfCopy(segment, copy, reading) }
-      : [];
+    const { holding, hasOtherContents = false, settledByNode = false } = reading;
+    const hasEntries = hasOtherContents || settledByNode || !isMissingOrEmpty(reading);
+    if (holding.status !== 'empty' || !hasEntries) return [];
+
+    return { node: copy.node, segment, path: pathOfCopy(segment, copy, reading), hasOtherContents };
   });
 }
 

@@ -29,6 +29,8 @@ import { consumerGaps } from '../../policy/metadata/consumer-gaps.js';
 import { isExceededByRecords } from '../../policy/metadata/exceeded-seals.js';
 import { withoutPurged } from '../../policy/metadata/purges.js';
 import type { RangeGap } from '../../policy/metadata/range-gaps.js';
+import { foldersToWarnAbout, type UnlistedFolder } from '../../policy/metadata/unlisted-folders.js';
+import { UnlistedSegments } from '../../policy/metadata/unlisted.js';
 import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
 import { neededStrayFiles, type LocatedStrayFile } from '../../policy/model/stray-file.js';
 import type { Templates } from '../../policy/next/templates.js';
@@ -50,7 +52,6 @@ import {
   nodesIn,
   type StartDecision,
 } from '../../policy/start/decide-start.js';
-import type { UnlistedFolder } from '../compare/compare.js';
 import { examine, type Examination } from './examine.js';
 import { unlessLocked } from './locked-cluster.js';
 import { awaitingMetadata } from './metadata-review.js';
@@ -191,7 +192,6 @@ export function conclude(
   const { comparison, repairPreviews, running } = cluster;
   const findings = segmentFindings(request, examination);
   const { segments, leftovers, reusableLeftovers, wrongSizes, rejoin } = findings;
-  const { unlistedFolders } = comparison;
   const fileless = [...cluster.placement.fileless, ...examination.hidden.fileless];
   const failures = request.hosts?.failures ?? [];
   const errors = uniqueProblems([
@@ -233,7 +233,7 @@ export function conclude(
     ...leftoverFields(leftovers, inputs),
     ...expiryFindings([...inputs.expiries]),
     ...(reusableLeftovers.length > 0 && { reusableLeftovers }),
-    ...(unlistedFolders.length > 0 && { unlistedFolders }),
+    ...unlistedFoldersField(examination, reportedNames),
     ...(isMetadataOutdated(inputs) && { hasOutdatedMetadata: true }),
     ...(earlierBackups.length > 0 && { earlierBackups }),
     ...clusterNotices(segments, snapshot, cluster.rangeGaps, start, request.segments),
@@ -292,6 +292,18 @@ function exceededSealsField({
     return entry?.state === 'sealed' && isExceededByRecords(entry, copies) ? segment : [];
   });
   return exceededSeals.length > 0 ? { exceededSeals } : {};
+}
+
+function unlistedFoldersField(
+  { snapshot, cluster, review, opened }: Examination,
+  findings: ReadonlySet<string>,
+): Pick<Diagnosis, 'unlistedFolders'> {
+  const found = cluster.comparison.unlistedFolders.filter(({ segment }) => !opened.has(segment));
+  if (!snapshot || found.length === 0) return {};
+
+  const listing = new UnlistedSegments(snapshot, review.files);
+  const unlistedFolders = foldersToWarnAbout(found, (name) => listing.classify(name), findings);
+  return unlistedFolders.length > 0 ? { unlistedFolders } : {};
 }
 
 function leftoverFields(
