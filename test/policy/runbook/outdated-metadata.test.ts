@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { Unlisted } from '../../../src/policy/metadata/unlisted.js';
 import {
   isMetadataOutdated,
+  isUnlistedOnlyOnMinority,
   mayShowDeletions,
 } from '../../../src/policy/runbook/outdated-metadata.js';
 import { NO_BOOT_FINDINGS } from '../../../src/policy/start/booted-state.js';
@@ -90,4 +91,44 @@ test.each<[string, Partial<Evidence>, boolean]>([
 ])('whether %s may show deletions', (_, facts, expected) => {
   const usual = { snapshot: SNAPSHOT, usesRaftState: false, prefersOwnState: false, start: {} };
   expect(mayShowDeletions({ ...usual, ...nextOn(0), ...facts })).toBe(expected);
+});
+
+type MinorityFacts = Parameters<typeof isUnlistedOnlyOnMinority>[0];
+
+/** The first `count` nodes have each segment. All of `nodes` were read, and have the listed one. */
+function unlistedOn(
+  segments: readonly (readonly [name: string, kind: Unlisted, count: number, base?: bigint])[],
+  nodes = NODES,
+) {
+  const listed = copies('t-r0-s0', nodes.length);
+  const others = segments.flatMap(([name, , count, base]) => copies(name, count, base));
+  return {
+    unlisted: new Map(segments.map(([name, kind]) => [name, kind])),
+    files: probedFiles([...listed, ...others], nodes),
+  };
+}
+const COPY = ['old-t-r0-s0', 'topic', 1] as const;
+const replicatedOn = (count: number) => ({
+  snapshot: snapshotOf(topicJson('t', [activeJson(0, { replica_set: NODES.slice(0, count) })])),
+  ...unlistedOn([COPY], NODES.slice(0, count)),
+});
+
+test.each<[string, Partial<MinorityFacts>, boolean]>([
+  ['one node of three has a copy', {}, true],
+  ['one node of two has it', replicatedOn(2), true],
+  ['the only node has it', replicatedOn(1), false],
+  ['two nodes of three have it', unlistedOn([['old-t-r0-s0', 'topic', 2]]), false],
+  ['a node was not read', unlistedOn([COPY], NODES.slice(0, 2)), false],
+  ['a later segment does not continue its range', unlistedOn([['t-r0-s9', 'newer', 1, 2n]]), true],
+  ['a later segment continues its range', unlistedOn([['t-r0-s1', 'newer', 1, 5n]]), false],
+  ['a majority has another unlisted topic', unlistedOn([COPY, ['u-r0-s0', 'topic', 3]]), false],
+  ['a majority has an expired segment', unlistedOn([COPY, ['u-r0-s0', 'older', 3]]), true],
+  ["the nodes' Raft state lacks another segment", raftLacks('newer'), false],
+  ['a seal is in doubt', { staleness: new Map([['t-r0-s0', 'unowned']]) }, false],
+  ['a listed segment has expired', { expiries: new Map([['t-r0-s0', 'outdated']]) }, false],
+  ['every segment is listed', unlistedOn([]), false],
+  ['there is no metadata', { snapshot: null }, false],
+])('whether only a minority has the unlisted segments if %s', (_, facts, expected) => {
+  const usual = { ...CURRENT, snapshot: SNAPSHOT, staleness: new Map(), ...unlistedOn([COPY]) };
+  expect(isUnlistedOnlyOnMinority({ ...usual, ...facts })).toBe(expected);
 });
