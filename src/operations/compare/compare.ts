@@ -214,9 +214,7 @@ export async function* examineStream(
       stray,
       differs,
     });
-    const shortfall =
-      target.seal && segment.seal && unreachedSegment(name, target.seal, segment.seal);
-    if (shortfall) unreached.push(shortfall);
+    unreached.push(...shortfallOf(input, segment));
     if (options.withExcerpt && entry && !isSound(segment))
       unsoundEntries.push(excerptEntry(disk, entry, copies, result.readings));
     tally.add(segment);
@@ -226,7 +224,6 @@ export async function* examineStream(
   }
   errors.push(...strayFileProblems(strayFiles));
   const isMounted = hasMountedVolume(disk, roots, cluster);
-  const summary = tally.summary(isMounted && skipped.length === 0 && errors.length === 0);
   return {
     skipped,
     unreached,
@@ -239,8 +236,16 @@ export async function* examineStream(
     savedReplicas: saved.replicas,
     unlistedFolders,
     errors,
-    summary,
+    summary: tally.summary(isMounted && skipped.length === 0 && errors.length === 0),
   };
+}
+
+function shortfallOf(
+  { target }: CopiesToCompare,
+  { segment, seal }: ComparedSegment,
+): UnreachedSegment[] {
+  const shortfall = target.seal && seal && unreachedSegment(segment, target.seal, seal);
+  return shortfall ? [shortfall] : [];
 }
 
 /** Returns the nodes that are in no replica set. */

@@ -186,21 +186,14 @@ export function conclude(
   examination: Examination,
 ): Diagnosis {
   const { without = [] } = request;
-  const { snapshot, problems, cluster, lagging, failingOver, notKnown } = examination;
+  const { snapshot, cluster, lagging, failingOver, notKnown } = examination;
   const { assumedRunning, newerThanMetadata, backupRecords, earlierBackups } = examination;
   const { staleness } = examination.review;
   const { comparison, repairPreviews, running } = cluster;
   const findings = segmentFindings(request, examination);
   const { segments, leftovers, reusableLeftovers, wrongSizes, rejoin } = findings;
   const fileless = [...cluster.placement.fileless, ...examination.hidden.fileless];
-  const failures = request.hosts?.failures ?? [];
-  const errors = uniqueProblems([
-    ...comparison.errors,
-    ...problems,
-    ...cluster.problems,
-    ...faultProblems(examination.start?.findings ?? []),
-    ...failures.map(({ problem }) => problem),
-  ]);
+  const errors = errorsOf(request, examination);
   const total = countSegments(request, comparison);
   const sizeOnly = request.unread?.sizeOnly ?? null;
   const ends = { previews: repairPreviews, onDisk: cluster.placement.onDisk, staleness };
@@ -252,6 +245,19 @@ export function conclude(
     },
     errors,
   });
+}
+
+function errorsOf(
+  { hosts }: DiagnoseRequest,
+  { cluster, problems, start }: Examination,
+): Problem[] {
+  return uniqueProblems([
+    ...cluster.comparison.errors,
+    ...problems,
+    ...cluster.problems,
+    ...faultProblems(start?.findings ?? []),
+    ...(hosts?.failures ?? []).map(({ problem }) => problem),
+  ]);
 }
 
 /** Adapts the findings to the steps: what waits for better metadata, and which copies are removed. */
