@@ -54,7 +54,7 @@ export function remarksOf(diagnosis: Diagnosis): string[] {
   ];
 }
 
-function wrongSizeRemarks({ wrongSealedSizes }: Diagnosis): string[] {
+export function wrongSizeRemarks({ wrongSealedSizes }: Diagnosis): string[] {
   if (!wrongSealedSizes) return [];
   return [
     `The metadata has a wrong size for ${shortList(wrongSealedSizes, SHOWN_NAMES)}. The sealed records are readable, and no repair changes that size.`,

@@ -11,6 +11,7 @@ import { headlineOf, headlineText } from '../diagnosis/headline.js';
 import {
   nodeRemarks,
   sweepWarnings,
+  wrongSizeRemarks,
   readErrors,
   pastLossRemarks,
   ageSentence,
@@ -69,6 +70,7 @@ export function overviewOf(
     remarks: [
       ...(takenAt === null ? [] : [ageSentence(takenAt)]),
       ...sealWarningSentences(diagnosis),
+      ...wrongSizeRemarks(diagnosis),
       ...expiredSentences(diagnosis),
       ...sweepWarnings(diagnosis),
       ...nodeRemarks(diagnosis),
