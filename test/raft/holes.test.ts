@@ -1,6 +1,7 @@
 import { createCipheriv } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import { salvageSegment, salvageWal, type SalvageSink } from '../../src/format/raft/salvage-log.js';
+import { salvageSegment, type SalvageSink } from '../../src/format/raft/salvage-log.js';
+import { salvageWal } from '../../src/format/raft/salvage-wal.js';
 import { memorySource, type ByteSource } from '../../src/format/scan/byte-source.js';
 import { command, numbered, segmentFile, walFile } from '../helpers/raft/encoder.js';
 

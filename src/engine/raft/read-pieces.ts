@@ -2,6 +2,7 @@
 import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
+import type { SalvageSink } from '../../format/raft/salvage-log.js';
 import type { Piece } from '../../policy/raft-merge/merge-group.js';
 import { salvageFile } from './read-survivors.js';
 
@@ -9,6 +10,8 @@ export interface PieceSink {
   /** `entry` is valid only during the call. `crc` is its CRC-32, if the file has one. */
   add(index: number, term: number, entry: Buffer, crc?: number): void;
 }
+
+const IGNORED: SalvageSink = { entry: () => undefined, hole: () => undefined };
 
 /** Passes on the entries in order. @throws StorageError `ECHANGED` if a file no longer has them. */
 export function readPieces(disk: Disk, pieces: readonly Piece[], sink: PieceSink): void {
@@ -41,7 +44,9 @@ function readFromFile(
     sink.add(index, term, bytes, isWal ? undefined : checksum);
     if (next++ === last) next = pieces[++at]?.first ?? next;
   };
-  salvageFile(disk, member, path, new Map([[member.uid, { entry, hole: () => undefined }]]));
+  // With fewer uids than at the first reading, a corrupt WAL could yield fewer entries.
+  const sinks = new Map(member.nodeUids.map((uid) => [uid, IGNORED]));
+  salvageFile(disk, member, path, sinks.set(member.uid, { ...IGNORED, entry }));
   const piece = pieces[at];
   if (at === start || (piece && piece.first !== next))
     throw new StorageError('ECHANGED', path, `${path} changed while it was read`);

@@ -9,7 +9,8 @@ import { hasCode, isMediaError, isMissing } from '../../errors.js';
 import { MAX_RAFT_FILE_BYTES } from '../../format/raft/log-files.js';
 import { HashCache } from '../../format/raft/entry-hash.js';
 import { parseConfig, sharedSettings } from '../../format/raft/config.js';
-import { salvageSegment, salvageWal, type SalvageSink } from '../../format/raft/salvage-log.js';
+import { salvageSegment, type SalvageSink } from '../../format/raft/salvage-log.js';
+import { salvageWal } from '../../format/raft/salvage-wal.js';
 import { textOf } from '../../format/raft/term-access.js';
 import { RaftFormatError, UnsupportedVersionError } from '../../format/raft/term.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
@@ -40,30 +41,30 @@ export function readSurvivors(
   const { rows } = readTable(disk, join(directory, 'meta.dets'), isMetaRow);
   const progress = new Map(rows.map((row) => [textOf(row[0]), row]));
   const homes = pathsIn(disk, directory).filter((path) => realDirectory(disk, path) !== null);
-  const members = [...new Set([...homes.map((home) => basename(home)), ...groups.keys()])].map(
-    (uid) => {
-      const home = join(directory, uid);
-      const config = readOwnConfig(disk, node, home);
-      const [, term = 0, , applied = 0] = (progress.get(uid) ?? []).map((column) =>
-        typeof column === 'bigint' && Number.isSafeInteger(Number(column) + 1) ? Number(column) : 0,
-      );
-      const snapshots = pathsIn(disk, join(home, 'snapshots'));
-      const group = config?.group ?? groups.get(uid);
-      const cache = caches.get(group) ?? new HashCache();
-      caches.set(group, cache);
-      return {
-        node,
-        uid,
-        group,
-        config,
-        term,
-        applied: Math.max(applied, ...snapshots.map(indexInName)),
-        isRegistered: group === groups.get(uid),
-        snapshot: newestSnapshot(disk, node, snapshots),
-        log: new SurvivingLog(term, cache),
-      };
-    },
-  );
+  const nodeUids = [...new Set([...homes.map((home) => basename(home)), ...groups.keys()])];
+  const members = nodeUids.map((uid) => {
+    const home = join(directory, uid);
+    const config = readOwnConfig(disk, node, home);
+    const [, term = 0, , applied = 0] = (progress.get(uid) ?? []).map((column) =>
+      typeof column === 'bigint' && Number.isSafeInteger(Number(column) + 1) ? Number(column) : 0,
+    );
+    const snapshots = pathsIn(disk, join(home, 'snapshots'));
+    const group = config?.group ?? groups.get(uid);
+    const cache = caches.get(group) ?? new HashCache();
+    caches.set(group, cache);
+    return {
+      node,
+      uid,
+      nodeUids,
+      group,
+      config,
+      term,
+      applied: Math.max(applied, ...snapshots.map(indexInName)),
+      isRegistered: group === groups.get(uid),
+      snapshot: newestSnapshot(disk, node, snapshots),
+      log: new SurvivingLog(term, cache),
+    };
+  });
   for (const { uid, log, snapshot } of members)
     for (const path of pathsIn(disk, join(directory, uid), '.segment')) {
       log.enterFile(path);

@@ -1,19 +1,17 @@
-/* Reads every intact entry of a Raft log file, including those after corruption. */
+/* Reads every intact entry of a Raft segment file, including those after corruption. */
 import { crc32 } from '../frame/crc32.js';
 import { crc32OfBoth } from '../frame/crc32-combine.js';
 import { isAllZero, type ByteSource } from '../scan/byte-source.js';
 import { writtenEnd } from '../scan/written-end.js';
 import {
   SEGMENT_HEADER_BYTES,
-  WAL,
   Window,
-  adler32,
   entryCrc32,
   readIndex,
   readU32,
   readVersion,
 } from './log-files.js';
-import { MAX_TERM_BYTES, TERM_VERSION } from './term.js';
+import { MAX_TERM_BYTES } from './term.js';
 
 export interface SalvageSink {
   /** `bytes` is valid only during the call. `checksum` is a CRC-32 in a segment, and an Adler-32 in a WAL. */
@@ -106,78 +104,4 @@ function areAllIntact(file: Buffer, slotBytes: number, dataStart: number): boole
     isAllZero(file.subarray(at, dataStart)) &&
     crc32(file.subarray(dataStart, end)) === checksum
   );
-}
-
-/** A uid is the name of a directory. */
-const MAX_UID_BYTES = 255;
-/** From the start of a record to the first byte of its entry. */
-const MAX_HEAD_BYTES = 3 + 2 + MAX_UID_BYTES + WAL.fixedBytes + 1;
-const isUid = (bytes: Buffer): boolean => bytes.length > 0 && !bytes.includes(0);
-
-/**
- * After corruption, advances byte by byte to the next record with a valid checksum. A torn last record
- * is no hole.
- *
- * @param sinks by uid. The groups share the file, so each sink is told of every hole.
- * @throws UnsupportedVersionError
- */
-export function salvageWal(source: ByteSource, sinks: ReadonlyMap<string, SalvageSink>): void {
-  const { size } = source;
-  if (size < WAL.headerBytes) return;
-  const window = new Window(source);
-  const header = window.slice(0, WAL.headerBytes);
-  if (header.toString('latin1', 0, 4) === WAL.magic) readVersion(header, WAL.magic, 1, 1);
-  const writers = new Map<number, SalvageSink | undefined>();
-  const end = Math.min(writtenEnd(source, 0), size - 3 - WAL.fixedBytes);
-  let isAfterCorruption = false;
-  let intactEnd: number = WAL.headerBytes;
-  for (let start = WAL.headerBytes; start < end;) {
-    // The window must not move past `start`, or each step through corruption would move it back.
-    const head = window.load(start, Math.min(MAX_HEAD_BYTES, size - start));
-    const flags = readU32(window.bytes, head) >>> 8;
-    const uidBytes = (flags & WAL.known) === 0 ? readU32(window.bytes, head + 1) & 0xffff : null;
-    const position = start + 3 + (uidBytes === null ? 0 : 2 + uidBytes);
-    const length = Number(uidBytes) > MAX_UID_BYTES ? 0 : intactLength(window, position, size);
-    // The end of a corrupt record can look like the start of a longer header for the next one.
-    if (length === 0 || (uidBytes !== null && !isUid(window.slice(start + 5, uidBytes)))) {
-      isAfterCorruption = true;
-      start++;
-      continue;
-    }
-    if (isAfterCorruption) for (const sink of sinks.values()) sink.hole();
-    isAfterCorruption = false;
-    const writer = flags % WAL.known;
-    if (uidBytes !== null && !writers.has(writer))
-      writers.set(writer, sinks.get(window.slice(start + 5, uidBytes).toString()));
-    const checksum = window.uint(position, 4);
-    const at = window.load(position + 8, 16 + length);
-    const { bytes } = window;
-    writers
-      .get(writer)
-      ?.entry(
-        readIndex(bytes, at),
-        readIndex(bytes, at + 8),
-        bytes.subarray(at + 16, at + 16 + length),
-        checksum,
-      );
-    start = intactEnd = position + WAL.fixedBytes + length;
-  }
-  if (intactEnd < size) for (const sink of sinks.values()) sink.tear?.();
-}
-
-/** The length of the entry whose checksum is at `position`; 0 unless the entry is intact. */
-function intactLength(window: Window, position: number, size: number): number {
-  if (position + WAL.fixedBytes >= size) return 0;
-  const head = window.load(position, WAL.fixedBytes + 1);
-  const [checksum, length] = [readU32(window.bytes, head), readU32(window.bytes, head + 4)];
-  const isPlausible =
-    window.bytes[head + WAL.fixedBytes] === TERM_VERSION &&
-    length + 16 <= MAX_TERM_BYTES &&
-    position + WAL.fixedBytes + length <= size &&
-    // The index and the term rule out random bytes, whose checksum can take megabytes to compute.
-    Number.isSafeInteger(readIndex(window.bytes, head + 8)) &&
-    Number.isSafeInteger(readIndex(window.bytes, head + 16));
-  if (!isPlausible) return 0;
-  const at = window.load(position + 8, 16 + length);
-  return adler32(window.bytes, at, at + 16 + length) === checksum ? length : 0;
 }

@@ -21,6 +21,8 @@ export interface SurvivingSnapshot {
 export interface Survivor {
   readonly node: string;
   readonly uid: string;
+  /** The uids of all members of the node, which share its WAL. */
+  readonly nodeUids: readonly string[];
   readonly group: string;
   readonly isRegistered: boolean;
   readonly log: SurvivingLog;

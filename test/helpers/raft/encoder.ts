@@ -52,17 +52,19 @@ export function walFile(uid: string, entries: readonly Entry[]): Buffer {
 export function sharedWalFile(
   members: readonly [uid: string, entries: readonly Entry[]][],
 ): Buffer {
-  const records = members.flatMap(([uid, entries], id) => walRecords(uid, id, entries));
+  const writers = members.filter(([, entries]) => entries.length > 0);
+  const records = writers.flatMap(([uid, entries], id) => walRecords(uid, id, entries));
   return Buffer.concat([Buffer.from('RAWA\x01'), ...records]);
 }
 
-function walRecords(uid: string, id: number, entries: readonly Entry[]): Buffer[] {
-  return entries.flatMap(([index, raftTerm, body], n) => {
+export function walRecords(uid: string, id: number, entries: readonly Entry[]): Buffer[] {
+  return entries.map(([index, raftTerm, body], n) => {
     const data = Buffer.concat([uint(index, 8), uint(raftTerm, 8), term(body)]);
     const writer =
       n === 0 ? [uint(id, 3), uint(uid.length, 2), Buffer.from(uid)] : [uint(0x400000 + id, 3)];
     // A zlib stream ends with the Adler-32 of its input.
-    return [...writer, deflateSync(data).subarray(-4), uint(data.length - 16, 4), data];
+    const checksum = deflateSync(data).subarray(-4);
+    return Buffer.concat([...writer, checksum, uint(data.length - 16, 4), data]);
   });
 }
 

@@ -67,7 +67,8 @@ export function survivor(given: SurvivorSpec | string, at = 0): Survivor {
   const spec = typeof given === 'string' ? { log: given } : given;
   const { node = `n${at + 1}`, uid = `U${at + 1}`, group = 'log', isRegistered = true } = spec;
   const { snapshot = null, term = 1, applied = 0, config = configOf() } = spec;
-  return { node, uid, group, isRegistered, log: logOf(spec), snapshot, term, applied, config };
+  const log = logOf(spec);
+  return { node, uid, nodeUids: [uid], group, isRegistered, log, snapshot, term, applied, config };
 }
 
 /** Members on the nodes `n1`, `n2` and so on, with the uids `U1`, `U2` and so on. */
