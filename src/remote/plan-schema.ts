@@ -181,6 +181,8 @@ const groupSalvage = v.object({
       v.object({ kind: v.picklist(SALVAGE_FINDINGS), topic: v.string(), subject: v.string() }),
     ),
   ),
+  mayLackUpgrade: v.optional(v.literal(true)),
+  metadataVersion: v.optional(size),
 });
 
 /** The order of the keys is part of the plan's ID. */

@@ -32,6 +32,7 @@ import {
 } from '../../policy/raft-salvage/salvage-groups.js';
 import { salvageMetadata } from '../../policy/raft-salvage/salvage-metadata.js';
 import { setAsideCommands } from '../../policy/raft-salvage/set-aside.js';
+import { withSharedLosses, type GroupOutcome } from '../../policy/raft-salvage/shared-losses.js';
 import { Survivors } from '../../policy/raft-salvage/survivors.js';
 import { refuseTies } from '../../policy/raft-salvage/ties.js';
 import { Traces, copyQueries } from '../../policy/raft-salvage/traces.js';
@@ -77,10 +78,10 @@ export async function salvageRaft(
     groupName: request.choices.raftGroup ?? null,
     hasDataShards: hosts.some(({ hasShards }) => hasShards),
   });
-  const groups: RebuiltGroup[] = [];
+  const groups: GroupOutcome[] = [];
   let deferred: Error | null = null;
   for (const remains of cluster.groups) {
-    const { group, merged } = remains;
+    const { group, merged, versions } = remains;
     const obstacle = cluster.obstacle ?? groupObstacle(remains);
     const outcome =
       obstacle ??
@@ -91,13 +92,16 @@ export async function salvageRaft(
       // Without its own log to fall back on, or with a doubtful one, the group cannot be written.
       if (!merged || (!obstacle && remains.isMinority)) throw outcome;
       if (storesTopics(group)) deferred = outcome;
-      groups.push(keptGroup(remains, merged));
+      groups.push({ remains, rebuilt: keptGroup(remains, merged), versions });
     } else if (outcome?.ties.length) throw refuseTies(outcome.ties);
     else if (merged && !(outcome && hasEdits(outcome)))
-      groups.push(keptGroup(remains, merged, outcome));
-    else groups.push(rewrittenGroup(remains, outcome, now));
+      groups.push({ remains, rebuilt: keptGroup(remains, merged, outcome), versions });
+    else {
+      const rebuilt = rewrittenGroup(remains, outcome, now);
+      groups.push({ remains, rebuilt, versions: outcome?.versions ?? versions });
+    }
   }
-  return { groups, ifUnlisted: () => deferred };
+  return { groups: withSharedLosses(groups), ifUnlisted: () => deferred };
 }
 
 export function listCopiesOnHosts(

@@ -1,5 +1,6 @@
 /* Describes the Raft part of a plan. It names groups and counts entries, but never shows one. */
 import { count, number, sentenceList } from '../../basics/counting.js';
+import { ACLS_GROUP, POLICIES_GROUP, USERS_GROUP, storesTopics } from '../../format/raft/groups.js';
 import { lacksMajority, rebuiltNodes } from '../../policy/plan/copy-files.js';
 import type { ClusterPlan, PlannedGroup } from '../../policy/plan/plan.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
@@ -40,17 +41,35 @@ export function renderRaftReview(plan: ClusterPlan, style: Style): string {
 export function raftWarnings({ raftGroups: groups = [], options }: ClusterPlan): string[] {
   // The review of a salvage covers these groups.
   const isSalvage = groups.some(({ salvage }) => salvage);
-  const risky = isSalvage ? [] : groups.filter(lacksMajority).map(({ group }) => group);
   return [
     ...groups.flatMap(droppedSentences),
-    ...(risky.length > 0
-      ? [
-          `Warning: fewer than half of the members of ${risky.length === groups.length ? 'each Raft group' : sentenceList(risky)} survive. The newest entries, such as new topics, users or consumer offsets, may be lost, and this cannot be detected.`,
-        ]
-      : []),
+    ...(isSalvage ? [] : minoritySentences(groups)),
     ...(groups.length > 0 && options.without.length > 0
       ? [`Never start ${sentenceList(options.without)} with the old disk again.`]
       : []),
+  ];
+}
+
+/** The surviving member may predate an upgrade, so its machine version rules out nothing. */
+function minoritySentences(groups: readonly PlannedGroup[]): string[] {
+  const risky = groups.filter(lacksMajority).map(({ group }) => group);
+  if (risky.length === 0) return [];
+
+  const which = risky.length === groups.length ? 'each Raft group' : sentenceList(risky);
+  const safeguards = [
+    ...(risky.includes(USERS_GROUP) ? ['users'] : []),
+    ...(risky.includes(ACLS_GROUP) ? ['rights'] : []),
+    ...(risky.includes(POLICIES_GROUP) ? ['policies'] : []),
+    ...(risky.some(storesTopics) ? ['policy bindings', 'legal holds', 'purges'] : []),
+  ];
+  const examples = risky.some(storesTopics) ? ', such as new topics or consumer offsets,' : '';
+  const check =
+    safeguards.length > 0
+      ? ` Before you admit clients, check the latest changes to ${sentenceList(safeguards)}.`
+      : '';
+
+  return [
+    `Warning: fewer than half of the members of ${which} survive. The newest entries${examples} may be lost, and this cannot be detected.${check}`,
   ];
 }
 

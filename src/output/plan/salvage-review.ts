@@ -8,8 +8,17 @@ import {
   USERS_GROUP,
   storesTopics,
 } from '../../format/raft/groups.js';
-import { lacksMajority } from '../../policy/plan/copy-files.js';
-import type { GroupSalvage, PlanContents, PlannedGroup } from '../../policy/plan/plan.js';
+import {
+  hasLostCommands,
+  lostGroup,
+  mayLose,
+  salvagedGroups,
+  stalledVersion,
+  survivesNowhere,
+  type Feature,
+  type RaftPart,
+  type Salvaged,
+} from '../../policy/plan/salvage-losses.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
 import { paragraph, paragraphs, type Instruction } from '../prose.js';
 import type { Style } from '../style.js';
@@ -17,13 +26,12 @@ import { firstOf } from '../words.js';
 import { MAX_NAMES, listOf } from './name-list.js';
 import { findingSentences } from './salvage-findings.js';
 
-type Salvaged = PlannedGroup & GroupSalvage;
-type RaftPart = Partial<Pick<PlanContents, 'raftGroups' | 'unresolved'>>;
-
-/** The machine versions that introduced these commands. */
-const BINDINGS_SINCE = 4;
-const PURGES_SINCE = 9;
-const HOLDS_SINCE = 11;
+const FEATURE_NAMES: Readonly<Record<Feature, string>> = {
+  bindings: 'policy bindings',
+  consumerGroups: 'consumer groups',
+  purges: 'purges',
+  holds: 'legal holds',
+};
 
 const INFERRED: Readonly<Record<string, string>> = {
   create_topic: 'topic',
@@ -33,6 +41,8 @@ const INFERRED: Readonly<Record<string, string>> = {
   seal_segment: 'seal',
   set_segment_replicas: 'replica change',
 };
+
+const when = <T>(condition: boolean, item: T): T[] => (condition ? [item] : []);
 
 /** Empty if the plan salvages nothing. */
 export function renderSalvage(plan: RaftPart, style: Style): string {
@@ -48,6 +58,7 @@ export function renderSalvage(plan: RaftPart, style: Style): string {
     metadata.flatMap(consumerSentences),
     accessSentences(groups),
     retentionSentences(groups),
+    versionSentences(plan),
     assumptionSentences(groups),
   ].flatMap((sentences) => (sentences.length > 0 ? sentences.join(' ') : []));
   return (
@@ -66,14 +77,12 @@ export function salvageInstructions(
 ): Instruction[] {
   const groups = salvagedGroups(plan);
   if (groups.length === 0) return [];
-  const mayUnbind = mayLoseSince(groups, BINDINGS_SINCE);
+
   // Unsetting the limits is not enough, because a topic's policy expires segments without them.
-  const pausesExpiry = mayUnbind || lostGroup(groups, POLICIES_GROUP) !== undefined;
-  const when = <T>(condition: boolean, item: T): T[] => (condition ? [item] : []);
-  const checks = [
-    ...when(accessSentences(groups).length > 0, 'audit the users and their rights'),
-    ...when(mayUnbind, 'check each topic with mix malachi.policy get TOPIC'),
-  ];
+  const pausesExpiry =
+    mayLose(groups, 'bindings') || lostGroup(groups, POLICIES_GROUP) !== undefined;
+  const checks = checksAfterStart(groups);
+
   return [
     {
       text:
@@ -93,44 +102,40 @@ export function salvageInstructions(
       text: 'Set MALACHI_ADMIN_PASS, or one node logs a random admin password, once.',
     }),
     { text: `${start} Afterwards, never put an old Raft directory back.` },
-    ...when(checks.length > 0, { text: `Before you admit clients, ${checks.join(', and ')}.` }),
+    ...versionSentences(plan).map((warning) => ({
+      text: `${warning} Replace each lost disk now: run diagnose with all volumes, including the empty ones, and follow its steps.`,
+    })),
+    ...when(checks.length > 0, { text: `Before you admit clients, ${checks.join('. Then ')}.` }),
   ];
 }
 
-/** In a salvage, a group that only a minority has kept may have lost its end too. */
-function salvagedGroups({ raftGroups = [] }: RaftPart): Salvaged[] {
-  const model = raftGroups.find(({ salvage }) => salvage)?.salvage;
-  if (!model) return [];
-  return raftGroups.flatMap((group) => {
-    if (group.salvage) return { ...group, ...group.salvage };
-    const gaps = [{ first: group.entries + 1, last: null }];
-    const edits = { inserted: [], omitted: [], omittedCommits: [] };
-    return lacksMajority(group) ? { ...group, ...model, ...edits, gaps } : [];
-  });
+/** Holds come before purges, because a hold must be in effect to refuse a purge. */
+function checksAfterStart(groups: readonly Salvaged[]): string[] {
+  const audits = [
+    ...when(accessSentences(groups).length > 0, 'audit the users and their rights'),
+    ...when(mayLose(groups, 'bindings'), 'check each topic with mix malachi.policy get TOPIC'),
+  ];
+  const repeats = (['holds', 'purges'] as const)
+    .filter((feature) => mayLose(groups, feature))
+    .map((feature) => FEATURE_NAMES[feature]);
+
+  return [
+    ...when(audits.length > 0, audits.join(', and ')),
+    ...when(repeats.length > 0, `repeat any lost ${repeats.join(' and ')}`),
+  ];
 }
 
-function survivesNowhere({ raftGroups = [] }: RaftPart): boolean {
-  return raftGroups.every(({ sources }) => sources.length === 0);
-}
+/** The metadata group refuses the commands of later machine versions, so this precedes the step that repeats them. */
+function versionSentences(plan: RaftPart): string[] {
+  const stall = stalledVersion(plan);
+  if (!stall) return [];
 
-/** The first entry of a log is an election, so its loss changes nothing. */
-function hasLostCommands({ gaps }: Salvaged): boolean {
-  return gaps.some(({ last }) => last !== 1);
+  const { absent, version, refused } = stall;
+  const names = sentenceList(refused.map((feature) => FEATURE_NAMES[feature]));
+  return [
+    `Until ${sentenceList(absent)} ${absent.length === 1 ? 'runs' : 'run'} again, the cluster stays at machine version ${version}, and refuses ${names}.`,
+  ];
 }
-
-function lostGroup(groups: readonly Salvaged[], name: string): Salvaged | undefined {
-  return groups.find((one) => one.group === name && hasLostCommands(one));
-}
-
-/** Whether lost metadata entries may have been of this machine version. */
-function mayLoseSince(groups: readonly Salvaged[], version: number): boolean {
-  return groups.some(
-    (one) =>
-      storesTopics(one.group) && hasLostCommands(one) && (one.machineVersion ?? version) >= version,
-  );
-}
-
-const mayLoseHolds = (groups: readonly Salvaged[]): boolean => mayLoseSince(groups, HOLDS_SINCE);
 
 function lossText(groups: readonly Salvaged[], plan: RaftPart): string {
   if (survivesNowhere(plan)) return 'no Raft entry survives';
@@ -224,17 +229,17 @@ function accessSentences(groups: readonly Salvaged[]): string[] {
 
 function retentionSentences(groups: readonly Salvaged[]): string[] {
   const settings = [
-    ...(mayLoseHolds(groups) ? ['legal holds'] : []),
+    ...(mayLose(groups, 'holds') ? ['legal holds'] : []),
     ...(lostGroup(groups, POLICIES_GROUP) ? ['policies'] : []),
     ...(lostGroup(groups, FLAGS_GROUP) ? ['cluster flags'] : []),
   ];
   return [
-    ...(mayLoseSince(groups, PURGES_SINCE) ? ['Purged records can return.'] : []),
+    ...(mayLose(groups, 'purges') ? ['Purged records can return.'] : []),
     ...(settings.length > 0 ? [`Changes to ${sentenceList(settings)} can be lost.`] : []),
-    ...(mayLoseSince(groups, BINDINGS_SINCE)
+    ...(mayLose(groups, 'bindings')
       ? ['A topic can lose its retention policy, and then expires by the global limits.']
       : []),
-    ...(mayLoseHolds(groups)
+    ...(mayLose(groups, 'holds')
       ? ['If a hold is lost, the purges that it had refused take effect.']
       : []),
   ];

@@ -161,7 +161,10 @@ export function rebuiltNodes({ nodes }: Pick<PlanContents, 'nodes'>): string[] {
 }
 
 /** Whether entries can be missing from a group without a trace. */
-export function lacksMajority({ survivors, voters }: PlannedGroup): boolean {
+export function lacksMajority({
+  survivors,
+  voters,
+}: Pick<PlannedGroup, 'survivors' | 'voters'>): boolean {
   return !overlapsEveryMajority(survivors.length, voters.length);
 }
 

@@ -146,6 +146,10 @@ export interface GroupSalvage {
   }[];
   /** Absent if there are none, and in plans of earlier releases. */
   readonly findings?: readonly SalvageFinding[] | undefined;
+  /** No group proves that `machineVersion` was the last one. Absent otherwise, and in plans of earlier releases. */
+  readonly mayLackUpgrade?: true | undefined;
+  /** The machine version at which the metadata group resumes. Absent if it has a snapshot, and in plans of earlier releases. */
+  readonly metadataVersion?: number | undefined;
 }
 
 /**

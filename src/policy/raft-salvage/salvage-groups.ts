@@ -247,7 +247,7 @@ export function provenVersions(
   return versionSteps(pieces, highest);
 }
 
-const NO_EDITS = { inserted: [], omitted: [], omittedCommits: [] };
+export const NO_EDITS = { inserted: [], omitted: [], omittedCommits: [] };
 
 /** A group that keeps its merged log. */
 export function keptGroup(
