@@ -58,6 +58,7 @@ import { commandOnNode } from './advise.js';
 import { listCopiesOnHosts, salvageRaft } from './salvage-raft.js';
 import { checkRenames, leftoversOf, renamedGroup } from '../../policy/raft-merge/rename-nodes.js';
 import { suppliedState, type ClusterState } from '../../engine/cluster/cluster-state.js';
+import { BACKUP_LACKS } from '../../policy/common/old-raft-state.js';
 
 export interface RaftRebuild {
   /** The merged metadata, for operations. */
@@ -143,7 +144,7 @@ export async function rebuildRaft(
   if (fault) throw refuseRebuild(`the merged state is not usable: ${fault.message}`);
   if (raft.groups.length === 0)
     throw refuseRebuild(
-      'no surviving group stores topics. Restore the Raft directories from a backup',
+      `no surviving group stores topics. Restore the Raft directories from a backup. ${BACKUP_LACKS}`,
       salvageIfPossible(groups.map(({ group }) => group)),
     );
   return {

@@ -2,6 +2,7 @@
 import { STALENESS_TEXT, UNKNOWN_RULES_TEXT } from '../../policy/metadata/staleness.js';
 import { movesMinority, type Step } from '../../policy/runbook/step.js';
 import type { StepTexts } from './step-phrases.js';
+import { BACKUP_LACKS } from '../../policy/common/old-raft-state.js';
 
 const MORE_METADATA =
   'Diagnose again with the Raft directories of all nodes, or fetch the metadata from a running node';
@@ -41,7 +42,7 @@ function ownStateText(segments: string, { choices = [] }: Step): string {
 
   return (
     `Correct the Raft state: it does not match the files of ${segments}, and a refresh cannot help. ` +
-    'Restore a newer backup of ra/, or use the plan that is offered below.'
+    `Restore a newer backup of ra/, or use the plan that is offered below. ${BACKUP_LACKS}.`
   );
 }
 
@@ -50,7 +51,7 @@ function fetchMetadataText(segments: string, step: Step<'fetch_metadata'>): stri
     return (
       `No vnode group lists ${segments}, so the nodes would delete the files. ` +
       'Unless the topic was deleted, its group has lost every member: ' +
-      'restore ra/ from a backup, or export the records with malachi dump. ' +
+      `restore ra/ from a backup, or export the records with malachi dump. ${BACKUP_LACKS}. ` +
       'A salvage cannot recreate a vnode. To confirm, fetch the metadata from a running node.'
     );
   if (!canFetch(step)) return ownStateText(segments, step);

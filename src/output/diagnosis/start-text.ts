@@ -7,6 +7,7 @@ import { nodesIn, strandedNodes, type StartDecision } from '../../policy/start/d
 import { count, firstOf, sentenceList, shortList } from '../words.js';
 import { groupBy } from '../../basics/lists.js';
 import { FETCH_COMMAND } from '../../policy/common/command-call.js';
+import { BACKUP_LACKS } from '../../policy/common/old-raft-state.js';
 
 const SHOWN = 3;
 const SHOWN_FAULTS = 5;
@@ -98,7 +99,7 @@ export function startBan(step: Step<'keep_stopped'>): string {
   if (notInRaftState)
     return (
       `Do not start ${isSingle ? 'the' : 'any'} node: the Raft state on the ${isSingle ? 'volume' : 'volumes'} does not list ${listOrCount(notInRaftState, 'segment')}, which a start would delete. ` +
-      'Nodes boot from that state, not from the supplied metadata. If a newer backup of ra/ exists, restore it.'
+      `Nodes boot from that state, not from the supplied metadata. If a newer backup of ra/ exists, restore it. ${BACKUP_LACKS}.`
     );
   const state = isSingle
     ? 'The node is not known to have'

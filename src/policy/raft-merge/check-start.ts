@@ -7,6 +7,7 @@ import type { RefusedError } from '../../errors.js';
 import type { StartDecision } from '../start/decide-start.js';
 import { hasNothingToRebuild, type FirstBootFacts } from '../start/first-boot.js';
 import { refuseRebuild } from './histories.js';
+import { BACKUP_LACKS } from '../common/old-raft-state.js';
 
 /** Explains why no plan is written. The arguments describe the Raft state that the plan would install. */
 export function refuseForbiddenResult(
@@ -26,6 +27,6 @@ export function refuseForbiddenResult(
       `no majority would have current state for ${listOrCount(groups, 'group')}`);
   return refuseRebuild(
     `the result would still forbid a start${cause ? `: ${cause}` : ''}. ` +
-      'Give the volume of every node, or restore the Raft directories from a backup',
+      `Give the volume of every node, or restore the Raft directories from a backup. ${BACKUP_LACKS}`,
   );
 }

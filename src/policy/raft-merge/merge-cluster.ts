@@ -33,6 +33,7 @@ import {
 } from './histories.js';
 import { mergeGroup, type MergedGroup } from './merge-group.js';
 import { usualVoters } from './configs.js';
+import { BACKUP_LACKS } from '../common/old-raft-state.js';
 
 export interface MergeRequest {
   readonly members: readonly SurvivingMember[];
@@ -59,7 +60,7 @@ export function mergeCluster(request: MergeRequest): RebuiltGroup[] {
   const candidates = chooseHistories(request);
   if (candidates.length === 0)
     throw refuseRebuild(
-      'no node has a Raft member. Check the mounts, or restore the Raft directories from a backup',
+      `no node has a Raft member. Check the mounts, or restore the Raft directories from a backup. ${BACKUP_LACKS}`,
       { remedies: [SALVAGE] },
     );
   const voters = usualVoters(request.members);

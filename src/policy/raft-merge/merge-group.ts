@@ -13,6 +13,7 @@ import {
 } from './histories.js';
 import { agreedConfig, derivedConfig, type ConfigModel } from './configs.js';
 import { majorityOf } from '../../basics/majority.js';
+import { BACKUP_LACKS } from '../common/old-raft-state.js';
 
 /** The entries from `first` to `last` of a member's run. */
 export interface Piece {
@@ -56,7 +57,7 @@ export interface LogRewrite {
   readonly omitted: ReadonlySet<number>;
 }
 
-const RESTORE = 'Restore the Raft directories from a backup, or add the volume of another member';
+const RESTORE = `Restore the Raft directories from a backup, or add the volume of another member. ${BACKUP_LACKS}`;
 
 /**
  * @param histories all histories of the group, including `members`.

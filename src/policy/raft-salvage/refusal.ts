@@ -1,7 +1,8 @@
 import { RefusedError } from '../../errors.js';
 import { parseSegmentName } from '../../format/layout/names.js';
+import { BACKUP_LACKS } from '../common/old-raft-state.js';
 
-const RESTORE_RAFT = 'Restore ra/ from a backup. malachi dump can read the records without it';
+const RESTORE_RAFT = `Restore ra/ from a backup. malachi dump can read the records without it. ${BACKUP_LACKS}`;
 
 /** Ends a clause about sharded clusters or batch segments. */
 export const UNVERIFIABLE_REASON = 'because the result cannot be checked on a real node';
@@ -25,7 +26,7 @@ export class ObstacleRefusal extends RefusedError {
     const name = 'topic' in obstacle ? `topic ${obstacle.topic}` : obstacle.segment;
     const { code, message } = refuseSalvage(
       reason,
-      `Restore ra/ from a backup, or move ${name} out of every log directory and export its records with malachi dump`,
+      `Restore ra/ from a backup, or move ${name} out of every log directory and export its records with malachi dump. ${BACKUP_LACKS}`,
     );
     super(code, message);
     this.obstacle = obstacle;

@@ -15,6 +15,7 @@ import {
 } from '../../format/raft/term-access.js';
 import { RaftFormatError, TermReader } from '../../format/raft/term.js';
 import { refuseSalvage } from './refusal.js';
+import { BACKUP_LACKS } from '../common/old-raft-state.js';
 
 export interface RaftCommand {
   readonly index: number;
@@ -213,7 +214,7 @@ export class Survivors {
     if (!COMMANDS[`${name}/${args.length}`] && ![...IGNORED_COMMANDS, 'open_group'].includes(name))
       throw refuseSalvage(
         `entry ${index} is an unknown command`,
-        'Upgrade malachi, or restore ra/ from a backup',
+        `Upgrade malachi, or restore ra/ from a backup. ${BACKUP_LACKS}`,
       );
     this.#listed.clear();
     const topic = topicOf({ name, args });

@@ -14,6 +14,7 @@ import {
 import type { StepInputs } from './step-inputs.js';
 import { does, movesMinority, type Choice, type Step } from './step.js';
 import { carriedInputs } from '../common/carried-inputs.js';
+import { BACKUP_LACKS } from '../common/old-raft-state.js';
 
 const SALVAGE: GivenOption = { flag: '--salvage-raft' };
 
@@ -169,7 +170,7 @@ function salvageOpening(reason: SalvageReason, { nodes, without }: StepInputs): 
 function unlistedAdvice({ choices = [] }: Step, inputs: StepInputs): string {
   if (choices.some(movesMinority)) return 'Only a minority of the nodes has the files.';
 
-  const restore = 'If a newer backup of ra/ exists, restore it.';
+  const restore = `If a newer backup of ra/ exists, restore it. ${BACKUP_LACKS}.`;
   const mayBeManualCopies = unlistedSegments(inputs).every(
     (segment) => inputs.boot.unlisted.get(segment) === 'topic',
   );
@@ -194,7 +195,7 @@ function findingOf(offer: RebuildOffer, first: Step, inputs: StepInputs): string
     const doubted = [...inputs.staleness].flatMap(([name, doubt]) =>
       doubtsSeal(doubt) ? name : [],
     );
-    return `Do not start any node: the Raft state may have a wrong seal for ${listOrCount(doubted, 'segment')}, which the nodes would enforce. If a newer backup of ra/ exists, restore it.`;
+    return `Do not start any node: the Raft state may have a wrong seal for ${listOrCount(doubted, 'segment')}, which the nodes would enforce. If a newer backup of ra/ exists, restore it. ${BACKUP_LACKS}.`;
   }
   const isUncertain =
     offer.kind === 'rebuild' && [...inputs.staleness.values()].includes('uncertain');
