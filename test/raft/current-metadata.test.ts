@@ -1,0 +1,91 @@
+/* Compares our replay with the state that the server's own metadata machine reported. */
+import { describe, expect, test } from 'vitest';
+import { currentVolumesIn } from '../helpers/advice/current-volumes.js';
+import { CurrentCluster, type TopicState } from '../helpers/raft/current-cluster.js';
+
+const SPECIAL = /killed-busy|start-race|sharded|version-/;
+
+test.each(currentVolumesIn('raft').filter((name) => !SPECIAL.test(name)))(
+  'reads the state of %s',
+  (name) => {
+    const cluster = new CurrentCluster(name);
+    expect(cluster.state()).toEqual(cluster.expected);
+  },
+);
+
+test('omits an uncommitted purge, and positions that were committed before their topic existed', () => {
+  const cluster = new CurrentCluster('raft/killed-busy');
+  const { expected } = cluster;
+  expect(cluster.saveMetadata().status).toBe(1);
+
+  const [purged, ...otherRanges] = expected['s7012.a']?.ranges ?? [];
+  expect(cluster.savedState()).toEqual({
+    ...expected,
+    's7012.a': {
+      ...expected['s7012.a'],
+      ranges: [{ ...purged, logical_start: 0 }, ...otherRanges],
+    },
+    's7017.a': { ...expected['s7017.a'], positions: [] },
+    's7038-r1-s2_b': { ...expected['s7038-r1-s2_b'], positions: [['grüße 1', 0, 3]] },
+  });
+});
+
+test('reads the empty members that a start race created, and reports the replaced ones', () => {
+  const cluster = new CurrentCluster('raft/start-race');
+  expect(cluster.saveMetadata()).toMatchObject({
+    status: 1,
+    text: expect.stringContaining('lists 46 segments, but was replaced') as string,
+  });
+  expect(cluster.savedState()).toEqual({});
+});
+
+test('reads moved topics and a snapshot, which lacks the commit generations', () => {
+  const withoutPositions = (state: Record<string, TopicState>) =>
+    Object.entries(state).map(([name, topic]) => [name, { ...topic, positions: [] }]);
+  const cluster = new CurrentCluster('raft/sharded');
+  expect(withoutPositions(cluster.state()).sort()).toEqual(
+    withoutPositions(cluster.expected).sort(),
+  );
+});
+
+test('only warns about a newer machine version', () => {
+  const cluster = new CurrentCluster('raft/version-13');
+  expect(cluster.saveMetadata()).toMatchObject({
+    status: 0,
+    text: expect.stringContaining('machine version 13') as string,
+  });
+  expect(cluster.savedState()).toEqual(cluster.expected);
+});
+
+test('marks every segment as uncertain after an unknown command', () => {
+  const cluster = new CurrentCluster('raft/version-13-unknown');
+  expect(cluster.saveMetadata().status).toBe(1);
+  expect(cluster.savedState()).toEqual(cluster.expected);
+
+  const { topics } = cluster.json<{ topics: { ranges: { segments: object[] }[] }[] }>(
+    'metadata.json',
+  );
+  for (const segment of topics.flatMap(({ ranges }) => ranges.flatMap(({ segments }) => segments)))
+    expect(segment).toHaveProperty('uncertain');
+});
+
+describe('at machine version 0, where a command that the server refused can be replayed', () => {
+  test('a refused registration makes the state invalid', () => {
+    expect(new CurrentCluster('raft/version-0-register').saveMetadata()).toMatchObject({
+      status: 2,
+      text: expect.stringContaining('where the active segment orders-r0-s2 starts') as string,
+    });
+  });
+
+  test('a refused split takes effect, and makes its topic uncertain', () => {
+    const cluster = new CurrentCluster('raft/version-0-split');
+    expect(cluster.saveMetadata()).toMatchObject({
+      status: 1,
+      text: expect.stringContaining('topic orders depends on rules that differ') as string,
+    });
+
+    const [{ audit, orders }, { expected }] = [cluster.savedState(), cluster];
+    expect(audit).toEqual(expected['audit']);
+    expect([orders?.ranges.length, expected['orders']?.ranges.length]).toEqual([3, 1]);
+  });
+});
