@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { salvageWal } from '../../src/format/raft/salvage-wal.js';
-import { WalWriters, findUid } from '../../src/format/raft/wal-writers.js';
+import { MemberUids, WalWriters } from '../../src/format/raft/wal-writers.js';
 import { memorySource } from '../../src/format/scan/byte-source.js';
 import { command, walRecords } from '../helpers/raft/encoder.js';
 import { select } from '../helpers/selection.js';
@@ -17,8 +17,16 @@ test.each<[string, string[], string, string | undefined]>([
   ['two near matches', ['ABCDEFGHIJK1', 'ABCDEFGHIJK2'], 'ABCDEFGHIJK3', undefined],
   ['a near and an exact match', ['ABCDEFGHIJK1', 'ABCDEFGHIJK2'], 'ABCDEFGHIJK2', 'ABCDEFGHIJK2'],
 ])('finds the member, if any, for %s', (_, uids, text, expected) => {
-  const candidates = uids.map((uid) => Buffer.from(uid));
-  expect(findUid(candidates, Buffer.from(`..${text}`), 2)?.toString()).toBe(expected);
+  expect(new MemberUids(uids).startingAt(Buffer.from(`..${text}`), 2)?.toString()).toBe(expected);
+});
+
+test.each([
+  ['five wrong bytes', 'MALACH?????R35A05P', 'MALACHM6O91R35A05P'],
+  ['six wrong bytes', 'MALACH??????35A05P', undefined],
+  ['another length', 'MALACHM6O91R35A05PX', undefined],
+  ['the uid of a deleted member', 'MALACHA4XIF3MI59MV', undefined],
+])('finds the member, if any, whose uid resembles one with %s', (_, uid, expected) => {
+  expect(new MemberUids(UIDS).resembling(Buffer.from(uid))?.toString()).toBe(expected);
 });
 
 // `b1` is a first record of b that states the number 1, and `!` is corruption. The result lists the writers 0 to 3.
@@ -128,11 +136,19 @@ describe('several corrupt first records', () => {
   });
 });
 
-describe('records that cannot be attributed', () => {
-  test('are reported if their uid has two bad bytes', () => {
-    expect(eventsOf(corrupted([2, 8, 1], [2, 9, 1]))).toEqual(['123', '123', '!', '123']);
-  });
+test('a uid with two bad bytes costs no entry, and marks its member as damaged', () => {
+  expect(eventsOf(corrupted([2, 8, 1], [2, 9, 1]))).toEqual(['123', '123', '!123', '123']);
+});
 
+test('a first record that is torn at any byte is no hole', () => {
+  const record = INTACT[1] as Buffer;
+  for (let end = 0; end < bodyOf(1); end++) {
+    const torn = Buffer.concat([record.subarray(0, end), Buffer.alloc(200)]);
+    expect(eventsOf([INTACT[0] as Buffer, torn]), `byte ${end}`).toEqual(['1', '', '', '']);
+  }
+});
+
+describe('records that cannot be attributed', () => {
   test('are reported if their number is corrupt, and cannot be counted', () => {
     const records = corrupted([2, 2, 2]).with(1, Buffer.alloc(90, 0xff));
     expect(eventsOf(records)).toEqual(['1!2!3', '!', '!1!', '!1!23']);
@@ -151,5 +167,9 @@ describe('records that cannot be attributed', () => {
 
   test('damage no other member if they are those of a deleted one', () => {
     expect(eventsOf(INTACT, UIDS.slice(1))).toEqual(['123', '123', '123']);
+  });
+
+  test('damage no idle member if they are those of a deleted one', () => {
+    expect(eventsOf(INTACT.slice(0, 2), UIDS.slice(1))).toEqual(['1', '', '']);
   });
 });

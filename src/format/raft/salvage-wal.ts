@@ -4,7 +4,7 @@ import { writtenEnd } from '../scan/written-end.js';
 import { WAL, Window, adler32, readIndex, readU32, readVersion } from './log-files.js';
 import type { SalvageSink } from './salvage-log.js';
 import { MAX_TERM_BYTES, TERM_VERSION } from './term.js';
-import { WalWriters, findUid } from './wal-writers.js';
+import { MemberUids, WalWriters } from './wal-writers.js';
 
 const FLAG_BYTES = 3;
 /** In a first record, the uid follows the flags and its own length. */
@@ -41,7 +41,7 @@ export function salvageWal(source: ByteSource, sinks: ReadonlyMap<string, Salvag
   const header = window.slice(0, WAL.headerBytes);
   if (header.toString('latin1', 0, 4) === WAL.magic) readVersion(header, WAL.magic, 1, 1);
 
-  const uids = [...sinks.keys()].map((uid) => Buffer.from(uid));
+  const uids = new MemberUids(sinks.keys());
   const router = new RecordRouter(sinks);
   const end = Math.min(writtenEnd(source, 0), size - FLAG_BYTES - WAL.fixedBytes);
   let intactEnd: number = WAL.headerBytes;
@@ -62,7 +62,6 @@ export function salvageWal(source: ByteSource, sinks: ReadonlyMap<string, Salvag
     start = intactEnd = record.position + WAL.fixedBytes + record.length;
   }
 
-  router.reportUnknownUids();
   if (intactEnd < size) for (const sink of sinks.values()) sink.tear?.();
 }
 
@@ -70,7 +69,6 @@ export function salvageWal(source: ByteSource, sinks: ReadonlyMap<string, Salvag
 class RecordRouter {
   readonly writers: WalWriters;
   readonly #sinks: ReadonlyMap<string, SalvageSink>;
-  readonly #declaredUids = new Set<string>();
   readonly #unknownWriters = new Set<number>();
 
   constructor(sinks: ReadonlyMap<string, SalvageSink>) {
@@ -83,7 +81,6 @@ class RecordRouter {
 
     const sink = this.#sinks.get(uid);
     const hasWrongNumber = this.writers.declare(uid, writer) !== writer;
-    this.#declaredUids.add(uid);
     // No entry is lost, but `ra` would misread the file, so the member must count as damaged.
     if (isCorrected || hasWrongNumber) sink?.hole();
     return sink;
@@ -101,21 +98,10 @@ class RecordRouter {
   reportHole(): void {
     for (const sink of this.#sinks.values()) sink.hole();
   }
-
-  /** An unknown uid is that of a deleted member, or the corrupt uid of a member that the file does not name. */
-  reportUnknownUids(): void {
-    if ([...this.#declaredUids].every((uid) => this.#sinks.has(uid))) return;
-    for (const [uid, sink] of this.#sinks) if (!this.#declaredUids.has(uid)) sink.hole();
-  }
 }
 
 /** An intact record, or a corrupt one that names a member; otherwise `null`. */
-function recordAt(
-  window: Window,
-  start: number,
-  size: number,
-  uids: readonly Buffer[],
-): WalRecord | null {
+function recordAt(window: Window, start: number, size: number, uids: MemberUids): WalRecord | null {
   // The window must not move past `start`, or each step through corruption would move it back.
   const headBytes = Math.min(MAX_HEAD_BYTES, size - start);
   const head = window.load(start, headBytes);
@@ -131,12 +117,14 @@ function recordAt(
   }
 
   const uidAt = window.load(start, headBytes) + UID_OFFSET;
-  const member = findUid(uids, window.bytes, uidAt);
+  const member = uids.startingAt(window.bytes, uidAt);
   if (member && UID_OFFSET + member.length <= headBytes) {
     const isExact = member.equals(window.bytes.subarray(uidAt, uidAt + uidBytes));
     const position = start + UID_OFFSET + member.length;
     const length = intactLength(window, position, size);
-    return { writer, uid: member.toString(), isCorrected: !isFirst || !isExact, position, length };
+    // A record that is torn inside its uid also has one wrong byte, but is no corruption.
+    const isCorrected = length > 0 && (!isFirst || !isExact);
+    return { writer, uid: member.toString(), isCorrected, position, length };
   }
 
   if (!isFirst || uidBytes === 0 || uidBytes > MAX_UID_BYTES) return null;
@@ -144,8 +132,11 @@ function recordAt(
   const length = intactLength(window, position, size);
   if (length === 0) return null;
 
-  // The end of a corrupt record can look like the start of a longer header for the next one.
   const uid = window.slice(start + UID_OFFSET, uidBytes);
+  const similar = uids.resembling(uid);
+  if (similar) return { writer, uid: similar.toString(), isCorrected: true, position, length };
+
+  // The end of a corrupt record can look like the start of a longer header for the next one.
   if (uid.includes(0)) return null;
   return { writer, uid: uid.toString(), isCorrected: false, position, length };
 }

@@ -6,23 +6,61 @@
 /** `ra` ends each uid with this many random characters. */
 const RANDOM_UID_BYTES = 12;
 
-/**
- * The member whose uid starts at `at`. One wrong byte is tolerated, because two random uids never come that close.
- * Example: `MALACHM6O91R35A05P` is still recognized as `MALACHM6O9?R35A05P`, but `U1` is not as `U2`.
- */
-export function findUid(uids: readonly Buffer[], bytes: Buffer, at: number): Buffer | undefined {
+/** Recognizes the uids of a node's members, even if they are corrupt. Two random uids share hardly any character. */
+export class MemberUids {
+  readonly #uids: readonly Buffer[];
+  readonly #isFirstByte = new Uint8Array(256);
+  readonly #isSecondByte = new Uint8Array(256);
+
+  constructor(uids: Iterable<string>) {
+    this.#uids = [...uids]
+      .map((uid) => Buffer.from(uid))
+      .filter(({ length }) => length >= RANDOM_UID_BYTES);
+    for (const uid of this.#uids) {
+      this.#isFirstByte[uid.readUInt8(0)] = 1;
+      this.#isSecondByte[uid.readUInt8(1)] = 1;
+    }
+  }
+
+  /**
+   * The member whose uid starts at `at`, with at most one wrong byte.
+   * Example: `MALACHM6O91R35A05P` is still recognized as `MALACHM6O9?R35A05P`, but `U1` is not as `U2`.
+   */
+  startingAt(bytes: Buffer, at: number): Buffer | undefined {
+    // This runs for every byte of a corrupt region. One of the first two bytes must be right.
+    const [first = 0, second = 0] = [bytes[at], bytes[at + 1]];
+    if (!this.#isFirstByte[first] && !this.#isSecondByte[second]) return undefined;
+
+    return nearestOf(this.#uids, bytes, at, 1);
+  }
+
+  /** The member whose uid has this length, and most of whose random characters match. A deleted member's uid resembles none. */
+  resembling(uid: Buffer): Buffer | undefined {
+    const candidates = this.#uids.filter(({ length }) => length === uid.length);
+    return nearestOf(candidates, uid, 0, RANDOM_UID_BYTES / 2 - 1);
+  }
+}
+
+/** The uid that is stored at `at`, or else the only one that differs from it in at most `tolerance` bytes. */
+function nearestOf(
+  uids: readonly Buffer[],
+  bytes: Buffer,
+  at: number,
+  tolerance: number,
+): Buffer | undefined {
   let nearest: Buffer | undefined;
   let nearMatches = 0;
 
   for (const uid of uids) {
-    if (uid.length < RANDOM_UID_BYTES || at + uid.length > bytes.length) continue;
+    if (at + uid.length > bytes.length) continue;
 
     let wrongBytes = 0;
-    for (let n = 0; n < uid.length && wrongBytes < 2; n++)
+    for (let n = 0; n < uid.length && wrongBytes <= tolerance; n++) {
       if (uid[n] !== bytes[at + n]) wrongBytes++;
+    }
 
     if (wrongBytes === 0) return uid;
-    if (wrongBytes === 1) [nearest, nearMatches] = [uid, nearMatches + 1];
+    if (wrongBytes <= tolerance) [nearest, nearMatches] = [uid, nearMatches + 1];
   }
 
   return nearMatches === 1 ? nearest : undefined;
