@@ -98,7 +98,8 @@ export async function salvageRaft(
       groups.push({ remains, rebuilt: keptGroup(remains, merged, outcome), versions });
     else {
       const rebuilt = rewrittenGroup(remains, outcome, now);
-      groups.push({ remains, rebuilt, versions: outcome?.versions ?? versions });
+      const insertions = outcome?.insertions;
+      groups.push({ remains, rebuilt, versions: outcome?.versions ?? versions, insertions });
     }
   }
   return { groups: withSharedLosses(groups), ifUnlisted: () => deferred };

@@ -102,6 +102,7 @@ export function salvageInstructions(
       text: 'Set MALACHI_ADMIN_PASS, or one node logs a random admin password, once.',
     }),
     { text: `${start} Afterwards, never put an old Raft directory back.` },
+    // The refused commands cannot be repeated before this step.
     ...versionSentences(plan).map((warning) => ({
       text: `${warning} Replace each lost disk now: run diagnose with all volumes, including the empty ones, and follow its steps.`,
     })),
@@ -125,7 +126,6 @@ function checksAfterStart(groups: readonly Salvaged[]): string[] {
   ];
 }
 
-/** The metadata group refuses the commands of later machine versions, so this precedes the step that repeats them. */
 function versionSentences(plan: RaftPart): string[] {
   const stall = stalledVersion(plan);
   if (!stall) return [];
@@ -133,7 +133,7 @@ function versionSentences(plan: RaftPart): string[] {
   const { absent, version, refused } = stall;
   const names = sentenceList(refused.map((feature) => FEATURE_NAMES[feature]));
   return [
-    `Until ${sentenceList(absent)} ${absent.length === 1 ? 'runs' : 'run'} again, the cluster stays at machine version ${version}, and refuses ${names}.`,
+    `Until ${sentenceList(absent)} ${absent.length === 1 ? 'runs' : 'run'} with a new disk, the cluster stays at machine version ${version}, and refuses ${names}.`,
   ];
 }
 

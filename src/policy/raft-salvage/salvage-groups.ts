@@ -161,7 +161,7 @@ function obstacleOf(
   surviving: readonly ChosenGroup[],
   names: readonly string[],
   voters: readonly string[],
-  { nodes, hasDataShards }: RaftSalvageRequest,
+  { nodes, without, hasDataShards }: RaftSalvageRequest,
 ): Error | null {
   const groups = surviving.map(({ group, chosen }) => ({
     group,
@@ -174,6 +174,14 @@ function obstacleOf(
       `the metadata group has several names: ${sentenceList(names)}`,
       'Check that the volumes, their malachi.cluster files and --raft-group belong to one cluster',
     );
+  // A member with a name such as `n3` could never answer, so the cluster would stay at machine version 0.
+  const unnamed = without.filter((node) => voters.includes(node) && !node.includes('@'));
+  if (unnamed.length > 0)
+    return refuseSalvage(
+      `${sentenceList(unnamed)} cannot be the name of a member`,
+      'Name each lost node as NAME@HOST with --without',
+    );
+
   const strangers = nodes.filter((node) => !voters.includes(node) || !node.includes('@'));
   return strangers.length === 0
     ? null

@@ -9,6 +9,7 @@ import type { GroupSalvage } from '../plan/plan.js';
 import { nodesOf } from '../raft-merge/histories.js';
 import type { RebuiltGroup } from '../raft-merge/merge-cluster.js';
 import { electionsIn } from './chain.js';
+import type { Insertion } from './draft.js';
 import { NO_EDITS, type Remains } from './salvage-groups.js';
 
 export interface GroupOutcome {
@@ -16,7 +17,20 @@ export interface GroupOutcome {
   readonly rebuilt: RebuiltGroup;
   /** The points at which the log of `rebuilt` raises the machine version. */
   readonly versions: Remains['versions'];
+  /** The commands that the salvage has inferred, in order; absent if it kept the log. */
+  readonly insertions?: readonly Pick<Insertion, 'name' | 'index'>[] | undefined;
 }
+
+/**
+ * The commands that the cluster commits before it writes a file. No other insertion shows that an entry was lost:
+ * a fence precedes its seal, and the salvage itself rewinds consumers and corrects replica sets.
+ */
+const PROVEN_BY_FILES: ReadonlySet<string> = new Set([
+  'create_topic',
+  'split_range',
+  'merge_ranges',
+  'register_segment',
+]);
 
 /** Completes the report of each group that may have lost entries. If no group was salvaged, nothing changes. */
 export function withSharedLosses(outcomes: readonly GroupOutcome[]): RebuiltGroup[] {
@@ -67,10 +81,10 @@ function withLostEnd(gaps: GroupSalvage['gaps'], end: number): GroupSalvage['gap
  * Whether the segments show that the log went on, although nothing in the Raft directory does. That directory is then
  * a backup or has lost its end, and every group in it is as old.
  *
- * Example: one corrupt entry explains one inferred seal, even at the end of the log. It does not explain 17 segments.
+ * Example: one gap explains one inferred segment, even at the end of the log. It does not explain 17 segments.
  */
-function isOlderThanSegments({ remains, rebuilt }: GroupOutcome): boolean {
-  const inferred = (rebuilt.rewrite?.insertions ?? []).filter(({ isElection }) => !isElection);
+function isOlderThanSegments({ remains, insertions = [] }: GroupOutcome): boolean {
+  const inferred = insertions.filter(({ name }) => PROVEN_BY_FILES.has(name));
   const wentOn = inferred.at(-1)?.index === endOf(remains);
   const lostEntries = sumOf(remains.report.gaps, ({ first, last }) =>
     last === null ? Infinity : last - first + 1,

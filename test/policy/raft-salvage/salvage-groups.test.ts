@@ -85,6 +85,11 @@ test.each<[RegExp, string[], More]>([
     { nodes: [...NODES, 'n4@h'] },
   ],
   [/: n2 cannot be a member/, [], { nodes: ['n1@h', 'n2'] }],
+  [
+    /n3 cannot be the name of a member.*--without/,
+    [],
+    { nodes: ['n1@h', 'n2@h'], without: ['n3'] },
+  ],
 ])('no log can be rewritten: %s', (reason, names, more) => {
   expect(cluster(names.flatMap(intact), more).obstacle?.message).toMatch(reason);
 });

@@ -17,7 +17,12 @@ const USERS = 'Elixir.Malachi.LogUsers';
 type Log = string | SurvivorSpec;
 
 /** A single node whose elections have version 7. `inferred` lists the positions of the inserted commands. */
-function salvage(metadata: Log, users: Log, inferred: readonly number[]) {
+function salvage(
+  metadata: Log,
+  users: Log,
+  inferred: readonly number[],
+  name = 'register_segment',
+) {
   const members = Object.entries({ log: metadata, [USERS]: users }).map(([group, given], at) => {
     const spec = typeof given === 'string' ? { log: given } : given;
     const member = survivor({ node: NODE, group, config: configOf([NODE]), ...spec }, at);
@@ -25,7 +30,7 @@ function salvage(metadata: Log, users: Log, inferred: readonly number[]) {
   });
   const request = { without: [], choices: [], markers: [], groupName: null, hasDataShards: false };
   const { groups } = remainsOf({ members, nodes: [NODE], ...request });
-  const command = { name: 'seal_segment', args: [], time: 0n, topic: 't', subject: 't-r0-s0' };
+  const command = { name, args: [], time: 0n, topic: 't', subject: 't-r0-s0' };
 
   const outcomes = groups
     .filter(({ group }) => group === 'log' || group === USERS)
@@ -46,7 +51,7 @@ function salvage(metadata: Log, users: Log, inferred: readonly number[]) {
       };
       const isKept = merged && insertions.length === 0;
       const rebuilt = isKept ? keptGroup(remains, merged) : rewrittenGroup(remains, edits, 0n);
-      return { remains, rebuilt, versions };
+      return { remains, rebuilt, versions, insertions };
     });
 
   const [ofUsers, ofMetadata] = withSharedLosses(outcomes).map(({ summary }) => summary.salvage);
@@ -76,6 +81,13 @@ test.each<[string, Log, Log, number[], string | undefined, boolean]>([
   const { ofUsers, ofMetadata } = salvage(metadata, users, inferred);
   expect([gapsOf(ofUsers), ofMetadata?.mayLackUpgrade === true]).toEqual([gaps, upgrade]);
 });
+
+test.each(['seal_segment', 'commit_offset', 'open_group', 'set_segment_replicas'])(
+  'does not take an inserted %s for a sign of a backup',
+  (name) => {
+    expect(salvage('Aa', 'Aa', [3], name).ofUsers).toBeUndefined();
+  },
+);
 
 test('reports no salvage for logs that merge and need no insertion', () => {
   expect(salvage('Aa!', 'Aa!', [])).toEqual({ ofUsers: undefined, ofMetadata: undefined });

@@ -68,7 +68,9 @@ describe('a salvage without one node', () => {
     const { plan, review, steps } = cluster.repair(...WITHOUT_N3);
 
     for (const text of [plan, review, steps])
-      expect(text).toContain('Until malachi@n3 runs again, the cluster stays at machine version 0');
+      expect(text).toContain(
+        'Until malachi@n3 runs with a new disk, the cluster stays at machine version 0',
+      );
     expect(steps).toMatch(new RegExp(`start only .* Replace each lost disk .* ${REPEAT}`));
   });
 
