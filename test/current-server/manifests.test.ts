@@ -73,6 +73,18 @@ describe('the manifest that an earlier release left beside an empty file', () =>
     expect(cluster.diagnose(['n1', 'n3']).text).toMatch(/^malachi@malachi2 .*can start\./);
   });
 
+  test('is also removed before a start if earlier files of the copy have records', () => {
+    const cluster = new UnpackedCluster('seals/sound');
+    const stem = 'v/n3/log/race-r0-s0/00000000000000000012';
+    for (const suffix of ['.log', '.idx', '.sealed']) cluster.write(stem + suffix, '');
+    cluster.write(`${stem}.manifest`, manifestOfEmptyFile());
+    cluster.start(['n1', 'n2']);
+
+    expect(cluster.diagnose(['n1', 'n2']).text).toMatch(
+      /malachi reindex \S+race-r0-s0 --apply 2\. After step 1, start/,
+    );
+  });
+
   test('stops only its own node', () => {
     const cluster = settledByEarlierRelease();
     cluster.start(ALL);

@@ -8,7 +8,7 @@ import { inShell } from '../helpers/cli/shell.js';
 import { schemaViolations } from '../helpers/cli/schema.js';
 
 const ALL = ['n1', 'n2', 'n3'];
-const WRONG_SIZE = 'The metadata has a wrong size for';
+const WRONG_SIZE = 'the right length, but a wrong size';
 const NO_CREDIT = /^Do not start or stop a node yet: the metadata may be outdated/;
 
 function running(state: string, hosts: readonly string[], access: Access = 'local') {
@@ -108,7 +108,7 @@ describe('a seal with a wrong size', () => {
       frame.write('#', frame.indexOf('.....'));
       frame.writeUInt32BE(crc32(frame.subarray(10)), 6);
     });
-    expect(cluster.diagnose(ALL).text).toMatch(/^Stop only malachi@malachi3\./);
+    expect(cluster.diagnose(ALL).text).toMatch(/^Stop all nodes together\..* resolve conflict/);
   });
 
   test('gets no credit from a snapshot', () => {

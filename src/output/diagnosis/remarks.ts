@@ -57,7 +57,7 @@ export function remarksOf(diagnosis: Diagnosis): string[] {
 export function wrongSizeRemarks({ wrongSealedSizes }: Diagnosis): string[] {
   if (!wrongSealedSizes) return [];
   return [
-    `The metadata has a wrong size for ${shortList(wrongSealedSizes, SHOWN_NAMES)}. The sealed records are readable, and no repair changes that size.`,
+    `The metadata gives ${shortList(wrongSealedSizes, SHOWN_NAMES)} the right length, but a wrong size. A replica with the sealed offsets counts as intact, and the size needs no action.`,
   ];
 }
 
@@ -126,7 +126,7 @@ export function sweepWarnings({ unlistedFolders }: Diagnosis): string[] {
   return [
     `Warning: the orphan sweep will delete ${list}, with all contents. ` +
       'About 10 minutes after its start, a node begins to delete the directories that have a segment name and are not in the metadata. ' +
-      'Move any files that you need out of the log directory.',
+      'Before that, move any files that you need out of the log directory.',
   ];
 }
 

@@ -26,6 +26,7 @@ import { parseSegmentName } from '../../format/layout/names.js';
 import { futureNames } from '../metadata/future-names.js';
 import type { StartDecision } from '../start/decide-start.js';
 import { strayFilesToReview } from '../assess/stray-files.js';
+import { hasBadIndex } from '../model/copy-holding.js';
 import type { LocatedStrayFile } from '../model/stray-file.js';
 
 /** What the repeated readings of a serving cluster have established. */
@@ -60,6 +61,8 @@ export interface Rejoin extends Pick<ServingPeers, 'running' | 'stopped'> {
   readonly segments: readonly SegmentDiagnosis[];
   /** The unlisted segments that the nodes delete by themselves. */
   readonly leftovers: readonly string[];
+  /** The copies on stopped nodes in which an empty file may have a manifest, which would crash the scrubber. */
+  readonly toReindex: readonly Pick<Obstacle, 'node' | 'segment'>[];
 }
 
 export function decideRejoin(facts: RejoinFacts): Rejoin {
@@ -92,7 +95,27 @@ export function decideRejoin(facts: RejoinFacts): Rejoin {
   if (obstacles.length === 0)
     for (const { node, segment } of strayFilesToReview(facts.strayFiles, stopped, snapshot))
       obstacles.push({ node, cause: 'stray_files', segment });
-  return { running, stopped, verdict: verdictOf(obstacles), obstacles, segments, leftovers };
+  const toReindex = facts.readings.flatMap((reading) => copiesToReindex(reading, stopped));
+  return {
+    running,
+    stopped,
+    verdict: verdictOf(obstacles),
+    obstacles,
+    segments,
+    leftovers,
+    toReindex,
+  };
+}
+
+/** Any other bad index or manifest only slows reads, so it delays no start. */
+function copiesToReindex(
+  { facts }: SegmentReading,
+  stopped: readonly string[],
+): Rejoin['toReindex'] {
+  return [...facts.copies]
+    .filter(([node, copy]) => stopped.includes(node) && hasBadIndex(copy))
+    .filter(([, { files }]) => files.some(({ records }) => records === 0))
+    .map(([node]) => ({ node, segment: facts.segment }));
 }
 
 /** Serving nodes write. If all their volumes look read-only, the volumes were mounted that way for the diagnosis. */

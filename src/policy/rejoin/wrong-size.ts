@@ -4,6 +4,7 @@
  * Consumers still get every record, so a stop would gain nothing. While the cluster serves, the sealed length
  * therefore decides. No command that writes uses this rule: there, the size ties a seal to its records.
  */
+import { hasMajority } from '../../basics/majority.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { SegmentReading } from '../assess/running-copies.js';
 import { holdsOffsets } from '../model/compare-verdict.js';
@@ -19,18 +20,24 @@ import { standingOfSegment } from '../seal/seal-standing.js';
 /** The replicas that are sound although their size differs from the seal's. Empty unless that size is provably wrong. */
 export function replicasWithOtherSize(reading: SegmentReading, snapshot: Snapshot): string[] {
   const { segment, control } = reading.facts;
+  const entry = snapshot.byName.get(segment);
   // A snapshot can describe an earlier segment of this name, and the size may be the only sign of that.
-  const isProven = snapshot.isCurrent === true && !snapshot.byName.get(segment)?.uncertain;
-  if (!isProven || control?.state !== 'sealed') return [];
+  if (!snapshot.isCurrent || !entry || entry.uncertain || control?.state !== 'sealed') return [];
 
   const complete = withSealedRecords(reading);
-  const copies = [...complete.values()];
-  // If one replica has the sealed size, that size is right, and the others have other records.
-  const isSizeConfirmed = copies.some(({ bytes }) => BigInt(bytes) === control.byteSize);
-  // The server refills a copy only from one that measures at least the sealed size.
-  const hasSource = copies.some((copy) => leastSizeOf(copy) >= control.byteSize);
+  const [nodes, copies] = [[...complete.keys()], [...complete.values()]];
 
-  return hasSource && !isSizeConfirmed ? [...complete.keys()] : [];
+  // If one replica has the sealed size, that size is right, and the others have other records.
+  if (copies.some(({ bytes }) => BigInt(bytes) === control.byteSize)) return [];
+  // If the replicas differ, the size may show which is right. Setting one aside could also remove the only source.
+  if (nodes.some((node) => reading.preview.copies.get(node)?.rivals?.length)) return [];
+
+  // The server refills a copy only from one that measures at least the sealed size. Either that size is exactly a
+  // padded file's, or a majority must agree: a lone larger copy can be another segment's, where the real records are lost.
+  const sizes = copies.map((copy) => BigInt(leastSizeOf(copy)));
+  const isPadded = sizes.includes(control.byteSize);
+  const hasSource = sizes.some((size) => size > control.byteSize);
+  return isPadded || (hasSource && hasMajority(nodes, entry.replicaSet)) ? nodes : [];
 }
 
 /** Returns the reading as if the seal had the size of the replicas that `replicasWithOtherSize` lists. */

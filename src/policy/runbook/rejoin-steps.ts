@@ -61,7 +61,10 @@ function subjectsOf(obstacles: readonly Obstacle[]): Pick<Step, 'nodes' | 'segme
   };
 }
 
-function copiesWith(obstacles: readonly Obstacle[], { segments }: Rejoin): TargetCopy[] {
+function copiesWith(
+  obstacles: readonly Pick<Obstacle, 'node' | 'segment'>[],
+  { segments }: Rejoin,
+): TargetCopy[] {
   const keys = new Set(obstacles.map(({ segment, node }) => `${segment}/${node}`));
   return copiesWhere(segments, () => true).filter(({ segment, copy }) =>
     keys.has(`${segment}/${copy.node}`),
@@ -137,12 +140,15 @@ function addSettleStep(steps: StepList, rejoin: Rejoin, inputs: StepInputs): voi
   steps.addFor(copies, { action: 'settle', commands });
 }
 
-function startingSteps({ running, stopped, segments }: Rejoin, inputs: StepInputs): Step[] {
+function startingSteps(rejoin: Rejoin, inputs: StepInputs): Step[] {
+  const { running, stopped, segments } = rejoin;
   const steps = new StepList();
   const bare = inputs.bareNodes.map(({ node }) => node).filter((node) => stopped.includes(node));
   const emptyNodes = inputs.emptyNodes.filter((node) => bare.includes(node));
   addMountCheck(steps, { emptyNodes, mostlyDamagedNodes: [] });
-  addManifestRemovals(steps, segments, stopped, inputs);
+  for (const [node, copies] of groupBy(rejoin.toReindex, (one) => one.node)) {
+    addReindexStep(steps, node, copiesWith(copies, rejoin), inputs);
+  }
   addStartSteps(
     steps,
     { ...inputs, start: onlyNodes(inputs.start, stopped) },
@@ -157,23 +163,6 @@ function startingSteps({ running, stopped, segments }: Rejoin, inputs: StepInput
   return steps.all.map((step) =>
     does('start', 'rejoin', 'check')(step) ? { ...step, keepRunning: running } : step,
   );
-}
-
-/** A bad index only slows reads, so it delays no start. The manifest of an empty copy would crash the node's scrubber. */
-function addManifestRemovals(
-  steps: StepList,
-  segments: Rejoin['segments'],
-  stopped: readonly string[],
-  inputs: StepInputs,
-): void {
-  const copies = copiesWhere(
-    segments,
-    ({ state, records }) => state === 'bad_index' && records === 0n,
-  );
-  for (const node of stopped) {
-    const ofNode = copies.filter(({ copy }) => copy.node === node);
-    addReindexStep(steps, node, ofNode, inputs);
-  }
 }
 
 /** Leaves out the Raft directories of the running nodes, which must be neither copied nor moved. */

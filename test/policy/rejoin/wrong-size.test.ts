@@ -4,7 +4,7 @@ import type { Snapshot } from '../../../src/control-plane/snapshot.js';
 import type { ComparedFacts } from '../../../src/policy/assess/copy-state.js';
 import { unmeasured, type CopyHolding } from '../../../src/policy/model/copy-holding.js';
 import { replicasWithOtherSize } from '../../../src/policy/rejoin/wrong-size.js';
-import { holdingOf, readingOf } from '../../helpers/operations/readings.js';
+import { copyPreviewOf, holdingOf, readingOf } from '../../helpers/operations/readings.js';
 
 const NAME = 't-r0-s1';
 const FULL = holdingOf(10, 20);
@@ -12,7 +12,7 @@ const FILE = { baseOffset: 10n, size: 500, valid: 100, records: 10, md5: '' };
 const PADDED = holdingOf(10, 20, { files: [FILE], fenced: true });
 
 function snapshotWith(facts: Partial<Snapshot>, entry: Partial<ListedSegment> = {}): Snapshot {
-  const byName = new Map([[NAME, entry as ListedSegment]]);
+  const byName = new Map([[NAME, { replicaSet: ['a', 'b', 'c'], ...entry } as ListedSegment]]);
   return { segments: [], byName, foreign: [], nodes: new Set(), ...facts };
 }
 
@@ -27,9 +27,9 @@ function sealedAt(byteSize: number): Partial<ComparedFacts> {
 
 test.each<[string, number, CopyHolding, string]>([
   ['is right', 100, FULL, ''],
-  ['is too low', 99, FULL, 'ab'],
+  ['is too low', 99, FULL, 'abc'],
   ['is too high for every replica', 101, FULL, ''],
-  ['is that of a fenced, untrimmed file', 500, PADDED, 'ab'],
+  ['is that of a fenced, untrimmed file', 500, PADDED, 'abc'],
   ['exceeds that file too', 501, PADDED, ''],
   ['is that of a file that is not fenced', 500, { ...PADDED, fenced: false }, ''],
   [
@@ -45,20 +45,20 @@ test.each<[string, number, CopyHolding, string]>([
     '',
   ],
   ['is that of the records of another replica', 90, { ...FULL, bytes: 90 }, ''],
-  ['is too low, and a replica is missing', 99, unmeasured('missing'), 'a'],
-  ['is too low, and a replica is short', 99, holdingOf(10, 19), 'a'],
-  ['is too low, and a replica has an overrun', 99, holdingOf(10, 21), 'a'],
-  ['is too low, and a replica has other offsets', 99, holdingOf(11, 21), 'a'],
-  ['is too low, and a replica has rot', 99, { ...FULL, status: 'rot' }, 'a'],
-  ['is too low, and a replica has a bad index', 99, { ...FULL, status: 'bad_index' }, 'ab'],
+  ['is too low, and a replica is missing', 99, unmeasured('missing'), 'ac'],
+  ['is too low, and a replica is short', 99, holdingOf(10, 19), 'ac'],
+  ['is too low, and a replica has an overrun', 99, holdingOf(10, 21), 'ac'],
+  ['is too low, and a replica has other offsets', 99, holdingOf(11, 21), 'ac'],
+  ['is too low, and a replica has rot', 99, { ...FULL, status: 'rot' }, 'ac'],
+  ['is too low, and a replica has a bad index', 99, { ...FULL, status: 'bad_index' }, 'abc'],
   [
     'is too low, and a replica has a record out of sequence',
     99,
     { ...FULL, files: [{ ...FILE, firstOutOfSequencePosition: 10 }] },
-    'a',
+    'ac',
   ],
 ])('if the sealed size %s, credits the right replicas', (_, byteSize, b, sound) => {
-  const reading = readingOf({ a: FULL, b }, sealedAt(byteSize));
+  const reading = readingOf({ a: FULL, b, c: FULL }, sealedAt(byteSize));
   expect(replicasWithOtherSize(reading, RAFT_STATE).join('')).toBe(sound);
 });
 
@@ -67,11 +67,28 @@ test.each([
   ['an incomplete Raft state', snapshotWith({ isCurrent: false })],
   ['an uncertain entry', snapshotWith({ isCurrent: true }, { uncertain: 'uncommitted' })],
 ])('credits no replica with %s', (_, snapshot) => {
-  expect(replicasWithOtherSize(readingOf({ a: FULL }, sealedAt(99)), snapshot)).toEqual([]);
+  expect(replicasWithOtherSize(readingOf({ a: FULL, b: FULL }, sealedAt(99)), snapshot)).toEqual(
+    [],
+  );
+});
+
+test.each<[string, number, CopyHolding, string[]]>([
+  ['larger than the seal', 99, FULL, []],
+  ['padded to the sealed size', 500, PADDED, ['a']],
+  ['padded beyond the sealed size', 499, PADDED, []],
+])('decides whether the only copy, which is %s, vouches for itself', (_, byteSize, a, sound) => {
+  const reading = readingOf({ a, b: unmeasured('missing') }, sealedAt(byteSize));
+  expect(replicasWithOtherSize(reading, RAFT_STATE)).toEqual(sound);
+});
+
+test('credits no replica if their records differ', () => {
+  const copies = new Map([['b', copyPreviewOf({ rivals: ['a'] })]]);
+  const reading = readingOf({ a: FULL, b: PADDED, c: FULL }, sealedAt(500), { copies });
+  expect(replicasWithOtherSize(reading, RAFT_STATE)).toEqual([]);
 });
 
 test('credits neither a leftover nor an interrupted change', () => {
   const facts = { ...sealedAt(99), unfinished: new Map([['b', 'repair']]) };
-  const reading = readingOf({ a: FULL, b: FULL }, facts, { leftovers: ['a'] });
+  const reading = readingOf({ a: FULL, b: FULL, c: FULL }, facts, { leftovers: ['a'] });
   expect(replicasWithOtherSize(reading, RAFT_STATE)).toEqual([]);
 });
