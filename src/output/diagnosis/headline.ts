@@ -108,7 +108,7 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
   if (summary.isHealthy && diagnosis.reusableLeftovers)
     return inconclusive(`Nothing to repair in ${total}, but the name of a leftover can be reused`);
   if (summary.isHealthy && diagnosis.unlistedFolders)
-    return inconclusive(`Nothing to repair in ${total}, but other files would be deleted`);
+    return inconclusive(`Nothing to repair in ${total}, but the server will delete other files`);
   if (summary.isHealthy && diagnosis.unobservedNodes && diagnosis.privileges)
     return inconclusive(`Nothing to repair in ${total}, but it is not known which nodes run`);
   if (summary.isHealthy)

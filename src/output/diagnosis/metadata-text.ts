@@ -1,6 +1,6 @@
 /* The text of the steps that fetch or refresh the metadata. */
 import { STALENESS_TEXT, UNKNOWN_RULES_TEXT } from '../../policy/metadata/staleness.js';
-import { movesMinority, type Step } from '../../policy/runbook/step.js';
+import type { Step } from '../../policy/runbook/step.js';
 import type { StepTexts } from './step-phrases.js';
 import { BACKUP_LACKS } from '../../policy/common/old-raft-state.js';
 
@@ -36,9 +36,9 @@ export function canFetch({ commands, isFetchNext }: Step): boolean {
   return commands.length > 0 || isFetchNext === true;
 }
 
-function ownStateText(segments: string, { choices = [] }: Step): string {
-  if (choices.some(movesMinority))
-    return `Review ${segments}, which the Raft state does not list and only a minority of the nodes has. If the cluster needs the records, use the plan that is offered below.`;
+function ownStateText(segments: string, { isOnlyOnMinority }: Step): string {
+  if (isOnlyOnMinority)
+    return `Review ${segments}, which the Raft state does not list and only a minority of the nodes has. If the cluster needs the records, back up the files first: a running node deletes them within minutes. Then, with all nodes stopped, restore a newer backup of ra/ or plan a salvage. ${BACKUP_LACKS}.`;
 
   return (
     `Correct the Raft state: it does not match the files of ${segments}, and a refresh cannot help. ` +

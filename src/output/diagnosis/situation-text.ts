@@ -124,15 +124,15 @@ function awaitsTrim({ segments, start, situation }: Diagnosis): boolean {
   return isServingStop(situation) && hasOnlyOverruns(segments, start);
 }
 
+function doubtsMetadata({ kind, isOnlyOnMinority }: Step): boolean {
+  return (kind === 'retake' || kind === 'metadata') && !isOnlyOnMinority;
+}
+
 /** What must be known before any advice on the nodes. */
 function openQuestion({ situation, steps, unobservedNodes, privileges }: Diagnosis): string | null {
   if (situation?.kind === 'unread')
     return `${namesOf(steps.find(does('reach_hosts'))?.nodes ?? situation.nodes)} could not be checked`;
-  if (
-    situation &&
-    mayBeServing(situation) &&
-    steps.some(({ kind }) => kind === 'retake' || kind === 'metadata')
-  )
+  if (situation && mayBeServing(situation) && steps.some(doubtsMetadata))
     return 'the metadata may be outdated';
   const isUnobserved =
     steps.some(does('observe_nodes', 'confirm_stopped')) || (unobservedNodes && privileges);

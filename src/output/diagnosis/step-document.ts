@@ -91,7 +91,10 @@ interface FlatChoice<Line> extends Pick<Choice, 'when' | 'host' | 'rebuildsRaft'
 }
 
 export interface FlatStep<Line>
-  extends Omit<StepBase, 'commands' | 'choices' | 'isFetchNext'>, StepFlags, AnyDetails {
+  extends
+    Omit<StepBase, 'commands' | 'choices' | 'isFetchNext' | 'isOnlyOnMinority'>,
+    StepFlags,
+    AnyDetails {
   /** Empty for a manual step. */
   readonly commands: readonly Line[];
   /** Commands that require an operator's decision and must never run automatically. */
@@ -101,7 +104,14 @@ export interface FlatStep<Line>
 }
 
 export function flatStep<Line>(step: Step, lineOf: (command: Command) => Line): FlatStep<Line> {
-  const { action, commands, choices, doubt, ...rest } = { doubt: undefined, ...step };
+  const {
+    action,
+    commands,
+    choices,
+    doubt,
+    isOnlyOnMinority: _,
+    ...rest
+  } = { doubt: undefined, ...step };
   const flatChoice = (choice: Choice): FlatChoice<Line> => {
     const { host, history, rebuildsRaft, finding } = choice;
     return {

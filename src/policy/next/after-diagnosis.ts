@@ -363,7 +363,9 @@ function discarding(choices: readonly Choice[], facts: NextFacts): Candidate[] {
   return choices.map((choice) => ({
     commands: [...runnable(choice, facts), facts.commands.diagnose([])],
     dataLoss: choice.loss !== undefined,
-    reason: `${choice.when}. This ${movesMinority(choice) ? 'deletes nothing' : 'moves the files aside'}, and plans again.`,
+    reason: movesMinority(choice)
+      ? `${choice.when}. The files are kept, but no node will serve their records.`
+      : `${choice.when}. This moves the files aside, and plans again.`,
   }));
 }
 

@@ -168,7 +168,9 @@ function salvageOpening(reason: SalvageReason, { nodes, without }: StepInputs): 
 
 /** A manual copy such as `old-orders-r0-s0` on a single node, or on every node, looks like a topic that the state has lost. */
 function unlistedAdvice({ choices = [] }: Step, inputs: StepInputs): string {
-  if (choices.some(movesMinority)) return 'Only a minority of the nodes has the files.';
+  if (choices.some(movesMinority)) {
+    return `Only a minority of the nodes has the files. If the cluster needs their records, restore a newer backup of ra/ or plan a salvage. ${BACKUP_LACKS}.`;
+  }
 
   const restore = `If a newer backup of ra/ exists, restore it. ${BACKUP_LACKS}.`;
   const mayBeManualCopies = unlistedSegments(inputs).every(

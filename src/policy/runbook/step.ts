@@ -73,6 +73,8 @@ export interface StepBase {
   readonly commands: readonly Command[];
   /** The step has a fetch command, but the screen shows it among the next commands. */
   readonly isFetchNext?: true;
+  /** Only a minority has the step's unlisted directories, and newer metadata cannot explain them. */
+  readonly isOnlyOnMinority?: true;
   readonly choices?: readonly Choice[];
   readonly nodes: readonly string[];
   readonly segments: readonly string[];

@@ -87,6 +87,21 @@ describe.each(['local', 'remote'])('with %s volumes', (access) => {
     });
   });
 
+  test('the only advice for running nodes is the move, because a refresh would change nothing', () => {
+    const { change, diagnose, json, run, start } = cluster('healthy', access);
+    change('n2', COPY);
+    start(HOSTS);
+
+    const commands = json().next.map(({ command }) => command);
+    expect(commands).toEqual([expect.stringMatching(MOVE)]);
+    expect(diagnose().text).toMatch(/^Do not stop a node yet\..* Review old-orders-r0-s0/);
+
+    expect(run(`${commands[0]}`)).toEqual({
+      status: 0,
+      text: expect.stringMatching(/^Healthy/) as string,
+    });
+  });
+
   test.each([[[]], [['n1', 'n3']], [HOSTS]])(
     'warns about folders with segment names while %j run',
     (running: string[]) => {
