@@ -102,7 +102,7 @@ export function salvageInstructions(
       text: 'Set MALACHI_ADMIN_PASS, or one node logs a random admin password, once.',
     }),
     { text: `${start} Afterwards, never put an old Raft directory back.` },
-    // The refused commands cannot be repeated before this step.
+    // This precedes the checks, because a stalled cluster refuses to repeat holds and purges.
     ...versionSentences(plan).map((warning) => ({
       text: `${warning} Replace each lost disk now: run diagnose with all volumes, including the empty ones, and follow its steps.`,
     })),

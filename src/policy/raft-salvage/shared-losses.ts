@@ -22,7 +22,7 @@ export interface GroupOutcome {
 }
 
 /**
- * The commands that the cluster commits before it writes a file. No other insertion shows that an entry was lost:
+ * The commands that the cluster commits before it writes a file. On its own, no other insertion shows that an entry was lost:
  * a fence precedes its seal, and the salvage itself rewinds consumers and corrects replica sets.
  */
 const PROVEN_BY_FILES: ReadonlySet<string> = new Set([
@@ -84,7 +84,12 @@ function withLostEnd(gaps: GroupSalvage['gaps'], end: number): GroupSalvage['gap
  * Example: one gap explains one inferred segment, even at the end of the log. It does not explain 17 segments.
  */
 function isOlderThanSegments({ remains, insertions = [] }: GroupOutcome): boolean {
-  const inferred = insertions.filter(({ name }) => PROVEN_BY_FILES.has(name));
+  // A successor proves that the seal before it was committed too.
+  const lastProven = insertions.findLastIndex(({ name }) => PROVEN_BY_FILES.has(name));
+  const inferred = insertions
+    .slice(0, lastProven + 1)
+    .filter(({ name }) => PROVEN_BY_FILES.has(name) || name === 'seal_segment');
+
   const wentOn = inferred.at(-1)?.index === endOf(remains);
   const lostEntries = sumOf(remains.report.gaps, ({ first, last }) =>
     last === null ? Infinity : last - first + 1,

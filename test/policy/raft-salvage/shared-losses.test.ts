@@ -21,7 +21,7 @@ function salvage(
   metadata: Log,
   users: Log,
   inferred: readonly number[],
-  name = 'register_segment',
+  names: readonly string[] = [],
 ) {
   const members = Object.entries({ log: metadata, [USERS]: users }).map(([group, given], at) => {
     const spec = typeof given === 'string' ? { log: given } : given;
@@ -30,14 +30,18 @@ function salvage(
   });
   const request = { without: [], choices: [], markers: [], groupName: null, hasDataShards: false };
   const { groups } = remainsOf({ members, nodes: [NODE], ...request });
-  const command = { name, args: [], time: 0n, topic: 't', subject: 't-r0-s0' };
+  const command = { args: [], time: 0n, topic: 't', subject: 't-r0-s0' };
 
   const outcomes = groups
     .filter(({ group }) => group === 'log' || group === USERS)
     .map((remains) => {
       const { group, merged, versions } = remains;
       const insertions = storesTopics(group)
-        ? inferred.map((index) => ({ ...command, index }))
+        ? inferred.map((index, at) => ({
+            ...command,
+            index,
+            name: names[at] ?? 'register_segment',
+          }))
         : [];
       const edits: InferredMetadata = {
         insertions,
@@ -85,7 +89,17 @@ test.each<[string, Log, Log, number[], string | undefined, boolean]>([
 test.each(['seal_segment', 'commit_offset', 'open_group', 'set_segment_replicas'])(
   'does not take an inserted %s for a sign of a backup',
   (name) => {
-    expect(salvage('Aa', 'Aa', [3], name).ofUsers).toBeUndefined();
+    expect(salvage('Aa', 'Aa', [3], [name]).ofUsers).toBeUndefined();
+  },
+);
+
+test.each([
+  ['before an inferred segment', ['seal_segment', 'register_segment'], '3-'],
+  ['after it', ['register_segment', 'seal_segment'], undefined],
+])(
+  'beside a gap of one entry, counts a seal %s only if it must have been committed',
+  (_, names, gaps) => {
+    expect(gapsOf(salvage('A.a', 'Aa', [4, 4], names).ofUsers)).toBe(gaps);
   },
 );
 
