@@ -350,8 +350,7 @@ function stepInputs(
   }: Required<Pick<Diagnosis, 'segments' | 'errors' | 'consumerGroups'>>,
 ): StepInputs {
   const { metadata, hosts, without = [], backfill = false } = request;
-  const { boot, fixes, raft, snapshot, outside, backups, cluster, backupRecords, start } =
-    examination;
+  const { boot, fixes, snapshot, outside, backups, cluster, backupRecords, start } = examination;
   const { staleness, expiries, unlisted } = examination.review;
   const { comparison, isRemote, running } = cluster;
   const { volumes, shards } = cluster.placement;
@@ -375,7 +374,7 @@ function stepInputs(
     failedHosts: hosts?.failures.map(({ name }) => name) ?? [],
     snapshot,
     consumerGroups,
-    usesRaftState: raft !== null,
+    ...raftSourceOf(examination),
     volumeFixes: fixes.filter(({ node }) => !running.includes(node) && !without.includes(node)),
     inputOptions: request.inputs ?? inputsOfRequest(request),
     metadata,
@@ -407,6 +406,21 @@ function stepInputs(
     badSectorFiles: comparison.errors.filter(isBadSector).map(({ path }) => path),
     alreadyBackedUp: isRemote ? new Set() : alreadyBackedUp(disk, backups, segments),
     run: stampOf(new Date()),
+  };
+}
+
+function raftSourceOf({
+  raft,
+  separate,
+  raftRemains,
+  cluster,
+}: Examination): Pick<StepInputs, 'usesRaftState' | 'usesRaftOfVolumes'> {
+  const usesRaftState = raft !== null;
+  const withState = raftRemains.volumes.filter((volume) => volume.raft === 'present');
+  const isOnEveryVolume = withState.length === cluster.nodes.size;
+  return {
+    usesRaftState,
+    usesRaftOfVolumes: usesRaftState && separate === null && isOnEveryVolume,
   };
 }
 

@@ -38,7 +38,7 @@ export function canFetch({ commands, isFetchNext }: Step): boolean {
 
 function ownStateText(segments: string, { isOnlyOnMinority }: Step): string {
   if (isOnlyOnMinority)
-    return `Review ${segments}, which the Raft state does not list and only a minority of the nodes has. If the cluster needs the records, back up the files first: a running node deletes them within minutes. Then, with all nodes stopped, restore a newer backup of ra/ or plan a salvage. ${BACKUP_LACKS}.`;
+    return `Review ${segments}. The Raft state does not list the files, and only a minority of the nodes has them. If the cluster needs the records, back up the files first: a running node deletes them within minutes. Then, with all nodes stopped, restore a newer backup of ra/ or plan a salvage. ${BACKUP_LACKS}.`;
 
   return (
     `Correct the Raft state: it does not match the files of ${segments}, and a refresh cannot help. ` +

@@ -47,6 +47,8 @@ export interface StepInputs extends BackupLocation {
   readonly metadata: readonly string[];
   /** `metadata` lists Raft directories. */
   readonly usesRaftState: boolean;
+  /** Those directories are on the volumes of all nodes. Any other can be an old copy. */
+  readonly usesRaftOfVolumes?: boolean;
   readonly snapshot: Snapshot | null;
   /** The nodes' own Raft state is newer than `metadata`, contradicts it, or settles a doubt about it. */
   readonly prefersOwnState: boolean;

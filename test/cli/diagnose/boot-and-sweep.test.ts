@@ -218,6 +218,23 @@ test('a node that exited 78 without its Raft state gets both settings', () => {
   expect(text).toContain('MALACHI_RETENTION_ORPHAN_SWEEP=report');
 });
 
+test.each([
+  ['beside those of the volumes', 'cp -a v copies'],
+  ['instead of those', 'cp -a v copies && rm -r v/*/ra'],
+])('still asks for a refresh if copies of the Raft directories are given %s', (_, copy) => {
+  const { change, run, start } = cluster('healthy');
+  change('n2', COPY);
+  start(HOSTS);
+  run(copy);
+
+  const options = HOSTS.map(
+    (host, at) => `--node malachi@malachi${at + 1}=v/${host}/log --ra-dir copies/${host}/ra`,
+  );
+  const { text } = run(`malachi diagnose --running ${options.join(' ')}`);
+
+  expect(text).toMatch(/Refresh the metadata.* malachi metadata --url /);
+});
+
 test('says when the sweep of a running node begins', () => {
   const { diagnose, start } = cluster('expired');
   start(HOSTS);

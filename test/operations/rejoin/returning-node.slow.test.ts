@@ -212,7 +212,7 @@ const CASES: readonly [name: string, cause: Cause | null, actions: string, ...Ch
   ],
   [
     'corruption in an overrun',
-    'overrun',
+    'lasting_overrun',
     'settle diagnose',
     sealed(frames(10, 20), corrupt(frames(20, 24))),
   ],
