@@ -1,6 +1,5 @@
+/* Finds the log files below the paths of `inspect` and of the other commands that work on files instead of nodes. */
 import { basename, dirname, join, resolve } from 'node:path';
-import { itemAt } from '../../basics/lists.js';
-import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
@@ -26,6 +25,7 @@ import type { Job } from '../runtime/job-queue.js';
 import { orProblem, toProblem, type Problem } from '../runtime/problem.js';
 import { listCopyFiles, type CopyFiles, type LogFile } from './copy-files.js';
 import { checkFormat, logRootOfCopy } from './log-root.js';
+import { inPathOrder, overlap, uniqueByPath, type OrderedSource } from './path-order.js';
 import { interruptedPlanOn } from './plan-traces.js';
 import { copyFilesBelow } from './root-listing.js';
 import { readSettled } from './settled-marker.js';
@@ -81,152 +81,229 @@ export function resolveTargets(
   paths: readonly string[],
   options: ScanOptions,
 ): Targets {
-  const problems: Problem[] = [];
-  const ignored = new Set<string>();
+  const search = new TargetSearch(disk, options);
   const places = new Set(paths.map((path) => resolve(path)));
-  const sources = paths.flatMap((path): OrderedSource<FileTarget>[] => {
-    const kind = orProblem(path, problems, () => kindOf(disk, path));
-    if (kind === null) return [];
+
+  const sources: OrderedSource<FileTarget>[] = [];
+  for (const path of paths) {
+    const kind = orProblem(path, search.problems, () => kindOf(disk, path));
+    if (kind === null) continue;
+
     // Skip a file if its directory was also given, so that it is checked with its siblings.
-    if (kind !== 'directory' && isBelow(path, places)) return [];
     const isDirectory = kind === 'directory';
+    if (!isDirectory && isBelow(path, places)) continue;
+
     options.coverage?.addTarget(path, isDirectory);
-    const list = isDirectory ? directoryTargets : loneTarget;
-    // Normalise the prefix the same way that join() normalises the paths under it.
-    const front = isDirectory ? join(path, '_').slice(0, -1) : path;
-    return [
-      {
-        lowerBound: front,
-        files: untilProblem(path, problems, list(disk, path, options, problems, ignored)),
-      },
-    ];
-  });
-  const targets = inPathOrder(sources);
-  return { files: overlap(paths) ? uniqueByPath(targets) : targets, problems, ignored };
+    sources.push(isDirectory ? search.directory(path) : search.file(path));
+  }
+
+  const files = inPathOrder(sources);
+  const { problems, ignored } = search;
+  return { files: overlap(paths) ? uniqueByPath(files) : files, problems, ignored };
 }
 
 /** Whether one of the directories already covers this log file. */
 function isBelow(path: string, places: ReadonlySet<string>): boolean {
   if (parseLogName(basename(path)) === null) return false;
+
   const copy = dirname(resolve(path));
   const root = logRootOfCopy(copy);
   return [copy, dirname(copy), root, dirname(root)].some((place) => places.has(place));
 }
 
-function* untilProblem(
-  path: string,
-  problems: Problem[],
-  files: Iterable<FileTarget>,
-): Generator<FileTarget> {
-  try {
-    yield* files;
-  } catch (error) {
-    problems.push(toProblem(path, error));
+/** A directory that is not a copy, and what `findLogRoots` has found in it. */
+interface Container extends ReturnType<typeof findLogRoots> {
+  readonly path: string;
+  readonly entries: readonly DirectoryEntry[];
+}
+
+/** What a directory has besides log directories. A copy counts even if it cannot be listed. */
+type OwnContents = 'copies' | 'unreadable entries' | 'nothing';
+
+/** Lists log files lazily. `problems` and `ignored` grow while those files are consumed. */
+class TargetSearch {
+  readonly problems: Problem[] = [];
+  readonly ignored = new Set<string>();
+  readonly #disk: Disk;
+  readonly #options: ScanOptions;
+
+  constructor(disk: Disk, options: ScanOptions) {
+    this.#disk = disk;
+    this.#options = options;
   }
-}
 
-function* loneTarget(
-  disk: Disk,
-  path: string,
-  { ignoreFormat = false }: TargetOptions,
-): Generator<FileTarget> {
-  const target = loneFile(disk, path);
-  if (!ignoreFormat) checkFormat(disk, logRootOfCopy(dirname(resolve(path))));
-  yield { ...target, alone: true };
-}
-
-/** Reports a directory in which nothing was read, although it has log files. */
-function* directoryTargets(
-  disk: Disk,
-  path: string,
-  options: ScanOptions,
-  problems: Problem[],
-  ignored: Set<string>,
-): Generator<FileTarget> {
-  let isEmpty = true;
-  for (const target of targetsBelow(disk, path, options, problems, ignored)) {
-    isEmpty = false;
-    yield target;
+  file(path: string): OrderedSource<FileTarget> {
+    return { lowerBound: path, files: this.#untilProblem(path, this.#givenFile(path)) };
   }
-  const isReported = () => problems.some((one) => isInside(one.path, path));
-  const unread = isEmpty && !isReported() && findLogFiles(listingOf(disk, path));
-  if (unread) problems.push(skippedVolume(path, path, [unread.path]));
-}
 
-function isInside(path: string, directory: string): boolean {
-  return `${resolve(path)}/`.startsWith(join(resolve(directory), '/'));
-}
-
-function* targetsBelow(
-  disk: Disk,
-  path: string,
-  options: ScanOptions,
-  problems: Problem[],
-  passedOver: Set<string>,
-): Generator<FileTarget> {
-  const { ignoreFormat = false, coverage, skipsSavedCopies } = options;
-  const entries = disk.readDirectory(path);
-  const absolute = resolve(path);
-  const name = basename(absolute);
-  const { kind, roots, skipped, ignored, linked } = findLogRoots(listingOf(disk, path, entries));
-  if (kind === 'copy') {
-    if (!ignoreFormat) checkFormat(disk, logRootOfCopy(absolute));
-    const copy = listCopyFiles(disk, path, entries);
-    coverage?.addCopy(copy, false);
-    yield* targetsOf(disk, copy, name, problems);
-    return;
+  directory(path: string): OrderedSource<FileTarget> {
+    // Normalise the prefix the same way that join() normalises the paths under it.
+    const lowerBound = join(path, '_').slice(0, -1);
+    return { lowerBound, files: this.#untilProblem(path, this.#givenDirectory(path)) };
   }
-  if (!ignoreFormat) checkFormat(disk, isShardName(name) ? dirname(absolute) : path);
-  coverage?.addListing(path, entries);
-  const problemsBefore = problems.length;
-  const elsewhere = new Set([...roots, ...ignored, ...linked]);
-  const ownEntries =
-    elsewhere.size > 0 ? entries.filter((one) => !elsewhere.has(join(path, one.name))) : entries;
-  for (const one of ignored) passedOver.add(one);
-  let hasCopies = false;
-  const ownCopies = function* (): Generator<FileTarget> {
-    for (const copy of copyFilesBelow(disk, path, problems, ownEntries)) {
-      hasCopies = true;
-      coverage?.addCopy(copy, true);
-      if (skipsSavedCopies && isSavedCopy(disk, copy.path)) passedOver.add(copy.path);
-      else yield* targetsOf(disk, copy, basename(copy.path), problems);
+
+  /** An error ends the files of one path only. */
+  *#untilProblem(path: string, files: Iterable<FileTarget>): Generator<FileTarget> {
+    try {
+      yield* files;
+    } catch (error) {
+      this.problems.push(toProblem(path, error));
     }
-  };
-  // A folder of log files can be beside log directories, so both are read.
-  yield* inPathOrder([
-    { lowerBound: '', files: ownCopies() },
-    ...roots.map((root) => {
-      const files = targetsBelow(disk, root, options, problems, passedOver);
-      return { lowerBound: `${root}/`, files: untilProblem(root, problems, files) };
-    }),
-  ]);
-  const hasUnlistedCopy = problems
-    .slice(problemsBefore)
-    .some(({ path }) => isCopyName(basename(path)));
-  if (roots.length > 0) problems.push(...skipped);
-  else if (kind === 'log' || hasCopies || hasUnlistedCopy) {
-    const interrupted = interruptedPlanOn(disk, { root: path });
-    if (interrupted) problems.push(interrupted);
-    problems.push(...skipped);
-  } else {
-    const strays = listCopyFiles(disk, path, entries);
-    if (
-      strays.strayPaths.length + strays.problems.length === 0 &&
-      problems.length === problemsBefore
-    )
+  }
+
+  *#givenFile(path: string): Generator<FileTarget> {
+    const target = loneFile(this.#disk, path);
+    this.#checkFormat(logRootOfCopy(dirname(resolve(path))));
+    yield { ...target, alone: true };
+  }
+
+  *#givenDirectory(path: string): Generator<FileTarget> {
+    let hasFiles = false;
+    for (const target of this.#filesBelow(path)) {
+      hasFiles = true;
+      yield target;
+    }
+    if (hasFiles || this.problems.some((problem) => isInside(problem.path, path))) return;
+
+    // Nothing was read and nothing was reported. That must not pass for clean if log files are somewhere below.
+    const unread = findLogFiles(listingOf(this.#disk, path));
+    if (unread) this.problems.push(skippedVolume(path, path, [unread.path]));
+  }
+
+  *#filesBelow(path: string): Generator<FileTarget> {
+    const { coverage } = this.#options;
+    const entries = this.#disk.readDirectory(path);
+    const layout = findLogRoots(listingOf(this.#disk, path, entries));
+    const absolute = resolve(path);
+    const name = basename(absolute);
+
+    if (layout.kind === 'copy') {
+      this.#checkFormat(logRootOfCopy(absolute));
+      const copy = listCopyFiles(this.#disk, path, entries);
+      coverage?.addCopy(copy, false);
+      yield* this.#filesOfCopy(copy, name);
+      return;
+    }
+
+    this.#checkFormat(isShardName(name) ? dirname(absolute) : path);
+    coverage?.addListing(path, entries);
+    for (const ignoredPath of layout.ignored) this.ignored.add(ignoredPath);
+
+    const container = { ...layout, path, entries };
+    if (layout.roots.length > 0) yield* this.#filesOfParent(container);
+    else yield* this.#filesOfLogDirectory(container);
+  }
+
+  /** For a volume, or a directory of volumes. A folder of log files can be beside them, so both are read. */
+  *#filesOfParent(parent: Container): Generator<FileTarget> {
+    const logDirectories = parent.roots.map((root) => ({
+      lowerBound: `${root}/`,
+      files: this.#untilProblem(root, this.#filesBelow(root)),
+    }));
+    yield* inPathOrder([{ lowerBound: '', files: this.#filesOfCopies(parent) }, ...logDirectories]);
+
+    this.problems.push(...parent.skipped);
+    this.#ignoreLooseFiles(parent);
+  }
+
+  *#filesOfLogDirectory(directory: Container): Generator<FileTarget> {
+    const contents = yield* this.#filesOfCopies(directory);
+
+    const isLogDirectory = directory.kind === 'log' || contents === 'copies';
+    if (!isLogDirectory) {
+      yield* this.#filesOfUnknownDirectory(directory, contents);
+      return;
+    }
+
+    const interruptedPlan = interruptedPlanOn(this.#disk, { root: directory.path });
+    if (interruptedPlan) this.problems.push(interruptedPlan);
+    this.problems.push(...directory.skipped);
+    this.#ignoreLooseFiles(directory);
+  }
+
+  /** @throws InvalidInputError if the directory has no misnamed log file either, and no error explains that. */
+  *#filesOfUnknownDirectory(directory: Container, contents: OwnContents): Generator<FileTarget> {
+    const { path, entries, kind, skipped } = directory;
+    const strays = listCopyFiles(this.#disk, path, entries);
+
+    const hasStrays = strays.strayPaths.length > 0 || strays.problems.length > 0;
+    if (!hasStrays && contents === 'nothing') {
       throw new InvalidInputError(
         skipped[0]?.message ??
           `${path}: expected a segment directory, a log directory or a parent of log directories, found none`,
       );
-    problems.push(...skipped);
-    if (kind === 'other') yield* targetsOf(disk, strays, name, problems);
-    return;
+    }
+
+    this.problems.push(...skipped);
+    if (kind === 'other') yield* this.#filesOfCopy(strays, basename(resolve(path)));
   }
-  for (const directory of new Set([path, ...roots.map((root) => dirname(root))])) {
-    if (kind !== 'other') coverage?.addLayout(directory);
-    const listed = directory === path ? entries : disk.readDirectory(directory);
-    for (const file of looseLogFiles(directory, listed)) passedOver.add(file);
+
+  /** The files of the copies in the directory itself and in its shards. */
+  *#filesOfCopies(container: Container): Generator<FileTarget, OwnContents> {
+    const { coverage, skipsSavedCopies } = this.#options;
+    const unlisted: Problem[] = [];
+    const copies = copyFilesBelow(this.#disk, container.path, unlisted, ownEntries(container));
+
+    let hasCopies = false;
+    try {
+      for (const copy of copies) {
+        hasCopies = true;
+        coverage?.addCopy(copy, true);
+        // Report the earlier entries first, so that the problems are in path order too.
+        this.problems.push(...unlisted.splice(0));
+
+        if (skipsSavedCopies && isSavedCopy(this.#disk, copy.path)) this.ignored.add(copy.path);
+        else yield* this.#filesOfCopy(copy, basename(copy.path));
+      }
+    } finally {
+      this.problems.push(...unlisted);
+    }
+
+    if (hasCopies || unlisted.some(({ path }) => isCopyName(basename(path)))) return 'copies';
+    return unlisted.length > 0 ? 'unreadable entries' : 'nothing';
   }
+
+  *#filesOfCopy(copy: CopyFiles, segment: string): Generator<FileTarget> {
+    const strayFiles = checkStrayFiles(this.#disk, copy.strayPaths, copy.fenced);
+    this.problems.push(...copy.problems, ...strayFileProblems(strayFiles));
+    const ignoredFiles = ignoredPaths(strayFiles);
+    const others = ignoredFiles.length > 0 && { ignoredFiles };
+
+    const readMarker = () => readSettled(this.#disk, copy).settled;
+    const settled = orProblem(copy.path, this.problems, readMarker);
+
+    for (const file of copy.logFiles) {
+      yield { segment, fenced: copy.fenced, settled, ...file, ...others };
+    }
+  }
+
+  /** A log file directly in a volume or a log directory belongs to no copy, so it is listed but not read. */
+  #ignoreLooseFiles({ path, entries, kind, roots }: Container): void {
+    const volumes = roots.map((root) => dirname(root));
+    for (const directory of new Set([path, ...volumes])) {
+      if (kind !== 'other') this.#options.coverage?.addLayout(directory);
+
+      const listed = directory === path ? entries : this.#disk.readDirectory(directory);
+      for (const file of looseLogFiles(directory, listed)) this.ignored.add(file);
+    }
+  }
+
+  #checkFormat(logRoot: string): void {
+    if (!this.#options.ignoreFormat) checkFormat(this.#disk, logRoot);
+  }
+}
+
+/** The entries that may be copies: not the log directories, the backups or the directories that a volume links to. */
+function ownEntries(container: Container): readonly DirectoryEntry[] {
+  const { path, entries, roots, ignored, linked } = container;
+  const elsewhere = new Set([...roots, ...ignored, ...linked]);
+  if (elsewhere.size === 0) return entries;
+
+  return entries.filter(({ name }) => !elsewhere.has(join(path, name)));
+}
+
+function isInside(path: string, directory: string): boolean {
+  return `${resolve(path)}/`.startsWith(join(resolve(directory), '/'));
 }
 
 /** The files that are named after a log file, in a directory that is no copy. */
@@ -234,21 +311,6 @@ function looseLogFiles(directory: string, entries: readonly DirectoryEntry[]): s
   return entries
     .filter(({ kind, name }) => kind === 'file' && logNameIn(name) !== null)
     .map(({ name }) => join(directory, name));
-}
-
-function* targetsOf(
-  disk: Disk,
-  copy: CopyFiles,
-  segment: string,
-  problems: Problem[],
-): Generator<FileTarget> {
-  const strayFiles = checkStrayFiles(disk, copy.strayPaths, copy.fenced);
-  problems.push(...copy.problems, ...strayFileProblems(strayFiles));
-  const ignoredFiles = ignoredPaths(strayFiles);
-  const others = ignoredFiles.length > 0 && { ignoredFiles };
-  const marker = orProblem(copy.path, problems, () => readSettled(disk, copy).settled);
-  for (const file of copy.logFiles)
-    yield { segment, fenced: copy.fenced, settled: marker, ...file, ...others };
 }
 
 export function fileJob<O>(
@@ -268,6 +330,7 @@ function kindOf(disk: Disk, path: string): string {
 function loneFile(disk: Disk, path: string): FileTarget {
   const baseOffset = parseLogName(basename(path));
   if (baseOffset === null) return standaloneFile(disk, path);
+
   const directory = dirname(path);
   const stem = path.slice(0, -LOG_SUFFIX.length);
   return {
@@ -314,6 +377,7 @@ function standaloneFile(disk: Disk, path: string): FileTarget {
       'EBADNAME',
     );
   }
+
   const baseOffset = withFile(disk, path, (source) => firstOffset(new TolerantSource(source)));
   const segment = segmentOf(path);
   return { path, baseOffset, segment, ...NO_SIDECARS, fenced: false };
@@ -323,55 +387,4 @@ function firstOffset(source: ByteSource): bigint {
   const head = readBytes(source, 0, Math.min(source.size, MIN_FRAME_BYTES));
   if (classifyFrameStart(head, source.size) !== 'frame') return 0n;
   return Buffer.from(head.buffer, head.byteOffset, head.length).readBigUInt64BE(FRAME_HEADER_BYTES);
-}
-
-interface Located {
-  readonly path: string;
-}
-
-/** A sequence of files sorted by path. */
-interface OrderedSource<T extends Located> {
-  /** A lower bound on the paths in `files`. */
-  readonly lowerBound: string;
-  readonly files: Iterator<T, unknown>;
-}
-
-/** Merges sorted sources lazily. A source is not started until its lower bound is reached. */
-export function* inPathOrder<T extends Located>(
-  sources: readonly OrderedSource<T>[],
-): Generator<T> {
-  const queue = sources.toSorted((a, b) => compareUtf8(a.lowerBound, b.lowerBound)).values();
-  const cursors: { file: T; readonly rest: Iterator<T, unknown> }[] = [];
-  let next = queue.next();
-  for (;;) {
-    const [first] = cursors.sort((a, b) => compareUtf8(a.file.path, b.file.path));
-    if (next.done !== true && !(first && compareUtf8(first.file.path, next.value.lowerBound) < 0)) {
-      const rest = next.value.files;
-      const { done, value } = rest.next();
-      if (done !== true) cursors.push({ file: value, rest });
-      next = queue.next();
-      continue;
-    }
-    if (!first) return;
-    yield first.file;
-    const { done, value } = first.rest.next();
-    if (done === true) cursors.shift();
-    else first.file = value;
-  }
-}
-
-/** Whether any path equals or contains another. */
-function overlap(paths: readonly string[]): boolean {
-  const prefixes = paths.map((path) => `${resolve(path)}/`).sort(compareUtf8);
-  return prefixes.slice(1).some((path, at) => path.startsWith(itemAt(prefixes, at)));
-}
-
-/** Removes duplicates by absolute path. */
-function* uniqueByPath<T extends Located>(files: Iterable<T>): Generator<T> {
-  const paths = new Set<string>();
-  for (const file of files) {
-    const path = resolve(file.path);
-    if (!paths.has(path)) yield file;
-    paths.add(path);
-  }
 }

@@ -53,16 +53,21 @@ export function* examineFile(
 ): Interruptible<{ readonly facts: FileFacts; readonly problems: readonly Problem[] }> {
   const { baseOffset, sealed } = target;
   const problems: Problem[] = [];
-  const sidecar = target.indexed ? findIndex(disk, target.path, source.size) : null;
-  const builder = sidecar && builderLike(sidecar);
+
+  // The scan rebuilds each sidecar that exists, so that one pass over the file checks them all.
+  const index = target.indexed ? findIndex(disk, target.path, source.size) : null;
+  const builder = index && builderLike(index);
   const manifest = orProblem(manifestPath(target.path), problems, () => findManifest(disk, target));
   const content = manifest ? new FileContent() : undefined;
+
   const format = formatOf(source, options.rules);
-  const unreadable: UnreadableFrame[] = [];
   const { maxUnreadable = Infinity } = options;
+  const unreadable: UnreadableFrame[] = [];
   const reading = yield* readLogFile(source, kernel, {
     format,
-    onUnreadable: (frame) => void (unreadable.length < maxUnreadable && unreadable.push(frame)),
+    onUnreadable: (frame) => {
+      if (unreadable.length < maxUnreadable) unreadable.push(frame);
+    },
     baseOffset,
     parse: true,
     content,
@@ -70,18 +75,17 @@ export function* examineFile(
     ...(builder && { sidecar: builder }),
   });
   const { halt, validBytes, state, tail, classification } = reading;
+
+  // The sidecars of a damaged file describe records that the scan did not reach, so they cannot be checked.
   const isDamaged = isDamage(classification);
   const beyond = isDamaged ? yield* options.searchAfterCorruption(reading) : null;
-  const namedEnd =
-    sealed && !isDamaged
-      ? (endInManifest(manifest, state, validBytes) ?? endInIndex(sidecar, reading))
-      : null;
-  const index =
-    builder && !isDamaged
-      ? indexOf(target.path, sidecar, builder, source, validBytes, problems)
-      : null;
-  const isManifestBad =
-    !isDamaged && content !== undefined && isBadManifest(manifest, content.manifest(validBytes));
+  const sidecars = isDamaged
+    ? uncheckedSidecars(target)
+    : checkSidecars(target, source, reading, { index, builder, manifest, content }, problems);
+
+  // A file without any sign of a frame has no format.
+  const hasFrames = validBytes > 0 || (beyond !== null && (beyond.frames > 0 || hasMagic(source)));
+
   const facts: FileFacts = {
     path: target.path,
     segment: target.segment,
@@ -89,10 +93,7 @@ export function* examineFile(
     sealed,
     fenced: target.fenced,
     settled: isSettled(target, state.nextOffset, reading.logicalBytes),
-    format:
-      validBytes > 0 || (beyond !== null && (beyond.frames > 0 || hasMagic(source)))
-        ? format.name
-        : null,
+    format: hasFrames ? format.name : null,
     batches: state.batches,
     logicalBytes: reading.logicalBytes,
     fileBytes: source.size,
@@ -107,12 +108,60 @@ export function* examineFile(
     integrity: integrityVerdict(halt, tail, sealed, options.preallocates),
     beyond,
     offsets: offsetFacts(state),
-    index: index ?? indexReport(target.indexed ? 'unchecked' : 'absent', null),
-    manifest: { status: manifestStatus(target, manifest !== null && !isDamaged, isManifestBad) },
+    index: sidecars.index,
+    manifest: sidecars.manifest,
     unreadableBatches: unreadable,
-    ...(namedEnd !== null && { lostEnd: { first: state.nextOffset, last: namedEnd - 1n } }),
+    ...(sidecars.lostEnd && { lostEnd: sidecars.lostEnd }),
   };
   return { facts, problems };
+}
+
+/** The sidecars on disk, each with its counterpart from the scan. Both are missing if the file has none. */
+interface Sidecars {
+  readonly index: FoundIndex | null;
+  readonly builder: SidecarBuilder | null;
+  readonly manifest: ReturnType<typeof findManifest> | null;
+  readonly content: FileContent | undefined;
+}
+
+type SidecarFacts = Pick<FileFacts, 'index' | 'manifest' | 'lostEnd'>;
+
+function uncheckedSidecars(target: FileTarget): SidecarFacts {
+  return {
+    index: uncheckedIndex(target),
+    manifest: { status: manifestStatus(target, false, false) },
+  };
+}
+
+/** @param problems receives the error if the index cannot be read. */
+function checkSidecars(
+  target: FileTarget,
+  source: ByteSource,
+  reading: LogFileReading,
+  { index, builder, manifest, content }: Sidecars,
+  problems: Problem[],
+): SidecarFacts {
+  const { validBytes, state } = reading;
+
+  // A sealed file that ends before the records that its sidecars list has lost them, although it scans as clean.
+  const listedEnd = target.sealed
+    ? (endInManifest(manifest, state, validBytes) ?? endInIndex(index, reading))
+    : null;
+
+  const checkedIndex =
+    index && builder && checkIndex(target.path, index, builder, source, validBytes, problems);
+  const isManifestBad =
+    content !== undefined && isBadManifest(manifest, content.manifest(validBytes));
+
+  return {
+    index: checkedIndex ?? uncheckedIndex(target),
+    manifest: { status: manifestStatus(target, manifest !== null, isManifestBad) },
+    ...(listedEnd !== null && { lostEnd: { first: state.nextOffset, last: listedEnd - 1n } }),
+  };
+}
+
+function uncheckedIndex({ indexed }: FileTarget): IndexReport {
+  return indexReport(indexed ? 'unchecked' : 'absent', null);
 }
 
 function offsetFacts(state: ScanState): FileFacts['offsets'] {
@@ -124,7 +173,7 @@ function offsetFacts(state: ScanState): FileFacts['offsets'] {
   };
 }
 
-function indexOf(
+function checkIndex(
   path: string,
   sidecar: FoundIndex,
   builder: SidecarBuilder,
@@ -135,6 +184,7 @@ function indexOf(
   const verdict = orProblem(sidecarPath(path), problems, () =>
     validateIndex(sidecar, builder, source, validBytes),
   );
+
   // An empty index cannot misdirect a read, and the server's verification accepts it.
   if (verdict?.status === 'stale' && verdict.entries === 0) return indexReport('ok', 0);
   return verdict && { detail: null, position: null, ...verdict };
@@ -151,6 +201,7 @@ function isSettled(
   validBytes: number,
 ): boolean {
   if (settled?.endOffset !== nextOffset) return false;
+
   const isOnlyFile = baseOffset === settled.endOffset - settled.records;
   const bytes = BigInt(validBytes);
   return isOnlyFile ? bytes === settled.byteSize : bytes < settled.byteSize;

@@ -108,7 +108,9 @@ export function* walkSteps(
     parse = false;
     return true;
   };
+
   while (position < source.size) {
+    // The kernel validates every complete frame in the window, and stops at the first other one.
     const remaining = source.size - position;
     const windowLength = file.slideTo(position);
     const job = {
@@ -121,16 +123,21 @@ export function* walkSteps(
       sidecar,
     };
     const { stop, consumed, hasEmpty = true } = kernel.run(job);
+
+    // The listeners must see the valid frames now, because the next slide overwrites the window.
     if (consumed > 0) {
       const frames = window.subarray(0, consumed);
       onValidBytes?.(frames);
       options.onFrames?.(frames, position);
       options.content?.addFrames(frames);
+      // A placeholder is a tiny record, so a window without one needs no search.
       if (hasEmpty) options.filled?.look(frames);
     }
     position += consumed;
     options.onReached?.(state.records, position);
     yield position;
+
+    // Any stop but `not_whole` is final: the record limit, or a complete frame that is invalid.
     if (stop === 'limit') return endWith(position < source.size ? 'limit' : 'eof');
     if (stop !== 'not_whole') {
       if (toleratesFault(stop)) continue;
@@ -139,6 +146,8 @@ export function* walkSteps(
 
     const leftBytes = remaining - consumed;
     if (leftBytes === 0) break;
+
+    // No complete frame follows in the window. The next header tells whether the file has one.
     const head = readBytes(file, position, Math.min(FRAME_HEADER_BYTES, leftBytes));
     const front = placed
       ? classifyNewerFrameStart(head, leftBytes)
@@ -146,8 +155,11 @@ export function* walkSteps(
     if (front === 'incomplete') return endWith('eof');
     if (front === 'bad_magic') return endWith('bad_magic');
     if (front === 'zeros') {
+      // Zeros up to the end are preallocated space. Zeros before other bytes are corruption.
       return endWith((yield* zerosReachEnd(source, window, position)) ? 'blank' : 'bad_magic');
     }
+
+    // The file has the frame, so slide the window to it. If the window already starts there, the frame is too large for it.
     if (consumed === 0) {
       const result = yield* checkLargeFrame(file, position, { ...options, parse }, state);
       if (typeof result === 'string') {
@@ -159,6 +171,7 @@ export function* walkSteps(
       yield position;
     }
   }
+
   return endWith('eof');
 }
 
@@ -210,6 +223,7 @@ function* checkLargeFrame(
   const length = readU32(head, 2);
   const parser = options.parse ? new PayloadParser(length) : null;
   const end = position + FRAME_HEADER_BYTES + length;
+
   let checksum = 0;
   let at = position;
   let wholeFrame: Uint8Array | null = null;
@@ -220,10 +234,13 @@ function* checkLargeFrame(
     if (piece.length === end - position) wholeFrame = piece;
     yield (at += piece.length);
   }
+
   if (checksum !== readU32(head, 6)) return 'bad_crc';
   if (options.placed === true && readU64(head, FRAME_HEADER_BYTES) !== state.nextOffset)
     return 'bad_offset';
   if (parser?.parses === false) return 'bad_payload';
+
+  // Listeners receive only valid bytes, so a frame of several pieces is read a second time for them.
   if (wholeFrame) {
     options.onValidBytes?.(wholeFrame);
     options.onFrames?.(wholeFrame, position);
@@ -233,6 +250,7 @@ function* checkLargeFrame(
       yield end;
     }
   }
+
   const payload = head.subarray(FRAME_HEADER_BYTES);
   options.sidecar?.offer(payload, position);
   state.account(payload, position);

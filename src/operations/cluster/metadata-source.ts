@@ -16,7 +16,7 @@ import type { MetadataSearch } from './metadata-search.js';
 import type { RaftReplays } from '../../engine/raft/raft-replays.js';
 
 type Services = Pick<Controller, 'disk' | 'note'> & { readonly replays: RaftReplays };
-type Source = Pick<Cluster, 'metadata' | 'metadataSource' | 'isMetadataStale'>;
+export type MetadataChoice = Pick<Cluster, 'metadata' | 'metadataSource' | 'isMetadataStale'>;
 
 const COMPARISON: Readonly<Record<Exclude<NewerSource, 'neither'>, string>> = {
   raft: 'The Raft state on disk is newer than the metadata file.',
@@ -53,7 +53,7 @@ export function chooseMetadata(
   cluster: Cluster,
   { raDirs, usesVolumes, listsFaults }: MetadataSearch,
   volumes: readonly { readonly root: string }[] | null,
-): Source {
+): MetadataChoice {
   const { disk, note, replays } = services;
   const { nodes, metadata: files } = cluster;
   const isExplicit = raDirs.length > 0;

@@ -18,7 +18,7 @@ import type { Controller } from '../../remote/transport/host.js';
 import { isRemote, localNodes, type Cluster } from './cluster.js';
 import type { RemoteVolume } from './locate-targets.js';
 import type { MetadataSearch } from './metadata-search.js';
-import { chooseMetadata } from './metadata-source.js';
+import { chooseMetadata, type MetadataChoice } from './metadata-source.js';
 import { labelOf, remoteTargetOf } from './remote-target.js';
 import { swapMark } from '../../engine/raft/sibling-directories.js';
 import type { NodeRename, PlanContents } from '../../policy/plan/plan.js';
@@ -61,78 +61,148 @@ type Volume = TargetVolume & Partial<Pick<RemoteVolume, 'access'>>;
 
 /** @throws InvalidInputError if a target or a node name is unusable; MultipleErrors if only failed hosts are left. */
 export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Promise<Cluster> {
-  const { disk } = resolver;
-  const { given, plan, without = [] } = spec;
-  const texts = [...new Set(spec.targets)];
-  const remote = await locateRemotely(resolver, texts, spec);
-  const local = texts
-    .filter((target) => !remoteTargetOf(disk, target))
-    .flatMap((target) =>
-      describeTarget(disk, target).map((one) => ({ ...one, target, host: null })),
-    );
-  const found: Volume[] = [...remote.volumes, ...local];
-  const peersOf = (volume: Volume) => [
-    ...given.nodes,
-    ...found.filter((other) => other !== volume && other.hasLog),
-  ];
-  const volumes = found.map((volume) =>
-    withPlannedOwner(withPeerDirectory(volume, peersOf(volume)), plan),
-  );
-  layoutNotes(volumes).forEach(resolver.note);
-  const search = usableSearch(disk, spec, volumes);
-  const marked = volumes.find(({ planNodes }) => planNodes?.length);
-  const plannedNodes = plan?.nodes.map(({ node }) => node) ?? marked?.planNodes;
-  const hasHosts = isRemote(given) || remote.volumes.length > 0 || remote.failures.length > 0;
-  if (search && !hasHosts) foreignVolumeWarnings(disk, given.nodes).forEach(resolver.note);
+  const { disk, note } = resolver;
+  const { given } = spec;
+
+  const found = await findTargetVolumes(resolver, spec);
+  for (const text of layoutNotes(found.volumes)) note(text);
+
+  // The metadata comes before the names, because it lists the nodes to which the volumes can belong.
   const replays = new RaftReplays();
-  const services = { disk, note: resolver.note, replays };
-  const source = search ? chooseMetadata(services, given, search, hasHosts ? null : local) : given;
-  const { metadata, metadataSource } = source;
-  const listKnown = async (): Promise<readonly string[]> => {
-    const listed =
-      metadata.length > 0
-        ? [...readMetadata(disk, metadata, replays).nodes]
-        : batchNodes(disk, spec);
-    if (metadataSource === 'volumes' || volumes.every(({ owner }) => owner !== null)) return listed;
-    // A metadata file omits the members that have no replica.
-    const owned = local.filter(({ owner }) => owner !== null);
-    const members = owned.flatMap(({ root }) => knownNodes(disk, root));
-    return [...listed, ...members, ...(await remote.knownNodes())];
-  };
-  const members = volumes.length > 0 ? [...new Set(plannedNodes ?? (await listKnown()))] : [];
-  const named = nameVolumes(volumes, {
-    known: members,
-    taken: [...given.nodes.map(({ node }) => node), ...without],
-    invents: spec.invents === true,
-    renames: plan?.renamedNodes ?? spec.renames,
-    isComplete: remote.failures.length + remote.lostTargets.length === 0,
-  });
-  noteNames(resolver, named, members);
-  const rootOf = ({ node, root }: NodeRoot): NodeRoot => ({ node, root });
-  const reached = named.flatMap(({ node, access }) => (access ? [[node, access] as const] : []));
+  const source = chooseSource(resolver, spec, found, replays);
+  const members = await expectedNodes(disk, spec, found, source, replays);
+
+  const named = nameFoundVolumes(spec, found, members);
+  for (const text of misleadingNames(named, members)) note(text);
+  for (const text of assumedNames(named, members)) note(text);
+
   return {
     ...given,
     nodes: [...given.nodes, ...named.map(rootOf)],
-    hosts: new Map([...given.hosts, ...reached]),
-    failedHosts: remote.failures,
-    targets: texts
-      .filter((text) => !remote.lostTargets.includes(text))
-      .map((text) => ({
-        text,
-        nodes: named.filter(({ target }) => target === text).map(rootOf),
-      })),
-    hasOnlyUnusedCopies: given.nodes.length === 0 && hasOnlyUnusedCopies(volumes),
-    metadata,
-    metadataSource,
+    hosts: new Map([...given.hosts, ...hostsOf(named)]),
+    failedHosts: found.remote.failures,
+    targets: found.targets.map((text) => ({
+      text,
+      nodes: named.filter(({ target }) => target === text).map(rootOf),
+    })),
+    hasOnlyUnusedCopies: given.nodes.length === 0 && hasOnlyUnusedCopies(found.volumes),
+    metadata: source.metadata,
+    metadataSource: source.metadataSource,
     isMetadataStale: source.isMetadataStale === true,
     replays,
   };
 }
 
+interface FoundVolumes {
+  /** The distinct targets, without those on a lost host. */
+  readonly targets: readonly string[];
+  /** The remote volumes, and then the local ones. */
+  readonly volumes: readonly Volume[];
+  /** As their own directories describe them, without any help from peers or a plan. */
+  readonly local: readonly Volume[];
+  readonly remote: RemoteVolumes;
+}
+
+async function findTargetVolumes(resolver: Resolver, spec: ClusterSpec): Promise<FoundVolumes> {
+  const { disk } = resolver;
+  const texts = [...new Set(spec.targets)];
+  const remote = await locateRemotely(resolver, texts, spec);
+
+  const local: Volume[] = [];
+  for (const target of texts) {
+    if (remoteTargetOf(disk, target)) continue;
+    for (const volume of describeTarget(disk, target))
+      local.push({ ...volume, target, host: null });
+  }
+
+  // A volume that has lost its log directory takes that directory's name from its peers.
+  const described: Volume[] = [...remote.volumes, ...local];
+  const volumes = described.map((volume) => {
+    const others = described.filter((other) => other !== volume && other.hasLog);
+    const completed = withPeerDirectory(volume, [...spec.given.nodes, ...others]);
+    return withPlannedOwner(completed, spec.plan);
+  });
+
+  const targets = texts.filter((text) => !remote.lostTargets.includes(text));
+  return { targets, volumes, local, remote };
+}
+
+/** Chooses between the metadata files and the Raft state, if the command can use either. */
+function chooseSource(
+  { disk, note }: Resolver,
+  spec: ClusterSpec,
+  { volumes, local, remote }: FoundVolumes,
+  replays: RaftReplays,
+): MetadataChoice {
+  const { given } = spec;
+  const search = usableSearch(disk, spec, volumes);
+  if (!search) return given;
+
+  // If any node is remote, the hosts read their own Raft state later.
+  const hasHosts = isRemote(given) || remote.volumes.length > 0 || remote.failures.length > 0;
+  if (hasHosts) return chooseMetadata({ disk, note, replays }, given, search, null);
+
+  for (const warning of foreignVolumeWarnings(disk, given.nodes)) note(warning);
+  return chooseMetadata({ disk, note, replays }, given, search, local);
+}
+
+/** The nodes to which the volumes can belong: those of a plan, or else those of the metadata or a saved batch. */
+async function expectedNodes(
+  disk: Disk,
+  spec: ClusterSpec,
+  { volumes, local, remote }: FoundVolumes,
+  { metadata, metadataSource }: MetadataChoice,
+  replays: RaftReplays,
+): Promise<string[]> {
+  if (volumes.length === 0) return [];
+
+  // The marker of an interrupted plan lists the nodes too.
+  const marked = volumes.find(({ planNodes }) => planNodes?.length);
+  const planned = spec.plan?.nodes.map(({ node }) => node) ?? marked?.planNodes;
+  if (planned) return [...new Set(planned)];
+
+  const listed =
+    metadata.length > 0 ? readMetadata(disk, metadata, replays).nodes : batchNodes(disk, spec);
+  const areAllOwned = volumes.every(({ owner }) => owner !== null);
+  if (metadataSource === 'volumes' || areAllOwned) return [...new Set(listed)];
+
+  // A metadata file omits the members that have no replica. The Raft state of the other volumes has them.
+  const owned = local.filter(({ owner }) => owner !== null);
+  const localMembers = owned.flatMap(({ root }) => knownNodes(disk, root));
+  const remoteMembers = await remote.knownNodes();
+  return [...new Set([...listed, ...localMembers, ...remoteMembers])];
+}
+
+function nameFoundVolumes(
+  { given, plan, renames, invents = false, without = [] }: ClusterSpec,
+  { volumes, remote }: FoundVolumes,
+  members: readonly string[],
+): Named<Volume>[] {
+  return nameVolumes(volumes, {
+    known: members,
+    taken: [...given.nodes.map(({ node }) => node), ...without],
+    invents,
+    renames: plan?.renamedNodes ?? renames,
+    isComplete: remote.failures.length === 0 && remote.lostTargets.length === 0,
+  });
+}
+
+function rootOf({ node, root }: NodeRoot): NodeRoot {
+  return { node, root };
+}
+
+/** How to reach each remote node. */
+function hostsOf(volumes: readonly Named<Volume>[]): Cluster['hosts'] {
+  const hosts = new Map<string, RemoteVolume['access']>();
+  for (const { node, access } of volumes) {
+    if (access) hosts.set(node, access);
+  }
+  return hosts;
+}
+
 function batchNodes(disk: Disk, { batch }: ClusterSpec): readonly string[] {
-  return batch === undefined
-    ? []
-    : parseOverrunPlan({ name: batch, text: readText(disk, batch) }).nodes;
+  if (batch === undefined) return [];
+  return parseOverrunPlan({ name: batch, text: readText(disk, batch) }).nodes;
 }
 
 /**
@@ -146,6 +216,7 @@ function usableSearch(
   volumes: readonly Volume[],
 ): MetadataSearch | null {
   if (!search) return null;
+
   const places = localNodes(given);
   if (search.listsFaults) {
     const isInterrupted =
@@ -154,13 +225,14 @@ function usableSearch(
     return isInterrupted ? null : search;
   }
   if (given.metadata.length > 0) return search;
+
   for (const place of places) requireNoInterruptedPlan(disk, place);
-  for (const { host, interruption } of volumes)
-    if (interruption !== undefined)
-      throw new RefusedError(
-        INTERRUPTED_PLAN,
-        host === null ? interruption : `${host}:${interruption}`,
-      );
+  for (const { host, interruption } of volumes) {
+    if (interruption === undefined) continue;
+
+    const message = host === null ? interruption : `${host}:${interruption}`;
+    throw new RefusedError(INTERRUPTED_PLAN, message);
+  }
   return search;
 }
 
@@ -173,6 +245,15 @@ function withPlannedOwner(volume: Volume, plan: PlanContents | undefined): Volum
   return owner && !rival ? { ...volume, owner: owner.node } : volume;
 }
 
+interface RemoteVolumes {
+  readonly volumes: readonly Volume[];
+  readonly failures: Cluster['failedHosts'];
+  /** The targets on failed hosts that the operator has declared lost. */
+  readonly lostTargets: readonly string[];
+  /** Asks the hosts for the members in their Raft state. */
+  readonly knownNodes: () => Promise<readonly string[]>;
+}
+
 /**
  * A target whose host fails and is declared lost counts as omitted. With `n1 n2 n3:/data --without n3`, the
  * cluster is local, and the suggested `apply` command does not contact n3.
@@ -181,19 +262,17 @@ async function locateRemotely(
   resolver: Resolver,
   texts: readonly string[],
   { given, without = [] }: ClusterSpec,
-) {
+): Promise<RemoteVolumes> {
   const targets = texts.flatMap((text) => remoteTargetOf(resolver.disk, text) ?? []);
-  if (targets.length === 0)
-    return {
-      volumes: [],
-      failures: [],
-      lostTargets: [] as string[],
-      knownNodes: () => Promise.resolve([]),
-    };
+  if (targets.length === 0) {
+    return { volumes: [], failures: [], lostTargets: [], knownNodes: () => Promise.resolve([]) };
+  }
+
   const { locateTargets, remoteKnownNodes } = await import('./locate-targets.js');
   const controller = await resolver.controller();
   const hasOtherVolumes = targets.length < texts.length || given.nodes.length > 0;
   const { volumes, failures } = await locateTargets(controller, targets, hasOtherVolumes);
+
   const lost = failures.filter(({ name }) => without.some((node) => isHostOf(node, name)));
   const lostTargets = targets.filter((target) =>
     lost.some(({ name, problem }) => name === labelOf(target) && problem.path === target.path),
@@ -211,33 +290,46 @@ function isHostOf(node: string, host: string): boolean {
   return [shortName(node), node.split('@')[0]].includes(shortName(host));
 }
 
-/** Reports unconfirmed names, and directories that are named after another node. */
-function noteNames(
-  { note }: Resolver,
-  volumes: readonly Named<Volume>[],
-  members: readonly string[],
-): void {
+/** Warns of each directory that is named after one node, but has the Raft state of another. */
+function misleadingNames(volumes: readonly Named<Volume>[], members: readonly string[]): string[] {
   const nodes = [...new Set([...members, ...volumes.map(({ node }) => node)])];
+
+  const warnings: string[] = [];
   for (const { path, host, owner, isNested, directoryNames } of volumes) {
     const namesake = namesakeOf(directoryNames[0], nodes);
-    if (isNested && owner !== null && namesake !== undefined && namesake !== owner)
-      note(
-        `Warning: ${host === null ? '' : `${host}:`}${path} is named after ${namesake}, but has the Raft directory of ${owner}. If ${namesake} uses this volume, it has no Raft state: name the volumes with --node.`,
-      );
+    const isMisleading = isNested && owner !== null && namesake !== undefined && namesake !== owner;
+    if (!isMisleading) continue;
+
+    const place = host === null ? path : `${host}:${path}`;
+    warnings.push(
+      `Warning: ${place} is named after ${namesake}, but has the Raft directory of ${owner}. If ${namesake} uses this volume, it has no Raft state: name the volumes with --node.`,
+    );
   }
+  return warnings;
+}
+
+/** Reports the names that no Raft directory confirms: one note for each remote volume, and one for all local ones. */
+function assumedNames(volumes: readonly Named<Volume>[], members: readonly string[]): string[] {
   const assumed = volumes.filter(({ owner }) => owner === null);
-  for (const { target, host, path, isNested, node } of assumed)
-    if (host !== null)
-      note(
-        `Assuming that ${isNested ? `${host}:${path}` : target} belongs to ${node}. It has no Raft state.`,
-      );
+
+  const notes: string[] = [];
+  for (const { target, host, path, isNested, node } of assumed) {
+    if (host === null) continue;
+
+    const place = isNested ? `${host}:${path}` : target;
+    notes.push(`Assuming that ${place} belongs to ${node}. It has no Raft state.`);
+  }
+
   // The metadata confirms the names if it lists exactly the nodes that the directories are named after.
   const isConfirmed =
     assumed.length === members.length &&
     assumed.every(({ node, directoryNames }) => namesakeOf(directoryNames[0], members) === node);
-  const names = assumed.flatMap(({ host, node }) => (host === null && !isConfirmed ? node : []));
-  if (names.length > 0)
-    note(
-      `Assuming node ${names.length === 1 ? 'name' : 'names'} ${sentenceList(names)}. Override with --node NAME=LOG_DIR.`,
+  const localNames = assumed.filter(({ host }) => host === null).map(({ node }) => node);
+  if (localNames.length > 0 && !isConfirmed) {
+    const noun = localNames.length === 1 ? 'name' : 'names';
+    notes.push(
+      `Assuming node ${noun} ${sentenceList(localNames)}. Override with --node NAME=LOG_DIR.`,
     );
+  }
+  return notes;
 }

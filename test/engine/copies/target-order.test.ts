@@ -4,7 +4,8 @@ import { join, relative } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import type { Disk } from '../../../src/disk/disk.js';
-import { resolveTargets, inPathOrder } from '../../../src/engine/copies/file-targets.js';
+import { inPathOrder } from '../../../src/engine/copies/path-order.js';
+import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
 import { framesOf, writeLog } from '../../helpers/clusters/log-files.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
