@@ -37,7 +37,8 @@ export const MODULES = {
     tests: 'test/policy/rejoin/situation.test.ts',
   },
   facts: {
-    source: 'src/**/{probe-copy,examine-file,plan-copy,settle-work,metadata-review}.ts',
+    source:
+      'src/**/{probe-copy,examine-file,plan-copy,select-*-batch,unreached,metadata-review}.ts',
     tests: 'test/facts/',
   },
   snapshot: {

@@ -72,9 +72,9 @@ export type {
 export { inspect, inspectStream } from './library/inspect.js';
 export type { AnswerStream } from './engine/runtime/stream.js';
 export { readAnswer } from './engine/runtime/stream.js';
-export type { CopyToSeal } from './operations/settle/plan-copy.js';
+export type { CopyToSettle as CopyToSeal } from './operations/settle/plan-copy.js';
 export type { SealOptions } from './operations/settle/seal-at.js';
-export type { SealResult } from './operations/settle/seal-result.js';
+export type { CopyResult as SealResult } from './operations/settle/copy-result.js';
 
 export type {
   OverrunOptions,

@@ -10,7 +10,7 @@ import { inspectJob } from './operations/inspect/inspect-job.js';
 import { inventoryJob } from './engine/inventory/inventory-job.js';
 import { recoverJob } from './operations/recover/recover-job.js';
 import { repairJob } from './operations/repair/repair-job.js';
-import { settleJob } from './operations/settle/settle-job.js';
+import { planCopyJob } from './operations/settle/plan-copy-job.js';
 
 const PROGRESS_INTERVAL_MS = 100;
 
@@ -51,7 +51,7 @@ const kinds = [
   inspectJob,
   compareJob,
   inventoryJob,
-  settleJob,
+  planCopyJob,
   recoverJob,
   repairJob,
 ] as readonly AnyJobKind[];

@@ -1,3 +1,4 @@
+/* The steps of every command that modifies files: confirm, run and report. */
 import { DATA_LOSS } from '../basics/next-command.js';
 import type { Preview } from '../engine/commit/preview.js';
 import type { CurrentRun } from '../engine/quarantine/current-run.js';
@@ -50,6 +51,14 @@ interface PreviewableRun<End> {
   readonly exitCodes?: (result: End) => readonly ExitCode[];
 }
 
+/** Empty if no dry run preceded the changes. */
+interface Confirmation {
+  /** The changes that the dry run has recorded. */
+  readonly preview?: Preview;
+  /** The dry run as the operator saw it. Absent if there was no prompt. */
+  readonly text?: string;
+}
+
 /**
  * Runs a command that modifies files and prints its result. With `--apply` on a terminal, first
  * shows a dry run and asks for confirmation, unless `--yes` is given.
@@ -63,49 +72,86 @@ export async function confirmAndRun<End extends WithProblems>(
   options: ConfirmOptions,
   command: PreviewableRun<End>,
 ): Promise<End | null> {
-  const { quarantine, nodes = [] } = options;
-  const { writes = options.apply, logPaths = nodes.map(({ root }) => root) } = command;
-  // Hosts check their own quarantines.
-  if (options.apply && typeof quarantine === 'string' && !isRemote(options.cluster))
-    warnOfVolatileQuarantine(
-      { disk: context.disk, note: (text) => context.output.note(text) },
-      quarantine,
-      logPaths,
-    );
-  const { preview, text } =
-    options.apply && !options.yes ? await confirm(context, options, command) : {};
-  const shown = { ...options, previewText: process.stdout.isTTY ? text : undefined };
+  warnOfQuarantine(context, options, command);
+
+  const needsConfirmation = options.apply && !options.yes;
+  const confirmation = needsConfirmation ? await confirm(context, options, command) : {};
 
   // Buffer the output so that a slow or closed pipe cannot stall the changes.
-  const result = writes ? new BufferedResult() : undefined;
+  const { writes = options.apply } = command;
+  const buffer = writes ? new BufferedResult() : undefined;
+  const end = await runCommand(context, options, command, { ...confirmation, buffer });
+  if (end && command.exitCodes) context.raise(...command.exitCodes(end));
+
+  if (end && needsResumeAdvice(context, options, command, end)) await buffer?.result(RESUME);
+  await buffer?.writeTo(context.output);
+  if (!end) return null;
+
+  const hasPendingChanges = !writes && command.changes(end) > 0;
+  if (hasPendingChanges) context.raise(1);
+
+  const unlisted = options.json ? undefined : command.errorsBesideText?.(end);
+  const isSnapshotOffered = command.offersSnapshot?.(end);
+  await reportProblemsAndRefusals(context, options, end.errors, unlisted, isSnapshotOffered);
+  return end;
+}
+
+/** Warns if the backups would be less durable than the logs. */
+function warnOfQuarantine<End>(
+  context: Context,
+  { apply, quarantine, cluster, nodes = [] }: ConfirmOptions,
+  command: PreviewableRun<End>,
+): void {
+  if (!apply || typeof quarantine !== 'string') return;
+  // Hosts check their own quarantines.
+  if (isRemote(cluster)) return;
+
+  const logPaths = command.logPaths ?? nodes.map(({ root }) => root);
+  const note = (text: string) => context.output.note(text);
+  warnOfVolatileQuarantine({ disk: context.disk, note }, quarantine, logPaths);
+}
+
+/**
+ * Runs the command and prints its result. If the run ends without a result, prints the undo of its changes so far.
+ *
+ * @param buffer receives the result of a run that writes files.
+ */
+async function runCommand<End>(
+  context: Context,
+  options: ConfirmOptions,
+  command: PreviewableRun<End>,
+  { preview, text, buffer }: Confirmation & { readonly buffer: BufferedResult | undefined },
+): Promise<End | null> {
   const noteUndo = (): void => {
     const run = command.currentRun?.result().run;
     if (run) context.output.note('To undo the changes so far:', renderCommand(run.undo));
   };
-  const release = writes ? warnOnInterrupt(context, options, noteUndo) : undefined;
-  let end: End | null;
+  const cancelWarning = buffer ? warnOnInterrupt(context, options, noteUndo) : undefined;
+
+  // A result in a file or a pipe must be complete, because the preview went to the terminal.
+  const previewText = process.stdout.isTTY ? text : undefined;
   try {
-    end = await printResult(context, shown, await command.run(options.apply, preview), result);
+    const printable = await command.run(options.apply, preview);
+    const end = await printResult(context, { ...options, previewText }, printable, buffer);
+    cancelWarning?.();
+    return end;
   } catch (error) {
     noteUndo();
     throw error;
   }
-  release?.();
-  if (end && command.exitCodes) context.raise(...command.exitCodes(end));
-  const hasFailed = context.exitCode === 3 || end?.errors.some(({ exitCode }) => exitCode === 3);
-  const needsResume = hasFailed && options.apply && !options.json && !command.printsResume;
-  if (needsResume && end && mayHaveWritten(end, options, command)) await result?.result(RESUME);
-  await result?.writeTo(context.output);
-  if (!end) return null;
-  if (!writes && command.changes(end) > 0) context.raise(1);
-  await reportProblemsAndRefusals(
-    context,
-    options,
-    end.errors,
-    options.json ? undefined : command.errorsBesideText?.(end),
-    command.offersSnapshot?.(end),
-  );
-  return end;
+}
+
+/** Whether a system error may have left the changes incomplete, and the result does not say so itself. */
+function needsResumeAdvice<End extends WithProblems>(
+  context: Context,
+  options: ConfirmOptions,
+  command: PreviewableRun<End>,
+  end: End,
+): boolean {
+  if (!options.apply || options.json || command.printsResume) return false;
+
+  const hasFailed = context.exitCode === 3 || end.errors.some(({ exitCode }) => exitCode === 3);
+  return hasFailed && mayHaveWritten(end, options, command);
 }
 
 /** A change starts with its backup. Without backups, only a failed lock rules out a partial change. */
@@ -124,7 +170,7 @@ async function confirm<End>(
   context: Context,
   options: ConfirmOptions,
   command: PreviewableRun<End>,
-): Promise<{ readonly preview?: Preview; readonly text?: string }> {
+): Promise<Confirmation> {
   const terminal = confirmingTerminal(context.disk, options);
   if (!terminal) {
     if (options.hasQuarantine !== false) return {};
@@ -133,20 +179,32 @@ async function confirm<End>(
       `refused: --no-quarantine makes no backup. Omit it, and use --quarantine DIR if the backup needs another disk. ${DATA_LOSS}to discard the removed data permanently, add --yes`,
     );
   }
+
+  const { Preview } = await import('../engine/commit/preview.js');
+  const preview = new Preview();
   const sink = new BufferedResult();
   const form = { ...(await viewOf(context, options, terminal)), willPrompt: true };
-  const preview = new (await import('../engine/commit/preview.js')).Preview();
   const print = await command.run(false, preview);
   const end = await print({ sink, form, raise: () => undefined });
   if (end === null || command.changes(end) === 0) return { preview };
-  let text = '';
-  await sink.writeTo({
-    result: (chunk) => Promise.resolve(void (text += Buffer.from(chunk).toString())),
-  });
+
+  const text = await textOf(sink);
   terminal.write(text);
-  if (!(await ask(command.question(command.changes(end), end), terminal)))
-    throw new RefusedError('EDECLINED', 'nothing was changed');
+
+  const isConfirmed = await ask(command.question(command.changes(end), end), terminal);
+  if (!isConfirmed) throw new RefusedError('EDECLINED', 'nothing was changed');
   return { preview, text };
+}
+
+async function textOf(buffer: BufferedResult): Promise<string> {
+  let text = '';
+  await buffer.writeTo({
+    result: (chunk) => {
+      text += Buffer.from(chunk).toString();
+      return Promise.resolve();
+    },
+  });
+  return text;
 }
 
 /** On interrupt, warns that files may have changed. Returns a function that cancels the warning. */

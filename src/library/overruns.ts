@@ -38,10 +38,15 @@ export interface Settlement extends SettleResult {
 export async function planOverrun(options: PlanOverrunOptions): Promise<OverrunBatch> {
   const { inputs, spec, down } = parsePlanOverrunOptions(options);
   const { withCluster } = await import('./hosts.js');
-  const { planBatch } = await import('../operations/hosts/overruns.js');
+  const { planLocalOrRemote } = await import('../operations/hosts/overruns.js');
   return withCluster(options, spec, async (services, cluster) => {
     const request = { ...inputs, ...cluster, down };
-    const { result, exitCodes } = await planBatch(services, cluster, request, options.progress);
+    const { result, exitCodes } = await planLocalOrRemote(
+      services,
+      cluster,
+      request,
+      options.progress,
+    );
     for (const warning of sealWarnings(result)) inputs.warn(warning);
     return { ...result, isDone: isDone(cluster, exitCodes) };
   });
@@ -59,7 +64,7 @@ export async function settle(options: SettleOptions): Promise<Settlement> {
   const { inputs, spec, request, runner } = parseSettleOptions(options);
   const { apply, quarantine, plan } = request;
   const { withCluster } = await import('./hosts.js');
-  const { settleBatch } = await import('../operations/hosts/overruns.js');
+  const { settleLocalOrRemote } = await import('../operations/hosts/overruns.js');
   return withCluster(options, spec, async (services, cluster) => {
     const { nodes, metadata } = cluster;
     const record = libraryRunRecord('settle', {
@@ -72,7 +77,7 @@ export async function settle(options: SettleOptions): Promise<Settlement> {
     // Hosts check their own quarantines.
     if (apply && quarantine !== null && !isRemote(cluster))
       warnOfVolatileQuarantine(services, quarantine, roots);
-    const result = await settleBatch(
+    const result = await settleLocalOrRemote(
       services,
       cluster,
       { ...request, run, inputs: { ...inputs, ...cluster } },

@@ -5,10 +5,10 @@ import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
 import type { FramesBeyond, FoundFrame } from '../format/scan/find-frames.js';
 import * as resync from '../format/scan/find-frames.js';
-import type { CopyToSeal } from '../operations/settle/plan-copy.js';
+import type { CopyToSettle as CopyToSeal } from '../operations/settle/plan-copy.js';
 import type { SealOptions } from '../operations/settle/seal-at.js';
 import * as settle from '../operations/settle/seal-at.js';
-import type { SealResult } from '../operations/settle/seal-result.js';
+import type { CopyResult as SealResult } from '../operations/settle/copy-result.js';
 import { RaftReplays } from '../engine/raft/raft-replays.js';
 
 type OnFrame = (frame: FoundFrame) => void;

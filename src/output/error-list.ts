@@ -2,7 +2,7 @@
 import { groupBy, itemAt } from '../basics/lists.js';
 import { count } from '../basics/counting.js';
 import { adviceOf, type Problem } from '../engine/runtime/problem.js';
-import type { SealResult } from '../operations/settle/seal-result.js';
+import type { CopyResult } from '../operations/settle/copy-result.js';
 import { shortened } from './long-lists.js';
 
 type ListedError = Pick<Problem, 'code' | 'message'>;
@@ -19,7 +19,7 @@ export function shortenedErrors(errors: readonly ListedError[]): Pick<Problem, '
 
 /** Reports a cause once for each node. A running node or an unwritable quarantine stops every copy alike. */
 export function errorsByCause(
-  results: readonly Pick<SealResult, 'replica' | 'segment' | 'error'>[],
+  results: readonly Pick<CopyResult, 'replica' | 'segment' | 'error'>[],
 ): ListedError[] {
   const failures = results.flatMap(({ replica, segment, error }) =>
     error ? { replica, segment, error } : [],

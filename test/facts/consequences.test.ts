@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseCopyKey } from '../../src/control-plane/copy-key.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
-import type { OverrunInputs } from '../../src/engine/assess/plan-overrun.js';
+import type { OverrunInputs } from '../../src/engine/assess/overrun-inputs.js';
 import { inspectFileSteps } from '../../src/engine/reading/inspect-file.js';
 import { renderSettlingMarker } from '../../src/format/layout/markers.js';
 import { runToEnd } from '../../src/format/scan/walk.js';
-import { planSealSteps } from '../../src/operations/settle/plan-copy.js';
-import { settle } from '../../src/operations/settle/settle.js';
+import { planCopy } from '../../src/operations/settle/plan-copy.js';
+import { settleLocalNodes } from '../../src/operations/settle/settle.js';
 import { frames, makeCopy, tornAt } from '../helpers/clusters/copies.js';
 import { logName } from '../helpers/clusters/log-files.js';
 import {
@@ -44,7 +44,7 @@ async function applySettle({ root, inputs }: SmallCluster, options: Partial<Over
     quarantine: join(root, 'quarantine'),
     assumeUnused: false,
   };
-  const { results } = await settle(withoutProcesses(nodeDisk), request, {
+  const { results } = await settleLocalNodes(withoutProcesses(nodeDisk), request, {
     unseen: () => undefined,
   });
   return results;
@@ -82,7 +82,7 @@ test('does not resume the interrupted settle of a copy that --failed excludes', 
 test('refuses a copy that has shrunk since the plan, but is still overrun', () => {
   const copy = makeCopy(tempDirectory(), { end: 3, files: [{ base: 0, records: 5 }] });
   const plannedBytes = BigInt(frames(0, 6).length);
-  expect(() => runToEnd(planSealSteps(nodeDisk, { ...copy, plannedBytes }, false))).toThrow(
+  expect(() => runToEnd(planCopy(nodeDisk, { ...copy, plannedBytes }, false))).toThrow(
     `the copy has ${frames(0, 5).length} bytes but had ${plannedBytes} when the plan was made`,
   );
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { copyName } from '../../src/control-plane/copy-key.js';
 import { overlay } from '../../src/disk/overlay.js';
-import { overrunPlanFromInputs } from '../../src/engine/assess/plan-overrun.js';
+import { planCheckedBatch } from '../../src/engine/assess/plan-overrun.js';
 import type { Codec } from '../../src/format/batch/batch-head.js';
 import { packBatches } from '../../src/format/batch/pack.js';
 import { FORMAT_MARKER } from '../../src/format/layout/names.js';
@@ -66,10 +66,10 @@ async function plan(
   });
   const hosts = new MemoryHosts(new Map(inputs.nodes.map(({ node, root }) => [node, root])));
   hosts.disks = new Map(inputs.nodes.map(({ node }) => [node, disk]));
-  const { answer } = await hosts.command(async (controller) => {
+  const { result: answer } = await hosts.command(async (controller) => {
     const request = { ...inputs, hosts: hosts.cluster.hosts, failedHosts: [] };
     const remote = access === 'agents' ? await measureHosts(controller, request) : null;
-    return overrunPlanFromInputs(disk, remote?.inputs ?? inputs);
+    return planCheckedBatch(disk, remote?.inputs ?? inputs);
   });
   return { bytesRead, hidden: answer.hiddenOverruns?.map(copyName) };
 }

@@ -10,7 +10,7 @@ import {
   type SettlingMarker,
 } from '../../src/format/layout/markers.js';
 import { runToEnd } from '../../src/format/scan/walk.js';
-import { planSealSteps, type CopyToSeal } from '../../src/operations/settle/plan-copy.js';
+import { planCopy, type CopyToSettle } from '../../src/operations/settle/plan-copy.js';
 import { frames, rotAt } from '../helpers/clusters/copies.js';
 import { encodeIndex, logName } from '../helpers/clusters/log-files.js';
 import {
@@ -37,7 +37,7 @@ const OVERRUN = log(0, frames(0, 5));
 const FIRST_ENTRY = encodeIndex([{ offset: 0n, position: 0n }]);
 const SETTLED = { ...sealedLog(0, RECORDS), [INDEX]: FIRST_ENTRY, ...manifest(3), ...FENCE };
 
-function copyOf(files: Files, changes: Partial<CopyToSeal> = {}): CopyToSeal {
+function copyOf(files: Files, changes: Partial<CopyToSettle> = {}): CopyToSettle {
   const directory = writeCopy(files);
   const logRoot = dirname(directory);
   return {
@@ -51,8 +51,8 @@ function copyOf(files: Files, changes: Partial<CopyToSeal> = {}): CopyToSeal {
   };
 }
 
-function plan(copy: CopyToSeal, disk: Disk = nodeDisk, dropRot = false) {
-  return runToEnd(planSealSteps(disk, copy, dropRot));
+function plan(copy: CopyToSettle, disk: Disk = nodeDisk, dropRot = false) {
+  return runToEnd(planCopy(disk, copy, dropRot));
 }
 
 function settling(changes: Partial<SettlingMarker> = {}): Files {
@@ -89,7 +89,7 @@ describe('changes', () => {
       storedBytes: frames(0, 5).length,
       unreachableRecords: 0,
       rewrite: null,
-      noted: false,
+      hasIntentMarker: false,
     });
     expect(pending.changes[0]).toMatchObject({ kind: 'cut', name: LOG, keepBytes: RECORDS.length });
   });
@@ -204,7 +204,7 @@ describe('the planned size', () => {
 
   test('is ignored when a settle to the same seal is resumed', () => {
     const pending = plan(copyOf({ ...OVERRUN, ...settling() }, { plannedBytes: 1n }));
-    expect(pending).toMatchObject({ decision: { outcome: 'trimmed' }, noted: true });
+    expect(pending).toMatchObject({ decision: { outcome: 'trimmed' }, hasIntentMarker: true });
   });
 
   test.each<[string, Partial<SettlingMarker>]>([

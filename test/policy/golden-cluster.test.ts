@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { readSnapshot } from '../../src/control-plane/snapshot.js';
-import { planOverrun, type OverrunPlan } from '../../src/policy/seal/overrun-plan.js';
+import { planBySize, type OverrunPlan } from '../../src/policy/seal/overrun-plan.js';
 import { clusterCopies, expectedCluster, metadataPath } from '../helpers/clusters/cluster.js';
 
 const text = readFileSync(metadataPath, 'utf8');
 
 function planCluster(batchSize: number): OverrunPlan {
-  return planOverrun(readSnapshot([{ name: 'metadata.json', text }]), clusterCopies(), {
+  return planBySize(readSnapshot([{ name: 'metadata.json', text }]), clusterCopies(), {
     replicationFactor: null,
     partial: false,
     failed: new Set(),

@@ -52,10 +52,10 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
 };
 
 async function runPlanOverrun(context: Context, options: Options): Promise<void> {
-  const { planBatch } = await import('../../operations/hosts/overruns.js');
+  const { planLocalOrRemote } = await import('../../operations/hosts/overruns.js');
   const { offersSnapshot } = await import('../../output/pages/batch-findings.js');
   const { renderOverrunPlan } = await import('../../output/pages/plan-overrun.js');
-  const { result, exitCodes, running } = await planBatch(
+  const { result, exitCodes, running } = await planLocalOrRemote(
     resolverOf(context, options),
     options.cluster,
     options,

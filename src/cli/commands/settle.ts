@@ -78,7 +78,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
       `${planning.flag}: cannot be combined with --plan, which already defines the batch`,
     );
   }
-  const { settleBatch } = await import('../../operations/hosts/overruns.js');
+  const { settleLocalOrRemote } = await import('../../operations/hosts/overruns.js');
   const { offersSnapshot } = await import('../../output/pages/batch-findings.js');
   const { renderSettling } = await import('../../output/pages/settle.js');
   const currentRun = startRun(context, options.cluster, {
@@ -100,7 +100,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
   const end = await confirmAndRun(context, options, {
     currentRun,
     run: async (apply, preview) => {
-      const result = await settleBatch(
+      const result = await settleLocalOrRemote(
         resolverOf(context, options),
         options.cluster,
         { ...request, apply, preview },

@@ -1,11 +1,12 @@
 /* Measures the copies on each host, for `plan-overrun` and `settle`. No record leaves a host. */
 import * as v from 'valibot';
 import type { MeasuredCopy } from '../../control-plane/inventory.js';
-import {
-  measureNode,
-  type MeasuredNode,
-  type OverrunInputs,
-} from '../../engine/assess/plan-overrun.js';
+import type {
+  MeasuredNode,
+  OverrunInputs,
+  RemoteMeasurement,
+} from '../../engine/assess/overrun-inputs.js';
+import { measureNode } from '../../engine/assess/measure-copies.js';
 import { raftStamp } from '../../engine/raft/raft-replays.js';
 import { emptyRoots, emptyRootText } from '../../engine/cluster/empty-roots.js';
 import { compareClusters, requireOneCluster } from '../../engine/cluster/one-cluster.js';
@@ -105,12 +106,12 @@ export async function measureHosts(
     settling,
     errors: errors.map((error) => ({ ...error, message: `${node}: ${error.message}` })),
   }));
-  const measured: OverrunInputs['measured'] = {
+  const remoteMeasurement: RemoteMeasurement = {
     nodes: hosts,
     clusters,
     activities: new Map(values.map(({ node, activity }) => [node, activity])),
     withFiles: (check) => withHostFiles(controller, hosts, check),
     errors: [...request.failedHosts, ...failures].map(({ problem }) => problem),
   };
-  return { inputs: { ...request, nodes: [], metadata, state, measured }, hosts };
+  return { inputs: { ...request, nodes: [], metadata, state, remoteMeasurement }, hosts };
 }

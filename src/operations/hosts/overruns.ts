@@ -1,11 +1,10 @@
 /* `plan-overrun` and `settle` on a local or remote cluster. The commands and the library both start here. */
 import type { Snapshot } from '../../control-plane/snapshot.js';
+import type { OverrunInputs } from '../../engine/assess/overrun-inputs.js';
+import { runningNodesOf, type RunningNodes } from '../../engine/assess/observe-cluster.js';
 import {
-  runningNodesOf,
-  type RunningNodes,
   needsAttention,
-  overrunPlanFromInputs,
-  type OverrunInputs,
+  planCheckedBatch,
   type OverrunPlanResult,
 } from '../../engine/assess/plan-overrun.js';
 import { emptyRoots, emptyRootText } from '../../engine/cluster/empty-roots.js';
@@ -29,8 +28,12 @@ export interface PlannedBatch {
   readonly running: RunningNodes;
 }
 
-/** @throws InvalidInputError as `overrunPlanFromInputs` does, and for an unknown node in `down`. */
-export async function planBatch(
+/**
+ * Runs `planCheckedBatch` on this host. Remote nodes first measure their own copies.
+ *
+ * @throws InvalidInputError as `measureCopies` does, and for an unknown node in `down`.
+ */
+export async function planLocalOrRemote(
   services: Resolver,
   cluster: Cluster,
   request: OverrunInputs & { readonly down: readonly string[] },
@@ -38,16 +41,20 @@ export async function planBatch(
 ): Promise<PlannedBatch> {
   const { disk, note } = services;
   const inputs = isRemote(cluster) ? await measureRemotely(services, cluster, request) : request;
-  const planned = await overrunPlanFromInputs(disk, inputs, progress);
-  const { metadata, snapshot, answer } = planned;
+  const planned = await planCheckedBatch(disk, inputs, progress);
+  const { metadata, selectedMetadata, supplied } = planned;
+
   const { down, failed, trustMetadata } = request;
-  const result = { ...answer, ...(down.length > 0 && { keepUp: requiredNodes(snapshot, down) }) };
+  const keepUp = down.length > 0 ? requiredNodes(selectedMetadata, down) : null;
+  const result = { ...planned.result, ...(keepUp && { keepUp }) };
+
   noteEmptyRoots(services, inputs);
   for (const { message } of unmatchedOptions(metadata, failed, trustMetadata)) note(message);
+
   return {
     result,
-    exitCodes: [needsAttention(planned) ? 1 : 0, ...answer.errors.map(({ exitCode }) => exitCode)],
-    running: runningNodesOf(disk, inputs, planned),
+    exitCodes: [needsAttention(planned) ? 1 : 0, ...result.errors.map(({ exitCode }) => exitCode)],
+    running: runningNodesOf(disk, inputs, supplied),
   };
 }
 
@@ -68,8 +75,12 @@ function requiredNodes(snapshot: Snapshot, down: readonly string[]): string[] {
   return nodesToKeepUp(snapshot, new Set(down));
 }
 
-/** @throws the errors of `settle`. */
-export async function settleBatch(
+/**
+ * Runs `settleLocalNodes` if all nodes are on this host, and otherwise `settleHosts`. Both call `settleBatch`.
+ *
+ * @throws the errors of `settleLocalNodes`.
+ */
+export async function settleLocalOrRemote(
   services: Resolver,
   cluster: Cluster,
   request: SettleRequest,
@@ -77,12 +88,14 @@ export async function settleBatch(
 ): Promise<SettleResult> {
   const { disk, note, controller } = services;
   if (request.all && request.planLimit !== undefined) note('--all overrides --batch-size.');
+
   if (!isRemote(cluster)) {
-    const { settle } = await import('../settle/settle.js');
-    const result = await settle(disk, request, { ...listener, note });
+    const { settleLocalNodes } = await import('../settle/settle.js');
+    const result = await settleLocalNodes(disk, request, { ...listener, note });
     noteEmptyRoots(services, request.inputs);
     return result;
   }
+
   const { settleHosts } = await import('./settle-hosts.js');
   const inputs = { ...request.inputs, hosts: cluster.hosts, failedHosts: cluster.failedHosts };
   const remoteQuarantine = request.quarantine && (cluster.remoteQuarantine ?? request.quarantine);

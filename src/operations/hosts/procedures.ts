@@ -7,7 +7,7 @@ import { inspectProcedure } from './inspect-hosts.js';
 import { probeProcedure } from './host-files.js';
 import { measureProcedure } from './measure-hosts.js';
 import { listRunsProcedure, pruneProcedure, restoreProcedure } from './quarantine-hosts.js';
-import { sealProcedure } from './settle-hosts.js';
+import { settleProcedure } from './settle-hosts.js';
 
 /** The operations that `malachi agent` runs for a controller. */
 const PROCEDURES: readonly Procedure[] = [
@@ -18,7 +18,7 @@ const PROCEDURES: readonly Procedure[] = [
   measureProcedure,
   probeProcedure,
   digestProcedure,
-  sealProcedure,
+  settleProcedure,
   findProcedure,
   listRunsProcedure,
   pruneProcedure,

@@ -17,30 +17,35 @@ import type { Controller } from '../../remote/transport/host.js';
 import { onEachHost } from '../../remote/transport/hosts.js';
 import { warnOfVolatileHostQuarantines, type VolatileKind } from '../apply/check-hosts.js';
 import type { SettleCluster } from '../settle/read-batch.js';
-import { sealCopies, type SealedCopies, type SealCopiesOptions } from '../settle/seal-copies.js';
-import { unknownResult, type SealResult } from '../settle/seal-result.js';
-import type { Blocker, WorkItem } from '../settle/settle-work.js';
 import {
-  settleCluster,
+  settleCopies,
+  type SettledCopies,
+  type SettleCopiesOptions,
+  type WorkItem,
+} from '../settle/settle-copies.js';
+import { unknownResult, type CopyResult } from '../settle/copy-result.js';
+import type { Blocker } from '../settle/selected-batch.js';
+import {
+  settleBatch,
   type SettleListener,
   type SettleRequest,
   type SettleResult,
 } from '../settle/settle.js';
 import { measureHosts, type HostOverrunInputs, type MeasuredHost } from './measure-hosts.js';
-import { flag, problems, sealResult, shaped, text, texts, workItem } from './schemas.js';
+import { flag, problems, copyResult, shaped, text, texts, workItem } from './schemas.js';
 import { RESPONSES, runRecord } from '../../remote/messages.js';
 import { protocolError } from '../../remote/transport/frames.js';
 import { raftStamp } from '../../engine/raft/raft-replays.js';
 import { raftDirectoriesOf } from '../../remote/agent/inventory.js';
 
-interface SealInput extends Omit<SealCopiesOptions, 'run'> {
+interface HostRequest extends Omit<SettleCopiesOptions, 'run'> {
   readonly items: readonly WorkItem[];
   readonly run: RunRecord | null;
   /** The Raft state from which the verdicts were derived. */
   readonly raftStamp: string;
 }
 
-interface SealOutput extends SealedCopies {
+interface HostResponse extends SettledCopies {
   /** The runs that have backups on this host. */
   readonly runIds: readonly string[];
   readonly quarantine: string | null;
@@ -53,7 +58,8 @@ const RAFT_CHANGED: Blocker = {
   exitCode: 4,
 };
 
-export const sealProcedure: Procedure<SealInput, SealOutput> = {
+export const settleProcedure: Procedure<HostRequest, HostResponse> = {
+  // The name is part of the agent protocol.
   name: 'seal',
   isReadOnly: false,
   request: shaped(
@@ -67,7 +73,7 @@ export const sealProcedure: Procedure<SealInput, SealOutput> = {
   ),
   response: shaped(
     v.object({
-      results: v.array(sealResult),
+      results: v.array(copyResult),
       errors: problems,
       runIds: texts,
       quarantine: v.nullable(text),
@@ -94,10 +100,16 @@ export const sealProcedure: Procedure<SealInput, SealOutput> = {
       });
       const isStale = apply && raftStamp(disk, raftDirectoriesOf(agent)) !== input.raftStamp;
       const current = isStale ? items.map(({ copy }) => ({ copy, refusal: RAFT_CHANGED })) : items;
-      const sealed = await sealCopies(disk, access, current, { ...input, quarantine, run }, agent);
+      const settled = await settleCopies(
+        disk,
+        access,
+        current,
+        { ...input, quarantine, run },
+        agent,
+      );
       const volatileKind =
         quarantine === null ? null : volatileQuarantine(disk, quarantine, [root]);
-      return { ...sealed, runIds: run?.ids ?? [], quarantine, volatileKind };
+      return { ...settled, runIds: run?.ids ?? [], quarantine, volatileKind };
     } finally {
       session.close();
     }
@@ -123,26 +135,26 @@ export async function settleHosts(
     );
     return {
       inputs,
-      nodes: new Map(hosts.map(({ node }) => [node, true])),
+      accessByNode: new Map(hosts.map(({ node }) => [node, true])),
       // The first measurement has printed the notes.
       measureAgain: () => measure(() => undefined),
-      seal: (items) => sealOnHosts(controller, request, hosts, items),
+      settleCopies: (items) => settleCopiesOnHosts(controller, request, hosts, items),
     };
   };
   const { disk, note } = controller;
-  return settleCluster(disk, request, await measure(note), {
+  return settleBatch(disk, request, await measure(note), {
     note,
     warn,
     ...(legalHold && { legalHold }),
   });
 }
 
-async function sealOnHosts(
+async function settleCopiesOnHosts(
   controller: Controller,
   request: HostSettleRequest,
   hosts: readonly MeasuredHost[],
   allItems: readonly WorkItem[],
-): Promise<SealedCopies> {
+): Promise<SettledCopies> {
   const { apply, dropRot, assumeUnused, quarantine: local, remoteQuarantine, run } = request;
   const batches = hosts
     .map(({ host, node, raftStamp }) => ({
@@ -168,7 +180,7 @@ async function sealOnHosts(
         raftStamp,
         run: run?.record ?? null,
       };
-      const output = await host.call({ ...sealProcedure, isReadOnly: !apply }, input);
+      const output = await host.call({ ...settleProcedure, isReadOnly: !apply }, input);
       if (output.results.length !== items.length) throw protocolError('the wrong number of copies');
       for (const id of output.runIds) run?.addRun(id);
       if (apply && output.quarantine !== null)
@@ -176,7 +188,7 @@ async function sealOnHosts(
       return output;
     },
   );
-  const results = new Map<WorkItem, SealResult>();
+  const results = new Map<WorkItem, CopyResult>();
   const errors = outcomes.flatMap((outcome, index) => {
     const { host, items } = itemAt(batches, index);
     const located = <T extends { readonly message: string }>(error: T): T => ({

@@ -22,7 +22,7 @@ import { recoveredOffsets } from '../../policy/repair/span-findings.js';
 import type { Diagnosis } from '../diagnose/diagnose.js';
 import type { Examination } from '../diagnose/examine.js';
 import type { RepairResult, RepairedSegment } from '../repair/repair-result.js';
-import type { SealResult } from '../settle/seal-result.js';
+import type { CopyResult } from '../settle/copy-result.js';
 import type { SegmentDiscards } from './discarded-records.js';
 
 export interface StagedDiagnosis {
@@ -147,7 +147,7 @@ export class Effects {
   }
 
   /** Returns the number of copies that changed. */
-  addSettling(results: readonly SealResult[]): number {
+  addSettling(results: readonly CopyResult[]): number {
     const settled = results.filter(({ changedFiles }) => changedFiles > 0);
     for (const { segment, replica: node, droppedRecords } of settled) {
       const effect = this.of(segment, node);

@@ -10,7 +10,7 @@ import { conclude } from '../diagnose/diagnose.js';
 import { examine, type Examination } from '../diagnose/examine.js';
 import type { DiagnoseRequest } from '../diagnose/survey.js';
 import { repair } from '../repair/repair.js';
-import { settle } from '../settle/settle.js';
+import { settleLocalNodes } from '../settle/settle.js';
 import {
   hasOption,
   optionsOf,
@@ -190,7 +190,7 @@ async function runSettle(run: StagedRun, call: CommandCall, segments: readonly s
   const inputs = { ...cluster, ...batch, segments, inventories: [], partial };
   const how = { plan: null, all: true, dropRot: hasOption(call, '--drop-rot'), assumeUnused: true };
   const request = { ...common, ...how, inputs, apply: true };
-  const { results } = await settle(run.staging.disk, request, listener);
+  const { results } = await settleLocalNodes(run.staging.disk, request, listener);
   requireWorkingStaging(results);
   return results;
 }

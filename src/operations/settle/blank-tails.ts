@@ -2,9 +2,10 @@
  * A roll fences only the primary, so the running followers keep their preallocated space.
  * Refusing these copies would make every settle of the stopped node fail.
  */
-import { renderCopyKey } from '../../control-plane/copy-key.js';
 import type { Disk } from '../../disk/disk.js';
-import { judge, type Measured, type OverrunInputs } from '../../engine/assess/plan-overrun.js';
+import { failedCopiesOf, type OverrunInputs } from '../../engine/assess/overrun-inputs.js';
+import type { Measurement } from '../../engine/assess/measure-copies.js';
+import { withEvidence } from '../../engine/assess/observe-cluster.js';
 import { probeIntegrity } from '../../policy/seal/integrity-probe.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 
@@ -15,19 +16,22 @@ import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 export async function blankTailsOfPeers(
   disk: Disk,
   inputs: OverrunInputs,
-  measurement: Measured,
+  measurement: Measurement,
   running: readonly string[],
 ): Promise<CopyName[]> {
   if (running.length === 0) return [];
-  const { snapshot, supplied } = measurement;
+
+  const { selectedMetadata, supplied } = measurement;
   const nodes = new Map(supplied.map((copies) => [copies.node, copies]));
-  const failed = new Set(inputs.failed.map(renderCopyKey));
-  const { unsettled } = probeIntegrity(snapshot, nodes, { ...inputs, failed });
-  return judge(disk, inputs, measurement, ({ files }) =>
-    unsettled.flatMap(({ replica, segment: { name, byteSize } }) => {
-      if (!running.includes(replica)) return [];
-      const probe = files.copiesOf(name).find(({ node }) => node === replica);
-      return probe?.looksBlankFrom?.(byteSize) ? { segment: name, replica } : [];
-    }),
-  );
+  const options = { ...inputs, failed: failedCopiesOf(inputs) };
+  const { unsettled } = probeIntegrity(selectedMetadata, nodes, options);
+  const onPeers = unsettled.filter(({ replica }) => running.includes(replica));
+
+  return withEvidence(disk, inputs, measurement, ({ files }) => {
+    const blank = onPeers.filter(({ replica, segment }) => {
+      const probe = files.copiesOf(segment.name).find(({ node }) => node === replica);
+      return probe?.looksBlankFrom?.(segment.byteSize);
+    });
+    return blank.map(({ replica, segment }) => ({ segment: segment.name, replica }));
+  });
 }

@@ -1,3 +1,4 @@
+/* Reads one copy in full, and plans the file changes that settle it. Writes nothing. */
 import { join, basename } from 'node:path';
 import { RETRY_IF_CHANGED } from '../../basics/stop-advice.js';
 import { sumOf, itemAt } from '../../basics/lists.js';
@@ -7,6 +8,7 @@ import { readSmallFile, requireUnchanged, type FileSource } from '../../disk/fil
 import { RefusedError, isExpected, orNull, unlessMissing } from '../../errors.js';
 import { FORMATS } from '../../format/frame-format.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
+import type { SettlingMarker } from '../../format/layout/markers.js';
 import {
   RESTORING_MARKER,
   SETTLING_MARKER,
@@ -23,10 +25,11 @@ import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import {
-  sealChanges,
+  listFileChanges,
   type ExpectedSidecars,
+  type PresentName,
   type PresentNames,
-} from '../../policy/seal/seal-changes.js';
+} from '../../policy/seal/file-changes.js';
 import {
   decideSeal,
   type Seal,
@@ -49,7 +52,7 @@ import type { Rewrite } from './rewrite.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 
 /** A copy to compare with the seal recorded by the control plane. */
-export interface CopyToSeal {
+export interface CopyToSettle {
   readonly replica: string;
   readonly segment: string;
   /** The log directory, with symbolic links resolved. `directory` is inside it. */
@@ -64,7 +67,7 @@ export interface CopyToSeal {
 const SMALL_FILE_BYTES = 65536;
 
 /** The state of a copy and the changes needed to settle it. */
-export interface PendingSeal {
+export interface PendingSettle {
   readonly presentFiles: readonly PresentFile[];
   readonly storedBytes: number;
   readonly decision: SealDecision;
@@ -74,7 +77,7 @@ export interface PendingSeal {
   /** Replaces a truncation in `changes` if the sealed end is inside a batch. */
   readonly rewrite: Rewrite | null;
   /** Whether an earlier run left an intent marker, valid or not. */
-  readonly noted: boolean;
+  readonly hasIntentMarker: boolean;
 }
 
 /**
@@ -83,84 +86,117 @@ export interface PendingSeal {
  * @throws RefusedError `EOUTDATED` if the copy is missing, changed during the read, or no longer
  *   matches the plan.
  */
-export function* planSealSteps(
+export function* planCopy(
   disk: Disk,
-  copy: CopyToSeal,
+  copy: CopyToSettle,
   dropRot: boolean,
-): Interruptible<PendingSeal> {
+): Interruptible<PendingSettle> {
   const { logRoot, directory, segment, seal } = copy;
   const listing = unlessMissing(() => listWithIntentMarkers(disk, logRoot, directory));
   if (!listing) throw new RefusedError('EOUTDATED', `${segment}: the copy no longer exists`);
   const { presentFiles, intentMarkers } = listing;
-  // Settling would delete the prepared files that an interrupted repair needs to complete.
-  requireNotInterrupted(
-    directory,
-    intentMarkers.filter((name) => name === REPAIRING_MARKER),
-  );
+
+  // An interrupted settle is resumed, but any other interrupted change must be finished first.
+  requireNoInterruptedRepair(directory, intentMarkers);
   const marker = readSettlingMarker(disk, directory);
-  const restoredFrom = entryInMarker(disk, directory, 'restore');
-  if (restoredFrom !== null) {
-    throw new RefusedError(
-      'EUNFINISHED',
-      `${directory}: refused, a restore from ${restoredFrom} was interrupted: rerun the restore first, or remove ` +
-        `${RESTORING_MARKER} if the quarantine entry no longer exists`,
-    );
-  }
-  const names = new Set(marker?.manifests);
-  for (const { name } of presentFiles) names.add(name);
-  const files: FileToSeal[] = [];
-  const isSealable = seal.endOffset >= seal.startOffset;
-  for (const { kind, name, baseOffset } of isSealable ? presentFiles : []) {
-    if (kind !== 'log') continue;
-    const content = names.has(manifestPath(name)) ? new FileContent() : undefined;
-    const options = { baseOffset, endOffset: seal.endOffset, content };
-    files.push(
-      yield* withLogFile(disk, join(directory, name), (source, kernel) =>
-        readToSeal(source, kernel, options),
-      ),
-    );
-  }
-  if (!isSameListing(presentFiles, listForChange(disk, logRoot, directory))) {
-    throw new RefusedError(
-      'EOUTDATED',
-      `${segment}: the copy changed while it was being read: ${RETRY_IF_CHANGED}`,
-    );
-  }
+  requireNoInterruptedRestore(disk, directory);
+
+  const files = yield* readLogFiles(disk, copy, presentFiles, marker);
+  requireSameFiles(disk, copy, presentFiles);
+
+  // `decideSeal` chooses the records to keep, and `listFileChanges` lists the writes that this takes.
   const decision = decideSeal(files, seal, dropRot);
-  const changes = sealChanges(
+  const changes = listFileChanges(
     decision,
     seal,
     withBytes(disk, directory, presentFiles),
     (at, sizeBytes) => expectedSidecars(itemAt(files, at), sizeBytes),
     filesPlannedIn(disk, marker?.quarantine),
   );
-  // Skip the size check if the copy needs no change or an interrupted settle is being resumed.
+
+  // The copy must have the size by which it was selected, unless an interrupted settle has already truncated it.
   const isResuming =
     marker?.endOffset === seal.endOffset && marker.startOffset === seal.startOffset;
-  if (changes.length > 0 && !isResuming) requireAsPlanned(disk, copy, files);
-  const rewrite =
-    decision.outcome === 'trimmed' ? itemAt(files, decision.keep.length - 1).rewrite : null;
-  const hasIntentMarker = intentMarkers.includes(SETTLING_MARKER);
+  if (changes.length > 0 && !isResuming) requirePlannedSize(disk, copy, files);
+
+  const removesRecords = decision.outcome === 'trimmed';
+  const removesTail = removesRecords || decision.outcome === 'fenced';
   return {
-    rewrite,
     presentFiles,
     storedBytes: storedBytesOf(presentFiles),
     decision,
-    unreachableRecords: ['trimmed', 'fenced'].includes(decision.outcome)
-      ? sumOf(files, (file) => file.unreachableRecords)
-      : 0,
+    unreachableRecords: removesTail ? sumOf(files, (file) => file.unreachableRecords) : 0,
     changes,
-    noted: hasIntentMarker,
+    rewrite: removesRecords ? itemAt(files, decision.keep.length - 1).rewrite : null,
+    hasIntentMarker: intentMarkers.includes(SETTLING_MARKER),
   };
+}
+
+/** Settling would delete the prepared files that an interrupted repair needs to complete. */
+function requireNoInterruptedRepair(directory: string, intentMarkers: readonly string[]): void {
+  const repairMarkers = intentMarkers.filter((name) => name === REPAIRING_MARKER);
+  requireNotInterrupted(directory, repairMarkers);
+}
+
+function requireNoInterruptedRestore(disk: Disk, directory: string): void {
+  const entry = entryInMarker(disk, directory, 'restore');
+  if (entry === null) return;
+
+  throw new RefusedError(
+    'EUNFINISHED',
+    `${directory}: refused, a restore from ${entry} was interrupted: rerun the restore first, or remove ` +
+      `${RESTORING_MARKER} if the quarantine entry no longer exists`,
+  );
+}
+
+function requireSameFiles(
+  disk: Disk,
+  { logRoot, directory, segment }: CopyToSettle,
+  before: readonly PresentFile[],
+): void {
+  if (isSameListing(before, listForChange(disk, logRoot, directory))) return;
+
+  throw new RefusedError(
+    'EOUTDATED',
+    `${segment}: the copy changed while it was being read: ${RETRY_IF_CHANGED}`,
+  );
+}
+
+function* readLogFiles(
+  disk: Disk,
+  { directory, seal }: CopyToSettle,
+  presentFiles: readonly PresentFile[],
+  marker: SettlingMarker | null,
+): Interruptible<FileToSettle[]> {
+  // `decideSeal` refuses such a seal, whatever the files contain.
+  if (seal.endOffset < seal.startOffset) return [];
+
+  // A log file gets a manifest only if it had one. An interrupted settle lists those that it has deleted.
+  const names = new Set([...(marker?.manifests ?? []), ...presentFiles.map(({ name }) => name)]);
+
+  const files: FileToSettle[] = [];
+  for (const { kind, name, baseOffset } of presentFiles) {
+    if (kind !== 'log') continue;
+
+    const content = names.has(manifestPath(name)) ? new FileContent() : undefined;
+    const options = { baseOffset, endOffset: seal.endOffset, content };
+    const file = yield* withLogFile(disk, join(directory, name), (source, kernel) =>
+      readAgainstSeal(source, kernel, options),
+    );
+    files.push(file);
+  }
+  return files;
 }
 
 /** The files that an interrupted settle was going to leave, according to its quarantine entry. */
 function filesPlannedIn(disk: Disk, entry: string | null | undefined): string[] {
   const manifest = entry ? orNull(() => readManifest(disk, entry), isExpected) : null;
-  return manifest?.files.flatMap(({ name, after }) => (after ? name : [])) ?? [];
+  if (!manifest) return [];
+
+  return manifest.files.filter(({ after }) => after).map(({ name }) => name);
 }
 
-interface FileToSeal extends ScannedLogFile {
+interface FileToSettle extends ScannedLogFile {
   /** The intact records after the first corrupt byte. */
   readonly unreachableRecords: number;
   /** Expected sidecars for all records. `sidecarsBelowEnd` stops at the sealed end. */
@@ -170,15 +206,16 @@ interface FileToSeal extends ScannedLogFile {
 }
 
 /** Reads a log file as the server's recovery does, and finds the position of the sealed end. */
-function* readToSeal(
+function* readAgainstSeal(
   source: FileSource,
   kernel: FrameKernel,
   options: Pick<ReadLogFileOptions, 'baseOffset' | 'content'> & Pick<Seal, 'endOffset'>,
-): Interruptible<FileToSeal> {
+): Interruptible<FileToSettle> {
   const name = basename(source.path);
   const sidecar = new SidecarBuilder(DEFAULT_INDEX_INTERVAL);
   const unreadable: number[] = [];
   const tolerant = new TolerantSource(source);
+
   const reading = yield* readLogFile(tolerant, kernel, {
     ...options,
     parse: true,
@@ -189,10 +226,12 @@ function* readToSeal(
   const beyond = isDamage(file.classification)
     ? yield* summarizeAfterCorruption(tolerant, kernel, reading)
     : null;
+
   // A bad sector after the sealed end can be truncated. An earlier one needs a repair.
-  if (tolerant.firstError && reading.state.nextOffset < options.endOffset)
-    throw tolerant.firstError;
+  const reachesEnd = reading.state.nextOffset >= options.endOffset;
+  if (tolerant.firstError && !reachesEnd) throw tolerant.firstError;
   requireUnchanged(source);
+
   const { bytes, lastBatch, index, manifest } = reading.belowEnd;
   if (!index) throw new RangeError('internal error: no index was built while reading a log file');
   return {
@@ -209,9 +248,12 @@ function* readToSeal(
 }
 
 /** The sidecars that the file should have after truncation to `sizeBytes`. */
-function expectedSidecars(file: FileToSeal, sizeBytes: number): ExpectedSidecars {
+function expectedSidecars(file: FileToSettle, sizeBytes: number): ExpectedSidecars {
   if (sizeBytes === file.bytesBelowEnd) return file.sidecarsBelowEnd;
-  return sizeBytes === file.validBytes ? file.sidecars : { ...file.sidecars, manifest: null };
+  if (sizeBytes === file.validBytes) return file.sidecars;
+
+  // The file keeps bytes after its records, which a manifest cannot describe.
+  return { ...file.sidecars, manifest: null };
 }
 
 function storedBytesOf(presentFiles: readonly PresentFile[]): number {
@@ -226,24 +268,36 @@ function withBytes(
 ): PresentNames {
   // An index entry is smaller than any frame, so a valid index is no larger than its log.
   const maxBytes = storedBytesOf(presentFiles) + SMALL_FILE_BYTES;
-  return new Map(
-    presentFiles.map((file) => {
-      const isCompared = ['sidecar', 'manifest', 'settled'].includes(file.kind);
-      if (!isCompared) return [file.name, file];
-      const path = join(directory, file.name);
-      const bytes = file.sizeBytes > maxBytes ? null : readSmallFile(disk, path, maxBytes);
-      return [file.name, { ...file, bytes }];
-    }),
-  );
+
+  const byName = new Map<string, PresentName>();
+  for (const file of presentFiles) {
+    const isCompared = ['sidecar', 'manifest', 'settled'].includes(file.kind);
+    if (!isCompared) {
+      byName.set(file.name, file);
+      continue;
+    }
+
+    const path = join(directory, file.name);
+    const bytes = file.sizeBytes > maxBytes ? null : readSmallFile(disk, path, maxBytes);
+    byName.set(file.name, { ...file, bytes });
+  }
+  return byName;
 }
 
-function requireAsPlanned(disk: Disk, copy: CopyToSeal, files: readonly ScannedLogFile[]): void {
+function requirePlannedSize(
+  disk: Disk,
+  copy: CopyToSettle,
+  files: readonly ScannedLogFile[],
+): void {
   const { segment, directory, plannedBytes } = copy;
   if (plannedBytes === null) return;
+
+  // A file of batches is measured by the size that its records would have as separate frames.
   const bytes = files.every(({ format }) => FORMATS[format].countsBySize)
     ? sumOf(files, ({ sizeBytes }) => sizeBytes)
     : sumOf(listCopyFiles(disk, directory).logFiles, (file) => probeFile(disk, file));
   if (BigInt(bytes) === plannedBytes) return;
+
   throw new RefusedError(
     'EOUTDATED',
     `${segment}: the copy has ${bytes} bytes but had ${plannedBytes} when the plan was made: plan again`,

@@ -16,9 +16,9 @@ import { MalachiError, unlessMissing } from '../../errors.js';
 import { authorize, evidenceOf, type Verdict } from '../../policy/metadata/authorize.js';
 import { NO_FILES } from '../../policy/metadata/cluster-files.js';
 import { isFullNodeName } from '../../policy/naming/host-names.js';
-import { planSealSteps, type CopyToSeal } from './plan-copy.js';
-import { sealAsPlanned } from './seal-as-planned.js';
-import { failedResult, type SealResult } from './seal-result.js';
+import { planCopy, type CopyToSettle } from './plan-copy.js';
+import { settleAsPlanned } from './settle-as-planned.js';
+import { failedResult, type CopyResult } from './copy-result.js';
 
 export interface SealOptions extends ChangeOptions, WriteOptions {
   /** Also discard corrupt data (rot) after the sealed end. */
@@ -38,14 +38,14 @@ export interface SealOptions extends ChangeOptions, WriteOptions {
  */
 export function* sealAtSteps(
   disk: Disk,
-  copy: CopyToSeal,
+  copy: CopyToSettle,
   options: SealOptions,
   replays?: RaftReplays,
-): Interruptible<SealResult> {
+): Interruptible<CopyResult> {
   const session = new WriteSession(disk, options);
   try {
     const resolved = withRealPaths(disk, copy);
-    const pending = yield* planSealSteps(disk, resolved, options.dropRot);
+    const pending = yield* planCopy(disk, resolved, options.dropRot);
     // A cancelled generator does not reach `finally`, so the lock is taken after the last yield.
     const node = isFullNodeName(copy.replica) ? copy.replica : null;
     // The Raft state is found beside the given path, which may be a symbolic link.
@@ -59,7 +59,7 @@ export function* sealAtSteps(
         ? resolveNewQuarantine(disk, options.quarantine, [volume.root])
         : options.quarantine;
     const clearance = volume && { volume, permit: verdict.permit };
-    return sealAsPlanned(disk, clearance, resolved, pending, { ...options, quarantine });
+    return settleAsPlanned(disk, clearance, resolved, pending, { ...options, quarantine });
   } catch (error) {
     if (!(error instanceof MalachiError)) throw error;
     return failedResult(disk, copy, error);
@@ -69,7 +69,7 @@ export function* sealAtSteps(
 }
 
 /** Leaves the last component of `directory` unresolved, because a linked copy must be refused. */
-function withRealPaths(disk: Disk, copy: CopyToSeal): CopyToSeal {
+function withRealPaths(disk: Disk, copy: CopyToSettle): CopyToSettle {
   const real = (path: string) => unlessMissing(() => disk.realPath(path)) ?? path;
   const directory = resolve(copy.directory);
   return {
@@ -81,7 +81,7 @@ function withRealPaths(disk: Disk, copy: CopyToSeal): CopyToSeal {
 
 function verdictOn(
   disk: Disk,
-  { replica, segment, logRoot: root, directory, seal }: CopyToSeal,
+  { replica, segment, logRoot: root, directory, seal }: CopyToSettle,
   { trustMetadata }: SealOptions,
   replays: RaftReplays | undefined,
 ): Verdict {

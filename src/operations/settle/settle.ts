@@ -1,13 +1,15 @@
 /*
- * `malachi settle` removes overruns. It locks the log directories. read-batch.ts selects copies from the
- * metadata or a saved plan, and asks `authorize` about each seal. seal-copies.ts then quarantines each
- * overrun, and truncates and fences the copy. The copies that one run selects are its batch.
+ * The workflow of `settle`. The copies that one run selects are its batch.
+ *
+ * 1. `settleLocalNodes` locks the log directories. For other hosts, `settleHosts` takes its place.
+ * 2. `readSteadyBatch` selects the copies by size or from a saved batch, and asks `authorize` about each seal.
+ * 3. `settleCopies` reads each permitted copy in full, backs up its overrun, and truncates and fences it.
  */
 import { countsOf } from '../../basics/lists.js';
 import { copyName } from '../../control-plane/copy-key.js';
 import { sealWarnings } from '../../control-plane/lost-safeguards.js';
 import type { Disk } from '../../disk/disk.js';
-import type { OverrunInputs } from '../../engine/assess/plan-overrun.js';
+import type { OverrunInputs } from '../../engine/assess/overrun-inputs.js';
 import { refusalOf } from '../../engine/cluster/cluster-files.js';
 import { checkNodeRoots } from '../../engine/cluster/nodes.js';
 import { observeNodes } from '../../engine/cluster/running-nodes.js';
@@ -20,24 +22,31 @@ import type { BatchFindings } from '../../policy/metadata/batch-findings.js';
 import { nodesThatAre } from '../../policy/rejoin/situation.js';
 import { SEAL_OUTCOMES, type SealOutcome } from '../../policy/seal/seal-decision.js';
 import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
+import type { CheckedCopy, UnownedOffsets } from './check-batch.js';
+import type { CopyResult } from './copy-result.js';
 import {
   readSteadyBatch,
   type BatchRequest,
   type SettleCluster,
-  type UnownedOffsets,
+  type SteadyBatch,
 } from './read-batch.js';
-import { sealCopies, type SealCopiesOptions, type SealServices } from './seal-copies.js';
-import type { SealResult } from './seal-result.js';
+import type { BatchCounts, SizeFindings } from './selected-batch.js';
+import {
+  settleCopies,
+  type SettleCopiesOptions,
+  type SettleServices,
+  type WorkItem,
+} from './settle-copies.js';
+import { unreachedAfter } from './unreached.js';
 import { withVerdict } from './with-verdict.js';
-import type { BatchCounts, OverrunFindings, WorkItem } from './settle-work.js';
 
-export interface SettleRequest extends SealCopiesOptions, BatchRequest, Previewed {
+export interface SettleRequest extends SettleCopiesOptions, BatchRequest, Previewed {
   readonly inputs: OverrunInputs;
 }
 
-export interface SettleResult extends OverrunFindings, BatchCounts, BatchFindings {
+export interface SettleResult extends SizeFindings, BatchCounts, BatchFindings {
   readonly applied: boolean;
-  readonly results: readonly SealResult[];
+  readonly results: readonly CopyResult[];
   /** Gaps in the metadata: offsets that follow a sealed segment and belong to no other segment. */
   readonly unowned: readonly UnownedOffsets[];
   /** Segments in which no copy reaches the sealed length; `null` with a saved plan. */
@@ -51,7 +60,7 @@ export interface SettleResult extends OverrunFindings, BatchCounts, BatchFinding
 }
 
 /** Callbacks and services supplied by the caller. */
-export interface SettleListener extends SessionListener, SealServices {
+export interface SettleListener extends SessionListener, SettleServices {
   /** Called before a topic under legal hold is changed. */
   readonly legalHold?: (topic: string) => void;
   /** Receives the warnings about the batch, before any write. */
@@ -61,103 +70,118 @@ export interface SettleListener extends SessionListener, SealServices {
 }
 
 /**
- * Truncates each selected copy to its sealed length and fences it, or reports why it cannot.
+ * Runs `settleBatch` on log directories of this host, and holds their locks meanwhile.
  * Signals are handled between copies and during reads, never during a change.
  *
  * @throws InvalidInputError for invalid input.
  * @throws RefusedError if the quarantine is inside a log directory.
  */
-export async function settle(
+export async function settleLocalNodes(
   disk: Disk,
   request: SettleRequest,
   listener: SettleListener,
 ): Promise<SettleResult> {
   const { inputs, apply, dropRot, run, assumeUnused } = request;
   const { nodes, ignoreFormat = false } = inputs;
+
   // The format is checked later, when the session acquires each log directory.
   checkNodeRoots(disk, nodes, { ignoreFormat: true });
   const roots = nodes.map(({ root }) => root);
   const quarantine =
     request.quarantine === null ? null : resolveNewQuarantine(disk, request.quarantine, roots);
+  const options = { apply, dropRot, run, assumeUnused, quarantine };
 
   const session = new WriteSession(disk, { assumeUnused, ignoreFormat }, listener);
   try {
-    const access = session.acquire(nodes, {
-      apply,
-      usesNames: true,
-    });
+    // A log directory that cannot be acquired blocks only its own copies.
+    const access = session.acquire(nodes, { apply, usesNames: true });
     const cluster: SettleCluster = {
       inputs,
-      nodes: new Map([...access].map(([node, { accessError }]) => [node, accessError === null])),
-      seal: (items) =>
-        sealCopies(
-          disk,
-          access,
-          items,
-          { apply, dropRot, run, assumeUnused, quarantine },
-          listener,
-        ),
+      accessByNode: new Map([...access].map(([node, one]) => [node, one.accessError === null])),
+      settleCopies: (items) => settleCopies(disk, access, items, options, listener),
     };
-    return await settleCluster(disk, request, cluster, listener);
+    return await settleBatch(disk, request, cluster, listener);
   } finally {
     session.close();
   }
 }
 
-/** Selects a batch, checks it against the files and has the cluster settle it. */
-export async function settleCluster(
+/**
+ * Selects one batch on local or remote nodes. Truncates each of its copies to the sealed length and fences it, or
+ * reports why it cannot.
+ */
+export async function settleBatch(
   disk: Disk,
   request: SettleRequest,
-  initial: SettleCluster,
+  cluster: SettleCluster,
   listener: SettleListener,
 ): Promise<SettleResult> {
-  const { apply } = request;
-  const batch = await readSteadyBatch(disk, request, initial, listener);
-  const { cluster, verdicts } = batch;
-  for (const warning of sealWarnings(batch.findings)) listener.warn?.(warning);
+  const batch = await readSteadyBatch(disk, request, cluster, listener);
+  for (const warning of sealWarnings(batch.volumeFindings)) listener.warn?.(warning);
 
-  // A verdict is the result of `authorize` for one copy: a permit to change the copy, or a refusal.
-  const items = verdicts.map(({ copy, verdict, refusal }): WorkItem => {
-    if (verdict.kind === 'refused')
-      return { copy, refusal: toProblem(copy.segment, refusalOf(verdict)) };
-    if (refusal) return { copy, refusal };
-    const unconfirmed = request.preview?.review(apply, copyName(copy), copy);
-    if (unconfirmed) return { copy, refusal: toProblem(copy.segment, unconfirmed) };
-    if (verdict.legalHold !== null) listener.legalHold?.(verdict.legalHold);
-    return { copy, permit: verdict.permit };
-  });
-  const sealed = await cluster.seal(items);
-  const verdictOn = new Map(verdicts.map(({ copy, verdict }) => [copyName(copy), verdict]));
-  const results = sealed.results.map((result) =>
-    withVerdict(result, verdictOn.get(copyName(result))),
-  );
+  const items = batch.copies.map((checked) => permitOrRefuse(checked, request, listener));
+  const settled = await batch.cluster.settleCopies(items);
 
-  const runningNodes = apply ? [] : runningOwners(disk, cluster.inputs, results);
+  const verdicts = new Map(batch.copies.map(({ copy, verdict }) => [copyName(copy), verdict]));
+  const results = settled.results.map((one) => withVerdict(one, verdicts.get(copyName(one))));
   const outcomes = results.map(({ outcome }) => outcome);
+
+  // A dry run works on a running node, but says that `--apply` would not.
+  const runningNodes = request.apply ? [] : runningOwners(disk, batch.cluster.inputs, results);
+
   return {
-    applied: apply,
+    applied: request.apply,
     results,
     ...batch.counts,
     ...batch.sizeFindings,
     unowned: batch.unowned,
-    ...batch.findings,
-    unreached: batch.unreached?.(results) ?? null,
+    ...batch.volumeFindings,
+    unreached: lastingUnreached(batch, results),
     ...(runningNodes.length > 0 && { runningNodes }),
     summary: countsOf(SEAL_OUTCOMES, outcomes),
-    errors: [...batch.errors, ...sealed.errors],
+    errors: [...batch.errors, ...settled.errors],
     ...request.run?.result(),
   };
 }
 
+/** A copy keeps the permit of `authorize` only if neither its saved batch nor the prompt rules it out. */
+function permitOrRefuse(
+  { copy, verdict, refusal: savedRefusal }: CheckedCopy,
+  { apply, preview }: SettleRequest,
+  listener: SettleListener,
+): WorkItem {
+  if (verdict.kind === 'refused') {
+    return { copy, refusal: toProblem(copy.segment, refusalOf(verdict)) };
+  }
+  if (savedRefusal) return { copy, refusal: savedRefusal };
+
+  // After a prompt, only the changes that the operator saw may be made.
+  const unconfirmed = preview?.review(apply, copyName(copy), copy);
+  if (unconfirmed) return { copy, refusal: toProblem(copy.segment, unconfirmed) };
+
+  if (verdict.legalHold !== null) listener.legalHold?.(verdict.legalHold);
+  return { copy, permit: verdict.permit };
+}
+
+function lastingUnreached(
+  { source, transientUnreached }: SteadyBatch,
+  results: readonly CopyResult[],
+): UnreachedSegment[] | null {
+  const unreached = unreachedAfter(source, results);
+  if (unreached === null) return null;
+  return unreached.filter(({ segment }) => !transientUnreached.includes(segment));
+}
+
+/** The running nodes that have a copy with planned changes. */
 function runningOwners(
   disk: Disk,
-  { measured, nodes }: OverrunInputs,
-  results: readonly SealResult[],
+  { remoteMeasurement, nodes }: OverrunInputs,
+  results: readonly CopyResult[],
 ): string[] {
-  const owners = new Set(
-    results.flatMap(({ replica, changedFiles }) => (changedFiles > 0 ? replica : [])),
-  );
-  const local = nodes.filter(({ node }) => owners.has(node));
-  const activities = measured?.activities ?? observeNodes(disk, local);
+  const changing = results.filter(({ changedFiles }) => changedFiles > 0);
+  const owners = new Set(changing.map(({ replica }) => replica));
+
+  const localOwners = nodes.filter(({ node }) => owners.has(node));
+  const activities = remoteMeasurement?.activities ?? observeNodes(disk, localOwners);
   return nodesThatAre('running', activities).filter((node) => owners.has(node));
 }

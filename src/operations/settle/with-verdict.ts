@@ -1,12 +1,12 @@
 /* A volume is checked before the seal of its copy, so the error of a copy can lack what `authorize` has found. */
 import { withAdvice } from '../../engine/runtime/problem.js';
 import type { Verdict } from '../../policy/metadata/authorize.js';
-import type { SealResult } from './seal-result.js';
+import type { CopyResult } from './copy-result.js';
 
 const CAUSED_BY_RUNNING_NODE = ['EINUSE', 'EUNCHECKED', 'EOUTDATED'];
 
 /** Completes the error of a copy whose seal is refused. The code of the error stays. */
-export function withVerdict(result: SealResult, verdict: Verdict | undefined): SealResult {
+export function withVerdict(result: CopyResult, verdict: Verdict | undefined): CopyResult {
   const { error } = result;
   if (verdict?.kind !== 'refused' || !error) return result;
 

@@ -1,3 +1,4 @@
+/* The text output of `plan-overrun`. */
 import { segmentsOf } from '../../policy/metadata/batch-findings.js';
 import { namesText } from '../../basics/counting.js';
 import { compareCopyKeys, copyName, parseCopyKey } from '../../control-plane/copy-key.js';
@@ -60,21 +61,17 @@ interface PlanView extends BatchView {
   readonly isRunning?: (node: string) => boolean;
 }
 
-/** Text output of `plan-overrun`. */
 export function renderOverrunPlan(batch: OverrunPlanResult, view: PlanView): string {
   const { style } = view;
-  return renderResult(
-    {
-      verdict: verdictOf(batch, view),
-      rows: joinSections([renderBatch(batch, style), renderOthers(batch, style)]),
-      exceptions:
-        paragraphs(possiblyExpiredSentences(batch), style) +
-        unreachedText(batch.unreached, style, mayHaveExpired(batch, view)) +
-        paragraphs(exceptionsOf(batch, view), style),
-      next: nextText(batch, view),
-    },
-    view,
-  );
+  const verdict = verdictOf(batch, view);
+  const rows = joinSections([renderBatch(batch, style), renderOthers(batch, style)]);
+  const exceptions =
+    paragraphs(possiblyExpiredSentences(batch), style) +
+    unreachedText(batch.unreached, style, mayHaveExpired(batch, view)) +
+    paragraphs(exceptionsOf(batch, view), style);
+  const next = nextText(batch, view);
+
+  return renderResult({ verdict, rows, exceptions, next }, view);
 }
 
 /**
@@ -84,6 +81,7 @@ export function renderOverrunPlan(batch: OverrunPlanResult, view: PlanView): str
 function mayHaveExpired({ unreached, short }: OverrunPlanResult, view: PlanView): string[] {
   const segments = segmentsOf(unreached);
   if (view.isLive || segments.length === 0) return segments;
+
   const gone = short.filter(
     ({ replica, storedBytes }) => storedBytes === 0n && view.isRunning?.(replica),
   );
@@ -94,64 +92,78 @@ function mayHaveExpired({ unreached, short }: OverrunPlanResult, view: PlanView)
 const WHILE_RUNNING =
   'The nodes are running, so preallocated space, a roll or an expiry can explain this.';
 
-function verdictOf(batch: OverrunPlanResult, { style: { chalk }, isLive }: PlanView): string {
-  const { measured, unsettled, remaining, short, orphanedFences, skippedOverruns } = batch;
-  const paths = batch.errors.filter(({ exitCode }) => exitCode > 1).length;
-  const findings = [
-    ...(unsettled > 0 ? [chalk.yellow(`${number(unsettled)} overrun`)] : []),
-    ...(short.length > 0 ? [chalk.red(`${number(short.length)} short`)] : []),
-    ...(orphanedFences.length > 0
-      ? [chalk.red(count(orphanedFences.length, 'orphaned fence'))]
-      : []),
-    ...(batch.fencedFollowers
-      ? [chalk.red(count(batch.fencedFollowers.length, 'fenced follower'))]
-      : []),
-  ];
-  const isClear =
-    measured > 0 &&
-    !doubtsMetadata(batch) &&
-    !batch.unverifiedCopies &&
-    skippedOverruns + batch.confirmed.length === 0;
-  const outcome =
-    findings.length > 0 ? `: ${sentenceList(findings)}` : isClear ? ': none overrun' : '';
-  const failures = paths > 0 ? `; ${count(paths, 'path')} could not be measured` : '';
-  const size = `This batch has ${number(unsettled - remaining)} of the overruns.`;
-  return [
-    `${count(measured, 'copy', 'copies')} compared with the sealed size${outcome}${failures}.`,
-    ...(isLive && findings.length > 0 ? [WHILE_RUNNING] : []),
-    ...(remaining > 0 ? [size, ...(batch.isLast ? [LAST_BATCH] : [])] : []),
-    ...skippedOverrunSentences(skippedOverruns),
-    ...unverifiedSentences(batch),
-    ...(doubtsMetadata(batch) ? ['The metadata is in doubt: see below.'] : []),
-  ].join(' ');
+function verdictOf(batch: OverrunPlanResult, { style, isLive }: PlanView): string {
+  const findings = findingCounts(batch, style);
+  const sentences = [comparisonSentence(batch, findings)];
+  if (isLive && findings.length > 0) sentences.push(WHILE_RUNNING);
+
+  const { unsettled, remaining, isLast } = batch;
+  if (remaining > 0) {
+    sentences.push(`This batch has ${number(unsettled - remaining)} of the overruns.`);
+    if (isLast) sentences.push(LAST_BATCH);
+  }
+
+  sentences.push(...skippedOverrunSentences(batch.skippedOverruns), ...unverifiedSentences(batch));
+  if (doubtsMetadata(batch)) sentences.push('The metadata is in doubt: see below.');
+  return sentences.join(' ');
+}
+
+/** Counts each kind of finding, as in "2 overrun". */
+function findingCounts(batch: OverrunPlanResult, { chalk }: Style): string[] {
+  const { unsettled, short, orphanedFences, fencedFollowers } = batch;
+  const counts: string[] = [];
+  if (unsettled > 0) counts.push(chalk.yellow(`${number(unsettled)} overrun`));
+  if (short.length > 0) counts.push(chalk.red(`${number(short.length)} short`));
+  if (orphanedFences.length > 0)
+    counts.push(chalk.red(count(orphanedFences.length, 'orphaned fence')));
+  if (fencedFollowers) counts.push(chalk.red(count(fencedFollowers.length, 'fenced follower')));
+  return counts;
+}
+
+function comparisonSentence(batch: OverrunPlanResult, findings: readonly string[]): string {
+  let sentence = `${count(batch.measured, 'copy', 'copies')} compared with the sealed size`;
+  if (findings.length > 0) sentence += `: ${sentenceList(findings)}`;
+  else if (rulesOutOverruns(batch)) sentence += ': none overrun';
+
+  const failedPaths = batch.errors.filter(({ exitCode }) => exitCode > 1).length;
+  if (failedPaths > 0) sentence += `; ${count(failedPaths, 'path')} could not be measured`;
+  return `${sentence}.`;
+}
+
+/** Whether a batch without findings may claim that no copy is overrun. */
+function rulesOutOverruns(batch: OverrunPlanResult): boolean {
+  const mayLackSeals = doubtsMetadata(batch) || batch.unverifiedCopies !== undefined;
+  const hasUnlistedOverruns = batch.skippedOverruns > 0 || batch.confirmed.length > 0;
+  return batch.measured > 0 && !mayLackSeals && !hasUnlistedOverruns;
 }
 
 /** A refused copy may lack offsets and sizes. */
 type ListedCopy = CopyName & Partial<PlannedAction>;
 
-function renderBatch(batch: OverrunPlanResult, style: Style): string {
+function renderBatch({ actions, refused = [] }: OverrunPlanResult, style: Style): string {
   const { yellow, red } = style.chalk;
-  const rowsOf = (copies: readonly ListedCopy[], text: string, paint = red): Row[] =>
-    copies.map((copy) => [
-      copyName(copy),
-      { text, paint },
-      ...[copy.startOffset, copy.endOffset].map((offset) =>
-        offset === undefined ? '' : offset.toString(),
-      ),
-      ...[copy.recordedBytes, copy.storedBytes].map((bytes) =>
-        bytes === undefined ? '' : number(bytes),
-      ),
-    ]);
   const rows = [
-    ...rowsOf(batch.actions, 'overrun', yellow),
-    ...rowsOf(batch.refused ?? [], 'refused'),
+    ...actions.map((copy) => rowOf(copy, { text: 'overrun', paint: yellow })),
+    ...refused.map((copy) => rowOf(copy, { text: 'refused', paint: red })),
   ];
   if (rows.length === 0) return '';
+
+  const table = renderTable(COLUMNS, rows.slice(0, SHOWN_ACTIONS), style);
   const rest = rows.length > SHOWN_ACTIONS ? [restLine(SHOWN_ACTIONS, rows.length, 'copies')] : [];
-  return (
-    renderTable(COLUMNS, rows.slice(0, SHOWN_ACTIONS), style) +
-    paragraphs([...rest, SEAL_LEGEND], style)
-  );
+  return table + paragraphs([...rest, SEAL_LEGEND], style);
+}
+
+function rowOf(copy: ListedCopy, state: Row[number]): Row {
+  const offsetCell = (offset?: bigint) => (offset === undefined ? '' : offset.toString());
+  const sizeCell = (bytes?: bigint) => (bytes === undefined ? '' : number(bytes));
+  return [
+    copyName(copy),
+    state,
+    offsetCell(copy.startOffset),
+    offsetCell(copy.endOffset),
+    sizeCell(copy.recordedBytes),
+    sizeCell(copy.storedBytes),
+  ];
 }
 
 function renderOthers(batch: OverrunPlanResult, style: Style): string {
@@ -177,63 +189,79 @@ const ORPHANED =
   'A fenced primary rejects every append until the control plane seals its segment. Only then can its copies be settled.';
 
 function exceptionsOf(batch: OverrunPlanResult, view: PlanView): string[] {
-  const { call, isLive } = view;
-  const { actions, short, unreached, orphanedFences, measured } = batch;
-  const lostSegments = new Set(unreached.map(({ segment }) => segment));
-  const interrupted = actions.filter(({ surplusBytes }) => surplusBytes === 0n).map(copyName);
-  const shortAdvice = isRepairNext(batch, view) ? SHORT : `${SHORT} ${DIAGNOSE_FIRST}`;
-  return [
+  const sentences = [
     ...nothingMeasuredSentences(batch),
-    ...(interrupted.length > 0
-      ? [
-          `${namesText(interrupted)}: settle was interrupted after truncating the copy but before fencing it.`,
-        ]
-      : []),
+    ...interruptedSentences(batch),
     ...wrapAroundSentences(batch),
-    ...(!isLive && short.some(({ segment }) => !lostSegments.has(segment)) ? [shortAdvice] : []),
-    ...(orphanedFences.length > 0 ? [ORPHANED] : []),
-    ...findingSentences(batch, call),
+    ...shortCopySentences(batch, view),
+  ];
+  if (batch.orphanedFences.length > 0) sentences.push(ORPHANED);
+
+  sentences.push(
+    ...findingSentences(batch, view.call),
     ...confirmedSentences(batch.confirmed.length),
-    ...skippedSentences(batch, call),
-    ...(measured > 0
-      ? ['The copies were checked by size only, so they can still be corrupt.']
-      : []),
+    ...skippedSentences(batch, view.call),
+  );
+  if (batch.measured > 0)
+    sentences.push('The copies were checked by size only, so they can still be corrupt.');
+  return sentences;
+}
+
+/** Explains why the batch has copies that already have their sealed size. */
+function interruptedSentences({ actions }: OverrunPlanResult): string[] {
+  const names = actions.filter(({ surplusBytes }) => surplusBytes === 0n).map(copyName);
+  if (names.length === 0) return [];
+  return [
+    `${namesText(names)}: settle was interrupted after truncating the copy but before fencing it.`,
   ];
 }
 
 /** Explains why the batch has copies from before the cursor. */
 function wrapAroundSentences({ after, actions }: OverrunPlanResult): string[] {
   if (after === null) return [];
+
   const keyOf = (name: string) => parseCopyKey(name, '--after');
-  const first = actions
-    .map(copyName)
-    .find((name) => compareCopyKeys(keyOf(name), keyOf(after)) <= 0);
+  const isBeforeCursor = (name: string) => compareCopyKeys(keyOf(name), keyOf(after)) <= 0;
+  const first = actions.map(copyName).find(isBeforeCursor);
   if (first === undefined) return [];
   return [
     `Reached the end of the list and wrapped around to ${first}. To stop at the end instead, add --no-wrap.`,
   ];
 }
 
+function shortCopySentences(batch: OverrunPlanResult, view: PlanView): string[] {
+  // On running nodes, a short copy may be normal work.
+  if (view.isLive) return [];
+
+  // A segment without a complete copy has its own advice.
+  const incomplete = new Set(segmentsOf(batch.unreached));
+  if (batch.short.every(({ segment }) => incomplete.has(segment))) return [];
+
+  return [isRepairNext(batch, view) ? SHORT : `${SHORT} ${DIAGNOSE_FIRST}`];
+}
+
 /** Whether only short copies are left to act on, and the inputs suffice to plan their repair. */
 function isRepairNext(batch: OverrunPlanResult, view: BatchView): boolean {
-  return (
-    batch.short.length > 0 &&
-    batch.unsettled === 0 &&
-    !batch.missingNodes &&
-    missingInputText(batch, view) === '' &&
-    planCommandLine(view.call) !== null
-  );
+  const hasOnlyShortCopies = batch.short.length > 0 && batch.unsettled === 0;
+  const hasAllInputs = !batch.missingNodes && missingInputText(batch, view) === '';
+  return hasOnlyShortCopies && hasAllInputs && planCommandLine(view.call) !== null;
 }
 
 function nextText(batch: OverrunPlanResult, view: PlanView): string {
   const missingInput = missingInputText(batch, view);
   const nextBatch = nextBatchText(batch, view);
+
+  // settle refuses running nodes, and only a diagnosis tells anyone to stop one.
   if (view.isLive) return nextBatch + (missingInput || diagnosingText(view));
   if (isRepairNext(batch, view)) return beforeStartText(view);
-  const text = missingInput + (nextBatch === '' ? '' : singleRunText(view) + nextBatch);
+
+  let text = missingInput;
+  if (nextBatch !== '') text += singleRunText(view) + nextBatch;
   if (batch.actions.length > 0) return text + settlingText(view);
-  if (batch.measured === 0 || missingInput !== '') return text;
-  return text + (diagnosingPeersText(batch, view) || verifyingText(view));
+
+  const isComplete = batch.measured > 0 && missingInput === '';
+  if (isComplete) text += diagnosingPeersText(batch, view) || verifyingText(view);
+  return text;
 }
 
 function nextBatchText(
@@ -256,6 +284,8 @@ function settlingText({ call, style }: RunView): string {
   const line = settleCommandLine(call);
   if (line !== null)
     return suggestCommand('To settle the overrun copies, first as a dry run', line, style);
+
+  // settle cannot reach the copies of an inventory.
   return paragraph(
     'To settle: save the batch (--json > batch.json), and on each host run ' +
       'malachi settle --plan batch.json --node NAME=LOG_DIR, first without --apply.',

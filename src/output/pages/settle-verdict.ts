@@ -1,6 +1,6 @@
 /* The headline of `settle`: what the batch changes, and what remains. */
 import { groupBy, sumOf } from '../../basics/lists.js';
-import type { SealResult } from '../../operations/settle/seal-result.js';
+import type { CopyResult } from '../../operations/settle/copy-result.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
 import type { SettleResult } from '../../operations/settle/settle.js';
 import { hasOption } from '../../policy/common/command-call.js';
@@ -18,10 +18,10 @@ import {
 /** The other outcomes are findings. */
 const SETTLED_OUTCOMES: readonly SealOutcome[] = ['trimmed', 'fenced', 'confirmed'];
 
-export const isSettled = ({ outcome }: SealResult): boolean => SETTLED_OUTCOMES.includes(outcome);
+export const isSettled = ({ outcome }: CopyResult): boolean => SETTLED_OUTCOMES.includes(outcome);
 
 /** The text names the effect on the files: every cut is a truncation, and a confirmation is a fence. */
-export function shownOutcome(copy: SealResult): string {
+export function shownOutcome(copy: CopyResult): string {
   if (copy.outcomeUnknown) return 'unknown';
   if (isSettled(copy))
     return copy.changedFiles === 0 ? 'unchanged' : copy.cut ? 'trimmed' : 'fenced';
@@ -34,7 +34,7 @@ function isSizeMismatch({
   startOffset,
   endOffset,
   changedFiles,
-}: SealResult): boolean {
+}: CopyResult): boolean {
   return changedFiles === 0 && heldRecords !== null && heldRecords >= endOffset - startOffset;
 }
 

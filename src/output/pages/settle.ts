@@ -3,7 +3,7 @@ import { offsetsText } from '../../basics/counting.js';
 import { sumOf } from '../../basics/lists.js';
 import { safeText, shellWord } from '../../basics/safe-text.js';
 import { copyName } from '../../control-plane/copy-key.js';
-import type { SealResult } from '../../operations/settle/seal-result.js';
+import type { CopyResult } from '../../operations/settle/copy-result.js';
 import type { SettleResult } from '../../operations/settle/settle.js';
 import { nextBatchLine } from '../command-line.js';
 import { outcomeLabel } from '../labels.js';
@@ -71,7 +71,7 @@ function renderUnresolved(result: SettleResult, style: Style): string {
   return renderOtherCopies([...hiddenOverrunRows(result), ...others], style);
 }
 
-function rowOf(copy: SealResult, { applied, style }: ChangeView): Row {
+function rowOf(copy: CopyResult, { applied, style }: ChangeView): Row {
   const { outcome, droppedRecords, droppedBytes } = copy;
   const { green, yellow, red } = style.chalk;
   const paint = isSettled(copy) ? green : outcome === 'short' || outcome === 'stale' ? yellow : red;
@@ -131,7 +131,7 @@ function reasonSentences({ results }: SettleResult, view: ChangeView): string[] 
   return [...shown.map((copy) => reasonSentence(copy, view)), ...rest];
 }
 
-function reasonSentence(copy: SealResult, { applied }: ChangeView): string {
+function reasonSentence(copy: CopyResult, { applied }: ChangeView): string {
   const { reason, fenced, changedFiles, cut } = copy;
   const effect = `The copy ${applied ? 'was' : 'would be'} fenced, ${cut ? 'and its tail truncated' : 'but not truncated'}.`;
   return `${copyName(copy)}: ${reason}.${fenced && changedFiles > 0 ? ` ${effect}` : ''}`;

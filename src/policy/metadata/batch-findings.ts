@@ -31,46 +31,62 @@ export interface BatchFindings extends ExpiryFindings {
 }
 
 export interface BatchFacts {
-  /** Has only the selected segments. */
-  readonly snapshot: Snapshot;
+  /** Unlike `SealEvidence.snapshot`, it has only the segments that `--segment` selects. */
+  readonly selectedMetadata: Snapshot;
   readonly supplied: readonly NodeCopies[];
   readonly actions: readonly CopyName[];
   readonly skipped: readonly SkippedCopy[];
 }
 
 export function batchFindings(evidence: SealEvidence, facts: BatchFacts): BatchFindings {
-  const { own, check } = evidence;
-  const { snapshot, supplied, actions } = facts;
-  const skipped = facts.skipped.filter((skip) => !isSavedDirectory(skip));
+  const { selectedMetadata, supplied, actions } = facts;
   const nodes = new Map(supplied.map((copies) => [copies.node, copies]));
+  const hasRaftMajority = evidence.own.kind === 'majority';
+
+  // A saved copy, such as `orders-r0-s0.bak`, is no segment of the cluster.
+  const skipped = facts.skipped.filter((skip) => !isSavedDirectory(skip));
+
+  // A segment that the metadata does not list has either been deleted, or is newer than the metadata.
   const unlisted = segmentsOf(skipped.filter(({ reason }) => reason === 'not_in_metadata'));
-  const leftovers = unlisted.filter((segment) => check?.classify(segment) === 'leftover');
-  const fencedFollowers = blockingFollowers(snapshot, nodes, own);
-  const exceededSeals = segmentsOf(actions).filter((segment) => {
-    const entry = evidence.snapshot?.byName.get(segment);
-    const sizeOn = (node: string) => nodes.get(node)?.copies.get(segment)?.storedBytes;
-    return entry?.state === 'sealed' && isExceededBySize(entry, sizeOn, evidence.files);
-  });
-  const missingNodes = [...snapshot.nodes].filter((node) => !nodes.has(node)).sort(compareUtf8);
+  const leftovers = unlisted.filter((segment) => evidence.check?.classify(segment) === 'leftover');
+
+  const fencedFollowers = blockingFollowers(selectedMetadata, nodes, evidence.own);
+  const fencesUnconfirmed = fencedFollowers.length > 0 && !hasRaftMajority;
+
+  const exceededSeals = segmentsOf(actions).filter((one) => isExceeded(one, evidence, nodes));
+
+  const missingNodes = [...selectedMetadata.nodes].filter((node) => !nodes.has(node));
+  missingNodes.sort(compareUtf8);
+
+  // A minority can lack the latest seals, unless a majority on the volumes has checked it. If every node was
+  // read, a failover would show in its fences or in its next segment.
   const metadataFromMinority = evidence.snapshot?.isFromMinority === true;
-  // A majority on the volumes checks the metadata by itself. If every node was read, a failover shows in
-  // its fences or in its next segment.
-  const mayLackSeals =
-    metadataFromMinority &&
-    own.kind !== 'majority' &&
-    (missingNodes.length > 0 || unlisted.length > leftovers.length);
-  const unverifiedCopies = mayLackSeals
-    ? copiesWithoutSeal({ ...facts, skipped }, new Set(leftovers))
-    : [];
+  const mayHideFailover = missingNodes.length > 0 || unlisted.length > leftovers.length;
+  const mayLackSeals = metadataFromMinority && !hasRaftMajority && mayHideFailover;
+  const unverifiedCopies = mayLackSeals ? copiesWithoutSeal(skipped, supplied, leftovers) : [];
+
   return {
     ...(leftovers.length > 0 && { leftovers }),
     ...(fencedFollowers.length > 0 && { fencedFollowers }),
-    ...(fencedFollowers.length > 0 && own.kind !== 'majority' && { fencesUnconfirmed: true }),
+    ...(fencesUnconfirmed && { fencesUnconfirmed }),
     ...(exceededSeals.length > 0 && { exceededSeals }),
     ...(missingNodes.length > 0 && { missingNodes }),
     ...(metadataFromMinority && { metadataFromMinority }),
     ...(unverifiedCopies.length > 0 && { unverifiedCopies }),
   };
+}
+
+/** Whether a majority of the segment's replicas has records beyond its seal. */
+function isExceeded(
+  segment: string,
+  { snapshot, files }: SealEvidence,
+  nodes: ReadonlyMap<string, NodeCopies>,
+): boolean {
+  const entry = snapshot?.byName.get(segment);
+  if (entry?.state !== 'sealed') return false;
+
+  const sizeOn = (node: string) => nodes.get(node)?.copies.get(segment)?.storedBytes;
+  return isExceededBySize(entry, sizeOn, files);
 }
 
 /** The findings of a saved batch that still concern the given nodes. */
@@ -86,6 +102,8 @@ export function savedFindings(
   const unverifiedCopies = saved.unverifiedCopies.filter(isGiven);
   const fencedFollowers = saved.fencedFollowers.filter(isGiven);
   const hiddenOverruns = saved.hiddenOverruns?.filter(isGiven) ?? [];
+
+  // The fences are not checked again, and a batch lists unverified copies only if it came from a minority.
   return {
     ...(hiddenOverruns.length > 0 && { hiddenOverruns }),
     ...(fencedFollowers.length > 0 && { fencedFollowers, fencesUnconfirmed: true }),
@@ -111,14 +129,18 @@ export function unsealedSegments(skipped: readonly SkippedCopy[]): string[] {
  * seal the segment at 44. The state of n1 still lists it as active, so it shows no overrun.
  */
 function copiesWithoutSeal(
-  { skipped, supplied }: BatchFacts,
-  leftovers: ReadonlySet<string>,
+  skipped: readonly SkippedCopy[],
+  supplied: readonly NodeCopies[],
+  leftovers: readonly string[],
 ): CopyName[] {
-  return unsealedSegments(skipped)
-    .filter((segment) => !leftovers.has(segment))
-    .flatMap((segment) =>
-      supplied
-        .filter(({ copies }) => copies.has(segment))
-        .map(({ node }) => ({ replica: node, segment })),
-    );
+  const deleted = new Set(leftovers);
+  const found: CopyName[] = [];
+  for (const segment of unsealedSegments(skipped)) {
+    if (deleted.has(segment)) continue;
+
+    for (const { node, copies } of supplied) {
+      if (copies.has(segment)) found.push({ replica: node, segment });
+    }
+  }
+  return found;
 }

@@ -1,3 +1,4 @@
+/* The rule by which `plan-overrun` and `settle` choose copies. It sees only the metadata and the measured sizes. */
 import { renderCopyKey, compareCopyKeys, type CopyKey } from '../../control-plane/copy-key.js';
 import type { NodeCopies } from '../../control-plane/inventory.js';
 import { endOffset as endOf } from '../../control-plane/listed-segment.js';
@@ -12,7 +13,7 @@ import {
   type ProbeOptions,
 } from './integrity-probe.js';
 import { findOrphanedFences, type CopyName } from './orphaned-fence.js';
-import { plan, type SealAction } from './sealed-overrun.js';
+import * as SealedOverrun from './sealed-overrun.js';
 import type { UnreachedSegment } from './seal-standing.js';
 import { findUnreached } from './unreached-segments.js';
 import { countSkips, listSkipped, type SkipCounts, type SkippedCopy } from './skipped-copies.js';
@@ -65,59 +66,48 @@ export interface OverrunPlanOptions extends ProbeOptions {
 }
 
 /**
- * Compares the supplied copies with the metadata and plans one batch of settle actions.
+ * Chooses one batch among the copies that are larger than their sealed size, and classifies all other copies.
  *
  * @throws {InvalidInputError} for a batch size below 1, or a duplicate or unknown node.
  */
-export function planOverrun(
+export function planBySize(
   snapshot: Snapshot,
   nodeCopies: readonly NodeCopies[],
   options: OverrunPlanOptions,
 ): OverrunPlan {
-  validateNodeNames(
-    snapshot,
-    nodeCopies.map(({ node }) => node),
-  );
+  const { batchSize, after, wraps = true, dropRot = false, selects = () => true } = options;
+  const nodeNames = nodeCopies.map(({ node }) => node);
+  validateNodeNames(snapshot, nodeNames);
   const nodes = new Map(nodeCopies.map((copies) => [copies.node, copies]));
-  const { batchSize, after, wraps = true, selects = () => true } = options;
-  const isSelected = ({ replica, segment }: MeasuredAgainstSeal): boolean =>
-    selects({ replica, segment: segment.name });
+
+  // Compare the size of each copy with its sealed size.
   const probe = probeIntegrity(snapshot, nodes, options);
-  const candidates = [...probe.unsettled, ...(options.dropRot ? probe.confirmed : [])].filter(
-    isSelected,
-  );
-  for (const { replica, segment } of probe.unsettled) {
-    const { name, startOffset, byteSize: recordedBytes } = segment;
-    options.onUnsettled?.({
-      replica,
-      segment: name,
-      startOffset,
-      endOffset: endOf(segment),
-      recordedBytes,
-    });
-  }
-  const later = candidates.filter((copy) => !after || compareCopyKeys(copy, after) > 0);
-  const batch = plan(snapshot, wraps ? candidates : later, batchSize, after);
+  for (const copy of probe.unsettled) options.onUnsettled?.(savedOverrunOf(copy));
+
+  // A confirmed copy was settled before, and kept its rot. Only `--drop-rot` settles it again.
+  const overrun = dropRot ? [...probe.unsettled, ...probe.confirmed] : probe.unsettled;
+  const candidates = overrun.filter((copy) => selects(nameOf(copy)));
+
+  // The batch starts after the cursor. It wraps around only if it may use the earlier candidates too.
+  const afterCursor = candidates.filter((copy) => !after || compareCopyKeys(copy, after) > 0);
+  const batch = SealedOverrun.plan(snapshot, wraps ? candidates : afterCursor, batchSize, after);
   const last = batch.at(-1);
+
   const skipped = listSkipped(snapshot, nodeCopies, probe.skipped);
   const skippedOverruns = findSkippedOverruns(snapshot, nodes, probe, options).filter(selects);
   for (const copy of skippedOverruns) options.onSkippedOverrun?.(copy);
+
   return {
     batchSize,
     after: after && renderCopyKey(after),
     actions: batch.map((action) => describeAction(action, nodes)),
     nextAfter: last ? renderCopyKey(last) : null,
-    isLast: later.length <= batchSize,
+    isLast: afterCursor.length <= batchSize,
     measured: probe.measured,
     unsettled: probe.unsettled.length,
     remaining: candidates.length - batch.length,
-    short: probe.short.map(({ replica, segment, storedBytes }) => ({
-      replica,
-      segment: segment.name,
-      recordedBytes: segment.byteSize,
-      storedBytes,
-    })),
-    confirmed: probe.confirmed.map(({ replica, segment }) => ({ replica, segment: segment.name })),
+    short: probe.short.map(shortCopyOf),
+    confirmed: probe.confirmed.map(nameOf),
     skipped,
     skippedByReason: countSkips(skipped),
     skippedOverruns: skippedOverruns.length,
@@ -126,6 +116,10 @@ export function planOverrun(
   };
 }
 
+/**
+ * Lists the overrun copies of the sealed segments that the probe has skipped. Example: n3 is overrun, but n1 was not
+ * given, so no copy of that segment was compared.
+ */
 function findSkippedOverruns(
   snapshot: Snapshot,
   nodes: ReadonlyMap<string, NodeCopies>,
@@ -133,15 +127,25 @@ function findSkippedOverruns(
   { failed }: ProbeOptions,
 ): CopyName[] {
   if (skipped.every(({ reason }) => reason === 'active')) return [];
-  const measured = new Set(unsettled.map(({ segment }) => segment));
-  const everyCopy = probeIntegrity(snapshot, nodes, {
-    replicationFactor: null,
-    partial: true,
-    failed,
-  });
-  return everyCopy.unsettled
-    .filter(({ segment }) => !measured.has(segment))
-    .map(({ replica, segment }) => ({ replica, segment: segment.name }));
+
+  // Probe again without any reason to skip a segment, and keep what is new.
+  const unrestricted = { replicationFactor: null, partial: true, failed };
+  const allOverruns = probeIntegrity(snapshot, nodes, unrestricted).unsettled;
+  const covered = new Set(unsettled.map(({ segment }) => segment));
+  return allOverruns.filter(({ segment }) => !covered.has(segment)).map(nameOf);
+}
+
+function nameOf({ replica, segment }: MeasuredAgainstSeal): CopyName {
+  return { replica, segment: segment.name };
+}
+
+function shortCopyOf({ replica, segment, storedBytes }: MeasuredAgainstSeal): ShortCopy {
+  return { replica, segment: segment.name, recordedBytes: segment.byteSize, storedBytes };
+}
+
+function savedOverrunOf({ replica, segment }: MeasuredAgainstSeal): SavedOverrun {
+  const { name, startOffset, byteSize: recordedBytes } = segment;
+  return { replica, segment: name, startOffset, endOffset: endOf(segment), recordedBytes };
 }
 
 /** @throws {InvalidInputError} for a duplicate or misnamed node, and for metadata that lists no range. */
@@ -155,10 +159,12 @@ export function validateNodeNames(snapshot: Snapshot, names: readonly string[]):
     }
     earlierNames.add(name);
   }
+
   const isBlank = snapshot.nodes.size === 0 && !snapshot.emptyRanges;
   const unknownName = isBlank ? names[0] : misnamedNode(snapshot, names);
-  if (unknownName !== undefined)
+  if (unknownName !== undefined) {
     throw new InvalidInputError(unknownNodeText(snapshot, unknownName));
+  }
 }
 
 /**
@@ -178,12 +184,13 @@ export function unknownNodeText({ nodes }: Snapshot, name: string): string {
 }
 
 function describeAction(
-  { replica, segment, startOffset, endOffset }: SealAction,
+  { replica, segment, startOffset, endOffset }: SealedOverrun.SealAction,
   nodes: ReadonlyMap<string, NodeCopies>,
 ): PlannedAction {
   const recordedBytes = segment.byteSize;
   const copy = nodes.get(replica)?.copies.get(segment.name);
   if (!copy) throw new RangeError(`${segment.name} on ${replica} was planned but not measured`);
+
   const { storedBytes } = copy;
   return {
     replica,

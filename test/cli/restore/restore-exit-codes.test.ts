@@ -2,7 +2,7 @@ import { appendFileSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { settleExitCodes } from '../../../src/operations/settle/settle-exit.js';
-import type { SealResult } from '../../../src/operations/settle/seal-result.js';
+import type { CopyResult } from '../../../src/operations/settle/copy-result.js';
 import type { SettleResult } from '../../../src/operations/settle/settle.js';
 import { malachi } from '../../helpers/cli/cli.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
@@ -58,7 +58,7 @@ describe('settle', () => {
     expect(malachi(['settle', ...inputs, ...nodes]).status).toBe(3);
   });
 
-  const answer = (outcome: SealResult['outcome']): SettleResult => ({
+  const answer = (outcome: CopyResult['outcome']): SettleResult => ({
     applied: true,
     nextAfter: null,
     isLast: true,
@@ -92,7 +92,7 @@ describe('settle', () => {
   });
 });
 
-const RESULT: SealResult = {
+const RESULT: CopyResult = {
   replica: 'malachi@n1',
   segment: 'events-r0-s1',
   startOffset: 0n,

@@ -9,7 +9,7 @@ import { Preview } from '../../../src/engine/commit/preview.js';
 import { RootListing } from '../../../src/engine/copies/root-listing.js';
 import { RaftReplays } from '../../../src/engine/raft/raft-replays.js';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
-import { settle } from '../../../src/operations/settle/settle.js';
+import { settleLocalNodes } from '../../../src/operations/settle/settle.js';
 import { COPY_FACTS, type ClusterFiles } from '../../../src/policy/metadata/cluster-files.js';
 import { TIMESTAMP, framesOf, recordAt, writeLog } from '../../helpers/clusters/log-files.js';
 import { jsonText, sealedJson } from '../../helpers/clusters/snapshots.js';
@@ -152,7 +152,7 @@ test.each([
   const options = { plan: null, all: false, dropRot: false, assumeUnused: false, quarantine: null };
   const request = { ...options, inputs, preview: new Preview() };
   const run = (apply: boolean) =>
-    settle(quietDisk, { ...request, apply }, { onInterrupt: () => () => undefined });
+    settleLocalNodes(quietDisk, { ...request, apply }, { onInterrupt: () => () => undefined });
   expect((await run(false)).results).toMatchObject([{ outcome: 'trimmed' }]);
   overwrite(node[file], content);
   const before = readFileSync(node.log);

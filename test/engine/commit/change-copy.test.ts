@@ -21,8 +21,8 @@ import {
   planRecoverySteps,
   recoverAsPlanned,
 } from '../../../src/operations/recover/recover-file.js';
-import { planSealSteps } from '../../../src/operations/settle/plan-copy.js';
-import { sealAsPlanned } from '../../../src/operations/settle/seal-as-planned.js';
+import { planCopy } from '../../../src/operations/settle/plan-copy.js';
+import { settleAsPlanned } from '../../../src/operations/settle/settle-as-planned.js';
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
 import { frameOf, makeCopy, type MadeCopy } from '../../helpers/clusters/copies.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
@@ -162,9 +162,9 @@ test.each<[string, (copy: MadeCopy) => Partial<Clearance>, string]>([
 ])('refuses to truncate with %s', (_, mistake, message) => {
   const copy = makeCopy(tempDirectory(), trimmed.spec);
   const before = filesOf(copy);
-  const pending = runToEnd(planSealSteps(nodeDisk, copy, false));
+  const pending = runToEnd(planCopy(nodeDisk, copy, false));
   const clearance = { ...clearanceOf(copy), ...mistake(copy) };
-  expect(() => sealAsPlanned(nodeDisk, clearance, copy, pending, { quarantine: null })).toThrow(
+  expect(() => settleAsPlanned(nodeDisk, clearance, copy, pending, { quarantine: null })).toThrow(
     message,
   );
   expect(filesOf(copy)).toEqual(before);

@@ -11,7 +11,7 @@ import { recoverStream } from '../../../src/operations/recover/recover.js';
 import { reindex } from '../../../src/operations/reindex/reindex.js';
 import { repair } from '../../../src/operations/repair/repair.js';
 import { restoreEntries } from '../../../src/operations/restore/restore-entries.js';
-import { settle } from '../../../src/operations/settle/settle.js';
+import { settleLocalNodes } from '../../../src/operations/settle/settle.js';
 import { NO_RECONSTRUCTION } from '../../../src/policy/model/reconstructed-record.js';
 import { openHosts } from '../../../src/remote/transport/hosts.js';
 import { frameAt, framesOf, logName, writeLog } from '../../helpers/clusters/log-files.js';
@@ -156,7 +156,7 @@ const COMMANDS = {
       };
       const options = { plan: null, all: false, dropRot: false, assumeUnused: false };
       const request = { ...options, inputs, quarantine, apply, preview };
-      const { results, errors } = await settle(quietDisk, request, { onInterrupt });
+      const { results, errors } = await settleLocalNodes(quietDisk, request, { onInterrupt });
       return { errors: [...errors, ...results.flatMap(({ error }) => error ?? [])] };
     },
   },

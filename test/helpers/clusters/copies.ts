@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { fileStem } from '../../../src/format/layout/names.js';
 import { manifestOf } from '../records/sidecar-consistency.js';
-import type { CopyToSeal } from '../../../src/operations/settle/plan-copy.js';
+import type { CopyToSettle } from '../../../src/operations/settle/plan-copy.js';
 
 /** One log file of a synthetic copy. */
 export interface FileSpec {
@@ -65,7 +65,7 @@ export function tornAt(offset: number): Buffer {
   return Buffer.from(frameOf(offset).subarray(0, 26));
 }
 
-export interface MadeCopy extends CopyToSeal {
+export interface MadeCopy extends CopyToSettle {
   readonly root: string;
 }
 

@@ -9,9 +9,9 @@ import { parseLogName } from '../../../src/format/layout/names.js';
 import { verifySidecar } from '../../../src/format/sidecar/sidecar.js';
 import { runToEnd, walkSteps } from '../../../src/format/scan/walk.js';
 import { latestFirst, readManifest } from '../../../src/engine/quarantine/quarantine-manifest.js';
-import { planSealSteps } from '../../../src/operations/settle/plan-copy.js';
-import { sealAsPlanned } from '../../../src/operations/settle/seal-as-planned.js';
-import { failedResult, type SealResult } from '../../../src/operations/settle/seal-result.js';
+import { planCopy } from '../../../src/operations/settle/plan-copy.js';
+import { settleAsPlanned } from '../../../src/operations/settle/settle-as-planned.js';
+import { failedResult, type CopyResult } from '../../../src/operations/settle/copy-result.js';
 import { frames, rotAt, tornAt, type CopySpec, type MadeCopy } from '../clusters/copies.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
 import { clearanceOf, restoreLocked } from './locking.js';
@@ -79,11 +79,11 @@ export function settle(
   disk: Disk,
   copy: MadeCopy,
   quarantine: string | null = join(copy.root, 'quarantine'),
-): SealResult {
+): CopyResult {
   const quiet = withoutProcesses(disk);
   try {
-    const pending = runToEnd(planSealSteps(quiet, copy, false));
-    return sealAsPlanned(quiet, clearanceOf(copy), copy, pending, { quarantine });
+    const pending = runToEnd(planCopy(quiet, copy, false));
+    return settleAsPlanned(quiet, clearanceOf(copy), copy, pending, { quarantine });
   } catch (error) {
     if (!(error instanceof MalachiError)) throw error;
     return failedResult(quiet, copy, error);

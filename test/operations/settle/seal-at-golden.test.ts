@@ -5,7 +5,7 @@ import { endOffset } from '../../../src/control-plane/listed-segment.js';
 import { readSnapshot } from '../../../src/control-plane/snapshot.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import type { CopyToSeal } from '../../../src/operations/settle/plan-copy.js';
+import type { CopyToSettle } from '../../../src/operations/settle/plan-copy.js';
 import { inspect } from '../../../src/operations/inspect/inspect.js';
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
 import { droppedRecordsOf } from '../../helpers/clusters/cluster.js';
@@ -34,7 +34,7 @@ const snapshot = readSnapshot([
   { name: 'metadata.json', text: readFileSync(join(clusterRoot, 'metadata.json'), 'utf8') },
 ]);
 
-function copyToSeal(root: string, key: string, dir: string): CopyToSeal {
+function copyToSeal(root: string, key: string, dir: string): CopyToSettle {
   const [segment = '', replica = ''] = key.split('/');
   const listed = snapshot.byName.get(segment);
   if (listed?.state !== 'sealed') throw new Error(`${segment} is not sealed in the metadata`);

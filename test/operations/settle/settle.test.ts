@@ -6,7 +6,7 @@ import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { settleExitCodes } from '../../../src/operations/settle/settle-exit.js';
 import {
-  settle,
+  settleLocalNodes,
   type SettleListener,
   type SettleRequest,
 } from '../../../src/operations/settle/settle.js';
@@ -34,7 +34,7 @@ function request(cluster: string, more: Partial<SettleRequest> = {}): SettleRequ
 }
 
 function run(disk: Disk, asked: SettleRequest, listener = silent) {
-  return settle(withoutProcesses(disk), asked, listener);
+  return settleLocalNodes(withoutProcesses(disk), asked, listener);
 }
 
 describe('a run over several nodes', () => {

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { readSnapshot } from '../../../src/control-plane/snapshot.js';
 import type { OverrunPlanResult } from '../../../src/engine/assess/plan-overrun.js';
 import { renderOverrunPlan } from '../../../src/output/pages/plan-overrun.js';
-import { planOverrun } from '../../../src/policy/seal/overrun-plan.js';
+import { planBySize } from '../../../src/policy/seal/overrun-plan.js';
 import { clusterCopies, metadataPath } from '../../helpers/clusters/cluster.js';
 
 const style = { chalk: new Chalk({ level: 0 }), columns: 80 };
@@ -33,7 +33,7 @@ const nothing: OverrunPlanResult = {
 test('fits the golden cluster in 80 columns', () => {
   const text = readFileSync(metadataPath, 'utf8');
   const options = { replicationFactor: null, partial: false, failed: new Set<string>() };
-  const plan = planOverrun(readSnapshot([{ name: 'm', text }]), clusterCopies(), {
+  const plan = planBySize(readSnapshot([{ name: 'm', text }]), clusterCopies(), {
     ...options,
     batchSize: 64,
     after: null,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { parseCopyKey } from '../../../src/control-plane/copy-key.js';
 import { InvalidInputError } from '../../../src/errors.js';
 import {
-  planOverrun,
+  planBySize,
   unknownNodeText,
   type OverrunPlanOptions,
 } from '../../../src/policy/seal/overrun-plan.js';
@@ -30,7 +30,7 @@ test('returns a batch with sizes, the next cursor and the remaining count', () =
     node(n3, { s2: 123, s10: 300 }),
   ];
   const after = parseCopyKey('events-r0-s2/malachi@n1', '--after');
-  expect(planOverrun(snapshot, nodes, { ...options, batchSize: 2, after })).toEqual({
+  expect(planBySize(snapshot, nodes, { ...options, batchSize: 2, after })).toEqual({
     unreached: [],
     batchSize: 2,
     after: 'events-r0-s2/malachi@n1',
@@ -69,7 +69,7 @@ test('returns a batch with sizes, the next cursor and the remaining count', () =
 });
 
 test('an empty batch has no cursor and is the last', () => {
-  const batch = planOverrun(snapshot, [node(n1, {})], options);
+  const batch = planBySize(snapshot, [node(n1, {})], options);
   expect(batch).toMatchObject({ nextAfter: null, actions: [], isLast: true });
 });
 
@@ -84,7 +84,7 @@ test.each<[string | null, number, string[], boolean]>([
 ])('after %s, a batch of %i has %j, and isLast is %s', (replica, batchSize, replicas, isLast) => {
   const nodes = NODES.map((name) => node(name, { s2: 200, s10: 123 }));
   const after = replica === null ? null : parseCopyKey(`events-r0-s2/${replica}`, '--after');
-  const batch = planOverrun(snapshot, nodes, { ...options, batchSize, after });
+  const batch = planBySize(snapshot, nodes, { ...options, batchSize, after });
   expect(batch.actions.map((action) => action.replica.slice(-2))).toEqual(replicas);
   expect(batch.nextAfter).toBe(`events-r0-s2/malachi@${replicas.at(-1)}`);
   expect(batch.isLast).toBe(isLast);
@@ -98,13 +98,13 @@ test.each<[string, Partial<OverrunPlanOptions>, string[], number]>([
   ['the operator excludes a copy', { failed: new Set([`events-r0-s2/${n1}`]) }, [n1, n2, n3], 0],
 ])('counts the overruns that no batch covers if %s', (_, more, names, expected) => {
   const nodes = names.map((name) => node(name, { s2: 200, s10: 123 }));
-  expect(planOverrun(snapshot, nodes, { ...options, ...more }).skippedOverruns).toBe(expected);
+  expect(planBySize(snapshot, nodes, { ...options, ...more }).skippedOverruns).toBe(expected);
 });
 
 test('lists short and confirmed copies without planning an action', () => {
   const confirmed = { storedBytes: 200n, fenced: true, settled: null, settledByNode: true };
   const nodes = [node(n1, { s2: 100, s10: confirmed })];
-  expect(planOverrun(snapshot, nodes, { ...options, partial: true })).toMatchObject({
+  expect(planBySize(snapshot, nodes, { ...options, partial: true })).toMatchObject({
     actions: [],
     short: [{ replica: n1, segment: 'events-r0-s2', recordedBytes: 123n, storedBytes: 100n }],
     confirmed: [{ replica: n1, segment: 'events-r0-s10' }],
@@ -114,12 +114,12 @@ test('lists short and confirmed copies without planning an action', () => {
 
 test('rejects unknown and duplicate nodes', () => {
   const nodes = (...names: string[]) => names.map((name) => node(name, {}));
-  expect(() => planOverrun(snapshot, nodes(n1, 'malachi@n9'), options)).toThrow(
+  expect(() => planBySize(snapshot, nodes(n1, 'malachi@n9'), options)).toThrow(
     new InvalidInputError(
       'node "malachi@n9" is in no replica set of the metadata: its nodes are malachi@n1, malachi@n2, malachi@n3',
     ),
   );
-  expect(() => planOverrun(snapshot, nodes(n1, n1), options)).toThrow(
+  expect(() => planBySize(snapshot, nodes(n1, n1), options)).toThrow(
     new InvalidInputError('node "malachi@n1": expected each node once, found it again'),
   );
 });
@@ -133,7 +133,7 @@ test('lists the valid node names in order, or says that there are none', () => {
 test('plans only the selected copies, but reports every overrun to the caller', () => {
   const nodes = [node(n1, { s2: 200 }), node(n2, { s2: 123 }), node(n3, { s2: 300 })];
   const reported: string[] = [];
-  const { actions } = planOverrun(snapshot, nodes, {
+  const { actions } = planBySize(snapshot, nodes, {
     ...options,
     selects: ({ replica }) => replica === n3,
     onUnsettled: ({ replica }) => reported.push(replica),

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { copyFileOf, fileStem } from '../../../src/format/layout/names.js';
-import { sealChanges } from '../../../src/policy/seal/seal-changes.js';
+import { listFileChanges } from '../../../src/policy/seal/file-changes.js';
 import { decideSeal, type ScannedLogFile } from '../../../src/policy/seal/seal-decision.js';
 import { scannedFile as file } from '../../helpers/clusters/seal-inputs.js';
 
@@ -26,7 +26,7 @@ function changesOf(
     const contents = text === true ? {} : { bytes: text === null ? null : Buffer.from(text) };
     return [name, { ...copyFileOf(name), ...contents }] as const;
   });
-  const changes = sealChanges(
+  const changes = listFileChanges(
     decideSeal(files, seal, false),
     seal,
     new Map(present),

@@ -6,7 +6,7 @@ import { isExpected, orNull } from '../../errors.js';
 import { FENCE_MARKER } from '../../format/layout/names.js';
 import type { SealOutcome } from '../../policy/seal/seal-decision.js';
 import { failureOf } from '../../engine/commit/change-copy.js';
-import type { CopyToSeal, PendingSeal } from './plan-copy.js';
+import type { CopyToSettle, PendingSettle } from './plan-copy.js';
 import { readSettlingMarker } from '../../engine/commit/intent-markers.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 
@@ -18,7 +18,7 @@ export interface TruncatedRange {
 }
 
 /** The result of settling one copy. Sizes are in bytes; `null` means not measured. */
-export interface SealResult {
+export interface CopyResult {
   readonly replica: string;
   readonly segment: string;
   readonly startOffset: bigint;
@@ -44,10 +44,10 @@ export interface SealResult {
 }
 
 export function resultOf(
-  copy: CopyToSeal,
-  pending: PendingSeal,
+  copy: CopyToSettle,
+  pending: PendingSettle,
   quarantine: string | null,
-): SealResult {
+): CopyResult {
   const { decision, presentFiles, unreachableRecords } = pending;
   const keptBytes = sumOf(decision.keep, ({ sizeBytes }) => sizeBytes);
   return {
@@ -69,9 +69,9 @@ export function resultOf(
 /** Builds the result for a copy that could not be read or settled. */
 export function failedResult(
   disk: Disk,
-  copy: CopyToSeal,
+  copy: CopyToSettle,
   { code, message, exitCode }: Omit<Problem, 'path'>,
-): SealResult {
+): CopyResult {
   const { directory, segment } = copy;
   // Errors on a file descriptor carry no path, so add the directory.
   const text = message.includes(segment) ? message : `${directory}: ${message}`;
@@ -85,9 +85,9 @@ export function failedResult(
 
 /** The result for a copy about which only the error is known, as when its host fails. */
 export function unknownResult(
-  copy: Pick<CopyToSeal, 'replica' | 'segment' | 'seal'>,
+  copy: Pick<CopyToSettle, 'replica' | 'segment' | 'seal'>,
   { code, message, exitCode }: Omit<Problem, 'path'>,
-): SealResult {
+): CopyResult {
   return {
     ...headOf(copy),
     outcome: failureOf({ code, exitCode }),
@@ -105,13 +105,13 @@ export function unknownResult(
 }
 
 function headOf(
-  copy: Pick<CopyToSeal, 'replica' | 'segment' | 'seal'>,
-): Pick<SealResult, 'replica' | 'segment' | 'startOffset' | 'endOffset'> {
+  copy: Pick<CopyToSettle, 'replica' | 'segment' | 'seal'>,
+): Pick<CopyResult, 'replica' | 'segment' | 'startOffset' | 'endOffset'> {
   const { replica, segment, seal } = copy;
   return { replica, segment, startOffset: seal.startOffset, endOffset: seal.endOffset };
 }
 
-function truncatedRange({ decision, rewrite }: PendingSeal): TruncatedRange | null {
+function truncatedRange({ decision, rewrite }: PendingSettle): TruncatedRange | null {
   if (rewrite)
     return {
       firstFile: rewrite.name,

@@ -4,16 +4,14 @@ import { describe, expect, test } from 'vitest';
 import { copyName, parseCopyKey } from '../../src/control-plane/copy-key.js';
 import { OVERRUN_PLAN_SCHEMA } from '../../src/control-plane/overrun-plan-document.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
-import { measureNode, type OverrunInputs } from '../../src/engine/assess/plan-overrun.js';
+import type { OverrunInputs } from '../../src/engine/assess/overrun-inputs.js';
+import { measureNode } from '../../src/engine/assess/measure-copies.js';
 import { renderSettled, renderSettlingMarker } from '../../src/format/layout/markers.js';
-import type { SealResult } from '../../src/operations/settle/seal-result.js';
-import {
-  workFromInputs,
-  workFromOverrunPlan,
-  type AccessByNode,
-  type BatchOptions,
-  type SettleWork,
-} from '../../src/operations/settle/settle-work.js';
+import type { CopyResult } from '../../src/operations/settle/copy-result.js';
+import type { AccessByNode, SelectedBatch } from '../../src/operations/settle/selected-batch.js';
+import { selectSavedBatch } from '../../src/operations/settle/select-saved-batch.js';
+import { selectNewBatch, type BatchOptions } from '../../src/operations/settle/select-new-batch.js';
+import { unreachedAfter } from '../../src/operations/settle/unreached.js';
 import { NO_FILES } from '../../src/policy/metadata/cluster-files.js';
 import { frames, rotAt } from '../helpers/clusters/copies.js';
 import {
@@ -31,7 +29,6 @@ import {
   type SmallCluster,
 } from '../helpers/clusters/small-cluster.js';
 import { activeJson, jsonText } from '../helpers/clusters/snapshots.js';
-import { evidenceOf } from '../../src/policy/metadata/authorize.js';
 
 const SEAL = { startOffset: 0n, endOffset: 3n, byteSize: BigInt(frames(0, 3).length) };
 const [SHORT, GOOD, OVERRUN] = [log(0, frames(0, 2)), log(0, frames(0, 3)), log(0, frames(0, 5))];
@@ -39,7 +36,7 @@ const OVERRUN_BYTES = BigInt(frames(0, 5).length);
 
 const clusterOf = (...copies: Files[]) => smallCluster([sealedAs(0, 0, 3)], { [S0]: copies });
 const accessTo = (...nodes: string[]): AccessByNode => new Map(nodes.map((node) => [node, true]));
-const replicasOf = ({ copies }: SettleWork) => copies.map(({ copy }) => copy.replica);
+const replicasOf = ({ copies }: SelectedBatch) => copies.map(({ copy }) => copy.replica);
 
 interface Options extends Partial<OverrunInputs>, Partial<BatchOptions> {
   readonly access?: AccessByNode;
@@ -49,7 +46,7 @@ interface Options extends Partial<OverrunInputs>, Partial<BatchOptions> {
 describe('planning from metadata', () => {
   function work({ inputs }: SmallCluster, options: Options = {}) {
     const { access = accessTo(N1, N2, N3), all = false, dropRot = false, note } = options;
-    return workFromInputs(nodeDisk, { ...inputs, ...options }, access, { all, dropRot, note });
+    return selectNewBatch(nodeDisk, { ...inputs, ...options }, access, { all, dropRot, note });
   }
 
   test('selects overrun copies and counts the other findings', async () => {
@@ -57,7 +54,7 @@ describe('planning from metadata', () => {
       [S0]: [OVERRUN, GOOD, SHORT],
       [S1]: [{ ...log(3), ...FENCE }],
     });
-    const { copies, counts, findings, errors } = await work(cluster);
+    const { copies, counts, sizeFindings: findings, errors } = await work(cluster);
     expect(copies).toEqual([
       { copy: { replica: N1, segment: S0, seal: SEAL, plannedBytes: OVERRUN_BYTES } },
     ]);
@@ -111,11 +108,11 @@ describe('planning from metadata', () => {
     const [cluster, access] = [clusterOf(confirmed, confirmed, GOOD), accessTo(N1, N3)];
     expect(await work(cluster, { access })).toMatchObject({
       copies: [],
-      findings: { confirmedCopies: 1 },
+      sizeFindings: { confirmedCopies: 1 },
     });
     const discarding = await work(cluster, { access, dropRot: true });
     expect(replicasOf(discarding)).toEqual([N1]);
-    expect(discarding.findings.confirmedCopies).toBeUndefined();
+    expect(discarding.sizeFindings.confirmedCopies).toBeUndefined();
   });
 
   test('counts the segments that wait for a missing node', async () => {
@@ -126,8 +123,8 @@ describe('planning from metadata', () => {
   });
 
   test('lists a segment as unreached if every copy is short', async () => {
-    const { unreached } = await work(clusterOf(SHORT, SHORT, SHORT));
-    expect(unreached?.([])).toMatchObject([{ segment: S0, unknown: [] }]);
+    const { source } = await work(clusterOf(SHORT, SHORT, SHORT));
+    expect(unreachedAfter(source, [])).toMatchObject([{ segment: S0, unknown: [] }]);
   });
 
   test('rejects a --failed copy that may be a typo', async () => {
@@ -143,7 +140,7 @@ describe('planning from metadata', () => {
     expect(replicasOf(await work(cluster, { trustMetadata }))).toEqual([N1]);
   });
 
-  test.each<[string, Partial<SealResult>, string[]]>([
+  test.each<[string, Partial<CopyResult>, string[]]>([
     ['has too few records', {}, [S0]],
     ['reaches the seal', { outcome: 'trimmed' }, []],
     ['has no record count', { heldRecords: null }, []],
@@ -152,7 +149,7 @@ describe('planning from metadata', () => {
   ])(
     'lists a segment as unreached only if a result contradicts the sizes: the result %s',
     async (_, changes, expected) => {
-      const { unreached } = await work(clusterOf(OVERRUN, SHORT, SHORT));
+      const { source } = await work(clusterOf(OVERRUN, SHORT, SHORT));
       const result = {
         replica: N1,
         segment: S0,
@@ -161,7 +158,8 @@ describe('planning from metadata', () => {
         byteSize: 9,
         ...changes,
       };
-      expect(unreached?.([result as SealResult]).map(({ segment }) => segment)).toEqual(expected);
+      const unreached = unreachedAfter(source, [result as CopyResult]);
+      expect(unreached?.map(({ segment }) => segment)).toEqual(expected);
     },
   );
 });
@@ -186,15 +184,12 @@ describe('following a saved batch', () => {
     writeFileSync(path, jsonText({ ...head, unsettled: 0, remaining: 0, actions: [], ...batch }));
     const nodes = cluster.inputs.nodes.filter(({ node }) => access.has(node));
     const inputs = { ...cluster.inputs, metadata: [], nodes, ...options };
-    return workFromOverrunPlan(nodeDisk, path, inputs, access, limit);
+    return selectSavedBatch(nodeDisk, path, inputs, access, limit);
   }
 
   test('repeats the warning for a seal that every replica exceeds', async () => {
-    const { review, state } = await work({ actions: [action(N1)], exceeded_seals: [S0] });
-    expect(review(evidenceOf(state, NO_FILES))).toEqual({
-      findings: { exceededSeals: [S0] },
-      doubts: [],
-    });
+    const { source } = await work({ actions: [action(N1)], exceeded_seals: [S0] });
+    expect(source).toEqual({ kind: 'saved', findings: { exceededSeals: [S0] } });
   });
 
   test('selects the copies of the given nodes and counts the others', async () => {
@@ -217,7 +212,7 @@ describe('following a saved batch', () => {
       measured: null,
       waiting: 0,
     });
-    expect(result.findings).toEqual({
+    expect(result.sizeFindings).toEqual({
       shortCopies: null,
       orphanedFences: null,
       skipped: [],
@@ -251,7 +246,7 @@ describe('following a saved batch', () => {
   });
 
   test('reports a refusal for which the batch has no seal', async () => {
-    const { errors, findings } = await work({
+    const { errors, sizeFindings: findings } = await work({
       refused: [{ replica: N1, segment: S0, message: 'stale' }],
     });
     const message = 'stale. This batch lacks the seal, so run plan-overrun again for that';
@@ -272,13 +267,13 @@ describe('following a saved batch', () => {
     const cluster = clusterOf(OVERRUN);
     const [node] = await measureNode(nodeDisk, { node: N1, root: join(cluster.root, 'n1') }, {});
     const errors = [{ path: N2, code: 'EIO', message: 'unreachable', exitCode: 3 as const }];
-    const measured: OverrunInputs['measured'] = {
+    const remoteMeasurement: OverrunInputs['remoteMeasurement'] = {
       nodes: [node],
       clusters: [],
       errors,
       withFiles: (decide) => Promise.resolve(decide(NO_FILES)),
     };
-    const result = await work({ actions: [action(N1)] }, { nodes: [], measured }, cluster);
+    const result = await work({ actions: [action(N1)] }, { nodes: [], remoteMeasurement }, cluster);
     expect([replicasOf(result), result.errors]).toEqual([[N1], errors]);
   });
 });

@@ -1,0 +1,66 @@
+/* Supplies facts about the files and the processes of the nodes, whether they are local or on other hosts. */
+import type { NodeCopies } from '../../control-plane/inventory.js';
+import type { Disk } from '../../disk/disk.js';
+import { evidenceOf, type SealEvidence } from '../../policy/metadata/authorize.js';
+import { situationOf, type Situation } from '../../policy/rejoin/situation.js';
+import { withLocalFiles } from '../cluster/cluster-files.js';
+import type { ClusterState } from '../cluster/cluster-state.js';
+import { activityOn, observeNodes, situationFacts } from '../cluster/running-nodes.js';
+import type { RootListing } from '../copies/root-listing.js';
+import type { OverrunInputs } from './overrun-inputs.js';
+
+interface ListedCluster {
+  readonly state: ClusterState;
+  /** The log directories of the local nodes. */
+  readonly listings: ReadonlyMap<string, RootListing>;
+}
+
+/**
+ * Calls `decide` with the evidence: the metadata, the nodes' own Raft state, and facts about their files.
+ * `decide` must be pure. For remote nodes, it runs again each time that it has asked for facts that the hosts must supply.
+ */
+export function withEvidence<T>(
+  disk: Disk,
+  { remoteMeasurement, nodes, trustMetadata }: OverrunInputs,
+  { state, listings }: ListedCluster,
+  decide: (evidence: SealEvidence) => T | Promise<T>,
+): Promise<T> {
+  const withFiles = remoteMeasurement?.withFiles ?? withLocalFiles(disk, nodes, listings);
+  return withFiles((files) => decide(evidenceOf(state, files, trustMetadata)));
+}
+
+/** Which of the given nodes run, and whether they can commit. */
+export function observeSituation(
+  disk: Disk,
+  { remoteMeasurement, nodes }: OverrunInputs,
+  state: ClusterState,
+): Situation {
+  const activities = remoteMeasurement?.activities ?? observeNodes(disk, nodes);
+
+  // The given nodes can serve without the others, as they do after the loss of a host.
+  return situationOf({ ...situationFacts(state, activities), replicas: [] });
+}
+
+/** Which of the measured nodes are seen running. An inventory file does not show that. */
+export interface RunningNodes {
+  readonly has: (node: string) => boolean;
+  readonly areAll: () => boolean;
+}
+
+/** Each observation searches all processes, so a local node is observed only on demand, and only once. */
+export function runningNodesOf(
+  disk: Disk,
+  { remoteMeasurement, nodes }: OverrunInputs,
+  supplied: readonly NodeCopies[],
+): RunningNodes {
+  const activities = new Map(remoteMeasurement?.activities);
+  const localVolumes = remoteMeasurement?.activities ? [] : nodes;
+
+  const has = (node: string): boolean => {
+    const volume = localVolumes.find((one) => one.node === node);
+    if (volume && !activities.has(node)) activities.set(node, activityOn(disk, volume));
+    return activities.get(node) === 'running';
+  };
+  const areAll = (): boolean => supplied.length > 0 && supplied.every(({ node }) => has(node));
+  return { has, areAll };
+}

@@ -1,0 +1,105 @@
+/* Compares a selected batch with the volumes, and asks `authorize` about the seal of each copy. Writes nothing. */
+import type { Disk } from '../../disk/disk.js';
+import { withEvidence } from '../../engine/assess/observe-cluster.js';
+import { failedCopiesOf, type OverrunInputs } from '../../engine/assess/overrun-inputs.js';
+import { reviewBatch, type BatchReview } from '../../engine/assess/review-batch.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import type { OffsetRange } from '../../policy/common/offset-ranges.js';
+import { authorize, type SealEvidence, type Verdict } from '../../policy/metadata/authorize.js';
+import type { BatchFindings } from '../../policy/metadata/batch-findings.js';
+import { unownedAfter } from '../../policy/metadata/check-seal.js';
+import { recordSizesOf } from '../../policy/metadata/cluster-files.js';
+import type { BatchReading } from '../../policy/seal/batch-alarms.js';
+import type { BatchSource, SelectedBatch, SelectedCopy } from './selected-batch.js';
+
+export interface CheckedCopy extends SelectedCopy {
+  /** The result of `authorize`: a permit to change the copy, or a refusal. */
+  readonly verdict: Verdict;
+}
+
+/**
+ * Offsets after a segment's sealed end that the metadata assigns to no other segment. Example: s0 is sealed at
+ * offset 15 and s1 starts at 20, so offsets 15 to 19 are unowned. A gap that an expiry explains does not count.
+ */
+export type UnownedOffsets = OffsetRange & { readonly segment: string };
+
+export interface CheckedBatch extends Pick<
+  SelectedBatch,
+  'source' | 'state' | 'counts' | 'sizeFindings'
+> {
+  readonly copies: readonly CheckedCopy[];
+  readonly unowned: readonly UnownedOffsets[];
+  /** The findings that the comparison with the volumes adds to `sizeFindings`. */
+  readonly volumeFindings: BatchFindings;
+  readonly errors: readonly Problem[];
+  /** The summary that `readSteadyBatch` compares with that of the previous reading. */
+  readonly reading: BatchReading;
+}
+
+export async function checkBatch(
+  disk: Disk,
+  inputs: OverrunInputs,
+  batch: SelectedBatch,
+): Promise<CheckedBatch> {
+  const { source, state, counts, sizeFindings } = batch;
+  const hasRunningNodes = batch.reading.running.length > 0;
+
+  const compareWithVolumes = async (evidence: SealEvidence) => {
+    const copies = batch.copies.map((selected) => authorizeCopy(evidence, selected));
+    const unowned = unownedOffsets(evidence);
+    const newer = hasRunningNodes ? newerSegments(evidence) : [];
+    const review = await reviewOf(evidence, source, inputs);
+    return { copies, unowned, newer, review };
+  };
+  const checked = await withEvidence(disk, inputs, batch, compareWithVolumes);
+  const { copies, unowned, newer, review } = checked;
+  const errors = [...batch.errors, ...review.staleMetadataErrors];
+
+  // A host that has failed is no reason to read again.
+  const hostErrors = inputs.remoteMeasurement?.errors ?? [];
+  const refused = copies.filter(({ verdict }) => verdict.kind === 'refused');
+  const reading = {
+    ...batch.reading,
+    newer,
+    selected: copies.map(({ copy }) => copy),
+    refused: refused.map(({ copy }) => copy),
+    unresolved: sizeFindings.unresolvedCopies ?? [],
+    errors: errors.filter((error) => !hostErrors.includes(error)),
+  };
+
+  const volumeFindings = review.findings;
+  return { source, state, counts, sizeFindings, copies, unowned, volumeFindings, errors, reading };
+}
+
+function authorizeCopy(evidence: SealEvidence, selected: SelectedCopy): CheckedCopy {
+  const { copy, saved } = selected;
+  const verdict = authorize(evidence, { segment: copy.segment, saved });
+  return { ...selected, verdict };
+}
+
+async function reviewOf(
+  evidence: SealEvidence,
+  source: BatchSource,
+  inputs: OverrunInputs,
+): Promise<BatchReview> {
+  if (source.kind === 'saved') return { findings: source.findings, staleMetadataErrors: [] };
+
+  const options = { failed: failedCopiesOf(inputs), ignores: [] };
+  return reviewBatch(evidence, source.measurement, source.plan, options);
+}
+
+/** The segments on disk that look newer than the metadata. */
+function newerSegments({ files, check }: SealEvidence): string[] {
+  return [...new Set(files.segments)].filter((segment) => check?.classify(segment) === 'newer');
+}
+
+function unownedOffsets({ snapshot, files }: SealEvidence): UnownedOffsets[] {
+  if (!snapshot?.unowned) return [];
+
+  const gaps: UnownedOffsets[] = [];
+  for (const segment of snapshot.unowned.keys()) {
+    const gap = unownedAfter(segment, snapshot, () => recordSizesOf(files.copiesOf(segment)));
+    if (gap) gaps.push({ segment, ...gap });
+  }
+  return gaps;
+}

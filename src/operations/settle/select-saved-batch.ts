@@ -1,0 +1,139 @@
+/* Selects the copies of `settle --plan`, from a batch that `plan-overrun` has saved. Writes nothing. */
+import { groupBy } from '../../basics/lists.js';
+import {
+  parseOverrunPlan,
+  type SavedOverrunPlan,
+  type SavedRefusal,
+} from '../../control-plane/overrun-plan-document.js';
+import { compareUtf8 } from '../../control-plane/utf8-order.js';
+import type { Disk } from '../../disk/disk.js';
+import { measureLocalNodes } from '../../engine/assess/measure-copies.js';
+import type { OverrunInputs } from '../../engine/assess/overrun-inputs.js';
+import { readClusterState } from '../../engine/cluster/cluster-state.js';
+import { readText } from '../../engine/cluster/metadata.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import { InvalidInputError } from '../../errors.js';
+import { savedFindings } from '../../policy/metadata/batch-findings.js';
+import { isTrusted } from '../../policy/metadata/staleness.js';
+import type { CopyName } from '../../policy/seal/orphaned-fence.js';
+import { selectSaved, type SavedSelection } from '../../policy/seal/select-copies.js';
+import { unresolvedCopies } from '../../policy/seal/unresolved-copies.js';
+import type {
+  AccessByNode,
+  Blocker,
+  CopiesOfNode,
+  SelectedBatch,
+  SelectedCopy,
+} from './selected-batch.js';
+
+/**
+ * Selects the copies of a saved batch that are on the given nodes.
+ *
+ * @param limit an explicit `--batch-size`.
+ * @throws InvalidInputError if the batch is invalid, only covers other nodes, or exceeds `limit`.
+ */
+export async function selectSavedBatch(
+  disk: Disk,
+  path: string,
+  inputs: OverrunInputs,
+  accessByNode: AccessByNode,
+  limit = Infinity,
+): Promise<SelectedBatch> {
+  const batch = parseOverrunPlan({ name: path, text: readText(disk, path) });
+  requireCopyOnGivenNodes(path, batch, accessByNode);
+
+  // The batch says what to change, and the volumes say what remains to be done.
+  const state = readClusterState(disk, inputs, inputs.nodes);
+  const local = await measureLocalNodes(disk, inputs);
+  const nodes = [...(inputs.remoteMeasurement?.nodes ?? []), ...local.nodes];
+  const { trustMetadata = [] } = inputs;
+  const trusts = (segment: string) => isTrusted(segment, trustMetadata, state.snapshot);
+  const { copies, withoutSeal, remaining } = selectSaved(batch, nodes, state.snapshot, trusts);
+  requireWithinLimit(path, copies, limit);
+
+  const selected = copies.map(({ copy }) => copy);
+  const findings = savedFindings(batch, selected, ({ replica }) => accessByNode.has(replica));
+  const hostErrors = inputs.remoteMeasurement?.errors ?? [];
+  const { nextAfter, isLast } = batch;
+  return {
+    source: { kind: 'saved', findings },
+    state,
+    listings: local.listings,
+    copies: withSavedSeals(copies, batch, accessByNode),
+    counts: { nextAfter, isLast, remaining, measured: null, waiting: 0 },
+    sizeFindings: {
+      shortCopies: null,
+      orphanedFences: null,
+      skipped: [],
+      skippedByReason: {},
+      skippedOverruns: withoutSeal.length,
+      ...unresolvedCopies({ overrun: withoutSeal }),
+      elsewhere: copiesElsewhere(batch, accessByNode),
+    },
+    reading: { running: [], peers: [], overruns: [], unreached: [] },
+    errors: [...hostErrors, ...withoutSeal.map(missingSealProblem)],
+  };
+}
+
+/** A batch without any copy on the given nodes suggests that they have the wrong names. */
+function requireCopyOnGivenNodes(
+  path: string,
+  batch: SavedOverrunPlan,
+  accessByNode: AccessByNode,
+): void {
+  const hasCopy = copiesOf(batch).some(({ replica }) => accessByNode.has(replica));
+  if (hasCopy || batch.actions.length === 0) return;
+
+  const batchNodes = copiesElsewhere(batch, accessByNode).map(({ replica }) => replica);
+  const givenNodes = [...accessByNode.keys()].map((node) => JSON.stringify(node));
+  throw new InvalidInputError(
+    `${path}: the batch is for ${batchNodes.join(', ')}, but the given nodes are ${givenNodes.join(', ')}. Name each log directory with --node NAME=LOG_DIR`,
+  );
+}
+
+function requireWithinLimit(path: string, copies: SavedSelection['copies'], limit: number): void {
+  const changes = copies.filter(({ refusal }) => !refusal).length;
+  if (changes > limit) {
+    throw new InvalidInputError(
+      `--batch-size ${limit}: ${path} has ${changes} copies for these nodes. Plan again with that batch size, or omit the option`,
+    );
+  }
+}
+
+/** Gives each copy the seal and the context that the batch has saved, for `authorize` to check again. */
+function withSavedSeals(
+  copies: SavedSelection['copies'],
+  batch: SavedOverrunPlan,
+  accessByNode: AccessByNode,
+): SelectedCopy[] {
+  const contexts = new Map(batch.seals?.map((context) => [context.segment, context]));
+
+  // A refusal names a node to ask for newer metadata. The given nodes come last, because they are probably stopped.
+  const otherNodes = batch.nodes.filter((node) => !accessByNode.has(node));
+  const peers = [...otherNodes, ...accessByNode.keys()];
+
+  return copies.map(({ copy, refusal }) => {
+    const saved = { ...copy, context: contexts.get(copy.segment) ?? null, peers };
+    return refusal === undefined ? { copy, saved } : { copy, saved, refusal: blockerOf(refusal) };
+  });
+}
+
+function missingSealProblem({ segment, message }: SavedRefusal): Problem {
+  const text = `${message}. This batch lacks the seal, so run plan-overrun again for that`;
+  return { path: segment, ...blockerOf(text) };
+}
+
+function blockerOf(message: string): Blocker {
+  return { code: 'EMETADATA', message, exitCode: 4 };
+}
+
+function copiesOf({ actions, refused }: SavedOverrunPlan): CopyName[] {
+  return [...actions, ...refused];
+}
+
+function copiesElsewhere(batch: SavedOverrunPlan, accessByNode: AccessByNode): CopiesOfNode[] {
+  return [...groupBy(copiesOf(batch), ({ replica }) => replica)]
+    .filter(([replica]) => !accessByNode.has(replica))
+    .map(([replica, copies]) => ({ replica, copies: copies.length }))
+    .sort((a, b) => compareUtf8(a.replica, b.replica));
+}
