@@ -8,7 +8,7 @@ const HEADER = `# Command reference
 
 This page is generated from \`malachi help\`. To change it, see [Contributing](../CONTRIBUTING.md#test).
 
-Each command lists the [shared options](#shared-options) that it accepts by name only. \`malachi help COMMAND\` also prints examples.
+Each command lists the [shared options](#shared-options) that it accepts by name only.
 A [target](plans.md#targets) is a volume, a log directory, or a directory with one of these per node.`;
 
 /** The description of a target, which the header gives once. */
@@ -46,8 +46,7 @@ function abridge(section: string): string {
 function helpBlock(command: string): string {
   const { status, stdout } = malachi(['help', command]);
   expect(status).toBe(0);
-  const sections = stdout.trimEnd().split('\n\n');
-  return textBlock(sections.filter((text) => !text.startsWith('Examples:')).map(abridge));
+  return textBlock(stdout.trimEnd().split('\n\n').map(abridge));
 }
 
 function sharedBlock(): string {
@@ -78,5 +77,8 @@ test('docs/commands.md matches the help of every command', async () => {
   const page = [HEADER, contents.join('\n'), ...sections, '## Shared options', sharedBlock()].join(
     '\n\n',
   );
+  for (const name of ['inspect', 'plan-overrun', 'settle', 'check', 'recover']) {
+    expect(page).toContain(`Examples:\n  $ malachi ${name} `);
+  }
   await expect(`${page}\n`).toMatchFileSnapshot('../../../docs/commands.md');
 });
