@@ -1,5 +1,6 @@
 /* The states of a copy. `kinds.ts` lists them in order of precedence. */
 import { DATA_LOSS } from '../../basics/next-command.js';
+import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { hasInvalidFrames, hasBadIndex, isMeasured } from '../model/copy-holding.js';
 import { sealStatusOf, type UnsealedCopy, type CopyFinding } from './copy-facts.js';
@@ -83,8 +84,10 @@ export const shortCopy: CopyFinding & SealedFinding = {
     'For a sealed segment, the log files are smaller than the sealed size or absent. ' +
     'For an active segment, the copy is shorter than another and cannot be resynced while a replica is unavailable, ' +
     'or it ends before an offset that a consumer group has committed.',
-  node: 'A running node backfills sealed segments from another replica, but not active segments.',
-  next: 'Run "malachi diagnose" on all volumes. It says whether the node can backfill the copy, or needs "malachi repair".',
+  node:
+    'A current server backfills a sealed segment from another replica. ' +
+    'In an active segment, a follower catches up with the next write, but a primary does not.',
+  next: 'Run "malachi diagnose" on all volumes. It says whether the node can start and fetch the records, or whether the copy must first be set aside or repaired.',
   tone: 'bad',
   meaning: 'The copy ends before the sealed length or a committed offset.',
   dependsOnSeal: true,
@@ -167,8 +170,11 @@ export const behindCopy: CopyFinding = {
   what:
     'This is normal if the nodes stopped during writes. ' +
     'Without metadata, a copy is only "possibly behind": the segment may be sealed, and the longer copy overrun.',
-  node: 'A follower catches up. A primary does not: it reuses the offsets of the records that only followers have.',
-  next: 'Resync the copies before starting any node. Run the repair that "malachi diagnose" prints.',
+  node: 'A follower catches up with the next write. A primary does not: it reuses the offsets of the records that only followers have.',
+  next:
+    'Run "malachi diagnose" on all volumes before you start a stopped node. ' +
+    'If the primary is running, a follower that is only behind needs no repair. ' +
+    'If the whole cluster is down, resync the copies first, with the repair that diagnose prints.',
   tone: 'work',
   meaning: 'The segment is active, and another copy has more records.',
   dependsOnSeal: true,
@@ -204,7 +210,7 @@ export const goodAfterSettleCopy: CopyFinding = {
   aliases: ['past the seal'],
   label: 'overrun',
   summary: 'a copy that has every sealed record, followed by an overrun',
-  what: 'Records after the sealed length were never acknowledged. The overrun can also be preallocated zeros or a torn or corrupt tail.',
+  what: 'With a correct seal, records after the sealed length were never acknowledged. The overrun can also be preallocated zeros or a torn or corrupt tail.',
   next: 'Run "malachi settle" to truncate the copy and quarantine the overrun.',
   tone: 'work',
   meaning: 'The copy has every sealed record, followed by an overrun.',
@@ -242,7 +248,12 @@ export const surplus: Explanation = {
   jsonTerm: 'surplus',
   aliases: ['surplus', 'sealed overrun', 'unsettled', 'past its seal'],
   summary: 'a copy that is larger than its sealed segment',
-  what: 'The log files exceed the sealed size because of uncommitted records, a torn tail or a blank tail.',
-  node: 'The server reports the copy as unsettled, and its own repair may replicate the uncommitted records.',
-  next: 'List overruns with "malachi plan-overrun". Truncate and fence them with "malachi settle".',
+  what: 'The log files exceed the sealed size because of unacknowledged records, a torn tail or a blank tail.',
+  node:
+    'A current server never serves an overrun. It truncates the overrun without a backup, once all replicas are live. ' +
+    'If the overrun has rot in an unsealed file, the server fails the copy instead (damaged_tail). ' +
+    'A running follower can keep a blank tail, which is harmless.',
+  next:
+    'List overruns with "malachi plan-overrun". On a node that is already stopped, ' +
+    `"malachi settle" backs them up, truncates the copies and fences them. ${BEFORE_A_STOP}.`,
 };

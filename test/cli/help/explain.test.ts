@@ -282,3 +282,12 @@ test.each(['conflict', 'diverged', 'unproven', 'unknown', 'refused', 'fill', 're
     expect(malachi(['explain', term]).stdout).toMatch(/DATA\s+LOSS:[^.]*--/);
   },
 );
+
+test.each([
+  ['behind', 'If the primary is running, a follower that is only behind needs no repair.'],
+  ['short', 'whether the copy must first be set aside or repaired.'],
+  ['overrun', 'It truncates the overrun without a backup'],
+  ['overrun', 'Before you stop a node, run "malachi diagnose" on all volumes'],
+])('explain %s agrees with the runbook: %s', (term, sentence) => {
+  expect(malachi(['explain', term]).stdout.replace(/\s+/g, ' ')).toContain(sentence);
+});
