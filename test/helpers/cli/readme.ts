@@ -11,6 +11,8 @@ export const STAMP = /\d{8}T\d{6}\.\d{3}Z/g;
 /** A plan's ID depends on the paths and times of the files. */
 const PLAN_ID = /(?<=[Pp]lan |quarantine\/)[\da-f]{16}\b/g;
 const RUN_ID = /\b\d{8}-\d{6}-[\da-f]{6}\b/g;
+/** Stands for the working directory. The manual tells its reader to use a temporary one. */
+const SHOWN_DIRECTORY = '/tmp/work';
 /** Optional overrides: another executable to test, and the directory it sees as `/`. */
 const { MALACHI_PROGRAM: program = bin, MALACHI_ROOT: rootOfProgram = '' } = process.env;
 /** Matches warnings about unrelated processes on the test machine. */
@@ -57,8 +59,8 @@ export function withCurrentOutput(
         encoding: 'utf8',
       });
       const output = stdout
-        .replaceAll(workplace, '/srv')
-        .replaceAll(workplace.slice(rootOfProgram.length), '/srv')
+        .replaceAll(workplace, SHOWN_DIRECTORY)
+        .replaceAll(workplace.slice(rootOfProgram.length), SHOWN_DIRECTORY)
         .replace(STAMP, '20261130T031500.000Z')
         .replace(PLAN_ID, '5f0c2a9e7b41d368')
         .replace(RUN_ID, stableRunId)
