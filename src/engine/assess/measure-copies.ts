@@ -1,4 +1,4 @@
-/* Loads the metadata and sums the file sizes of each copy, for `plan-overrun` and `settle`. Writes nothing. */
+/* Loads the metadata and measures the size of each copy, for `plan-overrun` and `settle`. Writes nothing. */
 import { groupBy } from '../../basics/lists.js';
 import {
   readInventory,
@@ -46,7 +46,7 @@ export interface Measurement {
 /**
  * Loads the metadata and measures every copy.
  *
- * @throws {InvalidInputError} for a malformed document, a duplicate node, a node in no replica set,
+ * @throws {InvalidInputError} for a malformed document, a duplicate or misnamed node,
  *   or a segment that is neither in the metadata nor known to have expired.
  */
 export async function measureCopies(

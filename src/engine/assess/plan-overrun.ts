@@ -1,7 +1,7 @@
 /*
  * The workflow of `plan-overrun`. It writes nothing, and is in `engine/` because `settle` shares steps 1, 2 and 4.
  *
- * 1. `measureCopies` loads the metadata, and sums the file sizes of each copy.
+ * 1. `measureCopies` loads the metadata, and measures the size of each copy.
  * 2. `planUncheckedBatch` compares those sizes with the seals, and selects one batch. It believes the metadata.
  * 3. `checkSeals` asks `authorize` whether the volumes contradict a seal of the batch. If so, its copies are refused.
  * 4. `reviewBatch` adds the findings that settling cannot fix.

@@ -48,7 +48,7 @@ export interface FileTarget extends LogFile {
   readonly settled?: SettledMarker | null;
   /** The file was given individually, without the rest of its directory. */
   readonly alone?: true;
-  /** The stray files in the directory that have no other records. */
+  /** The stray files in the directory that cannot contain additional records. */
   readonly ignoredFiles?: readonly string[];
 }
 
@@ -163,7 +163,10 @@ class TargetSearch {
       hasFiles = true;
       yield target;
     }
-    if (hasFiles || this.problems.some((problem) => isInside(problem.path, path))) return;
+    if (hasFiles) return;
+
+    const hasReportedProblem = this.problems.some((problem) => isInside(problem.path, path));
+    if (hasReportedProblem) return;
 
     // Nothing was read and nothing was reported. That must not pass for clean if log files are somewhere below.
     const unread = findLogFiles(listingOf(this.#disk, path));
@@ -259,7 +262,8 @@ class TargetSearch {
       this.problems.push(...unlisted);
     }
 
-    if (hasCopies || unlisted.some(({ path }) => isCopyName(basename(path)))) return 'copies';
+    const hasUnlistedCopy = unlisted.some(({ path }) => isCopyName(basename(path)));
+    if (hasCopies || hasUnlistedCopy) return 'copies';
     return unlisted.length > 0 ? 'unreadable entries' : 'nothing';
   }
 

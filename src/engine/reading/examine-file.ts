@@ -41,7 +41,7 @@ export interface Examination {
  * derive from this result. The caller must check for concurrent writes. Periodically yields the
  * position reached.
  *
- * @returns the facts, and a problem for each sidecar that could not be checked.
+ * @returns the facts, and a problem for each sidecar that could not be read.
  * @throws StorageError if the log file cannot be read.
  */
 export function* examineFile(
@@ -116,7 +116,7 @@ export function* examineFile(
   return { facts, problems };
 }
 
-/** The sidecars on disk, each with its counterpart from the scan. Both are missing if the file has none. */
+/** The sidecars on disk, each with its counterpart from the scan. A sidecar that does not exist has no counterpart. */
 interface Sidecars {
   readonly index: FoundIndex | null;
   readonly builder: SidecarBuilder | null;
@@ -198,11 +198,11 @@ function indexReport(status: IndexReport['status'], entries: number | null): Ind
 function isSettled(
   { settled = null, baseOffset }: FileTarget,
   nextOffset: bigint,
-  validBytes: number,
+  logicalBytes: number,
 ): boolean {
   if (settled?.endOffset !== nextOffset) return false;
 
   const isOnlyFile = baseOffset === settled.endOffset - settled.records;
-  const bytes = BigInt(validBytes);
+  const bytes = BigInt(logicalBytes);
   return isOnlyFile ? bytes === settled.byteSize : bytes < settled.byteSize;
 }

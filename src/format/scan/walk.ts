@@ -236,8 +236,9 @@ function* checkLargeFrame(
   }
 
   if (checksum !== readU32(head, 6)) return 'bad_crc';
-  if (options.placed === true && readU64(head, FRAME_HEADER_BYTES) !== state.nextOffset)
+  if (options.placed === true && readU64(head, FRAME_HEADER_BYTES) !== state.nextOffset) {
     return 'bad_offset';
+  }
   if (parser?.parses === false) return 'bad_payload';
 
   // Listeners receive only valid bytes, so a frame of several pieces is read a second time for them.

@@ -42,7 +42,7 @@ export interface ClusterSpec {
   readonly search: MetadataSearch | null;
   /** The plan to apply or undo. Its nodes take the place of those in the metadata. */
   readonly plan?: PlanContents | undefined;
-  /** The path of a saved batch. Its nodes take the place of those in the metadata, if there is none. */
+  /** The path of a saved batch. It supplies the node names if there is no metadata. */
   readonly batch?: string | undefined;
   /** The renames of the plan to create. */
   readonly renames?: readonly NodeRename[] | undefined;
@@ -111,8 +111,10 @@ async function findTargetVolumes(resolver: Resolver, spec: ClusterSpec): Promise
   const local: Volume[] = [];
   for (const target of texts) {
     if (remoteTargetOf(disk, target)) continue;
-    for (const volume of describeTarget(disk, target))
+
+    for (const volume of describeTarget(disk, target)) {
       local.push({ ...volume, target, host: null });
+    }
   }
 
   // A volume that has lost its log directory takes that directory's name from its peers.
@@ -242,7 +244,9 @@ function withPlannedOwner(volume: Volume, plan: PlanContents | undefined): Volum
     const uids = raft?.newName === undefined ? [] : (raft.after?.directories ?? []);
     return volume.marks?.some((mark) => mark === swapMark(node) || uids.includes(mark));
   });
-  return owner && !rival ? { ...volume, owner: owner.node } : volume;
+
+  const hasSingleOwner = owner !== undefined && rival === undefined;
+  return hasSingleOwner ? { ...volume, owner: owner.node } : volume;
 }
 
 interface RemoteVolumes {

@@ -69,10 +69,11 @@ export async function readSteadyBatch(
   for (let readings = 1; readings < MAX_READINGS; readings++) {
     if (!hasNewAlarm(latest.reading, previous)) return latest;
 
-    // The first reading has printed the notes.
     previous = latest.reading;
     await sleep(PAUSE_MS);
     const remeasured = (await cluster.measureAgain?.()) ?? cluster;
+
+    // The first reading has printed the notes.
     latest = await readBatchOnce(disk, request, remeasured, { progress: listener.progress });
   }
 

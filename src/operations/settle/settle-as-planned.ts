@@ -41,7 +41,7 @@ export function settleAsPlanned(
       return resultOf(copy, pending, null);
     }
 
-    const quarantineEntry = commitChanges(disk, clearance, copy, pending, options);
+    const quarantineEntry = prepareAndChangeCopy(disk, clearance, copy, pending, options);
     return resultOf(copy, pending, quarantineEntry);
   } catch (error) {
     if (!(error instanceof MalachiError)) throw error;
@@ -50,7 +50,7 @@ export function settleAsPlanned(
 }
 
 /** @returns the quarantine entry; `null` if nothing was backed up. */
-function commitChanges(
+function prepareAndChangeCopy(
   disk: Disk,
   { volume, permit }: Clearance,
   copy: CopyToSettle,

@@ -93,7 +93,7 @@ export function orderChanges(changes: readonly FileChange[]): FileChange[] {
  * Orders rollback steps for crash safety:
  *
  * 1. Remove the fence, so that an overrun is never fenced.
- * 2. Remove the files that sealing added.
+ * 2. Remove the files that the change added.
  * 3. Remove added log files, highest first.
  * 4. Restore log files, lowest first, then indexes and markers, and finally manifests.
  */

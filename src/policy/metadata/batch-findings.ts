@@ -58,8 +58,8 @@ export function batchFindings(evidence: SealEvidence, facts: BatchFacts): BatchF
   const missingNodes = [...selectedMetadata.nodes].filter((node) => !nodes.has(node));
   missingNodes.sort(compareUtf8);
 
-  // A minority can lack the latest seals, unless a majority on the volumes has checked it. If every node was
-  // read, a failover would show in its fences or in its next segment.
+  // A minority can lack the latest seals, unless a majority on the volumes has checked it. A failover can then
+  // go unnoticed if a node was not read, or if a segment is neither listed nor known to be deleted.
   const metadataFromMinority = evidence.snapshot?.isFromMinority === true;
   const mayHideFailover = missingNodes.length > 0 || unlisted.length > leftovers.length;
   const mayLackSeals = metadataFromMinority && !hasRaftMajority && mayHideFailover;

@@ -1,4 +1,4 @@
-/* Turns the decision about one copy into file changes. Every truncation and deletion of a settle is listed here. */
+/* Turns the decision about one copy into file changes. Every change by which a settle discards records is listed here. */
 import { renderSettled, type SettledMarker } from '../../format/layout/markers.js';
 import {
   FENCE_MARKER,

@@ -62,6 +62,7 @@ export interface SealDecision {
   readonly keptBytes: number;
   /** The retained files and their target sizes. */
   readonly keep: readonly { readonly file: ScannedLogFile; readonly sizeBytes: number }[];
+  /** The other log files, for the result. `listFileChanges` derives the deletions from `keep`, with the sidecars. */
   readonly remove: readonly ScannedLogFile[];
   readonly fence: boolean;
   /** For the operator: why the copy cannot be settled. */
