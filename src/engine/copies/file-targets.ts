@@ -253,13 +253,13 @@ class TargetSearch {
         hasCopies = true;
         coverage?.addCopy(copy, true);
         // Report the earlier entries first, so that the problems are in path order too.
-        this.problems.push(...unlisted.splice(0));
+        this.#report(unlisted.splice(0));
 
         if (skipsSavedCopies && isSavedCopy(this.#disk, copy.path)) this.ignored.add(copy.path);
         else yield* this.#filesOfCopy(copy, basename(copy.path));
       }
     } finally {
-      this.problems.push(...unlisted);
+      this.#report(unlisted);
     }
 
     const hasUnlistedCopy = unlisted.some(({ path }) => isCopyName(basename(path)));
@@ -290,6 +290,11 @@ class TargetSearch {
       const listed = directory === path ? entries : this.#disk.readDirectory(directory);
       for (const file of looseLogFiles(directory, listed)) this.ignored.add(file);
     }
+  }
+
+  /** Every copy of a node can be unreadable, and that many problems are too many arguments for one `push`. */
+  #report(problems: readonly Problem[]): void {
+    for (const problem of problems) this.problems.push(problem);
   }
 
   #checkFormat(logRoot: string): void {

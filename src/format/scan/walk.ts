@@ -137,7 +137,7 @@ export function* walkSteps(
     options.onReached?.(state.records, position);
     yield position;
 
-    // Any stop but `not_whole` is final: the record limit, or a complete frame that is invalid.
+    // The record limit ends the scan. So does a complete frame that is invalid, unless its fault is tolerated.
     if (stop === 'limit') return endWith(position < source.size ? 'limit' : 'eof');
     if (stop !== 'not_whole') {
       if (toleratesFault(stop)) continue;

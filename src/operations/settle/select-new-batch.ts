@@ -29,7 +29,7 @@ export interface BatchOptions {
 }
 
 /**
- * Selects every copy on which a settle was interrupted, and then one batch of overrun copies.
+ * Selects the copies on which a settle was interrupted, and then one batch of overrun copies.
  *
  * @throws InvalidInputError for a `--failed` copy that may be a typo, and the errors of `measureCopies`.
  */
@@ -43,7 +43,7 @@ export async function selectNewBatch(
   const { state, metadata, selectedMetadata, supplied, listings } = measurement;
   checkOptions(metadata, inputs, note);
 
-  // An interrupted settle is always resumed, whatever the size of its copy, the batch size and the cursor.
+  // An interrupted settle to the same seal is resumed, whatever the size of its copy, the batch size and the cursor.
   const accessible = supplied.filter(({ node }) => accessByNode.get(node) === true);
   const interrupted = interruptedCopies(selectedMetadata, accessible, failedCopiesOf(inputs));
 

@@ -50,7 +50,7 @@ export interface SettledCopies {
 
 interface LocatedCopy {
   readonly copy: CopyToSettle;
-  /** The lock and the permit; `null` in a dry run. */
+  /** The lock and the permit; `null` in a dry run, and without either of them. */
   readonly clearance: Clearance | null;
   /** A copy with a blocker is rejected without being read. */
   readonly blocker: Blocker | null;

@@ -46,7 +46,7 @@ export function batchFindings(evidence: SealEvidence, facts: BatchFacts): BatchF
   // A saved copy, such as `orders-r0-s0.bak`, is no segment of the cluster.
   const skipped = facts.skipped.filter((skip) => !isSavedDirectory(skip));
 
-  // A segment that the metadata does not list has either been deleted, or is newer than the metadata.
+  // An unlisted segment is a leftover if it was deleted. Any other may be newer than the metadata.
   const unlisted = segmentsOf(skipped.filter(({ reason }) => reason === 'not_in_metadata'));
   const leftovers = unlisted.filter((segment) => evidence.check?.classify(segment) === 'leftover');
 

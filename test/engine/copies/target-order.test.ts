@@ -1,11 +1,12 @@
 import fc from 'fast-check';
 import { mkdirSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import type { Disk } from '../../../src/disk/disk.js';
 import { inPathOrder } from '../../../src/engine/copies/path-order.js';
 import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
+import { StorageError } from '../../../src/errors.js';
 import { framesOf, writeLog } from '../../helpers/clusters/log-files.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
@@ -75,4 +76,27 @@ test('lists each directory lazily and only once', () => {
   expect(listed).toEqual([root, join(root, 'a-r0-s1-r0-s0')]);
   while (files.next().done !== true);
   expect(new Set(listed).size).toBe(listed.length);
+});
+
+test('reports each copy of a large log directory in which none can be listed', () => {
+  const root = tempDirectory();
+  const entries = Array.from({ length: 150_000 }, (_, n) => ({
+    name: `a-r0-s${n}`,
+    kind: 'directory' as const,
+    utf8: true,
+  }));
+  const denied = new StorageError('EACCES', root, 'permission denied');
+  const disk: Disk = {
+    ...nodeDisk,
+    readDirectory: (path) => {
+      if (path === root) return entries;
+      if (dirname(path) === root) throw denied;
+      return nodeDisk.readDirectory(path);
+    },
+  };
+
+  const { files, problems } = resolveTargets(disk, [root], {});
+
+  expect([...files]).toEqual([]);
+  expect(problems.length).toBe(entries.length);
 });
