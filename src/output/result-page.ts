@@ -1,16 +1,21 @@
-/* The layout that all results share: the verdict, the rows, the exceptions, the undo and the next command. */
+/* The layout that all results share: the verdict, the rows, the exceptions, the undo and the next step, with blank lines between them. */
 import type { UndoableRun } from '../engine/quarantine/current-run.js';
 import { renderCommand } from '../policy/common/command-call.js';
 import type { ChangeView } from './page.js';
 import { joinSections, paragraph, suggestCommand } from './prose.js';
 
-/** Every part but the verdict is rendered text, which may be empty. */
+/** The rows, the exceptions and the next step are rendered text, which may be empty. */
 export interface ResultParts {
-  /** What was found or done, in sentences that agree with the exit code. Names must be escaped. */
+  /** What was found or done, in words that agree with the exit code. Names must be escaped. */
   readonly verdict: string;
+  /**
+   * Whether the run has anything to change. Set it if the verdict is one sentence, which then mentions
+   * a dry run only if there are changes. Otherwise, every dry run adds a line to the verdict.
+   */
+  readonly hasChanges?: boolean;
   /** One row for each copy, and any other description of the changes. */
   readonly rows?: string;
-  /** Losses, skipped findings and unchecked assumptions. */
+  /** Facts about this run that the rows cannot show, such as losses and the reasons for refusals. */
   readonly exceptions?: string;
   readonly undo?: UndoableRun | undefined;
   readonly next?: string;
@@ -20,35 +25,53 @@ export interface ResultParts {
 export type ResultView = Pick<ChangeView, 'style' | 'willPrompt' | 'previewText'> &
   Partial<Pick<ChangeView, 'applied'>>;
 
-/** A prompt repeats the verdict in place of the next command. The result after it omits the rows, and any unchanged exception. */
+/** A prompt takes the place of the next step. The result after it omits the rows, and any unchanged exception. */
 export function renderResult(parts: ResultParts, view: ResultView): string {
-  const verdict = verdictText(parts, view);
-  const { rows } = parts;
-  const closing = closingText(parts, view);
-  if (!rows || view.previewText) return verdict + closing;
-  return joinSections([verdict, rows, closing, view.willPrompt ? verdict : '']);
+  const { rows = '', exceptions = '', undo, next = '' } = parts;
+  const sections = [
+    verdictText(parts, view),
+    view.previewText ? '' : rows,
+    unseenExceptions(exceptions, view),
+    undoText(undo, view),
+    view.willPrompt ? '' : next,
+  ];
+
+  const text = joinSections(sections.map(withoutOuterBlankLines));
+  return view.willPrompt ? `${text}\n` : text;
 }
 
-/** Ends a result whose rows were printed as they arrived, so that the verdict comes last. */
+/** Ends a result whose rows were printed as they arrived. The caller ends those with a blank line. */
 export function renderStreamEnd(parts: Omit<ResultParts, 'rows'>, view: ResultView): string {
-  return closingText(parts, view) + verdictText(parts, view);
+  return renderResult(parts, view);
 }
 
-function verdictText({ verdict }: ResultParts, { applied, willPrompt, style }: ResultView): string {
+function verdictText(parts: ResultParts, { applied, willPrompt, style }: ResultView): string {
   const isDryRun = applied === false && !willPrompt;
-  const lines = [...verdict.split('\n'), ...(isDryRun ? ['Dry run: nothing was changed.'] : [])];
-  return lines.map((line) => paragraph(line, style)).join('');
+  const verdict = isDryRun ? dryRunVerdict(parts) : parts.verdict;
+  return verdict
+    .split('\n')
+    .map((line) => paragraph(line, style))
+    .join('');
 }
 
-function closingText({ exceptions = '', undo, next = '' }: ResultParts, view: ResultView): string {
+function dryRunVerdict({ verdict, hasChanges }: ResultParts): string {
+  if (hasChanges === undefined) return `${verdict}\nDry run: nothing was changed.`;
+  return hasChanges ? `${verdict.replace(/\.$/, '')}; this is a dry run.` : verdict;
+}
+
+function unseenExceptions(exceptions: string, { previewText }: ResultView): string {
   // An exception is a paragraph with any indented lines after it.
-  const unseen = exceptions
+  return exceptions
     .split(/(?<=\.\n)(?=\S)/)
-    .filter((text) => !view.previewText?.includes(text));
-  return unseen.join('') + undoText(undo, view) + (view.willPrompt ? '' : next);
+    .filter((text) => !previewText?.includes(text))
+    .join('');
 }
 
 function undoText(run: UndoableRun | undefined, { style }: ResultView): string {
   if (!run) return '';
   return suggestCommand('To undo, before you start a stopped node', renderCommand(run.undo), style);
+}
+
+function withoutOuterBlankLines(section: string): string {
+  return section.replace(/^\n+/, '').replace(/\n+$/, '\n');
 }

@@ -59,7 +59,7 @@ export function diagnosisParts(
   { copies, isFresh, isFollowUp, showsSteps }: DiagnosisView,
   style: Style,
   plan?: PlanText,
-): Required<Omit<ResultParts, 'undo'>> {
+): Required<Omit<ResultParts, 'undo' | 'hasChanges'>> {
   const diagnosis = withoutUnreachable(complete);
   const { steps, next, takenAt } = diagnosis;
   // The findings may be the unfinished work of a lock's holder, so the copies are listed only on request.

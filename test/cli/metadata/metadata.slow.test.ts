@@ -43,7 +43,7 @@ test('fetched metadata produces the same diagnosis as the original', async () =>
   const { status, stdout, stderr } = await fetchMetadata(node, cwd);
   expect([status, stderr]).toEqual([0, '']);
   expect(stdout).toMatch(
-    /^Written: metadata.json, 1 topic with 8 segments.\nFetched from \S+ at \d{4}-.*Z\.\n/,
+    /^Written: metadata.json, 1 topic with 8 segments.\n\nFetched from \S+ at \d{4}-.*Z\.\n/,
   );
   expect(stdout).toContain('data shards');
   expect(Object.keys(JSON.parse(readFileSync(path, 'utf8')) as object)).toEqual(['topics']);
