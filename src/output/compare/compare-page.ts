@@ -4,11 +4,7 @@ import { itemAt, groupBy, sumOf } from '../../basics/lists.js';
 import type { ComparisonEnd, PlacedPiece } from '../../operations/compare/compare.js';
 import { damagedVerdict, missingCopy } from '../../policy/findings/copies.js';
 import { legendOf, type Legend } from '../../policy/findings/finding.js';
-import {
-  COMPARE_VERDICTS,
-  type CompareVerdict,
-  type ComparedSegment,
-} from '../../policy/model/compare-verdict.js';
+import { type CompareVerdict, type ComparedSegment } from '../../policy/model/compare-verdict.js';
 import {
   metadataCall,
   hasOption,
@@ -33,7 +29,16 @@ import { renderStreamEnd } from '../result-page.js';
 import { safeText } from '../../basics/safe-text.js';
 import { BufferedTable, READABLE_RECORDS, Table, type Column } from '../table.js';
 import { NeedsTable } from './needs-table.js';
-import { compareRemarks, compareVerdict, paintVerdict, SegmentNotes } from './compare-summary.js';
+import {
+  compareRemarks,
+  compareVerdict,
+  overrunNodes,
+  paintVerdict,
+  SegmentNotes,
+  SHOWN_VERDICTS,
+  shownCounts,
+  type ShownVerdict,
+} from './compare-summary.js';
 import type { Style } from '../style.js';
 import { number, numberOr, count } from '../words.js';
 import { labelOf } from '../labels.js';
@@ -69,10 +74,12 @@ const COPY_COLUMNS: readonly Column[] = [
 const SHOWN_DIGEST = 8;
 
 /** Explanations for the verdicts that fail a comparison. */
-const LEGENDS: Readonly<Record<CompareVerdict, Legend | null>> = {
+const LEGENDS: Readonly<Record<ShownVerdict, Legend | null>> = {
   ...VERDICT_TERMS,
   missing: missingCopy,
   damaged: damagedVerdict,
+  // The table of needs explains an overrun.
+  overrun: null,
   benign: null,
   identical: null,
 };
@@ -116,7 +123,9 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
     this.#notes.add(segment, isUncertain);
     this.#placeholders.push(...placeholderRangesIn(segment));
     this.#segments ??= new Table(SEGMENT_COLUMNS, this.#style);
-    return this.#segments.add(segmentRow(segment, this.#options.hasMetadata, this.#style));
+    return this.#segments.add(
+      segmentRow(segment, { hasMetadata: this.#options.hasMetadata, isUncertain }, this.#style),
+    );
   }
 
   end(result: ComparisonEnd): string {
@@ -124,7 +133,7 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
     const notes = this.#notes;
     const segments = this.#segments ? `${this.#segments.end()}\n` : '';
     const lines = [
-      ...advice(result),
+      ...advice(shownCounts(result, notes)),
       ...expiredSentences(result),
       ...compareRemarks(result, notes),
       ...placeholderLines(this.#placeholders).map(safeText),
@@ -144,8 +153,15 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
   }
 }
 
-function segmentRow(segment: ComparedSegment, hasMetadata: boolean, style: Style) {
-  const { verdict, copies, nodes } = segment;
+function segmentRow(
+  segment: ComparedSegment,
+  { hasMetadata, isUncertain }: { readonly hasMetadata: boolean; readonly isUncertain: boolean },
+  style: Style,
+) {
+  const { copies } = segment;
+  const overrun = overrunNodes(segment, isUncertain);
+  const { verdict, nodes } =
+    overrun.length > 0 ? { verdict: 'overrun' as const, nodes: overrun } : segment;
   const counts = [...copies.values()].map(({ records }) => records?.toString() ?? '-');
 
   return [
@@ -175,8 +191,8 @@ function copyRows({ segment, copies, control, offSeal }: ComparedSegment): strin
   ]);
 }
 
-function advice({ summary }: ComparisonEnd): string[] {
-  return COMPARE_VERDICTS.filter((verdict) => summary.verdicts[verdict] > 0).flatMap((verdict) => {
+function advice(counts: Readonly<Record<ShownVerdict, number>>): string[] {
+  return SHOWN_VERDICTS.filter((verdict) => counts[verdict] > 0).flatMap((verdict) => {
     const legend = LEGENDS[verdict];
     return legend ? legendOf(labelOf(verdict), legend) : [];
   });

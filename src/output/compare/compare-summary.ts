@@ -40,6 +40,8 @@ export class SegmentNotes {
   needsSettle = false;
   /** Number of active segments whose copies differ in length, which is normal during writes. */
   activeLagging = 0;
+  /** Number of `lagging` segments that the text calls overrun. */
+  overrun = 0;
 
   add(comparison: ComparedSegment, isUncertain: boolean): void {
     const { segment, copies, stray, notSupplied, verdict, offSeal, seal } = comparison;
@@ -55,10 +57,38 @@ export class SegmentNotes {
     for (const node of stray) addTo(this.strays, node, segment);
     for (const node of notSupplied) addTo(this.missing, node, segment);
     if (verdict === 'lagging' && comparison.control?.state === 'active') this.activeLagging++;
+    if (overrunNodes(comparison, isUncertain).length > 0) this.overrun++;
     if (passes(verdict) && offSeal.length > 0) this.offSeal++;
     else if (passes(verdict) && seal?.goodAfterSettle.length) this.unsettled++;
     if (seal && seal.goodAfterSettle.length > 0 && !isUncertain) this.needsSettle = true;
   }
+}
+
+/**
+ * The verdict `lagging` means only that the record counts differ. If every copy has all sealed records, none lags.
+ *
+ * @returns the nodes whose overruns explain that verdict; empty for any other segment.
+ */
+export function overrunNodes(
+  { verdict, seal, copies }: ComparedSegment,
+  isUncertain: boolean,
+): readonly string[] {
+  if (verdict !== 'lagging' || !seal || isUncertain) return [];
+  const { good, goodAfterSettle } = seal;
+  return good.length + goodAfterSettle.length === copies.size ? goodAfterSettle : [];
+}
+
+export type ShownVerdict = CompareVerdict | 'overrun';
+export const SHOWN_VERDICTS: readonly ShownVerdict[] = COMPARE_VERDICTS.flatMap((verdict) =>
+  verdict === 'lagging' ? ['overrun', verdict] : verdict,
+);
+
+/** Counts the segments by the verdict that the text shows. */
+export function shownCounts(
+  { summary: { verdicts } }: ComparisonEnd,
+  { overrun }: SegmentNotes,
+): Record<ShownVerdict, number> {
+  return { ...verdicts, lagging: verdicts.lagging - overrun, overrun };
 }
 
 const BY_RANGES = 'Inventories are compared by range, so some records in these ranges may match.';
@@ -125,10 +155,10 @@ function names(list: readonly string[]): string {
   return `${safeText(list.slice(0, SHOWN_NAMES).join(', '))}${more}`;
 }
 
-export function paintVerdict(verdict: CompareVerdict, style: Style): (text: string) => string {
+export function paintVerdict(verdict: ShownVerdict, style: Style): (text: string) => string {
   const { green, yellow, red } = style.chalk;
-  if (passes(verdict)) return green;
-  return verdict === 'lagging' || verdict === 'extra' ? yellow : red;
+  if (verdict === 'overrun' || verdict === 'lagging' || verdict === 'extra') return yellow;
+  return passes(verdict) ? green : red;
 }
 
 /** The overall result, with the reasons for a failure, and the totals. */
@@ -137,8 +167,8 @@ export function compareVerdict(
   notes: SegmentNotes,
   style: Style,
 ): string {
-  const { verdicts, control, passed, segments } = comparisonEnd.summary;
-  const states = breakdown(COMPARE_VERDICTS, verdicts, (amount, verdict) =>
+  const { control, passed, segments } = comparisonEnd.summary;
+  const states = breakdown(SHOWN_VERDICTS, shownCounts(comparisonEnd, notes), (amount, verdict) =>
     paintVerdict(verdict, style)(`${amount} ${labelOf(verdict)}`),
   );
   const why = passed ? '' : reasons(comparisonEnd, notes).join('; ');

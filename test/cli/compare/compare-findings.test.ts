@@ -36,8 +36,20 @@ test('omits healthy segments with --only-findings, but counts them in the summar
   const text = malachi([...args, '--only-findings']).stdout;
   expect(text).not.toContain('orders-r0-s0');
   expect(text.replace(/\s+/g, ' ')).toContain(
-    'Not passed. 8 segments: 3 corrupt, 1 missing, 2 lagging and 2 benign.',
+    'Not passed. 8 segments: 3 corrupt, 1 missing, 1 overrun, 1 lagging and 2 benign.',
   );
+});
+
+test('calls an overrun copy overrun in the text, and keeps the JSON verdict', () => {
+  const { nodes, metadata } = incident();
+  const args = ['compare', ...nodes, '--metadata', metadata];
+
+  const { stdout } = malachi(args);
+  expect(stdout).toMatch(/^orders-r0-s1 .* 30\/30\/33 +overrun +malachi@n3$/m);
+  expect(stdout).toMatch(/^orders-r0-s2 .* 30\/22\/30 +lagging +malachi@n2$/m);
+
+  const { segments } = parseResult<Result>(malachi([...args, '--json']).stdout);
+  expect(segments[1]).toMatchObject({ segment: 'orders-r0-s1', verdict: 'lagging' });
 });
 
 test('produces JSON that repair accepts as metadata, even for a single node', () => {

@@ -279,7 +279,7 @@ test('prints every reason for not passing exactly once', () => {
   expect(partly.match(/c: not given/g)).toHaveLength(1);
   expect(partly).toContain('not compared: events-r0-s0, events-r0-s1.');
   expect(partly).toMatch(
-    /Not passed: replicas not given \(c\)\. 2 segments: [^.]+\. Metadata check: ok\. $/,
+    /Not passed: replicas not given \(c\)\. 2 segments: [^.]+\. Metadata check: ok\. c: not given/,
   );
   expect(shown(nodes.slice(0, 1))).toContain(
     'Not passed: no metadata; nothing to compare, no segment has two copies.',
