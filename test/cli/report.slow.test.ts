@@ -204,7 +204,10 @@ test('shows the cluster name, the hosts and the age of the metadata', () => {
 });
 
 test.each([
-  ['empty', 'No segment copies were found, so nothing was checked'],
+  [
+    'empty',
+    'No segment copies were found, so nothing was checked. A new cluster without records looks like this, and so does a missing mount',
+  ],
   ['sound', 'No corruption in 1 segment; whether any records are missing is not known'],
 ])('uses the diagnose headline if no copy needs attention: %#', (root, headline) => {
   const cwd = tempDirectory();
@@ -212,7 +215,10 @@ test.each([
   cpSync(join(incident, 'n1/orders-r0-s0'), join(cwd, 'sound/orders-r0-s0'), { recursive: true });
   const firstLine = (...args: string[]) =>
     malachi([...args, '--node', `malachi@n1=${root}`], { cwd }).stdout.split('\n')[0];
-  expect(firstLine('diagnose')).toBe(`${headline}.`);
+  const [verdict = ''] = malachi(['diagnose', '--node', `malachi@n1=${root}`], {
+    cwd,
+  }).stdout.split('\n\n');
+  expect(verdict.replaceAll('\n', ' ')).toBe(`${headline}.`);
   expect(firstLine('report', '--format', 'markdown')).toBe(`## ${headline}`);
   expect(firstLine('report', '--out', 'report.html')).toBe(`${headline}.`);
   expect(readReport(readFileSync(join(cwd, 'report.html'), 'utf8')).overview.headline).toBe(

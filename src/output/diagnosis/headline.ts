@@ -3,7 +3,7 @@ import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { count, number } from '../../basics/counting.js';
 import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
 import { scopeOfLoss } from '../../policy/findings/segments.js';
-import { raftVerdict, startWarning } from './start-text.js';
+import { nodesOnFullVolumes, raftVerdict, startWarning } from './start-text.js';
 import { shortList, upperFirst } from '../words.js';
 import { does, correctsLayout } from '../../policy/runbook/step.js';
 import { neededStrayFiles } from '../../policy/model/stray-file.js';
@@ -63,8 +63,7 @@ export function headlineText({ verdict, loss }: Headline): string {
 
 /** The headline when no copy needs attention. The cluster may still be unhealthy. */
 function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
-  const { summary, steps, kept, errors, notKnown, activeWithoutFiles, rangeGaps } = diagnosis;
-  const inconclusive = (verdict: string): Headline => ({ tone: 'unknown', verdict });
+  const { summary, steps, kept, errors, notKnown, rangeGaps } = diagnosis;
   const failed = failedHostsText(diagnosis);
   if (failed !== null) return inconclusive(`No corruption was found in ${total}${failed}`);
   const raft = raftVerdict(diagnosis);
@@ -97,27 +96,13 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
     };
   if (notKnown?.some(({ what }) => what !== 'keeps_up'))
     return inconclusive(`No corruption in ${total}; whether all copies agree is not known`);
-  if (summary.isHealthy && activeWithoutFiles)
-    return inconclusive(
-      `No corruption in ${total}, but ${count(activeWithoutFiles.length, 'active segment has', 'active segments have')} no files`,
-    );
-  if (summary.isHealthy && notKnown)
-    return inconclusive(
-      `No corruption in ${total}; the copies agree, but replication lag is not known`,
-    );
-  if (summary.isHealthy && diagnosis.reusableLeftovers)
-    return inconclusive(`Nothing to repair in ${total}, but the name of a leftover can be reused`);
-  if (summary.isHealthy && diagnosis.unlistedFolders)
-    return inconclusive(`Nothing to repair in ${total}, but the server will delete other files`);
-  if (summary.isHealthy && diagnosis.unobservedNodes && diagnosis.privileges)
-    return inconclusive(`Nothing to repair in ${total}, but it is not known which nodes run`);
-  if (summary.isHealthy)
-    return {
-      tone: 'good',
-      verdict: `Healthy${summary.sizeOnly || diagnosis.unreadHolders ? ' as far as checked' : ''}: ${total}, nothing to repair${diagnosis.assumedRunning ? '. Not every node was seen running' : ''}${behindSuffix(diagnosis)}`,
-    };
+  if (summary.isHealthy) return healthyHeadline(diagnosis, total);
   if (summary.segments === 0)
-    return { tone: 'bad', verdict: 'No segment copies were found, so nothing was checked' };
+    return {
+      tone: 'bad',
+      verdict:
+        'No segment copies were found, so nothing was checked. A new cluster without records looks like this, and so does a missing mount',
+    };
   if (steps.some(({ kind }) => kind === 'volume'))
     return { tone: 'bad', verdict: 'A log directory is empty and may have lost records' };
   const plan = errors.length === 0 ? steps.find(does('apply_plan')) : undefined;
@@ -129,6 +114,40 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
   if (errors.length === 0 && steps.length > 0)
     return inconclusive(`No corruption in ${total}; whether any records are missing is not known`);
   return inconclusive(`No problems found in ${total}${errorSuffix(errors)}`);
+}
+
+/** Nothing needs a repair, but a doubt or an obstacle to the start may remain. */
+function healthyHeadline(diagnosis: Diagnosis, total: string): Headline {
+  const { summary, notKnown, activeWithoutFiles } = diagnosis;
+
+  const full = nodesOnFullVolumes(diagnosis).length;
+  if (full > 0)
+    return inconclusive(
+      `Nothing to repair in ${total}, but ${count(full, 'volume is', 'volumes are')} full`,
+    );
+  if (activeWithoutFiles)
+    return inconclusive(
+      `No corruption in ${total}, but ${count(activeWithoutFiles.length, 'active segment has', 'active segments have')} no files`,
+    );
+  if (notKnown)
+    return inconclusive(
+      `No corruption in ${total}; the copies agree, but replication lag is not known`,
+    );
+  if (diagnosis.reusableLeftovers)
+    return inconclusive(`Nothing to repair in ${total}, but the name of a leftover can be reused`);
+  if (diagnosis.unlistedFolders)
+    return inconclusive(`Nothing to repair in ${total}, but the server will delete other files`);
+  if (diagnosis.unobservedNodes && diagnosis.privileges)
+    return inconclusive(`Nothing to repair in ${total}, but it is not known which nodes run`);
+
+  return {
+    tone: 'good',
+    verdict: `Healthy${summary.sizeOnly || diagnosis.unreadHolders ? ' as far as checked' : ''}: ${total}, nothing to repair${diagnosis.assumedRunning ? '. Not every node was seen running' : ''}${behindSuffix(diagnosis)}`,
+  };
+}
+
+function inconclusive(verdict: string): Headline {
+  return { tone: 'unknown', verdict };
 }
 
 function failedHostsText({ steps }: Diagnosis): string | null {

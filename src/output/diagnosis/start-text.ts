@@ -217,6 +217,11 @@ function unwritableSentences({ unwritable = [] }: StartDecision): string[] {
   );
 }
 
+/** The nodes that cannot start until space is freed. */
+export function nodesOnFullVolumes({ start }: Pick<Diagnosis, 'start'>): string[] {
+  return (start?.unwritable ?? []).flatMap(({ node, cause }) => (cause === 'full' ? node : []));
+}
+
 function suppliedDirectory({ nodes }: StartDecision, [first]: readonly string[]): string {
   return nodes.find(({ node }) => node === first)?.directory ?? 'ra/NAME';
 }
@@ -246,6 +251,14 @@ export function healthyStartSentences({
   const whose = unchecked.length === nodes.length ? '' : ` of ${namesOf(unchecked)}`;
   const doubt = unchecked.length > 0 ? [`The Raft state${whose} was not checked.`] : [];
   if (running.length > 0) return doubt;
+
+  const full = nodesOnFullVolumes({ start });
+  if (full.length > 0)
+    return [
+      ...doubt,
+      `Free space for ${namesOf(full)}, and diagnose again before you start a node.`,
+    ];
+
   const only = without.length > 0 ? `only ${sentenceList(nodes)}` : null;
   const [isSingle, isSure] = [nodes.length === 1, unchecked.length === 0];
   const action = isSingle
