@@ -15,7 +15,8 @@ test('inspect, plan-overrun and settle all lead to the plan that repairs a short
   const { run, at } = volumes();
   truncateSync(at(`n2/${LOG}`), 0);
   const line = 'malachi diagnose copy --plan-out plan.json';
-  for (const command of ['inspect', 'plan-overrun', 'settle']) {
+  expect(suggestedCommands(run('inspect', 'copy').stdout)).toEqual(['malachi plan-overrun copy']);
+  for (const command of ['plan-overrun', 'settle']) {
     const { stdout } = run(command, 'copy');
     expect(suggestedCommands(stdout).at(-1), command).toBe(line);
     expect(stdout).not.toMatch(/malachi\s+(compare|repair)/);
@@ -29,9 +30,7 @@ test('inspect says that sealed sizes were not checked, and repeats the way to th
   script('sudo', 'shift\nexec "$@"');
   const { stdout } = run('inspect', 'n1:copy/n1', '--sudo');
   expect(stdout).toContain('Sealed sizes were not checked');
-  expect(suggestedCommands(stdout)).toEqual([
-    'malachi diagnose n1:copy/n1 --sudo --plan-out plan.json',
-  ]);
+  expect(suggestedCommands(stdout)).toEqual(['malachi plan-overrun n1:copy/n1 --sudo']);
   for (const path of [`copy/n1/${LOG}`, 'copy/n1/log/orders-r0-s0/', 'n1:copy/n1/log/orders-r0-s0'])
     expect(suggestedCommands(run('inspect', path).stdout), path).toEqual([]);
 });

@@ -107,7 +107,7 @@ test('inspect says how to read a folder of freely named files, which recover ref
   site.write('samples/torn.log', TORN);
   expect(site.run('inspect samples').stderr).toContain('pass the file itself to malachi inspect');
   expect(site.run('inspect samples/torn.log').stdout).toMatch(
-    /recover .* only in a segment directory[^]*1 torn/,
+    /1 torn\.\n\nmalachi recover .* only in a segment directory/,
   );
 });
 

@@ -15,7 +15,7 @@ const settling = [
 const commands: [string, string[], RegExp][] = [
   ['settle', settling, /(Would truncate 2 copies).* COPY .*\1/],
   ['repair', ['repair', ...settling.slice(1)], /would be repaired/],
-  ['recover', ['recover', 'n1', '--apply'], /would lose its tail/],
+  ['recover', ['recover', 'n1', '--apply'], /Would discard 1 torn tail/],
   ['reindex', ['reindex', 'n2', '--apply'], /would be rebuilt/],
 ];
 
@@ -79,7 +79,7 @@ test.runIf(process.platform === 'linux').each(commands.filter(([name]) => name !
     const heading = /^(SEGMENT|COPY)\b/m;
     expect(plan).toMatch(heading);
     expect(result).not.toMatch(heading);
-    expect(result).toMatch(/\d (repaired|lost its tail)|Rebuilt \d/);
+    expect(result).toMatch(/\d repaired|Discarded 1 torn tail|Rebuilt \d/);
   },
 );
 

@@ -191,10 +191,11 @@ test('reports discarded bytes, refusals and the next command', () => {
   expect(stdout).toMatch(/^orders-r0-s3 +100 +torn +would discard +20 +31 +1,520$/m);
   expect(stdout).toContain('refused: 6 intact records follow the corruption');
   expect(stdout).toContain(
-    'To extract the intact records:\n  malachi salvage n3/orders-r0-s5/00000000000000000145.log --out rescued/n3.orders-r0-s5.00000000000000000145.log',
+    '\n\nWould discard 1 torn tail; 1 file is refused; this is a dry run.\n\n',
   );
-  expect(stdout).toMatch(
-    /To apply:\n {2}malachi recover n1 n3 --apply\n\d+ files: [^.]*1\srefused\.\sDry\srun:\snothing\swas\schanged\.\n$/,
+  expect(stdout).toMatch(/:\n {2}malachi diagnose n1 n3 --metadata FILE --plan-out plan\.json\n$/);
+  expect(malachi(['recover', 'n3/orders-r0-s5'], { cwd }).stdout).toContain(
+    'Without another copy, extract the intact records:\n  malachi salvage n3/orders-r0-s5/00000000000000000145.log --out rescued/n3.orders-r0-s5.00000000000000000145.log',
   );
   // Commands are not wrapped, so that they can be pasted.
   const prose = stdout.split('\n').filter((line) => !line.includes('malachi '));
@@ -263,5 +264,5 @@ test('truncates a hard-linked file without changing its other name', () => {
 test('summarizes a dry run in the conditional with correct plurals', () => {
   const { cwd } = rootWith('torn-payload', 'five-records', 'one-record');
   const { stdout } = malachi(['recover', 'n1'], { cwd });
-  expect(stdout.replace(/\n/g, ' ')).toContain('3 files: 2 unchanged and 1 would lose its tail.');
+  expect(stdout.replace(/\n/g, ' ')).toContain('Would discard 1 torn tail; this is a dry run.');
 });

@@ -37,7 +37,8 @@ describe.each(NAMES)('in a directory named %j', (name) => {
       const applied = runCommandLine(only(run(cwd, args)), cwd);
       expect([applied.status, applied.stderr]).toEqual([0, '']);
       expect(readTree(join(cwd, name))).not.toEqual(before);
-      const undo = only(suggestedCommands(applied.stdout));
+      const [undo = '', ...next] = suggestedCommands(applied.stdout);
+      expect(only(next)).toMatch(/^malachi diagnose /);
       expect(runCommandLine(undo, cwd).status).toBe(0);
       expect(readTree(join(cwd, name))).toEqual(before);
     }

@@ -89,7 +89,7 @@ async function runCheck(
   program: Command,
 ): Promise<void> {
   const { check } = await import('../../operations/check/check.js');
-  const { checkDocument, renderCheck } = await import('../../output/pages/check.js');
+  const { caseTitle, checkDocument, renderCheck } = await import('../../output/pages/check.js');
   const { spawnMalachi } = await import('../spawn-malachi.js');
   const { absoluteNodeOptions } = await import('../../disk/preloads.js');
   const { disk, onInterrupt } = context;
@@ -119,8 +119,9 @@ async function runCheck(
   if (result.summary.failed > 0) context.raise(1);
   await printResult(context, options, completeResult(result, renderCheck, checkDocument));
   const { cases, errors } = result;
+  const titleOf = (name: string) => (options.json ? name : caseTitle(name, context.call));
   const warnings = cases.flatMap(({ name, warning }) =>
-    warning ? `warning: ${name}: ${warning}` : [],
+    warning ? `warning: ${titleOf(name)}: ${warning}` : [],
   );
   for (const line of options.json ? warnings : shortenedLines(warnings, 'warnings'))
     context.output.error(line);

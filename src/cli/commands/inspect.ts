@@ -12,7 +12,7 @@ import { HOST_OPTIONS } from '../options/hosts.js';
 import { NODES } from '../options/nodes.js';
 import { hasRemotePath, openPlaces, requirePaths } from '../places.js';
 import { flagOption } from '../options/kinds.js';
-import { surveyOperands } from '../path-notes.js';
+import { lacksRaftState, surveyOperands } from '../path-notes.js';
 import { shortenedErrors } from '../../output/error-list.js';
 
 const OPTIONS = {
@@ -74,13 +74,13 @@ export const inspectCommand: CommandSpec<typeof OPTIONS> = {
 async function runInspect(context: Context, options: Options, paths: string[]): Promise<void> {
   requirePaths('inspect', paths, options.nodes);
   const { hasFinding } = await import('../../operations/inspect/inspect.js');
-  const { stream, render, lacksMetadata = false } = await startInspection(context, options, paths);
+  const { stream, render, ...targets } = await startInspection(context, options, paths);
   const result = streamedResult(stream, {
     list: 'files',
     page: async (view) => {
       const { InspectionPage } = await import('../../output/pages/inspect.js');
       return new InspectionPage(
-        { ...view, lacksMetadata },
+        { ...view, ...targets },
         await context.salvageDirectory(),
         !options.byTopic,
         render,
@@ -107,8 +107,7 @@ async function startInspection(context: Context, options: Options, paths: readon
     const { places } = surveyOperands(context, all);
     // A cluster file can name the metadata.
     const lacksMetadata =
-      !context.call.options?.some(({ cluster }) => cluster) &&
-      places.every(({ owner }) => owner === null);
+      !context.call.options?.some(({ cluster }) => cluster) && lacksRaftState(places);
     return {
       stream: inspectStream(context.disk, all, request, context.runner(options)),
       lacksMetadata,
@@ -116,5 +115,5 @@ async function startInspection(context: Context, options: Options, paths: readon
   }
   const { inspectHosts } = await import('../../operations/hosts/inspect-hosts.js');
   const { controller, places, render } = await openPlaces(context, options, paths);
-  return { stream: inspectHosts(controller, places, request), render };
+  return { stream: inspectHosts(controller, places, request), render, hasHosts: true };
 }

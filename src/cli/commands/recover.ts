@@ -16,7 +16,7 @@ import { flagOption } from '../options/kinds.js';
 import { maxRateOption, readerFor } from '../paced-reader.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import { startRun } from '../quarantine/start-run.js';
-import { checkPathsToChange } from '../path-notes.js';
+import { checkPathsToChange, lacksRaftState } from '../path-notes.js';
 
 const OPTIONS = {
   ...applyOptions('change the files'),
@@ -81,7 +81,7 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
     onInterrupt: context.onInterrupt,
     onLocked: sharedVolumeListener(context),
   };
-  checkPathsToChange(context, paths);
+  const lacksMetadata = lacksRaftState(checkPathsToChange(context, paths));
   const { disk, runner } = await readerFor(context, options);
   await confirmAndRun(context, options, {
     currentRun,
@@ -93,7 +93,10 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
           head: { applied: isApplied },
           list: 'files',
           page: async (view) =>
-            new RecoveryPage({ ...view, applied: isApplied }, await context.salvageDirectory()),
+            new RecoveryPage(
+              { ...view, lacksMetadata, applied: isApplied },
+              await context.salvageDirectory(),
+            ),
           isShown: ({ outcome, begun }) =>
             !options.onlyFindings || outcome !== 'none' || begun !== null,
         },

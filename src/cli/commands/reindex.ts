@@ -1,6 +1,5 @@
 import { Argument } from 'commander';
 import { ONLY_STOPPED_NODES } from '../../basics/stop-advice.js';
-import { count } from '../../output/words.js';
 import { completeResult } from '../print-result.js';
 import { sharedVolumeListener } from '../change-warnings.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
@@ -10,7 +9,7 @@ import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
 import { parsedOption } from '../options/kinds.js';
 import { integerParser } from '../options/parsers.js';
 import { confirmAndRun } from '../confirm-and-run.js';
-import { checkPathsToChange } from '../path-notes.js';
+import { checkPathsToChange, lacksRaftState } from '../path-notes.js';
 
 const OPTIONS = {
   ...applyOptions('write the indexes'),
@@ -53,8 +52,8 @@ export const reindexCommand: CommandSpec<typeof OPTIONS> = {
 
 async function runReindex(context: Context, options: Options, paths: string[]): Promise<void> {
   const { reindex } = await import('../../operations/reindex/reindex.js');
-  const { renderReindex } = await import('../../output/pages/reindex.js');
-  checkPathsToChange(context, paths);
+  const { reindexQuestion, renderReindex } = await import('../../output/pages/reindex.js');
+  const lacksMetadata = lacksRaftState(checkPathsToChange(context, paths));
   const progress = context.progress(options);
   const request = {
     indexInterval: options.indexInterval,
@@ -68,10 +67,10 @@ async function runReindex(context: Context, options: Options, paths: string[]): 
     run: async (apply, preview) =>
       completeResult(
         await reindex(context.disk, paths, { ...request, apply, preview }),
-        renderReindex,
+        (result, view) => renderReindex(result, { ...view, lacksMetadata }),
       ),
     changes: ({ summary }) => summary.rebuilt,
-    question: (indexes) => `${ONLY_STOPPED_NODES}\nWrite ${count(indexes, 'index', 'indexes')}?`,
+    question: (_, preview) => `${ONLY_STOPPED_NODES}\n${reindexQuestion(preview)}`,
     exitCodes: ({ summary }) => [summary.damaged + summary.lost_end > 0 ? 1 : 0],
   });
 }

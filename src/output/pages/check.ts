@@ -1,5 +1,7 @@
+import { basename, normalize, resolve } from 'node:path';
 import { LosslessNumber, stringify } from 'lossless-json';
 import type { CaseReport, CheckResult } from '../../operations/check/check.js';
+import type { CommandCall } from '../../policy/common/command-call.js';
 import type { Difference } from '../../policy/common/json-containment.js';
 import { jsonValuesOf } from '../labels.js';
 import type { RunView } from '../page.js';
@@ -22,7 +24,7 @@ export function renderCheck({ cases, summary }: CheckResult, view: RunView): str
     const isUpdated = report.status === 'updated';
     if (!isUpdated && !shown.includes(report)) return '';
     const lines = isUpdated ? failureLines(report) : failureLines(report, shortenedLines);
-    const title = `${colors[report.status](report.status)} ${bold(safeText(report.name))}`;
+    const title = `${colors[report.status](report.status)} ${bold(safeText(caseTitle(report.name, view.call)))}`;
     return `${title}\n${indented(lines.map(safeText))}`;
   });
   const outcome = breakdown(['passed', 'updated', 'failed', 'invalid'], summary, (amount, status) =>
@@ -34,6 +36,16 @@ export function renderCheck({ cases, summary }: CheckResult, view: RunView): str
     { verdict, rows: joinSections([...blocks, paragraphs(rest, view.style)]) },
     view,
   );
+}
+
+/** A case directly in the given directory is named `.`, which tells a reader nothing. */
+export function caseTitle(name: string, { operands = [] }: CommandCall): string {
+  if (name !== '.') return name;
+
+  // With several directories, only the working directory has this name.
+  const [directory = '.'] = operands.length === 1 ? operands : [];
+  const path = normalize(directory).replace(/(.)\/$/, '$1');
+  return path === '.' ? basename(resolve()) : path;
 }
 
 /** Returns one line per mismatch in a test case, followed by the command's stderr. */

@@ -43,9 +43,9 @@ export function renderFindings(findings: readonly DescribedFinding[], style: Sty
   const routine = findings.filter(({ isAlwaysShown }) => !isAlwaysShown);
   const sample = shortened(routine, 'findings', ({ kind }) => kind).shown;
   const shown = findings.filter((finding) => finding.isAlwaysShown || sample.includes(finding));
-  const rest =
-    shown.length < findings.length ? [restLine(shown.length, findings.length, 'findings')] : [];
-  return shown.map(({ text }) => text).join('') + paragraphs(rest, style);
+  const text = shown.map((finding) => finding.text).join('');
+  if (shown.length === findings.length) return text;
+  return `${text}${paragraphs([restLine(shown.length, findings.length, 'findings')], style)}\n`;
 }
 
 /** Describes a file that needs attention: the problem, and the effect of a restart. */

@@ -1,20 +1,30 @@
+import { basename, dirname } from 'node:path';
 import { safeText } from '../../basics/safe-text.js';
 import type {
   RecoveredFileReport,
   InterruptedRecovery,
 } from '../../operations/recover/recover-file.js';
 import type { RecoveryEnd } from '../../operations/recover/recover.js';
+import { hasOption } from '../../policy/common/command-call.js';
 import { describeOtherRules, mayBeRecordText } from '../../policy/findings/files.js';
 import { changesFiles, outcomeLabel } from '../labels.js';
 import type { ChangeView } from '../page.js';
-import { breakdown, paragraph, paragraphs, suggestCommands } from '../prose.js';
+import { paragraph, paragraphs } from '../prose.js';
 import { renderStreamEnd } from '../result-page.js';
 import { salvageLine } from '../salvage-line.js';
 import { FILE_COLUMNS, type Column, type Row } from '../table.js';
-import { count, ignoredFilesRemarks, number, offsetsNote } from '../words.js';
-import { applyText, noBackupWarning, failedPathsText } from './change-lines.js';
+import {
+  count,
+  ignoredFilesRemarks,
+  number,
+  offsetsNote,
+  sentenceList,
+  upperFirst,
+} from '../words.js';
+import { applyText, noBackupWarning, failedPathsText, waitText } from './change-lines.js';
 import { paintState, renderGap } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
+import { VolumeAdvice, type PathsView } from './volume-advice.js';
 
 const COLUMNS: readonly Column[] = [
   ...FILE_COLUMNS,
@@ -25,41 +35,78 @@ const COLUMNS: readonly Column[] = [
   { head: 'NEW SIZE', align: 'right' },
 ];
 
-/** Text output of `recover`: the outcome for each file, reasons for refusals, and next steps. */
+/** Text output of `recover`: the files that change or need attention, the reasons for refusals, and one next step. */
 export class RecoveryPage {
-  readonly #run: ChangeView;
+  readonly #view: ChangeView;
   readonly #salvageDirectory: () => string;
   readonly #tables: RootTables<RecoveredFileReport>;
+  readonly #volumes: VolumeAdvice;
+  /** The segments whose corrupt records must come from another copy. */
+  readonly #toRepair = new Set<string>();
   readonly #salvageLines: string[] = [];
+  /** Whether a restart would discard a tail that has, or may have, acknowledged records. */
+  #hasRecordsAtRisk = false;
   #exceptions = '';
 
   /** @param salvageDirectory returns the directory for salvaged files. */
-  constructor(run: ChangeView, salvageDirectory: () => string) {
-    this.#run = run;
+  constructor(view: ChangeView & PathsView, salvageDirectory: () => string) {
+    this.#view = view;
     this.#salvageDirectory = salvageDirectory;
-    this.#tables = new RootTables(COLUMNS, (file) => rowOf(file, run), run.style);
+    this.#tables = new RootTables(COLUMNS, (file) => rowOf(file, view), view.style);
+    this.#volumes = new VolumeAdvice(view);
+  }
+
+  omit(file: RecoveredFileReport): void {
+    this.#volumes.add(file);
   }
 
   item(file: RecoveredFileReport): string {
-    this.#exceptions += exceptionText(file, this.#run);
+    this.#volumes.add(file);
+
+    const isAtRisk = isRefusedForRecords(file) || mayLoseRecord(file);
+    this.#hasRecordsAtRisk ||= isAtRisk;
+    if (isAtRisk || file.outcome === 'preserved') this.#toRepair.add(file.segment);
     if (isRefusedForRecords(file))
       this.#salvageLines.push(salvageLine(file.path, this.#salvageDirectory));
-    return this.#run.previewText ? '' : this.#tables.add(file);
+
+    const exception = exceptionText(file, this.#view);
+    this.#exceptions += exception;
+
+    const isRoutine = file.outcome === 'none' && exception === '';
+    return isRoutine || this.#view.previewText ? '' : this.#tables.add(file);
   }
 
   end(end: RecoveryEnd): string {
-    const view = this.#run;
+    const view = this.#view;
     const { style } = view;
     const gaps = end.gaps.map((gap) => renderGap(gap, style)).join('');
     const parts = {
       verdict: verdictOf(end, view),
+      hasChanges: end.summary.due > 0,
       exceptions: this.#exceptions + gaps + paragraphs(remarks(end, view), style),
       undo: end.run,
-      next:
-        suggestCommands('To extract the intact records', this.#salvageLines, style) +
-        applyText(view, end.summary.due > 0, end.errors),
+      next: waitText(end.errors, view) ?? this.#nextStep(end),
     };
     return this.#tables.end() + renderStreamEnd(parts, view);
+  }
+
+  #nextStep({ summary, gaps, errors }: RecoveryEnd): string {
+    const view = this.#view;
+
+    // A repair may need the very bytes that this run would discard, so it comes first unless the operator has decided.
+    const needsRepairFirst =
+      this.#hasRecordsAtRisk && !hasOption(view.call, '--discard-recoverable');
+    if (!view.applied && summary.due > 0 && !needsRepairFirst) return applyText(view, true, errors);
+
+    const withGaps = gaps.map(({ before }) => basename(dirname(before)));
+    const toRepair = [...new Set([...this.#toRepair, ...withGaps])];
+    if (toRepair.length > 0)
+      return this.#volumes.repair(toRepair, this.#salvageLines, { isBeforeStart: true });
+
+    // The errors have their own advice, and a run that has failed halfway must first be resumed.
+    const hasOnlyErrors = summary.due === 0 && errors.length > 0;
+    const needsResume = errors.some(({ exitCode }) => exitCode === 3);
+    return hasOnlyErrors || needsResume ? '' : this.#volumes.beforeStart();
   }
 }
 
@@ -82,6 +129,10 @@ function isRefusedForRecords({ outcome, reason }: RecoveredFileReport): boolean 
   return outcome === 'refused' && reason !== null;
 }
 
+function mayLoseRecord({ outcome, mayBeRecord }: RecoveredFileReport): boolean {
+  return outcome === 'discarded' && mayBeRecord;
+}
+
 /** Describes what the file's row does not show. Empty for a routine file. */
 function exceptionText(file: RecoveredFileReport, { applied, style }: ChangeView): string {
   const isDiscarded = file.outcome === 'discarded';
@@ -90,7 +141,7 @@ function exceptionText(file: RecoveredFileReport, { applied, style }: ChangeView
     ...describeOtherRules(file),
     ...(isRefusedForRecords(file) ? [`refused: ${file.reason}.`] : []),
     ...(isDiscarded ? lostRecords(file.beyond, applied) : []),
-    ...(isDiscarded && file.mayBeRecord ? [mayBeRecordText(file)] : []),
+    ...(mayLoseRecord(file) ? [mayBeRecordText(file)] : []),
   ];
   if (sentences.length === 0) return '';
   const text = sentences.map((sentence) => paragraph(sentence, style, 2)).join('');
@@ -107,9 +158,8 @@ function remarks(
     lines.push(noBackupWarning('the discarded data'));
   if (summary.preserved > 0)
     lines.push(
-      'After a restart, the node keeps the corrupt data of a preserved file and rejects appends. To repair such a copy, run malachi diagnose on all volumes with --plan-out plan.json.',
+      'After a restart, the node keeps the corrupt data of a preserved file and rejects appends.',
     );
-  if (summary.gaps > 0) lines.push('Repair a copy with a gap or an overlap from another replica.');
   return lines;
 }
 
@@ -136,25 +186,35 @@ function lostRecords(beyond: RecoveredFileReport['beyond'], isApplied: boolean):
   return [`DATA LOSS: the ${tailHas} ${count(newFrames, 'intact record')}${offsets}.`, ...oldText];
 }
 
-function verdictOf({ summary, errors }: RecoveryEnd, view: ChangeView): string {
-  const outcomes = breakdown(
-    ['none', 'discarded', 'extended', 'preserved', 'refused'],
-    summary,
-    (amount, outcome) => `${amount} ${wordsFor(outcome, summary[outcome], view.applied)}`,
-  );
-  const gaps = summary.gaps > 0 ? `; ${count(summary.gaps, 'gap')} between files` : '';
-  return `${count(summary.files, 'file')}${outcomes}${gaps}${failedPathsText(errors)}.`;
+function verdictOf({ summary, errors }: RecoveryEnd, { applied }: ChangeView): string {
+  const { files, due, preserved, refused, gaps } = summary;
+  const clauses = [
+    ...(preserved > 0 ? [`${count(preserved, 'file stays', 'files stay')} corrupt`] : []),
+    ...(refused > 0 ? [`${count(refused, 'file is', 'files are')} refused`] : []),
+    ...(gaps > 0 ? [`${count(gaps, 'gap')} between files`] : []),
+  ];
+  const problems = clauses.map((clause) => `; ${clause}`).join('') + failedPathsText(errors);
+
+  if (due > 0) return `${changesText(summary, applied)}${problems}.`;
+  if (problems === '') return `Nothing to recover in ${count(files, 'file')}.`;
+  return `No file ${applied ? 'was' : 'would be'} recovered${problems}.`;
 }
 
-/** Words an outcome for the summary line, using "would" in a dry run. */
-function wordsFor(
-  outcome: RecoveredFileReport['outcome'],
-  files: number,
-  isApplied: boolean,
-): string {
-  if (outcome === 'none') return 'unchanged';
-  if (outcome === 'discarded') {
-    return `${isApplied ? 'lost' : 'would lose'} ${files === 1 ? 'its tail' : 'their tails'}`;
-  }
-  return outcome === 'extended' && !isApplied ? 'would be extended' : outcome;
+function changesText(summary: RecoveryEnd['summary'], isApplied: boolean): string {
+  const { due, discarded, discardedRecords, extended } = summary;
+  const [discard, extend, resolve] = isApplied
+    ? ['discarded', 'extended', 'resolved']
+    : ['discard', 'extend', 'resolve'];
+  const records = discardedRecords > 0 ? ` (${count(discardedRecords, 'intact record')})` : '';
+  // In these files, only the intent marker of an earlier run is left to handle.
+  const interrupted = due - discarded - extended;
+
+  const changes = sentenceList([
+    ...(discarded > 0 ? [`${discard} ${count(discarded, 'torn tail')}${records}`] : []),
+    ...(extended > 0 ? [`${extend} ${count(extended, 'file')}`] : []),
+    ...(interrupted > 0
+      ? [`${resolve} ${count(interrupted, 'interrupted recovery', 'interrupted recoveries')}`]
+      : []),
+  ]);
+  return isApplied ? upperFirst(changes) : `Would ${changes}`;
 }

@@ -1,13 +1,13 @@
 import type { ReindexedFile } from '../../operations/reindex/reindex-file.js';
 import type { ReindexResult } from '../../operations/reindex/reindex.js';
-import type { RunView } from '../page.js';
 import { breakdown, paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import { FILE_COLUMNS, type Column, type Row } from '../table.js';
 import { applyText, failedPathsText } from './change-lines.js';
 import { RootTables } from './root-tables.js';
+import { VolumeAdvice, type PathsView } from './volume-advice.js';
 import { type Style } from '../style.js';
-import { count, ignoredFilesRemarks, number, numberOr } from '../words.js';
+import { count, ignoredFilesRemarks, number, numberOr, upperFirst } from '../words.js';
 import { labelOf } from '../labels.js';
 
 const COLUMNS: readonly Column[] = [
@@ -17,7 +17,7 @@ const COLUMNS: readonly Column[] = [
 ];
 
 /** Text output of `reindex`: the state of each sidecar index, and next steps. */
-export function renderReindex(result: ReindexResult, view: RunView): string {
+export function renderReindex(result: ReindexResult, view: PathsView): string {
   const { style } = view;
   const rebuilt: Column = { head: result.applied ? 'REBUILT' : 'WOULD REBUILD', align: 'right' };
   const table = new RootTables(
@@ -26,7 +26,7 @@ export function renderReindex(result: ReindexResult, view: RunView): string {
     style,
   );
   const rows = result.files.map((file) => table.add(file)).join('') + table.end();
-  const { applied, summary, errors } = result;
+  const { applied, summary } = result;
   const run = { ...view, applied };
   const parts = {
     verdict: verdictOf(result),
@@ -39,9 +39,37 @@ export function renderReindex(result: ReindexResult, view: RunView): string {
       ],
       style,
     ),
-    next: applyText(run, summary.rebuilt > 0, errors),
+    next: nextText(result, view),
   };
   return renderResult(parts, run);
+}
+
+function nextText({ applied, files, summary, errors }: ReindexResult, view: PathsView): string {
+  const apply = applyText({ ...view, applied }, summary.rebuilt > 0, errors);
+  const needsCheck = summary.rebuilt + summary.damaged + summary.lost_end > 0;
+  if (apply !== '' || !needsCheck) return apply;
+
+  const volumes = new VolumeAdvice(view);
+  for (const file of files) volumes.add(file);
+  return volumes.beforeStart();
+}
+
+export function reindexQuestion({ files }: ReindexResult): string {
+  const { rebuilt, removed } = countChanges(files);
+  const changes = [
+    ...(rebuilt > 0 ? [`write ${count(rebuilt, 'index', 'indexes')}`] : []),
+    ...(removed > 0 ? [`remove ${count(removed, 'manifest')}`] : []),
+  ];
+  return `${upperFirst(changes.join(' and '))}?`;
+}
+
+function countChanges(files: readonly ReindexedFile[]): { rebuilt: number; removed: number } {
+  return { rebuilt: files.filter(isRebuilt).length, removed: files.filter(losesManifest).length };
+}
+
+/** A file that loses its manifest counts as rebuilt only if its index is written too. */
+function isRebuilt(file: ReindexedFile): boolean {
+  return file.rebuilt && !(losesManifest(file) && file.state === 'ok');
 }
 
 const PRESERVED =
@@ -67,7 +95,7 @@ const COLOURS = {
 } as const;
 
 function rowOf(file: ReindexedFile, style: Style): Row {
-  const { segment, baseOffset, state, entries, manifest, rebuiltEntries, rebuilt } = file;
+  const { segment, baseOffset, state, entries, manifest, rebuiltEntries } = file;
   const isManifestBad = manifest.status === 'bad';
   return [
     segment,
@@ -77,19 +105,29 @@ function rowOf(file: ReindexedFile, style: Style): Row {
       paint: style.chalk[isManifestBad ? 'red' : COLOURS[state]],
     },
     numberOr('', entries),
-    rebuilt && rebuiltEntries !== null ? number(rebuiltEntries) : '',
+    isRebuilt(file) && rebuiltEntries !== null ? number(rebuiltEntries) : '',
   ];
 }
 
-function verdictOf({ applied, summary, errors }: ReindexResult): string {
+function verdictOf(result: ReindexResult): string {
+  const { summary, errors } = result;
   const outcome = breakdown(Object.keys(COLOURS) as ReindexedFile['state'][], summary);
   const remark =
     summary.unsealed > 0
       ? `; no index is needed for ${count(summary.unsealed, 'unsealed file')}`
       : '';
-  const amount = number(summary.rebuilt);
-  const forecast = summary.rebuilt > 0 ? ` ${amount} would be rebuilt.` : '';
-  const end = applied ? ` Rebuilt ${amount}.` : forecast;
   const indexes = count(summary.files, 'index', 'indexes');
-  return `${indexes}${outcome}${remark}${failedPathsText(errors)}.${end}`;
+  const totals = `${indexes}${outcome}${remark}${failedPathsText(errors)}.`;
+  return [totals, ...changeSentences(result)].join(' ');
+}
+
+function changeSentences({ applied, files }: ReindexResult): string[] {
+  const { rebuilt, removed } = countChanges(files);
+  const manifests = count(removed, 'manifest');
+  const [rebuilding, removal] = applied
+    ? [`Rebuilt ${number(rebuilt)}.`, `Removed ${manifests}.`]
+    : [`${number(rebuilt)} would be rebuilt.`, `${manifests} would be removed.`];
+
+  if (removed > 0) return rebuilt > 0 ? [rebuilding, removal] : [removal];
+  return applied || rebuilt > 0 ? [rebuilding] : [];
 }

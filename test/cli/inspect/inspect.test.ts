@@ -257,7 +257,7 @@ describe('text output', () => {
   });
 });
 
-test.each(['demo/n1', 'demo/n3', 'demo'])(
+test.each(['demo/n3', 'demo'])(
   'ends with one command, which asks for a snapshot, for %s, which has no Raft state',
   (path) => {
     const cwd = tempDirectory();
@@ -278,7 +278,7 @@ test('--only-findings still says that sizes were not checked if every file is cl
   const { status, stdout } = malachi(['inspect', root, '--only-findings']);
   expect(status).toBe(0);
   expect(stdout).toContain('Sealed sizes were not checked');
-  expect(stdout).toContain('malachi diagnose');
+  expect(suggestedCommands(stdout)).toEqual([`malachi plan-overrun ${root} --metadata FILE`]);
   expect(stdout).not.toContain('events-r0-s0');
   expect(malachi(['inspect', path, '--only-findings']).stdout).not.toContain('sizes');
 });

@@ -1,4 +1,4 @@
-import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { malachi, parseResult } from '../../helpers/cli/cli.js';
@@ -52,6 +52,19 @@ describe.each<[string, (manifest: Buffer) => Buffer]>([
     expect(readFileSync(path).equals(original)).toBe(true);
     expect(inspected(root)).toEqual({ status: 0, manifest: 'ok', bad: 0 });
   });
+});
+
+test('reindex says that it removes the manifest of an empty file, and rebuilds nothing', () => {
+  const { root, copy, path } = sealed(flipped);
+  for (const extension of ['log', 'idx']) writeFileSync(join(copy, `${STEM}.${extension}`), '');
+
+  expect(malachi(['reindex', root]).stdout).toMatch(
+    /^1 index: 1 ok\. 1 manifest would be removed\.\n/,
+  );
+  expect(malachi(['reindex', root, '--apply']).stdout).toMatch(
+    /^1 index: 1 ok\. Removed 1 manifest\.\n/,
+  );
+  expect(existsSync(path)).toBe(false);
 });
 
 test('accepts a missing manifest and treats the manifest of an unsealed file as a cache', () => {

@@ -68,7 +68,10 @@ describe.each([
     expect(run('apply', 'plan.json', ...targets, '--apply').status).toBe(0);
     const [first, second] = [run(...undo), run(...undo)];
     expect([first.status, second.status, isApplied()]).toEqual([0, 1, true]);
-    expect(printed(second, 'restore')).toEqual(printed(first, 'restore'));
+    const [, earlierPlan] = printed(second, 'restore');
+    expect(first.stdout.replace(/\s+/g, ' ')).toContain(
+      `is still applied. Its file is ${earlierPlan}.`,
+    );
     for (const args of [undo, undo.filter((word) => word !== '--apply')])
       expect(JSON.parse(run(...args, '--json').stdout)).toMatchObject({
         applied: false,

@@ -55,7 +55,9 @@ test('calls a deleted copy deleted, and counts its records in the text and in JS
   const preview = site.run(dryRun);
   const { stdout } = site.run(`${undo} --json`);
 
-  expect(prose(preview)).toMatch(/^Would delete 1 copy that a repair created\..* would delete /);
+  expect(prose(preview)).toMatch(
+    /^Would delete 1 copy that a repair created; this is a dry run\..* would delete /,
+  );
   expect(prose(preview)).toContain(
     'The undo removes 5 records from 1 copy. It first backs them up',
   );
@@ -226,7 +228,9 @@ describe.each([
     const preview = site.run(`restore plan.json ${cluster}`);
     const { stdout } = site.run(`restore plan.json ${cluster} --apply --json`);
 
-    expect(prose(preview)).toMatch(/ deletes 1 copy that it created\..* removes 5 records /);
+    expect(prose(preview)).toMatch(
+      / deletes 1 copy that it created; this is a dry run\..* removes 5 records /,
+    );
     expect(schemaViolations(stdout)).toEqual([]);
     expect(JSON.parse(stdout)).toMatchObject({
       removed: [{ node: 'malachi@n1', records: 5, deleted: true, has_source: true, kept: false }],

@@ -30,7 +30,7 @@ function rootsOf(...cases: string[][]): string[] {
 }
 
 const REPAIR =
-  /^To repair [^.]+\sfrom\sintact\srecords\son\sother\sreplicas,\sinspect\sthe\svolumes/gm;
+  /^To repair [^.]+\sfrom\sintact\srecords\son\sother\sreplicas,\srun\smalachi\sdiagnose\son\sthe\svolumes/gm;
 
 describe('every finding has a next step', () => {
   test('suggests repair or salvage for records after the corruption', async () => {

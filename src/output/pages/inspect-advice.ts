@@ -1,0 +1,223 @@
+/* Chooses the one next step of `inspect`. */
+import { basename, dirname } from 'node:path';
+import { foldersByMessage } from '../../engine/copies/scan-coverage.js';
+import type { FileReport } from '../../engine/reading/inspect-file.js';
+import {
+  isMisnamed,
+  isSegmentName,
+  originalSegmentOf,
+  parseLogName,
+} from '../../format/layout/names.js';
+import { hasFinding, type InspectionEnd } from '../../operations/inspect/inspect.js';
+import { hasRecordsAfterCorruption } from '../../policy/findings/files.js';
+import { findingsIn } from '../../policy/findings/kinds.js';
+import { inputsOf } from '../command-line.js';
+import { SHOWN_ITEMS } from '../long-lists.js';
+import { paragraph } from '../prose.js';
+import { salvageLine, type RenderCall } from '../salvage-line.js';
+import { shortList } from '../words.js';
+import { mayBeUnrelated } from './inspect-finding.js';
+import { SHOWN_SEGMENTS, suggestEach, VolumeAdvice, type PathsView } from './volume-advice.js';
+
+export interface InspectionView extends PathsView {
+  /** Some paths are on other hosts, so one `recover` or `reindex` cannot reach them all. */
+  readonly hasHosts?: boolean;
+}
+
+interface Advice {
+  readonly next: string;
+  /** Sentences about the findings that the step does not cover. They are not escaped. */
+  readonly remarks: readonly string[];
+}
+
+const RECOVER_NEEDS_NAME =
+  'malachi recover discards torn tails, but only in a segment directory whose log files are named <20 digits>.log.';
+const SHOWN_TARGETS = 3;
+/** The options that decide how a file is classified, and whether it is shown. */
+const READING_FLAGS = ['--prealloc-bytes', '--release', '--ignore-format', '--only-findings'];
+
+export class InspectionAdvice {
+  readonly #view: InspectionView;
+  readonly #salvageDirectory: () => string;
+  readonly #render: RenderCall;
+  readonly #volumes: VolumeAdvice;
+  readonly #withFindings: string[] = [];
+  /** The segments with missing or corrupt records that must come from another copy. */
+  readonly #toRepair = new Set<string>();
+  readonly #salvageLines: string[] = [];
+  readonly #toReindex: string[] = [];
+  /** The files whose only finding is a torn tail that every server release discards. */
+  readonly #toRecover: string[] = [];
+  /** The directories such as `orders-r0-s0.bak` that have a finding. */
+  readonly #savedCopies = new Set<string>();
+
+  constructor(view: InspectionView, salvageDirectory: () => string, render: RenderCall) {
+    this.#view = view;
+    this.#salvageDirectory = salvageDirectory;
+    this.#render = render;
+    this.#volumes = new VolumeAdvice(view);
+  }
+
+  add(file: FileReport): void {
+    this.#volumes.add(file);
+
+    // Only the last file of a copy is recovered.
+    const torn = this.#toRecover.at(-1);
+    const followsTornFile = torn !== undefined && dirname(torn) === dirname(file.path);
+    if (followsTornFile && isSegmentName(file.segment)) this.#toRecover.pop();
+
+    if (hasFinding(file)) this.#addFinding(file);
+  }
+
+  #addFinding(file: FileReport): void {
+    this.#withFindings.push(file.path);
+    if (mayBeUnrelated(file)) return;
+    if (originalSegmentOf(file.segment) !== null) this.#savedCopies.add(file.segment);
+
+    const remedies = findingsIn(file).map((kind) => kind.remedy(file));
+    if (remedies.includes('repair')) this.#toRepair.add(file.segment);
+    if (remedies.includes('reindex')) this.#toReindex.push(file.path);
+
+    const isDiscarded = file.action === 'discard_tail' && !file.otherRules;
+    if (isDiscarded && remedies.every((remedy) => remedy === null)) this.#toRecover.push(file.path);
+    if (hasRecordsAfterCorruption(file))
+      this.#salvageLines.push(salvageLine(file.path, this.#salvageDirectory, this.#render));
+  }
+
+  end(end: InspectionEnd): Advice {
+    const remarks = this.#savedCopyRemarks();
+    const unread = unreadOperands(end);
+
+    const urgent = this.#urgentStep(end);
+    if (urgent !== null) return { next: urgent, remarks: [...remarks, ...unreadRemarks(unread)] };
+    if (unread.length > 0) return { next: this.#readStep(unread), remarks };
+
+    // The remaining errors have their own advice.
+    return { next: end.errors.length > 0 ? '' : this.#routineStep(), remarks };
+  }
+
+  /** The step for the findings that these files alone cannot resolve; `null` if there are none. */
+  #urgentStep({ gaps, errors, unreadFolders = [] }: InspectionEnd): string | null {
+    const volumes = this.#volumes;
+    const withGaps = gaps.map(({ before }) => basename(dirname(before)));
+    const toRepair = [...new Set([...this.#toRepair, ...withGaps])].filter(
+      (name) => !volumes.hasVolumes || originalSegmentOf(name) === null,
+    );
+    if (toRepair.length > 0) return volumes.repair(toRepair, this.#salvageLines);
+
+    if (!volumes.hasVolumes) return null;
+
+    // The other replicas can replace an unreadable file, but invalid input or an unknown format also stops a diagnosis.
+    const folders = foldersByMessage(unreadFolders);
+    const failures = errors.filter(({ message }) => !folders.has(message));
+    const stopsDiagnosis = failures.some(({ exitCode }) => exitCode === 2 || exitCode === 4);
+    if (failures.length > 0 && !stopsDiagnosis)
+      return volumes.diagnose('To check the replicas of the paths that were not inspected');
+
+    // Inspecting only the unread folders would not lead back to the findings on the volumes.
+    const hasFindings = this.#liveFiles(this.#withFindings).length > 0;
+    return hasFindings && folders.size > 0 ? volumes.diagnose('To compare the replicas') : null;
+  }
+
+  /** Every path was read, and no record is missing. The result of each step leads to a diagnosis. */
+  #routineStep(): string {
+    const findings = this.#liveFiles(this.#withFindings);
+    if (findings.length === 0) return this.#volumes.checkSizes();
+
+    const toReindex = this.#liveFiles(this.#toReindex);
+    if (toReindex.length > 0) return this.#reindexStep(toReindex);
+
+    const toRecover = this.#liveFiles(this.#toRecover);
+    if (toRecover.length === findings.length) return this.#recoverStep(toRecover);
+
+    return this.#volumes.hasVolumes ? this.#volumes.diagnose('To compare the replicas') : '';
+  }
+
+  #recoverStep(files: readonly string[]): string {
+    const { call, style } = this.#view;
+    if (files.some((path) => parseLogName(basename(path)) === null))
+      return paragraph(RECOVER_NEEDS_NAME, style);
+
+    // The command may run on a host that lacks the cluster file.
+    const options = inputsOf(call, READING_FLAGS).map(({ flag, value }) => ({
+      flag,
+      ...(value !== undefined && { value }),
+    }));
+    const lines = this.#operandsCovering(files).map((operands) =>
+      this.#render({ name: 'recover', operands, options }),
+    );
+    const purpose = 'To back up and discard the torn tails of a stopped node, first as a dry run';
+    return suggestEach(purpose, lines, style);
+  }
+
+  #reindexStep(files: readonly string[]): string {
+    const groups =
+      files.length > SHOWN_ITEMS ? this.#operandsCovering(files) : this.#inCommands(files);
+    const lines = groups.map((operands) => this.#render({ name: 'reindex', operands }));
+    return suggestEach('To rebuild the indexes', lines, this.#view.style);
+  }
+
+  /** Replaces the files with their log directories, if those were read completely. */
+  #operandsCovering(files: readonly string[]): (readonly string[])[] {
+    if (!this.#volumes.hasVolumes) return this.#inCommands(files);
+    return this.#inCommands([...new Set(files.map((path) => dirname(dirname(path))))]);
+  }
+
+  /** Returns the operands of each command. A few local paths share one. */
+  #inCommands(paths: readonly string[]): (readonly string[])[] {
+    const fitsOneCommand = !this.#view.hasHosts && paths.length <= SHOWN_ITEMS;
+    return fitsOneCommand ? [paths] : paths.map((path) => [path]);
+  }
+
+  #readStep(folders: readonly UnreadOperands[]): string {
+    const { call, style } = this.#view;
+    const options = inputsOf(call, READING_FLAGS);
+    const ordered = folders.toSorted((a, b) => Number(a.isListing) - Number(b.isListing));
+    const lines = ordered.map(({ operands }) =>
+      this.#render({ name: 'inspect', operands, options }),
+    );
+
+    const listing = folders.some(({ isListing }) => isListing)
+      ? ', or list their many subfolders'
+      : '';
+    return suggestEach(
+      `Some folders were not read. To read their log files${listing}`,
+      lines,
+      style,
+    );
+  }
+
+  /** A saved copy in a log directory stays as it is. */
+  #liveFiles(paths: readonly string[]): string[] {
+    const { hasVolumes } = this.#volumes;
+    return paths.filter((path) => !hasVolumes || !isMisnamed(basename(dirname(path))));
+  }
+
+  #savedCopyRemarks(): string[] {
+    if (!this.#volumes.hasVolumes || this.#savedCopies.size === 0) return [];
+    return [
+      `No node reads ${shortList([...this.#savedCopies], SHOWN_SEGMENTS)}. A restart acts on those files only if you restore the segment's name.`,
+    ];
+  }
+}
+
+interface UnreadOperands {
+  readonly operands: readonly string[];
+  /** The command only lists the targets, which are too many for one screen. */
+  readonly isListing: boolean;
+}
+
+function unreadOperands({ unreadFolders = [] }: InspectionEnd): UnreadOperands[] {
+  return unreadFolders.map(({ path, targets }) => {
+    // Inspecting the directory of loose files could list the same files again.
+    const hasFiles = targets.some((target) => parseLogName(basename(target)) !== null);
+    const isListing = !hasFiles && targets.length > SHOWN_TARGETS;
+    return { operands: isListing ? [path] : targets, isListing };
+  });
+}
+
+function unreadRemarks(folders: readonly UnreadOperands[]): string[] {
+  if (folders.length === 0) return [];
+  const paths = folders.flatMap(({ operands }) => operands);
+  return [`Not read, and to be inspected separately: ${shortList(paths, SHOWN_ITEMS)}.`];
+}
