@@ -26,7 +26,7 @@ type ConfirmOptions = OutputOptions &
   >;
 
 const RESUME =
-  'The work may be only partly done. Fix the errors, then run the same command\nagain to resume.\n';
+  '\nThe work may be only partly done. Fix the errors, then run the same command\nagain to resume.\n';
 
 /** A command that modifies files and can preview its changes. */
 interface PreviewableRun<End> {
@@ -45,8 +45,6 @@ interface PreviewableRun<End> {
   readonly question: (changes: number, preview: End) => string;
   /** The errors that the text does not show. By default, all. */
   readonly errorsBesideText?: (result: End) => WithProblems['errors'];
-  /** Whether the text has the command that fetches a snapshot. */
-  readonly offersSnapshot?: (result: End) => boolean;
   /** Exit codes in addition to those for errors and for a dry run with pending changes. */
   readonly exitCodes?: (result: End) => readonly ExitCode[];
 }
@@ -91,8 +89,7 @@ export async function confirmAndRun<End extends WithProblems>(
   if (hasPendingChanges) context.raise(1);
 
   const unlisted = options.json ? undefined : command.errorsBesideText?.(end);
-  const isSnapshotOffered = command.offersSnapshot?.(end);
-  await reportProblemsAndRefusals(context, options, end.errors, unlisted, isSnapshotOffered);
+  await reportProblemsAndRefusals(context, options, end.errors, unlisted);
   return end;
 }
 

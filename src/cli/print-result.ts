@@ -130,7 +130,6 @@ export async function reportProblemsAndRefusals(
   options: OutputOptions,
   problems: readonly ItemProblem[],
   unlisted = problems,
-  isSnapshotOffered = false,
 ): Promise<void> {
   const refusals = options.json ? [] : unlisted.flatMap((problem) => adviceOf(problem) ?? []);
   if (refusals.length === 0) return reportProblems(context, problems, unlisted);
@@ -141,6 +140,6 @@ export async function reportProblemsAndRefusals(
   );
   const { renderRefusals } = await import('../output/refusal-text.js');
   context.output.errorPage(
-    renderRefusals(refusals, await viewOf(context, options, process.stderr), isSnapshotOffered),
+    renderRefusals(refusals, await viewOf(context, options, process.stderr)),
   );
 }

@@ -11,15 +11,10 @@ import { paragraphs, suggestCommands } from './prose.js';
 import { shortenedLines } from './long-lists.js';
 import type { Style } from './style.js';
 
-/**
- * Segments with the same remedy share its commands.
- *
- * @param isSnapshotOffered the result has already printed the command that fetches a snapshot.
- */
+/** Segments with the same remedy share its commands. */
 export function renderRefusals(
   refusals: readonly RefusalAdvice[],
   { call, style }: RunView,
-  isSnapshotOffered = false,
 ): string {
   return [...groupByRemedy(refusals)]
     .flatMap(([remedy, group]) => {
@@ -27,7 +22,7 @@ export function renderRefusals(
         // The operator has not yet seen what a suggested command would change.
         dryRun: withoutOptions(call, ['--apply', '--yes']),
         diagnose: (options) => diagnoseCommandLine(call, options),
-        refresh: isSnapshotOffered ? [] : refreshLines(group, call),
+        refresh: refreshLines(group, call),
       });
       return [renderFindings(group, style), ...offers.map((offer) => renderOffer(offer, style))];
     })

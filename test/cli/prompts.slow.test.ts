@@ -13,7 +13,7 @@ const settling = [
 ];
 /** Command name, arguments and the text expected in the plan before the prompt. */
 const commands: [string, string[], RegExp][] = [
-  ['settle', settling, /(Would truncate 2 copies).* COPY .*\1/],
+  ['settle', settling, /Would truncate 2 copies(?!.*Would truncate).* COPY /],
   ['repair', ['repair', ...settling.slice(1)], /would be repaired/],
   ['recover', ['recover', 'n1', '--apply'], /Would discard 1 torn tail/],
   ['reindex', ['reindex', 'n2', '--apply'], /would be rebuilt/],

@@ -41,9 +41,9 @@ describe('local targets', () => {
     const after = (name: string) =>
       run('plan-overrun', 'copy', '--batch-size', '1', '--after', `orders-r0-s0/${name}@127.0.0.1`)
         .stdout;
-    expect(after('n1')).toContain('Next batch');
+    expect(after('n1')).toContain('for the next batch');
     expect(after('n2')).toContain('is the last batch');
-    expect(after('n2')).not.toContain('Next batch');
+    expect(after('n2')).not.toContain('for the next batch');
   });
 
   test('dump and inspect search every volume', () => {

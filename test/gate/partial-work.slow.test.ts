@@ -100,7 +100,7 @@ test('settle reports a lost response as unknown, and its undo command restores t
   };
 
   const text = loseResponse(settle);
-  expect(text).toMatch(/^No copy is known to be settled\.[^]*@n1 +unknown /);
+  expect(text).toMatch(/^No copy is known to be settled; 1 outcome is unknown\.[^]*@n1 +unknown /);
   expect(run(String(/malachi (restore .*)/.exec(text)?.[1])).status).toBe(0);
   expect(readTree(site.at('v/n1/log'))).toEqual(before);
   expect(JSON.parse(loseResponse(`${settle} --json`))).toMatchObject({

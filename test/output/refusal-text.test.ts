@@ -65,8 +65,8 @@ const adviceOf = (wayOut: WayOut, changes: Partial<RefusalAdvice> = {}): Refusal
   nodes: ['malachi@n2'],
   ...changes,
 });
-const screenOf = (refusals: RefusalAdvice[], given = SETTLE, isSnapshotOffered?: boolean) =>
-  renderRefusals(refusals, { call: given, style }, isSnapshotOffered).trimEnd().split('\n');
+const screenOf = (refusals: RefusalAdvice[], given = SETTLE) =>
+  renderRefusals(refusals, { call: given, style }).trimEnd().split('\n');
 
 const FINDING = 'malachi: s0 is in doubt.';
 const FETCH = 'malachi metadata --url http://n2:4041 --out metadata.json';
@@ -183,13 +183,6 @@ test.each<[string, GivenOption]>([
   expect(screenOf([adviceOf('own_state')], settleWith(option)).join(' ')).toBe(
     `${FINDING} ${OMIT}.`,
   );
-});
-
-test('does not repeat the commands that fetch a snapshot', () => {
-  expect(screenOf([adviceOf('upgrade')], SETTLE, true)).toEqual([
-    FINDING,
-    'Upgrade malachi, or fetch the metadata from a running node.',
-  ]);
 });
 
 test('puts a hint between the findings and the remedy, once', () => {

@@ -53,9 +53,8 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
 
 async function runPlanOverrun(context: Context, options: Options): Promise<void> {
   const { planLocalOrRemote } = await import('../../operations/hosts/overruns.js');
-  const { offersSnapshot } = await import('../../output/pages/batch-findings.js');
   const { renderOverrunPlan } = await import('../../output/pages/plan-overrun.js');
-  const { result, exitCodes, running } = await planLocalOrRemote(
+  const { result, exitCodes, running, skippedOverrunCopies } = await planLocalOrRemote(
     resolverOf(context, options),
     options.cluster,
     options,
@@ -72,17 +71,12 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
       peers,
       isLive: running.areAll(),
       isRunning: running.has,
+      skippedOverrunCopies,
     }),
   );
   await printResult(context, options, printable);
   const listed = options.json ? errors : shortenedErrors(errors);
-  await reportProblemsAndRefusals(
-    context,
-    options,
-    errors,
-    listed,
-    offersSnapshot(result, context.call),
-  );
+  await reportProblemsAndRefusals(context, options, errors, listed);
   if (keepUp && !options.json) context.output.note(keepUpText(keepUp));
 }
 

@@ -33,7 +33,10 @@ const OPTIONS = {
     'settle a batch saved by malachi plan-overrun --json, on the given nodes only',
   ),
   all: flagOption('--all', 'settle all copies, ignoring --batch-size'),
-  dropRot: flagOption('--drop-rot', 'also truncate corrupt bytes (rot) after the seal'),
+  dropRot: flagOption(
+    '--drop-rot',
+    'also truncate corrupt bytes (rot) after the seal, and any records that follow them',
+  ),
 };
 type Options = CommandOptions<typeof OPTIONS>;
 
@@ -79,8 +82,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     );
   }
   const { settleLocalOrRemote } = await import('../../operations/hosts/overruns.js');
-  const { offersSnapshot } = await import('../../output/pages/batch-findings.js');
-  const { renderSettling } = await import('../../output/pages/settle.js');
+  const { changingCopies, renderSettling } = await import('../../output/pages/settle.js');
   const currentRun = startRun(context, options.cluster, {
     nodes: options.nodes,
     paths: options.inventories,
@@ -110,14 +112,13 @@ async function runSettle(context: Context, options: Options): Promise<void> {
       const peers = await missingTargets(context, options.cluster, result);
       return completeResult(result, (_, view) => renderSettling(result, { ...view, peers }));
     },
-    changes: ({ results }) => results.filter(({ changedFiles }) => changedFiles > 0).length,
+    changes: (result) => changingCopies(result).length,
     question: (copies) =>
       `${ONLY_STOPPED_NODES}\nSettle ${count(copies, 'copy', 'copies')} (${describeBackup(options)})?`,
     errorsBesideText: ({ errors, results }) => [
       ...shortenedErrors(errors),
       ...shortenedErrors(errorsByCause(results)),
     ],
-    offersSnapshot: (result) => offersSnapshot(result, context.call),
     exitCodes: settleExitCodes,
   });
   if (end && options.json)

@@ -66,6 +66,8 @@ export interface CheckedPlan extends Measurement {
   readonly result: OverrunPlanResult;
   /** The overruns that were skipped because a replica was not read. */
   readonly waitingOverruns: number;
+  /** Every overrun that was skipped, for any reason. */
+  readonly skippedOverrunCopies: readonly CopyName[];
 }
 
 /**
@@ -119,7 +121,7 @@ export async function planCheckedBatch(
   };
 
   const waitingOverruns = countWaitingOverruns(skippedOverruns, batch.skipped);
-  return { ...measurement, result, waitingOverruns };
+  return { ...measurement, result, waitingOverruns, skippedOverrunCopies: skippedOverruns };
 }
 
 type SelectionOptions = Pick<

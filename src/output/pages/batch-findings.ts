@@ -1,7 +1,9 @@
 /* The findings that `plan-overrun` and `settle` share, and the commands that supply what was not read. */
 import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import { listOrCount, namesText } from '../../basics/counting.js';
+import { safeText } from '../../basics/safe-text.js';
 import { sealWarningSentences } from '../../control-plane/lost-safeguards.js';
+import { adviceOf, type Problem } from '../../engine/runtime/problem.js';
 import {
   hasNodesFromClusterFile,
   hasOption,
@@ -27,17 +29,17 @@ export type BatchView = RunView & { readonly peers?: GuessedTargets | undefined 
 type Findings = BatchFindings & { readonly skipped: readonly SkippedCopy[] };
 
 /** The part of the verdict that limits what it claims. */
-export function unverifiedSentences({ unverifiedCopies, hiddenOverruns }: BatchFindings): string[] {
-  const sentences: string[] = [];
-  if (hiddenOverruns)
-    sentences.push(
-      `Found ${count(hiddenOverruns.length, 'overrun')} for which the metadata has no seal.`,
-    );
-  if (unverifiedCopies)
-    sentences.push(
-      `${count(unverifiedCopies.length, 'copy has', 'copies have')} no known seal, and may be overrun.`,
-    );
-  return sentences;
+export function unverifiedClauses({ unverifiedCopies, hiddenOverruns }: BatchFindings): string[] {
+  const clauses: string[] = [];
+  if (hiddenOverruns) {
+    const subject = count(hiddenOverruns.length, 'overrun has', 'overruns have');
+    clauses.push(`${subject} no seal in the metadata`);
+  }
+  if (unverifiedCopies) {
+    const subject = count(unverifiedCopies.length, 'copy has', 'copies have');
+    clauses.push(`${subject} no known seal, and may be overrun`);
+  }
+  return clauses;
 }
 
 export function hiddenOverrunRows({ hiddenOverruns = [] }: BatchFindings) {
@@ -88,89 +90,101 @@ function reliesOnSnapshot({ missingNodes, skipped }: Findings, call: CommandCall
 
 const REPAIR_FENCES = `The plan of malachi diagnose --plan-out repairs that. ${BEFORE_A_STOP}.`;
 
-/** The commands that complete the result. Empty if it needs no further input. */
+/**
+ * Whether a refusal follows the result, on stderr. Its remedy is then the next step, because any other command
+ * would rely on the same doubtful metadata.
+ */
+export function endsWithRemedy({ errors }: { readonly errors: readonly Problem[] }): boolean {
+  return errors.some((error) => adviceOf(error) !== undefined);
+}
+
+/** For a result whose next step is not the diagnosis. */
+export const DIAGNOSE_BEFORE_START =
+  'Before you start a stopped node, run malachi diagnose on all volumes.';
+
+/**
+ * Whether the missing nodes should be read before any copy is changed. With `--partial` or a saved batch,
+ * the operator has already chosen to go on without them.
+ */
+export function awaitsNodes(findings: Findings, call: CommandCall): boolean {
+  if (hasOption(call, '--partial') || hasOption(call, '--plan')) return false;
+  return (
+    needsPeers(findings) || findings.skipped.some(({ reason }) => reason === 'replica_not_supplied')
+  );
+}
+
+/** The step that completes the result. Empty if it needs no further input. */
 export function missingInputText(findings: Findings, view: BatchView): string {
-  const { missingNodes = [], unverifiedCopies, fencedFollowers = [], skipped } = findings;
+  const { missingNodes = [], unverifiedCopies, fencedFollowers = [] } = findings;
   const { style } = view;
   const call = freshDryRun(view.call);
+
   if (hasOption(call, '--plan'))
     return (unverifiedCopies ?? findings.hiddenOverruns) ? paragraphs([PLAN_AGAIN], style) : '';
-  if (needsPeers(findings)) {
-    const partial = withOptions(withoutOptions(call, ['--partial']), [PARTIAL]);
-    return (
-      includingRaftText(call, missingNodes, view) +
-      suggestCommands(
-        'Or use a current snapshot from a running node',
-        snapshotLines(partial, missingNodes),
-        style,
-      )
-    );
-  }
+  if (needsPeers(findings)) return missingSealsText(call, missingNodes, view);
+
   if (findings.fencesUnconfirmed) {
     const followers = fencedFollowers.map(({ replica }) => replica);
-    return suggestCommands(
-      'To check with a newer snapshot, if a node is running',
-      snapshotLines(call, followers),
-      style,
-    );
+    const purpose = 'To check with a newer snapshot, if a node is running';
+    return suggestCommands(purpose, snapshotLines(call, followers), style);
   }
-  const isWaiting = skipped.some(({ reason }) => reason === 'replica_not_supplied');
-  if (!isWaiting || hasOption(call, '--partial')) return '';
-  return (
-    includingText(call, missingNodes, view) +
-    suggestCommand(
-      'Or check only the nodes that were read',
-      commandWithOptions(call, [PARTIAL]),
-      style,
-    )
-  );
+  return awaitsNodes(findings, call) ? missingReplicasText(call, missingNodes, view) : '';
 }
 
 function needsPeers({ unverifiedCopies, missingNodes }: BatchFindings): boolean {
   return unverifiedCopies !== undefined && missingNodes !== undefined;
 }
 
-/** Whether `missingInputText` has the command that fetches a snapshot, which the refusals then omit. */
-export function offersSnapshot(findings: BatchFindings, call: CommandCall): boolean {
-  return (
-    !hasOption(call, '--plan') && (needsPeers(findings) || findings.fencesUnconfirmed === true)
-  );
-}
-
 const PLAN_AGAIN = 'Run plan-overrun again, with all nodes or with a current snapshot.';
 const PARTIAL = { flag: '--partial' };
 
+/** Asks for the replicas of the skipped segments. If their targets cannot be guessed, goes on without them. */
+function missingReplicasText(call: CommandCall, nodes: readonly string[], view: BatchView): string {
+  const reason =
+    'A segment is skipped until all of its replicas are read, unless you add --partial.';
+  const including = includingText(call, nodes, reason, view);
+  if (including !== null) return including;
+
+  const purpose = `${unreachableSentence(call, nodes)} To check only the nodes that were read`;
+  return suggestCommand(safeText(purpose), commandWithOptions(call, [PARTIAL]), view.style);
+}
+
+/** Asks for the peers' Raft state, or else for a snapshot. Either has the seals that a minority has missed. */
+function missingSealsText(call: CommandCall, nodes: readonly string[], view: BatchView): string {
+  // With --ra-dir or --metadata, the peers' Raft state may not be on their volumes.
+  const isStateNamed = call.options?.some(
+    ({ flag, spelling }) => flag === '--metadata' && spelling !== null,
+  );
+  const reason =
+    'The missing seals need the other nodes, or --metadata FILE --partial with a current snapshot from malachi metadata.';
+  const including = isStateNamed ? null : includingText(call, nodes, reason, view);
+  if (including !== null) return including;
+
+  const withPeers = isStateNamed
+    ? `The Raft state of ${sentenceList(nodes)} was not read: it needs one --ra-dir for each node, or their volumes without --ra-dir and --metadata.`
+    : unreachableSentence(call, nodes);
+  const purpose = `${withPeers} To use a current snapshot from a running node instead`;
+  const partial = withOptions(withoutOptions(call, ['--partial']), [PARTIAL]);
+  return suggestCommands(safeText(purpose), snapshotLines(partial, nodes), view.style);
+}
+
+/** Repeats the command with the missing nodes. Returns `null` if their targets cannot be guessed. */
 function includingText(
   call: CommandCall,
   nodes: readonly string[],
+  reason: string,
   { peers, style }: BatchView,
-): string {
-  const names = sentenceList(nodes);
+): string | null {
+  if (!peers) return null;
+
   const complete = withoutOptions(call, ['--partial']);
-  const [candidate] = peers ? addingTargets(complete, peers, `Include ${names}.`) : [];
-  const place = hasNodesFromClusterFile(call) ? 'in the cluster file' : 'among the inputs';
-  if (!candidate)
-    return paragraphs(
-      [
-        `Run this command again once ${names} ${nodes.length === 1 ? 'is' : 'are'} ${place} and reachable.`,
-      ],
-      style,
-    );
-  return candidateText(candidate, style);
+  const [candidate] = addingTargets(complete, peers, `${reason} Include ${sentenceList(nodes)}.`);
+  return candidate ? candidateText(candidate, style) : null;
 }
 
-/** Asks for the peers' Raft state. With --ra-dir or --metadata, that state may not be on their volumes. */
-function includingRaftText(call: CommandCall, nodes: readonly string[], view: BatchView): string {
-  const isNamed = call.options?.some(
-    ({ flag, spelling }) => flag === '--metadata' && spelling !== null,
-  );
-  if (!isNamed) return includingText(call, nodes, view);
-  return paragraphs(
-    [
-      `Include ${sentenceList(nodes)}, and use the Raft state of every node: give one --ra-dir for each, or omit --ra-dir and --metadata if the state is on the volumes.`,
-    ],
-    view.style,
-  );
+function unreachableSentence(call: CommandCall, nodes: readonly string[]): string {
+  const place = hasNodesFromClusterFile(call) ? 'in the cluster file' : 'among the inputs';
+  return `A complete result needs ${sentenceList(nodes)} to be ${place} and reachable.`;
 }
 
 /** One volume cannot show whether its node may start. Empty unless the peers' targets can be guessed. */

@@ -5,12 +5,7 @@ import { compareCopyKeys, copyName, parseCopyKey } from '../../control-plane/cop
 import type { PlannedAction } from '../../control-plane/overrun-plan-document.js';
 import { doubtsMetadata, type OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
-import {
-  nextBatchLine,
-  planCommandLine,
-  settleCommandLine,
-  diagnoseCommandLine,
-} from '../command-line.js';
+import { planCommandLine, settleCommandLine, diagnoseCommandLine } from '../command-line.js';
 import type { RunView } from '../page.js';
 import { joinSections, paragraph, paragraphs, suggestCommand } from '../prose.js';
 import { renderResult } from '../result-page.js';
@@ -18,23 +13,31 @@ import type { Style } from '../style.js';
 import { COPY_COLUMN, renderTable, type Column, type Row } from '../table.js';
 import { count, number, sentenceList } from '../words.js';
 import {
+  DROP_ROT_OFFER,
   LAST_BATCH,
   SEAL_COLUMNS,
   SEAL_LEGEND,
+  SIZE_ONLY,
+  SKIPPED_OVERRUN,
   confirmedSentences,
+  copies,
+  cursorSentence,
   nothingMeasuredSentences,
   renderOtherCopies,
-  singleRunText,
-  skippedOverrunSentences,
+  skippedOverrunClauses,
   skippedSentences,
   unreachedText,
+  verdictSentence,
 } from './seal-lines.js';
 import {
+  DIAGNOSE_BEFORE_START,
+  awaitsNodes,
   diagnosingPeersText,
+  endsWithRemedy,
   findingSentences,
   hiddenOverrunRows,
   missingInputText,
-  unverifiedSentences,
+  unverifiedClauses,
   type BatchView,
 } from './batch-findings.js';
 import { possiblyExpiredSentences } from '../expiry-text.js';
@@ -59,12 +62,17 @@ interface PlanView extends BatchView {
   /** Every node that was read is running, so sizes alone cannot tell a fault from normal work. */
   readonly isLive?: boolean;
   readonly isRunning?: (node: string) => boolean;
+  /** The copies that `skippedOverruns` counts. */
+  readonly skippedOverrunCopies?: readonly CopyName[];
 }
 
 export function renderOverrunPlan(batch: OverrunPlanResult, view: PlanView): string {
   const { style } = view;
-  const verdict = verdictOf(batch, view);
-  const rows = joinSections([renderBatch(batch, style), renderOthers(batch, style)]);
+  const verdict = verdictOf(batch, style);
+  const rows = joinSections([
+    renderBatch(batch, style) + paragraphs(otherBatchSentences(batch), style),
+    renderOthers(batch, view),
+  ]);
   const exceptions =
     paragraphs(possiblyExpiredSentences(batch), style) +
     unreachedText(batch.unreached, style, mayHaveExpired(batch, view)) +
@@ -89,23 +97,33 @@ function mayHaveExpired({ unreached, short }: OverrunPlanResult, view: PlanView)
   return segments.filter((segment) => vanished.has(segment));
 }
 
-const WHILE_RUNNING =
-  'The nodes are running, so preallocated space, a roll or an expiry can explain this.';
+function verdictOf(batch: OverrunPlanResult, style: Style): string {
+  const clauses = comparisonClauses(batch, style);
 
-function verdictOf(batch: OverrunPlanResult, { style, isLive }: PlanView): string {
+  const failedPaths = batch.errors.filter(({ exitCode }) => exitCode > 1).length;
+  if (failedPaths > 0) clauses.push(`${count(failedPaths, 'path')} could not be measured`);
+
+  clauses.push(...unverifiedClauses(batch));
+  // A hidden overrun already says what is wrong with the metadata.
+  if (doubtsMetadata(batch) && !batch.hiddenOverruns) clauses.push('the metadata is in doubt');
+  return verdictSentence(clauses);
+}
+
+function comparisonClauses(batch: OverrunPlanResult, style: Style): string[] {
+  const { measured, skippedOverruns } = batch;
   const findings = findingCounts(batch, style);
-  const sentences = [comparisonSentence(batch, findings)];
-  if (isLive && findings.length > 0) sentences.push(WHILE_RUNNING);
 
-  const { unsettled, remaining, isLast } = batch;
-  if (remaining > 0) {
-    sentences.push(`This batch has ${number(unsettled - remaining)} of the overruns.`);
-    if (isLast) sentences.push(LAST_BATCH);
+  // `measured` omits the skipped segments, and "0 copies compared" would contradict their overruns.
+  if (measured === 0 && skippedOverruns > 0) {
+    const overruns = style.chalk.yellow(count(skippedOverruns, 'overrun copy', 'overrun copies'));
+    const skipped = `Found ${overruns}, but skipped ${skippedOverruns === 1 ? 'it' : 'them'}`;
+    return findings.length > 0 ? [skipped, `also found ${sentenceList(findings)}`] : [skipped];
   }
 
-  sentences.push(...skippedOverrunSentences(batch.skippedOverruns), ...unverifiedSentences(batch));
-  if (doubtsMetadata(batch)) sentences.push('The metadata is in doubt: see below.');
-  return sentences.join(' ');
+  let comparison = `${copies(measured)} compared with the sealed size`;
+  if (findings.length > 0) comparison += `: ${sentenceList(findings)}`;
+  else if (rulesOutOverruns(batch)) comparison += ': none overrun';
+  return [comparison, ...skippedOverrunClauses(skippedOverruns)];
 }
 
 /** Counts each kind of finding, as in "2 overrun". */
@@ -118,16 +136,6 @@ function findingCounts(batch: OverrunPlanResult, { chalk }: Style): string[] {
     counts.push(chalk.red(count(orphanedFences.length, 'orphaned fence')));
   if (fencedFollowers) counts.push(chalk.red(count(fencedFollowers.length, 'fenced follower')));
   return counts;
-}
-
-function comparisonSentence(batch: OverrunPlanResult, findings: readonly string[]): string {
-  let sentence = `${count(batch.measured, 'copy', 'copies')} compared with the sealed size`;
-  if (findings.length > 0) sentence += `: ${sentenceList(findings)}`;
-  else if (rulesOutOverruns(batch)) sentence += ': none overrun';
-
-  const failedPaths = batch.errors.filter(({ exitCode }) => exitCode > 1).length;
-  if (failedPaths > 0) sentence += `; ${count(failedPaths, 'path')} could not be measured`;
-  return `${sentence}.`;
 }
 
 /** Whether a batch without findings may claim that no copy is overrun. */
@@ -166,10 +174,22 @@ function rowOf(copy: ListedCopy, state: Row[number]): Row {
   ];
 }
 
-function renderOthers(batch: OverrunPlanResult, style: Style): string {
+/** Says where the overruns outside the batch are. */
+function otherBatchSentences(batch: OverrunPlanResult): string[] {
+  const { unsettled, remaining, isLast, nextAfter } = batch;
+  if (remaining === 0) return [];
+
+  const size = `This batch has ${number(unsettled - remaining)} of ${count(unsettled, 'overrun')}.`;
+  if (isLast) return [`${size} ${LAST_BATCH}`];
+  return nextAfter === null ? [size] : [size, cursorSentence(nextAfter)];
+}
+
+function renderOthers(batch: OverrunPlanResult, view: PlanView): string {
+  const { style, skippedOverrunCopies = [] } = view;
   const { short, orphanedFences, fencedFollowers = [] } = batch;
   const others = [
     ...hiddenOverrunRows(batch),
+    ...skippedOverrunCopies.map((copy) => ({ ...copy, state: SKIPPED_OVERRUN })),
     ...short.map(({ segment, replica, recordedBytes, storedBytes }) => ({
       segment,
       replica,
@@ -199,11 +219,10 @@ function exceptionsOf(batch: OverrunPlanResult, view: PlanView): string[] {
 
   sentences.push(
     ...findingSentences(batch, view.call),
-    ...confirmedSentences(batch.confirmed.length),
     ...skippedSentences(batch, view.call),
+    ...confirmedSentences(batch.confirmed.length),
   );
-  if (batch.measured > 0)
-    sentences.push('The copies were checked by size only, so they can still be corrupt.');
+  if (batch.confirmed.length > 0) sentences.push(DROP_ROT_OFFER);
   return sentences;
 }
 
@@ -230,46 +249,56 @@ function wrapAroundSentences({ after, actions }: OverrunPlanResult): string[] {
 }
 
 function shortCopySentences(batch: OverrunPlanResult, view: PlanView): string[] {
+  if (!hasRepairableCopies(batch, view)) return [];
+  return [isRepairNext(batch, view) ? SHORT : `${SHORT} ${DIAGNOSE_FIRST}`];
+}
+
+function hasRepairableCopies({ short, unreached }: OverrunPlanResult, view: PlanView): boolean {
   // On running nodes, a short copy may be normal work.
-  if (view.isLive) return [];
+  if (view.isLive) return false;
 
   // A segment without a complete copy has its own advice.
-  const incomplete = new Set(segmentsOf(batch.unreached));
-  if (batch.short.every(({ segment }) => incomplete.has(segment))) return [];
-
-  return [isRepairNext(batch, view) ? SHORT : `${SHORT} ${DIAGNOSE_FIRST}`];
+  const incomplete = new Set(segmentsOf(unreached));
+  return short.some(({ segment }) => !incomplete.has(segment));
 }
 
 /** Whether only short copies are left to act on, and the inputs suffice to plan their repair. */
 function isRepairNext(batch: OverrunPlanResult, view: BatchView): boolean {
   const hasOnlyShortCopies = batch.short.length > 0 && batch.unsettled === 0;
   const hasAllInputs = !batch.missingNodes && missingInputText(batch, view) === '';
-  return hasOnlyShortCopies && hasAllInputs && planCommandLine(view.call) !== null;
+  const canPlan = !endsWithRemedy(batch) && planCommandLine(view.call) !== null;
+  return hasOnlyShortCopies && hasAllInputs && canPlan;
 }
 
+/** Chooses the one next step. Its own result leads to any other. */
 function nextText(batch: OverrunPlanResult, view: PlanView): string {
-  const missingInput = missingInputText(batch, view);
-  const nextBatch = nextBatchText(batch, view);
-
   // settle refuses running nodes, and only a diagnosis tells anyone to stop one.
-  if (view.isLive) return nextBatch + (missingInput || diagnosingText(view));
+  if (view.isLive) return whileRunningText(batch, view);
+
+  if (endsWithRemedy(batch)) {
+    const isWarned = hasRepairableCopies(batch, view);
+    return isWarned ? '' : paragraph(DIAGNOSE_BEFORE_START, view.style);
+  }
   if (isRepairNext(batch, view)) return beforeStartText(view);
 
-  let text = missingInput;
-  if (nextBatch !== '') text += singleRunText(view) + nextBatch;
-  if (batch.actions.length > 0) return text + settlingText(view);
+  const canSettle = batch.actions.length > 0 && !awaitsNodes(batch, view.call);
+  if (canSettle) return settlingText(view);
 
-  const isComplete = batch.measured > 0 && missingInput === '';
-  if (isComplete) text += diagnosingPeersText(batch, view) || verifyingText(view);
-  return text;
+  const missingInput = missingInputText(batch, view);
+  if (missingInput !== '' || batch.measured === 0) return missingInput;
+  return (
+    paragraph(SIZE_ONLY, view.style) + (diagnosingPeersText(batch, view) || verifyingText(view))
+  );
 }
 
-function nextBatchText(
-  { remaining, isLast, nextAfter }: OverrunPlanResult,
-  { call, style }: RunView,
-): string {
-  if (remaining === 0 || isLast || nextAfter === null) return '';
-  return suggestCommand('Next batch', nextBatchLine(call, nextAfter), style);
+const WHILE_RUNNING =
+  'The nodes are running, so preallocated space, a roll or an expiry can explain this.';
+
+function whileRunningText(batch: OverrunPlanResult, view: PlanView): string {
+  const hasFindings = findingCounts(batch, view.style).length > 0;
+  const reason = hasFindings ? paragraph(WHILE_RUNNING, view.style) : '';
+  if (endsWithRemedy(batch)) return reason;
+  return reason + (missingInputText(batch, view) || diagnosingText(view));
 }
 
 function diagnosingText({ call, style }: RunView): string {

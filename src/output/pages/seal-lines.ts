@@ -1,5 +1,7 @@
 import { namesText } from '../../basics/counting.js';
 import { groupBy } from '../../basics/lists.js';
+import { DATA_LOSS } from '../../basics/next-command.js';
+import { shellWord } from '../../basics/safe-text.js';
 import type { OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
 import { hasOption, type CommandCall } from '../../policy/common/command-call.js';
 import { segmentsOf } from '../../policy/metadata/batch-findings.js';
@@ -10,7 +12,6 @@ import {
   type SkippedCopy,
   type SkipReason,
 } from '../../policy/seal/skipped-copies.js';
-import type { RunView } from '../page.js';
 import { paragraph, paragraphs } from '../prose.js';
 import { type Style } from '../style.js';
 import { COPY_COLUMN, renderTable, type Column, type Row } from '../table.js';
@@ -108,6 +109,20 @@ export function copies(amount: number): string {
 
 export const LAST_BATCH = 'This is the last batch.';
 
+/** Says where the rest of the list is, if the next step is not the next batch. */
+export function cursorSentence(nextAfter: string): string {
+  return `Use --no-wrap --after ${shellWord(nextAfter)} for the next batch.`;
+}
+
+/** Joins the clauses of a verdict into its one sentence. */
+export function verdictSentence(clauses: readonly string[]): string {
+  return `${clauses.join('; ')}.`;
+}
+
+export const SKIPPED_OVERRUN = 'overrun, skipped';
+
+export const SIZE_ONLY = 'The copies were checked by size only.';
+
 /** The offsets that `seal_at` takes. */
 export const SEAL_COLUMNS: readonly Column[] = [
   { group: 'SEAL AT', head: 'START', align: 'right' },
@@ -143,33 +158,30 @@ export function renderOtherCopies(
 }
 
 export function nothingMeasuredSentences(
-  result: Coverage & Pick<OverrunPlanResult, 'skippedByReason' | 'unverifiedCopies'>,
+  result: Coverage &
+    Pick<OverrunPlanResult, 'skippedByReason' | 'skippedOverruns' | 'unverifiedCopies'>,
 ): string[] {
   const needsPeers = result.skippedByReason.replica_not_supplied ?? result.unverifiedCopies;
-  return measuredNothing(result) && !needsPeers
+  const hasOtherCause = Boolean(needsPeers) || result.skippedOverruns > 0;
+  return measuredNothing(result) && !hasOtherCause
     ? ['Nothing was measured. Check that the metadata belongs to this cluster.']
     : [];
 }
 
-/** Offers a single run, on the first of several batches. A saved batch can be any of them. */
-export function singleRunText({ call, style }: RunView): string {
-  if (['--after', '--all', '--plan'].some((flag) => hasOption(call, flag))) return '';
-  return paragraph(
-    'Each batch reads the entire cluster again. To avoid that, use settle --all.',
-    style,
-  );
+export function skippedOverrunClauses(amount: number): string[] {
+  return amount > 0 ? [`${count(amount, 'skipped copy is', 'skipped copies are')} overrun`] : [];
 }
 
-export function skippedOverrunSentences(amount: number): string[] {
-  return amount > 0 ? [`${count(amount, 'skipped copy is', 'skipped copies are')} overrun.`] : [];
-}
-
+/** Describes the copies that an earlier run has fenced without truncating them. */
 export function confirmedSentences(amount: number): string[] {
   if (amount === 0) return [];
   return [
-    `${count(amount, 'fenced copy keeps', 'fenced copies keep')} bytes after the seal, such as rot. To truncate them, settle with --drop-rot.`,
+    `${count(amount, 'fenced copy keeps', 'fenced copies keep')} bytes after the seal, such as rot.`,
   ];
 }
+
+/** Intact records can follow the rot, and only a full read finds them. Like any such offer, it is the last finding. */
+export const DROP_ROT_OFFER = `${DATA_LOSS}settle --drop-rot would truncate the rot, and any intact records after it. Its dry run counts those records.`;
 
 /** Counts what was not compared with a seal, by reason. An active segment has no seal, so it is no exception. */
 export function skippedSentences(

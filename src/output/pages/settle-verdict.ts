@@ -1,4 +1,4 @@
-/* The headline of `settle`: what the batch changes, and what remains. */
+/* The verdict of `settle`: what the batch changes, and what remains. */
 import { groupBy, sumOf } from '../../basics/lists.js';
 import type { CopyResult } from '../../operations/settle/copy-result.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
@@ -7,12 +7,12 @@ import { hasOption } from '../../policy/common/command-call.js';
 import type { SealOutcome } from '../../policy/seal/seal-decision.js';
 import type { ChangeView } from '../page.js';
 import { count, sentenceList, upperFirst } from '../words.js';
-import { unverifiedSentences } from './batch-findings.js';
+import { unverifiedClauses } from './batch-findings.js';
 import {
-  LAST_BATCH,
   copies,
   nothingMeasuredSentences,
-  skippedOverrunSentences,
+  skippedOverrunClauses,
+  verdictSentence,
 } from './seal-lines.js';
 
 /** The other outcomes are findings. */
@@ -41,46 +41,51 @@ function isSizeMismatch({
 /** Counts everything that makes the exit code non-zero, and any fenced followers. */
 export function settleVerdict(result: SettleResult, view: ChangeView): string {
   const { errors, fencedFollowers, skippedOverruns, blankTails = [] } = result;
-  return [
-    changesSentence(result, view),
-    ...failureSentences(result),
-    ...otherBatchSentences(result, view),
-    ...unfixableSentences(result),
-    ...skippedOverrunSentences(skippedOverruns - blankTails.length),
-    ...(blankTails.length > 0
-      ? [
-          `Skipped the blank space of ${copies(blankTails.length)} on running nodes, which is harmless.`,
-        ]
-      : []),
-    ...unverifiedSentences(result),
-    ...(fencedFollowers ? [`Found ${count(fencedFollowers.length, 'fenced follower')}.`] : []),
-    ...(errors.length > 0 ? [`See the ${errors.length === 1 ? 'error' : 'errors'} below.`] : []),
-  ].join(' ');
+  const clauses = [
+    changesClause(result, view) ?? unchangedClause(result, view),
+    ...failureClauses(result),
+    ...remainingClauses(result, view),
+    ...unfixableClauses(result),
+    ...skippedOverrunClauses(skippedOverruns - blankTails.length),
+    ...unverifiedClauses(result),
+  ];
+  if (fencedFollowers) clauses.push(`found ${count(fencedFollowers.length, 'fenced follower')}`);
+  if (errors.length > 0) clauses.push(`see the ${errors.length === 1 ? 'error' : 'errors'} below`);
+  return verdictSentence(clauses);
 }
 
-const NOT_COMPARED = 'No copy was compared with a sealed size.';
-
-function changesSentence(result: SettleResult, { applied, call }: ChangeView): string {
-  const { trimmed = [], fenced = [] } = Object.fromEntries(groupBy(result.results, shownOutcome));
-  const records = sumOf(trimmed, ({ droppedRecords }) => Number(droppedRecords));
+/** Returns `null` if no copy is settled. */
+function changesClause({ results }: SettleResult, { applied }: ChangeView): string | null {
+  const { trimmed = [], fenced = [] } = Object.fromEntries(groupBy(results, shownOutcome));
   const [truncate, fence] = applied ? ['truncated', 'fenced'] : ['truncate', 'fence'];
-  const changes = [
-    ...(trimmed.length > 0
-      ? [`${truncate} ${copies(trimmed.length)} (${count(records, 'intact record')})`]
-      : []),
-    ...(fenced.length > 0 ? [`${fence} ${copies(fenced.length)}`] : []),
-  ].join(' and ');
-  if (changes !== '') return applied ? `${upperFirst(changes)}.` : `Would ${changes}.`;
+
+  const changes: string[] = [];
+  if (trimmed.length > 0) {
+    const records = sumOf(trimmed, ({ droppedRecords }) => Number(droppedRecords));
+    changes.push(`${truncate} ${copies(trimmed.length)} (${count(records, 'intact record')})`);
+  }
+  if (fenced.length > 0) changes.push(`${fence} ${copies(fenced.length)}`);
+  if (changes.length === 0) return null;
+
+  const text = changes.join(' and ');
+  return applied ? upperFirst(text) : `Would ${text}`;
+}
+
+const NOT_COMPARED = 'No copy was compared with a sealed size';
+
+/** Says "Nothing to settle" only if the exit code is 0. */
+function unchangedClause(result: SettleResult, { applied, call }: ChangeView): string {
   if (result.results.some(({ outcomeUnknown }) => outcomeUnknown))
-    return 'No copy is known to be settled.';
+    return 'No copy is known to be settled';
   if (nothingMeasuredSentences(result).length > 0) return NOT_COMPARED;
   if (settleExitCodes(result).some((code) => code !== 0))
-    return `No copy ${applied ? 'was' : 'would be'} settled.`;
+    return `No copy ${applied ? 'was' : 'would be'} settled`;
   if (result.measured === 0 && result.leftovers) return NOT_COMPARED;
+
   // Copies in inventories are measured, but their overruns are not part of the result.
-  if (hasOption(call, '--inventory')) return 'Nothing to settle on the given nodes.';
-  if (!result.measured || result.confirmedCopies) return 'Nothing to settle.';
-  return `Nothing to settle: ${copies(result.measured)} compared with the sealed size, none overrun.`;
+  if (hasOption(call, '--inventory')) return 'Nothing to settle on the given nodes';
+  if (!result.measured || result.confirmedCopies) return 'Nothing to settle';
+  return `Nothing to settle: ${copies(result.measured)} compared with the sealed size, none overrun`;
 }
 
 /** By outcome or finding, the words that follow a count. */
@@ -108,23 +113,22 @@ function countsText(states: readonly string[], wording: Wording): string {
   return sentenceList(counts);
 }
 
-function failureSentences({ results }: SettleResult): string[] {
+function failureClauses({ results }: SettleResult): string[] {
   const failures = countsText(results.map(shownOutcome), FAILURES);
-  return failures === '' ? [] : [`${failures}.`];
+  return failures === '' ? [] : [failures];
 }
 
-function unfixableSentences({ results, unresolvedCopies = [] }: SettleResult): string[] {
+function unfixableClauses({ results, unresolvedCopies = [] }: SettleResult): string[] {
   const states = [...results.map(shownOutcome), ...unresolvedCopies.map(({ finding }) => finding)];
   const findings = countsText(states, UNFIXABLE);
-  return findings === '' ? [] : [`Found ${findings}, which settle cannot fix.`];
+  return findings === '' ? [] : [`settle cannot fix ${findings}`];
 }
 
-function otherBatchSentences(result: SettleResult, { call }: ChangeView): string[] {
-  const { results, remaining, isLast } = result;
-  const hasCursor = hasOption(call, '--after');
-  const endsLoop = isLast && (remaining > 0 || hasCursor) && results.length > 0;
-  const left = `${count(remaining, 'overrun is', 'overruns are')} left ${placeOfRemaining(result, hasCursor)}.`;
-  return [...(endsLoop ? [LAST_BATCH] : []), ...(remaining > 0 ? [left] : [])];
+function remainingClauses(result: SettleResult, { call }: ChangeView): string[] {
+  if (result.remaining === 0) return [];
+
+  const place = placeOfRemaining(result, hasOption(call, '--after'));
+  return [`${count(result.remaining, 'overrun is', 'overruns are')} left ${place}`];
 }
 
 /** `remaining` includes the overruns before the cursor, which no later batch reaches. */

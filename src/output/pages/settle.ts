@@ -1,3 +1,4 @@
+/* The text output of `settle`. */
 import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import { offsetsText } from '../../basics/counting.js';
 import { sumOf } from '../../basics/lists.js';
@@ -5,7 +6,9 @@ import { safeText, shellWord } from '../../basics/safe-text.js';
 import { copyName } from '../../control-plane/copy-key.js';
 import type { CopyResult } from '../../operations/settle/copy-result.js';
 import type { SettleResult } from '../../operations/settle/settle.js';
-import { nextBatchLine } from '../command-line.js';
+import { settleExitCodes } from '../../operations/settle/settle-exit.js';
+import { hasOption } from '../../policy/common/command-call.js';
+import { diagnoseCommandLine, nextBatchLine } from '../command-line.js';
 import { outcomeLabel } from '../labels.js';
 import type { ChangeView } from '../page.js';
 import { joinSections, paragraph, paragraphs, suggestCommand } from '../prose.js';
@@ -15,16 +18,24 @@ import { COPY_COLUMN, renderTable, type Column, type Row } from '../table.js';
 import { count, number, numberOr, sentenceList } from '../words.js';
 import { applyText, beforeStartText, noBackupWarning, waitText } from './change-lines.js';
 import {
+  DROP_ROT_OFFER,
+  LAST_BATCH,
   SEAL_COLUMNS,
+  SIZE_ONLY,
+  SKIPPED_OVERRUN,
   confirmedSentences,
+  copies,
+  cursorSentence,
   nothingMeasuredSentences,
   renderOtherCopies,
-  singleRunText,
   skippedSentences,
   unreachedText,
 } from './seal-lines.js';
 import {
+  DIAGNOSE_BEFORE_START,
+  awaitsNodes,
   diagnosingPeersText,
+  endsWithRemedy,
   findingSentences,
   hiddenOverrunRows,
   missingInputText,
@@ -42,15 +53,15 @@ const COLUMNS: readonly Column[] = [
   { group: 'REMOVED', head: 'BYTES', align: 'right' },
 ];
 
-/** Text output of `settle`. */
+type SettleView = ChangeView & BatchView;
+
 export function renderSettling(result: SettleResult, runView: BatchView): string {
   const view = { ...runView, applied: result.applied };
-  const rows = result.results.map((copy) => rowOf(copy, view));
-  const outcomes = rows.length > 0 ? renderTable(COLUMNS, rows, view.style) : '';
   return renderResult(
     {
       verdict: settleVerdict(result, view),
-      rows: joinSections([outcomes, renderUnresolved(result, view.style)]),
+      hasChanges: changingCopies(result).length > 0,
+      rows: joinSections([renderBatch(result, view), renderUnresolved(result, view.style)]),
       exceptions: exceptionsText(result, view),
       undo: result.run,
       next: nextText(result, view),
@@ -59,10 +70,26 @@ export function renderSettling(result: SettleResult, runView: BatchView): string
   );
 }
 
+/** The copies whose files have changed, or would change. */
+export function changingCopies({ results }: SettleResult): CopyResult[] {
+  return results.filter(({ changedFiles }) => changedFiles > 0);
+}
+
+function renderBatch(result: SettleResult, view: ChangeView): string {
+  const { results, remaining, isLast } = result;
+  if (results.length === 0) return '';
+
+  const rows = results.map((copy) => rowOf(copy, view));
+  const table = renderTable(COLUMNS, rows, view.style);
+
+  const isOneOfSeveral = remaining > 0 || hasOption(view.call, '--after');
+  return isLast && isOneOfSeveral ? table + paragraph(LAST_BATCH, view.style) : table;
+}
+
 const FINDING_LABELS = {
   short: 'short',
   orphaned_fence: 'orphaned fence',
-  overrun: 'overrun, skipped',
+  overrun: SKIPPED_OVERRUN,
 };
 
 function renderUnresolved(result: SettleResult, style: Style): string {
@@ -74,7 +101,8 @@ function renderUnresolved(result: SettleResult, style: Style): string {
 function rowOf(copy: CopyResult, { applied, style }: ChangeView): Row {
   const { outcome, droppedRecords, droppedBytes } = copy;
   const { green, yellow, red } = style.chalk;
-  const paint = isSettled(copy) ? green : outcome === 'short' || outcome === 'stale' ? yellow : red;
+  const unsettledPaint = outcome === 'short' || outcome === 'stale' ? yellow : red;
+  const paint = isSettled(copy) ? green : unsettledPaint;
   return [
     copyName(copy),
     { text: outcomeLabel(shownOutcome(copy), applied), paint },
@@ -86,39 +114,43 @@ function rowOf(copy: CopyResult, { applied, style }: ChangeView): Row {
 }
 
 function exceptionsText(result: SettleResult, view: ChangeView): string {
-  const { results, confirmedCopies = 0 } = result;
-  const { style, quarantineDisabled } = view;
-  const isUnprotected = quarantineDisabled && results.some(({ cut }) => cut);
-  return (
+  const { style, call, quarantineDisabled } = view;
+  const losses =
     paragraphs(possiblyExpiredSentences(result), style) +
     unreachedText(result.unreached ?? [], style) +
-    unownedText(result, style) +
-    paragraphs(
-      [
-        ...(isUnprotected ? [noBackupWarning('the truncated data')] : []),
-        ...keptRotSentences(result),
-        ...reasonSentences(result, view),
-        ...nothingMeasuredSentences(result),
-        ...confirmedSentences(confirmedCopies),
-        ...findingSentences(result, view.call),
-        ...skippedSentences(result, view.call),
-        ...elsewhereSentences(result),
-        ...sizesSentences(result),
-        ...runningSentences(result),
-      ],
-      style,
-    )
+    unownedText(result, style);
+
+  const isUnprotected = quarantineDisabled && result.results.some(({ cut }) => cut);
+  const sentences = isUnprotected ? [noBackupWarning('the truncated data')] : [];
+  sentences.push(
+    ...reasonSentences(result, view),
+    ...nothingMeasuredSentences(result),
+    ...findingSentences(result, call),
+    ...skippedSentences(result, call),
+    ...blankTailSentences(result),
+    ...elsewhereSentences(result),
+    ...runningSentences(result),
+    ...keptRotSentences(result),
   );
+  return losses + paragraphs(sentences, style);
 }
 
-function keptRotSentences({ results }: SettleResult): string[] {
+function keptRotSentences({ results, confirmedCopies = 0 }: SettleResult): string[] {
   const names = results.filter(({ outcome }) => outcome === 'confirmed').map(copyName);
-  if (names.length === 0) return [];
-  const subject =
-    names.length === 1
-      ? `${sentenceList(names)} keeps`
-      : `${number(names.length)} copies of this batch keep`;
-  return [`${subject} rot after the seal. To truncate it, add --drop-rot.`];
+  const sentences: string[] = [];
+  if (names.length === 1) sentences.push(`${sentenceList(names)} keeps rot after the seal.`);
+  if (names.length > 1)
+    sentences.push(`${number(names.length)} copies of this batch keep rot after the seal.`);
+  sentences.push(...confirmedSentences(confirmedCopies));
+
+  return sentences.length > 0 ? [...sentences, DROP_ROT_OFFER] : [];
+}
+
+function blankTailSentences({ blankTails = [] }: SettleResult): string[] {
+  if (blankTails.length === 0) return [];
+  return [
+    `Skipped the blank space of ${copies(blankTails.length)} on running nodes, which is harmless.`,
+  ];
 }
 
 function reasonSentences({ results }: SettleResult, view: ChangeView): string[] {
@@ -169,33 +201,63 @@ function elsewhereSentences({ elsewhere }: SettleResult): string[] {
   ];
 }
 
-function sizesSentences({ measured, results, run, remaining }: SettleResult): string[] {
-  // The last change ends with its undo and the command that verifies every copy.
-  if (measured === null || measured <= results.length || (run && remaining === 0)) return [];
-  return [
-    results.length === 0
-      ? 'The copies were checked by size only, so they can still be corrupt.'
-      : 'Copies without an overrun were checked by size only, so they can be corrupt.',
-  ];
-}
-
-function nextText(result: SettleResult, view: ChangeView & BatchView): string {
-  const { applied, results, measured, remaining, nextAfter, isLast } = result;
-  const { call, style } = view;
+/** Chooses the one next step. Its own result leads to any other. */
+function nextText(result: SettleResult, view: SettleView): string {
   const wait = waitText(result.errors, view);
   if (wait !== null) return wait;
-  const missingInput = missingInputText(result, view);
-  const hasNext = remaining > 0 && !isLast && nextAfter !== null;
-  const singleRun = hasNext ? singleRunText(view) : '';
-  if (!applied && results.some(({ changedFiles }) => changedFiles > 0))
-    return missingInput + singleRun + applyText(view, true, result.errors);
-  if (!hasNext)
-    return (
-      missingInput || diagnosingPeersText(result, view) || beforeStartText(view, result.errors)
-    );
-  const nextBatch =
-    measured === null
-      ? `For the next batch, plan again with --no-wrap --after ${shellWord(nextAfter)}.\n`
-      : suggestCommand('Next batch', nextBatchLine(call, nextAfter), style);
-  return singleRun + nextBatch;
+
+  const cursor = nextCursor(result);
+  if (endsWithRemedy(result) || mustResume(result)) {
+    // That advice follows this text. The cursor lets the operator pass copies that keep failing.
+    const sentences = cursor === null ? [] : [cursorSentence(cursor)];
+    return paragraphs([...sentences, DIAGNOSE_BEFORE_START], view.style);
+  }
+
+  const isPending = !result.applied && changingCopies(result).length > 0;
+  if (isPending) return pendingChangesText(result, view);
+  if (cursor !== null) return nextBatchText(result, cursor, view);
+  return missingInputText(result, view) || verifyingText(result, view);
+}
+
+/** Returns `null` if no batch follows. */
+function nextCursor({ remaining, isLast, nextAfter }: SettleResult): string | null {
+  return remaining > 0 && !isLast ? nextAfter : null;
+}
+
+/** Whether a system error has interrupted the changes. `confirmAndRun` then says how to resume. */
+function mustResume(result: SettleResult): boolean {
+  const hasWritten = result.run !== undefined || changingCopies(result).length > 0;
+  return result.applied && hasWritten && settleExitCodes(result).includes(3);
+}
+
+function pendingChangesText(result: SettleResult, view: SettleView): string {
+  const { call, style } = view;
+  if (awaitsNodes(result, call)) return missingInputText(result, view);
+
+  // --apply would refuse every copy, and only a diagnosis tells anyone to stop a node.
+  const { runningNodes = [] } = result;
+  if (changingCopies(result).every(({ replica }) => runningNodes.includes(replica)))
+    return suggestCommand('To diagnose the cluster', diagnoseCommandLine(call), style);
+
+  return applyText(view, true, result.errors);
+}
+
+const SINGLE_RUN = 'Each batch reads the entire cluster again. To avoid that, add --all.';
+
+function nextBatchText(result: SettleResult, cursor: string, { call, style }: SettleView): string {
+  const isSavedBatch = result.measured === null;
+  if (isSavedBatch)
+    return `For the next batch, plan again with --no-wrap --after ${shellWord(cursor)}.\n`;
+
+  const step = suggestCommand('Next batch', nextBatchLine(call, cursor), style);
+  const isFirstBatch = !hasOption(call, '--after');
+  return isFirstBatch ? paragraph(SINGLE_RUN, style) + step : step;
+}
+
+function verifyingText(result: SettleResult, view: SettleView): string {
+  const step = diagnosingPeersText(result, view) || beforeStartText(view, result.errors);
+
+  // An empty batch can pass for a healthy cluster, although no record was read.
+  const hasReadOnlySizes = Boolean(result.measured) && result.results.length === 0;
+  return hasReadOnlySizes ? paragraph(SIZE_ONLY, view.style) + step : step;
 }

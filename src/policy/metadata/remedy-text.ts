@@ -27,7 +27,7 @@ export interface Commands {
   readonly dryRun: CommandCall;
   /** Returns the `diagnose` command for the same inputs, with further options. */
   readonly diagnose: (options?: readonly GivenOption[]) => string;
-  /** Fetch a snapshot and repeat the command with it. Empty if the result has printed them already. */
+  /** Fetch a snapshot and repeat the command with it. */
   readonly refresh: readonly string[];
 }
 

@@ -139,7 +139,7 @@ describe('names', () => {
   test('--after resumes after the printed cursor', () => {
     const args = cluster();
     const shown = malachi(['plan-overrun', ...args, '--batch-size', '3']).stdout;
-    const cursor = /^ {2}malachi plan-overrun .* --after (\S+)$/m.exec(shown)?.[1] ?? '';
+    const cursor = /^Use --no-wrap --after (\S+) for the next batch\.$/m.exec(shown)?.[1] ?? '';
     expect(cursor).toBe(`a-r0-s2/${n2}`);
     const { answer } = plan(...args, '--batch-size', '1', '--after', cursor);
     expect(answer.next_after).toBe(`a-r0-s2/${n1}`);

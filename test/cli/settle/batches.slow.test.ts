@@ -124,6 +124,10 @@ test.each(cases.filter(([name]) => !ROUTES[name]?.isJsonOnly))(
         text = (await runInProcess([...route.settle(cluster), '--plan', saved])).stdout;
         const more = /plan again with (.*)\.$/m.exec(text)?.[1]?.split(' ');
         next = more && [...command, ...more];
+      } else if (command[0] === 'plan-overrun') {
+        text = (await runInProcess(next)).stdout;
+        const more = /^Use (.*) for the next batch\.$/m.exec(text)?.[1]?.split(' ');
+        next = more && [...command, ...more];
       } else {
         text = (await runInProcess(next)).stdout;
         next = /^Next batch:\n {2}malachi (.*)$/m.exec(text)?.[1]?.split(' ');

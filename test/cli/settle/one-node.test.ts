@@ -29,14 +29,17 @@ describe.each(['local', 'remote'])('a %s failed primary, given alone', (access) 
     });
   });
 
-  test.each(['peers', 'snapshot'])('is settled by the printed commands with the %s', (route) => {
+  test.each(['peers', 'snapshot'])('is settled by the printed advice with the %s', (route) => {
     const site = outage();
-    const [withPeers, fetch, withSnapshot] = commandsIn(
-      site.run(`settle ${targetIn(site)}`).stdout,
+    const line = `settle ${targetIn(site)}`;
+    const { stdout } = site.run(line);
+    const [withPeers, ...others] = commandsIn(stdout);
+    expect(others).toEqual([]);
+    expect(stdout.replaceAll('\n', ' ')).toContain(
+      '--metadata FILE --partial with a current snapshot',
     );
-    expect(fetch).toBe('metadata --url http://n2:4041 --out metadata.json');
-    site.move('current.json', 'metadata.json');
-    const preview = site.run(String(route === 'peers' ? withPeers : withSnapshot)).stdout;
+    const withSnapshot = `${line} --metadata current.json --partial`;
+    const preview = site.run(route === 'peers' ? String(withPeers) : withSnapshot).stdout;
     expect(preview).not.toMatch(/NO COMPLETE COPY|Do\snot\sstart/);
     const applied = site.run(`${commandsIn(preview).at(-1)} --yes`).stdout;
     expect(applied).toMatch(/^Truncated 3 copies/);
@@ -78,6 +81,7 @@ test('with Raft state elsewhere, prints only commands that work', () => {
   for (const host of ['n1', 'n2', 'n3']) site.move(`v/${host}/ra`, `raft/${host}`);
   const commands = commandsIn(site.run('settle v/n1 --ra-dir raft/n1').stdout);
   expect(commands).toHaveLength(2);
+  expect(commands[0]).toBe('metadata --url http://n2:4041 --out metadata.json');
   site.move('current.json', 'metadata.json');
   expect(site.run(String(commands[1])).stdout).toMatch(/^Would truncate 3 copies/);
 });

@@ -46,7 +46,7 @@ describe('short copies and orphaned fences, with nothing to settle', () => {
     const { status, stdout } = malachi(['settle', ...inputs, ...failed]);
     expect(status).toBe(1);
     const copies = short.length === 1 ? '1 short copy' : `${short.length} short copies`;
-    expect(stdout).toContain(`Found ${copies} and `);
+    expect(stdout).toContain(`settle cannot fix ${copies} and `);
     const next = /^ {2}malachi (diagnose .*)$/m.exec(stdout)?.[1] ?? '';
     const words = [...wordsOf(next), '--copies'];
     const named = malachi(words, { cwd: tempDirectory() }).stdout;

@@ -92,10 +92,14 @@ test('settle states that it fences a corrupt copy and keeps rot, until --drop-ro
   ]);
   const page = async (...options: string[]) =>
     (await runInProcess(['settle', ...inputs, ...options])).stdout.replace(/\s+/g, ' ');
-  expect(await page()).toMatch(/would fence .*keeps rot.*--drop-rot.*would be fenced/);
-  expect(await page(...apply)).toMatch(/ fenced .*keeps rot.*--drop-rot.*was fenced/);
+  expect(await page()).toMatch(
+    /would fence .*would be fenced.*keeps rot.*DATA LOSS: settle --drop-rot/,
+  );
+  expect(await page(...apply)).toMatch(
+    / fenced .*was fenced.*keeps rot.*DATA LOSS: settle --drop-rot/,
+  );
   expect(await page('--segment', 't-r0-s0')).toMatch(
-    /^(?!.*none overrun).*1 fenced copy.*--drop-rot/,
+    /^(?!.*none overrun).*1 fenced copy.*DATA LOSS: settle --drop-rot/,
   );
   await page('--drop-rot', ...apply);
   expect(await page('--segment', 't-r0-s0')).toContain('none overrun');

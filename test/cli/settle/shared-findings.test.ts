@@ -21,10 +21,12 @@ describe.each(['plan-overrun', 'settle'])('%s', (command) => {
 
   test('without Raft state, advises a newer snapshot before a stop', () => {
     const site = finishedFailover(false);
-    const { stdout } = site.run(`${command} v --metadata old.json`);
+    const { stdout, stderr } = site.run(`${command} v --metadata old.json`);
     expect(/newer\ssnapshot|stop/.exec(stdout)?.[0]).toMatch(/^newer/);
     site.move('current.json', 'metadata.json');
-    expect(site.run(String(/malachi (.*)\n$/.exec(stdout)?.[1])).status).toBe(0);
+    expect(
+      site.run(String(/--out metadata\.json\n {2}malachi (.*)\n/.exec(stderr)?.[1])).status,
+    ).toBe(0);
   });
 
   test('warns if every replica exceeds a seal, even in a batch of one copy', () => {

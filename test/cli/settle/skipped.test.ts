@@ -41,7 +41,7 @@ describe('settle reports what it skips', () => {
     });
     const { stdout } = await runInProcess(['settle', ...inputs]);
     expect(stdout).toMatch(
-      /No copy would be settled\. 1 skipped copy is overrun[^]*malachi@n4[^]*--partial\n$/,
+      /No copy would be settled; 1 skipped copy is overrun[^]*add\s--partial\. Include malachi@n4[^]* n4:.*\n$/,
     );
     expect((await runInProcess(['settle', ...inputs, '--partial'])).stdout).toContain(
       'Skipped 1 copy, because malachi@n4 was not read (replica_not_supplied).',

@@ -42,7 +42,7 @@ test('fits the golden cluster in 80 columns', () => {
   const prose = lines.filter((line) => !line.startsWith('  malachi '));
   expect(Math.max(...prose.map((line) => line.length))).toBeLessThanOrEqual(80);
   expect(lines.join(' ')).toMatch(
-    /^\d+ copies compared .*: 68 overrun.* This batch has 64 of the overruns/,
+    /^\d+ copies compared .*: 68 overrun.* This batch has 64 of 68 overruns/,
   );
   const row = /^events-r0-s0\/n2 +overrun +9007199254740995 +9007199254741003 +(\d+) +(\d+)$/m.exec(
     lines.join('\n').replaceAll(',', ''),
@@ -74,14 +74,14 @@ test('shell-quotes the next cursor', () => {
     nextAfter,
   };
   expect(renderOverrunPlan(plan, { call, style })).toContain(
-    "Next batch:\n  malachi plan-overrun --node 'o'\\''neil@n1=/x' --no-wrap --after 'events-r0-s1/o'\\''neil@n1'\n",
+    "\nUse --no-wrap --after 'events-r0-s1/o'\\''neil@n1' for the next batch.\n",
   );
   expect(renderOverrunPlan(plan, { call, style })).toContain(
     "To settle the overrun copies, first as a dry run:\n  malachi settle --node 'o'\\''neil@n1=/x'\n",
   );
 });
 
-test('shows the offsets of each action, and offers --all only beside a next batch', () => {
+test('shows the offsets of each action, and the cursor under the table', () => {
   const action = {
     replica: 'malachi@n1',
     segment: 'events-r0-s1',
@@ -99,19 +99,27 @@ test('shows the offsets of each action, and offers --all only beside a next batc
     'events-r0-s1/malachi@n1  overrun   1200  1500  30,000  30,100',
     'START and END are offsets; END is exclusive.',
   ]);
-  expect(only).not.toContain('--all');
-  expect(renderOverrunPlan({ ...plan, unsettled: 2, remaining: 1 }, { call, style })).toContain(
-    'use settle --all.\nNext batch:',
+  expect(only).not.toContain('--after');
+
+  const first = renderOverrunPlan({ ...plan, unsettled: 2, remaining: 1 }, { call, style });
+  expect(first.split('\n').slice(6)).toEqual([
+    'This batch has 1 of 2 overruns.',
+    'Use --no-wrap --after events-r0-s1/malachi@n1 for the next batch.',
+    '',
+    'To settle the overrun copies, first as a dry run:',
+    "  malachi settle --node 'o'\\''neil@n1=/x'",
+    '',
+  ]);
+
+  const last = { ...plan, unsettled: 2, remaining: 1, isLast: true };
+  expect(renderOverrunPlan(last, { call, style })).toContain(
+    '\nThis batch has 1 of 2 overruns. This is the last batch.\n\n',
   );
-  const later = { ...call, options: [{ flag: '--after', value: 'a-r0-s0/n1' }] };
-  expect(
-    renderOverrunPlan({ ...plan, unsettled: 2, remaining: 1 }, { call: later, style }),
-  ).not.toContain('--all');
 });
 
 test('summarizes an empty plan, including paths that could not be measured', () => {
   expect(renderOverrunPlan({ ...nothing, measured: 3 }, { call, style })).toBe(
-    '3 copies compared with the sealed size: none overrun.\nThe copies were checked by size only, so they can still be corrupt.\nTo verify ' +
+    '3 copies compared with the sealed size: none overrun.\n\nThe copies were checked by size only.\nTo verify ' +
       "the records and plan any repair:\n  malachi diagnose --node 'o'\\''neil@n1=/x' --plan-out plan.json\n",
   );
   const problem = { path: '/x', code: 'EACCES', message: 'no', exitCode: 3 } as const;
