@@ -17,6 +17,8 @@ import { logFilesBelow, type WatchedFiles } from './watched-files.js';
 export interface Bystanders {
   /** Processes whose open files could not be inspected. */
   readonly unseen: readonly NamedProcess[];
+  /** File leases could not rule out a writer among them, and the caller has accepted that. */
+  readonly isInconclusive: boolean;
   /** Read-only `malachi` commands. They detect concurrent changes themselves. */
   readonly reading: readonly FileHolder[];
 }
@@ -76,12 +78,14 @@ export function requireUnused(
     const { holders, unseen, visibilityLimit } = findFileHolders(disk, watchedFiles);
     const blindSpot = visibilityLimit ?? whyUnseen(unseen.find(mayBeNode));
     const isAllSeen = blindSpot === null && unseen.length === 0;
-    const blocker =
-      blockerAmong(holders) ??
-      (isAllSeen ? null : blockerFromLeases(disk, watchedFiles, assumeUnused ? null : blindSpot));
+    const visibleBlocker = blockerAmong(holders);
+    const writers = visibleBlocker || isAllSeen ? null : findWriters(disk, watchedFiles);
+    const blocker = writers
+      ? blockerFromLeases(disk, watchedFiles, writers, assumeUnused ? null : blindSpot)
+      : visibleBlocker;
     const endMs = performance.now();
     if (!blocker) {
-      const bystanders = { unseen, reading: holders };
+      const bystanders = { unseen, isInconclusive: writers?.kind === 'unknown', reading: holders };
       if (isLarge)
         passedChecks.set(root, { bystanders, until: endMs + REUSE_FACTOR * (endMs - startMs) });
       return bystanders;
@@ -168,10 +172,10 @@ const ADVICE_BY_ROLE = [
 function blockerFromLeases(
   disk: Disk,
   watchedFiles: WatchedFiles,
+  writers: OpenFileCheck,
   blindSpot: string | null,
 ): Blocker | null {
   const { directory } = watchedFiles;
-  const writers = findWriters(disk, watchedFiles);
   if (writers.kind === 'held') {
     return inUse(
       `a process that is not visible from here has ${writers.path} open: the node may be running. ${BEFORE_A_STOP}`,

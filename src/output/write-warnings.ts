@@ -17,7 +17,9 @@ export function sessionWarnings(
 ): Required<Pick<SessionListener, 'onLocked' | 'unseen' | 'reading'>> {
   return {
     onLocked: sharedVolumeWarner(services.disk, services.note),
-    unseen: (processes) => warnOfUncheckedProcesses(services, processes),
+    unseen: (processes, isInconclusive) => {
+      if (isInconclusive) warnOfUncheckedProcesses(services, processes);
+    },
     reading: (processes) => warnOfReaders(services, processes),
   };
 }
@@ -25,7 +27,7 @@ export function sessionWarnings(
 /** Maximum number of unchecked processes to list by name. */
 const MAX_LISTED_PROCESSES = 3;
 
-/** Warns about processes whose open files could not be checked. */
+/** Warns about processes whose open files could not be checked, if nothing else has ruled out a writer. */
 function warnOfUncheckedProcesses({ note }: Services, unseen: readonly NamedProcess[]): void {
   // An operator cannot act on a report about any other program.
   const processes = unseen.filter(mayBeNode);
@@ -34,7 +36,8 @@ function warnOfUncheckedProcesses({ note }: Services, unseen: readonly NamedProc
   const list = shortList(names, MAX_LISTED_PROCESSES);
   const noun = processes.length === 1 ? 'Process' : 'Processes';
   note(
-    `${noun} ${list} could not be checked for open files. This matters only if a node is running.`,
+    `${noun} ${list} could not be checked for open files. ` +
+      'Check that no node is running on these volumes. If one is, run "malachi diagnose" on all volumes.',
   );
 }
 

@@ -57,7 +57,11 @@ test.each([
   const { files, check } = volumeWith(errnos);
   const reason = `this user is not permitted to check whether ${files[name]} is open (EACCES)`;
   expect(check).toThrow(refusal('EUNCHECKED', `${reason}: ${OWNER_FIRST}`));
-  expect(check(true)).toEqual({ unseen: [], reading: [] });
+  expect(check(true)).toEqual({ unseen: [], isInconclusive: true, reading: [] });
+});
+
+test.each([false, true])('is conclusive if leases rule out a writer (--yes: %s)', (yes) => {
+  expect(volumeWith({}).check(yes).isInconclusive).toBe(false);
 });
 
 test('advises running as the owner if the Raft directory is private', () => {

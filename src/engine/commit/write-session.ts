@@ -61,8 +61,8 @@ export interface SessionListener extends LockListener {
   readonly onInterrupt?: OnInterrupt;
   /** Recorded in the locks of an agent, which releases them after this much silence. */
   readonly lockExpirySeconds?: number;
-  /** Reports processes whose open files could not be inspected. */
-  readonly unseen?: (processes: readonly NamedProcess[]) => void;
+  /** Reports processes whose open files could not be inspected, and whether one of them can be a writer. */
+  readonly unseen?: (processes: readonly NamedProcess[], isInconclusive: boolean) => void;
   /** Reports other `malachi` commands that are reading the log directories. */
   readonly reading?: (processes: readonly FileHolder[]) => void;
 }
@@ -194,6 +194,7 @@ export class WriteSession {
     const unseen = new Map<number, NamedProcess>();
     const reading = new Map<number, FileHolder>();
     const accessByNode = new Map<string, NodeAccess>();
+    let isInconclusive = false;
     for (const volume of nodes) this.#requireNoPlan(volume);
     if (usesNames) for (const volume of nodes) this.#requireOwner(volume);
     for (const { node, root, raftDirectories } of nodes) {
@@ -206,6 +207,7 @@ export class WriteSession {
         if (!apply) return null;
         const volume = this.open({ node: null, root, raftDirectories });
         const bystanders = volume.requireUnused(disk);
+        isInconclusive ||= bystanders.isInconclusive;
         for (const bystander of bystanders.unseen) unseen.set(bystander.pid, bystander);
         for (const bystander of bystanders.reading) reading.set(bystander.pid, bystander);
         return volume;
@@ -216,7 +218,7 @@ export class WriteSession {
           : { accessError: null, volume: outcome };
       accessByNode.set(node, { node, root, realRoot, readable, ...access });
     }
-    this.#listener.unseen?.([...unseen.values()]);
+    this.#listener.unseen?.([...unseen.values()], isInconclusive);
     this.#listener.reading?.([...reading.values()]);
     return accessByNode;
   }
