@@ -76,15 +76,22 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
   }
   for (const command of program.commands) recordOptions(context, command);
   for (const command of [program, ...program.commands]) {
-    const next = command === program ? 'malachi help' : `malachi help ${command.name()}`;
     command.exitOverride().configureOutput({
       outputError: (text, write) =>
-        write(
-          `${context.output.fitMessage(errorLine(withCompletion(command, text), hintFor(command, text) ?? next))}\n`,
-        ),
+        write(`${context.output.fitMessage(usageErrorLine(command, text))}\n`),
     });
   }
   return program;
+}
+
+function usageErrorLine(command: Command, text: string): string {
+  if (command.name() === 'plan-overrun' && text.includes("unknown option '--apply'")) {
+    const advice = 'plan-overrun changes nothing. To truncate the overruns, run malachi settle';
+    return errorLine(`unknown option '--apply': ${advice}`, 'malachi help settle');
+  }
+
+  const help = command.parent ? `malachi help ${command.name()}` : 'malachi help';
+  return errorLine(withCompletion(command, text), hintFor(command, text) ?? help);
 }
 
 /** The start of a command's name is no typo: `plan` means `plan-overrun`, although `explain` takes fewer edits. */

@@ -1,9 +1,13 @@
+import { shellWord } from '../basics/safe-text.js';
+import { InvalidInputError } from '../errors.js';
 import { parseSegmentName } from '../format/layout/names.js';
 import { isNodeName, parseCopyKey, copyName } from './copy-key.js';
 import { parseJson, type JsonNode } from './json-node.js';
 import type { SourceText } from './snapshot.js';
 
 export const OVERRUN_PLAN_SCHEMA = 'malachi.plan-overrun/1';
+/** Starts the schema of every version of a cluster plan. */
+const CLUSTER_PLAN_PREFIX = 'malachi.plan/';
 
 /** One copy to settle, with its sizes at planning time. */
 export interface PlannedAction {
@@ -83,6 +87,11 @@ export interface SavedOverrunPlan {
 export function parseOverrunPlan({ name, text }: SourceText): SavedOverrunPlan {
   const root = parseJson(name, text).object('a plan, an object');
   const schema = root.field('schema');
+  if (typeof schema.value === 'string' && schema.value.startsWith(CLUSTER_PLAN_PREFIX)) {
+    throw new InvalidInputError(
+      `${name}: expected a batch from plan-overrun --json, found a plan from diagnose --plan-out. Run "malachi apply ${shellWord(name)}" with the same volumes`,
+    );
+  }
   if (schema.value !== OVERRUN_PLAN_SCHEMA) throw schema.error(`"${OVERRUN_PLAN_SCHEMA}"`);
   const batchSize = root.field('batch_size');
   if (batchSize.u64() === 0n) throw batchSize.error('a whole number of 1 or more');

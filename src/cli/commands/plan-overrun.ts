@@ -54,14 +54,19 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
 async function runPlanOverrun(context: Context, options: Options): Promise<void> {
   const { planLocalOrRemote } = await import('../../operations/hosts/overruns.js');
   const { renderOverrunPlan } = await import('../../output/pages/plan-overrun.js');
-  const { result, exitCodes, running, skippedOverrunCopies } = await planLocalOrRemote(
+  const { suggestingSnapshot } = await import('../suggest-snapshot.js');
+
+  const planning = planLocalOrRemote(
     resolverOf(context, options),
     options.cluster,
     options,
     context.progress(options),
   );
+  const planned = await suggestingSnapshot(context.disk, options.cluster, planning);
+  const { result, exitCodes, running, skippedOverrunCopies } = planned;
   const { errors, keepUp } = result;
   context.raise(...new Set(exitCodes));
+
   // Text output has these warnings in its result.
   if (options.json) for (const warning of sealWarnings(result)) options.warn(warning);
   const peers = await missingTargets(context, options.cluster, result);
@@ -75,6 +80,7 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
     }),
   );
   await printResult(context, options, printable);
+
   const listed = options.json ? errors : shortenedErrors(errors);
   await reportProblemsAndRefusals(context, options, errors, listed);
   if (keepUp && !options.json) context.output.note(keepUpText(keepUp));

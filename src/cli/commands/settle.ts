@@ -83,6 +83,8 @@ async function runSettle(context: Context, options: Options): Promise<void> {
   }
   const { settleLocalOrRemote } = await import('../../operations/hosts/overruns.js');
   const { changingCopies, renderSettling } = await import('../../output/pages/settle.js');
+  const { suggestingSnapshot } = await import('../suggest-snapshot.js');
+
   const currentRun = startRun(context, options.cluster, {
     nodes: options.nodes,
     paths: options.inventories,
@@ -102,13 +104,14 @@ async function runSettle(context: Context, options: Options): Promise<void> {
   const end = await confirmAndRun(context, options, {
     currentRun,
     run: async (apply, preview) => {
-      const result = await settleLocalOrRemote(
+      const settling = settleLocalOrRemote(
         resolverOf(context, options),
         options.cluster,
         { ...request, apply, preview },
         // Text output has these warnings in its result.
         { ...listenerFor(context, options), warn: options.json ? options.warn : undefined },
       );
+      const result = await suggestingSnapshot(context.disk, options.cluster, settling);
       const peers = await missingTargets(context, options.cluster, result);
       return completeResult(result, (_, view) => renderSettling(result, { ...view, peers }));
     },

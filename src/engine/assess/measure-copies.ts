@@ -15,7 +15,7 @@ import { validateNodeNames } from '../../policy/seal/overrun-plan.js';
 import type { SettlingCopy } from '../../policy/seal/select-copies.js';
 import { metadataProblem } from '../cluster/cluster-files.js';
 import { readClusterState, type ClusterState } from '../cluster/cluster-state.js';
-import { withNamedFile } from '../cluster/metadata.js';
+import { NO_METADATA, withNamedFile } from '../cluster/metadata.js';
 import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
 import { requireOneCluster } from '../cluster/one-cluster.js';
 import { readSettlingMarker } from '../commit/intent-markers.js';
@@ -100,12 +100,7 @@ export async function measureCopies(
 
 function loadMetadata(disk: Disk, inputs: OverrunInputs): Pick<Measurement, 'state' | 'metadata'> {
   const state = inputs.metadata.length > 0 ? readClusterState(disk, inputs, inputs.nodes) : null;
-  if (!state?.snapshot) {
-    throw new InvalidInputError(
-      'the sealed lengths are unknown: pass a snapshot with --metadata FILE (see: malachi explain snapshot), ' +
-        'or volumes with usable Raft state. To check the Raft state, run malachi diagnose',
-    );
-  }
+  if (!state?.snapshot) throw new InvalidInputError(NO_METADATA);
   return { state, metadata: state.snapshot };
 }
 

@@ -12,6 +12,11 @@ import { groupBy } from '../../basics/lists.js';
 
 const NO_TEXT_FILE = new Set(['EISDIR', 'ENOTREG', 'EFBIG']);
 
+/** The error of a command that needs the sealed lengths, and has no source for them. */
+export const NO_METADATA =
+  'the sealed lengths are unknown: pass a snapshot with --metadata FILE (see: malachi explain snapshot), ' +
+  'or volumes with usable Raft state. To check the Raft state, run malachi diagnose';
+
 /**
  * Reads metadata snapshots from files and Raft directories.
  *

@@ -228,11 +228,13 @@ function laterSegment(
     return {
       reason: 'reused',
       detail: `${source} describes it as of ${timeText(currentAt)}, ${conflict}`,
+      restsOnTimestamps: true,
     };
   return {
     reason: 'reused',
     detail: `sealed_at in ${source} is ${timeText(sealedAt)}${isTimeInexact ? ' at the latest' : ''}, ${conflict}`,
     restsOnSealedAt: true,
+    restsOnTimestamps: true,
   };
 }
 

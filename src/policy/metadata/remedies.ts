@@ -15,6 +15,8 @@ import {
 
 const CHECK_SEALED_AT =
   'If the snapshot was written by hand, copy sealed_at from the cluster, in milliseconds since 1970';
+const INCLUDE_PEERS =
+  "A producer's fast clock can also cause this. A peer's copy then confirms the seal, so include the other replicas";
 
 /**
  * How to get past a refusal.
@@ -33,7 +35,7 @@ export interface RefusalAdvice {
   readonly segment: string;
   readonly finding: string;
   readonly wayOut: WayOut;
-  /** A mistake to rule out first. */
+  /** The harmless causes to rule out first. */
   readonly hint?: string;
   /** The nodes to ask for a snapshot, best first. */
   readonly nodes?: readonly string[];
@@ -66,14 +68,19 @@ export function adviceAbout(
   const mayBeMistyped = doubt.restsOnSealedAt && !isRaftState(snapshot) && wayOut !== 'own_state';
   // A producer's fast clock looks like a reused name until a peer confirms the seal. An unread peer justifies no alarm.
   const awaitsPeer = doubt.reason === 'reused' && hasUnreadReplica(segment, sources, peers);
+
+  const hints: string[] = [];
+  if (awaitsPeer && doubt.restsOnTimestamps) hints.push(INCLUDE_PEERS);
+  if (mayBeMistyped) hints.push(CHECK_SEALED_AT);
+
   return {
     segment,
     finding: `${segment} ${findingOf(segment, doubt, snapshot)}`,
     wayOut,
-    nodes: [...nodesToAsk(segment, snapshot), ...peers],
+    nodes: stoppedNodeLast([...nodesToAsk(segment, snapshot), ...peers], segment, sources),
     isOutdated: check?.lacksAcknowledgedSegment() === true,
     ...(doubtsSeal(doubt.reason) && !awaitsPeer && { isSealInDoubt: true }),
-    ...(mayBeMistyped && { hint: CHECK_SEALED_AT }),
+    ...(hints.length > 0 && { hint: hints.join('. ') }),
   };
 }
 
@@ -84,10 +91,26 @@ function hasUnreadReplica(
   peers: readonly string[],
 ): boolean {
   if (!files) return false;
-  const holders = files.copiesOf(segment).map(({ node }) => node);
-  const read = [...holders, ...files.missingOn(segment), ...files.emptyNodes];
+  const read = nodesRead(segment, files);
   const replicas = snapshot?.byName.get(segment)?.replicaSet ?? peers;
   return replicas.some((node) => !read.includes(node));
+}
+
+/** A node that is given alone is the stopped one, so it cannot supply a snapshot. */
+function stoppedNodeLast(
+  nodes: readonly string[],
+  segment: string,
+  { files }: MetadataSources,
+): readonly string[] {
+  const [given, another] = files ? nodesRead(segment, files) : [];
+  if (given === undefined || another !== undefined) return nodes;
+  return [...nodes.filter((node) => node !== given), ...nodes.filter((node) => node === given)];
+}
+
+/** The given nodes, with or without a copy of the segment. */
+function nodesRead(segment: string, files: ClusterFiles): string[] {
+  const holders = files.copiesOf(segment).map(({ node }) => node);
+  return [...holders, ...files.missingOn(segment), ...files.emptyNodes];
 }
 
 /**

@@ -20,6 +20,8 @@ export interface Doubt {
   readonly isProven?: boolean;
   /** For `reused`: a wrong `sealed_at` would raise the same doubt. */
   readonly restsOnSealedAt?: true;
+  /** For `reused`: a producer's fast clock would raise the same doubt. */
+  readonly restsOnTimestamps?: true;
 }
 
 export const TRUST_FLAG = '--trust-metadata';
