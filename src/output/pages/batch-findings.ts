@@ -3,7 +3,7 @@ import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import { listOrCount, namesText } from '../../basics/counting.js';
 import { safeText } from '../../basics/safe-text.js';
 import { sealWarningSentences } from '../../control-plane/lost-safeguards.js';
-import { adviceOf, type Problem } from '../../engine/runtime/problem.js';
+import { adviceOf } from '../../engine/runtime/problem.js';
 import {
   hasNodesFromClusterFile,
   hasOption,
@@ -94,7 +94,7 @@ const REPAIR_FENCES = `The plan of malachi diagnose --plan-out repairs that. ${B
  * Whether a refusal follows the result, on stderr. Its remedy is then the next step, because any other command
  * would rely on the same doubtful metadata.
  */
-export function endsWithRemedy({ errors }: { readonly errors: readonly Problem[] }): boolean {
+export function endsWithRemedy(errors: readonly object[]): boolean {
   return errors.some((error) => adviceOf(error) !== undefined);
 }
 

@@ -266,7 +266,7 @@ function hasRepairableCopies({ short, unreached }: OverrunPlanResult, view: Plan
 function isRepairNext(batch: OverrunPlanResult, view: BatchView): boolean {
   const hasOnlyShortCopies = batch.short.length > 0 && batch.unsettled === 0;
   const hasAllInputs = !batch.missingNodes && missingInputText(batch, view) === '';
-  const canPlan = !endsWithRemedy(batch) && planCommandLine(view.call) !== null;
+  const canPlan = !endsWithRemedy(batch.errors) && planCommandLine(view.call) !== null;
   return hasOnlyShortCopies && hasAllInputs && canPlan;
 }
 
@@ -275,7 +275,7 @@ function nextText(batch: OverrunPlanResult, view: PlanView): string {
   // settle refuses running nodes, and only a diagnosis tells anyone to stop one.
   if (view.isLive) return whileRunningText(batch, view);
 
-  if (endsWithRemedy(batch)) {
+  if (endsWithRemedy(batch.errors)) {
     const isWarned = hasRepairableCopies(batch, view);
     return isWarned ? '' : paragraph(DIAGNOSE_BEFORE_START, view.style);
   }
@@ -297,7 +297,7 @@ const WHILE_RUNNING =
 function whileRunningText(batch: OverrunPlanResult, view: PlanView): string {
   const hasFindings = findingCounts(batch, view.style).length > 0;
   const reason = hasFindings ? paragraph(WHILE_RUNNING, view.style) : '';
-  if (endsWithRemedy(batch)) return reason;
+  if (endsWithRemedy(batch.errors)) return reason;
   return reason + (missingInputText(batch, view) || diagnosingText(view));
 }
 

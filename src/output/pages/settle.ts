@@ -207,7 +207,8 @@ function nextText(result: SettleResult, view: SettleView): string {
   if (wait !== null) return wait;
 
   const cursor = nextCursor(result);
-  if (endsWithRemedy(result) || mustResume(result)) {
+  const copyErrors = result.results.flatMap(({ error }) => error ?? []);
+  if (endsWithRemedy([...result.errors, ...copyErrors]) || mustResume(result)) {
     // That advice follows this text. The cursor lets the operator pass copies that keep failing.
     const sentences = cursor === null ? [] : [cursorSentence(cursor)];
     return paragraphs([...sentences, DIAGNOSE_BEFORE_START], view.style);
