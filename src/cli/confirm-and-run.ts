@@ -88,8 +88,8 @@ export async function confirmAndRun<End extends WithProblems>(
   const hasPendingChanges = !writes && command.changes(end) > 0;
   if (hasPendingChanges) context.raise(1);
 
-  const unlisted = options.json ? undefined : command.errorsBesideText?.(end);
-  await reportProblemsAndRefusals(context, options, end.errors, unlisted);
+  const errorsToPrint = options.json ? undefined : command.errorsBesideText?.(end);
+  await reportProblemsAndRefusals(context, options, end.errors, errorsToPrint);
   return end;
 }
 
@@ -158,7 +158,10 @@ function mayHaveWritten<End extends WithProblems>(
   { currentRun, changes }: PreviewableRun<End>,
 ): boolean {
   if (changes(end) > 0) return true;
-  if (currentRun && hasQuarantine !== false) return currentRun.ids.length > 0;
+
+  const makesBackups = currentRun !== undefined && hasQuarantine !== false;
+  if (makesBackups) return currentRun.ids.length > 0;
+
   return end.errors.length === 0 || end.errors.some(({ lockFailed }) => !lockFailed);
 }
 

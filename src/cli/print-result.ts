@@ -112,15 +112,15 @@ export async function viewOf(
 /**
  * Raises the exit code for every error, and prints each distinct one to stderr.
  *
- * @param unlisted the errors to print, if the result already lists the others.
+ * @param errorsToPrint the errors to print, if the result already lists the others.
  */
 export function reportProblems(
   context: Context,
   problems: readonly ItemProblem[],
-  unlisted = problems,
+  errorsToPrint = problems,
 ): void {
   for (const { exitCode = 0 } of problems) context.raise(exitCode);
-  const messages = [...new Set(unlisted.map(({ message }) => message))];
+  const messages = [...new Set(errorsToPrint.map(({ message }) => message))];
   for (const message of withStopAdviceOnce(messages)) context.output.error(message);
 }
 
@@ -129,14 +129,14 @@ export async function reportProblemsAndRefusals(
   context: Context,
   options: OutputOptions,
   problems: readonly ItemProblem[],
-  unlisted = problems,
+  errorsToPrint = problems,
 ): Promise<void> {
-  const refusals = options.json ? [] : unlisted.flatMap((problem) => adviceOf(problem) ?? []);
-  if (refusals.length === 0) return reportProblems(context, problems, unlisted);
+  const refusals = options.json ? [] : errorsToPrint.flatMap((problem) => adviceOf(problem) ?? []);
+  if (refusals.length === 0) return reportProblems(context, problems, errorsToPrint);
   reportProblems(
     context,
     problems,
-    unlisted.filter((problem) => !adviceOf(problem)),
+    errorsToPrint.filter((problem) => !adviceOf(problem)),
   );
   const { renderRefusals } = await import('../output/refusal-text.js');
   context.output.errorPage(

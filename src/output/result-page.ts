@@ -13,7 +13,7 @@ export interface ResultParts {
    * a dry run only if there are changes. Otherwise, every dry run adds a line to the verdict.
    */
   readonly hasChanges?: boolean;
-  /** One row for each copy, and any other description of the changes. */
+  /** One row for each copy, and any other description of the changes. A page that streams its rows prints them first. */
   readonly rows?: string;
   /** Facts about this run that the rows cannot show, such as losses and the reasons for refusals. */
   readonly exceptions?: string;
@@ -38,11 +38,6 @@ export function renderResult(parts: ResultParts, view: ResultView): string {
 
   const text = joinSections(sections.map(withoutOuterBlankLines));
   return view.willPrompt ? `${text}\n` : text;
-}
-
-/** Ends a result whose rows were printed as they arrived. The caller ends those with a blank line. */
-export function renderStreamEnd(parts: Omit<ResultParts, 'rows'>, view: ResultView): string {
-  return renderResult(parts, view);
 }
 
 function verdictText(parts: ResultParts, { applied, willPrompt, style }: ResultView): string {

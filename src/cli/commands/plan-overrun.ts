@@ -81,8 +81,8 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
   );
   await printResult(context, options, printable);
 
-  const listed = options.json ? errors : shortenedErrors(errors);
-  await reportProblemsAndRefusals(context, options, errors, listed);
+  const errorsToPrint = options.json ? errors : shortenedErrors(errors);
+  await reportProblemsAndRefusals(context, options, errors, errorsToPrint);
   if (keepUp && !options.json) context.output.note(keepUpText(keepUp));
 }
 

@@ -71,16 +71,8 @@ export const settleCommand: CommandSpec<typeof OPTIONS> = {
 };
 
 async function runSettle(context: Context, options: Options): Promise<void> {
-  if (options.nodes.length === 0)
-    throw new InvalidInputError(
-      'missing target: give the volumes to settle, as in "malachi settle /var/lib/malachi"',
-    );
-  const [planning] = inputsOf(context.call, Object.values(PLANNING_FLAGS));
-  if (planning && options.plan !== null) {
-    throw new InvalidInputError(
-      `${planning.flag}: cannot be combined with --plan, which already defines the batch`,
-    );
-  }
+  checkArguments(context, options);
+
   const { settleLocalOrRemote } = await import('../../operations/hosts/overruns.js');
   const { changingCopies, renderSettling } = await import('../../output/pages/settle.js');
   const { suggestingSnapshot } = await import('../suggest-snapshot.js');
@@ -101,6 +93,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     inputs: options,
     assumeUnused: options.yes,
   };
+
   const end = await confirmAndRun(context, options, {
     currentRun,
     run: async (apply, preview) => {
@@ -124,9 +117,25 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     ],
     exitCodes: settleExitCodes,
   });
-  if (end && options.json)
-    reportProblems(
-      context,
-      end.results.flatMap(({ error }) => error ?? []),
+
+  // Text output has already printed the errors of single copies.
+  if (end && options.json) {
+    const copyErrors = end.results.flatMap(({ error }) => error ?? []);
+    reportProblems(context, copyErrors);
+  }
+}
+
+function checkArguments({ call }: Context, options: Options): void {
+  if (options.nodes.length === 0) {
+    throw new InvalidInputError(
+      'missing target: give the volumes to settle, as in "malachi settle /var/lib/malachi"',
     );
+  }
+
+  const [planningOption] = inputsOf(call, Object.values(PLANNING_FLAGS));
+  if (planningOption && options.plan !== null) {
+    throw new InvalidInputError(
+      `${planningOption.flag}: cannot be combined with --plan, which already defines the batch`,
+    );
+  }
 }

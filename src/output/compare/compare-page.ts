@@ -25,7 +25,7 @@ import { VERDICT_TERMS } from '../explanations/comparing.js';
 import type { Page } from '../page.js';
 import { unreachedText } from '../pages/seal-lines.js';
 import { instructions, listEntry, suggestCommand, type Instruction } from '../prose.js';
-import { renderStreamEnd } from '../result-page.js';
+import { renderResult } from '../result-page.js';
 import { safeText } from '../../basics/safe-text.js';
 import { BufferedTable, READABLE_RECORDS, Table, type Column } from '../table.js';
 import { NeedsTable } from './needs-table.js';
@@ -149,7 +149,7 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
         (hasAgents ? '' : renderExportSteps({ pieces: result.pieces, run }, this.#call, style)),
     };
     const tables = segments + this.#copies.end('\n') + this.#needs.end();
-    return tables + renderStreamEnd(parts, { style });
+    return tables + renderResult(parts, { style });
   }
 }
 

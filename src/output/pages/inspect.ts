@@ -11,7 +11,7 @@ import { placeholderLines, type PlaceholderRange } from '../../policy/findings/p
 import { SEARCH_LIMIT } from '../../policy/naming/unread-folders.js';
 import { shortenedLines } from '../long-lists.js';
 import { breakdown, paragraphs } from '../prose.js';
-import { renderStreamEnd } from '../result-page.js';
+import { renderResult } from '../result-page.js';
 import type { RenderCall } from '../salvage-line.js';
 import type { Style } from '../style.js';
 import { FILE_COLUMNS, renderTable, type Cell, type Column } from '../table.js';
@@ -102,7 +102,7 @@ export class InspectionPage {
       style,
     );
     const verdict = verdictOf(end, style);
-    return details + renderStreamEnd({ verdict, exceptions, next }, { style });
+    return details + renderResult({ verdict, exceptions, next }, { style });
   }
 }
 

@@ -10,7 +10,7 @@ import { describeOtherRules, mayBeRecordText } from '../../policy/findings/files
 import { changesFiles, outcomeLabel } from '../labels.js';
 import type { ChangeView } from '../page.js';
 import { paragraph, paragraphs } from '../prose.js';
-import { renderStreamEnd } from '../result-page.js';
+import { renderResult } from '../result-page.js';
 import { salvageLine } from '../salvage-line.js';
 import { FILE_COLUMNS, type Column, type Row } from '../table.js';
 import {
@@ -87,7 +87,7 @@ export class RecoveryPage {
       undo: end.run,
       next: waitText(end.errors, view) ?? this.#nextStep(end),
     };
-    return this.#tables.end() + renderStreamEnd(parts, view);
+    return this.#tables.end() + renderResult(parts, view);
   }
 
   #nextStep({ summary, gaps, errors }: RecoveryEnd): string {
