@@ -50,7 +50,14 @@ export function renderDiagnosis(
   style: Style,
   plan?: PlanText,
 ): string {
-  return renderResult(diagnosisParts(diagnosis, view, style, plan), { style });
+  const parts = diagnosisParts(diagnosis, view, style, plan);
+
+  // A healthy cluster gets only a few sentences, which need no blank lines between them.
+  const { verdict, rows, exceptions, next } = parts;
+  if (diagnosis.summary.isHealthy && rows === '')
+    return renderResult({ verdict }, { style }) + exceptions + next;
+
+  return renderResult(parts, { style });
 }
 
 /** The headline, the affected copies, the losses and remarks, and the recovery steps or next commands. */
