@@ -66,6 +66,28 @@ describe('inspect', () => {
     expect(run(next.replace('FILE', 'demo/metadata.json')).stdout).toContain('demo/n3');
   });
 
+  test('leads to a diagnosis even if plan-overrun has no sealed copy to compare', () => {
+    const { run, cwd } = cluster();
+    cpSync(join(fixtures, 'golden-level/primary-behind/before'), join(cwd, 'v'), {
+      recursive: true,
+    });
+    cpSync(join(fixtures, 'golden-level/metadata.json'), join(cwd, 'metadata.json'));
+
+    const planned = run(run('inspect v').next.replace('FILE', 'metadata.json'));
+    expect(planned.parts[0]).toBe('0 copies compared with the sealed size.');
+    expect(run(planned.next).next).toBe('malachi apply plan.json v --apply');
+  });
+
+  test('asks for a snapshot if the next command does not repeat the cluster file', () => {
+    const { run, cwd } = cluster();
+    run('fixture --example --out demo');
+    const file = { nodes: { 'malachi@n1': 'demo/n1' }, release: '0.28.4' };
+    writeFileSync(join(cwd, 'cluster.json'), JSON.stringify(file));
+
+    const { commands } = run('inspect demo/n1 --cluster cluster.json');
+    expect(commands).toEqual(['malachi plan-overrun demo/n1 --metadata FILE']);
+  });
+
   test('leads from torn tails to one recover, and from there to a diagnosis', () => {
     const { run, tear } = cluster();
     for (const node of ['n1', 'n2', 'n3']) tear(node);
@@ -134,7 +156,7 @@ describe('recover', () => {
     tear('n3');
 
     expect(run('recover copy').parts).toEqual([
-      'copy/n3/log SEGMENT BASE OFFSET STATE OUTCOME RECORDS TAIL BYTES NEW SIZE orders-r0-s2 30 torn would discard 10 20 761',
+      'copy/n3/log READABLE SEGMENT BASE OFFSET STATE OUTCOME RECORDS TAIL BYTES NEW SIZE orders-r0-s2 30 torn would discard 10 20 761',
       'Would discard 1 torn tail; this is a dry run.',
       'To apply: malachi recover copy --apply',
     ]);

@@ -13,6 +13,7 @@ import { NODES } from '../options/nodes.js';
 import { hasRemotePath, openPlaces, requirePaths } from '../places.js';
 import { flagOption } from '../options/kinds.js';
 import { lacksRaftState, surveyOperands } from '../path-notes.js';
+import { hasNodesFromClusterFile } from '../../policy/common/command-call.js';
 import { shortenedErrors } from '../../output/error-list.js';
 
 const OPTIONS = {
@@ -105,9 +106,8 @@ async function startInspection(context: Context, options: Options, paths: readon
     const { inspectStream } = await import('../../operations/inspect/inspect.js');
     const all = [...paths, ...nodes.map(({ root }) => root)];
     const { places } = surveyOperands(context, all);
-    // A cluster file can name the metadata.
-    const lacksMetadata =
-      !context.call.options?.some(({ cluster }) => cluster) && lacksRaftState(places);
+    // A cluster file can name the metadata, but the next command repeats that file only for its nodes.
+    const lacksMetadata = !hasNodesFromClusterFile(context.call) && lacksRaftState(places);
     return {
       stream: inspectStream(context.disk, all, request, context.runner(options)),
       lacksMetadata,

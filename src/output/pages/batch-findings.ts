@@ -98,9 +98,11 @@ export function endsWithRemedy(errors: readonly object[]): boolean {
   return errors.some((error) => adviceOf(error) !== undefined);
 }
 
-/** For a result whose next step is not the diagnosis. */
-export const DIAGNOSE_BEFORE_START =
-  'Before you start a stopped node, run malachi diagnose on all volumes.';
+/** The warning of a result that leaves the next step to its errors. Empty if their remedy gives it. */
+export function beforeStartSentences(errors: readonly object[]): string[] {
+  if (errors.some((error) => adviceOf(error)?.wayOut === 'diagnose')) return [];
+  return ['Before you start a stopped node, run malachi diagnose on all volumes.'];
+}
 
 /**
  * Whether the missing nodes should be read before any copy is changed. With `--partial` or a saved batch,

@@ -30,8 +30,8 @@ import {
   verdictSentence,
 } from './seal-lines.js';
 import {
-  DIAGNOSE_BEFORE_START,
   awaitsNodes,
+  beforeStartSentences,
   diagnosingPeersText,
   endsWithRemedy,
   findingSentences,
@@ -277,7 +277,7 @@ function nextText(batch: OverrunPlanResult, view: PlanView): string {
 
   if (endsWithRemedy(batch.errors)) {
     const isWarned = hasRepairableCopies(batch, view);
-    return isWarned ? '' : paragraph(DIAGNOSE_BEFORE_START, view.style);
+    return isWarned ? '' : paragraphs(beforeStartSentences(batch.errors), view.style);
   }
   if (isRepairNext(batch, view)) return beforeStartText(view);
 
@@ -285,14 +285,17 @@ function nextText(batch: OverrunPlanResult, view: PlanView): string {
   if (canSettle) return settlingText(view);
 
   const missingInput = missingInputText(batch, view);
-  if (missingInput !== '' || batch.measured === 0) return missingInput;
+  if (missingInput !== '') return missingInput;
+
+  // inspect leads here, so the way to a diagnosis must not end: active copies may have diverged, for example.
+  if (batch.measured === 0) return diagnosingPeersText(batch, view) || beforeStartText(view);
   return (
     paragraph(SIZE_ONLY, view.style) + (diagnosingPeersText(batch, view) || verifyingText(view))
   );
 }
 
 const WHILE_RUNNING =
-  'The nodes are running, so preallocated space, a roll or an expiry can explain this.';
+  'The nodes are running, so preallocated space, a roll or an expiry can explain these sizes.';
 
 function whileRunningText(batch: OverrunPlanResult, view: PlanView): string {
   const hasFindings = findingCounts(batch, view.style).length > 0;

@@ -30,7 +30,7 @@ const COLUMNS: readonly Column[] = [
   ...FILE_COLUMNS,
   { head: 'STATE' },
   { head: 'OUTCOME' },
-  { head: 'RECORDS', align: 'right' },
+  { group: 'READABLE', head: 'RECORDS', align: 'right' },
   { head: 'TAIL BYTES', align: 'right' },
   { head: 'NEW SIZE', align: 'right' },
 ];
@@ -139,7 +139,7 @@ function exceptionText(file: RecoveredFileReport, { applied, style }: ChangeView
   const sentences = [
     ...(file.begun ? [interruptedText(file.begun, applied)] : []),
     ...describeOtherRules(file),
-    ...(isRefusedForRecords(file) ? [`refused: ${file.reason}.`] : []),
+    ...(isRefusedForRecords(file) ? [`refused: ${file.reason} (see: malachi help salvage).`] : []),
     ...(isDiscarded ? lostRecords(file.beyond, applied) : []),
     ...(mayLoseRecord(file) ? [mayBeRecordText(file)] : []),
   ];

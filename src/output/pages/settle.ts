@@ -32,8 +32,8 @@ import {
   unreachedText,
 } from './seal-lines.js';
 import {
-  DIAGNOSE_BEFORE_START,
   awaitsNodes,
+  beforeStartSentences,
   diagnosingPeersText,
   endsWithRemedy,
   findingSentences,
@@ -207,11 +207,11 @@ function nextText(result: SettleResult, view: SettleView): string {
   if (wait !== null) return wait;
 
   const cursor = nextCursor(result);
-  const copyErrors = result.results.flatMap(({ error }) => error ?? []);
-  if (endsWithRemedy([...result.errors, ...copyErrors]) || mustResume(result)) {
+  const errors = [...result.errors, ...result.results.flatMap(({ error }) => error ?? [])];
+  if (endsWithRemedy(errors) || mustResume(result)) {
     // That advice follows this text. The cursor lets the operator pass copies that keep failing.
     const sentences = cursor === null ? [] : [cursorSentence(cursor)];
-    return paragraphs([...sentences, DIAGNOSE_BEFORE_START], view.style);
+    return paragraphs([...sentences, ...beforeStartSentences(errors)], view.style);
   }
 
   const isPending = !result.applied && changingCopies(result).length > 0;

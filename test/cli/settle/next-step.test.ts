@@ -1,7 +1,10 @@
 /* The results of `plan-overrun` and `settle` have one sentence as their verdict, and one next step. */
 import { describe, expect, test } from 'vitest';
+import { malachi } from '../../helpers/cli/cli.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
 import { frames, WRITTEN_AT } from '../../helpers/gate/metadata.js';
 import { logPath, METADATA, Site } from '../../helpers/gate/site.js';
+import { unpackVolumes } from '../../helpers/raft/real-volumes.js';
 
 const FIRST = { seq: 0, start: 0, length: 5 };
 const SECOND = { seq: 1, start: 5, length: 5 };
@@ -84,6 +87,13 @@ describe.each(['plan-overrun', 'settle'])('%s', (command) => {
     expect(stdout).toContain('Before you start a stopped node, run malachi diagnose');
     expect(commandsIn(stderr)[0]).toBe('metadata --url http://n3:4041 --out metadata.json');
   });
+});
+
+test('settle does not repeat a refusal that says to start no node', () => {
+  const cwd = unpackVolumes('hot-backup-unlisted', tempDirectory());
+  const { stdout, stderr } = malachi(['settle', 'n3'], { cwd });
+  expect(stderr).toContain('Start no node, and check all volumes');
+  expect(stdout).not.toMatch(/^( {2}malachi|Before you start) /m);
 });
 
 test('plan-overrun --apply points to settle', () => {
