@@ -33,7 +33,8 @@ export const compareCommand: CommandSpec<typeof OPTIONS> = {
   notes: [
     'Each segment gets the first verdict that applies: damaged, trailing_garbage, missing, ' +
       'empty, extra, lagging, length_mismatch, content, benign (same records, different file ' +
-      'layout), identical. Only benign and identical pass, and only if no copy needs settling.',
+      'layout), identical. Only benign and identical pass, and only if no copy needs settling. ' +
+      'If only overruns make the record counts differ, the text says overrun instead of lagging.',
     'The NODES column lists the nodes that disagree with the majority, or all nodes on a tie. ' +
       'For sealed segments, NEEDS shows how each copy compares with the metadata ("seal" in the ' +
       'JSON output).',
