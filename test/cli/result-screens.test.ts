@@ -106,6 +106,17 @@ describe('inspect', () => {
     expect(run(applied.next).stdout).toMatch(/^Healthy/);
   });
 
+  test('names the diagnosis itself if recover runs on a host, which lacks the targets', () => {
+    const { run, tear } = cluster();
+    const targets = 'n1:copy/n1 n2:copy/n2 n3:copy/n3';
+    tear('n1');
+
+    const { stdout, next } = run(`inspect ${targets}`);
+    expect(stdout).toMatch(/^ {2}ssh n1 malachi recover /m);
+    expect(next).toBe(`malachi diagnose ${targets} --plan-out plan.json`);
+    expect(run(next).stdout).toContain('orders-r0-s2');
+  });
+
   test('prefers a diagnosis to recover if a file has rot', () => {
     const { run, tear, flip } = cluster();
     tear('n1');
@@ -195,7 +206,10 @@ describe('recover', () => {
     tear('n1');
     flip(`n2/${LOG}`, 40);
 
-    const { parts } = run(run('recover copy').next);
+    const dryRun = run('recover copy');
+    expect(dryRun.parts.join(' ')).toContain('Its repair starts with malachi diagnose.');
+
+    const { parts } = run(dryRun.next);
     expect(parts).toContain('Discarded 1 torn tail; 1 file stays corrupt.');
     expect(parts.at(-1)).toBe(
       `To repair orders-r0-s0 before you start a stopped node, diagnose the cluster. Add the volumes of any other nodes: ${DIAGNOSE}`,

@@ -125,12 +125,18 @@ export class InspectionAdvice {
     if (findings.length === 0) return this.#volumes.checkSizes();
 
     const toReindex = this.#liveFiles(this.#toReindex);
-    if (toReindex.length > 0) return this.#reindexStep(toReindex);
+    if (toReindex.length > 0) return this.#reindexStep(toReindex) + this.#afterHosts();
 
     const toRecover = this.#liveFiles(this.#toRecover);
-    if (toRecover.length === findings.length) return this.#recoverStep(toRecover);
+    if (toRecover.length === findings.length)
+      return this.#recoverStep(toRecover) + this.#afterHosts();
 
     return this.#volumes.hasVolumes ? this.#volumes.diagnose('To compare the replicas') : '';
+  }
+
+  /** A command on a host knows only its own paths, such as `data/log`, so its result cannot lead to the diagnosis. */
+  #afterHosts(): string {
+    return this.#view.hasHosts && this.#volumes.hasVolumes ? this.#volumes.beforeStart() : '';
   }
 
   #recoverStep(files: readonly string[]): string {

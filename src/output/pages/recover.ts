@@ -148,18 +148,22 @@ function exceptionText(file: RecoveredFileReport, { applied, style }: ChangeView
   return `${style.chalk.bold(safeText(file.path))}\n${text}\n`;
 }
 
+const PRESERVED =
+  'After a restart, the node keeps the corrupt data of a preserved file and rejects appends.';
+
 /** The sentences that apply to every file with the same outcome. */
 function remarks(
   { summary, ignoredFiles }: RecoveryEnd,
-  { quarantineDisabled }: ChangeView,
+  { applied, quarantineDisabled }: ChangeView,
 ): string[] {
   const lines = ignoredFilesRemarks(ignoredFiles);
   if (quarantineDisabled && summary.discarded > 0)
     lines.push(noBackupWarning('the discarded data'));
-  if (summary.preserved > 0)
-    lines.push(
-      'After a restart, the node keeps the corrupt data of a preserved file and rejects appends.',
-    );
+  if (summary.preserved > 0) {
+    // Otherwise, the repair is the next step.
+    const mayApplyFirst = !applied && summary.due > 0;
+    lines.push(mayApplyFirst ? `${PRESERVED} Its repair starts with malachi diagnose.` : PRESERVED);
+  }
   return lines;
 }
 
