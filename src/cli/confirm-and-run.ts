@@ -6,6 +6,7 @@ import { RefusedError, type ExitCode } from '../errors.js';
 import { isRemote, type Cluster } from '../operations/cluster/cluster.js';
 import { BufferedResult } from '../output/result-writer.js';
 import { renderCommand } from '../policy/common/command-call.js';
+import type { GuessedTargets } from '../policy/next/missing-nodes.js';
 import { warnOfVolatileQuarantine } from '../output/write-warnings.js';
 import { ask, confirmingTerminal } from './confirm.js';
 import type { Context } from './context.js';
@@ -45,6 +46,8 @@ interface PreviewableRun<End> {
   readonly question: (changes: number, preview: End) => string;
   /** The errors that the text does not show. By default, all. */
   readonly errorsBesideText?: (result: End) => WithProblems['errors'];
+  /** The likely targets of the replicas that were not read, for a refusal that they can clear. */
+  readonly peers?: (result: End) => Promise<GuessedTargets | undefined>;
   /** Exit codes in addition to those for errors and for a dry run with pending changes. */
   readonly exitCodes?: (result: End) => readonly ExitCode[];
 }
@@ -89,7 +92,8 @@ export async function confirmAndRun<End extends WithProblems>(
   if (hasPendingChanges) context.raise(1);
 
   const errorsToPrint = options.json ? undefined : command.errorsBesideText?.(end);
-  await reportProblemsAndRefusals(context, options, end.errors, errorsToPrint);
+  const peers = await command.peers?.(end);
+  await reportProblemsAndRefusals(context, options, end.errors, errorsToPrint, peers);
   return end;
 }
 

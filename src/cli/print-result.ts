@@ -5,6 +5,7 @@ import type { AnswerStream } from '../engine/runtime/stream.js';
 import type { ExitCode } from '../errors.js';
 import type { Page, RunView } from '../output/page.js';
 import { ResultWriter, type ResultSink } from '../output/result-writer.js';
+import type { GuessedTargets } from '../policy/next/missing-nodes.js';
 import type { Context } from './context.js';
 import type { QuarantineOptions } from './options/changing.js';
 import type { OutputOptions } from './options/common.js';
@@ -130,6 +131,7 @@ export async function reportProblemsAndRefusals(
   options: OutputOptions,
   problems: readonly ItemProblem[],
   errorsToPrint = problems,
+  peers?: GuessedTargets,
 ): Promise<void> {
   const refusals = options.json ? [] : errorsToPrint.flatMap((problem) => adviceOf(problem) ?? []);
   if (refusals.length === 0) return reportProblems(context, problems, errorsToPrint);
@@ -140,6 +142,6 @@ export async function reportProblemsAndRefusals(
   );
   const { renderRefusals } = await import('../output/refusal-text.js');
   context.output.errorPage(
-    renderRefusals(refusals, await viewOf(context, options, process.stderr)),
+    renderRefusals(refusals, await viewOf(context, options, process.stderr), peers),
   );
 }

@@ -2,28 +2,44 @@
  * Lays out the refusals of the write gate: the reasons first, and then each command on its own line.
  * The words are in policy/metadata/remedy-text.ts.
  */
-import { valuesOf, withoutOptions, type CommandCall } from '../policy/common/command-call.js';
+import {
+  renderCommand,
+  valuesOf,
+  withoutOptions,
+  type CommandCall,
+} from '../policy/common/command-call.js';
 import { groupByRemedy, type RefusalAdvice } from '../policy/metadata/remedies.js';
 import { terminalOffers, type Offer } from '../policy/metadata/remedy-text.js';
+import { addingTargets, type GuessedTargets } from '../policy/next/missing-nodes.js';
 import { diagnoseCommandLine, freshDryRun, snapshotLines } from './command-line.js';
 import type { RunView } from './page.js';
 import { paragraphs, suggestCommands } from './prose.js';
 import { shortenedLines } from './long-lists.js';
 import type { Style } from './style.js';
 
-/** Segments with the same remedy share its commands. */
+/**
+ * Segments with the same remedy share its commands.
+ *
+ * @param peers the likely targets of the replicas that were not read.
+ */
 export function renderRefusals(
   refusals: readonly RefusalAdvice[],
   { call, style }: RunView,
+  peers?: GuessedTargets,
 ): string {
+  // The operator has not yet seen what a suggested command would change.
+  const dryRun = withoutOptions(call, ['--apply', '--yes']);
+
   return [...groupByRemedy(refusals)]
     .flatMap(([remedy, group]) => {
       const offers = terminalOffers(remedy, group, {
-        // The operator has not yet seen what a suggested command would change.
-        dryRun: withoutOptions(call, ['--apply', '--yes']),
+        dryRun,
         diagnose: (options) => diagnoseCommandLine(call, options),
         refresh: refreshLines(group, call),
       });
+      const needsPeers = peers !== undefined && group.some(({ needsPeer }) => needsPeer);
+      if (needsPeers) offers.unshift(...peerOffers(call, peers));
+
       return [renderFindings(group, style), ...offers.map((offer) => renderOffer(offer, style))];
     })
     .join('');
@@ -33,6 +49,15 @@ function renderFindings(group: readonly RefusalAdvice[], style: Style): string {
   const findings = new Set(group.map(({ finding }) => `malachi: ${finding}.`));
   const hints = new Set(group.flatMap(({ hint }) => (hint ? `${hint}.` : [])));
   return paragraphs([...shortenedLines([...findings], 'refusals'), ...hints], style);
+}
+
+function peerOffers(call: CommandCall, peers: GuessedTargets): Offer[] {
+  const complete = withoutOptions(freshDryRun(call), ['--partial']);
+  const candidates = addingTargets(complete, peers, 'Include the other replicas first.');
+  return candidates.map(({ reason, commands }) => [
+    reason.replace(/\.$/, ''),
+    ...commands.map(renderCommand),
+  ]);
 }
 
 function renderOffer([purpose, ...commands]: Offer, style: Style): string {

@@ -82,7 +82,7 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
   await printResult(context, options, printable);
 
   const errorsToPrint = options.json ? errors : shortenedErrors(errors);
-  await reportProblemsAndRefusals(context, options, errors, errorsToPrint);
+  await reportProblemsAndRefusals(context, options, errors, errorsToPrint, peers);
   if (keepUp && !options.json) context.output.note(keepUpText(keepUp));
 }
 

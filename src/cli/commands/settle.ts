@@ -115,6 +115,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
       ...shortenedErrors(errors),
       ...shortenedErrors(errorsByCause(results)),
     ],
+    peers: (result) => missingTargets(context, options.cluster, result),
     exitCodes: settleExitCodes,
   });
 

@@ -37,6 +37,8 @@ export interface RefusalAdvice {
   readonly wayOut: WayOut;
   /** The harmless causes to rule out first. */
   readonly hint?: string;
+  /** The copy of a replica that was not read may clear the doubt. */
+  readonly needsPeer?: true;
   /** The nodes to ask for a snapshot, best first. */
   readonly nodes?: readonly string[];
   /** Only other metadata can help, so the remedies `diagnose` and `refresh` do not offer `--trust-metadata`. */
@@ -68,9 +70,10 @@ export function adviceAbout(
   const mayBeMistyped = doubt.restsOnSealedAt && !isRaftState(snapshot) && wayOut !== 'own_state';
   // A producer's fast clock looks like a reused name until a peer confirms the seal. An unread peer justifies no alarm.
   const awaitsPeer = doubt.reason === 'reused' && hasUnreadReplica(segment, sources, peers);
+  const needsPeer = awaitsPeer && doubt.restsOnTimestamps;
 
   const hints: string[] = [];
-  if (awaitsPeer && doubt.restsOnTimestamps) hints.push(INCLUDE_PEERS);
+  if (needsPeer) hints.push(INCLUDE_PEERS);
   if (mayBeMistyped) hints.push(CHECK_SEALED_AT);
 
   return {
@@ -80,6 +83,7 @@ export function adviceAbout(
     nodes: stoppedNodeLast([...nodesToAsk(segment, snapshot), ...peers], segment, sources),
     isOutdated: check?.lacksAcknowledgedSegment() === true,
     ...(doubtsSeal(doubt.reason) && !awaitsPeer && { isSealInDoubt: true }),
+    ...(needsPeer && { needsPeer }),
     ...(hints.length > 0 && { hint: hints.join('. ') }),
   };
 }

@@ -85,7 +85,10 @@ describe.each(['plan-overrun', 'settle'])('%s', (command) => {
     const { stdout, stderr } = site.run(`${command} v/n2 ${METADATA} --partial`);
     expect(commandsIn(stdout)).toEqual([]);
     expect(stdout).toContain('Before you start a stopped node, run malachi diagnose');
-    expect(commandsIn(stderr)[0]).toBe('metadata --url http://n3:4041 --out metadata.json');
+    expect(commandsIn(stderr).slice(0, 2)).toEqual([
+      `${command} v/n2 v/n1 v/n3 ${METADATA}`,
+      'metadata --url http://n3:4041 --out metadata.json',
+    ]);
   });
 });
 
@@ -117,6 +120,18 @@ describe("a refusal that a producer's fast clock has caused", () => {
     const { status, stderr } = site.run(`settle v/n2 ${METADATA} --partial`);
     expect([status, unwrapped(stderr)]).toEqual([4, expect.stringContaining(HINT)]);
     expect(site.run(`settle v ${METADATA}`).stdout).toMatch(/^Would truncate 2 copies/);
+  });
+
+  test.each([
+    ['plan-overrun', '', /2 overrun/],
+    ['settle', ' --apply --yes', /^orders-r0-s1\/malachi@n2 +would truncate/m],
+  ])('%s first offers a dry run with the peers', (command, flags, verdict) => {
+    const site = fastClock();
+    const { stderr } = site.run(`${command} v/n2 ${METADATA} --partial${flags}`);
+
+    const [first = ''] = commandsIn(stderr);
+    expect(first).toBe(`${command} v/n2 v/n1 v/n3 ${METADATA}`);
+    expect(site.run(first).stdout).toMatch(verdict);
   });
 
   test('does not ask the stopped node for a snapshot, in JSON or in the library', () => {
