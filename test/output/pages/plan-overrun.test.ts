@@ -124,7 +124,8 @@ test('summarizes an empty plan, including paths that could not be measured', () 
   );
   const problem = { path: '/x', code: 'EACCES', message: 'no', exitCode: 3 } as const;
   expect(renderOverrunPlan({ ...nothing, errors: [problem] }, { call, style })).toBe(
-    '0 copies compared with the sealed size; 1 path could not be measured.\n',
+    '0 copies compared with the sealed size; 1 path could not be measured.\n\nBefore you start a stopped node, ' +
+      "check for remaining problems:\n  malachi diagnose --node 'o'\\''neil@n1=/x' --plan-out plan.json\n",
   );
 });
 
