@@ -47,7 +47,7 @@ interface PreviewableRun<End> {
   /** The errors that the text does not show. By default, all. */
   readonly errorsBesideText?: (result: End) => WithProblems['errors'];
   /** The likely targets of the replicas that were not read, for a refusal that they can clear. */
-  readonly peers?: (result: End) => Promise<GuessedTargets | undefined>;
+  readonly peers?: () => GuessedTargets | undefined;
   /** Exit codes in addition to those for errors and for a dry run with pending changes. */
   readonly exitCodes?: (result: End) => readonly ExitCode[];
 }
@@ -92,8 +92,7 @@ export async function confirmAndRun<End extends WithProblems>(
   if (hasPendingChanges) context.raise(1);
 
   const errorsToPrint = options.json ? undefined : command.errorsBesideText?.(end);
-  const peers = await command.peers?.(end);
-  await reportProblemsAndRefusals(context, options, end.errors, errorsToPrint, peers);
+  await reportProblemsAndRefusals(context, options, end.errors, errorsToPrint, command.peers?.());
   return end;
 }
 

@@ -8,7 +8,7 @@ import {
   withoutOptions,
   type CommandCall,
 } from '../policy/common/command-call.js';
-import { groupByRemedy, type RefusalAdvice } from '../policy/metadata/remedies.js';
+import { groupByRemedy, stoppedNodeLast, type RefusalAdvice } from '../policy/metadata/remedies.js';
 import { terminalOffers, type Offer } from '../policy/metadata/remedy-text.js';
 import { addingTargets, type GuessedTargets } from '../policy/next/missing-nodes.js';
 import { diagnoseCommandLine, freshDryRun, snapshotLines } from './command-line.js';
@@ -67,14 +67,8 @@ function renderOffer([purpose, ...commands]: Offer, style: Style): string {
 
 function refreshLines(group: readonly RefusalAdvice[], call: CommandCall): string[] {
   const nodes = group.flatMap((advice) => advice.nodes ?? []);
+  const givenNodes = valuesOf(call, '--node').map((value) => value.replace(/=.*/s, ''));
   // A saved batch keeps its old seals, so the new snapshot replaces it.
   const repeated = withoutOptions(freshDryRun(call), ['--plan']);
-  return snapshotLines(repeated, peersFirst(nodes, call));
-}
-
-/** A node that is given alone is the stopped one, so it cannot supply a snapshot. */
-function peersFirst(nodes: readonly string[], call: CommandCall): readonly string[] {
-  const [given, another] = valuesOf(call, '--node');
-  if (given === undefined || another !== undefined) return nodes;
-  return [...nodes.filter((node) => !given.startsWith(`${node}=`)), ...nodes];
+  return snapshotLines(repeated, stoppedNodeLast(nodes, givenNodes));
 }

@@ -106,7 +106,7 @@ async function startInspection(context: Context, options: Options, paths: readon
     const { inspectStream } = await import('../../operations/inspect/inspect.js');
     const all = [...paths, ...nodes.map(({ root }) => root)];
     const { places } = surveyOperands(context, all);
-    // A cluster file can name the metadata, but the next command repeats that file only for its nodes.
+    // A cluster file can name the metadata. The suggested command uses that file only if the nodes came from it.
     const lacksMetadata = !hasNodesFromClusterFile(context.call) && lacksRaftState(places);
     return {
       stream: inspectStream(context.disk, all, request, context.runner(options)),

@@ -9,6 +9,7 @@ import { listenerFor } from '../change-warnings.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import type { Context } from '../context.js';
+import type { GuessedTargets } from '../../policy/next/missing-nodes.js';
 import { missingTargets } from '../missing-targets.js';
 import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/changing.js';
 import { RUNNER_OPTIONS } from '../options/common.js';
@@ -94,6 +95,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     assumeUnused: options.yes,
   };
 
+  let peers: GuessedTargets | undefined;
   const end = await confirmAndRun(context, options, {
     currentRun,
     run: async (apply, preview) => {
@@ -105,7 +107,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
         { ...listenerFor(context, options), warn: options.json ? options.warn : undefined },
       );
       const result = await suggestingSnapshot(context.disk, options.cluster, settling);
-      const peers = await missingTargets(context, options.cluster, result);
+      peers = await missingTargets(context, options.cluster, result);
       return completeResult(result, (_, view) => renderSettling(result, { ...view, peers }));
     },
     changes: (result) => changingCopies(result).length,
@@ -115,7 +117,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
       ...shortenedErrors(errors),
       ...shortenedErrors(errorsByCause(results)),
     ],
-    peers: (result) => missingTargets(context, options.cluster, result),
+    peers: () => peers,
     exitCodes: settleExitCodes,
   });
 

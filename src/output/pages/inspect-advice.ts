@@ -17,7 +17,13 @@ import { paragraph } from '../prose.js';
 import { salvageLine, type RenderCall } from '../salvage-line.js';
 import { shortList } from '../words.js';
 import { mayBeUnrelated } from './inspect-finding.js';
-import { SHOWN_SEGMENTS, suggestEach, VolumeAdvice, type PathsView } from './volume-advice.js';
+import {
+  SHOWN_SEGMENTS,
+  suggestEach,
+  segmentsWithGaps,
+  VolumeAdvice,
+  type PathsView,
+} from './volume-advice.js';
 
 export interface InspectionView extends PathsView {
   /** Some paths are on other hosts, so one `recover` or `reindex` cannot reach them all. */
@@ -99,8 +105,7 @@ export class InspectionAdvice {
   /** The step for the findings that these files alone cannot resolve; `null` if there are none. */
   #urgentStep({ gaps, errors, unreadFolders = [] }: InspectionEnd): string | null {
     const volumes = this.#volumes;
-    const withGaps = gaps.map(({ before }) => basename(dirname(before)));
-    const toRepair = [...new Set([...this.#toRepair, ...withGaps])].filter(
+    const toRepair = [...new Set([...this.#toRepair, ...segmentsWithGaps(gaps)])].filter(
       (name) => !volumes.hasVolumes || originalSegmentOf(name) === null,
     );
     if (toRepair.length > 0) return volumes.repair(toRepair, this.#salvageLines);

@@ -1,4 +1,3 @@
-import { basename, dirname } from 'node:path';
 import { safeText } from '../../basics/safe-text.js';
 import type {
   RecoveredFileReport,
@@ -24,7 +23,7 @@ import {
 import { applyText, noBackupWarning, failedPathsText, waitText } from './change-lines.js';
 import { paintState, renderGap } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
-import { VolumeAdvice, type PathsView } from './volume-advice.js';
+import { segmentsWithGaps, VolumeAdvice, type PathsView } from './volume-advice.js';
 
 const COLUMNS: readonly Column[] = [
   ...FILE_COLUMNS,
@@ -98,8 +97,7 @@ export class RecoveryPage {
       this.#hasRecordsAtRisk && !hasOption(view.call, '--discard-recoverable');
     if (!view.applied && summary.due > 0 && !needsRepairFirst) return applyText(view, true, errors);
 
-    const withGaps = gaps.map(({ before }) => basename(dirname(before)));
-    const toRepair = [...new Set([...this.#toRepair, ...withGaps])];
+    const toRepair = [...new Set([...this.#toRepair, ...segmentsWithGaps(gaps)])];
     if (toRepair.length > 0)
       return this.#volumes.repair(toRepair, this.#salvageLines, { isBeforeStart: true });
 

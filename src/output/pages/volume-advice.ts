@@ -1,10 +1,10 @@
 /* The next step of the commands that read files by path, and therefore know nothing about the other replicas. */
-import { dirname, join, relative, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { absolutePath } from '../../basics/paths.js';
 import { safeText } from '../../basics/safe-text.js';
 import { isSegmentName } from '../../format/layout/names.js';
 import { renderCommand, type GivenOption } from '../../policy/common/command-call.js';
-import { inputsOf } from '../command-line.js';
+import { inputsOf, PLAN_OUT } from '../command-line.js';
 import { shortened } from '../long-lists.js';
 import type { RunView } from '../page.js';
 import { paragraph, paragraphs, suggestCommand, suggestCommands } from '../prose.js';
@@ -19,7 +19,7 @@ export interface PathsView extends RunView {
 export const SHOWN_SEGMENTS = 10;
 const TARGET_FLAGS = ['--node', '--ignore-format', '--sudo', '--remote-program'];
 
-/** Learns from the files whether the operands are whole volumes, which `diagnose` and `plan-overrun` need. */
+/** Suggests `diagnose` and `plan-overrun`. Both need whole volumes, so it tracks whether the operands are volumes. */
 export class VolumeAdvice {
   readonly #view: PathsView;
   readonly #operands: ReadonlySet<string>;
@@ -69,7 +69,7 @@ export class VolumeAdvice {
     const request = lacksMetadata
       ? 'Replace FILE with a snapshot, and add the volumes of any other nodes'
       : 'Add the volumes of any other nodes';
-    const plan = { flag: '--plan-out', value: join(this.#planDirectory(), 'plan.json') };
+    const plan = { ...PLAN_OUT, value: join(this.#planDirectory(), PLAN_OUT.value) };
     const line = this.#commandLine('diagnose', [plan]);
     return suggestCommand(`${purpose}, diagnose the cluster. ${request}`, line, style);
   }
@@ -115,6 +115,10 @@ export class VolumeAdvice {
     const enclosing = [...this.#roots].findLast((root) => `${resolve()}/`.startsWith(`${root}/`));
     return enclosing === undefined ? '.' : relative('.', dirname(enclosing));
   }
+}
+
+export function segmentsWithGaps(gaps: readonly { readonly before: string }[]): string[] {
+  return gaps.map(({ before }) => basename(dirname(before)));
 }
 
 /** Like `suggestCommands`, for a step that takes one command for each path. Shortens a long list. */

@@ -65,7 +65,8 @@ export function adviceAbout(
   sources: MetadataSources,
   peers: readonly string[] = [],
 ): RefusalAdvice {
-  const { snapshot, check } = sources;
+  const { snapshot, check, files } = sources;
+  const givenNodes = files ? nodesRead(segment, files) : [];
   const wayOut = wayOutOf(segment, doubt, sources);
   const mayBeMistyped = doubt.restsOnSealedAt && !isRaftState(snapshot) && wayOut !== 'own_state';
   // A producer's fast clock looks like a reused name until a peer confirms the seal. An unread peer justifies no alarm.
@@ -80,7 +81,7 @@ export function adviceAbout(
     segment,
     finding: `${segment} ${findingOf(segment, doubt, snapshot)}`,
     wayOut,
-    nodes: stoppedNodeLast([...nodesToAsk(segment, snapshot), ...peers], segment, sources),
+    nodes: stoppedNodeLast([...nodesToAsk(segment, snapshot), ...peers], givenNodes),
     isOutdated: check?.lacksAcknowledgedSegment() === true,
     ...(doubtsSeal(doubt.reason) && !awaitsPeer && { isSealInDoubt: true }),
     ...(needsPeer && { needsPeer }),
@@ -100,13 +101,12 @@ function hasUnreadReplica(
   return replicas.some((node) => !read.includes(node));
 }
 
-/** A node that is given alone is the stopped one, so it cannot supply a snapshot. */
-function stoppedNodeLast(
+/** Orders the nodes to ask for a snapshot. A node that is given alone is the stopped one, so it cannot supply one. */
+export function stoppedNodeLast(
   nodes: readonly string[],
-  segment: string,
-  { files }: MetadataSources,
+  givenNodes: readonly string[],
 ): readonly string[] {
-  const [given, another] = files ? nodesRead(segment, files) : [];
+  const [given, another] = givenNodes;
   if (given === undefined || another !== undefined) return nodes;
   return [...nodes.filter((node) => node !== given), ...nodes.filter((node) => node === given)];
 }
