@@ -73,7 +73,7 @@ export { inspect, inspectStream } from './library/inspect.js';
 export type { AnswerStream } from './engine/runtime/stream.js';
 export { readAnswer } from './engine/runtime/stream.js';
 export type { CopyToSettle as CopyToSeal } from './operations/settle/plan-copy.js';
-export type { SealOptions } from './operations/settle/seal-at.js';
+export type { SealOptions } from './library/steps.js';
 export type { CopyResult as SealResult } from './operations/settle/copy-result.js';
 
 export type {

@@ -276,10 +276,10 @@ test.each(['local', 'remote'])(
 
 test.each<[SettleOptions, boolean]>([
   [{ apply: true }, false],
-  [{ apply: true, yes: false }, false],
-  [{ apply: true, yes: true }, true],
+  [{ apply: true, yes: true }, false],
+  [{ apply: true, assumeStopped: true }, true],
 ])('settle with %j proceeds if it cannot check for open files: %s', (options, proceeds) => {
-  expect(parseSettleOptions({ targets: 'v', ...options }).request.assumeUnused).toBe(proceeds);
+  expect(parseSettleOptions({ targets: 'v', ...options }).request.assumeStopped).toBe(proceeds);
 });
 
 describe('options are checked before any path is read', () => {

@@ -10,7 +10,7 @@ import type { GuessedTargets } from '../policy/next/missing-nodes.js';
 import { warnOfVolatileQuarantine } from '../output/write-warnings.js';
 import { ask, confirmingTerminal } from './confirm.js';
 import type { Context } from './context.js';
-import type { ApplyOptions, QuarantineOptions } from './options/changing.js';
+import type { ConfirmOptions, QuarantineOptions } from './options/changing.js';
 import type { OutputOptions } from './options/common.js';
 import type { ClusterOptions } from './options/nodes.js';
 import {
@@ -21,8 +21,8 @@ import {
   type WithProblems,
 } from './print-result.js';
 
-type ConfirmOptions = OutputOptions &
-  ApplyOptions & { readonly cluster: Cluster } & Partial<
+type RunOptions = OutputOptions &
+  ConfirmOptions & { readonly cluster: Cluster } & Partial<
     QuarantineOptions & Pick<ClusterOptions, 'nodes'>
   >;
 
@@ -70,7 +70,7 @@ interface Confirmation {
  */
 export async function confirmAndRun<End extends WithProblems>(
   context: Context,
-  options: ConfirmOptions,
+  options: RunOptions,
   command: PreviewableRun<End>,
 ): Promise<End | null> {
   warnOfQuarantine(context, options, command);
@@ -99,7 +99,7 @@ export async function confirmAndRun<End extends WithProblems>(
 /** Warns if the backups would be less durable than the logs. */
 function warnOfQuarantine<End>(
   context: Context,
-  { apply, quarantine, cluster, nodes = [] }: ConfirmOptions,
+  { apply, quarantine, cluster, nodes = [] }: RunOptions,
   command: PreviewableRun<End>,
 ): void {
   if (!apply || typeof quarantine !== 'string') return;
@@ -118,7 +118,7 @@ function warnOfQuarantine<End>(
  */
 async function runCommand<End>(
   context: Context,
-  options: ConfirmOptions,
+  options: RunOptions,
   command: PreviewableRun<End>,
   { preview, text, buffer }: Confirmation & { readonly buffer: BufferedResult | undefined },
 ): Promise<End | null> {
@@ -144,7 +144,7 @@ async function runCommand<End>(
 /** Whether a system error may have left the changes incomplete, and the result does not say so itself. */
 function needsResumeAdvice<End extends WithProblems>(
   context: Context,
-  options: ConfirmOptions,
+  options: RunOptions,
   command: PreviewableRun<End>,
   end: End,
 ): boolean {
@@ -157,7 +157,7 @@ function needsResumeAdvice<End extends WithProblems>(
 /** A change starts with its backup. Without backups, only a failed lock rules out a partial change. */
 function mayHaveWritten<End extends WithProblems>(
   end: End,
-  { hasQuarantine }: ConfirmOptions,
+  { hasQuarantine }: RunOptions,
   { currentRun, changes }: PreviewableRun<End>,
 ): boolean {
   if (changes(end) > 0) return true;
@@ -171,7 +171,7 @@ function mayHaveWritten<End extends WithProblems>(
 /** Shows the plan and the prompt on the terminal, keeping stdout clean. Skipped if nothing changes. */
 async function confirm<End>(
   context: Context,
-  options: ConfirmOptions,
+  options: RunOptions,
   command: PreviewableRun<End>,
 ): Promise<Confirmation> {
   const terminal = confirmingTerminal(context.disk, options);
@@ -213,7 +213,7 @@ async function textOf(buffer: BufferedResult): Promise<string> {
 /** On interrupt, warns that files may have changed. Returns a function that cancels the warning. */
 function warnOnInterrupt(
   context: Context,
-  { quarantine }: ConfirmOptions,
+  { quarantine }: RunOptions,
   noteUndo: () => void,
 ): () => void {
   const remark =

@@ -33,6 +33,10 @@ export function confinedDisk(disk: Disk, directory: string): Disk {
     if (!contains(real)) throw outsideCopy(path);
     return path;
   };
+  // `check` has just created the directory, so no node uses it, even where nothing can prove that.
+  // Any other file may belong to a node, such as a Raft WAL that the case's cluster file names.
+  const isPrivate = (path: string): boolean =>
+    contains(orNull(() => disk.realPath(path), isStorageError));
   return {
     ...disk,
     open: (path, mode, permissions) =>
@@ -42,12 +46,11 @@ export function confinedDisk(disk: Disk, directory: string): Disk {
     unlink: (path) => disk.unlink(inside(path)),
     makeDirectory: (path, permissions) => disk.makeDirectory(inside(path), permissions),
     removeDirectory: (path) => disk.removeDirectory(inside(path)),
-    // `check` has just created the directory, so no node uses it, even where leases cannot prove that.
-    // Any other file may belong to a node, such as a Raft WAL that the case's cluster file names.
     whoHolds: (paths, by) =>
       disk.whoHolds(
-        paths.filter((path) => !contains(orNull(() => disk.realPath(path), isStorageError))),
+        paths.filter((path) => !isPrivate(path)),
         by,
       ),
+    sharedFileSystem: (path) => (isPrivate(path) ? null : (disk.sharedFileSystem?.(path) ?? null)),
   };
 }

@@ -71,7 +71,7 @@ export interface Disk {
   checkWritable?(path: string): void;
   /** The kind of storage that backs `path`. Used only for warnings. */
   storageKind?(path: string): StorageKind;
-  /** The file system's name if other machines can mount it, such as `NFS`. Used only for warnings. */
+  /** The file system's name if other machines can mount it, such as `NFS`. A node may then run unseen. */
   sharedFileSystem?(path: string): string | null;
 }
 

@@ -25,6 +25,8 @@ export class EmptyDirectories {
       stat: (path) => (this.#has(path) ? statOf(path) : disk.stat(path)),
       lstat: (path) => (this.#has(path) ? statOf(path) : disk.lstat(path)),
       freeBytes: (path, user) => disk.freeBytes(this.#has(path) ? dirname(path) : path, user),
+      sharedFileSystem: (path) =>
+        disk.sharedFileSystem?.(this.#has(path) ? dirname(path) : path) ?? null,
       realPath: (path) => (this.#has(path) ? resolve(path) : disk.realPath(path)),
       someNames: (path, count) =>
         this.#has(path) ? [] : [...disk.someNames(path, count), ...namesIn(path)].slice(0, count),

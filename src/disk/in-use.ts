@@ -1,15 +1,18 @@
 /*
  * Prevents writes to the files of a running node. /proc is scanned first, because it identifies the
  * process. If some processes are hidden, file leases are used as well. If neither method can rule
- * out a running node, the operator must confirm with --yes.
+ * out a running node, the operator must confirm with --assume-stopped. Neither method sees another
+ * machine, so that includes every shared file system.
  */
 import { join } from 'node:path';
+import { DATA_LOSS } from '../basics/next-command.js';
 import { BEFORE_A_STOP } from '../basics/stop-advice.js';
 import { sleepMs } from '../basics/sleep.js';
 import { RefusedError, isStorageError, orNull } from '../errors.js';
 import type { Disk, OpenFileCheck } from './disk.js';
 import { findFileHolders, mayBeNode, type FileHolder, type NamedProcess } from './file-holders.js';
 import { forgetInterpreterFailures } from './interpreter.js';
+import { sharedFileSystemOf } from './mounts.js';
 import { checkRaftWals, raftWals } from './raft-wal.js';
 import { logFilesBelow, type WatchedFiles } from './watched-files.js';
 
@@ -56,13 +59,13 @@ interface Blocker {
  * A full check visits every descriptor on the host, and one run can change thousands of copies. If
  * a copy is given and a full check has just passed, only that copy and the Raft WAL are checked again.
  *
- * @param assumeUnused proceed if the check is inconclusive.
+ * @param assumeStopped proceed if the check is inconclusive.
  * @throws RefusedError `EINUSE` if a file is open, `EUNCHECKED` if the check is inconclusive.
  */
 export function requireUnused(
   disk: Disk,
   watchedFiles: WatchedFiles,
-  assumeUnused: boolean,
+  assumeStopped: boolean,
 ): Bystanders {
   const { root, directory } = watchedFiles;
   const passed = passedChecks.get(root);
@@ -72,6 +75,7 @@ export function requireUnused(
   passedChecks.delete(root);
   const isLarge =
     directory !== undefined && (passed !== undefined || isLargeRoot(disk, watchedFiles));
+  const sharedBlocker = assumeStopped ? null : blockerFromSharing(disk, watchedFiles);
   const until = performance.now() + (timedOutRoots.has(root) ? 0 : READER_WAIT_MS);
   for (;;) {
     const startMs = performance.now();
@@ -80,9 +84,12 @@ export function requireUnused(
     const isAllSeen = blindSpot === null && unseen.length === 0;
     const visibleBlocker = blockerAmong(holders);
     const writers = visibleBlocker || isAllSeen ? null : findWriters(disk, watchedFiles);
-    const blocker = writers
-      ? blockerFromLeases(disk, watchedFiles, writers, assumeUnused ? null : blindSpot)
+    const localBlocker = writers
+      ? blockerFromLeases(disk, watchedFiles, writers, assumeStopped ? null : blindSpot)
       : visibleBlocker;
+    // A detected node comes first. After that, running as root would not help on a shared file system.
+    const isDetected = localBlocker?.error.code === 'EINUSE';
+    const blocker = isDetected ? localBlocker : (sharedBlocker ?? localBlocker);
     const endMs = performance.now();
     if (!blocker) {
       const bystanders = { unseen, isInconclusive: writers?.kind === 'unknown', reading: holders };
@@ -205,14 +212,28 @@ function inUse(reason: string, isTransient = false): Blocker {
   return { error: new RefusedError('EINUSE', `refused, ${reason}`), isTransient };
 }
 
-const CONFIRM_STOPPED = `add --yes if the node is already stopped. ${BEFORE_A_STOP}`;
-/** `--yes` comes last, because it would change the copies of a running node that the owner can detect. */
-const RUN_AS_OWNER = `run malachi as the files' owner or as root (over SSH, use --sudo). Only if that is impossible, ${CONFIRM_STOPPED}`;
+/** A shard can be a mount of its own, so the copy's directory decides once it is known. */
+function blockerFromSharing(disk: Disk, { root, directory = root }: WatchedFiles): Blocker | null {
+  const name = sharedFileSystemOf(disk, directory);
+  if (name === null) return null;
+  const cause = `${directory} is on a shared file system (${name}), where a node on another machine cannot be detected`;
+  const error = uncheckedError(cause, 'check that no machine runs a node on this volume');
+  return { error, isTransient: false };
+}
 
 function unchecked(blindSpot: string, check: Exclude<OpenFileCheck, { kind: 'free' }>): Blocker {
   const isHeld = check.kind === 'held';
   const reason = isHeld ? `a process that may be a node is reading ${check.path}` : check.reason;
-  const advice = isDenied(check) ? RUN_AS_OWNER : CONFIRM_STOPPED;
-  const message = `refused, ${blindSpot}, and ${reason}: ${advice}`;
-  return { error: new RefusedError('EUNCHECKED', message), isTransient: isHeld };
+  const safeStep = isDenied(check)
+    ? "run malachi as the files' owner or as root (over SSH, use --sudo)"
+    : 'check that no node is running on this volume';
+  return { error: uncheckedError(`${blindSpot}, and ${reason}`, safeStep), isTransient: isHeld };
+}
+
+function uncheckedError(cause: string, safeStep: string): RefusedError {
+  const override = `${DATA_LOSS}a change can destroy the records of a running node. Only if the node is stopped, add --assume-stopped`;
+  return new RefusedError(
+    'EUNCHECKED',
+    `refused, ${cause}: ${safeStep}. ${BEFORE_A_STOP}. ${override}`,
+  );
 }

@@ -51,7 +51,7 @@ export function askInterpreter(
  *
  * A failure is remembered within an operation, which can send a request for each of thousands of files.
  * It must not outlast the operation: if TMPDIR was full once, a long-lived program would never find
- * a hidden node again, and `yes` would let it change that node's files.
+ * a hidden node again, and `assumeStopped` would let it change that node's files.
  */
 export function forgetInterpreterFailures(): void {
   failedInterpreters = 0;

@@ -1,4 +1,4 @@
-/* Predicts from the mounts, without writing, that a directory cannot be changed or renamed. */
+/* Predicts from the mounts, without writing, that a directory cannot be changed or renamed safely. */
 import { join } from 'node:path';
 import { containsPath } from '../basics/paths.js';
 import { RefusedError, isStorageError, orNull } from '../errors.js';
@@ -60,6 +60,21 @@ export function requireMountedHere(disk: Disk, directory: string): void {
     'ELINK',
     `${directory}: refused, the directory is mounted only in another container: mount the volume where malachi runs, or run malachi in that container`,
   );
+}
+
+/** The FUSE drivers that store their files on this machine. `fuseblk` is any driver for a block device, such as NTFS. */
+const LOCAL_FUSE_TYPE = /^(fuseblk(\..+)?|fuse\.(fuse-overlayfs|ext4|mergerfs|gocryptfs|encfs))$/;
+
+/**
+ * Returns the name of a directory's file system if other machines can mount it, and otherwise `null`.
+ * `statfs` reports one type for every FUSE driver, so the mount table decides. Example: sshfs is shared, but
+ * the fuse-overlayfs of a rootless container is not.
+ */
+export function sharedFileSystemOf(disk: Disk, directory: string): string | null {
+  const name = orNull(() => disk.sharedFileSystem?.(directory) ?? null, isStorageError);
+  if (name !== 'FUSE') return name;
+  const type = mountOf(readMounts(disk), disk.realPath(directory))?.type;
+  return type !== undefined && LOCAL_FUSE_TYPE.test(type) ? null : name;
 }
 
 /** Returns a mount point at or below a directory, or `null`. */

@@ -49,8 +49,10 @@ export interface PlanOverrunOptions extends OverrunOptions {
 export interface SettleOptions extends OverrunOptions, Pick<ClusterOptions, 'jobs'> {
   /** Change the copies. Without it, the call is a dry run. */
   readonly apply?: boolean;
-  /** Proceed even if the nodes cannot be verified as stopped. */
+  /** Confirms `quarantine: false`. */
   readonly yes?: boolean;
+  /** Proceed where a running node cannot be detected, as on NFS or macOS. DATA LOSS if one is running. */
+  readonly assumeStopped?: boolean;
   /**
    * The backup directory; `./malachi-quarantine` by default. On a remote host, a relative path starts beside the
    * log directory. `false` disables backups and requires `yes`.
@@ -98,6 +100,7 @@ const SETTLE_TYPES: Types<SettleOptions> = {
   jobs: 'number',
   apply: 'boolean',
   yes: 'boolean',
+  assumeStopped: 'boolean',
   quarantine: null,
   plan: null,
   all: 'boolean',
@@ -125,7 +128,7 @@ export function parseSettleOptions(options: SettleOptions) {
     all: options.all === true,
     dropRot: options.dropRot === true,
     apply: options.apply === true,
-    assumeUnused: options.yes === true,
+    assumeStopped: options.assumeStopped === true,
     quarantine: quarantineOf(options),
   };
   return { inputs, spec, request, runner };

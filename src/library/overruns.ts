@@ -82,7 +82,7 @@ export async function settle(options: SettleOptions): Promise<Settlement> {
       cluster,
       { ...request, run, inputs: { ...inputs, ...cluster } },
       {
-        ...sessionWarnings(services),
+        ...sessionWarnings((text) => services.note(text)),
         legalHold: (topic) => services.note(`Warning: ${legalHoldText(topic)}.`),
         warn: inputs.warn,
         onInterrupt: atExit,

@@ -82,7 +82,9 @@ export interface PlanRunOptions
   readonly quarantine?: string;
   /** Nodes to write to although their log directories are empty or look swapped. */
   readonly confirmVolumes?: OneOrMore;
-  /** Confirm every volume, and proceed even if the nodes cannot be verified as stopped. */
+  /** Proceed where a running node cannot be detected, as on NFS or macOS. DATA LOSS if one is running. */
+  readonly assumeStopped?: boolean;
+  /** Has no effect, because the library never prompts. */
   readonly yes?: boolean;
 }
 
@@ -125,7 +127,7 @@ const CREATE_OPTIONS = [
 ] satisfies (keyof CreatePlanOptions)[];
 const RUN_OPTIONS = [
   ...COMMON_OPTIONS,
-  ...(['apply', 'quarantine', 'confirmVolumes', 'yes'] as const),
+  ...(['apply', 'quarantine', 'confirmVolumes', 'assumeStopped', 'yes'] as const),
 ] satisfies (keyof PlanRunOptions)[];
 
 /**
@@ -234,7 +236,6 @@ async function run(
   const { planRunInputs, runPlan } = await import('../operations/apply/run-plan.js');
   const plan = await readPlan(path);
   const quarantine = textOf('quarantine', options.quarantine ?? 'malachi-quarantine');
-  const yes = options.yes === true;
   return withController(options, async (controller) => {
     const cluster = await resolveOptions(controller, options, { search: null, plan });
     requireAllHosts(cluster);
@@ -258,10 +259,8 @@ async function run(
       warn,
       hasExplicitMetadata: options.metadata !== undefined,
       quarantine: { local: resolve(quarantine), remote: quarantine },
-      confirmedVolumes: yes
-        ? plan.nodes.map(({ node }) => node)
-        : listOf('confirmVolumes', options.confirmVolumes),
-      assumeUnused: yes,
+      confirmedVolumes: listOf('confirmVolumes', options.confirmVolumes),
+      assumeStopped: options.assumeStopped === true,
     });
     if (result.removed) {
       const { warnOfUnkeptRecords } = await import('../output/pages/removed-records.js');

@@ -61,8 +61,10 @@ export interface RepairOptions extends ClusterOptions, TargetOptions {
   readonly shard?: number;
   /** Maximum copies to repair per node without `yes`. */
   readonly maxMend?: number;
-  /** Proceed even if `maxMend` is exceeded or the nodes cannot be verified as stopped. */
+  /** Confirms `quarantine: false`, and proceeds even if `maxMend` is exceeded. */
   readonly yes?: boolean;
+  /** Proceed where a running node cannot be detected, as on NFS or macOS. DATA LOSS if one is running. */
+  readonly assumeStopped?: boolean;
 }
 
 type Options = RepairOptions | (Omit<RepairOptions, 'nodes'> & { readonly targets: OneOrMore });
@@ -116,7 +118,7 @@ const KNOWN_OPTIONS: readonly string[] = [
   ...(['nodes', 'metadata', 'segments', 'ignoreFormat', 'jobs', 'progress', 'apply'] as const),
   ...(['out', 'quarantine', 'donors', 'prefer', 'without', 'healBits', 'splice'] as const),
   ...(['fillLost', 'shard', 'maxMend', 'yes', 'trustMetadata', 'discardUnproven'] as const),
-  ...(['targets', 'onNote'] as const),
+  ...(['targets', 'onNote', 'assumeStopped'] as const),
 ] satisfies (keyof RepairOptions)[];
 
 function requestOf(options: Options): RepairRequest {
@@ -145,6 +147,7 @@ function requestOf(options: Options): RepairRequest {
     warn,
     apply,
     yes,
+    assumeStopped: options.assumeStopped === true,
     donors: listOf('donors', options.donors),
     without: listOf('without', options.without),
     trustMetadata: listOf('trustMetadata', options.trustMetadata),

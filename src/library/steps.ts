@@ -6,7 +6,6 @@ import type { ByteSource } from '../format/scan/byte-source.js';
 import type { FramesBeyond, FoundFrame } from '../format/scan/find-frames.js';
 import * as resync from '../format/scan/find-frames.js';
 import type { CopyToSettle as CopyToSeal } from '../operations/settle/plan-copy.js';
-import type { SealOptions } from '../operations/settle/seal-at.js';
 import * as settle from '../operations/settle/seal-at.js';
 import type { CopyResult as SealResult } from '../operations/settle/copy-result.js';
 import { RaftReplays } from '../engine/raft/raft-replays.js';
@@ -48,6 +47,13 @@ export function beyondSteps(
   return resync.beyondSteps(source, from, nextOffset, onFrame, kernel);
 }
 
+export interface SealOptions extends Omit<settle.SealOptions, 'assumeStopped'> {
+  /** Proceed where a running node cannot be detected, as on NFS or macOS. DATA LOSS if one is running. */
+  readonly assumeStopped?: boolean;
+  /** Another name for `assumeStopped`, which takes precedence. */
+  readonly assumeUnused?: boolean;
+}
+
 /** A program settles one copy after another, and need not replay unchanged Raft state for each. */
 const replays = new RaftReplays();
 
@@ -64,5 +70,6 @@ export function sealAtSteps(
   copy: CopyToSeal,
   options: SealOptions,
 ): Interruptible<SealResult> {
-  return settle.sealAtSteps(withDiskDefaults(disk), copy, options, replays);
+  const assumeStopped = (options.assumeStopped ?? options.assumeUnused) === true;
+  return settle.sealAtSteps(withDiskDefaults(disk), copy, { ...options, assumeStopped }, replays);
 }

@@ -1,26 +1,24 @@
 /* The warnings about the surroundings of a write, for the commands and the library. */
 import type { Disk } from '../disk/disk.js';
 import { mayBeNode, type FileHolder, type NamedProcess } from '../disk/file-holders.js';
-import { sharedVolumeWarner } from '../engine/commit/shared-volume.js';
 import type { SessionListener } from '../engine/commit/write-session.js';
 import { volatileQuarantine } from '../engine/quarantine/quarantine-durability.js';
 import { shortList } from './words.js';
 
+type Note = (text: string) => void;
+
 interface Services {
   readonly disk: Disk;
-  readonly note: (text: string) => void;
+  readonly note: Note;
 }
 
 /** Turns the events of a write session into warnings. */
-export function sessionWarnings(
-  services: Services,
-): Required<Pick<SessionListener, 'onLocked' | 'unseen' | 'reading'>> {
+export function sessionWarnings(note: Note): Required<Pick<SessionListener, 'unseen' | 'reading'>> {
   return {
-    onLocked: sharedVolumeWarner(services.disk, services.note),
     unseen: (processes, isInconclusive) => {
-      if (isInconclusive) warnOfUncheckedProcesses(services, processes);
+      if (isInconclusive) warnOfUncheckedProcesses(note, processes);
     },
-    reading: (processes) => warnOfReaders(services, processes),
+    reading: (processes) => warnOfReaders(note, processes),
   };
 }
 
@@ -28,7 +26,7 @@ export function sessionWarnings(
 const MAX_LISTED_PROCESSES = 3;
 
 /** Warns about processes whose open files could not be checked, if nothing else has ruled out a writer. */
-function warnOfUncheckedProcesses({ note }: Services, unseen: readonly NamedProcess[]): void {
+function warnOfUncheckedProcesses(note: Note, unseen: readonly NamedProcess[]): void {
   // An operator cannot act on a report about any other program.
   const processes = unseen.filter(mayBeNode);
   if (processes.length === 0) return;
@@ -42,7 +40,7 @@ function warnOfUncheckedProcesses({ note }: Services, unseen: readonly NamedProc
 }
 
 /** Warns about processes that are reading files about to change. Readers do not block changes. */
-function warnOfReaders({ note }: Services, processes: readonly FileHolder[]): void {
+function warnOfReaders(note: Note, processes: readonly FileHolder[]): void {
   for (const { pid, name, path } of processes) {
     note(`Process ${pid} (${name}) is reading ${path} and may see files change.`);
   }

@@ -17,8 +17,9 @@ vi.mock('../../src/disk/file-systems.js', async (load) => ({
 }));
 
 const { EACCES, EAGAIN, EINVAL, ENOLCK } = constants.errno;
-const CONFIRM = 'add --yes if the node is already stopped';
-const OWNER_FIRST = `run malachi as the files' owner or as root (over SSH, use --sudo). Only if that is impossible, ${CONFIRM}`;
+const CHECK_FIRST = 'check that no node is running on this volume. Before you stop a node';
+const OWNER_FIRST =
+  "run malachi as the files' owner or as root (over SSH, use --sudo). Before you stop a node";
 
 /** @param errnos the result of a lease on each file. By default, the lease is granted. */
 function volumeWith(errnos: { readonly log?: number; readonly wal?: number }) {
@@ -38,7 +39,12 @@ function volumeWith(errnos: { readonly log?: number; readonly wal?: number }) {
   const disk = new FaultyDisk().inject({ kind: 'fail', code: 'ENOENT' }, ({ path }) =>
     path.startsWith('/proc'),
   );
-  return { disk, root, files, check: (yes = false) => requireUnused(disk, { root }, yes) };
+  return {
+    disk,
+    root,
+    files,
+    check: (assumeStopped = false) => requireUnused(disk, { root }, assumeStopped),
+  };
 }
 
 function refusal(code: string, part: string): Error {
@@ -53,16 +59,22 @@ test.each([
   ['wal', { wal: EACCES }],
   ['log', { log: EACCES, wal: EINVAL }],
   ['wal', { log: EINVAL, wal: EACCES }],
-] as const)('advises running as the owner of the %s before --yes, given %j', (name, errnos) => {
-  const { files, check } = volumeWith(errnos);
-  const reason = `this user is not permitted to check whether ${files[name]} is open (EACCES)`;
-  expect(check).toThrow(refusal('EUNCHECKED', `${reason}: ${OWNER_FIRST}`));
-  expect(check(true)).toEqual({ unseen: [], isInconclusive: true, reading: [] });
-});
+] as const)(
+  'advises running as the owner of the %s before --assume-stopped, given %j',
+  (name, errnos) => {
+    const { files, check } = volumeWith(errnos);
+    const reason = `this user is not permitted to check whether ${files[name]} is open (EACCES)`;
+    expect(check).toThrow(refusal('EUNCHECKED', `${reason}: ${OWNER_FIRST}`));
+    expect(check(true)).toEqual({ unseen: [], isInconclusive: true, reading: [] });
+  },
+);
 
-test.each([false, true])('is conclusive if leases rule out a writer (--yes: %s)', (yes) => {
-  expect(volumeWith({}).check(yes).isInconclusive).toBe(false);
-});
+test.each([false, true])(
+  'is conclusive if leases rule out a writer (--assume-stopped: %s)',
+  (assumeStopped) => {
+    expect(volumeWith({}).check(assumeStopped).isInconclusive).toBe(false);
+  },
+);
 
 test('advises running as the owner if the Raft directory is private', () => {
   const { disk, files, check } = volumeWith({});
@@ -71,7 +83,7 @@ test('advises running as the owner if the Raft directory is private', () => {
   expect(check).toThrow(refusal('EUNCHECKED', OWNER_FIRST));
 });
 
-test('refuses an open log file even with --yes, although the check of the WAL is denied', () => {
+test('refuses an open log file even with --assume-stopped, although the check of the WAL is denied', () => {
   const { files, check } = volumeWith({ log: EAGAIN, wal: EACCES });
   expect(() => check(true)).toThrow(refusal('EINUSE', `${files.log} open`));
 });
@@ -88,5 +100,5 @@ test.each([
   ['errno 999', 999],
 ])('reports %s without advising another user', (name, errno) => {
   const { files, check } = volumeWith({ log: errno });
-  expect(check).toThrow(refusal('EUNCHECKED', `${files.log} is open (${name}): ${CONFIRM}`));
+  expect(check).toThrow(refusal('EUNCHECKED', `${files.log} is open (${name}): ${CHECK_FIRST}`));
 });

@@ -65,8 +65,8 @@ describe('the in-use check', () => {
     const holders = [{ pid, name: processName(pid), path: file, role: 'writer' }];
     expect(findFileHolders(nodeDisk, { root })).toMatchObject({ holders });
     expect(findFileHolders(nodeDisk, { root, directory: copy })).toMatchObject({ holders });
-    for (const assumeUnused of [true, false]) {
-      expect(() => requireUnused(nodeDisk, { root }, assumeUnused)).toThrow(
+    for (const assumeStopped of [true, false]) {
+      expect(() => requireUnused(nodeDisk, { root }, assumeStopped)).toThrow(
         refusal('EINUSE', `process ${pid} (${processName(pid)}) has ${file} open`),
       );
     }
@@ -118,7 +118,7 @@ describe('the in-use check', () => {
 
     // The second check of a session remembers the timeout, and retries only once. The next session waits again.
     for (const expectations of [[1050, 50], [1050]]) {
-      const session = new WriteSession(nodeDisk, { assumeUnused: false });
+      const session = new WriteSession(nodeDisk, { assumeStopped: false });
       const volume = session.open({ root, node: null });
       for (const expectedMs of expectations) {
         const before = waited.ms;
@@ -145,7 +145,7 @@ describe('the in-use check', () => {
     await holdOpen(site.at(logPath('n3', { seq: 0, start: 0, length: 10 })), 'O_RDONLY');
     const waited = stopClock();
     for (const expectedMs of [1150, 2300]) {
-      const options = { apply: true, assumeUnused: false };
+      const options = { apply: true, assumeStopped: false };
       const { errors } = await restoreEntries(nodeDisk, [site.at('q')], options);
       expect(errors.map(({ code }) => code)).toEqual(['EINUSE', 'EINUSE', 'EINUSE']);
       expect(waited.ms).toBe(expectedMs);

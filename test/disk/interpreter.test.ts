@@ -30,7 +30,7 @@ const RESPONDS_ONCE = 'read -r request; echo -1 -1 0';
 async function beginWrite(): Promise<void> {
   const { nodeDisk } = await import('../../src/disk/node-disk.js');
   const { WriteSession } = await import('../../src/engine/commit/write-session.js');
-  new WriteSession(nodeDisk, { assumeUnused: true }).close();
+  new WriteSession(nodeDisk, { assumeStopped: true }).close();
 }
 
 async function beginLibraryCall(): Promise<void> {

@@ -42,7 +42,7 @@ async function applySettle({ root, inputs }: SmallCluster, options: Partial<Over
     all: true,
     dropRot: false,
     quarantine: join(root, 'quarantine'),
-    assumeUnused: false,
+    assumeStopped: false,
   };
   const { results } = await settleLocalNodes(withoutProcesses(nodeDisk), request, {
     unseen: () => undefined,

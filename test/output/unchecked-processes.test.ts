@@ -1,11 +1,10 @@
 import { expect, test } from 'vitest';
-import { nodeDisk } from '../../src/disk/node-disk.js';
 import { sessionWarnings } from '../../src/output/write-warnings.js';
 
 /** Returns the notes printed for this number of inaccessible processes. */
 function notes(processes: number, isInconclusive = true): string[] {
   const lines: string[] = [];
-  const { unseen } = sessionWarnings({ disk: nodeDisk, note: (line) => void lines.push(line) });
+  const { unseen } = sessionWarnings((line) => void lines.push(line));
   const names = Array.from({ length: processes }, (_, n) => ({ pid: n + 2, name: 'beam.smp' }));
   unseen([...names, { pid: 1, name: 'init' }], isInconclusive);
   return lines;

@@ -35,7 +35,7 @@ async function settle(hosts: MemoryHosts, { dropRot = false } = {}) {
   const before = hosts.logDirectories();
   const batch = { batchSize: 10, after: null, replicationFactor: null, partial: false, failed: [] };
   const inputs = { ...hosts.cluster, ...batch, inventories: [], failedHosts: [] };
-  const how = { plan: null, all: true, apply: true, dropRot, assumeUnused: false };
+  const how = { plan: null, all: true, apply: true, dropRot, assumeStopped: false };
   const request = { ...how, inputs, quarantine: null, remoteQuarantine: 'quarantine' };
   const { results } = await settleHosts(hosts.controller, request, {
     onInterrupt: () => () => undefined,

@@ -60,7 +60,7 @@ class SharedQuarantine {
   }
 
   restore(hosts = HOSTS) {
-    const options = { runs: this.runs, apply: true, assumeUnused: false };
+    const options = { runs: this.runs, apply: true, assumeStopped: false };
     return this.#on(hosts, (quarantines) => quarantines.restore(options));
   }
 
@@ -94,7 +94,7 @@ class SharedQuarantine {
       plannedBytes: null,
     };
     const run = new CurrentRun(newRunRecord('malachi settle', {}));
-    const options = { apply: true, assumeUnused: false, dropRot: false, quarantine, run };
+    const options = { apply: true, assumeStopped: false, dropRot: false, quarantine, run };
     const { outcome } = runToEnd(sealAtSteps(this.diskOf(host), copy, options));
     expect(outcome).toBe(quarantine === null ? 'fenced' : 'trimmed');
     return run.record.id;
@@ -195,7 +195,7 @@ test.each<Case>([
   expect(errors).toMatchObject([refusal('ENOCOPY', /several hosts may have that volume/)]);
   expect(shared.volumes()).toEqual(before);
   const entry = String(/malachi restore (\S+)$/.exec(String(errors[0]?.message))?.[1]);
-  await restoreEntries(shared.diskOf('n3'), [entry], { apply: true, assumeUnused: false });
+  await restoreEntries(shared.diskOf('n3'), [entry], { apply: true, assumeStopped: false });
   expect(shared.volumes()).toEqual(shared.original);
 });
 

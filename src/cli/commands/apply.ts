@@ -12,8 +12,7 @@ const OPTIONS = {
   copies: flagOption('--copies', 'list every change, even in a large plan'),
   confirmedVolumes: listOption(
     '--confirm-volume <node>',
-    "write to this node's log directory although it is empty or seems to belong to another node " +
-      '(--yes confirms all)',
+    "write to this node's log directory although it is empty or seems to belong to another node",
     String,
   ),
   planQuarantine: PLAN_QUARANTINE,

@@ -2,7 +2,6 @@ import { Argument } from 'commander';
 import { ONLY_STOPPED_NODES } from '../../basics/stop-advice.js';
 import { count } from '../../output/words.js';
 import { streamedResult } from '../print-result.js';
-import { sharedVolumeListener } from '../change-warnings.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/changing.js';
@@ -77,9 +76,8 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
     run: currentRun,
     knownNodes: options.cluster.knownNodes,
     rules: options.release ?? undefined,
-    assumeUnused: options.yes,
+    assumeStopped: options.assumeStopped,
     onInterrupt: context.onInterrupt,
-    onLocked: sharedVolumeListener(context),
   };
   const lacksMetadata = lacksRaftState(checkPathsToChange(context, paths));
   const { disk, runner } = await readerFor(context, options);

@@ -1,7 +1,6 @@
 import { Argument } from 'commander';
 import { ONLY_STOPPED_NODES } from '../../basics/stop-advice.js';
 import { completeResult } from '../print-result.js';
-import { sharedVolumeListener } from '../change-warnings.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { applyOptions } from '../options/changing.js';
@@ -58,9 +57,8 @@ async function runReindex(context: Context, options: Options, paths: string[]): 
   const request = {
     indexInterval: options.indexInterval,
     ignoreFormat: options.ignoreFormat,
-    assumeUnused: options.yes,
+    assumeStopped: options.assumeStopped,
     onInterrupt: context.onInterrupt,
-    onLocked: sharedVolumeListener(context),
     progress,
   };
   await confirmAndRun(context, options, {

@@ -153,6 +153,7 @@ async function repairWith(
     quarantine: options.quarantine,
     out: options.out,
     yes: options.yes,
+    assumeStopped: options.assumeStopped,
     ignoreFormat: options.ignoreFormat,
     run: currentRun,
     reconstruction: { healBits, splice, fillLost },

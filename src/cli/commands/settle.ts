@@ -92,7 +92,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     planLimit,
     run: currentRun,
     inputs: options,
-    assumeUnused: options.yes,
+    assumeStopped: options.assumeStopped,
   };
 
   let peers: GuessedTargets | undefined;

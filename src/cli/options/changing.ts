@@ -11,7 +11,7 @@ import {
 import { DEFAULT_QUARANTINE } from '../../policy/common/plan-defaults.js';
 
 /** Options for commands that default to a dry run. */
-export function applyOptions(
+export function confirmOptions(
   change: string,
 ): Record<'apply' | 'dryRun' | 'yes', TypedOption<boolean>> {
   return optionGroup(GROUPS.changes, {
@@ -20,11 +20,22 @@ export function applyOptions(
       '-n, --dry-run',
       'show the changes without making them (the default)',
     ).conflicts('apply'),
-    yes: flagOption(
-      '-y, --yes',
-      'do not prompt, and proceed even if the check for open files is unavailable',
-    ),
+    yes: flagOption('-y, --yes', 'do not prompt'),
   });
+}
+export type ConfirmOptions = ValuesOf<ReturnType<typeof confirmOptions>>;
+
+/** Options for commands that change a log directory, and therefore check that its node is stopped. */
+export function applyOptions(
+  change: string,
+): Record<keyof ConfirmOptions | 'assumeStopped', TypedOption<boolean>> {
+  return {
+    ...confirmOptions(change),
+    assumeStopped: flagOption(
+      '--assume-stopped',
+      'proceed where a running node cannot be detected, as on NFS or macOS (DATA LOSS if one is running)',
+    ).helpGroup(GROUPS.changes),
+  };
 }
 export type ApplyOptions = ValuesOf<ReturnType<typeof applyOptions>>;
 

@@ -5,9 +5,9 @@ import { count } from '../../output/words.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import type { Context } from '../context.js';
-import { PLAN_QUARANTINE, applyOptions } from '../options/changing.js';
+import { PLAN_QUARANTINE, confirmOptions } from '../options/changing.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';
-import { flagOption, GROUPS, listOption, parsedOption } from '../options/kinds.js';
+import { listOption, parsedOption } from '../options/kinds.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
 import { NODES } from '../options/nodes.js';
 import { hostQuarantines, namesNodes } from './host-quarantines.js';
@@ -23,8 +23,7 @@ const OPTIONS = {
   ),
   runs: listOption('--run <id>', 'select the entries of this run', String),
   topics: listOption('--topic <name>', 'select the entries of exactly this topic', String),
-  ...applyOptions('prune: delete the selected entries'),
-  yes: flagOption('-y, --yes', 'do not prompt').helpGroup(GROUPS.changes),
+  ...confirmOptions('prune: delete the selected entries'),
   nodes: NODES,
   planQuarantine: PLAN_QUARANTINE,
   ...HOST_OPTIONS,

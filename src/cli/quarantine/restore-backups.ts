@@ -20,7 +20,6 @@ import { restoreEntries, type RestoreResult } from '../../operations/restore/res
 import { removalPrompt, warnOfUnkeptRecords } from '../../output/pages/removed-records.js';
 import { removalsOf, renderRestoration } from '../../output/pages/restore.js';
 import { withoutOptions } from '../../policy/common/command-call.js';
-import { sharedVolumeListener } from '../change-warnings.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import type { Context } from '../context.js';
 import type { ApplyOptions } from '../options/changing.js';
@@ -105,8 +104,8 @@ async function restore(
   { scope, operands, record }: Undo,
   { apply, preview }: { readonly apply: boolean; readonly preview: Preview | undefined },
 ): Promise<{ readonly restored: RestoreResult; readonly kept: readonly KeptCopy[] }> {
-  const { runs, ignoreFormat, yes: assumeUnused } = options;
-  const request = { runs, ignoreFormat, assumeUnused, record, apply };
+  const { runs, ignoreFormat, assumeStopped } = options;
+  const request = { runs, ignoreFormat, assumeStopped, record, apply };
   const keptIn = ({ results }: RestoreResult) =>
     results.filter(({ hasRemovedRecords }) => apply && hasRemovedRecords);
 
@@ -117,7 +116,6 @@ async function restore(
       knownNodes: options.cluster.knownNodes,
       preview,
       progress: context.progress(options),
-      onLocked: sharedVolumeListener(context),
       onRelocated: (recordedRoot, currentRoot) =>
         context.output.note(`Using ${currentRoot} for entries that were made in ${recordedRoot}.`),
     });

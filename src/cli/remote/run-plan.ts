@@ -25,7 +25,6 @@ import { REPLACED_PLAN } from '../../policy/common/plan-defaults.js';
 import { losesData } from '../../policy/plan/copy-files.js';
 import { legalHoldWarner } from '../change-warnings.js';
 import { confirmAndRun } from '../confirm-and-run.js';
-import { confirmingTerminal } from '../confirm.js';
 import type { Context } from '../context.js';
 import type { ApplyOptions } from '../options/changing.js';
 import type { ProgressOptions } from '../options/common.js';
@@ -56,8 +55,6 @@ export async function runPlanCommand(
     (name) => !plan.nodes.some(({ node }) => node === name),
   ))
     context.output.note(`--confirm-volume ${name}: the plan has no such node`);
-  // The prompt follows a review, which warns about each doubtful volume.
-  const confirmsAll = options.yes || confirmingTerminal(context.disk, options) !== null;
   const { record } = startRun(context, cluster, planRunInputs(path, plan, nodes));
   const request = {
     run: record,
@@ -69,8 +66,8 @@ export async function runPlanCommand(
     metadata,
     hasExplicitMetadata: hasExplicitMetadata(context),
     quarantine: quarantineLocations(cluster, planQuarantine),
-    confirmedVolumes: confirmsAll ? plan.nodes.map(({ node }) => node) : confirmedVolumes,
-    assumeUnused: options.yes,
+    confirmedVolumes,
+    assumeStopped: options.assumeStopped,
     inputs: inputsOf(context.call),
     call: context.call,
     replays: cluster.replays ?? new RaftReplays(),

@@ -63,8 +63,8 @@ export type AuthorizedChange = CopyChange & ({ readonly operation: 'recover' } |
 export interface WriteOptions {
   /** `false` for a dry run. */
   readonly apply: boolean;
-  /** Proceed even if the check for open files is unavailable. */
-  readonly assumeUnused: boolean;
+  /** Proceed where a running node cannot be detected. A node that is detected is still refused. */
+  readonly assumeStopped: boolean;
 }
 
 /** What a change that relies on a seal needs. */

@@ -40,8 +40,8 @@ export interface NodeAccess extends NodeRoot {
 }
 
 export interface SessionOptions {
-  /** Proceed even if the check for open files is unavailable. */
-  readonly assumeUnused: boolean;
+  /** Proceed where a running node cannot be detected. A node that is detected is still refused. */
+  readonly assumeStopped: boolean;
   /** Accept an unsupported `malachi.format`. */
   readonly ignoreFormat?: boolean | undefined;
   /** The caller has its own rule for a volume on which a plan was interrupted. */
@@ -50,13 +50,8 @@ export interface SessionOptions {
   readonly continuesOperation?: true;
 }
 
-export interface LockListener {
-  /** Receives each log directory that was locked for a change, with symlinks resolved. */
-  readonly onLocked?: ((root: string) => void) | undefined;
-}
-
 /** The caller's side of a session. */
-export interface SessionListener extends LockListener {
+export interface SessionListener {
   /** Needed unless the session ends before the event loop runs again. */
   readonly onInterrupt?: OnInterrupt;
   /** Recorded in the locks of an agent, which releases them after this much silence. */
@@ -72,17 +67,17 @@ class LockedVolume {
   /** With symlinks resolved. */
   readonly root: string;
   readonly #lock: LogRootLock;
-  readonly #assumeUnused: boolean;
+  readonly #assumeStopped: boolean;
   readonly #aliases = new Set<string>();
   readonly #raftDirectories = new Set<string>();
   #marks: LogMarks | undefined;
   #isHeld = true;
   #lastUnusedAt = -Infinity;
 
-  constructor(root: string, lock: LogRootLock, assumeUnused: boolean) {
+  constructor(root: string, lock: LogRootLock, assumeStopped: boolean) {
     this.root = root;
     this.#lock = lock;
-    this.#assumeUnused = assumeUnused;
+    this.#assumeStopped = assumeStopped;
   }
 
   /** Omits empty lists. */
@@ -120,7 +115,7 @@ class LockedVolume {
     if (!this.#isHeld || !containsPath(root, directory ?? root))
       throw new RangeError(`${directory ?? root} is not locked`);
     const watched = { root, ...this.walPaths, ...(directory !== undefined && { directory }) };
-    const bystanders = requireUnused(disk, watched, this.#assumeUnused);
+    const bystanders = requireUnused(disk, watched, this.#assumeStopped);
     this.#lastUnusedAt = performance.now();
     return bystanders;
   }
@@ -169,8 +164,7 @@ export class WriteSession {
         this.#requireFormat(root);
         const holder = { ...currentProcess(disk), expirySeconds: this.#listener.lockExpirySeconds };
         const lock = lockLogRoot(disk, root, holder);
-        this.#listener.onLocked?.(root);
-        return new LockedVolume(root, lock, this.#options.assumeUnused);
+        return new LockedVolume(root, lock, this.#options.assumeStopped);
       });
     this.#volumes.set(root, locked);
     if (locked instanceof MalachiError) throw locked;

@@ -294,7 +294,7 @@ async function dryRun(
   if (run.plan.nodes.some(({ node }) => without.includes(node))) return 'impossible';
   const options = {
     apply: false,
-    assumeUnused: true,
+    assumeStopped: true,
     confirmedVolumes: [],
     hasExplicitMetadata: false,
   };

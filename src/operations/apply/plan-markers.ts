@@ -19,7 +19,7 @@ export async function markVolumes(
   request: PlanRunRequest,
   hosts: readonly CheckedHost[],
 ): Promise<Problem[]> {
-  const { plan, path, goal, assumeUnused } = request;
+  const { plan, path, goal, assumeStopped } = request;
   const [source, target] = goal === 'apply' ? ['before', 'after'] : ['after', 'before'];
   if (hosts.every(({ raftProgress = target }) => raftProgress === target)) return [];
   const pending = hosts.filter(({ unfinished }) => unfinished > 0);
@@ -33,7 +33,7 @@ export async function markVolumes(
     const tree = body.plan.raft?.after;
     const after = tree ? treeDigest(tree) : undefined;
     const marker = markerOf(plan, body.plan, { ...run, quarantine: body.quarantine, after });
-    return host.call(markProcedure, { marker, assumeUnused });
+    return host.call(markProcedure, { marker, assumeStopped });
   });
   const problems = problemsAmong(outcomes);
   const isUntouched = hosts.every(({ raftProgress = source }) => raftProgress === source);
@@ -45,7 +45,7 @@ export async function markVolumes(
 /** @param isUndone the volumes are in their state from before the plan. */
 export async function unmarkVolumes(
   controller: Controller,
-  { plan, assumeUnused }: PlanRunRequest,
+  { plan, assumeStopped }: PlanRunRequest,
   hosts: readonly CheckedHost[],
   isUndone: boolean,
 ): Promise<Problem[]> {
@@ -53,7 +53,7 @@ export async function unmarkVolumes(
   if (changed.length === 0) return [];
   const outcomes = await onEachHost(controller, { label: 'Finishing' }, changed, ({ host, body }) =>
     host.call(unmarkProcedure, {
-      assumeUnused,
+      assumeStopped,
       removesRoot: isUndone && body.plan.createsRoot === true,
     }),
   );

@@ -64,7 +64,7 @@ export const settleProcedure: Procedure<HostRequest, HostResponse> = {
   isReadOnly: false,
   request: shaped(
     v.object({
-      ...v.entriesFromList(['apply', 'dropRot', 'assumeUnused'], flag),
+      ...v.entriesFromList(['apply', 'dropRot', 'assumeStopped'], flag),
       items: v.array(workItem),
       quarantine: v.nullable(text),
       run: v.nullable(runRecord),
@@ -87,10 +87,10 @@ export const settleProcedure: Procedure<HostRequest, HostResponse> = {
       input.quarantine &&
       resolveNewQuarantine(disk, resolve(dirname(root), input.quarantine), [root]);
     const run = input.run ? new CurrentRun(input.run) : undefined;
-    const { assumeUnused, apply } = input;
+    const { assumeStopped, apply } = input;
     const session = new WriteSession(
       disk,
-      { assumeUnused, ignoreFormat: target.ignoreFormat },
+      { assumeStopped, ignoreFormat: target.ignoreFormat },
       agent,
     );
     try {
@@ -155,7 +155,7 @@ async function settleCopiesOnHosts(
   hosts: readonly MeasuredHost[],
   allItems: readonly WorkItem[],
 ): Promise<SettledCopies> {
-  const { apply, dropRot, assumeUnused, quarantine: local, remoteQuarantine, run } = request;
+  const { apply, dropRot, assumeStopped, quarantine: local, remoteQuarantine, run } = request;
   const batches = hosts
     .map(({ host, node, raftStamp }) => ({
       host,
@@ -175,7 +175,7 @@ async function settleCopiesOnHosts(
         items,
         apply,
         dropRot,
-        assumeUnused,
+        assumeStopped,
         quarantine,
         raftStamp,
         run: run?.record ?? null,

@@ -188,7 +188,12 @@ async function runSettle(run: StagedRun, call: CommandCall, segments: readonly s
   const batch = { batchSize: 1, after: null, replicationFactor: null, failed: [] };
   const partial = hasOption(call, '--partial');
   const inputs = { ...cluster, ...batch, segments, inventories: [], partial };
-  const how = { plan: null, all: true, dropRot: hasOption(call, '--drop-rot'), assumeUnused: true };
+  const how = {
+    plan: null,
+    all: true,
+    dropRot: hasOption(call, '--drop-rot'),
+    assumeStopped: true,
+  };
   const request = { ...common, ...how, inputs, apply: true };
   const { results } = await settleLocalNodes(run.staging.disk, request, listener);
   requireWorkingStaging(results);
@@ -212,6 +217,7 @@ export async function runRepair(
     maxMend: null,
     out: null,
     yes: true,
+    assumeStopped: true,
   };
   const result = await repair(
     run.staging.disk,

@@ -9,11 +9,7 @@ import { forecastObstacles } from '../../engine/commit/forecast.js';
 import type { Previewed } from '../../engine/commit/preview.js';
 import { spaceForChange, writeOf, type SpaceNeed } from '../../engine/commit/space.js';
 import { clearTemporaryFiles } from '../../engine/commit/temporary-files.js';
-import {
-  WriteSession,
-  type LockedVolume,
-  type LockListener,
-} from '../../engine/commit/write-session.js';
+import { WriteSession, type LockedVolume } from '../../engine/commit/write-session.js';
 import { placeOf, volumeOfTarget, type CopyPlace } from '../../engine/copies/copy-targets.js';
 import {
   fileJob,
@@ -51,7 +47,7 @@ export interface RecoveryEnd {
   };
 }
 
-export interface RecoverRequest extends RecoverOptions, TargetOptions, Previewed, LockListener {
+export interface RecoverRequest extends RecoverOptions, TargetOptions, Previewed {
   readonly onInterrupt: OnInterrupt;
   /** Nodes whose Raft directories are known, for finding a running node. */
   readonly knownNodes?: readonly NodeRoot[];

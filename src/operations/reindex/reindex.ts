@@ -8,7 +8,7 @@ import type { Disk } from '../../disk/disk.js';
 import { forecastObstacles } from '../../engine/commit/forecast.js';
 import type { SpaceNeed } from '../../engine/commit/space.js';
 import { clearTemporaryFiles } from '../../engine/commit/temporary-files.js';
-import { WriteSession, type LockListener } from '../../engine/commit/write-session.js';
+import { WriteSession } from '../../engine/commit/write-session.js';
 import { placeOf, volumeOfTarget } from '../../engine/copies/copy-targets.js';
 import {
   resolveTargets,
@@ -49,7 +49,7 @@ export interface ReindexResult {
   };
 }
 
-export interface ReindexRequest extends ReindexOptions, TargetOptions, LockListener {
+export interface ReindexRequest extends ReindexOptions, TargetOptions {
   readonly onInterrupt: OnInterrupt;
   readonly progress?: Progress | undefined;
 }

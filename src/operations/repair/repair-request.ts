@@ -41,8 +41,10 @@ export interface RepairRequest extends StateSources, Previewed {
   readonly run?: CurrentRun | undefined;
   /** Write the repaired copies to this new log directory instead of repairing in place. */
   readonly out: string | null;
-  /** Skip confirmation, and proceed even if the open-file check is unavailable. */
+  /** Proceed even if `maxMend` is exceeded. */
   readonly yes: boolean;
+  /** Proceed where a running node cannot be detected. */
+  readonly assumeStopped: boolean;
   readonly ignoreFormat: boolean;
 }
 

@@ -95,12 +95,12 @@ export async function* repairStream(
   request: RepairRequest,
   listener: RepairListener,
 ): AnswerStream<RepairedSegment, RepairEnd> {
-  const { nodes, apply, out, yes, ignoreFormat, preview } = request;
+  const { nodes, apply, out, assumeStopped, ignoreFormat, preview } = request;
   checkRequest(disk, request);
   const roots = nodes.map(({ root }) => root);
   const quarantine = quarantineOf(disk, request, roots);
   const changes = apply && out === null;
-  const session = new WriteSession(disk, { assumeUnused: yes, ignoreFormat }, listener);
+  const session = new WriteSession(disk, { assumeStopped, ignoreFormat }, listener);
   const archives = listener.archives ?? new DonorArchives(disk, listener.onInterrupt);
   try {
     const accessByNode = session.acquire(withRaftDirectories(disk, nodes, request.metadata), {

@@ -33,7 +33,7 @@ export interface SettleCopiesOptions {
   readonly quarantine: string | null;
   /** The run to record in the quarantine. */
   readonly run?: CurrentRun | undefined;
-  readonly assumeUnused: boolean;
+  readonly assumeStopped: boolean;
 }
 
 export interface SettleServices {

@@ -81,7 +81,7 @@ export async function settleLocalNodes(
   request: SettleRequest,
   listener: SettleListener,
 ): Promise<SettleResult> {
-  const { inputs, apply, dropRot, run, assumeUnused } = request;
+  const { inputs, apply, dropRot, run, assumeStopped } = request;
   const { nodes, ignoreFormat = false } = inputs;
 
   // The format is checked later, when the session acquires each log directory.
@@ -89,9 +89,9 @@ export async function settleLocalNodes(
   const roots = nodes.map(({ root }) => root);
   const quarantine =
     request.quarantine === null ? null : resolveNewQuarantine(disk, request.quarantine, roots);
-  const options = { apply, dropRot, run, assumeUnused, quarantine };
+  const options = { apply, dropRot, run, assumeStopped, quarantine };
 
-  const session = new WriteSession(disk, { assumeUnused, ignoreFormat }, listener);
+  const session = new WriteSession(disk, { assumeStopped, ignoreFormat }, listener);
   try {
     // A log directory that cannot be acquired blocks only its own copies.
     const access = session.acquire(nodes, { apply, usesNames: true });

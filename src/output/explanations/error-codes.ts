@@ -117,8 +117,10 @@ export const errorCodes: ExplanationGroup = {
     ),
     code(
       'EUNCHECKED',
-      'cannot check whether a file is in use',
-      `If permission was denied, run malachi as the files' owner or as root. Otherwise, add --yes if the node is already stopped. ${BEFORE_A_STOP}.`,
+      'a running node could not be detected here',
+      `If permission was denied, run malachi as the files' owner or as root. In a container, install Perl or Python. ` +
+        `On a shared file system or outside Linux, check yourself that no node runs on the volume. ${BEFORE_A_STOP}. ` +
+        `${DATA_LOSS}a change can destroy the records of a running node. Only if the node is stopped, add --assume-stopped.`,
     ),
     code(
       'ELOCKED',

@@ -1,7 +1,7 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { GenericSchema } from 'valibot';
-import type { LockListener, WriteSession } from '../../engine/commit/write-session.js';
+import type { WriteSession } from '../../engine/commit/write-session.js';
 import type { Disk } from '../../disk/disk.js';
 import type { RaftReplays } from '../../engine/raft/raft-replays.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
@@ -12,7 +12,7 @@ import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { requireOwnVolume } from '../../engine/cluster/volumes.js';
 
 /** What a procedure needs, whether it runs in `malachi agent` or in the controller. */
-export interface Agent extends LockListener {
+export interface Agent {
   readonly disk: Disk;
   readonly target: Target;
   /** The log directory exists only in `disk`'s view. */

@@ -52,7 +52,7 @@ export async function checkPlan(
   request: Requests['check'],
 ): Promise<Responses['check']> {
   const { disk } = agent;
-  const { goal, dryRun, assumeUnused, readsRaft } = request;
+  const { goal, dryRun, assumeStopped, readsRaft } = request;
   const isChanged = countChanges(request.plan) > 0;
   const inspect = async (volume: LockedVolume | null): Promise<Responses['check']> => {
     const planned = await comparePlan(agent, request, goal);
@@ -107,20 +107,20 @@ export async function checkPlan(
   };
   // Without a log directory there is no lock, so nothing may be written.
   const volume =
-    dryRun || agent.lacksRoot ? null : await lockIfNeeded(agent, assumeUnused, isChanged);
+    dryRun || agent.lacksRoot ? null : await lockIfNeeded(agent, assumeStopped, isChanged);
   if (volume) return inspect(volume);
   requireUnlocked(disk, resolveRoot(agent));
-  requireUnused(disk, volumeOf(agent), assumeUnused);
+  requireUnused(disk, volumeOf(agent), assumeStopped);
   return inspect(null);
 }
 
 /** A node that the plan does not change needs no write access, so it is locked only if it can be. */
 function lockIfNeeded(
   agent: Agent,
-  assumeUnused: boolean,
+  assumeStopped: boolean,
   isChanged: boolean,
 ): Promise<LockedVolume | null> {
-  return holdLock(agent, assumeUnused).catch((error: unknown) => {
+  return holdLock(agent, assumeStopped).catch((error: unknown) => {
     if (isChanged || !isStorageError(error)) throw error;
     return null;
   });

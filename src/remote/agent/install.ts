@@ -36,9 +36,9 @@ import { lastChangeOf } from './root-state.js';
 
 export function install(agent: Agent, request: Requests['install']): Promise<Responses['install']> {
   const { disk } = agent;
-  const { assumeUnused, pending } = request;
-  makeNewRoot(agent, assumeUnused);
-  return withLock(agent, assumeUnused, async (volume) => {
+  const { assumeStopped, pending } = request;
+  makeNewRoot(agent, assumeStopped);
+  return withLock(agent, assumeStopped, async (volume) => {
     const planned = await comparePlan(agent, request, 'apply', true);
     const { root, quarantine, copies } = planned;
     const waiting = copies.flatMap(({ state, plan }) => (state === 'before' ? plan.path : []));

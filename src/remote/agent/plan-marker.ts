@@ -22,19 +22,19 @@ import { raftPlaceOf } from './raft-place.js';
 import { heldLocks } from '../../engine/copies/held-locks.js';
 
 export async function mark(agent: Agent, request: Requests['mark']): Promise<Responses['mark']> {
-  makeNewRoot(agent, request.assumeUnused);
-  writePlanMarker(agent.disk, await holdLock(agent, request.assumeUnused), request.marker);
+  makeNewRoot(agent, request.assumeStopped);
+  writePlanMarker(agent.disk, await holdLock(agent, request.assumeStopped), request.marker);
   return {};
 }
 
 export async function unmark(
   agent: Agent,
-  { assumeUnused, removesRoot }: Requests['unmark'],
+  { assumeStopped, removesRoot }: Requests['unmark'],
 ): Promise<Responses['unmark']> {
   const { disk, target } = agent;
   const paths = ['', TEMPORARY_SUFFIX].map((suffix) => join(target.root, PLAN_MARKER + suffix));
   if (paths.some((path) => pathExists(disk, path)))
-    await withLock(agent, assumeUnused, (volume) =>
+    await withLock(agent, assumeStopped, (volume) =>
       Promise.resolve(removePlanMarker(disk, volume)),
     );
   if (removesRoot) bestEffort(() => removeIfEmpty(disk, target.root));

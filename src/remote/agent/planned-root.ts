@@ -70,11 +70,11 @@ const LOCK_ATTEMPTS = 50;
 const LOCK_RETRY_MS = 100;
 
 /** Creates the log directory if the plan says that it is new, unless the node is running. */
-export function makeNewRoot(agent: Agent, assumeUnused: boolean): void {
+export function makeNewRoot(agent: Agent, assumeStopped: boolean): void {
   const { disk } = agent;
   const { root, newRoot } = agent.target;
   if (!newRoot || pathExists(disk, root)) return;
-  requireUnused(withDirectory(disk, root, newRoot), volumeOf(agent), assumeUnused);
+  requireUnused(withDirectory(disk, root, newRoot), volumeOf(agent), assumeStopped);
   const { permissions } = disk.stat(dirname(root));
   makeDirectoryWith(disk, root, { ...newRoot, permissions: permissions & 0o755 });
   disk.syncDirectory(dirname(root));
@@ -84,11 +84,11 @@ export function makeNewRoot(agent: Agent, assumeUnused: boolean): void {
  * Locks the log directory, unless an earlier call has left it locked, and checks that no node is
  * running. The lock is held until `releaseLock`, or until the agent ends.
  */
-export async function holdLock(agent: Agent, assumeUnused: boolean): Promise<LockedVolume> {
+export async function holdLock(agent: Agent, assumeStopped: boolean): Promise<LockedVolume> {
   const { disk, target, locks } = agent;
   resolveRoot(agent);
   for (let attempt = 1; ; attempt++) {
-    const options = { assumeUnused, ignoreFormat: target.ignoreFormat, checksPlan: true } as const;
+    const options = { assumeStopped, ignoreFormat: target.ignoreFormat, checksPlan: true } as const;
     const session = locks.get(target.node) ?? new WriteSession(disk, options, agent);
     locks.set(target.node, session);
     try {
@@ -117,12 +117,12 @@ export function releaseLock({ target, locks }: Agent): void {
  */
 export async function withLock<T>(
   agent: Agent,
-  assumeUnused: boolean,
+  assumeStopped: boolean,
   work: (volume: LockedVolume) => Promise<T>,
 ): Promise<T> {
   let isMarked = false;
   try {
-    const result = await work(await holdLock(agent, assumeUnused));
+    const result = await work(await holdLock(agent, assumeStopped));
     isMarked = markerPathIn(agent.disk, agent.target.root) !== null;
     return result;
   } finally {

@@ -5,7 +5,6 @@
  */
 import type { Disk } from '../../disk/disk.js';
 import { overlay } from '../../disk/overlay.js';
-import { sharedVolumeWarner } from '../../engine/commit/shared-volume.js';
 import { RaftReplays } from '../../engine/raft/raft-replays.js';
 import { nextEventLoopTurn, yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
@@ -172,15 +171,13 @@ class Session {
     );
     this.#timeoutSeconds = timeoutSeconds;
     const flow = new BlockFlow({ hasCredits: !isSingleUse });
-    const warnings: string[] = [];
-    const onLocked = sharedVolumeWarner(this.#host.disk, (text) => warnings.push(text));
     const answer = async (): Promise<object> => {
       try {
         const procedure = await this.#host.findProcedure(kind);
         if (!procedure) throw protocolError('an unknown request');
         const input = validated(procedure.request, body, protocolError);
         return {
-          result: await procedure.run({ ...this.#services(id, flow), target, onLocked }, input),
+          result: await procedure.run({ ...this.#services(id, flow), target }, input),
         };
       } catch (error) {
         if (!isExpected(error)) throw error;
@@ -192,13 +189,7 @@ class Session {
     };
     const finished = answer();
     const answered = finished
-      .then((value) =>
-        this.#write({
-          type: 'message',
-          id,
-          value: { ...value, ...(warnings.length > 0 && { warnings }) },
-        }),
-      )
+      .then((value) => this.#write({ type: 'message', id, value }))
       .catch((cause: unknown) => this.#fail(cause))
       .finally(() => {
         this.#calls.delete(id);

@@ -7,7 +7,7 @@ import { StorageError } from '../../errors.js';
 import { borrowBuffer, releaseBuffer } from './block-buffers.js';
 
 const GREETING = 'malachi-agent ';
-const PROTOCOL = 10;
+const PROTOCOL = 11;
 const COMMIT = /\+[\da-f]+/;
 const HEADER_BYTES = 9;
 const MAX_NOISE_BYTES = 1024 * 1024;

@@ -2,7 +2,6 @@ import pLimit from 'p-limit';
 import { itemAt, sumOf } from '../../basics/lists.js';
 import type { HostAccess } from '../../control-plane/cluster-file.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
-import { sharedVolumeWarner } from '../../engine/commit/shared-volume.js';
 import { RaftReplays } from '../../engine/raft/raft-replays.js';
 import { autoRunner } from '../../engine/runtime/auto-runner.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
@@ -204,7 +203,6 @@ export function localHost(
   const counter = sharedProgress(advance, (total) => host.onTotal?.(total));
   const runner = autoRunner(disk, jobs, counter);
   const locks: Agent['locks'] = new Map();
-  const onLocked = sharedVolumeWarner(disk, controller.note);
   const agentOf = ({ send, receive }: Transfer = {}): Agent => {
     const blocks = send?.[Symbol.asyncIterator]();
     return {
@@ -215,7 +213,6 @@ export function localHost(
       locks,
       replays,
       onInterrupt,
-      onLocked,
       advance,
       send: async (bytes) => {
         await receive?.(bytes);

@@ -62,7 +62,6 @@ export function remoteHost(controller: Controller, target: Target, access: HostA
       });
       if ('message' in reply) {
         const response = validated(responseHead, reply.message, protocolError);
-        for (const warning of response.warnings ?? []) controller.note(`${host.name}: ${warning}`);
         if ('error' in response) throw errorOf(response.error);
         return validated(procedure.response, response.result, protocolError);
       }

@@ -88,7 +88,7 @@ describe.each(Object.entries(SANDBOXES))('%s', (_, sandbox) => {
     const node = spawn('sh', ['-c', 'exec 3<>"$1"; echo; exec sleep 600', 'sh', file]);
     onTestFinished(() => void node.kill('SIGKILL'));
     await once(node.stdout, 'data');
-    for (const more of [[], ['--yes']]) {
+    for (const more of [[], ['--yes', '--assume-stopped']]) {
       const { status, stdout } = run(sandbox, [...args, ...more]);
       expect(outcomes(stdout)).toContain('malachi@n3 refused EINUSE');
       expect(status).toBe(4);
@@ -105,19 +105,19 @@ describe.each(Object.entries(SANDBOXES))('%s', (_, sandbox) => {
     ]);
   });
 
-  test('requires --yes if open files cannot be checked', (context) => {
+  test('requires --assume-stopped if open files cannot be checked', (context) => {
     requirePossible(context, sandbox);
     const { file, args } = prepare();
     const before = readFileSync(file);
     const wrapped = [...sandbox, 'env', 'PATH=/nowhere'];
-    const refused = run(wrapped, args);
+    const refused = run(wrapped, [...args, '--yes']);
     expect(outcomes(refused.stdout)).toEqual([
       'malachi@n3 refused EUNCHECKED',
       'malachi@n1 refused EUNCHECKED',
     ]);
     expect(refused.status).toBe(4);
     expect(readFileSync(file).equals(before)).toBe(true);
-    const { stdout } = run(wrapped, [...args, '--yes']);
+    const { stdout } = run(wrapped, [...args, '--assume-stopped']);
     expect(outcomes(stdout)).toEqual(['malachi@n3 trimmed', 'malachi@n1 fenced']);
   });
 });

@@ -149,7 +149,13 @@ test.each([
     partial: false,
     failed: [],
   };
-  const options = { plan: null, all: false, dropRot: false, assumeUnused: false, quarantine: null };
+  const options = {
+    plan: null,
+    all: false,
+    dropRot: false,
+    assumeStopped: false,
+    quarantine: null,
+  };
   const request = { ...options, inputs, preview: new Preview() };
   const run = (apply: boolean) =>
     settleLocalNodes(quietDisk, { ...request, apply }, { onInterrupt: () => () => undefined });

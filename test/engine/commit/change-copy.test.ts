@@ -50,7 +50,7 @@ interface Writer {
 }
 
 const quarantineOf = ({ root }: MadeCopy): string => join(root, 'quarantine');
-const OPTIONS = { apply: true, assumeUnused: false };
+const OPTIONS = { apply: true, assumeStopped: false };
 const trimmed = SCENARIOS['trimmed over three files'];
 const broken = REPAIR_SCENARIOS['a file missing, the last one torn'];
 if (!trimmed || !broken) throw new Error('the scenarios have other names');

@@ -78,7 +78,7 @@ async function recover(
   preview?: Preview,
   path = root,
 ): Outcome {
-  const options = { preallocBytes: 0, discardRecoverable: false, assumeUnused: false };
+  const options = { preallocBytes: 0, discardRecoverable: false, assumeStopped: false };
   const request = { ...options, apply, preview, quarantine, onInterrupt };
   const [, end] = await collectStream(recoverStream(quietDisk, [path], request));
   return end;
@@ -107,7 +107,7 @@ const COMMANDS = {
         preview,
         onInterrupt,
         indexInterval: null,
-        assumeUnused: false,
+        assumeStopped: false,
       }),
   },
   repair: {
@@ -127,6 +127,7 @@ const COMMANDS = {
           maxMend: null,
           out: null,
           yes: false,
+          assumeStopped: false,
           ignoreFormat: false,
           quarantine,
           apply,
@@ -154,7 +155,7 @@ const COMMANDS = {
         partial: false,
         failed: [],
       };
-      const options = { plan: null, all: false, dropRot: false, assumeUnused: false };
+      const options = { plan: null, all: false, dropRot: false, assumeStopped: false };
       const request = { ...options, inputs, quarantine, apply, preview };
       const { results, errors } = await settleLocalNodes(quietDisk, request, { onInterrupt });
       return { errors: [...errors, ...results.flatMap(({ error }) => error ?? [])] };
@@ -163,7 +164,7 @@ const COMMANDS = {
   restore: {
     addWork: addBackup,
     run: ({ quarantine }, apply, preview) =>
-      restoreEntries(quietDisk, [quarantine], { apply, preview, assumeUnused: false }),
+      restoreEntries(quietDisk, [quarantine], { apply, preview, assumeStopped: false }),
   },
   prune: {
     addWork: addBackup,
@@ -173,7 +174,7 @@ const COMMANDS = {
   'restore on a host': {
     addWork: addBackup,
     run: (cluster, apply, preview) =>
-      onHost(cluster, (host) => host.restore({ runs: [], apply, assumeUnused: false }, preview)),
+      onHost(cluster, (host) => host.restore({ runs: [], apply, assumeStopped: false }, preview)),
   },
   'prune on a host': {
     addWork: addBackup,

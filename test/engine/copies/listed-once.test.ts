@@ -41,7 +41,15 @@ function dryRepair(disk: Disk) {
   };
   return repair(
     disk,
-    { ...cluster, ...choices, apply: false, yes: false, quarantine: null, out: null },
+    {
+      ...cluster,
+      ...choices,
+      apply: false,
+      yes: false,
+      assumeStopped: false,
+      quarantine: null,
+      out: null,
+    },
     { onInterrupt: () => () => undefined, unseen: () => undefined, runner: inProcessRunner(disk) },
   );
 }
@@ -85,7 +93,7 @@ test('reindex lists a copy of many files no more often than a copy of two', asyn
     };
     const request = {
       apply: true,
-      assumeUnused: true,
+      assumeStopped: true,
       indexInterval: null,
       onInterrupt: () => () => undefined,
     };

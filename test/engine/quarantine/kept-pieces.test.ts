@@ -46,7 +46,7 @@ function repaired(damage: keyof typeof DAMAGES, options = '') {
   const undo = async (disk: Disk, apply: boolean) => {
     const { results, errors } = await restoreEntries(withoutProcesses(disk), [entry], {
       apply,
-      assumeUnused: false,
+      assumeStopped: false,
     });
     expect(errors).toEqual([]);
     return results[0]?.removed;
@@ -87,7 +87,7 @@ test('finds the removed records between the equal parts of a large file', async 
 
   const { results } = await restoreEntries(withoutProcesses(nodeDisk), [entry], {
     apply: true,
-    assumeUnused: false,
+    assumeStopped: false,
   });
 
   const piece = `${NAME}.0${2000 * FRAME_BYTES}-${3501 * FRAME_BYTES}`;

@@ -77,7 +77,7 @@ describe('recover reports gaps before the last file', () => {
     apply: false,
     preallocBytes: 0,
     discardRecoverable: false,
-    assumeUnused: true,
+    assumeStopped: true,
     quarantine: null,
     onInterrupt: () => () => undefined,
   };

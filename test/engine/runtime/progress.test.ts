@@ -57,7 +57,7 @@ const reindexing: Work = (path, progress) =>
   reindex(nodeDisk, [path], {
     apply: false,
     indexInterval: null,
-    assumeUnused: false,
+    assumeStopped: false,
     progress,
     onInterrupt: () => () => undefined,
   });

@@ -228,7 +228,7 @@ function sealAt(site: Site): CliResult {
     seal: { startOffset: 0n, endOffset: 5n, byteSize: BigInt(5 * FRAME_BYTES) },
     plannedBytes: null,
   };
-  const options = { apply: true, assumeUnused: false, dropRot: false, quarantine: QUARANTINE };
+  const options = { apply: true, assumeStopped: false, dropRot: false, quarantine: QUARANTINE };
   return site.call('sealAtSteps', copy, options);
 }
 

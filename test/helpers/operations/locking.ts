@@ -14,7 +14,7 @@ const unmarkedDisk: Disk = { ...nodeDisk, symbolicLink: () => undefined };
 
 /** Opens a log directory for a test that calls a writer directly. */
 export function lockedVolume({ logRoot }: { readonly logRoot: string }): LockedVolume {
-  return new WriteSession(unmarkedDisk, { assumeUnused: false }).open({
+  return new WriteSession(unmarkedDisk, { assumeStopped: false }).open({
     node: null,
     root: logRoot,
   });

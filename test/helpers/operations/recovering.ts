@@ -45,7 +45,7 @@ export function recoverCopy(
     apply: true,
     preallocBytes: 0,
     discardRecoverable: false,
-    assumeUnused: false,
+    assumeStopped: false,
     quarantine: join(root, 'quarantine'),
     ...options,
   };

@@ -21,7 +21,7 @@ export function reindexCopy(
   const quiet = withoutProcesses(disk);
   const target = [...resolveTargets(quiet, [directory], {}).files].at(-1);
   if (!target) throw new Error(`${directory} has no file`);
-  const options = { apply, indexInterval, assumeUnused: false };
+  const options = { apply, indexInterval, assumeStopped: false };
   const volume = lockedVolume({ logRoot });
   const errors: unknown[] = [];
   const [report] = runToEnd(

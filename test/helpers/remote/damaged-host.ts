@@ -36,7 +36,7 @@ export async function damagedHost(cluster: TestCluster = outage({ batches: true 
   const nodePlan = itemAt(plan.nodes, 0);
   const { root } = nodePlan;
   const volume = join(root, '..');
-  const body = { id: plan.id, plan: nodePlan, quarantine: 'quarantine', assumeUnused: false };
+  const body = { id: plan.id, plan: nodePlan, quarantine: 'quarantine', assumeStopped: false };
   const store = new BlockReader(quietDisk, blockFileOf(hosts.planPath));
   const [controller, request] = [hosts.controller, hosts.request('apply')];
   const { hosts: checked } = await withPlanHosts(controller, request, (all) =>

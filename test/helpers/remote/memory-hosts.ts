@@ -127,7 +127,7 @@ export class MemoryHosts {
       apply: true,
       quarantine: { local: join(this.workplace, 'quarantine'), remote: 'malachi-quarantine' },
       confirmedVolumes: [],
-      assumeUnused: false,
+      assumeStopped: false,
       ...options,
     };
   }

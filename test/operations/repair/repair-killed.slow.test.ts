@@ -45,6 +45,7 @@ function run(
     quarantine: quarantine === null ? null : join(place, quarantine),
     out: null,
     yes: true,
+    assumeStopped: true,
     ignoreFormat: false,
   };
   return repair(withoutProcesses(disk), request, {
@@ -159,7 +160,7 @@ it.each<[string, string | null]>([
       }
       if (next === 'restore') {
         const entries = existsSync(join(place, 'kept')) ? [join(place, 'kept')] : [];
-        const options = { apply: true, assumeUnused: true };
+        const options = { apply: true, assumeStopped: true };
         await restoreEntries(withoutProcesses(nodeDisk), entries, options);
       }
       const { segments } = await run(nodeDisk, place, true, next);

@@ -22,7 +22,7 @@ function settledCopy(): { root: string; entry: string } {
   return { root, entry: settle(nodeDisk, { root, ...copy }).quarantine ?? '' };
 }
 
-const applied = { apply: true, assumeUnused: false };
+const applied = { apply: true, assumeStopped: false };
 
 test.each<[string, (manifest: Record<string, unknown>) => void, string]>([
   ['a log directory elsewhere', (made) => (made['log_root'] = '/tmp'), '/log_root'],

@@ -38,7 +38,7 @@ function settledCopy(): MadeCopy & { entry: string; before: Map<string, string> 
   return { ...copy, entry: quarantine ?? '', before };
 }
 
-const applied = { apply: true, assumeUnused: false };
+const applied = { apply: true, assumeStopped: false };
 
 describe('restore', () => {
   test.each([

@@ -54,7 +54,7 @@ describe('seal_at on each copy of the golden cluster', () => {
     const quarantine = join(root, 'quarantine');
     const copy = copyToSeal(root, key, want.dir);
     const before = readTree(join(root, node));
-    const options = { apply: false, quarantine, dropRot: false, assumeUnused: false };
+    const options = { apply: false, quarantine, dropRot: false, assumeStopped: false };
     const dry = runToEnd(sealAtSteps(nodeDisk, copy, options));
     expect(readTree(join(root, node))).toEqual(before);
 

@@ -65,7 +65,7 @@ describe('settling a copy', () => {
     const logRoot = pathOf(copy);
     const given = { ...copy, logRoot, directory: join(logRoot, copy.segment) };
     const quarantine = join(copy.root, 'quarantine');
-    const options = { assumeUnused: true, dropRot: true, quarantine: relative('.', quarantine) };
+    const options = { assumeStopped: true, dropRot: true, quarantine: relative('.', quarantine) };
     const run = (apply: boolean) => runToEnd(sealAtSteps(nodeDisk, given, { ...options, apply }));
     expect(run(false)).toMatchObject({ outcome: 'trimmed', error: null });
     expect(run(true)).toMatchObject({
@@ -91,7 +91,7 @@ describe('settling a copy', () => {
     expect(readFileSync(join(copy.directory, 'SETTLED'), 'utf8')).toBe(
       `end_offset=2\nrecords=2\nbyte_size=${frames(0, 2).length}\n`,
     );
-    const options = { apply: true, dropRot: true, assumeUnused: false };
+    const options = { apply: true, dropRot: true, assumeStopped: false };
     const dropped = runToEnd(
       sealAtSteps(nodeDisk, copy, { ...options, quarantine: join(copy.root, 'quarantine') }),
     );

@@ -121,7 +121,7 @@ test('the dry run, the real run and the files agree on every count and change', 
             apply,
             dropRot,
             quarantine: null,
-            assumeUnused: true,
+            assumeStopped: true,
           }),
         );
       const [dry, result] = [run(false), run(true)];
@@ -151,7 +151,7 @@ test('preserves records below the seal and is idempotent and reversible for any 
       const held = intactPrefix(copy);
       const options = { apply: false, quarantine: join(root, 'quarantine'), dropRot: false };
       const dry = runToEnd(
-        sealAtSteps(withoutProcesses(nodeDisk), copy, { ...options, assumeUnused: false }),
+        sealAtSteps(withoutProcesses(nodeDisk), copy, { ...options, assumeStopped: false }),
       );
       expect(readTree(copy.logRoot)).toEqual(before);
       const result = settle(nodeDisk, copy);

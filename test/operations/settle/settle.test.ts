@@ -28,7 +28,7 @@ function request(cluster: string, more: Partial<SettleRequest> = {}): SettleRequ
     all: true,
     dropRot: false,
     quarantine: `${cluster}-quarantine`,
-    assumeUnused: false,
+    assumeStopped: false,
     ...more,
   };
 }

@@ -41,6 +41,10 @@ malachi_reads_before_restart: true
 # the limit may mean that the wrong volume is mounted.
 malachi_max_mend:
 
+# Whether to change copies where a running node cannot be detected, as on NFS. The playbooks stop only
+# this host's node. DATA LOSS if another machine runs a node on the same volume.
+malachi_assume_stopped: false
+
 # On the hosts: the parent directories for the quarantine and for temporary exported ranges. Hosts
 # may share them.
 malachi_work_dir: /var/lib/malachi-fleet

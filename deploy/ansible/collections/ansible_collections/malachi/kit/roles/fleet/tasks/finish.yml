@@ -7,4 +7,5 @@
       node: '{{ malachi_node }}={{ malachi_log_root }}'
       segment: '{{ malachi_half_repaired }}'
       quarantine: '{{ malachi_work_dir }}/quarantine'
+      assume-stopped: '{{ malachi_assume_stopped | bool }}'
     apply: true

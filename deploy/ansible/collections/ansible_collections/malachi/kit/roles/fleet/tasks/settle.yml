@@ -7,6 +7,7 @@
       plan: plan.json
       node: '{{ malachi_node }}={{ malachi_log_root }}'
       quarantine: '{{ malachi_work_dir }}/quarantine'
+      assume-stopped: '{{ malachi_assume_stopped | bool }}'
     documents:
       plan.json: "{{ malachi_plan.answer | combine({'actions': malachi_actions}) }}"
     apply: true
