@@ -7,7 +7,7 @@ import { createServer } from 'node:http';
 import { join, resolve } from 'node:path';
 import { root } from '../source.mjs';
 import { PLACE } from './left.mjs';
-import { unpack } from './lines.mjs';
+import { unpack } from './unpack.mjs';
 import { recordIfNew } from './store.mjs';
 
 const [checkout, commit] = [resolve(process.argv[2]), process.argv[3]];
@@ -56,6 +56,18 @@ async function recordDocuments() {
   for (const node of ['n1', 'n2'])
     cpSync(join(cwd, 'n3/orders-r0-s1'), join(cwd, node, 'orders-r0-s1'), { recursive: true });
   await save('exceeded-plan.json', 'plan-overrun', '--json', ...metadata, ...nodes);
+  await run('diagnose', ...metadata, ...nodes, '--plan-out', 'exceeded-cluster-plan.json');
+  record('exceeded-cluster-plan.json');
+  // The orphan sweep would delete this directory, which has a segment's name but no log file.
+  cpSync(join(cwd, 'n1'), join(cwd, 'cluttered'), { recursive: true });
+  cpSync(join(cwd, 'metadata.json'), join(cwd, 'cluttered/notes-r0-s0/metadata.json'));
+  await save(
+    'other-contents-records.json',
+    'inventory',
+    '--records',
+    '--node',
+    'malachi@n1=cluttered',
+  );
   // The only log file of this copy is sealed, and has no record.
   cpSync(join(cwd, 'n1/orders-r0-s0'), join(cwd, 'emptied/orders-r0-s0'), { recursive: true });
   writeFileSync(join(cwd, 'emptied/orders-r0-s0/00000000000000000000.log'), '');

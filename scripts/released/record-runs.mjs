@@ -1,5 +1,6 @@
 // node scripts/released/record-runs.mjs CHECKOUT COMMIT [RUN…]: records what the release built in
 // CHECKOUT stores for each run of runs.mjs: before it is applied, killed halfway, and applied.
+// If the undo of a run backs up records, it is also recorded: killed halfway, and finished.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,7 +15,7 @@ const target = join(root, 'fixtures/released', commit, 'runs');
 // This fails if the directory exists, because the recording deletes it.
 mkdirSync(PLACE);
 const work = mkdtempSync(join(tmpdir(), 'malachi-runs-'));
-const [cwd, planned] = [PLACE, join(work, 'planned')];
+const [cwd, planned, applied] = [PLACE, join(work, 'planned'), join(work, 'applied')];
 const PATH = mockHosts(work, [
   process.execPath,
   ...['anonymous', 'kill-after'].map((name) => `--require=${root}/scripts/released/${name}.cjs`),
@@ -34,9 +35,9 @@ function save(name) {
   execFileSync('tar', [...format, '-czf', join(target, `${name}.tar.gz`), '.'], { cwd });
 }
 
-function reset() {
+function reset(snapshot) {
   rmSync(cwd, { recursive: true });
-  execFileSync('cp', ['-a', planned, cwd]);
+  execFileSync('cp', ['-a', snapshot, cwd]);
 }
 
 const logBytes = (copy) =>
@@ -44,8 +45,18 @@ const logBytes = (copy) =>
     .filter((name) => name.endsWith('.log'))
     .reduce((sum, name) => sum + statSync(join(cwd, copy, name)).size, 0);
 
-function record(name, { prepare, plan, apply, killAt, isHalfApplied }) {
-  for (const path of [cwd, planned]) rmSync(path, { recursive: true, force: true });
+/** Kills the command at ever later points, starting from `snapshot` each time, until it leaves the wanted state. */
+function interrupt(snapshot, args, isWanted, killAt) {
+  for (let changes = 1; ; changes += killAt ? 1 : 2) {
+    reset(snapshot);
+    const { status } = run(args, changes, killAt);
+    if (isWanted(readdirSync(cwd, { recursive: true }), logBytes)) return;
+    if (status !== null) throw new Error(`${args.join(' ')}: no kill left the wanted state`);
+  }
+}
+
+function record(name, { prepare, plan, apply, undo, killAt, isHalfApplied, isHalfUndone }) {
+  for (const path of [cwd, planned, applied]) rmSync(path, { recursive: true, force: true });
   prepare(cwd);
   if (plan) {
     const { stdout } = run(plan);
@@ -53,18 +64,29 @@ function record(name, { prepare, plan, apply, killAt, isHalfApplied }) {
   }
   execFileSync('cp', ['-a', cwd, planned]);
   save(`${name}-unapplied`);
+
   // Only the commands that apply a plan have --parallel.
   const args = [...apply, '--apply', '--yes', ...(plan ? ['--parallel', '1'] : [])];
-  reset();
+  reset(planned);
   run(args);
   save(`${name}-applied`);
-  for (let changes = 1; ; changes += killAt ? 1 : 2) {
-    reset();
-    const { status } = run(args, changes, killAt);
-    if (isHalfApplied(readdirSync(cwd, { recursive: true }), logBytes)) break;
-    if (status === 0 || status === 1) throw new Error(`${name}: no kill left the run half applied`);
-  }
+  if (isHalfUndone) recordUndo(name, undo, isHalfUndone);
+  interrupt(planned, args, isHalfApplied, killAt);
   save(`${name}-half-applied`);
+}
+
+function recordUndo(name, undo, isHalfUndone) {
+  const args = [...undo, ...(undo.at(-1) === '--run' ? [runId(undo)] : []), '--apply', '--yes'];
+  execFileSync('cp', ['-a', cwd, applied]);
+  run(args);
+  save(`${name}-undone`);
+  interrupt(applied, args, isHalfUndone, 'renameSync');
+  save(`${name}-half-undone`);
+}
+
+function runId(undo) {
+  const { stdout } = run(['quarantine', 'list', ...undo.slice(1, -1), '--json']);
+  return JSON.parse(stdout).runs[0].id;
 }
 
 try {

@@ -6,6 +6,7 @@ export interface Run {
 }
 type RunName =
   | 'byte-ranges'
+  | 'donor-plan'
   | 'expired-copies'
   | 'empty-seal'
   | 'fenced-followers'

@@ -10,7 +10,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../source.mjs';
-import { unpack } from './lines.mjs';
+import { unpack } from './unpack.mjs';
 
 const NODES = ['n1', 'n2', 'n3'];
 const fixture = (path) => join(root, 'fixtures', path);
@@ -20,6 +20,10 @@ function halveLog(directory) {
   const name = readdirSync(directory).findLast((one) => one.endsWith('.log'));
   truncateSync(join(directory, name), statSync(join(directory, name)).size >> 1);
 }
+
+/** An undo has stored the records that it removes from a copy, and that copy has its intent marker. */
+const isHalfUndone = (paths) =>
+  count(paths, /\.log\.0\d+-\d+$/) > 0 && count(paths, /RESTORING$/) > 0;
 
 const CLUSTER = ['--cluster', 'cluster.json'];
 const EMPTIED = 'n2/log/mail-r0-s0';
@@ -58,6 +62,7 @@ const removalRun = (outage, copy) => ({
 /**
  * `prepare` creates the damaged cluster, and `plan`, `apply` and `undo` are command lines. A `repair` has no `plan`.
  * `isHalfApplied` recognizes the state to record from the paths that a killed `apply` left.
+ * `isHalfUndone` does the same for a killed `undo`, and is only set if the undo backs up records.
  * `killAt` limits the kills to the calls of one function of `fs`.
  */
 export const RUNS = {
@@ -74,6 +79,20 @@ export const RUNS = {
     isHalfApplied: (paths, sizeOf) =>
       count(paths, /^n2\/orders-r0-s2\/REPAIRING$/) > 0 &&
       sizeOf('n2/orders-r0-s2') >= sizeOf('n1/orders-r0-s2'),
+  },
+  // The plan takes records that no replica has from a donor, so its undo backs them up.
+  'donor-plan': {
+    prepare(cwd) {
+      cpSync(fixture('incident'), cwd, { recursive: true });
+      cpSync(fixture('released/place/cluster.json'), join(cwd, 'cluster.json'));
+      cpSync(join(cwd, 'n1/orders-r0-s0'), join(cwd, 'donor/orders-r0-s0'), { recursive: true });
+      for (const node of NODES) halveLog(join(cwd, node, 'orders-r0-s0'));
+    },
+    plan: ['diagnose', ...CLUSTER, '--donor', 'donor', '--plan-out', 'plan.json'],
+    apply: ['apply', 'plan.json', ...CLUSTER],
+    undo: ['restore', 'plan.json', ...CLUSTER],
+    isHalfApplied: (paths) => count(paths, /^n2\/orders-r0-s0\/REPAIRING$/) > 0,
+    isHalfUndone,
   },
   // The plan fences the open, preallocated primary of a segment whose followers are fenced.
   'fenced-followers': {
@@ -134,6 +153,7 @@ export const RUNS = {
     // A missing copy has got its log file, but still has its intent marker.
     isHalfApplied: (paths, sizeOf) =>
       paths.includes('n2/orders-r0-s2/REPAIRING') && sizeOf('n2/orders-r0-s2') > 0,
+    isHalfUndone,
   },
   // The volumes have Raft state, so that their nodes can be renamed before the undo.
   'local-settle': {

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { unpack } from '../../scripts/released/lines.mjs';
+import { unpack } from '../../scripts/released/unpack.mjs';
 import { malachi } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 import { tempDirectory } from '../helpers/disk/temp.js';

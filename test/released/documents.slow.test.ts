@@ -1,6 +1,7 @@
 import { cpSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { readPlan } from '../../src/index.js';
 import { unpackOutage } from '../helpers/advice/real-outages.js';
 import { malachi } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
@@ -24,7 +25,7 @@ const BATCHES = [
   'ac6370ce',
   'b8c38239',
 ];
-const SIZES = [...BATCHES, 'e2e5bbf4', '6f418982', '2059760c', 'b78501cc'];
+const SIZES = [...BATCHES, 'e2e5bbf4', '6f418982', '2059760c', 'b78501cc', '3eecea49'];
 const RECORDS = [
   '964bf3d',
   '00fbef0',
@@ -41,6 +42,7 @@ const RECORDS = [
   '6f418982',
   '2059760c',
   'b78501cc',
+  '3eecea49',
 ];
 const STATES = [
   ['f1a6d56', '2026-12-19T00:34'],
@@ -58,6 +60,7 @@ const STATES = [
   ['6f418982', '2027-01-02T15'],
   ['2059760c', '2027-01-03T13'],
   ['b78501cc', '2027-01-04T16'],
+  ['3eecea49', '2027-01-05T13'],
 ];
 
 const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
@@ -123,6 +126,22 @@ test('repeats the exceeded seals of a batch saved by b8c38239', () => {
   });
 });
 
+test('reads the exceeded seals of a plan saved by 3eecea49', async () => {
+  const plan = await readPlan(
+    join(fixtures, 'released/documents/3eecea49-exceeded-cluster-plan.json'),
+  );
+  expect(plan.exceededSeals).toEqual(['orders-r0-s1']);
+});
+
+test('reports a folder that the sweep would delete from an inventory of 3eecea49', () => {
+  const inventory = ['--inventory', '3eecea49-other-contents-records.json'];
+  expect(
+    runJson(prepareCluster(), 'diagnose', ...metadata, ...inventory, 'n2', 'n3'),
+  ).toMatchObject({
+    unlisted_folders: { length: 1 },
+  });
+});
+
 test('repeats the hidden overruns of a batch saved by 2059760c', () => {
   const cwd = prepareCluster();
   expect(runJson(cwd, 'settle', '--plan', '2059760c-hidden-plan.json', ...nodes)).toMatchObject({
@@ -138,6 +157,7 @@ test.each([
   ['snapshot', '6f418982', ['--metadata', '6f418982-minority-metadata.json', '--partial']],
   ['snapshot', '2059760c', ['--metadata', '2059760c-minority-metadata.json', '--partial']],
   ['snapshot', 'b78501cc', ['--metadata', 'b78501cc-minority-metadata.json', '--partial']],
+  ['snapshot', '3eecea49', ['--metadata', '3eecea49-minority-metadata.json', '--partial']],
 ])(
   'reports unverified copies from a %s that %s saved from a minority',
   (_kind, _commit, source) => {
@@ -150,7 +170,7 @@ test.each([
   },
 );
 
-test.each(['b8c38239', 'e2e5bbf4', '6f418982', '2059760c', 'b78501cc'])(
+test.each(['b8c38239', 'e2e5bbf4', '6f418982', '2059760c', 'b78501cc', '3eecea49'])(
   'reads an expired consumer position from a snapshot and a plan of %s',
   (commit) => {
     const cwd = prepareCluster();
@@ -176,7 +196,7 @@ test('applies a batch with expired segments, saved by e2e5bbf4', () => {
   });
 });
 
-test.each(['e2e5bbf4', '6f418982', '2059760c', 'b78501cc'])(
+test.each(['e2e5bbf4', '6f418982', '2059760c', 'b78501cc', '3eecea49'])(
   'compares an empty sealed file in an inventory of %s like the file itself',
   (commit) => {
     const cwd = prepareCluster();
@@ -196,8 +216,10 @@ test.each([
   ['differs from the live copy', '6f418982-saved-copy', /"differs_from_live":true/],
   ['differs from the live copy', '2059760c-saved-copy', /"differs_from_live":true/],
   ['differs from the live copy', 'b78501cc-saved-copy', /"differs_from_live":true/],
+  ['differs from the live copy', '3eecea49-saved-copy', /"differs_from_live":true/],
   ['has a corrupt tail', '2059760c-saved-tail', /"extends_live":true.*"frames":\{"end":4,/],
   ['has a corrupt tail', 'b78501cc-saved-tail', /"extends_live":true.*"frames":\{"end":4,/],
+  ['has a corrupt tail', '3eecea49-saved-tail', /"extends_live":true.*"frames":\{"end":4,/],
 ])('reports a saved copy that %s in the inventory %s', (_finding, name, keys) => {
   const cwd = prepareCluster();
   const inventory = `${name}-records.json`;
@@ -215,15 +237,18 @@ test.each([
   });
 });
 
-test('reads a comparison of 6f418982 as a snapshot, with its times', () => {
-  const cwd = prepareCluster();
-  unpackOutage('302-0', cwd, false);
-  const snapshot = '6f418982-outdated-comparison.json';
-  const text = readFileSync(join(cwd, snapshot), 'utf8');
-  expect(text).toMatch(/"opened_at": \d+,\s+"sealed_at": \d+/);
-  const { topics } = JSON.parse(text) as { topics: unknown };
-  expect(runJson(cwd, 'compare', 'v', '--metadata', snapshot)).toMatchObject({ topics });
-});
+test.each(['6f418982', '3eecea49'])(
+  'reads a comparison of %s as a snapshot, with its times',
+  (commit) => {
+    const cwd = prepareCluster();
+    unpackOutage('302-0', cwd, false);
+    const snapshot = `${commit}-outdated-comparison.json`;
+    const text = readFileSync(join(cwd, snapshot), 'utf8');
+    expect(text).toMatch(/"opened_at": \d+,\s+"sealed_at": \d+/);
+    const { topics } = JSON.parse(text) as { topics: unknown };
+    expect(runJson(cwd, 'compare', 'v', '--metadata', snapshot)).toMatchObject({ topics });
+  },
+);
 
 test('reads a comparison of 2059760c as a snapshot, with the upper bounds of its seal times', () => {
   const cwd = prepareCluster();
@@ -274,6 +299,7 @@ const SINCE_METADATA = [
   '6f418982',
   '2059760c',
   'b78501cc',
+  '3eecea49',
 ];
 
 test.each(SINCE_METADATA)('reads a metadata file saved by %s', (commit) => {

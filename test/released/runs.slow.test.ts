@@ -1,8 +1,8 @@
-import { readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { PLACE, renamePlace } from '../../scripts/released/left.mjs';
-import { unpack } from '../../scripts/released/lines.mjs';
+import { unpack } from '../../scripts/released/unpack.mjs';
 import { mockHosts, RUNS } from '../../scripts/released/runs.mjs';
 import { bin, malachi } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
@@ -12,7 +12,7 @@ import { contentState } from '../helpers/disk/tree-state.js';
 import { runInOneProcess } from '../helpers/gate/site.js';
 import { IS_FULL } from '../helpers/selection.js';
 
-type State = 'unapplied' | 'half-applied' | 'applied';
+type State = 'unapplied' | 'half-applied' | 'applied' | 'half-undone' | 'undone';
 
 const contentsOf = (cwd: string): string[] =>
   readdirSync(cwd)
@@ -41,6 +41,9 @@ const RECORDED = [
   ['raft-rename', 'b78501cc'],
   ['byte-ranges', 'b78501cc'],
   ['local-repair', 'b78501cc'],
+  ['local-repair', '3eecea49'],
+  ['donor-plan', '3eecea49'],
+  ['raft-salvage', '3eecea49'],
 ] as const;
 
 const LOCK = 'malachi-toolkit.lock.1';
@@ -160,6 +163,96 @@ describe('the backups of a settle', () => {
     expect(stderr).toMatch(/from the volume of malachi@n1, but \S+ belongs to malachi@n2/);
     expect(status).toBe(4);
     expect(readTree(cwd)).toEqual(before);
+  });
+});
+
+describe.each([
+  ['local-repair', '3eecea49', 67],
+  ['donor-plan', '3eecea49', 48],
+] as const)('the records that the undo of a %s run of %s backed up', (name, commit, records) => {
+  const CLUSTER = ['--cluster', 'cluster.json'];
+  const APPLY = ['--apply', '--yes'];
+
+  function stored(state: State): string {
+    const cwd = unpackRun(commit, name, state);
+    for (const node of ['n1', 'n2', 'n3']) rmSync(join(cwd, node, LOCK), { force: true });
+    return cwd;
+  }
+
+  function run<T>(cwd: string, ...args: string[]): T {
+    const { stdout, stderr } = malachi([...args, '--json'], { cwd });
+    const result: unknown = JSON.parse(stdout);
+    expect(result, stderr).toMatchObject({ errors: [] });
+    return result as T;
+  }
+
+  const listRuns = (cwd: string) =>
+    run<{ runs: { id: string }[] }>(cwd, 'quarantine', 'list', ...CLUSTER).runs;
+  const firstRunId = (cwd: string): string => String(listRuns(cwd)[0]?.id);
+
+  /** The paths of the pieces that the release's undo added to its entries. */
+  const piecesIn = (cwd: string): string[] =>
+    readdirSync(cwd, { recursive: true, encoding: 'utf8' }).filter((path) =>
+      /\.log\.0\d+-\d+$/.test(path),
+    );
+
+  /** The values of all records in the given log files, pieces or entries. */
+  function valuesIn(cwd: string, paths: readonly string[]): string[] {
+    return paths.flatMap((path) => {
+      const { stdout } = malachi(['dump', path, '--format', 'ndjson'], { cwd });
+      const lines = stdout.split('\n').filter((line) => line !== '');
+      return lines.map((line) => (JSON.parse(line) as { value: { data: string } }).value.data);
+    });
+  }
+
+  test('are listed with their run and its undo', () => {
+    const runs = listRuns(stored('undone'));
+    expect(runs).toMatchObject([
+      { operation: 'repair' },
+      { operation: 'restore', undid: [runs[0]?.id] },
+    ]);
+  });
+
+  test('are read from their entries', () => {
+    const cwd = stored('undone');
+    const removed = valuesIn(cwd, piecesIn(cwd));
+    expect(removed).toHaveLength(records);
+    expect(valuesIn(cwd, piecesIn(cwd).map(dirname))).toEqual(expect.arrayContaining(removed));
+  });
+
+  test('are put back after every other source has lost them', () => {
+    const cwd = stored('undone');
+    const LOG = 'n1/orders-r0-s0/00000000000000000000.log';
+    const [entry = ''] = piecesIn(cwd)
+      .filter((path) => path.includes('@n1.orders-r0-s0.'))
+      .map(dirname);
+    for (const source of ['donor', 'n2/orders-r0-s0', 'n3/orders-r0-s0'])
+      rmSync(join(cwd, source), { recursive: true, force: true });
+
+    run(cwd, 'repair', ...CLUSTER, '--segment', 'orders-r0-s0', '--donor', entry, ...APPLY);
+
+    expect(readFileSync(join(cwd, LOG))).toEqual(readFileSync(join(fixtures, 'incident', LOG)));
+  });
+
+  test('are completed when an interrupted undo is resumed', () => {
+    const [cwd, undone] = [stored('half-undone'), stored('undone')];
+    const { undo } = RUNS[name];
+
+    run(cwd, ...undo, ...(undo.includes('--run') ? [firstRunId(cwd)] : []), ...APPLY);
+
+    expect(contentsOf(cwd)).toEqual(contentsOf(undone));
+    const backedUp = valuesIn(cwd, piecesIn(undone).map(dirname));
+    expect(backedUp).toEqual(expect.arrayContaining(valuesIn(undone, piecesIn(undone))));
+  });
+
+  test('are pruned with their run', () => {
+    const cwd = stored('undone');
+    const entries = piecesIn(cwd).map(dirname);
+    expect(entries).not.toEqual([]);
+
+    run(cwd, 'quarantine', 'prune', ...CLUSTER, '--run', firstRunId(cwd), ...APPLY);
+
+    expect(entries.filter((entry) => existsSync(join(cwd, entry)))).toEqual([]);
   });
 });
 

@@ -1,9 +1,13 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { malachi } from '../helpers/cli/cli.js';
-import { compileAllowingNewKeys } from '../helpers/cli/released-schemas.js';
-import { schemaViolations, validateDocument } from '../helpers/cli/schema.js';
+import {
+  compileAllowingAdditions,
+  documentedNames,
+  releasedSchemas,
+} from '../helpers/cli/released-schemas.js';
+import { schemaPath, schemaViolations, validateDocument } from '../helpers/cli/schema.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 
 function firstBatch(): object {
@@ -19,7 +23,7 @@ test('validates output against both the current and the released schema', () => 
     expect.stringMatching(/^\/: must NOT have additional/),
   ]);
   expect(violations({ is_last: 0 })).toContainEqual(
-    expect.stringMatching(/^release b8c38239: \/is_last/),
+    expect.stringMatching(/^release schema: \/is_last/),
   );
 });
 
@@ -27,13 +31,31 @@ test('validates input against the current schema only', () => {
   expect(validateDocument('case', {}).join()).not.toContain('release');
 });
 
-test('rejects "is_last": false under the definition of 0.7.0', () => {
-  const path = join(fixtures, 'released/b8c38239/schemas/plan-overrun.schema.json');
-  const schema = JSON.parse(readFileSync(path, 'utf8')) as { properties: object };
-  const properties = { ...schema.properties, is_last: { const: true } };
-  const validate = compileAllowingNewKeys({ ...schema, properties });
-  expect(validate(firstBatch())).toBe(false);
-  expect(validate.errors).toMatchObject([{ instancePath: '/is_last', keyword: 'const' }]);
+const namesIn = (path: string) => documentedNames(JSON.parse(readFileSync(path, 'utf8')) as object);
+
+test.each(readdirSync(releasedSchemas))('%s keeps every released key and enum value', (file) => {
+  const released = namesIn(join(releasedSchemas, file));
+  const current = namesIn(schemaPath(file.replace('.schema.json', '')));
+  expect(released.size).toBeGreaterThan(0);
+  expect([...released].filter((name) => !current.has(name))).toEqual([]);
+});
+
+test('finds the keys and values of a schema in definitions, lists, maps and alternatives', () => {
+  const schema = {
+    properties: {
+      list: { items: { $ref: '#/$defs/item' } },
+      map: { additionalProperties: { const: true } },
+    },
+    $defs: { item: { anyOf: [{ type: 'null' }, { properties: { kind: { enum: ['a', null] } } }] } },
+  };
+  expect([...documentedNames(schema)]).toEqual([
+    '.list',
+    '.list[].kind',
+    '.list[].kind = "a"',
+    '.list[].kind = null',
+    '.map',
+    '.map.* = true',
+  ]);
 });
 
 const only = (properties: object) => ({ type: 'object', properties, additionalProperties: false });
@@ -42,7 +64,7 @@ const A = { $ref: '#/$defs/a' };
 const AB = { $ref: '#/$defs/ab', required: ['b'] };
 
 test.each<[string, object, unknown[], unknown]>([
-  ['enum', { items: A }, [[{ a: 1, added: 1 }]], [{ a: 2 }]],
+  ['the type of an enum', { items: A }, [[{ a: 1, added: 1 }, { a: 2 }]], [{ a: '1' }]],
   ['type', only({ a: { type: 'integer' } }), [{ a: 1, added: 1 }], { a: null }],
   ['const', { const: only({}) }, [only({})], {}],
   ['required', AB, [{ b: 1, added: 1 }], { added: 1 }],
@@ -51,7 +73,7 @@ test.each<[string, object, unknown[], unknown]>([
     'oneOf with closed branches',
     { oneOf: [A, AB] },
     [{ a: 1 }, { b: 1 }, { b: 1, added: 1 }],
-    { a: 2 },
+    { a: '1' },
   ],
   [
     'oneOf with exclusive keys',
@@ -64,7 +86,7 @@ test.each<[string, object, unknown[], unknown]>([
   ['if', { if: A, else: AB }, [{ a: 1 }, { b: 1, added: 1 }], { c: 1 }],
   ['a property named like a keyword', only({ not: A }), [{ not: { added: 1 } }], { not: 1 }],
 ])('still enforces %s', (_, schema, valid, invalid) => {
-  const validate = compileAllowingNewKeys({ ...schema, $defs });
+  const validate = compileAllowingAdditions({ ...schema, $defs });
   expect(valid.filter((document) => !validate(document))).toEqual([]);
   expect(validate(invalid)).toBe(false);
 });

@@ -1,26 +1,22 @@
-/* Validators for `fixtures/released/COMMIT/schemas`. Later output may differ from those schemas only by new keys. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+/* The output schemas of the last release. Later output may add keys and enum values, and must otherwise match them. */
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
 import { isObject } from '../../../src/control-plane/json-node.js';
 
-const released = fileURLToPath(new URL('../../../fixtures/released', import.meta.url));
+export const releasedSchemas = fileURLToPath(
+  new URL('../../../fixtures/released/latest/schemas', import.meta.url),
+);
 
-/** Operators write these documents, so a later release may accept more values. */
-const INPUTS = ['case', 'cluster', 'fixture-spec', 'snapshot'];
-
-/** Compiles the named output schema of each release that has it. Returns the validators by commit. */
-export function compileReleased(name: string): [string, ValidateFunction][] {
-  if (INPUTS.includes(name)) return [];
-  return readdirSync(released).flatMap((commit) => {
-    const path = join(released, commit, 'schemas', `${name}.schema.json`);
-    if (!existsSync(path)) return [];
-    return [[commit, compileAllowingNewKeys(JSON.parse(readFileSync(path, 'utf8')) as object)]];
-  });
+/** Returns `null` if the last release had no output schema of that name. */
+export function compileReleased(name: string): ValidateFunction | null {
+  const path = join(releasedSchemas, `${name}.schema.json`);
+  if (!existsSync(path)) return null;
+  return compileAllowingAdditions(JSON.parse(readFileSync(path, 'utf8')) as object);
 }
 
-export function compileAllowingNewKeys(schema: object): ValidateFunction {
+export function compileAllowingAdditions(schema: object): ValidateFunction {
   // These options shorten the compilation, which costs more than all validations together.
   const ajv = new Ajv2020({
     strict: false,
@@ -34,13 +30,17 @@ export function compileAllowingNewKeys(schema: object): ValidateFunction {
 }
 
 /**
- * Removes `additionalProperties: false`. An open schema matches more values, which would make `not`,
- * `if` and `oneOf` reject valid documents. These keywords therefore consult the original at `pointer`.
+ * Removes `additionalProperties: false`, and reduces each `enum` to the types of its values. An open schema matches more
+ * values, which would make `not`, `if` and `oneOf` reject valid documents. These keywords therefore consult the original at `pointer`.
  */
 function opened(schema: unknown, pointer: string): unknown {
   if (Array.isArray(schema)) return schema.map((item, n) => opened(item, `${pointer}/${n}`));
   if (!isObject(schema)) return schema;
-  const { oneOf, ...rest } = mapValues(schema, (value, keyword) => {
+  const {
+    oneOf,
+    enum: values,
+    ...rest
+  } = mapValues(schema, (value, keyword) => {
     const at = `${pointer}/${keyword}`;
     if (keyword === 'additionalProperties' && value === false) return true;
     if (keyword === 'not' || keyword === 'if') return { $ref: at };
@@ -49,11 +49,52 @@ function opened(schema: unknown, pointer: string): unknown {
       return mapValues(value as object, (member, name) => opened(member, `${at}/${name}`));
     return opened(value, at);
   });
+  if (Array.isArray(values)) rest['type'] ??= [...new Set(values.map(typeOf))];
   if (!Array.isArray(oneOf)) return rest;
   const originals = oneOf.map((_, n) => ({ $ref: `${pointer}/oneOf/${n}` }));
-  const needsNewKeys = { not: { anyOf: originals }, anyOf: oneOf };
-  const choice = { anyOf: [{ oneOf: originals }, needsNewKeys] };
+  const needsAdditions = { not: { anyOf: originals }, anyOf: oneOf };
+  const choice = { anyOf: [{ oneOf: originals }, needsAdditions] };
   return { ...rest, allOf: [rest['allOf'] ?? [], choice].flat() };
+}
+
+function typeOf(value: unknown): string {
+  return value === null ? 'null' : typeof value;
+}
+
+/**
+ * Lists every key and every enum value that a schema documents, such as `.files[].halt` and `.files[].halt = "eof"`.
+ * Validation cannot notice that one of these was renamed: the new name would pass as an addition.
+ */
+export function documentedNames(root: object): Set<string> {
+  const names = new Set<string>();
+
+  function visit(schema: unknown, path: string): void {
+    if (!isObject(schema)) return;
+    const { $ref, properties, items, additionalProperties } = schema;
+    if (typeof $ref === 'string') visit(resolve(root, $ref), path);
+    for (const value of [schema['enum'], schema['const']].flat()) {
+      if (value !== undefined) names.add(`${path} = ${JSON.stringify(value)}`);
+    }
+    for (const [key, member] of Object.entries(isObject(properties) ? properties : {})) {
+      names.add(`${path}.${key}`);
+      visit(member, `${path}.${key}`);
+    }
+    visit(items, `${path}[]`);
+    visit(additionalProperties, `${path}.*`);
+    for (const branch of [schema['allOf'], schema['anyOf'], schema['oneOf']].flat())
+      visit(branch, path);
+  }
+
+  visit(root, '');
+  return names;
+}
+
+/** Follows a reference such as `#/$defs/size`. */
+function resolve(root: object, reference: string): unknown {
+  let schema: unknown = root;
+  for (const key of reference.split('/').slice(1))
+    schema = (schema as Record<string, unknown>)[key];
+  return schema;
 }
 
 function mapValues(

@@ -15,7 +15,7 @@ export function schemaPath(command: string): string {
 /**
  * Validates output against the published schema of its command and returns one line per violation.
  * Unlike the published schema, this rejects undocumented keys, so that schemas stay complete.
- * The output must also match the schemas of the recorded releases, except for new keys.
+ * The output must also match the schema of the last release, except for new keys and enum values.
  *
  * @param text the complete output of a `--json` run.
  */
@@ -36,11 +36,10 @@ const validators = new Map<string, Validators>();
 function compile(command: string): Validators {
   const schema = closed(JSON.parse(readFileSync(schemaPath(command), 'utf8')) as Json);
   const ajv = new Ajv2020({ strict: true, strictRequired: false, allErrors: true });
+  const released = compileReleased(command);
   const compiled: Validators = [
     ['', ajv.compile(schema as object)],
-    ...compileReleased(command).map(
-      ([commit, validate]) => [`release ${commit}: `, validate] as const,
-    ),
+    ...(released ? [['release schema: ', released] as const] : []),
   ];
   validators.set(command, compiled);
   return compiled;

@@ -1,2 +1,0 @@
-export declare function declarationsOf(dist: string, name: string): string;
-export declare function withoutLaterMembers(text: string, released: string): string;

@@ -1,0 +1,1 @@
+export function unpack(archive: string, directory: string): void;
