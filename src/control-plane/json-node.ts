@@ -4,6 +4,7 @@ import { itemAt } from '../basics/lists.js';
 import { MAX_U64 } from '../basics/bigints.js';
 import { similarNames } from '../basics/nearest.js';
 import { InvalidInputError } from '../errors.js';
+import { decimalValueOf } from './json-number.js';
 import { DuplicateKey, parseJsonText } from './json-text.js';
 
 const SHOWN_CHARACTERS = 60;
@@ -22,6 +23,18 @@ const SMALL = Array.from({ length: 4096 }, (_, value) => BigInt(value));
 
 function toBigInt(value: number): bigint {
   return SMALL[value] ?? BigInt(value);
+}
+
+/**
+ * Accepts `30.0` and `3e1` for 30. From 2^53 on, the tool that wrote such a spelling has probably rounded the number,
+ * and a rounded offset would select other records.
+ */
+function integerOf(value: unknown): bigint | null {
+  if (typeof value === 'number') return toBigInt(value);
+  if (typeof value === 'bigint') return value;
+  const decimal = value instanceof LosslessNumber ? decimalValueOf(value.value) : null;
+  if (!decimal || decimal.hasFraction) return null;
+  return decimal.whole <= Number.MAX_SAFE_INTEGER ? decimal.whole : null;
 }
 
 /** The location of a value. Does not reference the parsed document, so it is cheap to retain. */
@@ -165,8 +178,8 @@ export class JsonNode {
 
   /** A whole number from 0 to 2^64 - 1. */
   u64(expectation = 'a whole number of 0 or more'): bigint {
-    const value = typeof this.value === 'number' ? toBigInt(this.value) : this.value;
-    if (typeof value !== 'bigint' || value < 0n) throw this.error(expectation);
+    const value = integerOf(this.value);
+    if (value === null || value < 0n) throw this.error(expectation);
     if (value > MAX_U64) throw this.error(`a number of at most ${MAX_U64}`);
     return value;
   }

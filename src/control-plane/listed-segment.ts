@@ -37,6 +37,8 @@ export interface SealedSegment extends SegmentFacts {
    * may use it. Elsewhere a late time is unsafe: it would make a new segment look expired, and an expired one lost.
    */
   readonly sealedBefore?: bigint;
+  /** A snapshot has a time that cannot be read. The seal may be of any age, so the volumes must confirm it. */
+  readonly isTimeUnreadable?: true;
 }
 
 export interface ActiveSegment extends SegmentFacts {

@@ -1,6 +1,6 @@
 /*
- * The warnings about metadata that can truncate live records, although no check can refuse it. Text output, `--json`
- * and the library all deliver these texts. None of them changes a result or an exit code.
+ * The warnings about doubtful seals. Text output, `--json` and the library all deliver these texts. They only explain:
+ * `authorize` decides whether a seal is refused.
  */
 import { namesText } from '../basics/counting.js';
 import { similarNames } from '../basics/nearest.js';
@@ -23,8 +23,7 @@ export function sealWarningSentences(findings: Parameters<typeof sealWarnings>[0
   return sealWarnings(findings).map((text) => `WARNING: ${text}.`);
 }
 
-const UNCHECKED =
-  'Until then, its seal is not checked for a reused segment name, and an old seal can truncate live records';
+const NEEDS_CONFIRMATION = 'Until then, its seal is refused unless the volumes confirm it';
 
 /** Collects the warnings about the seal times of one file. Each key is reported once, where it first occurs. */
 export class SealTimeWarnings {
@@ -40,16 +39,20 @@ export class SealTimeWarnings {
     const { message } = segment
       .field('sealed_at')
       .error('milliseconds since 1970 or a date such as "2026-09-21T14:13:20Z"');
-    this.#byKey.set('sealed_at', `${message}. Correct each such sealed_at. ${UNCHECKED}`);
+    this.#byKey.set('sealed_at', `${message}. Correct each such sealed_at. ${NEEDS_CONFIRMATION}`);
   }
 
-  /** @param segment a sealed segment without `sealed_at`. */
-  addMisspelled(segment: JsonNode, unknownKeys: readonly string[]): void {
+  /**
+   * @param segment a sealed segment without `sealed_at`.
+   * @returns whether one of the keys is a misspelling of `sealed_at`.
+   */
+  addMisspelled(segment: JsonNode, unknownKeys: readonly string[]): boolean {
     for (const key of unknownKeys) {
       if (this.#byKey.has(key)) continue;
-      const text = `${segment.place}: the key ${JSON.stringify(key)} is ignored. If it is the time of the seal, rename each such key to sealed_at. ${UNCHECKED}`;
+      const text = `${segment.place}: the key ${JSON.stringify(key)} is unknown. If it is the time of the seal, rename each such key to sealed_at. ${NEEDS_CONFIRMATION}`;
       this.#byKey.set(key, resemblesSealedAt(key) ? text : null);
     }
+    return unknownKeys.some((key) => this.#byKey.get(key) !== null);
   }
 }
 

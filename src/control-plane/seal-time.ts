@@ -1,5 +1,7 @@
 /* Reads the times of a segment in a snapshot, which a person may have typed. */
+import { LosslessNumber } from 'lossless-json';
 import { epochMsOfDate, parseIsoTime } from '../basics/timestamp.js';
+import { decimalValueOf } from './json-number.js';
 
 export type SealTime =
   | { readonly kind: 'exact' | 'latest'; readonly epochMs: bigint }
@@ -15,10 +17,23 @@ const DAY_MS = 24n * HOUR_MS;
 /** The last time zone is UTC-12. */
 const MAX_ZONE_LAG_MS = 12n * HOUR_MS;
 
-/** Accepts milliseconds, or a date as the console shows it. Returns `null` for any other value. */
+/**
+ * Accepts milliseconds in any spelling of a JSON number, also in quotes, or a date as the console shows it. A fraction
+ * of a millisecond rounds up. Returns `null` for any other value.
+ */
 export function exactTimeOf(value: unknown): bigint | null {
-  const text = String(value);
-  return /^\d{1,20}$/.test(text) ? BigInt(text) : epochMsOfDate(value);
+  if (value === null || value === undefined) return null;
+  // The server's own spelling needs no parsing, and a snapshot can have a million times.
+  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return BigInt(value);
+
+  const text = isSpelledOut(value) ? value.toString() : '';
+  const decimal = decimalValueOf(text);
+  if (!decimal) return epochMsOfDate(value);
+  return decimal.hasFraction ? decimal.whole + 1n : decimal.whole;
+}
+
+function isSpelledOut(value: unknown): value is string | number | bigint | LosslessNumber {
+  return ['string', 'number', 'bigint'].includes(typeof value) || value instanceof LosslessNumber;
 }
 
 /**

@@ -7,6 +7,7 @@ import { smaller } from '../basics/bigints.js';
 import { InvalidInputError } from '../errors.js';
 import { positionsBySegment, type PlacedPosition } from './consumer-positions.js';
 import { compareSegmentIds } from './copy-key.js';
+import { mergeSegments } from './merge-segments.js';
 import { refuseOverlaps, unownedOffsets } from './offset-ranges.js';
 import type { ForeignSegment, ListedSegment, DeletedSegment, RangeId } from './listed-segment.js';
 import { readTopics, type PlacedSegment, type ReplicaSets } from './topic-response.js';
@@ -58,8 +59,8 @@ export interface SourceText<Text = string> {
 
 /**
  * Builds a snapshot from the dashboard's `/topic` responses. Each source contains one response, an
- * array of responses, or `{"topics": […]}`, as a string or UTF-8 bytes. Identical duplicate
- * segments are merged and unknown keys are ignored. With a lazy iterable, only one source is in
+ * array of responses, or `{"topics": […]}`, as a string or UTF-8 bytes. Entries for the same
+ * segment are merged, and unknown keys are ignored. With a lazy iterable, only one source is in
  * memory at a time.
  * @throws {InvalidInputError} naming the JSON pointer, what was expected and what was found.
  */
@@ -71,6 +72,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
   const positions: PlacedPosition[] = [];
   const retiredRanges = new Set<string>();
   const emptyRanges: RangeId[] = [];
+  const heldTopics = new Set<string>();
   const warnings: string[] = [];
   let fetchTimes: readonly (bigint | null)[] | undefined;
   let isExcerpt = false;
@@ -90,6 +92,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
     for (const position of parsed.positions) positions.push(position);
     for (const range of parsed.retiredRanges) retiredRanges.add(rangeKey(range));
     for (const range of parsed.emptyRanges) emptyRanges.push(range);
+    for (const topic of parsed.heldTopics) heldTopics.add(topic);
     for (const segment of parsed.foreign) {
       foreign.set(segment.label, segment);
       for (const node of segment.replicaSet) nodes.add(node);
@@ -101,7 +104,9 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
   }
   const placedSegments = [...entries.values()];
   refuseOverlaps(placedSegments);
-  const segments = placedSegments.map(({ entry }) => entry).sort(compareSegmentIds);
+  const segments = placedSegments
+    .map(({ entry }) => withLegalHold(entry, heldTopics))
+    .sort(compareSegmentIds);
   const byName = new Map<string, ListedSegment>();
   for (const segment of segments) byName.set(segment.name, segment);
   const gaps = unownedOffsets(segments);
@@ -130,12 +135,19 @@ function takenAtOf(times: readonly (bigint | null)[] = []): Pick<Snapshot, 'take
     : {};
 }
 
+/** A hold in one snapshot also covers the segments of that topic that only another snapshot lists. */
+function withLegalHold(entry: ListedSegment, heldTopics: ReadonlySet<string>): ListedSegment {
+  return heldTopics.has(entry.topic) ? { ...entry, legalHold: true } : entry;
+}
+
 function merge(entries: Map<string, PlacedSegment>, segment: PlacedSegment): void {
   const { name } = segment.entry;
   const existing = entries.get(name);
   if (!existing) {
     entries.set(name, segment);
-  } else if (!isSameSegment(existing.entry, segment.entry)) {
+  } else if (isSameSegment(existing.entry, segment.entry)) {
+    entries.set(name, { ...existing, entry: mergeSegments(existing.entry, segment.entry) });
+  } else {
     throw new InvalidInputError(
       `${segment.place.toString()}: expected consistent metadata for ${name}, found a conflict with ${existing.place.toString()}`,
     );

@@ -6,6 +6,7 @@ export interface TopicDocument {
   readonly name: string;
   /** Every node in the original metadata. The excerpt's replica sets may not mention them all. */
   readonly knownNodes: readonly string[];
+  readonly legalHold?: true;
   readonly ranges: readonly { readonly seq: bigint; readonly segments: readonly object[] }[];
 }
 
@@ -21,6 +22,7 @@ export function topicDocuments(
   return [...groupBy(entries, ({ topic }) => topic)].map(([name, segments]) => ({
     name,
     knownNodes,
+    ...(segments.some(({ legalHold }) => legalHold) && { legalHold: true }),
     ranges: [...groupBy(segments, ({ range }) => range)].map(([seq, group]) => ({
       seq,
       segments: group.map(segmentDocument),
@@ -43,6 +45,7 @@ function segmentDocument(entry: ListedSegment): object {
     byteSize = null,
     sealedAt = null,
     sealedBefore,
+    isTimeUnreadable,
   } = entry.state === 'sealed' ? entry : {};
   return {
     seq,
@@ -53,6 +56,7 @@ function segmentDocument(entry: ListedSegment): object {
     ...(openedAt !== null && { openedAt }),
     ...(sealedAt !== null && { sealedAt }),
     ...(sealedBefore !== undefined && { sealedBefore }),
+    ...(isTimeUnreadable && { isTimeUnreadable }),
     primary,
     replicaSet,
     ...(uncertain && { uncertain }),

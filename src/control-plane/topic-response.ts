@@ -24,6 +24,8 @@ export interface ParsedTopics {
   readonly emptyRanges: RangeId[];
   readonly segments: PlacedSegment[];
   readonly foreign: ForeignSegment[];
+  /** The topics under legal hold. */
+  readonly heldTopics: string[];
   /** Nodes from `known_nodes`, which the output of `compare` lists in addition to replica sets. */
   readonly nodes: string[];
   readonly positions: PlacedPosition[];
@@ -45,6 +47,7 @@ export function readTopics(topics: Iterable<JsonNode>, replicaSets: ReplicaSets)
     emptyRanges: [],
     segments: [],
     foreign: [],
+    heldTopics: [],
     nodes: [],
     positions: [],
     fetchTimes: [],
@@ -63,6 +66,7 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
   parsed.fetchTimes.push(readFetchTime(node));
   if (node.field('incomplete').value === true) parsed.isIncomplete = true;
   if (node.field('from_minority').value === true) parsed.isFromMinority = true;
+  if (node.field('legal_hold').value) parsed.heldTopics.push(topic);
   if (node.has('known_nodes')) {
     for (const element of node.field('known_nodes').elements('an array of node names')) {
       parsed.nodes.push(element.text('the name of a node'));
@@ -81,7 +85,6 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
       range.has('logical_start') && range.field('purge_expired').value !== true
         ? range.field('logical_start').nullable((start) => start.u64())
         : null;
-    const legalHold = Boolean(node.field('legal_hold').value);
     const segmentsBefore = labels.size;
     for (const segment of range.field('segments').elements('an array of segments')) {
       if (!isFromNode) segment.rejectMissingKeys('the segment', requiredKeys(segment));
@@ -90,7 +93,6 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
         ranges,
         rangeSeq,
         logicalStart,
-        legalHold,
         seen: labels,
         answers: parsed,
         replicaSets,
@@ -104,8 +106,7 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
 }
 
 function readFetchTime(topic: JsonNode): bigint | null {
-  const { value } = topic.field('taken_at');
-  const time = new Date(Number(value)).getTime();
+  const time = new Date(Number(exactTimeOf(topic.field('taken_at').value))).getTime();
   return time > 0 ? BigInt(time) : null;
 }
 
@@ -129,7 +130,6 @@ interface SegmentContext {
   readonly ranges: readonly JsonNode[];
   readonly rangeSeq: bigint | null;
   readonly logicalStart: bigint | null;
-  readonly legalHold: boolean;
   /** Segment names seen so far in this response. */
   readonly seen: Set<string>;
   readonly answers: ParsedTopics;
@@ -154,7 +154,6 @@ function readSegment(node: JsonNode, context: SegmentContext): void {
     answers.foreign.push({ label: name, replicaSet });
     return;
   }
-  if (seal.state === 'sealed') checkSealTime(node, seal.time, answers.warnings);
   const openedAt = exactTimeOf(node.field('opened_at').value);
   const facts = {
     topic,
@@ -166,38 +165,56 @@ function readSegment(node: JsonNode, context: SegmentContext): void {
     primary,
     replicaSet,
   };
-  const entry = Object.assign(entryOf(facts, seal), readRaftFacts(node, startOffset, context));
+  const time = seal.state === 'sealed' ? readSealTime(node, answers.warnings) : NO_TIME;
+  const raftFacts = readRaftFacts(node, startOffset, context);
+  const entry = Object.assign(entryOf(facts, seal, time), raftFacts);
   answers.segments.push({ entry, place: node.placed });
 }
 
-function checkSealTime(node: JsonNode, { kind }: SealTime, warnings: SealTimeWarnings): void {
-  if (kind === 'unreadable') warnings.addUnreadable(node);
-  if (kind !== 'absent' || node.has('sealed_at')) return;
+const NO_TIME: SealTime = { kind: 'absent' };
+const UNREADABLE_TIME: SealTime = { kind: 'unreadable' };
+
+/** A time under a misspelled key counts as unreadable. An excerpt from `compare` passes that state on in a key. */
+function readSealTime(node: JsonNode, warnings: SealTimeWarnings): SealTime {
+  if (node.field('is_time_unreadable').value === true) return UNREADABLE_TIME;
+
+  const time = sealTimeOf(node.field('sealed_at').value);
+  if (time.kind === 'unreadable') warnings.addUnreadable(node);
+  if (time.kind !== 'absent') return time;
+
+  const excerptTime = readExcerptTime(node);
+  if (excerptTime.kind !== 'absent' || node.has('sealed_at')) return excerptTime;
+
   const unknownKeys = node.keys().filter((key) => !RESPONSE_KEYS.includes(key));
-  warnings.addMisspelled(node, unknownKeys);
+  return warnings.addMisspelled(node, unknownKeys) ? UNREADABLE_TIME : NO_TIME;
+}
+
+/** The excerpt that `compare` prints has `sealed_before` in place of a date without a zone. */
+function readExcerptTime(node: JsonNode): SealTime {
+  const time = sealTimeOf(node.field('sealed_before').value);
+  return time.kind === 'exact' ? { ...time, kind: 'latest' } : time;
 }
 
 function readRaftFacts(
   node: JsonNode,
   startOffset: bigint,
-  { logicalStart, legalHold }: SegmentContext,
+  { logicalStart }: SegmentContext,
 ): RaftFacts {
   return {
     ...(node.has('uncertain') && { uncertain: node.field('uncertain').text('a reason') }),
     ...(logicalStart !== null && logicalStart > startOffset && { logicalStart }),
-    ...(legalHold && { legalHold }),
     ...(node.field('format').value === 'batch' && { format: 'batch' }),
   };
 }
 
 /** Avoids object spread, which uses 50% more memory. There may be a million segments. */
-function entryOf(facts: Omit<ActiveSegment, 'state'>, seal: Seal): ListedSegment {
+function entryOf(facts: Omit<ActiveSegment, 'state'>, seal: Seal, time: SealTime): ListedSegment {
   const { topic, range, segment, name, startOffset, primary, replicaSet, openedAt = null } = facts;
   const { state } = seal;
   if (state === 'active') {
     return { topic, range, segment, name, startOffset, primary, replicaSet, openedAt, state };
   }
-  const { length, byteSize, time } = seal;
+  const { length, byteSize } = seal;
   const entry = {
     topic,
     range,
@@ -212,6 +229,7 @@ function entryOf(facts: Omit<ActiveSegment, 'state'>, seal: Seal): ListedSegment
     byteSize,
     sealedAt: time.kind === 'exact' ? time.epochMs : null,
   };
+  if (time.kind === 'unreadable') return Object.assign(entry, { isTimeUnreadable: true as const });
   return time.kind === 'latest' ? Object.assign(entry, { sealedBefore: time.epochMs }) : entry;
 }
 
@@ -222,12 +240,7 @@ function readSeq(node: JsonNode, ranges: readonly JsonNode[]): bigint | null {
 
 type Seal =
   | { readonly state: 'active' }
-  | {
-      readonly state: 'sealed';
-      readonly length: bigint;
-      readonly byteSize: bigint;
-      readonly time: SealTime;
-    };
+  | { readonly state: 'sealed'; readonly length: bigint; readonly byteSize: bigint };
 
 function readSeal(node: JsonNode, startOffset: bigint): Seal {
   const stateNode = node.field('state');
@@ -248,14 +261,7 @@ function readSeal(node: JsonNode, startOffset: bigint): Seal {
   if (startOffset + length > MAX_U64) {
     throw lengthNode.error(`start_offset + length of at most ${MAX_U64}`);
   }
-  return { state: 'sealed', length, byteSize, time: readSealTime(node) };
-}
-
-/** The excerpt that `compare` prints has `sealed_before` in place of a date without a zone. */
-function readSealTime(node: JsonNode): SealTime {
-  const time = sealTimeOf(node.field('sealed_at').value);
-  const epochMs = time.kind === 'absent' ? exactTimeOf(node.field('sealed_before').value) : null;
-  return epochMs === null ? time : { kind: 'latest', epochMs };
+  return { state: 'sealed', length, byteSize };
 }
 
 function readReplicaSet(node: JsonNode, ranges: readonly JsonNode[]): readonly string[] {

@@ -22,4 +22,6 @@ test.each([
   };
   const [segment] = ranges[0].segments;
   expect([segment['opened_at'], segment['sealed_at']]).toEqual([expected, expected]);
+  const isUnreadable = expected === undefined && time !== null && time !== undefined;
+  expect(segment['is_time_unreadable']).toBe(isUnreadable ? true : undefined);
 });

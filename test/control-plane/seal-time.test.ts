@@ -1,3 +1,4 @@
+import { LosslessNumber } from 'lossless-json';
 import { expect, test } from 'vitest';
 import { sealTimeOf } from '../../src/control-plane/seal-time.js';
 import { activeJson, sealedJson, snapshotOf, topicJson } from '../helpers/clusters/snapshots.js';
@@ -24,7 +25,10 @@ test.each([
   '1969-12-31',
   '',
   -1,
-  1.5,
+  '1e13',
+  '1e999999999',
+  '1,772,000,000,000',
+  [1],
   10_000_000_000_000,
   1_772_000_000_000_000,
   20260225061320,
@@ -32,6 +36,52 @@ test.each([
   {},
 ])('cannot read %j', (value) => {
   expect(sealTimeOf(value)).toEqual({ kind: 'unreadable' });
+});
+
+test.each([
+  '1772000000123.0',
+  '1.772000000123e+12',
+  '1.772000000123E12',
+  '17720000001230e-1',
+  '0.01772000000123e14',
+  '1772000000122.25',
+])('reads the number %s, also in quotes', (text) => {
+  const time = { kind: 'exact', epochMs: 1_772_000_000_123n };
+  expect([sealTimeOf(new LosslessNumber(text)), sealTimeOf(text)]).toEqual([time, time]);
+});
+
+test('reads every number of a snapshot in the spelling of a float', () => {
+  const topic = (spell: (digits: string) => unknown) => ({
+    taken_at: spell('1772000000999'),
+    ...topicJson('t', [
+      sealedJson(0, {
+        seq: spell('0'),
+        start_offset: spell('9007199254740991'),
+        length: spell('30'),
+        byte_size: spell('1520'),
+        opened_at: spell('1772000000000'),
+        sealed_at: spell('1772000000123'),
+      }),
+    ]),
+  });
+  const expected = snapshotOf(topic(BigInt));
+  expect(snapshotOf(topic((digits) => new LosslessNumber(`${digits}.0`)))).toEqual(expected);
+  expect(snapshotOf(topic((digits) => new LosslessNumber(Number(digits).toExponential())))).toEqual(
+    expected,
+  );
+});
+
+test.each([
+  [{ sealed_at: 'May' }],
+  [{ sealed_at: undefined, sealedAt: 1 }],
+  [{ sealed_at: undefined, sealed_before: 'May' }],
+  [{ sealed_at: undefined, is_time_unreadable: true }],
+])('marks the time of each segment with %j as unreadable', (keys) => {
+  const { segments } = snapshotOf(
+    ...['a', 'b'].map((name) => topicJson(name, [sealedJson(0, keys)])),
+  );
+  const unreadable = { sealedAt: null, isTimeUnreadable: true };
+  expect(segments).toMatchObject([unreadable, unreadable]);
 });
 
 test.each([null, undefined])('reads %s as absent', (value) => {
@@ -52,11 +102,11 @@ test.each([
   expect(snapshotOf(topicJson('t', [segment])).warnings).toBeUndefined();
 });
 
-test('warns once for a file, with the key, an accepted form and the lost check', () => {
+test('warns once for a file, with the key, an accepted form and the consequence', () => {
   const topics = ['a', 'b'].map((name) => topicJson(name, [sealedJson(0, { sealed_at: 'May' })]));
   expect(snapshotOf(...topics).warnings).toEqual([
     expect.stringMatching(
-      /^metadata.json: .*sealed_at: expected milliseconds .*found "May".*reused segment name/,
+      /^metadata.json: .*sealed_at: expected milliseconds .*found "May".*unless the volumes confirm it/,
     ),
   ]);
 });
@@ -69,7 +119,7 @@ test.each(['sealedAt', 'SEALED_AT', 'sealed-at', 'seald_at', 'seal_at', 'sealed_
   'warns once of %s in place of sealed_at',
   (key) => {
     expect(warningsOf(withKey(key), withKey(key))).toEqual([
-      expect.stringContaining(`/topics/0/ranges/0/segments/0: the key "${key}" is ignored`),
+      expect.stringContaining(`/topics/0/ranges/0/segments/0: the key "${key}" is unknown`),
     ]);
   },
 );
@@ -81,6 +131,7 @@ test.each([
   activeJson(0, { sealed_at: undefined, sealedAt: 1 }),
 ])('does not warn of a key that replaces no sealed_at (%#)', (segment) => {
   expect(warningsOf(segment)).toBeUndefined();
+  expect(snapshotOf(topicJson('t', [segment])).segments[0]).not.toHaveProperty('isTimeUnreadable');
 });
 
 test('warns of both an unreadable and a misspelled time in one file', () => {

@@ -108,10 +108,14 @@ test('reports the line of a conflicting key in a list of topics', () => {
   );
 });
 
-test('rejects a number with an exponent and quotes it verbatim', () => {
-  const text = jsonText(topicJson('events', [sealedJson(0)])).replace('"length":3', '"length":1e3');
-  expectRejected(text, `/ranges/0/segments/0/length: ${sealedNumber} 1e3`);
-});
+test.each(['1e-3', '3.01', '-3.0', '9007199254740992.0', '1e999999999'])(
+  'rejects %s, which is no exact whole number, and quotes it verbatim',
+  (number) => {
+    const topic = jsonText(topicJson('events', [sealedJson(0)]));
+    const text = topic.replace('"length":3', `"length":${number}`);
+    expectRejected(text, `/ranges/0/segments/0/length: ${sealedNumber} ${number}`);
+  },
+);
 
 test.each<[unknown, string]>([
   [

@@ -30,6 +30,7 @@ function expectValid(text: string): void {
 
 const sealed = sealedJson(0, {
   sealed_before: 1,
+  is_time_unreadable: false,
   opened_at: 1,
   format: 'batch',
   uncertain: 'uncommitted',

@@ -63,6 +63,9 @@ export function topicOfSegments(name: string, segments: readonly JsonNode[]): st
       const time = epochMsOfDate(segment.field(key).value);
       if (time !== null) fields[key] = time;
     }
+    // Omitting the time in silence would disable the check for a reused name.
+    const hasSealTime = (segment.field('sealed_at').value ?? null) !== null;
+    if (hasSealTime && !('sealed_at' in fields)) fields['is_time_unreadable'] = true;
     addTo(ranges, range, fields);
   }
   const rangeList = [...ranges].map(([seq, of]) => ({ seq, segments: of }));

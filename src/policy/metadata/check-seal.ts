@@ -24,11 +24,12 @@ export function sealContextOf(
   copiesOf: CopiesOf,
 ): SealContext {
   const { byName, isCurrent, changedAt } = snapshot;
-  const { name } = entry;
+  const { name, isTimeUnreadable } = entry;
   const sealedAt = latestSealTime(entry);
   return {
     segment: name,
     sealedAt: isCurrent ? null : sealedAt,
+    ...(isTimeUnreadable && { isTimeUnreadable }),
     gapFollows: unownedAfter(name, snapshot, () => recordSizesOf(copiesOf(name))) !== null,
     successorFollows: byName.get(successorOf(name))?.startOffset === endOffset(entry),
     // Complete Raft state can still be a backup that is older than the files.
@@ -52,12 +53,13 @@ export function withoutMisleadingTime(
   copies: readonly CopyProbe[],
 ): ListedSegment {
   if (entry.state !== 'sealed') return entry;
-  const sealedAt = latestSealTime(entry);
-  if (sealedAt === null) return entry;
-  const newer = writtenAfter(sealedAt, copies).map(({ copy }) => copy);
+  const newer = entry.isTimeUnreadable
+    ? copies
+    : writtenAfter(latestSealTime(entry), copies).map(({ copy }) => copy);
   if (!confirmsSeal(newer, sealOf(entry), [])) return entry;
   const undated = { ...entry, sealedAt: null };
   delete undated.sealedBefore;
+  delete undated.isTimeUnreadable;
   return undated;
 }
 
@@ -222,7 +224,13 @@ function laterSegment(
     copiesOf(successorOf(segment)),
   );
   if (isConfirmed) return null;
-  const { sealedAt, currentAt } = context;
+  const { sealedAt, currentAt, isTimeUnreadable } = context;
+  if (isTimeUnreadable)
+    return {
+      reason: 'reused',
+      detail: `sealed_at in ${source} is unreadable, and no copy that was read confirms the seal`,
+      restsOnSealedAt: true,
+    };
   const conflict = `but its first record on ${first.copy.node} is from ${timeText(first.writtenAt)}`;
   if (sealedAt === null)
     return {
@@ -300,13 +308,17 @@ function confirmsSeal(
   );
 }
 
-/** The copies whose first record is newer than anything that is known about the seal. */
+/** The copies whose first record is newer than anything that is known about the seal, or may be. */
 function newerCopies(context: SealContext, copiesOf: CopiesOf) {
-  const knownUntil = context.confirmedUntil ?? context.sealedAt ?? context.currentAt;
-  return knownUntil === null ? [] : writtenAfter(knownUntil, copiesOf(context.segment));
+  const { segment, confirmedUntil, isTimeUnreadable } = context;
+  if (isTimeUnreadable && confirmedUntil === undefined) return datedCopies(copiesOf(segment));
+
+  const knownUntil = confirmedUntil ?? context.sealedAt ?? context.currentAt;
+  return knownUntil === null ? [] : writtenAfter(knownUntil, copiesOf(segment));
 }
 
-function writtenAfter(time: bigint, copies: readonly CopyProbe[]) {
+function writtenAfter(time: bigint | null, copies: readonly CopyProbe[]) {
+  if (time === null) return [];
   return datedCopies(copies).filter(({ writtenAt }) => writtenAt > time + CLOCK_SKEW_MS);
 }
 

@@ -9,8 +9,8 @@ const SEALED = { seq: 0, start: 0, length: 10 };
 const WARNINGS = {
   exceeded:
     /a majority of the replicas of orders-r0-s0 has records beyond the seal.*? current and correct/g,
-  unreadable: /\/sealed_at: expected milliseconds.*? truncate live records/g,
-  misspelled: /the key "sealedAt" is ignored.*? truncate live records/g,
+  unreadable: /\/sealed_at: expected milliseconds.*? the volumes confirm it/g,
+  misspelled: /the key "sealedAt" is unknown.*? the volumes confirm it/g,
 };
 
 interface Case {
@@ -41,11 +41,7 @@ function warningsIn(output: string): string[] {
 const ALL = ['n1', 'n2', 'n3'];
 const CASES: [string, Case, string[]][] = [
   ['one overrun, and an unknown key', { overrun: ['n3'], time: '"created_at":1' }, []],
-  [
-    'an unreadable time, and no replica at the seal',
-    { overrun: ALL, time: '"sealed_at":"May"' },
-    ['exceeded', 'unreadable'],
-  ],
+  ['an unreadable time', { overrun: ['n3'], time: '"sealed_at":"May"' }, ['unreadable']],
   ['a majority beyond the seal', { overrun: ['n2', 'n3'] }, ['exceeded']],
   ['a misspelled time', { overrun: ['n3'], time: '"sealedAt":1' }, ['misspelled']],
 ];
@@ -151,7 +147,7 @@ describe('in the library', () => {
     'they are process warnings without onNote (%#)',
     async (call) => {
       const texts = emitted();
-      const options = optionsOf(siteOf({ overrun: ALL, time: '"sealedAt":1' }));
+      const options = optionsOf(siteOf({ overrun: ['n2', 'n3'], time: '"sealedAt":1' }));
       await call({ ...options, onNote: () => undefined });
       expect(texts).toEqual([]);
       await call(options);
