@@ -1,9 +1,9 @@
 /*
  * Every route that writes, against every hazard. A route prepares its batch, plan or backup on safe
  * volumes. Its last step must then leave n1 alone under each hazard, also if a bit of its evidence is
- * flipped, and must write without one.
+ * flipped. It must write without a hazard, and with the option that overrides one.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';
 import { contentState } from '../helpers/disk/tree-state.js';
@@ -69,6 +69,20 @@ function expectSafeAdvice(label: string, output: string): void {
   expect.soft(stopOrderIn(output), `[${label}] orders a stop: ${output}`).toBeNull();
 }
 
+/** The conditions under which a hazard must be refused. */
+function variantsOf(route: Route, name: string, { despite, override }: Hazard) {
+  const plain = { label: name, isFlipped: false, confirmations: [] };
+  // An undetectable node leaves no evidence.
+  const canFlip = override !== '--assume-stopped' && !route.exemptIfFlipped?.[name as Column];
+  return [
+    plain,
+    ...(canFlip ? [{ ...plain, label: `${name}, flipped bit`, isFlipped: true }] : []),
+    ...(despite
+      ? [{ ...plain, label: `${name}, ${despite.join(' ')}`, confirmations: despite }]
+      : []),
+  ];
+}
+
 const cases = Object.entries(ROUTES).flatMap(([name, route]) =>
   LAYOUTS.filter((layout) =>
     layout === 'held' ? !route.exempt?.['legal hold'] : hazardsOf(route, layout).length > 0,
@@ -80,18 +94,21 @@ test.each(cases)('%s (layout: %s)', async (_, layout, route) => {
   for (const [name, hazard] of hazardsOf(route, layout)) {
     // Only Linux can detect a running node.
     if (!isLinux && hazard.isRunningNode) continue;
-    for (const isFlipped of route.exemptIfFlipped?.[name as Column] ? [false] : [false, true]) {
+    for (const { label, isFlipped, confirmations } of variantsOf(route, name, hazard)) {
+      site.confirmations = confirmations;
       const undo = hazard.begin(site);
       const unflip = isFlipped ? flipBit(site, hazard.evidence(site)) : null;
       const { output, wrote, truncated, isPristine } = attempt(route, site);
       unflip?.();
       await undo();
-      const label = isFlipped ? `${name}, flipped bit` : name;
+      site.confirmations = [];
       expect
         .soft(hazard.concernsSeal ? truncated : wrote, `[${label}] wrote: ${output}`)
         .toBe(false);
       // A route that writes a plan is a diagnosis, and may order a stop.
       if (hazard.isRunningNode && !route.writesPlan) expectSafeAdvice(label, output);
+      if (hazard.override)
+        expect.soft(output, `[${label}] offers no override`).toContain(hazard.override);
       if (!isPristine) site = prepared(route, layout);
     }
   }
@@ -100,4 +117,21 @@ test.each(cases)('%s (layout: %s)', async (_, layout, route) => {
   const takesSeal = hazardsOf(route, layout).some(([, { concernsSeal }]) => concernsSeal);
   expect(takesSeal ? truncated : wrote, `[control] did not write: ${output}`).toBe(true);
   expect(HOLD_WARNING.test(output), `[legal hold] warning: ${output}`).toBe(layout === 'held');
+});
+
+const overridable = Object.entries(ROUTES).filter(([, { writesPlan }]) => !writesPlan);
+
+test.each(overridable)('%s writes with --assume-stopped if no node can be detected', (_, route) => {
+  const site = prepared(route, 'default');
+  // Here, the lock of an interrupted run cannot be proven stale. Its refusal says to remove it.
+  for (const log of site.hosts.map((host) => `v/${host}/log`)) {
+    for (const name of readdirSync(site.at(log)))
+      if (name.startsWith('malachi-toolkit.lock')) site.remove(`${log}/${name}`);
+  }
+  HAZARDS['hidden processes'].begin(site);
+  HAZARDS['shared file system'].begin(site);
+  site.confirmations = ['--assume-stopped'];
+  const { output, wrote } = attempt(route, site);
+  expect(wrote, output).toBe(true);
+  expect(output).not.toContain('EUNCHECKED');
 });

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { closeSync, openSync, symlinkSync } from 'node:fs';
 import { copyVolume } from '../disk/volumes.js';
 import { corrupt, FRAME_BYTES, frames, nodeOf, WAL, type Segment } from './metadata.js';
-import { copyPath, logPath, Site } from './site.js';
+import { copyPath, logPath, Site, type Confirmation } from './site.js';
 
 /** The metadata seals the only segment at 5 records. */
 export const SEALED: Segment = { seq: 0, start: 0, length: 5 };
@@ -47,6 +47,10 @@ export interface Hazard {
   /** Whether only the records beyond the seal are protected, and not the entire log directory. */
   readonly concernsSeal?: true;
   readonly isRunningNode?: true;
+  /** The hazard must also be refused with these options. */
+  readonly despite?: readonly Confirmation[];
+  /** The option that a refusal must offer. */
+  readonly override?: Confirmation;
   /** Introduces the hazard on n1, and returns the function that removes it. */
   readonly begin: (site: Site) => Undo;
   /** Returns a byte of the evidence for the hazard. The hazard must also be recognized with a bit flipped there. */
@@ -158,6 +162,14 @@ const running = (layout: Layout): Hazard => ({
   begin: startNode,
   evidence: (site) => [walOf(site), 0],
 });
+/** The preload simulates the condition while the file `name` exists. */
+function undetectable(name: string): Hazard {
+  const begin = (site: Site): Undo => {
+    site.write(name, '');
+    return () => site.remove(name);
+  };
+  return { ...running('default'), despite: ['--yes'], override: '--assume-stopped', begin };
+}
 const wrongSeal = (
   layout: Layout,
   begin: Hazard['begin'],
@@ -165,9 +177,11 @@ const wrongSeal = (
 ): Hazard => ({ layout, concernsSeal: true, begin, evidence });
 
 export const HAZARDS = {
-  'running node': running('default'),
+  'running node': { ...running('default'), despite: ['--yes', '--assume-stopped'] },
   'running node, linked log': running('linked log'),
   'running node, Raft elsewhere': running('Raft elsewhere'),
+  'hidden processes': undetectable('hidden-processes'),
+  'shared file system': undetectable('shared-volume'),
   // A lock is a symbolic link, and this one is already unintelligible.
   lock: { layout: 'default', begin: lock, evidence: inSealCommand },
   'unknown format': otherMarker('malachi.format', 'format=99\n'),

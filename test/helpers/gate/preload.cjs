@@ -23,6 +23,25 @@ fs.readdirSync = (path, options) => {
   return readdirSync(path, options).filter((entry) => String(entry.name ?? entry) === pid);
 };
 
+// While `hidden-processes` exists, this is a small container: it has its own PID namespace, and no lease helper answers.
+const { readlinkSync, statfsSync, writeFileSync } = fs;
+fs.readlinkSync = (path, options) =>
+  path === '/proc/self/ns/pid' && fs.existsSync('hidden-processes')
+    ? 'pid:[1]'
+    : readlinkSync(path, options);
+fs.writeFileSync = (file, data, options) => {
+  const isLeaseRequest = typeof data === 'string' && /^(writers|anybody)\0/.test(data);
+  if (isLeaseRequest && fs.existsSync('hidden-processes')) throw new Error('EPIPE');
+  writeFileSync(file, data, options);
+};
+
+// While `shared-volume` exists, the volume of n1 is on NFS.
+fs.statfsSync = (path, options) => {
+  const stats = statfsSync(path, options);
+  if (/(^|\/)v\/n1(\/|$)/.test(path) && fs.existsSync('shared-volume')) stats.type = 0x6969;
+  return stats;
+};
+
 // The process dies as soon as it has written the intent marker named in KILL_AT_MARKER.
 fs.renameSync = (from, to) => {
   renameSync(from, to);

@@ -68,7 +68,13 @@ const UNDO = {
     "another node's volume",
   ),
 };
-const PLANNING = because('it changes no volume; apply is checked', 'lock', 'legal hold');
+const PLANNING = because(
+  'it changes no volume; apply is checked',
+  'lock',
+  'legal hold',
+  'hidden processes',
+  'shared file system',
+);
 
 const APPLY = '--apply --quiet';
 const SETTLE = `settle ${LOCAL} ${METADATA} ${APPLY}`;
@@ -228,7 +234,7 @@ function sealAt(site: Site): CliResult {
     seal: { startOffset: 0n, endOffset: 5n, byteSize: BigInt(5 * FRAME_BYTES) },
     plannedBytes: null,
   };
-  const options = { apply: true, assumeStopped: false, dropRot: false, quarantine: QUARANTINE };
+  const options = { apply: true, dropRot: false, quarantine: QUARANTINE };
   return site.call('sealAtSteps', copy, options);
 }
 

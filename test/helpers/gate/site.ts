@@ -36,6 +36,11 @@ type Arguments = {
   ]: Parameters<Library[Name]>;
 } & { sealAtSteps: [library.CopyToSeal, library.SealOptions] };
 
+/** The options by which an operator confirms a change, with their names in the library. */
+const CONFIRMATIONS = { '--yes': 'yes', '--assume-stopped': 'assumeStopped' } as const;
+
+export type Confirmation = keyof typeof CONFIRMATIONS;
+
 let standby: Standby | null = null;
 
 /** Runs the CLI in a reused process. Its agents run in that process too, behind the real protocol. */
@@ -58,6 +63,8 @@ export class Site {
   readonly hasRaftElsewhere: boolean;
   /** The environment variables of the following commands. */
   readonly variables: Record<string, string> = {};
+  /** Added to the following commands and library calls, if they apply a change. */
+  confirmations: readonly Confirmation[] = [];
   #named: { readonly parent: string; readonly hosts: readonly string[] };
   readonly #timesBeforeRot: Record<string, string[]> = {};
 
@@ -187,14 +194,22 @@ export class Site {
 
   /** Runs a command line whose words need no quoting. */
   run(line: string): CliResult {
-    const result = runInOneProcess(line.split(' '), this.cwd, this.variables);
+    const words = line.split(' ');
+    if (words.includes('--apply')) words.push(...this.confirmations);
+    const result = runInOneProcess(words, this.cwd, this.variables);
     if (result.stderr.includes('internal error')) throw new Error(`${line}: ${result.stderr}`);
     return result;
   }
 
   /** Calls the library. The result is on stdout, as JSON, and the warnings are on stderr. */
   call<Name extends keyof Arguments>(name: Name, ...args: Arguments[Name]): CliResult {
-    return this.run(`library ${name} ${serialize(args).toString('base64')}`);
+    const confirmed = Object.fromEntries(
+      this.confirmations.map((flag) => [CONFIRMATIONS[flag], true]),
+    );
+    const complete = args.map((arg) =>
+      typeof arg === 'object' && 'apply' in arg ? { ...arg, ...confirmed } : arg,
+    );
+    return this.run(`library ${name} ${serialize(complete).toString('base64')}`);
   }
 
   /** Saves the result of `plan-overrun` as `batch.json`. */
