@@ -1,7 +1,7 @@
 // Repairs the README's example cluster in a temporary directory, with the real commands. Exits 0 only
 // if the cluster ends healthy.
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from './source.mjs';
@@ -19,11 +19,17 @@ const STEPS = [
   ['Rebuild the copy from the other replicas.', 'malachi apply plan.json demo --apply --yes', 0],
 ];
 
-const cwd = mkdtempSync(join(tmpdir(), 'malachi-demo-'));
+const temporary = realpathSync(mkdtempSync(join(tmpdir(), 'malachi-demo-')));
+const cwd = join(temporary, 'work');
+mkdirSync(cwd);
 // The user's settings, such as MALACHI_CLUSTER, may refer to a real cluster.
 const env = Object.fromEntries(
   Object.entries(process.env).filter(([name]) => !name.startsWith('MALACHI_')),
 );
+// No node uses this directory. As in `malachi check`, the commands can change nothing else, and so they need no
+// --assume-stopped where running nodes cannot be detected.
+env.MALACHI_CHECK_DIRECTORY = temporary;
+env.TMPDIR = temporary;
 
 function runStep([purpose, line, expected]) {
   console.log(`\n# ${purpose}\n$ ${line}`);
@@ -46,5 +52,5 @@ try {
     process.exitCode = 1;
   }
 } finally {
-  rmSync(cwd, { recursive: true });
+  rmSync(temporary, { recursive: true });
 }

@@ -214,11 +214,16 @@ function inUse(reason: string, isTransient = false): Blocker {
 
 /** A shard can be a mount of its own, so the copy's directory decides once it is known. */
 function blockerFromSharing(disk: Disk, { root, directory = root }: WatchedFiles): Blocker | null {
+  const error = sharedVolumeRefusal(disk, directory);
+  return error && { error, isTransient: false };
+}
+
+/** The error with which a change is refused if other machines can mount the directory. */
+export function sharedVolumeRefusal(disk: Disk, directory: string): RefusedError | null {
   const name = sharedFileSystemOf(disk, directory);
   if (name === null) return null;
   const cause = `${directory} is on a shared file system (${name}), where a node on another machine cannot be detected`;
-  const error = uncheckedError(cause, 'check that no machine runs a node on this volume');
-  return { error, isTransient: false };
+  return uncheckedError(cause, 'check that no machine runs a node on this volume');
 }
 
 function unchecked(blindSpot: string, check: Exclude<OpenFileCheck, { kind: 'free' }>): Blocker {

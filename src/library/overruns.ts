@@ -101,13 +101,16 @@ function isDone({ hasOnlyUnusedCopies }: Cluster, exitCodes: readonly ExitCode[]
 /** `restore` finds the backups of a remote cluster through its nodes. */
 function undoOptions(
   cluster: ResolvedCluster,
-  { quarantine, ignoreFormat }: SettleOptions,
+  { quarantine, ignoreFormat, assumeStopped }: SettleOptions,
 ): GivenOption[] {
-  const format = ignoreFormat ? [{ flag: '--ignore-format' }] : [];
-  if (!isRemote(cluster)) return format;
+  const overrides = [
+    ...(ignoreFormat ? [{ flag: '--ignore-format' }] : []),
+    ...(assumeStopped ? [{ flag: '--assume-stopped' }] : []),
+  ];
+  if (!isRemote(cluster)) return overrides;
   return [
     ...undoInputs(cluster.inputs).filter(({ flag }) => flag === '--node'),
     ...(quarantine ? [{ flag: '--quarantine', value: quarantine }] : []),
-    ...format,
+    ...overrides,
   ];
 }

@@ -96,7 +96,10 @@ export async function repair(options: Options): Promise<Repair> {
   const operation = await import('../operations/repair/repair.js');
   const unseenProcesses: NamedProcess[] = [];
   const note = distinctNotes(options);
-  const restoreOptions = request.ignoreFormat ? [{ flag: '--ignore-format' }] : [];
+  const restoreOptions = [
+    ...(request.ignoreFormat ? [{ flag: '--ignore-format' }] : []),
+    ...(request.assumeStopped ? [{ flag: '--assume-stopped' }] : []),
+  ];
   const run = new CurrentRun(libraryRunRecord('repair', request), restoreOptions);
   const result = await operation.repair(
     nodeDisk,

@@ -1,10 +1,12 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
+import { onNfs } from '../helpers/disk/nfs.js';
 
-test('the demo repairs its cluster with the core commands', () => {
+// NFS stands for every system on which running nodes cannot be detected.
+test('the demo repairs its cluster with the core commands, even on NFS', () => {
   const { status, stdout, stderr } = spawnSync(process.execPath, ['scripts/demo.mjs'], {
     encoding: 'utf8',
-    env: { ...process.env, MALACHI_CLUSTER: 'unrelated-cluster.json' },
+    env: { ...process.env, ...onNfs(), MALACHI_CLUSTER: 'unrelated-cluster.json' },
   });
   expect([status, stderr]).toEqual([0, '']);
   const commands = [...stdout.matchAll(/^\$ malachi (\S+)/gm)].map(([, name]) => name);

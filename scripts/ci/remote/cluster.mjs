@@ -69,7 +69,7 @@ export class Cluster {
     this.assertOriginal();
   }
 
-  /** Omits --yes, which would skip an unavailable check for running nodes. */
+  /** Omits --assume-stopped, which would skip an unavailable check for running nodes. */
   apply(exitCode = 0, env = {}) {
     return this.run(exitCode, 'apply plan.json --cluster cluster.json --apply', env);
   }

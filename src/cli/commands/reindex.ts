@@ -62,6 +62,7 @@ async function runReindex(context: Context, options: Options, paths: string[]): 
     progress,
   };
   await confirmAndRun(context, options, {
+    logPaths: paths,
     run: async (apply, preview) =>
       completeResult(
         await reindex(context.disk, paths, { ...request, apply, preview }),
