@@ -53,7 +53,7 @@ export function requireLocalEntries(disk: Disk, name: string, file: ClusterFile)
 
 /** @param advice `undefined` if the path need not be local. */
 function requireLocal(disk: Disk, label: string, path: string, advice?: string, base = '.'): void {
-  if (advice === undefined || /^https?:\/\//.test(path)) return;
+  if (advice === undefined) return;
   // A missing log directory is valid input, also below a local directory with a colon in its name.
   if (remoteTargetOf(disk, path) && !pathExists(disk, join(base, path.replace(/\/.*/s, ''))))
     throw new InvalidInputError(

@@ -9,6 +9,7 @@ import type { Context } from './context.js';
 import type { OutputOptions } from './options/common.js';
 import { UsageCommand } from './usage-command.js';
 import { packageVersion } from '../disk/package-files.js';
+import { requireNoUrl } from '../operations/cluster/remote-target.js';
 
 /** Shown first, for an on-call engineer who has never used the tool. */
 const HELP_INTRO = `Start here. DIR has the nodes' volumes. FILE is a metadata snapshot, which is
@@ -51,6 +52,7 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
     .showSuggestionAfterError(true)
     .hook('preAction', (_, command) => {
       if (command.args.includes('')) throw emptyValueError(command, 'argument');
+      for (const operand of command.args) requireNoUrl(command.name(), operand);
       if (command.opts<Partial<OutputOptions>>().quiet === true) context.output.silence();
     });
   program.on('option:version', () => {
@@ -134,7 +136,7 @@ function recordOptions(context: Context, command: Command): void {
       `option:${long.slice(2)}`,
       (value?: string) => {
         if (value === '' && long !== '--filter') throw emptyValueError(command, long);
-        if (value !== undefined && !TEXT_OPTIONS.includes(long)) requireNoTilde(long, value);
+        if (typeof value === 'string') checkValue(long, value);
         const option = { flag: long, ...(typeof value === 'string' && { value }) };
         context.call = { ...context.call, options: [...(context.call.options ?? []), option] };
       },
@@ -142,8 +144,18 @@ function recordOptions(context: Context, command: Command): void {
   }
 }
 
-/** Options whose values are not local paths. */
-const TEXT_OPTIONS = ['--filter', '--key', '--topic', '--password', '--user', '--remote-program'];
+/** Options whose values can be any text, or whose own checks never quote a secret. */
+const FREE_OPTIONS = ['--filter', '--key', '--password', '--token', '--url'];
+/** The other options whose values are not local paths. */
+const TEXT_OPTIONS = ['--topic', '--user', '--remote-program'];
+
+function checkValue(flag: string, value: string): void {
+  if (FREE_OPTIONS.includes(flag)) return;
+  requireNoUrl(flag, value);
+  // The path of `--node NAME=PATH`.
+  requireNoUrl(flag, value.slice(value.indexOf('=') + 1));
+  if (!TEXT_OPTIONS.includes(flag)) requireNoTilde(flag, value);
+}
 
 /** A shell does not expand a tilde after `=`. Creating a directory named `~` would invite `rm -r ~`. */
 function requireNoTilde(flag: string, value: string): void {

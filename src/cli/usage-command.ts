@@ -1,7 +1,11 @@
 import { Command, type ErrorOptions } from 'commander';
+import { maskCredentials } from '../basics/urls.js';
 
-/** Commander's error for an unknown `--name=value`, or for `-y=value`, of which it quotes only `-=value`. */
-const OPTION_WITH_VALUE = /^error: unknown option '(-[^=']*)=.*'/s;
+/**
+ * Commander's error for an unknown option with a value in the same word, such as `--name=value` or `-pvalue`.
+ * Of `-y=value`, it quotes only `-=value`.
+ */
+const OPTION_WITH_VALUE = /^error: unknown option '(--[\w-]*(?![\w-])|-(?==)|-[^-]).+'/s;
 
 /**
  * A command whose usage errors omit the value of an unknown option: it may be a password passed to a misspelled
@@ -10,7 +14,8 @@ const OPTION_WITH_VALUE = /^error: unknown option '(-[^=']*)=.*'/s;
 export class UsageCommand extends Command {
   override error(message: string, options?: ErrorOptions): never {
     const [quoted, flag] = OPTION_WITH_VALUE.exec(message) ?? [];
-    if (quoted === undefined || flag === undefined) return super.error(message, options);
+    if (quoted === undefined || flag === undefined)
+      return super.error(maskQuoted(message), options);
     if (flag === '-')
       return super.error("error: the short option before '=' takes no value", options);
     // Commander also reports `--apply=true` as unknown, although only the value is wrong.
@@ -19,6 +24,11 @@ export class UsageCommand extends Command {
     const suggestion = message.slice(quoted.length);
     return super.error(`error: unknown option '${flag}'${suggestion}`, options);
   }
+}
+
+/** Commander quotes an unknown command or an invalid argument, which may be a URL. */
+function maskQuoted(message: string): string {
+  return message.replace(/(?<=').*(?=')/s, maskCredentials);
 }
 
 /** Includes hidden options, `--help`, and the options of the program. */

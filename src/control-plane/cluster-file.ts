@@ -2,6 +2,7 @@ import { isNodeName } from './copy-key.js';
 import { parseJson, type JsonNode } from './json-node.js';
 import type { SourceText } from './snapshot.js';
 import { InvalidInputError } from '../errors.js';
+import { isForeignUrl } from '../basics/urls.js';
 
 export const CLUSTER_SCHEMA = 'malachi.cluster/1';
 
@@ -80,17 +81,23 @@ export function readHosts(hosts: JsonNode, nodes: readonly string[]): Map<string
   return new Map(hosts.keys().map((node) => [node, readHost(hosts.field(node))]));
 }
 
+const USER_WITH_PASSWORD = /^[^/@]*:(?!\/\/).*@/s;
+
 function readHost(host: JsonNode): HostAccess {
   const expectation = 'an object with either "ssh" or "exec"';
   host.onlyKeys(HOST_KEYS, expectation);
   if (host.has('ssh') === host.has('exec'))
     throw host.error(expectation, host.has('ssh') ? 'both' : 'neither');
   const program = host.has('program') ? wordOf(host.field('program'), 'a path') : null;
+  if (program !== null && isForeignUrl(program))
+    throw host.field('program').error('a path and no URL');
   const raDir = host.has('ra_dir') ? pathOf(host.field('ra_dir')) : null;
   if (host.has('ssh')) {
     const destination = 'a destination such as "root@n1"; use "exec" to pass options to ssh';
     const ssh = wordOf(host.field('ssh'), destination);
-    if (/^-|\s/.test(ssh)) throw host.field('ssh').error(destination);
+    if (USER_WITH_PASSWORD.test(ssh))
+      throw host.field('ssh').error('a destination such as "root@n1"', 'one with a password');
+    if (/^-|\s/.test(ssh) || isForeignUrl(ssh)) throw host.field('ssh').error(destination);
     if (/^[^:]+:\d+$/.test(ssh))
       throw host.field('ssh').error(`ssh://${ssh} for a destination with a port`);
     return { ssh, program, raDir };
@@ -103,6 +110,7 @@ function readHost(host: JsonNode): HostAccess {
 
 function pathOf(node: JsonNode, expectation = 'a path'): string {
   const path = node.text(expectation);
+  if (isForeignUrl(path)) throw node.error(`${expectation} and no URL`);
   if (/^~(\/|$)/.test(path)) throw node.error('a full path, because "~" is not expanded');
   return path;
 }

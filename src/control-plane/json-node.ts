@@ -3,6 +3,7 @@ import { sentenceList } from '../basics/counting.js';
 import { itemAt } from '../basics/lists.js';
 import { MAX_U64 } from '../basics/bigints.js';
 import { similarNames } from '../basics/nearest.js';
+import { maskCredentials } from '../basics/urls.js';
 import { InvalidInputError } from '../errors.js';
 import { decimalValueOf } from './json-number.js';
 import { DuplicateKey, parseJsonText } from './json-text.js';
@@ -225,6 +226,7 @@ function describe(value: unknown): string {
   if (Array.isArray(value)) return value.length === 0 ? 'an empty array' : 'an array';
   if (isObject(value)) return 'an object';
   if (value instanceof LosslessNumber) return shorten(value.value);
+  if (typeof value === 'string') return shorten(JSON.stringify(maskCredentials(value)));
   return shorten(typeof value === 'bigint' ? value.toString() : JSON.stringify(value));
 }
 

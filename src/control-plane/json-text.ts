@@ -159,7 +159,8 @@ function describeFault(text: string, message: string, linesBefore = 0): string {
   if (position >= text.length) {
     return `found the end of the input on line ${line}: check whether it is truncated`;
   }
-  const excerpt = text.slice(position, position + SHOWN_CHARACTERS);
+  // The rest of a URL may be a password, whose `@` is beyond the excerpt.
+  const excerpt = text.slice(position, position + SHOWN_CHARACTERS).replace(/(?<=:\/\/).+/s, '…');
   const fault = { before: front.slice(-SHOWN_CHARACTERS), found: excerpt, reason: message };
   const advice = ADVICE.map((advise) => advise(fault)).find((one) => one !== null);
   const quotation = JSON.stringify(/^[^\r\n]+/.exec(excerpt)?.[0] ?? excerpt.slice(0, 1)).slice(

@@ -1,5 +1,5 @@
 import { basename, dirname, join } from 'node:path';
-import { hasCode, isStorageError, orNull, unlessMissing } from '../errors.js';
+import { hasCode, isStorageError, orNull, StorageError, unlessMissing } from '../errors.js';
 import { FORMAT_MARKER, isCopyName, parseLogName } from '../format/layout/names.js';
 import type { Disk, FileStat } from './disk.js';
 
@@ -45,7 +45,11 @@ export function accessForDirectory(disk: Disk, path: string): FileAccess {
     : { ...parent, permissions: 0o700 };
 }
 
-/** Applies owner, permissions and ACL to a descriptor, as far as the current user is allowed. */
+/**
+ * Applies owner, permissions and ACL to a descriptor, as far as the current user is allowed.
+ *
+ * @throws StorageError if the owner of the original would lose its access.
+ */
 export function applyAccess(disk: Disk, fd: number, access: FileAccess): void {
   const { ownerId, groupId, permissions } = disk.fstat(fd);
   const isOwners = ownerId === access.ownerId;
@@ -58,7 +62,19 @@ export function applyAccess(disk: Disk, fd: number, access: FileAccess): void {
   const model = hasGroup && access.permissions & 0o070 ? access.aclSource : undefined;
   const isAlike = hasGroup && (model === undefined || copyAcl(disk, model, fd));
   const mode = isAlike ? access.permissions : forAnyGroup(access.permissions);
+  // A node that does not own the new file can use it only through the group bits.
+  const losesGroupBits = (access.permissions & ~mode) !== 0;
+  if (model !== undefined && losesGroupBits && disk.fstat(fd).ownerId !== access.ownerId)
+    throw lockOutError(model);
   if (mode !== permissions || model !== undefined) isPermitted(() => disk.changeMode(fd, mode));
+}
+
+function lockOutError(model: string): StorageError {
+  return new StorageError(
+    'EPERM',
+    model,
+    `${model}: cannot copy its owner or its ACL to a new file, so the node could not use that file. Run malachi as the owner or as root, or install perl or python3`,
+  );
 }
 
 /** @returns whether the ACL was copied, or the file system does not support ACLs. */
@@ -73,10 +89,10 @@ export function forAnyGroup(permissions: number): number {
 
 /**
  * Returns `false` if the change is not allowed. Only root can chown, the ID must be mapped in the
- * container, and some file systems have no owners.
+ * container, some file systems have no owners, and an ACL needs an interpreter.
  */
 function isPermitted(change: () => void): boolean {
-  return orNull(change, hasCode('EPERM', 'EINVAL', 'ENOTSUP', 'EOPNOTSUPP')) !== null;
+  return orNull(change, hasCode('EPERM', 'EINVAL', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS')) !== null;
 }
 
 interface Neighbour {

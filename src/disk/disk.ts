@@ -22,8 +22,8 @@ export interface Disk {
   /** Sets the permission bits. The umask does not apply. */
   changeMode(fd: number, mode: number): void;
   /**
-   * Copies the POSIX ACL of `model`, or clears the ACL if `model` has none. Does nothing if the ACL
-   * calls are unavailable.
+   * Copies the POSIX ACL of `model`, or clears the ACL if `model` has none. Fails with `ENOTSUP` if the
+   * file system has no ACLs, and with `ENOSYS` if it may have them, but the calls are unavailable.
    */
   copyAccessList(model: string, fd: number): void;
   sync(fd: number): void;

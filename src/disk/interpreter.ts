@@ -70,7 +70,7 @@ const ATTRIBUTE_CALLS: Partial<Record<NodeJS.Architecture, string[]>> = {
   arm64: ['8', '6', '15'],
 };
 
-const { EACCES, EAGAIN, ENODATA, ENOTSUP } = constants.errno;
+const { EACCES, EAGAIN, ENODATA, ENOSYS } = constants.errno;
 /** From the Linux headers. A writer prevents a read lease; any open descriptor prevents a write lease. */
 const F_SETLEASE = 1024;
 const F_RDLCK = 0;
@@ -97,7 +97,7 @@ sub ask {
 }
 sub acl {
   my ($from, $to, $name, $list) = (@_[0, 1], '${ACL_ATTRIBUTE}', "\\0" x ${XATTR_SIZE_MAX});
-  return ${ENOTSUP} unless @ARGV;
+  return ${ENOSYS} unless @ARGV;
   my $size = syscall($getxattr, $from, $name, $list, ${XATTR_SIZE_MAX});
   return $! + 0 if $size < 0 && $! != ${ENODATA};
   my $done = $size < 0 ? syscall($lremovexattr, $to, $name) : syscall($lsetxattr, $to, $name, $list, $size, 0);

@@ -118,8 +118,7 @@ function copyAccessList(model: string, fd: number): void {
   if (process.platform !== 'linux' || path === undefined) return;
   // Use absolute paths: the helper's working directory may differ from ours.
   const result = askInterpreter('acl', [resolve(model), resolve(path)]);
-  if (result.kind === 'unavailable') return;
-  const errno = -Number(result.line);
+  const errno = result.kind === 'unavailable' ? -constants.errno.ENOSYS : -Number(result.line);
   if (errno < 0) throw Object.assign(new Error(path), { errno, code: getSystemErrorName(errno) });
 }
 

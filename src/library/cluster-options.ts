@@ -6,6 +6,7 @@ import type { NodeRoot } from '../engine/cluster/nodes.js';
 import type { JobRunner } from '../engine/runtime/jobs.js';
 import type { Progress } from '../engine/runtime/progress.js';
 import { DEFAULT_QUARANTINE } from '../policy/common/plan-defaults.js';
+import { requireNoUrl } from '../operations/cluster/remote-target.js';
 
 /** One path or name, or several. */
 export type OneOrMore = string | readonly string[];
@@ -140,10 +141,13 @@ export function listOf(option: string, value: OneOrMore = []): string[] {
 
 /**
  * Rejects empty strings, which usually come from an unset variable and would resolve to the working
- * directory.
+ * directory. Also rejects URLs.
  */
 export function textOf(option: string, value: unknown): string {
-  if (typeof value === 'string' && value !== '') return value;
+  if (typeof value === 'string' && value !== '') {
+    requireNoUrl(option, value);
+    return value;
+  }
   const finding = value === '' ? 'an empty one' : typeof value;
   throw new InvalidInputError(`${option}: expected a path or a name, found ${finding}`);
 }

@@ -13,6 +13,7 @@ import type { FileReport as ExactReport } from '../engine/reading/inspect-file.j
 import type { Job } from '../engine/runtime/job-queue.js';
 import type { JobKind, JobRunner, Outcome } from '../engine/runtime/jobs.js';
 import { mapStream, type AnswerStream } from '../engine/runtime/stream.js';
+import { requireNoUrl } from '../operations/cluster/remote-target.js';
 
 /** How a node would classify one file, and which of its records are still recoverable. */
 export interface FileReport extends ExactReport {
@@ -65,6 +66,7 @@ export async function inspect(
   options?: InspectOptions,
   runner?: CustomRunner,
 ): Promise<Inspection> {
+  for (const path of paths) requireNoUrl('paths', path);
   const result = await inner.inspect(
     withDiskDefaults(disk),
     paths,
@@ -81,6 +83,7 @@ export function inspectStream(
   options?: InspectOptions,
   runner?: CustomRunner,
 ): AnswerStream<FileReport, InspectionEnd> {
+  for (const path of paths) requireNoUrl('paths', path);
   return mapStream(
     inner.inspectStream(withDiskDefaults(disk), paths, options, runner && adaptRunner(runner)),
     toPublicReport,

@@ -78,6 +78,12 @@ test.each([
   ['--version=secret', "option '--version' takes no value (see: malachi help)"],
   ['settle -y=secret', "the short option before '=' takes no value (see: malachi help settle)"],
   ["settle --pasword=it's=secret", "unknown option '--pasword' (see: malachi help settle)"],
+  ['settle --pasword secret', "unknown option '--pasword' (see: malachi help settle)"],
+  ['settle --pasword:secret', "unknown option '--pasword' (see: malachi help settle)"],
+  ['--pasword secret settle', "unknown option '--pasword' (see: malachi help)"],
+  ['settle -psecret', "unknown option '-p' (see: malachi help settle)"],
+  ["settle -ypit's=secret", "unknown option '-p' (see: malachi help settle)"],
+  ['settle -p secret', "unknown option '-p' (see: malachi help settle)"],
   ['inspect . --apply=secret', "unknown option '--apply' (see: malachi help inspect)"],
 ])('rejects %s without printing the value', (line, message) => {
   expect(malachi(line.split(' '))).toMatchObject({ status: 2, stderr: `malachi: ${message}\n` });

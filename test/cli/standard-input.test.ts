@@ -30,7 +30,8 @@ const read = (name: string): string => readFileSync(join(cwd, name), 'utf8');
 const outputOf = (line: string): string => malachi(line.split(' '), { cwd }).stdout;
 const batch = (): string => outputOf(`${PLAN} --metadata metadata.json`);
 /** The pipes of Node's `spawn` are sockets. */
-const fromSocket = (line: string, input: string) => malachiAsync(line.split(' '), { cwd, input });
+const fromSocket = (line: string, input: string | Uint8Array) =>
+  malachiAsync(line.split(' '), { cwd, input });
 
 function expectBatch(ran: { status: number | null; stdout: string; stderr: string }): void {
   const actionsOf = (json: string) => (JSON.parse(json) as { actions: unknown }).actions;
@@ -59,6 +60,29 @@ test('reads a password from a socket', async () => {
   const { url } = await startFakeNode([topicJson('events', [activeJson(0)])]);
   const line = `metadata --url ${url} --user ${USER} --password-file /dev/stdin --out m.json`;
   expect(await fromSocket(line, PASSWORD)).toMatchObject({ status: 0, stderr: '' });
+});
+
+test.each([
+  ['UTF-8', (text: string) => Buffer.from(text)],
+  ['UTF-16LE', (text: string) => Buffer.from(text, 'utf16le')],
+  ['UTF-16BE', (text: string) => Buffer.from(text, 'utf16le').swap16()],
+])('reads a password in %s with a byte-order mark and CRLF', async (_, encode) => {
+  const { url } = await startFakeNode([topicJson('events', [activeJson(0)])]);
+  const password = encode(`\ufeff${PASSWORD}\r\n`);
+  writeFileSync(join(cwd, 'password'), password, { mode: 0o600 });
+  for (const file of ['password', '-']) {
+    const line = `metadata --url ${url} --user ${USER} --password-file ${file} --out m.json`;
+    expect(await fromSocket(line, password)).toMatchObject({ status: 0, stderr: '' });
+  }
+});
+
+test('rejects a token that no HTTP header can carry', async () => {
+  const { url } = await startFakeNode([]);
+  const ran = await fromSocket(`metadata --url ${url} --token-file - --out m.json`, 'to€ken');
+  expect(ran).toMatchObject({
+    status: 2,
+    stderr: 'malachi: --token-file: expected printable ASCII, found other characters\n',
+  });
 });
 
 test('resolves the paths of a fixture spec against the working directory', async () => {

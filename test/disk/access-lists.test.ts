@@ -1,7 +1,11 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, mkdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { applyAccess } from '../../src/disk/access.js';
+import type { Disk } from '../../src/disk/disk.js';
+import { nodeDisk } from '../../src/disk/node-disk.js';
+import { StorageError } from '../../src/errors.js';
 import { malachiInNewProcess } from '../helpers/cli/cli.js';
 import { goldenRoot } from '../helpers/clusters/golden.js';
 import { logName } from '../helpers/clusters/log-files.js';
@@ -37,5 +41,53 @@ describe.each([
       malachiInNewProcess(['reindex', copy, '--apply'], { environment: { PATH } }).stdout,
     ).toContain('Rebuilt 1.');
     expect(aclOf(index)).toBe(before);
+  });
+});
+
+test.each([
+  ['660', '600'],
+  ['664', '644'],
+  ['644', '644'],
+])('without an interpreter, a rewritten file of mode %s gets mode %s', (before, after) => {
+  requireLinux('POSIX access control lists');
+  const place = tempDirectory();
+  const copy = join(place, 'n1/events-r0-s0');
+  cpSync(join(goldenRoot, 'sealed-with-index'), copy, { recursive: true });
+  const index = join(copy, logName(0, '.idx'));
+  writeFileSync(index, 'cut');
+  chmodSync(index, before);
+  const environment = { PATH: place };
+  const { stdout } = malachiInNewProcess(['reindex', copy, '--apply'], { environment });
+  expect(stdout).toContain('Rebuilt 1.');
+  expect((statSync(index).mode & 0o777).toString(8)).toBe(after);
+});
+
+describe('if neither the owner nor the ACL can be copied', () => {
+  const [NODE, OPERATOR, GROUP] = [1000, 1001, 50];
+
+  /** Returns the mode of a file that another member of the node's group creates. */
+  function modeFor(permissions: number): number {
+    const stat = { ...nodeDisk.stat('.'), ownerId: OPERATOR, groupId: GROUP, permissions: 0o600 };
+    const disk: Disk = {
+      ...nodeDisk,
+      fstat: () => stat,
+      changeOwner: (_, ownerId) => {
+        if (ownerId !== OPERATOR) throw new StorageError('EPERM', 'new', 'not permitted');
+      },
+      copyAccessList: () => {
+        throw new StorageError('ENOSYS', 'new', 'not implemented');
+      },
+      changeMode: (_, mode) => void (stat.permissions = mode),
+    };
+    applyAccess(disk, -1, { ownerId: NODE, groupId: GROUP, permissions, aclSource: 'old.log' });
+    return stat.permissions;
+  }
+
+  test('fails instead of locking the node out', () => {
+    expect(() => modeFor(0o660)).toThrow(/^old.log: cannot copy its owner or its ACL/);
+  });
+
+  test('keeps a mode that gives the group no more than other users', () => {
+    expect(modeFor(0o666)).toBe(0o666);
   });
 });

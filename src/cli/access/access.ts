@@ -1,4 +1,5 @@
 import { isStdinPath } from '../../basics/paths.js';
+import { documentText } from '../../control-plane/document-text.js';
 import { InvalidInputError, MalachiError } from '../../errors.js';
 import type { Credentials } from '../../operations/metadata/access.js';
 import { askLine, canPrompt } from '../confirm.js';
@@ -33,10 +34,10 @@ function refuseSecret(): never {
   );
 }
 
-/** Validates and normalizes `--url`. Errors never quote a URL that could contain a password. */
+/** Validates and normalizes `--url`. Errors never quote a URL that could contain a password or a token. */
 export function checkedUrl(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : null;
-  const quotation = text.includes('@') ? 'something else' : JSON.stringify(text);
+  const quotation = /[@?#]/.test(text) ? 'something else' : JSON.stringify(text);
   if (url === null || !['http:', 'https:'].includes(url.protocol)) {
     throw new InvalidInputError(`--url: expected a URL like http://n1:4041, found ${quotation}`);
   }
@@ -45,10 +46,13 @@ export function checkedUrl(text: string): string {
     throw new InvalidInputError(message);
   }
   if (url.search !== '' || url.hash !== '') {
-    throw new InvalidInputError(`--url: expected no query string or fragment, found ${quotation}`);
+    throw new InvalidInputError('--url: must not contain a query string or a fragment');
   }
   return url.href.replace(/\/+$/, '');
 }
+
+/** A token is sent in an HTTP header. */
+const NOT_IN_HEADER = /[^\t -~]/;
 
 export async function readCredentials(
   context: Context,
@@ -56,7 +60,10 @@ export async function readCredentials(
 ): Promise<Credentials> {
   const { user, passwordFile, tokenFile } = options;
   if (tokenFile !== null) {
-    return { kind: 'token', token: await readSecret(context, '--token-file', tokenFile) };
+    const token = await readSecret(context, '--token-file', tokenFile);
+    if (NOT_IN_HEADER.test(token))
+      throw new InvalidInputError('--token-file: expected printable ASCII, found other characters');
+    return { kind: 'token', token };
   }
   if (user === null) {
     if (passwordFile === null) return { kind: 'none' };
@@ -100,7 +107,7 @@ async function readSecret({ disk, output }: Context, flag: string, path: string)
   if (!isStdin && isWorldReadable(disk.stat(path))) {
     output.note(`${path}: readable by all users of this host. Run:`, `chmod go= ${path}`);
   }
-  return requireSecret(flag, bytes.toString('utf8'));
+  return requireSecret(flag, documentText(flag, bytes));
 }
 
 const READABLE_BY_OTHERS = 0o004;

@@ -44,7 +44,7 @@ const MAX_COMMAND_LENGTH = 8000;
 /** Describes a run that starts now. Passwords in URLs are masked. */
 export function newRunRecord(command: string, inputs: RunInputs): RunRecord {
   const { nodes = [], paths = [], donors = [], metadata = [] } = inputs;
-  const absolute = (path: string): string => resolve(maskPassword(path));
+  const absolute = (path: string): string => resolve(path);
   const startedAt = new Date().toISOString();
   return {
     id: runId(startedAt, randomBytes(3).toString('hex')),
@@ -69,11 +69,6 @@ export function libraryRunRecord(name: string, inputs: RunInputs): RunRecord {
   // Under `node -e`, this is an argument instead of the path of a script.
   const [, script = 'node'] = process.argv;
   return newRunRecord(`${name}() called by ${isAbsolute(script) ? script : 'node'}`, inputs);
-}
-
-/** Masks the password of a URL in one command-line argument. */
-export function maskPassword(word: string): string {
-  return word.replace(/(:\/\/[^/:]*):.*@/s, '$1:***@');
 }
 
 /** Formats an ID as `YYYYMMDD-HHMMSS-SUFFIX`. */

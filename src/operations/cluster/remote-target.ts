@@ -1,4 +1,5 @@
 /* Targets on other hosts, written as for `scp`. */
+import { isForeignUrl, maskCredentials } from '../../basics/urls.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { InvalidInputError } from '../../errors.js';
@@ -28,11 +29,33 @@ const MAX_PORT = 65535;
 /**
  * Returns `null` for a local path. A local path that exists takes precedence.
  *
- * @throws InvalidInputError for a malformed URL.
+ * @throws InvalidInputError for any URL but a valid SSH URL.
  */
 export function remoteTargetOf(disk: Disk, text: string): RemoteTarget | null {
+  requireNoUrl('target', text);
   if (!SCP_FORM.test(text) || text.startsWith('-') || pathExists(disk, text)) return null;
   return parseRemoteTarget(text);
+}
+
+/**
+ * Refuses a URL before it can be taken for a path. `https://kit:secret@n1` would otherwise be a directory on the host
+ * `https`, and its password would reach `ssh`, error messages and the history of runs.
+ *
+ * @param label the option or argument that has the text.
+ * @throws InvalidInputError
+ */
+export function requireNoUrl(label: string, text: string): void {
+  if (!isForeignUrl(text)) return;
+  throw new InvalidInputError(
+    `${label}: expected a path or a name, found the URL ${maskCredentials(text)}. ${urlAdvice(text)}`,
+  );
+}
+
+function urlAdvice(url: string): string {
+  if (/^(ssh|scp):/.test(url)) return 'Remove the password, and log in with an SSH key';
+  if (/^https?:/i.test(url))
+    return 'Download the file first. To save the metadata of a running node, run malachi metadata --url';
+  return 'Write a local path without a scheme, and a volume on another host as HOST:/PATH';
 }
 
 /** @throws InvalidInputError for a malformed URL. */

@@ -1,6 +1,7 @@
 /* Builds the command lines that run malachi on another host, through ssh or a prefix. */
 import { basename } from 'node:path';
 import { posixWord } from '../../basics/safe-text.js';
+import { maskCredentials } from '../../basics/urls.js';
 import type { HostAccess } from '../../control-plane/cluster-file.js';
 import { InvalidInputError } from '../../errors.js';
 
@@ -42,11 +43,17 @@ export function hostCommand(access: HostAccess, defaults: RemoteDefaults = {}): 
     const prefix = [...access.exec, program];
     // ssh passes its arguments to a shell, also when it is part of a prefix.
     const usesShell = prefix.some((word) => basename(word) === 'ssh');
+    // A prefix can have a URL, as in `kubectl --server=URL`. The printed commands end up in tickets and plans.
+    const shown = access.exec.map(maskCredentials);
     return {
       argv: [...prefix, 'agent'],
       plainArgv: null,
-      commandLine: ([, ...args]) => [...prefix, ...(usesShell ? args.map(posixWord) : args)],
-      programLine: (words) => [...access.exec, ...(usesShell ? words.map(posixWord) : words)],
+      commandLine: ([, ...args]) => [
+        ...shown,
+        program,
+        ...(usesShell ? args.map(posixWord) : args),
+      ],
+      programLine: (words) => [...shown, ...(usesShell ? words.map(posixWord) : words)],
     };
   }
   if (/(^|@|\/\/)-/.test(access.ssh)) throw optionLikeError(access.ssh, 'an SSH destination');

@@ -4,6 +4,7 @@ import { itemAt } from '../../basics/lists.js';
 import type { ConnectionEnd } from '../../network/connection.js';
 import { renderCommand } from '../../policy/common/command-call.js';
 import type { LinkServices } from './link-services.js';
+import { maskCredentials } from '../../basics/urls.js';
 
 export interface Failure extends ConnectionEnd {
   /** Ends with the program and `agent`. */
@@ -69,15 +70,19 @@ export function describeFailure(
   { version, timeoutSeconds }: LinkServices,
 ): string {
   const { argv, noise, status, signal, stderr, timedOut, startError } = failure;
-  const command = `"${renderCommand(argv)}"`;
-  const [first, program] = [itemAt(argv, 0), itemAt(argv, argv.length - 2)];
+  const command = `"${renderCommand(argv.map(maskCredentials))}"`;
+  const [first, program] = [maskCredentials(itemAt(argv, 0)), itemAt(argv, argv.length - 2)];
   if (startError !== null) {
     const advice = /\s/.test(first)
       ? 'Give "exec" one word per element'
       : `Check that ${first} is installed here`;
     return `cannot run ${command} (${startError}). ${advice}`;
   }
-  const output = [noise, stderr].filter(Boolean).join(' ').replace(/\.$/, '');
+  const output = [noise, stderr]
+    .filter(Boolean)
+    .join(' ')
+    .replace(/\.$/, '')
+    .replace(/\S+/g, maskCredentials);
   const quote = output === '' ? '' : `: ${output}`;
   if (timedOut)
     return `no response from ${command} for ${timeoutSeconds} s${noise ? quote : ''}. See --timeout`;

@@ -124,6 +124,7 @@ test('rejects a secret on the command line without echoing it', async () => {
   const lines = [
     ['--url', node.url.replace('//', '//kit:Clementine@')],
     ['--url', 'kit:Clementine@127.0.0.1'],
+    ['--url', `${node.url}/?token=Clementine`],
     ['--password', 'Clementine'],
     [...url, '--token=Clementine'],
     [...url, '--passwort=Clementine'],

@@ -79,14 +79,6 @@ test('the library records its run and sources', async () => {
   ]);
 });
 
-test('records no password from a URL', async () => {
-  const cluster = incident();
-  const url = 'https://admin:s3cr@t/x@example.invalid/';
-  await cluster.run('settle', ...cluster.inputs, ...cluster.write, '--trust-metadata', url);
-  expect((await cluster.list()).runs[0]?.command).toContain('https://admin:***@example.invalid/');
-  expect(JSON.stringify(newRunRecord('repair', { donors: [url] }))).not.toContain('s3cr');
-});
-
 test('rejects an unknown run', async () => {
   const cluster = incident();
   await cluster.run('settle', ...cluster.inputs, ...cluster.write);

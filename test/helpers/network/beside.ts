@@ -12,7 +12,7 @@ export interface Running {
 
 export interface BesideOptions {
   readonly cwd: string;
-  readonly input?: string;
+  readonly input?: string | Uint8Array;
 }
 
 export function start(args: readonly string[], { cwd, input = '' }: BesideOptions): Running {
