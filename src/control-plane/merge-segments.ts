@@ -9,7 +9,13 @@ import type { ListedSegment, RaftFacts, SealedSegment } from './listed-segment.j
 export function mergeSegments(a: ListedSegment, b: ListedSegment): ListedSegment {
   const { topic, range, segment, name, startOffset, primary, replicaSet } = a;
   const facts = {
-    ...{ topic, range, segment, name, startOffset, primary, replicaSet },
+    topic,
+    range,
+    segment,
+    name,
+    startOffset,
+    primary,
+    replicaSet,
     openedAt: lowest(a.openedAt, b.openedAt),
     ...mergeRaftFacts(a, b),
   };
