@@ -22,6 +22,7 @@ import { walkBatches } from './batch/walk-batches.js';
 import { startsWithMagic } from './frame/frame-header.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from './frame/frame.js';
 import { isUnfinished, mayBeRecord } from './frame/rotted-record.js';
+import { healBatch } from './healing/heal-batch.js';
 import type { FrameKernel } from './kernel/frame-kernel.js';
 import { prefixSource, readBytes, readInChunks, type ByteSource } from './scan/byte-source.js';
 import { findFramesAfterCorruption } from './scan/frames-after-corruption.js';
@@ -133,9 +134,10 @@ const MAX_TRAILING_ZEROS = 8;
 
 function mayBeBatch(source: ByteSource, validBytes: number): boolean {
   const head = readBatchHead(source, validBytes);
-  return (
-    head !== null && writtenEnd(source, validBytes) >= validBytes + head.bytes - MAX_TRAILING_ZEROS
-  );
+  if (head === null) return false;
+  if (writtenEnd(source, validBytes) >= validBytes + head.bytes - MAX_TRAILING_ZEROS) return true;
+  // The value of its last header can end in more zeros. If the batch can be reconstructed, it was complete.
+  return healBatch(source, validBytes, head.offset) !== null;
 }
 
 /**

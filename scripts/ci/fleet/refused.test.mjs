@@ -62,10 +62,7 @@ test('does not stop a node whose restart would discard a possibly corrupt last r
   }
   const run = await bed.play('settle');
   assert.notEqual(run.status, 0);
-  assert.match(
-    run.text,
-    /discards the last record of \S+bills-r0-s4\S+, which may be a corrupt record/,
-  );
+  assert.match(run.text, /bills-r0-s4\S+: the last frame is full length/);
   assert.deepEqual(bed.nodeLog, []);
 });
 

@@ -23,7 +23,7 @@ const OPTIONS = {
   ...RESTART_OPTIONS,
   discardRecoverable: flagOption(
     '--discard-recoverable',
-    'DATA LOSS: also discard tails that contain intact records',
+    'DATA LOSS: also discard tails that contain intact records or a full-length frame',
   ),
   onlyFindings: onlyFindingsOption('files'),
   maxRate: maxRateOption(),
@@ -44,8 +44,8 @@ export const recoverCommand: CommandSpec<typeof OPTIONS> = {
   options: OPTIONS,
   notes: [
     'Stop the node first. Unlike the node, recover refuses to discard a tail that contains ' +
-      'intact records, and backs up the removed bytes to the quarantine. Use malachi restore to ' +
-      'undo.',
+      'intact records or a full-length frame, which may be a corrupt record. It backs up the ' +
+      'removed bytes to the quarantine. Use malachi restore to undo.',
   ],
   examples: [
     '$ malachi recover /var/lib/malachi/log    # dry run',
@@ -58,8 +58,8 @@ export const recoverCommand: CommandSpec<typeof OPTIONS> = {
     2: 'invalid input',
     3: 'I/O or system error',
     4:
-      'refused: intact records follow the corruption, a file is open, or the log directory is ' +
-      'locked',
+      'refused: the tail has intact records or a full-length frame, a file is open, or the log ' +
+      'directory is locked',
   },
   run: runRecover,
 };

@@ -118,7 +118,7 @@ export const copies: ExplanationGroup = {
       what:
         'For settle, a file is open, the log directory is locked, the volumes contradict the ' +
         'seal, the sealed end is before the start of the segment, or the saved batch lists the ' +
-        'copy as refused. For recover, the tail contains intact records. The copy was not changed.',
+        'copy as refused. For recover, the tail contains intact records or a full-length frame. The copy was not changed.',
       next:
         'Depending on the reported reason, run "malachi diagnose", refresh the metadata, or salvage the ' +
         `records first. ${DATA_LOSS}only if a contradicted seal is right, add --trust-metadata SEGMENT.`,

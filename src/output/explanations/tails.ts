@@ -45,7 +45,7 @@ export const tails: ExplanationGroup = {
         'zeroed and the file keeps its size. The outcome of recover is "discarded".',
       next:
         'Check for later records first (see beyond). A node discards the tail permanently; ' +
-        '"malachi recover" quarantines it.',
+        '"malachi recover" quarantines it, and refuses a tail that has intact records or a full-length frame.',
     },
     {
       term: 'preserve',

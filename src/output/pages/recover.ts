@@ -1,11 +1,11 @@
+import { DATA_LOSS } from '../../basics/next-command.js';
 import { safeText } from '../../basics/safe-text.js';
 import type {
   RecoveredFileReport,
   InterruptedRecovery,
 } from '../../operations/recover/recover-file.js';
 import type { RecoveryEnd } from '../../operations/recover/recover.js';
-import { hasOption } from '../../policy/common/command-call.js';
-import { describeOtherRules, mayBeRecordText } from '../../policy/findings/files.js';
+import { describeOtherRules } from '../../policy/findings/files.js';
 import { changesFiles, outcomeLabel } from '../labels.js';
 import type { ChangeView } from '../page.js';
 import { paragraph, paragraphs } from '../prose.js';
@@ -43,7 +43,7 @@ export class RecoveryPage {
   /** The segments whose corrupt records must come from another copy. */
   readonly #toRepair = new Set<string>();
   readonly #salvageLines: string[] = [];
-  /** Whether a restart would discard a tail that has, or may have, acknowledged records. */
+  /** Whether a tail was refused because it has, or may have, acknowledged records. */
   #hasRecordsAtRisk = false;
   #exceptions = '';
 
@@ -62,10 +62,11 @@ export class RecoveryPage {
   item(file: RecoveredFileReport): string {
     this.#volumes.add(file);
 
-    const isAtRisk = isRefusedForRecords(file) || mayLoseRecord(file);
+    const isAtRisk = isRefusedForRecords(file);
     this.#hasRecordsAtRisk ||= isAtRisk;
-    if (isAtRisk || file.outcome === 'preserved') this.#toRepair.add(file.segment);
-    if (isRefusedForRecords(file))
+    if (isAtRisk || mayLoseRecord(file) || file.outcome === 'preserved')
+      this.#toRepair.add(file.segment);
+    if (isAtRisk && hasIntactRecords(file))
       this.#salvageLines.push(salvageLine(file.path, this.#salvageDirectory));
 
     const exception = exceptionText(file, this.#view);
@@ -92,10 +93,9 @@ export class RecoveryPage {
   #nextStep({ summary, gaps, errors }: RecoveryEnd): string {
     const view = this.#view;
 
-    // A repair may need the very bytes that this run would discard, so it comes first unless the operator has decided.
-    const needsRepairFirst =
-      this.#hasRecordsAtRisk && !hasOption(view.call, '--discard-recoverable');
-    if (!view.applied && summary.due > 0 && !needsRepairFirst) return applyText(view, true, errors);
+    // A start would discard the refused tails, so their repair comes first.
+    if (!view.applied && summary.due > 0 && !this.#hasRecordsAtRisk)
+      return applyText(view, true, errors);
 
     const toRepair = [...new Set([...this.#toRepair, ...segmentsWithGaps(gaps)])];
     if (toRepair.length > 0)
@@ -127,6 +127,10 @@ function isRefusedForRecords({ outcome, reason }: RecoveredFileReport): boolean 
   return outcome === 'refused' && reason !== null;
 }
 
+function hasIntactRecords({ beyond }: RecoveredFileReport): boolean {
+  return beyond !== null && beyond.newFrames > 0;
+}
+
 function mayLoseRecord({ outcome, mayBeRecord }: RecoveredFileReport): boolean {
   return outcome === 'discarded' && mayBeRecord;
 }
@@ -137,13 +141,25 @@ function exceptionText(file: RecoveredFileReport, { applied, style }: ChangeView
   const sentences = [
     ...(file.begun ? [interruptedText(file.begun, applied)] : []),
     ...describeOtherRules(file),
-    ...(isRefusedForRecords(file) ? [`refused: ${file.reason} (see: malachi help salvage).`] : []),
+    ...(isRefusedForRecords(file) ? [refusalText(file)] : []),
     ...(isDiscarded ? lostRecords(file.beyond, applied) : []),
-    ...(mayLoseRecord(file) ? [mayBeRecordText(file)] : []),
+    ...(mayLoseRecord(file) ? [lostFrameText(file, applied)] : []),
   ];
   if (sentences.length === 0) return '';
   const text = sentences.map((sentence) => paragraph(sentence, style, 2)).join('');
   return `${style.chalk.bold(safeText(file.path))}\n${text}\n`;
+}
+
+function refusalText(file: RecoveredFileReport): string {
+  const help = hasIntactRecords(file) ? ' (see: malachi help salvage)' : '';
+  return `refused: ${file.reason}${help}.`;
+}
+
+function lostFrameText({ format }: RecoveredFileReport, isApplied: boolean): string {
+  const contents = format === 'batch' ? 'a batch of acknowledged records' : '1 acknowledged record';
+  return isApplied
+    ? `${DATA_LOSS}the tail was a full-length frame, and may have been ${contents}.`
+    : `${DATA_LOSS}the tail is a full-length frame, and may be ${contents}.`;
 }
 
 const PRESERVED =

@@ -79,7 +79,7 @@ export const torn: FileFinding = {
   next:
     'If inspect finds no later records and prints no warning, a restart loses no record of this file. Other replicas may still ' +
     'have more records, so run "malachi diagnose" first. "malachi recover --apply" does the same truncation ' +
-    'and quarantines the tail. If inspect warns of a corrupt record or finds later records, do not start the node. Run "malachi diagnose ' +
+    'and quarantines the tail. If inspect warns of a corrupt record or finds later records, recover refuses the file. Do not start the node. Run "malachi diagnose ' +
     'TARGETS --plan-out plan.json" with the volumes of all nodes, and apply the plan. ' +
     'If there is no other copy, export the intact records with "malachi salvage" (see salvage).',
   holds: ({ classification }) => classification === 'torn',
@@ -93,7 +93,7 @@ export const torn: FileFinding = {
 };
 
 /** The warning for a torn tail whose frame is full length. */
-export function mayBeRecordText({ format }: Pick<FileFacts, 'format'>): string {
+function mayBeRecordText({ format }: Pick<FileFacts, 'format'>): string {
   const frame = format === 'batch' ? 'batch of many records' : 'record';
   return (
     `WARNING: this may be a corrupt ${frame} rather than a torn write, because the frame is full length. ` +

@@ -26,16 +26,16 @@ async function look(bytes: Buffer) {
   const { files } = parseLossless<Inspected>(
     (await runInProcess(['inspect', '--json', path])).stdout,
   );
-  const recover = async () => {
+  const recover = async (...options: string[]) => {
     const apply = ['recover', '--json', directory, '--apply', '--no-quarantine', '--yes'];
-    const { exitCode, stdout } = await runInProcess(apply);
+    const { exitCode, stdout } = await runInProcess([...apply, ...options]);
     return { exitCode, file: parseLossless<Recovered>(stdout).files[0] };
   };
   return { file: files[0], recover, stored: () => readFileSync(path) };
 }
 
 test.each([0, 5000])(
-  'discards and reports a corrupt last record followed by %i zeros',
+  'keeps a corrupt last record followed by %i zeros, unless told to discard it',
   async (zeros) => {
     const rotted = Buffer.concat([INTACT, Buffer.alloc(zeros)]);
     rotted.writeUInt8(rotted.readUInt8(750) ^ 1, 750);
@@ -47,6 +47,11 @@ test.each([0, 5000])(
       may_be_record: true,
     });
     expect(await recover()).toMatchObject({
+      exitCode: 4,
+      file: { outcome: 'refused', may_be_record: true },
+    });
+    expect(stored()).toEqual(rotted);
+    expect(await recover('--discard-recoverable')).toMatchObject({
       exitCode: 0,
       file: { outcome: 'discarded', may_be_record: true },
     });

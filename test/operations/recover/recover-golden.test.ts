@@ -26,6 +26,12 @@ function leavesRot({ action, prealloc_bytes: bytes }: ExpectedRecovery, golden: 
   return bytes > 0 && action === 'discard_tail' && golden.name === 'window-ends-in-zero';
 }
 
+/** The cases whose last record is complete but corrupt, and which a restart discards as a torn write. */
+const FULL_LENGTH = ['bad-payload-key-length', 'rot-last-frame'];
+
+const mayHaveRecords = ({ name, expected }: GoldenCase): boolean =>
+  expected.beyond.frames > 0 || FULL_LENGTH.includes(name);
+
 describe.each(variants)('$name', ({ expectedOf }) => {
   test.each(goldenCases.map((golden) => [golden.name, golden] as const))(
     '%s: produces the same file as a node restart and can be rolled back',
@@ -61,27 +67,26 @@ describe.each(variants)('$name', ({ expectedOf }) => {
 
   test.each(
     goldenCases
-      .filter(({ expected }) => expected.beyond.frames === 0)
+      .filter((golden) => !mayHaveRecords(golden))
       .map((golden) => [golden.name, golden] as const),
-  )('%s: needs no confirmation if no intact record follows the corruption', (_, golden) => {
+  )('%s: needs no confirmation if the tail has no complete record', (_, golden) => {
     const expected = expectedOf(golden);
     const copy = goldenCopy(tempDirectory(), golden);
     const report = recoverCopy(nodeDisk, copy, { preallocBytes: expected.prealloc_bytes });
     expect(report).toMatchObject({ afterBytes: expected.after_bytes, reason: null });
   });
 
-  test.each(
-    goldenCases
-      .filter(({ expected }) => expected.beyond.frames > 0)
-      .map((golden) => [golden.name, golden] as const),
-  )('%s: does not discard intact records after the corruption', (_, golden) => {
-    const { prealloc_bytes: preallocBytes, action } = expectedOf(golden);
-    const copy = goldenCopy(tempDirectory(), golden);
-    const before = readTree(copy.root);
-    const report = recoverCopy(nodeDisk, copy, { preallocBytes });
-    expect(report.outcome).toBe(action === 'discard_tail' ? 'refused' : 'preserved');
-    expect(readTree(copy.root)).toEqual(before);
-  });
+  test.each(goldenCases.filter(mayHaveRecords).map((golden) => [golden.name, golden] as const))(
+    '%s: does not discard a complete record',
+    (_, golden) => {
+      const { prealloc_bytes: preallocBytes, action } = expectedOf(golden);
+      const copy = goldenCopy(tempDirectory(), golden);
+      const before = readTree(copy.root);
+      const report = recoverCopy(nodeDisk, copy, { preallocBytes });
+      expect(report.outcome).toBe(action === 'discard_tail' ? 'refused' : 'preserved');
+      expect(readTree(copy.root)).toEqual(before);
+    },
+  );
 });
 
 test('the golden cases include records after a tail that a restart discards', () => {

@@ -1,6 +1,6 @@
 ---
-# Startup recovery can discard intact records that follow unrepaired corruption. This dry run fails
-# in that case, so the node is not restarted.
+# Startup recovery can discard a corrupt last record, or intact records that follow corruption. This dry run fails
+# in both cases, so the node is not restarted.
 - name: Verify that a restart would not lose records
   malachi.kit.run:
     program: '{{ malachi_program }}'

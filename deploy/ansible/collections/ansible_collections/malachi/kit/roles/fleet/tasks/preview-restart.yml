@@ -16,13 +16,3 @@
   when: malachi_doubtful | length > 0
   vars:
     malachi_doubtful: "{{ malachi_restart.answer.files | selectattr('outcome', 'eq', 'refused') | map(attribute='path') }}"
-
-- name: Verify that a restart would not discard a possibly corrupt record
-  ansible.builtin.assert:
-    that: malachi_rotted | length == 0
-    quiet: true
-    fail_msg: >-
-      A restart discards the last record of {{ malachi_rotted | join(', ') }}, which may be a corrupt
-      record rather than a torn write. Repair the segment first.
-  vars:
-    malachi_rotted: "{{ malachi_restart.answer.files | selectattr('may_be_record') | map(attribute='path') }}"
