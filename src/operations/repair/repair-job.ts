@@ -11,8 +11,8 @@ import type { RepairTask } from '../../engine/assess/repair-task.js';
 export const repairJob: JobKind<RepairTask, SegmentRebuild> = {
   name: 'repair',
   load: async () => {
-    const { readAndAssessSteps } = await import('../../engine/assess/assess-segment.js');
-    return (disk, task) => readAndAssessSteps(withPaddedBackups(disk), task);
+    const { assessKeepingTailsSteps } = await import('./reconstructible-tails.js');
+    return (disk, task) => assessKeepingTailsSteps(withPaddedBackups(disk), task);
   },
 };
 

@@ -30,6 +30,11 @@ export const errorCodes: ExplanationGroup = {
         'the offsets of other groups. See "malachi explain rewind".',
     ),
     code(
+      'ERECONSTRUCTIBLE',
+      'a repair would truncate corrupt records that it can reconstruct',
+      'Add --heal-bits --splice, or make a plan, which uses both by default. See "malachi explain healed".',
+    ),
+    code(
       'ENOSHARD',
       'the data shard of a missing copy is unknown',
       'No supplied node has the topic. Find its shard_<n> directory on another replica and ' +

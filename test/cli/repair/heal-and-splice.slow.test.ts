@@ -106,8 +106,26 @@ describe('a record that is corrupt on every replica', () => {
 describe('a last record that is corrupt on every replica, without metadata', () => {
   const damages = [flipBits(8, 30, 1), flipBits(8, 30, 1)];
 
-  it('is truncated, with a warning that suggests --heal-bits', () => {
-    const { result, stored, text } = runRepairWith(damages, () => []);
+  it.each([
+    ['healed', damages, []],
+    ['spliced', [flipBits(8, 12, 0xff), flipBits(8, 36, 0xff)], []],
+    [
+      'spliced, but only --heal-bits is given',
+      [flipBits(8, 12, 0xff), flipBits(8, 36, 0xff)],
+      ['--heal-bits'],
+    ],
+  ])('is refused if it can be %s', (_, corruptions, options) => {
+    const { status, result, stored, text } = runRepairWith(corruptions, () => options);
+    expect([status, result.summary]).toMatchObject([4, { refused: 2, mended: 0 }]);
+    expect(stored).toEqual(corruptions.map((corrupt) => corrupt(frames(0, 9))));
+    expect(text.replace(/\s+/g, ' ')).toMatch(
+      /would truncate 1 corrupt record .* from offset 8 onward\. Add --heal-bits --splice/,
+    );
+  });
+
+  it('is truncated with a warning if it cannot be reconstructed', () => {
+    const beyondRepair = [flipBits(8, 36, 0xff), flipBits(8, 36, 0xff)];
+    const { result, stored, text } = runRepairWith(beyondRepair, () => []);
     expect(result.summary['mended']).toBe(2);
     expect(stored.every((bytes) => bytes.equals(frames(0, 8)))).toBe(true);
     const bytes = frames(8, 9).length;
