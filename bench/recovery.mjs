@@ -121,7 +121,7 @@ const bytesOf = (pattern) =>
 const bytesRead = () => parseInt(fs.readFileSync('/proc/self/io', 'utf8').split('rchar:')[1]);
 const inMib = (bytes) => `${(bytes / MIB).toFixed(1)} MiB`;
 
-function recover(...options) {
+function recover({ planning = [], applying = [] } = {}) {
   const run = (...words) =>
     timed([
       process.execPath,
@@ -137,8 +137,8 @@ function recover(...options) {
   fs.writeFileSync('traffic', '');
   const before = bytesRead();
   const runs = [
-    run('diagnose', '--plan-out', 'plan.json', ...options),
-    run('apply', 'plan.json', '--apply', '--yes'),
+    run('diagnose', '--plan-out', 'plan.json', ...planning),
+    run('apply', 'plan.json', '--apply', '--yes', ...applying),
   ];
   const traffic = fs.readFileSync('traffic', 'utf8').trim().split(' ').map(Number);
   const result = {
@@ -194,17 +194,17 @@ function largeSegments(directory) {
     if (isSelected('quick')) restore();
   }
   if (isSelected('quick')) {
-    const quick = recover('--quick');
+    const quick = recover({ planning: ['--quick'] });
     report('Power cut, --quick', quick, [active, 'the active copies'], [...cat, TARGETS.quick]);
   }
   if (!isSelected('replaced-disk')) return;
   // The surviving hosts are in sync, whichever cases ran before.
-  if (!fs.existsSync('plan.json')) recover('--quick');
+  if (!fs.existsSync('plan.json')) recover({ planning: ['--quick'] });
   execFileSync('bash', [
     '-c',
     'mv n3/log old && mkdir n3/log && rm -r n?/malachi-quarantine plan*',
   ]);
-  const replaced = recover();
+  const replaced = recover({ applying: ['--confirm-volume', 'malachi@n3'] });
   // Like the recovery, this writes to memory and disk space that were not just in use.
   const { cpu } = timed(['bash', '-c', 'cp -r n1/log copy && sync']);
   report(

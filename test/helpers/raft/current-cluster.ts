@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { unpackCurrent } from '../advice/current-volumes.js';
 import { malachi } from '../cli/cli.js';
+import { confirmVolumes } from '../cli/confirm-volumes.js';
 import { schemaViolations } from '../cli/schema.js';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -97,7 +98,8 @@ export class CurrentCluster {
     const review = this.run('apply', 'plan.json', 'v').text;
     expect(schemaViolations(this.run('apply', 'plan.json', 'v', '--json').stdout)).toEqual([]);
 
-    const applied = this.run('apply', 'plan.json', 'v', '--apply', '--yes');
+    const confirmation = confirmVolumes(join(this.cwd, 'plan.json'));
+    const applied = this.run('apply', 'plan.json', 'v', '--apply', '--yes', ...confirmation);
     expect(applied.status, applied.text).toBe(0);
     return { plan, review, steps: applied.text };
   }

@@ -7,6 +7,7 @@ import { basename, dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
 import { runInProcess } from '../../helpers/cli/in-process.js';
+import { confirmVolumes } from '../../helpers/cli/confirm-volumes.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { nodeDirectories, remove, unpackVolumes } from '../../helpers/raft/real-volumes.js';
@@ -60,6 +61,7 @@ async function rebuild(
     '--apply',
     '--yes',
     '--json',
+    ...confirmVolumes(plan),
   ]);
   expect(JSON.parse(applied.stdout), label).toMatchObject({
     errors: [],

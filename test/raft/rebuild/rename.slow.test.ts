@@ -8,6 +8,7 @@ import { readRaft } from '../../../src/engine/raft/read-raft.js';
 import { StorageError } from '../../../src/errors.js';
 import { createPlan } from '../../../src/library/plans.js';
 import { runInProcess } from '../../helpers/cli/in-process.js';
+import { confirmVolumes } from '../../helpers/cli/confirm-volumes.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
@@ -48,7 +49,7 @@ function localVolumes(name: string) {
       runInProcess(['diagnose', ...inputs, '--plan-out', path, ...flags]),
     /** Expects a healthy cluster, and returns its diagnosis. */
     apply: async (inputs = [root]) => {
-      const { stdout, stderr, exitCode } = await run('apply', inputs);
+      const { stdout, stderr, exitCode } = await run('apply', [...inputs, ...confirmVolumes(path)]);
       expect(exitCode, stderr + stdout).toBe(0);
       expect(schemaViolations(stdout)).toEqual([]);
       return (JSON.parse(stdout) as { diagnosis: ShownDiagnosis }).diagnosis;

@@ -99,7 +99,8 @@ describe.each(ACCESSES)('%s volumes', (access) => {
     const logs = () => VOLUMES.map((volume) => contentState(join(root, volume, 'log')));
     const before = logs();
     expect(run(`diagnose ${target} --plan-out plan.json`).status).toBe(1);
-    const { stdout, status } = run(`apply plan.json --apply --yes --json${cluster}`);
+    const confirmation = name === 'volume-lost' ? ` --confirm-volume ${N3}` : '';
+    const { stdout, status } = run(`apply plan.json --apply --json${confirmation}${cluster}`);
     const { diagnosis } = JSON.parse(stdout) as { diagnosis: ShownDiagnosis };
     expect([status, startsOf(diagnosis)]).toEqual([starts.length === 0 ? 0 : 1, starts]);
     const { acknowledged } = JSON.parse(
