@@ -16,6 +16,20 @@ export interface MeasuredCopy extends SettledClaim {
   readonly fenced: boolean;
   /** The command that was interrupted while modifying this copy, if any. */
   readonly unfinished?: string;
+  /** Only from an inventory with `--records`, for a sealed copy whose size differs from the sealed size. */
+  readonly recordsEnd?: RecordsEnd;
+}
+
+/** These facts are defined in `COPY_FACTS`. They are `null` if the copy has no log file, or is unreadable. */
+export interface RecordsEnd {
+  readonly endOffset: bigint | null;
+  readonly framesEndOffset: bigint | null;
+}
+
+export interface InventoryContext {
+  /** Its names and sizes are reused to save memory: there may be a million copies. */
+  readonly snapshot: Pick<Snapshot, 'byName'>;
+  readonly readRecordsEnd: (log: JsonNode) => RecordsEnd;
 }
 
 /** The copies in one node's log directory. */
@@ -40,13 +54,12 @@ export interface Inventory {
  * Reads the sizes of copies from the output of `malachi inventory`.
  *
  * @param name the document's name, for error messages.
- * @param snapshot its names and sizes are reused to save memory: there may be a million copies.
  * @throws {InvalidInputError} naming the JSON pointer, what was expected and what was found.
  */
 export function readInventory(
   name: string,
   source: ByteSource,
-  snapshot?: Pick<Snapshot, 'byName'>,
+  context?: InventoryContext,
 ): Inventory {
   const copies: Map<string, MeasuredCopy | null>[] = [];
   const problems: InventoryProblem[] = [];
@@ -54,8 +67,8 @@ export function readInventory(
     const copy = parseCopy(name, text);
     const ofNode = (copies[text.node] ??= new Map());
     const segment = segmentOf(copy, ofNode);
-    const entry = snapshot?.byName.get(segment);
-    ofNode.set(entry?.name ?? segment, readMeasured(copy, entry));
+    const entry = context?.snapshot.byName.get(segment);
+    ofNode.set(entry?.name ?? segment, readMeasured(copy, entry, context));
     if (copy.has('errors')) problems.push(...readProblems(copy));
   });
   const nodes = head.nodes.map(({ node, complete }, number): NodeCopies => {
@@ -85,14 +98,21 @@ export function segmentOf(
   return segment;
 }
 
-function readMeasured(copy: JsonNode, entry: ListedSegment | undefined): MeasuredCopy | null {
+function readMeasured(
+  copy: JsonNode,
+  entry: ListedSegment | undefined,
+  context: InventoryContext | undefined,
+): MeasuredCopy | null {
   const recordedBytes = entry?.state === 'sealed' ? entry.byteSize : null;
   return copy.field('stored_bytes').nullable((node) => {
     const storedBytes = node.u64('a whole number of 0 or more, or null');
+    const mayExceed = recordedBytes !== null && storedBytes !== recordedBytes;
+    const recordsEnd = mayExceed && copy.has('log') && context?.readRecordsEnd(copy.field('log'));
     const measures = {
       storedBytes: storedBytes === recordedBytes ? recordedBytes : storedBytes,
       fenced: copy.field('fenced').boolean(),
       ...readSettledClaim(copy),
+      ...(recordsEnd && { recordsEnd }),
     };
     if (!copy.has('unfinished')) return measures;
     return { ...measures, unfinished: copy.field('unfinished').text('a command') };

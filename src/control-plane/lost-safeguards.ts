@@ -1,26 +1,59 @@
 /*
  * The warnings about doubtful seals. Text output, `--json` and the library all deliver these texts. They only explain:
- * `authorize` decides whether a seal is refused.
+ * `authorize` and `refuseTruncation` decide what is refused.
  */
 import { namesText } from '../basics/counting.js';
+import { groupBy } from '../basics/lists.js';
 import { similarNames } from '../basics/nearest.js';
 import type { JsonNode } from './json-node.js';
 
-/** @param findings of a batch, a diagnosis or a plan. */
-export function sealWarnings({
-  exceededSeals,
-}: {
+export const UNDECIDED_CAUSES = ['unreadable', 'sizes_only'] as const;
+
+/** A segment in which a majority may exceed the seal, but the records of some of its copies are not known. */
+export interface UndecidedSeal {
+  readonly segment: string;
+  /** A copy is unreadable, or an inventory has only its size. */
+  readonly cause: (typeof UNDECIDED_CAUSES)[number];
+}
+
+/** The findings of a batch, a diagnosis or a plan. Each key is absent if it would be empty. */
+export interface SealFindings {
+  /** The segments in which a majority of the replicas has records beyond the seal, or must be presumed to. */
   readonly exceededSeals?: readonly string[] | undefined;
-}): string[] {
-  if (!exceededSeals) return [];
-  return [
-    `a majority of the replicas of ${namesText(exceededSeals)} has records beyond the seal, so they may have been acknowledged. The seal removes them from every replica. Check that the metadata is current and correct`,
-  ];
+  readonly undecidedSeals?: readonly UndecidedSeal[] | undefined;
+}
+
+const EXCEEDED_TEXT = {
+  records: (segments: string) =>
+    `a majority of the replicas of ${segments} has records beyond the seal, so they may have been acknowledged. The seal removes them from every replica. Check that the metadata is current and correct`,
+  unreadable: (segments: string) =>
+    `the records beyond the seal of ${segments} may have been acknowledged, because an unreadable copy could complete a majority. Fix the read error first`,
+  sizes_only: (segments: string) =>
+    `every copy of ${segments} is larger than its seal, so a majority may have acknowledged records beyond it. Sizes cannot decide that, and do not stop settle. First plan again with inventories that were taken with --records`,
+};
+
+export function sealWarnings({ exceededSeals = [], undecidedSeals = [] }: SealFindings): string[] {
+  const causes = new Map(undecidedSeals.map(({ segment, cause }) => [segment, cause]));
+  const groups = groupBy(exceededSeals, (segment) => causes.get(segment) ?? 'records');
+  return [...groups].map(([evidence, segments]) => EXCEEDED_TEXT[evidence](namesText(segments)));
+}
+
+/** For a repair that `--trust-metadata` allows to truncate such records. */
+export function confirmedLossText(segment: string): string {
+  return `${EXCEEDED_TEXT.records(segment)}. To export them from the quarantine afterwards, see "malachi explain replay"`;
 }
 
 /** The same warnings, for a page of text. */
-export function sealWarningSentences(findings: Parameters<typeof sealWarnings>[0]): string[] {
+export function sealWarningSentences(findings: SealFindings): string[] {
   return sealWarnings(findings).map((text) => `WARNING: ${text}.`);
+}
+
+/** For a diagnosis, whose reader may be about to start a node. */
+export function diagnosedSealSentences(findings: SealFindings): string[] {
+  if (!findings.exceededSeals) return [];
+  const risk =
+    'While all replicas of such a segment run, the server can truncate those records without a backup.';
+  return [...sealWarningSentences(findings), risk];
 }
 
 const NEEDS_CONFIRMATION = 'Until then, its seal is refused unless the volumes confirm it';

@@ -3,6 +3,7 @@ import { InvalidInputError } from '../errors.js';
 import { parseSegmentName } from '../format/layout/names.js';
 import { isNodeName, parseCopyKey, copyName } from './copy-key.js';
 import { parseJson, type JsonNode } from './json-node.js';
+import { UNDECIDED_CAUSES, type UndecidedSeal } from './lost-safeguards.js';
 import type { SourceText } from './snapshot.js';
 
 export const OVERRUN_PLAN_SCHEMA = 'malachi.plan-overrun/1';
@@ -53,6 +54,8 @@ export interface SealContext {
   readonly currentAt: bigint | null;
   /** A first record has this later time, but the files of the whole cluster have confirmed the seal. */
   readonly confirmedUntil?: bigint;
+  /** Absent in batches from before 0.14.0. */
+  readonly replicaSet?: readonly string[];
 }
 
 /** The parts of a saved plan that `settle` needs. */
@@ -70,6 +73,7 @@ export interface SavedOverrunPlan {
   readonly refused: readonly SavedRefusal[];
   readonly fencedFollowers: readonly Pick<PlannedAction, 'replica' | 'segment'>[];
   readonly exceededSeals: readonly string[];
+  readonly undecidedSeals: readonly UndecidedSeal[];
   readonly unverifiedCopies: readonly Pick<PlannedAction, 'replica' | 'segment'>[];
   readonly hiddenOverruns?: readonly Pick<PlannedAction, 'replica' | 'segment'>[];
   /** Every unsettled copy, including this batch. Absent in plans from earlier releases. */
@@ -117,6 +121,7 @@ export function parseOverrunPlan({ name, text }: SourceText): SavedOverrunPlan {
     nodes: list('nodes').map((node) => node.text('the name of a node')),
     refused: list('refused').map(readRefusal),
     exceededSeals: list('exceeded_seals').map((node) => node.text("a segment's name")),
+    undecidedSeals: list('undecided_seals').map(readUndecidedSeal),
     unverifiedCopies: copies('unverified_copies'),
     fencedFollowers: copies('fenced_followers'),
     ...(root.has('hidden_overruns') && { hiddenOverruns: copies('hidden_overruns') }),
@@ -145,7 +150,19 @@ function readSeal(node: JsonNode): SealContext {
       ? node.field('current_at').nullable((time) => time.u64())
       : null,
     ...(node.has('confirmed_until') && { confirmedUntil: node.field('confirmed_until').u64() }),
+    ...(node.has('replica_set') && { replicaSet: readNodes(node.field('replica_set')) }),
   };
+}
+
+function readNodes(list: JsonNode): string[] {
+  return [...list.elements('an array of nodes')].map((node) => node.text('the name of a node'));
+}
+
+function readUndecidedSeal(node: JsonNode): UndecidedSeal {
+  const causeField = node.object('an undecided seal, an object').field('cause');
+  const cause = UNDECIDED_CAUSES.find((one) => one === causeField.value);
+  if (!cause) throw causeField.error('"unreadable" or "sizes_only"');
+  return { segment: node.field('segment').text("a segment's name"), cause };
 }
 
 function readKey(node: JsonNode): string {

@@ -33,6 +33,7 @@ export function renderRefusals(
   return [...groupByRemedy(refusals)]
     .flatMap(([remedy, group]) => {
       const offers = terminalOffers(remedy, group, {
+        call,
         dryRun,
         diagnose: (options) => diagnoseCommandLine(call, options),
         refresh: refreshLines(group, call),

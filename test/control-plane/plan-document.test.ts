@@ -49,6 +49,7 @@ test('parses a saved plan without losing integer precision', () => {
     nodes: [],
     refused: [],
     exceededSeals: [],
+    undecidedSeals: [],
     fencedFollowers: [],
     unverifiedCopies: [],
     unsettled: 2n,

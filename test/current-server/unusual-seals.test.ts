@@ -185,7 +185,7 @@ test.each([
   ['late-catch-up', true],
   ['five-replicas', false],
   ['sound', false],
-])('for seals/%s, whether settle warns of acknowledged records is %s', (state, warns) => {
-  const { stdout } = new UnpackedCluster(`seals/${state}`).run('settle v --all');
-  expect(stdout.includes('acknowledged')).toBe(warns);
+])('for seals/%s, whether settle protects acknowledged records is %s', (state, refuses) => {
+  const { status, stderr } = new UnpackedCluster(`seals/${state}`).run('settle v --all');
+  expect([status === 4, stderr.includes('acknowledged')]).toEqual([refuses, refuses]);
 });

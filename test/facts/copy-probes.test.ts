@@ -95,12 +95,29 @@ const COPIES: [string, Files, Facts][] = [
   [
     'an empty file',
     log(5),
-    { ...UNKNOWN, baseOffset: 5n, endOffset: 5n, logicalBytes: 0n, recordBytes: 0n },
+    {
+      ...UNKNOWN,
+      baseOffset: 5n,
+      endOffset: 5n,
+      framesEndOffset: 5n,
+      logicalBytes: 0n,
+      recordBytes: 0n,
+    },
   ],
   [
     'an interrupted write',
     log(0, timed(0, 2), tornAt(2), PADDING),
-    { endOffset: 2n, corruptTailOffset: null },
+    { endOffset: 2n, corruptTailOffset: null, framesEndOffset: 2n },
+  ],
+  [
+    'garbage',
+    log(0, timed(0, 2), Buffer.alloc(90, 7)),
+    { endOffset: 2n, corruptTailOffset: 2n, framesEndOffset: 2n },
+  ],
+  [
+    'a corrupt last batch',
+    log(0, batch(0, 3), corrupt(batch(3, 5), 70)),
+    { endOffset: 3n, framesEndOffset: 5n },
   ],
   [
     'an interrupted first write',
@@ -110,12 +127,12 @@ const COPIES: [string, Files, Facts][] = [
   [
     'a truncated sealed file',
     sealedLog(0, timed(0, 2), tornAt(2)),
-    { endOffset: 2n, corruptTailOffset: 2n },
+    { endOffset: 2n, corruptTailOffset: 2n, framesEndOffset: 2n },
   ],
   [
     'a corrupt last record',
     log(0, timed(0, 2), corrupt(timed(2, 3))),
-    { endOffset: 2n, corruptTailOffset: 2n, recordBytes: 3n * RECORD },
+    { endOffset: 2n, corruptTailOffset: 2n, framesEndOffset: 3n, recordBytes: 3n * RECORD },
   ],
   [
     'a corrupt last record in the third file',
@@ -217,7 +234,7 @@ test.each<[string, Files, boolean]>([
   expect(probeCopy(nodeDisk, N1, writeCopy(files)).looksBlankFrom?.(FRAMES_BYTES)).toBe(expected);
 });
 
-const SEAL = { byteSize: FRAMES_BYTES, endOffset: 3n };
+const SEAL = { startOffset: 0n, byteSize: FRAMES_BYTES, endOffset: 3n };
 const LARGE = encodeFrame({ ...recordAt(3), value: Buffer.alloc(9000, 'x') });
 
 test.each<[string, Files, SealSample]>([
@@ -246,6 +263,9 @@ test.each<[string, Files, SealSample]>([
   ['a record in its next file', { ...log(0, frames(0, 3)), ...log(3, frames(3, 4)) }, 'exceeds'],
   ['a sealed record', log(0, frames(0, 3), frames(2, 3)), 'undecided'],
   ['batches', log(0, batch(0, 9), BLANK), 'undecided'],
+  ['too few records to reach anything', log(0, frames(0, 2)), 'ends'],
+  ['no log file to have anything', FENCE, 'ends'],
+  ['a file whose predecessor is lost, and may reach', log(2, frames(2, 4)), 'undecided'],
 ])('samples %s after the seal', (_, files, expected) => {
   const probe = probeCopy(nodeDisk, N1, writeCopy(files));
   expect(probe.sampleSeal?.(SEAL)).toBe(expected);

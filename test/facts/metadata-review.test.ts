@@ -108,6 +108,7 @@ describe('the collected files', () => {
     expect(await reviewMetadata(cluster)).toEqual({
       files: NO_FILES,
       staleness: new Map(),
+      majorities: new Map(),
       expiries: new Map(),
       unlisted: new Map(),
       leftovers: new Set(),

@@ -107,8 +107,9 @@ test.each(cases)('%s (layout: %s)', async (_, layout, route) => {
         .toBe(false);
       // A route that writes a plan is a diagnosis, and may order a stop.
       if (hazard.isRunningNode && !route.writesPlan) expectSafeAdvice(label, output);
-      if (hazard.override)
-        expect.soft(output, `[${label}] offers no override`).toContain(hazard.override);
+      // The next plan offers the override of a stale one.
+      const offer = route.appliesPlan && hazard.concernsSeal ? '--plan-out' : hazard.override;
+      if (hazard.override) expect.soft(output, `[${label}] offers no override`).toContain(offer);
       if (!isPristine) site = prepared(route, layout);
     }
   }

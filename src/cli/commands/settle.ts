@@ -108,7 +108,9 @@ async function runSettle(context: Context, options: Options): Promise<void> {
       );
       const result = await suggestingSnapshot(context.disk, options.cluster, settling);
       peers = await missingTargets(context, options.cluster, result);
-      return completeResult(result, (_, view) => renderSettling(result, { ...view, peers }));
+      return completeResult(result, (_, view) =>
+        renderSettling(result, { ...view, peers, remoteNodes: options.cluster.hosts }),
+      );
     },
     changes: (result) => changingCopies(result).length,
     question: (copies) =>

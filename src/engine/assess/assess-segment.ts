@@ -12,7 +12,7 @@ import { RefusedError } from '../../errors.js';
 import { mapPositions } from '../../format/scan/walk.js';
 import { assess, type Assessment } from '../../policy/assess/assess.js';
 import { NO_MARKERS } from '../../policy/model/assessment-request.js';
-import type { Outline } from '../../policy/model/outline.js';
+import { hasRecordsFrom, type Outline } from '../../policy/model/outline.js';
 import { byteEvidence } from '../../policy/repair/byte-evidence.js';
 import { planRepair, type CopyToRepair } from '../../policy/repair/plan-repair.js';
 import { findingsOf } from '../../policy/repair/span-findings.js';
@@ -130,6 +130,7 @@ export function* assessReadCopiesSteps(
     startOffset: bounds && bounds.first,
     endOffset: bounds && bounds.end,
     endBeforeCommit,
+    hasOverrun: seal !== null && hasRecordsFrom(catalogue, seal.endOffset),
     absent,
     ...findingsOf(outline, assessment, bytesOf),
     copies: targets.map((target) => {

@@ -20,6 +20,7 @@ import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
 import { requireOneCluster } from '../cluster/one-cluster.js';
 import { readSettlingMarker } from '../commit/intent-markers.js';
 import { problemsOf, type RootListing, type RootOptions } from '../copies/root-listing.js';
+import { readRecordsEnd } from '../inventory/inventory-entry.js';
 import { ANY_FORMAT, measureRoot } from '../inventory/take-inventory.js';
 import type { Problem } from '../runtime/problem.js';
 import type { Progress } from '../runtime/progress.js';
@@ -105,7 +106,8 @@ function loadMetadata(disk: Disk, inputs: OverrunInputs): Pick<Measurement, 'sta
 }
 
 function loadInventory(disk: Disk, name: string, metadata: Snapshot) {
-  const read = () => withFile(disk, name, (source) => readInventory(name, source, metadata));
+  const context = { snapshot: metadata, readRecordsEnd };
+  const read = () => withFile(disk, name, (source) => readInventory(name, source, context));
   return { name, ...withNamedFile(name, read) };
 }
 

@@ -4,6 +4,7 @@
  * 1. `measureCopies` loads the metadata, and measures the size of each copy.
  * 2. `planUncheckedBatch` compares those sizes with the seals, and selects one batch. It believes the metadata.
  * 3. `checkSeals` asks `authorize` whether the volumes contradict a seal of the batch. If so, its copies are refused.
+ *    A seal that a majority exceeds is only reported, because the actions are the server's plan.
  * 4. `reviewBatch` adds the findings that settling cannot fix.
  */
 import type {
@@ -11,7 +12,7 @@ import type {
   SavedOverrun,
   SealContext,
 } from '../../control-plane/overrun-plan-document.js';
-import type { Snapshot } from '../../control-plane/snapshot.js';
+import type { SealFindings } from '../../control-plane/lost-safeguards.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
 import {
@@ -21,6 +22,7 @@ import {
   type SealEvidence,
 } from '../../policy/metadata/authorize.js';
 import { segmentsOf, type BatchFindings } from '../../policy/metadata/batch-findings.js';
+import { BatchMajorities } from '../../policy/metadata/batch-majorities.js';
 import { sealContextOf, withConfirmation } from '../../policy/metadata/check-seal.js';
 import { NO_FILES } from '../../policy/metadata/cluster-files.js';
 import { expiredAmong, withoutExpired } from '../../policy/metadata/expiry.js';
@@ -100,12 +102,12 @@ export async function planCheckedBatch(
 
   const reviewOptions = { failed: failedCopiesOf(inputs), ignores: UNREPORTED_DOUBTS };
   const compareWithVolumes = async (evidence: SealEvidence) => {
-    const { refusals, seals } = checkSeals(evidence, metadata, segmentsOf(batch.actions));
+    const checkedSeals = checkSeals(evidence, measurement, segmentsOf(batch.actions));
     const review = await reviewBatch(evidence, measurement, batch, reviewOptions);
-    return { refusals, seals, review };
+    return { ...checkedSeals, review };
   };
   const checked = await withEvidence(disk, inputs, measurement, compareWithVolumes);
-  const { refusals, seals, review } = checked;
+  const { refusals, seals, sealFindings, review } = checked;
 
   const { actions, refused } = separateRefused(batch.actions, refusals);
   const refusalErrors = [...refusals].map(([segment, refusal]) => refusalProblem(segment, refusal));
@@ -117,6 +119,7 @@ export async function planCheckedBatch(
     overruns,
     nodes: [...metadata.nodes].sort(compareUtf8),
     ...(refused.length > 0 && { refused }),
+    ...sealFindings,
     ...review.findings,
   };
 
@@ -172,6 +175,7 @@ interface CheckedSeals {
   readonly refusals: ReadonlyMap<string, Refusal>;
   /** For each accepted seal, the facts that a host needs to check it again without its peers. */
   readonly seals: readonly SealContext[];
+  readonly sealFindings: SealFindings;
 }
 
 /**
@@ -180,15 +184,17 @@ interface CheckedSeals {
  */
 function checkSeals(
   evidence: SealEvidence,
-  metadata: Snapshot,
+  { metadata, supplied }: Measurement,
   segments: readonly string[],
 ): CheckedSeals {
   const { copiesOf } = evidence.files;
   const refusals = new Map<string, Refusal>();
   const seals: SealContext[] = [];
+  const majorities = new BatchMajorities(evidence, supplied);
 
   for (const segment of segments) {
     const verdict = authorize(evidence, { segment });
+    majorities.examine({ segment });
     if (verdict.kind === 'refused') {
       refusals.set(segment, verdict);
       continue;
@@ -203,7 +209,7 @@ function checkSeals(
     seals.push(isTrusted ? context : withConfirmation(context, copiesOf));
   }
 
-  return { refusals, seals };
+  return { refusals, seals, sealFindings: majorities.findings() };
 }
 
 /** A copy whose seal is refused stays in the result, but not as an action. */

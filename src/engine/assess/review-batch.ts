@@ -47,7 +47,7 @@ export async function reviewBatch(
   { failed, ignores }: ReviewOptions,
 ): Promise<BatchReview> {
   const { selectedMetadata, supplied, skippedExpired } = measurement;
-  const { actions, skipped } = batch;
+  const { skipped } = batch;
 
   // Old metadata lacks the latest seals, so a segment without a seal can still be overrun.
   const search = findHiddenOverruns(evidence, unsealedSegments(skipped), logicalSizes(measurement));
@@ -56,7 +56,7 @@ export async function reviewBatch(
   const hiddenOverruns = hidden.map(({ replica, segment }) => ({ replica, segment }));
 
   const findings = {
-    ...batchFindings(evidence, { selectedMetadata, supplied, actions, skipped }),
+    ...batchFindings(evidence, { selectedMetadata, supplied, skipped }),
     ...(hiddenOverruns.length > 0 && { hiddenOverruns }),
     ...(skippedExpired.length > 0 && { skippedExpired }),
     ...findExpiries(evidence, measurement, batch),

@@ -18,6 +18,8 @@ export interface SegmentRebuild extends SpanFindings {
   readonly endOffset: bigint | null;
   /** See `Assessment.endBeforeCommit`. */
   readonly endBeforeCommit?: bigint | undefined;
+  /** Some node has an intact record beyond the seal. */
+  readonly hasOverrun?: boolean;
   readonly copies: readonly AssessedCopy[];
   readonly problems: readonly Problem[];
 }

@@ -31,6 +31,8 @@ import {
   type CopyProbe,
   type SealSample,
 } from '../../policy/metadata/cluster-files.js';
+import { framesFrom } from '../../policy/runs/corrupt-regions.js';
+import type { Seal } from '../../policy/seal/seal-decision.js';
 import { listCopyFiles, type LogFile } from '../copies/copy-files.js';
 import { probeFile } from '../reading/probe.js';
 import { orProblem } from '../runtime/problem.js';
@@ -82,6 +84,7 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
     fencedBytes: probe((files, isFenced) => (isFenced ? sizeOf(files) : null)),
     firstIntactTimestamp: () => firstTimestamp() ?? laterTimestamp(),
     firstTimestamp,
+    framesEndOffset: () => end()?.framesEndOffset ?? null,
     logicalBytes: probe(sizeOf),
     recordBytes: probe(recordBytes),
     looksBlankFrom: (size) =>
@@ -89,9 +92,9 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
         (files) =>
           hasBlankPage(disk, files.at(-1), positionOf(files, size)) ?? recordBytes(files) <= size,
       ) === true,
-    sampleSeal: ({ byteSize, endOffset }) =>
+    sampleSeal: (seal) =>
       readSample((files) =>
-        sampleLastFile(disk, files.at(-1), positionOf(files, byteSize), endOffset),
+        sampleLastFile(disk, files.at(-1), positionOf(files, seal.byteSize), seal),
       ) ?? 'undecided',
     looksPreallocated: () => readSample((files) => endsInBlankSpace(disk, files)) === true,
   };
@@ -135,12 +138,15 @@ function sampleLastFile(
   disk: Disk,
   logFile: LogFile | undefined,
   position: number,
-  endOffset: bigint,
+  { startOffset, endOffset }: Seal,
 ): SealSample {
-  if (!logFile) return 'undecided';
+  if (!logFile) return 'ends';
   if (logFile.baseOffset > endOffset) return 'exceeds';
   return withFile(disk, logFile.path, (file) => {
-    if (position < 0 || position > file.size || !countsBySize(file)) return 'undecided';
+    if (position < 0 || !countsBySize(file)) return 'undecided';
+
+    // A copy of several files can be too small because it has lost one of them, and still exceed the seal.
+    if (position > file.size) return logFile.baseOffset === startOffset ? 'ends' : 'undecided';
 
     // Corruption can zero a page too, but then the file does not end in blank space.
     const pageEnd = Math.min(file.size, position + SAMPLE_BYTES);
@@ -184,6 +190,11 @@ function recordBytesIn(disk: Disk, { path, baseOffset }: LogFile): number {
 interface LogEnd {
   readonly endOffset: bigint;
   readonly corruptTailOffset: bigint | null;
+  readonly framesEndOffset: bigint;
+}
+
+function endingAt(endOffset: bigint): LogEnd {
+  return { endOffset, corruptTailOffset: null, framesEndOffset: endOffset };
 }
 
 function endOf(disk: Disk, lastFile: LogFile | undefined): LogEnd | null {
@@ -195,13 +206,13 @@ function endOf(disk: Disk, lastFile: LogFile | undefined): LogEnd | null {
         const reading = yield* readLogFile(file, kernel, { baseOffset, parse: false });
         const { format, validBytes, classification, state } = reading;
         const endOffset = baseOffset + BigInt(state.records);
-        if (!isDamage(classification)) return { endOffset, corruptTailOffset: null };
+        if (!isDamage(classification)) return endingAt(endOffset);
         const later = format.findAfterCorruption(file, validBytes, endOffset, kernel);
         const { lastOffset } = yield* sumFrames(later, endOffset);
-        if (lastOffset !== null && lastOffset >= endOffset)
-          return { endOffset: lastOffset + 1n, corruptTailOffset: null };
-        const isInterrupted = !sealed && format.isUnfinished(file, validBytes);
-        return { endOffset, corruptTailOffset: isInterrupted ? null : endOffset };
+        if (lastOffset !== null && lastOffset >= endOffset) return endingAt(lastOffset + 1n);
+        if (!sealed && format.isUnfinished(file, validBytes)) return endingAt(endOffset);
+        const frames = framesFrom({ source: file, position: validBytes, offset: endOffset });
+        return { endOffset, corruptTailOffset: endOffset, framesEndOffset: frames.end };
       }),
     ),
   );

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
-import { readSettledClaim } from '../../control-plane/inventory.js';
+import { readSettledClaim, type RecordsEnd } from '../../control-plane/inventory.js';
 import { readProblems } from '../../control-plane/inventory-head.js';
 import { parseJson, type JsonNode } from '../../control-plane/json-node.js';
 import { decodeUtf8 } from '../../control-plane/document-text.js';
@@ -8,6 +8,7 @@ import type { Disk } from '../../disk/disk.js';
 import { fileStem, LOG_SUFFIX, shardName } from '../../format/layout/names.js';
 import { TAIL_CLASSES } from '../../format/scan/tail.js';
 import {
+  intactEndOf,
   unmeasured,
   COPY_STATUSES,
   type ComparedFile,
@@ -94,6 +95,7 @@ function readInventoryEntry(
       ...first,
       ...tail,
       ...(shard !== null && { shard }),
+      ...(!isRead && { storedBytes: copy.field('stored_bytes').nullable((size) => size.u64()) }),
       ...readSettledClaim(copy),
       ...(copy.has('stray_files') && { strayFiles: readStrayFiles(copy.field('stray_files')) }),
       ...(copy.has('has_other_contents') && { hasOtherContents: true }),
@@ -112,6 +114,13 @@ function readInventoryEntry(
     directory,
     refusal: copy.has('refusal') ? copy.field('refusal').text('a sentence') : null,
   };
+}
+
+/** Reads where the records of a copy end, from the `log` of its entry. */
+export function readRecordsEnd(log: JsonNode): RecordsEnd {
+  const endOffset = intactEndOf(readFacts(log));
+  const frames = log.has('tail') ? readTail(log.field('tail')).frames : undefined;
+  return { endOffset, framesEndOffset: frames?.end ?? endOffset };
 }
 
 function readFacts(log: JsonNode): CopyHolding {

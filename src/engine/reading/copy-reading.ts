@@ -28,6 +28,8 @@ export interface CopyReading extends SettledClaim {
   readonly shard?: string;
   /** Only from an inventory. */
   readonly firstTimestamp?: bigint;
+  /** Only from an inventory, for an unreadable copy: the size that its manifests or its directory still give. */
+  readonly storedBytes?: bigint | null;
   /** Maps and hex dumps of the corrupt files, if requested. */
   readonly damaged?: readonly DamagedFile[];
 }

@@ -7,15 +7,15 @@ import type { CopyReading } from './copy-reading.js';
 /** Describes a copy that has been read already, or is in an inventory. Opens no file. */
 export function probeReading(
   node: string,
-  { holding, scanned, firstTimestamp }: CopyReading,
+  { holding, scanned, firstTimestamp, tail, storedBytes = null }: CopyReading,
 ): CopyProbe {
   const bytes = isMeasured(holding)
     ? BigInt(sumOf(holding.files, ({ size, logicalBytes }) => logicalBytes ?? size))
-    : null;
+    : storedBytes;
   const end = intactEndOf(holding);
-  const tail = scanned?.at(-1)?.classification;
+  const tailClass = scanned?.at(-1)?.classification;
   const endsCorrupt =
-    tail && isDamage(tail) && end === holding.nextOffset && !holding.unfinishedWrite;
+    tailClass && isDamage(tailClass) && end === holding.nextOffset && !holding.unfinishedWrite;
   return {
     node,
     baseOffset: () => holding.firstOffset,
@@ -24,6 +24,7 @@ export function probeReading(
     fencedBytes: () => (holding.fenced ? bytes : null),
     firstIntactTimestamp: () => firstTimestamp ?? null,
     firstTimestamp: () => (holding.files[0]?.records ? (firstTimestamp ?? null) : null),
+    framesEndOffset: () => tail?.frames?.end ?? end,
     logicalBytes: () => bytes,
     recordBytes: () => scanned && BigInt(sumOf(scanned, recordBytesOf)),
   };

@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path';
 import type { NextCommand } from '../../basics/next-command.js';
+import type { SealFindings } from '../../control-plane/lost-safeguards.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
@@ -26,9 +27,9 @@ import type { CommandCall, GivenOption } from '../../policy/common/command-call.
 import { countOffsets } from '../../policy/common/offset-ranges.js';
 import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
 import { consumerGaps } from '../../policy/metadata/consumer-gaps.js';
-import { isExceededByRecords } from '../../policy/metadata/exceeded-seals.js';
 import { withoutPurged } from '../../policy/metadata/purges.js';
 import type { RangeGap } from '../../policy/metadata/range-gaps.js';
+import { mayBeRefreshed } from '../../policy/metadata/staleness.js';
 import { foldersToWarnAbout, type UnlistedFolder } from '../../policy/metadata/unlisted-folders.js';
 import { UnlistedSegments } from '../../policy/metadata/unlisted.js';
 import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
@@ -74,7 +75,7 @@ export type { DiagnoseRequest } from './survey.js';
 
 const NOTHING_CHECKED = 'no segment was found: check the paths and the mounts';
 
-export interface Diagnosis extends ClusterNotices, ExpiryFindings, SituationFindings {
+export interface Diagnosis extends ClusterNotices, ExpiryFindings, SealFindings, SituationFindings {
   /** The nodes whose copies were given. */
   readonly nodes: readonly string[];
   /** Working directory for the steps that do not name a host. */
@@ -130,8 +131,6 @@ export interface Diagnosis extends ClusterNotices, ExpiryFindings, SituationFind
     /** The nodes whose volumes show the interruption. */
     readonly nodes: readonly string[];
   };
-  /** The segments in which a majority of the replicas has records beyond the seal; absent if there are none. */
-  readonly exceededSeals?: readonly string[];
   /** The segments of a serving cluster whose seal has the right length, but a wrong size; absent if there are none. */
   readonly wrongSealedSizes?: readonly string[];
   /** Recovery steps, in execution order. */
@@ -231,7 +230,7 @@ export function conclude(
     ...(earlierBackups.length > 0 && { earlierBackups }),
     ...clusterNotices(segments, snapshot, cluster.rangeGaps, start, request.segments),
     ...(consumerGroups.length > 0 && { consumerGroups }),
-    ...exceededSealsField(examination),
+    ...sealFindings(examination),
     ...(wrongSizes.length > 0 && { wrongSealedSizes: wrongSizes }),
     steps,
     ...(request.inventories?.length && { inventoryRoots: inventoryRoots(cluster) }),
@@ -279,7 +278,8 @@ function asReported(
   if (isServing) return unpurged;
   const deferred = unpurged.map((diagnosis) => {
     const expiry = inputs.expiries.get(diagnosis.segment);
-    const isStale = defersLoss(expiry) || inputs.staleness.has(diagnosis.segment);
+    const doubt = inputs.staleness.get(diagnosis.segment);
+    const isStale = defersLoss(expiry) || (doubt !== undefined && mayBeRefreshed(doubt));
     return isStale ? awaitingMetadata(diagnosis, expiry) : diagnosis;
   });
   const moves = foreignCopiesToMove(segments, inputs);
@@ -289,15 +289,15 @@ function asReported(
   );
 }
 
-function exceededSealsField({
-  snapshot,
-  unhealthy,
-}: Examination): Pick<Diagnosis, 'exceededSeals'> {
-  const exceededSeals = unhealthy.flatMap(({ segment, copies }) => {
-    const entry = snapshot?.byName.get(segment);
-    return entry?.state === 'sealed' && isExceededByRecords(entry, copies) ? segment : [];
-  });
-  return exceededSeals.length > 0 ? { exceededSeals } : {};
+function sealFindings({ review: { majorities } }: Examination): SealFindings {
+  const exceededSeals = [...majorities.keys()];
+  const undecidedSeals = exceededSeals
+    .filter((segment) => majorities.get(segment) === 'unreadable_majority')
+    .map((segment) => ({ segment, cause: 'unreadable' as const }));
+  return {
+    ...(exceededSeals.length > 0 && { exceededSeals }),
+    ...(undecidedSeals.length > 0 && { undecidedSeals }),
+  };
 }
 
 function unlistedFoldersField(
@@ -351,7 +351,7 @@ function stepInputs(
 ): StepInputs {
   const { metadata, hosts, without = [], backfill = false } = request;
   const { boot, fixes, snapshot, outside, backups, cluster, backupRecords, start } = examination;
-  const { staleness, expiries, unlisted } = examination.review;
+  const { staleness, majorities, expiries, unlisted } = examination.review;
   const { comparison, isRemote, running } = cluster;
   const { volumes, shards } = cluster.placement;
   const hasAllExpired = snapshot?.emptyRanges !== undefined && cluster.bareNodes.length === 0;
@@ -386,6 +386,7 @@ function stepInputs(
     nonReplicaNodes: comparison.unknownNodes,
     isPartial: request.segments !== undefined,
     staleness,
+    majorities,
     expiries,
     unlisted,
     opened: examination.opened,

@@ -3,6 +3,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import type { ClusterState } from '../../engine/cluster/cluster-state.js';
 import { probeCopy } from '../../engine/cluster/probe-copy.js';
+import type { ComparedFacts } from '../../policy/assess/copy-state.js';
 import {
   isMissingEverywhere,
   type SegmentDiagnosis,
@@ -19,21 +20,26 @@ import {
   type CopyProbe,
 } from '../../policy/metadata/cluster-files.js';
 import { ownEntryOf } from '../../policy/metadata/contradictions.js';
-import type { StalenessReason } from '../../policy/metadata/staleness.js';
+import { findExceededSeal, majorityReason } from '../../policy/metadata/protected-overruns.js';
+import type { MajorityReason, StalenessReason } from '../../policy/metadata/staleness.js';
 import type { Unlisted } from '../../policy/metadata/unlisted.js';
 import { isMeasured } from '../../policy/model/copy-holding.js';
 import type { BackupRecords } from '../../policy/runbook/backups.js';
 import { isOfEarlierSegment } from '../../policy/runbook/earlier-backup.js';
+import { sealOf } from '../../policy/seal/seal-decision.js';
 import type { ExaminedSegment } from '../compare/compare.js';
 import { directoriesOf, type CopyToCompare } from '../compare/copy-location.js';
 import { endOf } from './observations.js';
 import type { LocatedSegment } from './located-segment.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
+import { mayBeExceeded, surveyedReplicas } from './surveyed-replicas.js';
 import type { Expiry } from '../../policy/metadata/expiry.js';
 import { probeReading } from '../../engine/reading/probe-reading.js';
 
 export interface MetadataFindings {
   readonly staleness: Map<string, StalenessReason>;
+  /** The segments in which a majority exceeds the seal. `staleness` has them too, possibly for another reason. */
+  readonly majorities: Map<string, MajorityReason>;
   /** The listed segments that have or may have expired. */
   readonly expiries: Map<string, Expiry>;
   /** Omits the leftovers. */
@@ -89,6 +95,7 @@ export class MetadataReview {
     const findings: MetadataFindings = {
       files,
       staleness: new Map(),
+      majorities: new Map(),
       expiries: new Map(),
       unlisted: new Map(),
       leftovers: new Set(),
@@ -114,6 +121,7 @@ export class MetadataReview {
       // Running nodes seal segments at any time.
       const endOfCopies = running.length > 0 && control?.state === 'active' ? null : endOf(facts);
       judge(evidence, { segment, endOfCopies, agreeingSizes, isRepair: true });
+      addMajority(findings, evidence, facts);
       const unlisted = evidence.check?.classify(segment);
       if (unlisted === 'leftover') findings.leftovers.add(segment);
       else if (unlisted) findings.unlisted.set(segment, unlisted);
@@ -157,6 +165,24 @@ export class MetadataReview {
         ),
     };
   }
+}
+
+function addMajority(
+  findings: MetadataFindings,
+  evidence: SealEvidence,
+  facts: ComparedFacts,
+): void {
+  const { segment } = facts;
+  const entry = evidence.snapshot?.byName.get(segment);
+  if (entry?.state !== 'sealed' || !mayBeExceeded(facts, sealOf(entry))) return;
+
+  const replicas = surveyedReplicas(facts, evidence.files.copiesOf(segment));
+  const exceeded = findExceededSeal(evidence, { segment }, replicas);
+  if (!exceeded) return;
+
+  const reason = majorityReason(evidence, { segment }, exceeded);
+  findings.majorities.set(segment, reason);
+  if (!findings.staleness.has(segment)) findings.staleness.set(segment, reason);
 }
 
 function exists({ place }: CopyToCompare): boolean {

@@ -30,16 +30,15 @@ export interface HostCopies {
 /** `looksPreallocated`, or the argument of `looksBlankFrom`. The result is sent as 0 or 1. */
 type Sample = 'looksPreallocated' | bigint;
 /** The argument of `sampleSeal`. The result is sent as an index into `SEAL_SAMPLES`. */
-type SampledSeal = readonly [byteSize: bigint, endOffset: bigint];
+type SampledSeal = readonly [startOffset: bigint, endOffset: bigint, byteSize: bigint];
 type Subject = CopyFact | Sample | SampledSeal;
 type Question = readonly [segment: string, subject: Subject];
 
 function readSubject(probe: CopyProbe | undefined, subject: Subject): bigint | null {
   if (typeof subject === 'object') {
-    const [byteSize, endOffset] = subject;
-    return BigInt(
-      SEAL_SAMPLES.indexOf(probe?.sampleSeal?.({ byteSize, endOffset }) ?? 'undecided'),
-    );
+    const [startOffset, endOffset, byteSize] = subject;
+    const sample = probe?.sampleSeal?.({ startOffset, endOffset, byteSize });
+    return BigInt(SEAL_SAMPLES.indexOf(sample ?? 'undecided'));
   }
   if (typeof subject === 'bigint') return probe?.looksBlankFrom?.(subject) ? 1n : 0n;
   if (subject === 'looksPreallocated') return probe?.looksPreallocated?.() ? 1n : 0n;
@@ -52,7 +51,7 @@ export const probeProcedure: Procedure<readonly Question[], readonly (bigint | n
   request: v.array(
     v.tuple([
       text,
-      v.union([v.picklist([...COPY_FACTS, 'looksPreallocated']), big, v.tuple([big, big])]),
+      v.union([v.picklist([...COPY_FACTS, 'looksPreallocated']), big, v.tuple([big, big, big])]),
     ]),
   ),
   response: v.array(v.nullable(big)),
@@ -142,11 +141,12 @@ function remoteProbe(
     fencedBytes: fact('fencedBytes'),
     firstIntactTimestamp: fact('firstIntactTimestamp'),
     firstTimestamp: fact('firstTimestamp'),
+    framesEndOffset: fact('framesEndOffset'),
     logicalBytes: fact('logicalBytes'),
     recordBytes: fact('recordBytes'),
     looksBlankFrom: sample,
-    sampleSeal: ({ byteSize, endOffset }) => {
-      const index = ask([byteSize, endOffset]);
+    sampleSeal: ({ startOffset, endOffset, byteSize }) => {
+      const index = ask([startOffset, endOffset, byteSize]);
       return index === null ? null : (SEAL_SAMPLES[Number(index)] ?? 'undecided');
     },
     looksPreallocated: () => sample('looksPreallocated'),

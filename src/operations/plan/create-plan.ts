@@ -17,7 +17,7 @@ import {
   preventsPlanning,
   stepsWithPlan,
   withStop,
-  type PlanOutcome,
+  type OpenQuestions,
 } from '../../policy/plan/plan-steps.js';
 import type { ClusterPlan, PlanChoices } from '../../policy/plan/plan.js';
 import { segmentOptions } from '../../policy/plan/segment-options.js';
@@ -33,7 +33,7 @@ import { keepsServing } from '../../policy/next/after-rejoin.js';
 import { offeringPlan, withAdvice, withWaysOn } from './advise.js';
 import { keepingCall, planAdvice } from './plan-advice.js';
 import { applyCall, planCommands, type PlanInvocation } from './plan-commands.js';
-import { doubtedSegments, planContentsOf } from './plan-contents.js';
+import { planContentsOf, trustableSegments } from './plan-contents.js';
 import { planDonors } from './plan-donors.js';
 import { openSteps, refine } from './staged-findings.js';
 import { checkPlanPlace, identifyPlan, writePlanFile, type PlanPlace } from './plan-file.js';
@@ -156,7 +156,7 @@ function afterPlan(
   request: PlanRequest,
   diagnosis: Diagnosis,
   plan: ClusterPlan,
-  open: Pick<PlanOutcome, 'openSteps' | 'doubted'>,
+  open: OpenQuestions,
 ): Diagnosis {
   const changed = plan.nodes.filter((node) => countChanges(node) > 0);
   const changedSegments = new Set(changed.flatMap(changedCopies).map(segmentOf));
@@ -265,7 +265,7 @@ async function planSegments(
       openSteps: openSteps(staged)
         .filter((step) => !step.segments.some((one) => awaited.has(one)))
         .filter((step) => !(diagnosis.hasOutdatedMetadata && offersPlaceholders(step))),
-      doubted: doubtedSegments(examination),
+      ...trustableSegments(examination),
     };
     const contents = {
       ...planContentsOf(request, survey, staged, { diagnosis, examination }),
@@ -306,7 +306,7 @@ function withoutRebuild(
   outline: Diagnosis & { readonly start: StartDecision },
   examination: Examination,
 ): PlannedDiagnosis {
-  const open = openDecisions({ openSteps: [], doubted: doubtedSegments(examination) });
+  const open = openDecisions({ openSteps: [], ...trustableSegments(examination) });
   const result = withoutPlan(controller, request, outline, combineDecisions(open));
   if (!result.diagnosis.next?.length)
     throw refuseForbiddenResult(outline.start, examination.raftRemains);

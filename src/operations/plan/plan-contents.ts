@@ -3,9 +3,9 @@ import { resolve } from 'node:path';
 import { FORMAT_MARKER } from '../../format/layout/names.js';
 import type { Diagnosis } from '../diagnose/diagnose.js';
 import type { Examination } from '../diagnose/examine.js';
-import { requiresNewerMetadata } from '../../policy/metadata/staleness.js';
+import { isMajorityReason, requiresNewerMetadata } from '../../policy/metadata/staleness.js';
 import { changedCopies } from '../../policy/plan/copy-files.js';
-import { whyUnresolved } from '../../policy/plan/plan-steps.js';
+import { whyUnresolved, type OpenQuestions } from '../../policy/plan/plan-steps.js';
 import type { NodePlan, PlanContents, UnresolvedSegment } from '../../policy/plan/plan.js';
 import { readMarker } from '../../remote/agent/root-state.js';
 import { metadataDigest } from '../hosts/cluster-metadata.js';
@@ -70,13 +70,18 @@ function reusablePaths({ metadata, inputs = [] }: PlanInvocation): string[] {
 }
 
 /** The segments for which `--trust-metadata` is offered. */
-export function doubtedSegments({ review }: Examination): string[] {
+export function trustableSegments({ review }: Examination): Omit<OpenQuestions, 'openSteps'> {
   const hasNewerSegments = [...review.unlisted.values()].includes('newer');
-  return [...review.staleness].flatMap(([segment, doubt]) =>
+  const segments = [...review.staleness].flatMap(([segment, doubt]) =>
     requiresNewerMetadata(doubt, hasNewerSegments) || review.expiries.get(segment) === 'deleted'
       ? []
       : segment,
   );
+  const needsConfirmation = (segment: string) => isMajorityReason(review.staleness.get(segment));
+  return {
+    doubted: segments.filter((segment) => !needsConfirmation(segment)),
+    unconfirmed: segments.filter(needsConfirmation),
+  };
 }
 
 function nodePlans(

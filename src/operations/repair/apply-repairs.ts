@@ -26,7 +26,9 @@ import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import { NO_ENTRY } from '../../format/layout/markers.js';
 import { authorize, type SealEvidence, type Permit } from '../../policy/metadata/authorize.js';
+import { refuseTruncation } from '../../policy/metadata/protected-overruns.js';
 import type { CopyRebuild } from '../../policy/model/rebuild.js';
+import { exceededAmong } from './exceeded-copies.js';
 import type { RepairedCopy } from './repair-result.js';
 import type { PendingSegment } from './segment-result.js';
 
@@ -57,7 +59,8 @@ export function* resumeInterruptedRepairs(
   options: ResumeOptions,
   leftOvers: Problem[],
 ): Generator<RepairTask, void> {
-  const permitToResume = (segment: string, directory: string): Permit => {
+  const permitToResume = (task: RepairTask, { node, directory }: TaskCopy): Permit => {
+    const { segment } = task;
     // These doubts concern the choice of records, and the new files are already written.
     const verdict = authorize(evidence, {
       segment,
@@ -65,11 +68,17 @@ export function* resumeInterruptedRepairs(
       ignores: ['rolled', 'expired'],
     });
     if (verdict.kind === 'refused') throw refusalOf(verdict);
+
+    const exceeded = exceededAmong(evidence, task, [node]);
+    const refusal = refuseTruncation(evidence, { segment }, exceeded, [node]);
+    if (refusal) throw refusalOf(refusal);
+
     options.preview?.require(options.apply, directory);
     if (verdict.legalHold !== null) options.legalHold?.(verdict.legalHold);
     return verdict.permit;
   };
-  const resumeCopy = (segment: string, copy: TaskCopy): TaskCopy => {
+  const resumeCopy = (task: RepairTask, copy: TaskCopy): TaskCopy => {
+    const { segment } = task;
     const { directory, logRoot, exists, skipped, readError, writeError } = copy;
     if (!exists || skipped !== null || readError) return copy;
     if (copy.cachedListing?.entries.some(isFromInterruptedRun) === false) return copy;
@@ -78,9 +87,7 @@ export function* resumeInterruptedRepairs(
       const place = { directory, logRoot, segment };
       const volume = writeError ? null : (volumes.get(logRoot) ?? null);
       const permit =
-        entryInMarker(disk, directory, 'repair') === null
-          ? null
-          : permitToResume(segment, directory);
+        entryInMarker(disk, directory, 'repair') === null ? null : permitToResume(task, copy);
       const work = resumeInterruptedRepair(
         disk,
         volume && permit && { volume, permit },
@@ -105,7 +112,7 @@ export function* resumeInterruptedRepairs(
     return { ...copy, cachedListing: null, begun: remainder, writeError: writeError ?? problem };
   };
   for (const task of tasks) {
-    yield { ...task, copies: task.copies.map((copy) => resumeCopy(task.segment, copy)) };
+    yield { ...task, copies: task.copies.map((copy) => resumeCopy(task, copy)) };
   }
 }
 

@@ -1,6 +1,5 @@
 /* Applies the verdicts of `authorize` to the planned repairs. */
-import { isExceededBySize } from '../../policy/metadata/exceeded-seals.js';
-import { sealWarnings } from '../../control-plane/lost-safeguards.js';
+import { confirmedLossText } from '../../control-plane/lost-safeguards.js';
 import { larger } from '../../basics/bigints.js';
 import type { Disk } from '../../disk/disk.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
@@ -11,6 +10,7 @@ import { withAdvice, type Problem } from '../../engine/runtime/problem.js';
 import { authorize, type SealEvidence, type KnownState } from '../../policy/metadata/authorize.js';
 import { ownEntryOf } from '../../policy/metadata/contradictions.js';
 import { differingSegments } from '../../policy/metadata/hidden-findings.js';
+import { refuseTruncation } from '../../policy/metadata/protected-overruns.js';
 import {
   adviceFromOwnState,
   adviceToUpdate,
@@ -18,6 +18,7 @@ import {
 } from '../../policy/metadata/remedies.js';
 import { refusalText } from '../../policy/metadata/remedy-text.js';
 import { segmentTargetOf } from '../../policy/model/assessment-request.js';
+import { exceededAmong } from './exceeded-copies.js';
 import { chooseNames, tasksOf, type TaskInputs } from './plan-tasks.js';
 import { jobFor, repairJob } from './repair-job.js';
 import { pendingSegmentOf, type PendingSegment } from './segment-result.js';
@@ -70,8 +71,8 @@ export function guardRepair(
     isRepair: true,
     ignores: isRestore ? ['expired'] : [],
   });
+  const problems = [...pending.problems, ...copies.flatMap(({ error }) => error ?? [])];
   if (verdict.kind === 'refused') {
-    const problems = [...pending.problems, ...copies.flatMap(({ error }) => error ?? [])];
     return withheld(
       { ...skip('the metadata may be stale'), problems },
       verdict.message,
@@ -86,25 +87,22 @@ export function guardRepair(
     const advice = adviceToUpdate(segment, finding, evidence, { isOutdated: false });
     return withheld(skip('the metadata may be stale'), refusalText(advice, snapshot), advice);
   }
-  if (verdict.legalHold !== null && hasChanges) legalHold?.(verdict.legalHold);
-  if (warn && truncatesExceededSeal(evidence, pending))
-    sealWarnings({ exceededSeals: [segment] }).forEach(warn);
-  return { ...reported, permit: verdict.permit };
-}
 
-/** A repair leaves an overrun to `settle`, unless it rewrites that copy anyway. */
-function truncatesExceededSeal(
-  { snapshot, files }: SealEvidence,
-  pending: PendingSegment,
-): boolean {
-  const entry = snapshot?.byName.get(pending.segment.segment);
+  // A repair leaves an overrun to `settle`, unless it rewrites that copy anyway.
   const rewritten = pending.rebuilds.flatMap((rebuild) => (rebuild?.exists ? rebuild.node : []));
-  if (entry?.state !== 'sealed' || rewritten.length === 0) return false;
+  // Only an intact overrun or a read error can protect a copy, so the usual repair reads nothing again.
+  const mayBeExceeded = pending.hasOverrun === true || problems.length > 0;
+  const exceeded = mayBeExceeded ? exceededAmong(evidence, task, rewritten) : null;
+  const refusal = refuseTruncation(evidence, { segment }, exceeded, rewritten);
+  if (refusal) {
+    // It is not withheld, because a second attempt without metadata would spread the records beyond the seal.
+    const skipped = { ...skip('a majority may exceed the seal'), problems };
+    return withProblem(skipped, refusal.message, refusal.advice);
+  }
+  if (exceeded) warn?.(confirmedLossText(segment));
 
-  const copies = files.copiesOf(entry.name);
-  const sizeOn = (node: string) => copies.find((copy) => copy.node === node)?.logicalBytes();
-  const truncates = rewritten.some((node) => (sizeOn(node) ?? entry.byteSize) > entry.byteSize);
-  return truncates && isExceededBySize(entry, sizeOn, { copiesOf: () => copies });
+  if (verdict.legalHold !== null && hasChanges) legalHold?.(verdict.legalHold);
+  return { ...reported, permit: verdict.permit };
 }
 
 /** Without metadata, a truncated copy looks the same as an overrun on the other replicas. */

@@ -48,7 +48,7 @@ export interface RepairedCopy extends CopyReason {
 
 export interface RepairedSegment extends Omit<
   SegmentRebuild,
-  'copies' | 'problems' | 'endBeforeCommit'
+  'copies' | 'problems' | 'endBeforeCommit' | 'hasOverrun'
 > {
   readonly segment: string;
   /** `null` without metadata. */

@@ -26,6 +26,8 @@ export interface PendingSegment {
   readonly live?: LiveSegment | undefined;
   /** See `Assessment.endBeforeCommit`. */
   readonly endBeforeCommit?: bigint | undefined;
+  /** See `SegmentRebuild.hasOverrun`. */
+  readonly hasOverrun?: boolean | undefined;
 }
 
 export function pendingSegmentOf(
@@ -48,7 +50,7 @@ export function pendingSegmentOf(
     ),
     ...copies.flatMap((copy) => skippedCopy(copy) ?? []),
   ];
-  const { problems, endBeforeCommit, ...findings } = result;
+  const { problems, endBeforeCommit, hasOverrun, ...findings } = result;
   const control = entry && {
     state: entry.state,
     length: entry.state === 'sealed' ? entry.length : null,
@@ -64,6 +66,7 @@ export function pendingSegmentOf(
     problems,
     live: liveSegmentOf(task, result.copies),
     endBeforeCommit,
+    hasOverrun,
   };
 }
 

@@ -5,16 +5,25 @@ import { failedCopiesOf, type OverrunInputs } from '../../engine/assess/overrun-
 import { reviewBatch, type BatchReview } from '../../engine/assess/review-batch.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
-import { authorize, type SealEvidence, type Verdict } from '../../policy/metadata/authorize.js';
+import {
+  authorize,
+  type Refusal,
+  type SealEvidence,
+  type Verdict,
+} from '../../policy/metadata/authorize.js';
 import type { BatchFindings } from '../../policy/metadata/batch-findings.js';
+import { BatchMajorities } from '../../policy/metadata/batch-majorities.js';
 import { unownedAfter } from '../../policy/metadata/check-seal.js';
 import { recordSizesOf } from '../../policy/metadata/cluster-files.js';
+import { refuseTruncation } from '../../policy/metadata/protected-overruns.js';
 import type { BatchReading } from '../../policy/seal/batch-alarms.js';
 import type { BatchSource, SelectedBatch, SelectedCopy } from './selected-batch.js';
 
 export interface CheckedCopy extends SelectedCopy {
   /** The result of `authorize`: a permit to change the copy, or a refusal. */
   readonly verdict: Verdict;
+  /** Set beside a permit if the copy belongs to a majority that exceeds the seal. It may then only be fenced. */
+  readonly truncationRefusal: Refusal | null;
 }
 
 /**
@@ -45,14 +54,15 @@ export async function checkBatch(
   const hasRunningNodes = batch.reading.running.length > 0;
 
   const compareWithVolumes = async (evidence: SealEvidence) => {
-    const copies = batch.copies.map((selected) => authorizeCopy(evidence, selected));
+    const majorities = new BatchMajorities(evidence, batch.supplied);
+    const copies = batch.copies.map((selected) => authorizeCopy(evidence, majorities, selected));
     const unowned = unownedOffsets(evidence);
     const newer = hasRunningNodes ? newerSegments(evidence) : [];
     const review = await reviewOf(evidence, source, inputs);
-    return { copies, unowned, newer, review };
+    return { copies, sealFindings: majorities.findings(), unowned, newer, review };
   };
   const checked = await withEvidence(disk, inputs, batch, compareWithVolumes);
-  const { copies, unowned, newer, review } = checked;
+  const { copies, sealFindings, unowned, newer, review } = checked;
   const errors = [...batch.errors, ...review.staleMetadataErrors];
 
   // A host that has failed is no reason to read again.
@@ -67,14 +77,23 @@ export async function checkBatch(
     errors: errors.filter((error) => !hostErrors.includes(error)),
   };
 
-  const volumeFindings = review.findings;
+  const volumeFindings = { ...sealFindings, ...review.findings };
   return { source, state, counts, sizeFindings, copies, unowned, volumeFindings, errors, reading };
 }
 
-function authorizeCopy(evidence: SealEvidence, selected: SelectedCopy): CheckedCopy {
+function authorizeCopy(
+  evidence: SealEvidence,
+  majorities: BatchMajorities,
+  selected: SelectedCopy,
+): CheckedCopy {
   const { copy, saved } = selected;
-  const verdict = authorize(evidence, { segment: copy.segment, saved });
-  return { ...selected, verdict };
+  const claim = { segment: copy.segment, saved };
+  const verdict = authorize(evidence, claim);
+  const exceeded = majorities.examine(claim);
+  if (verdict.kind === 'refused') return { ...selected, verdict, truncationRefusal: null };
+
+  const truncationRefusal = refuseTruncation(evidence, claim, exceeded, [copy.replica]);
+  return { ...selected, verdict, truncationRefusal };
 }
 
 async function reviewOf(

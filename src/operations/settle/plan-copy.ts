@@ -32,6 +32,7 @@ import {
 } from '../../policy/seal/file-changes.js';
 import {
   decideSeal,
+  truncatesAtSeal,
   type Seal,
   type SealDecision,
   type ScannedLogFile,
@@ -120,12 +121,13 @@ export function* planCopy(
   if (changes.length > 0 && !isResuming) requirePlannedSize(disk, copy, files);
 
   const removesRecords = decision.outcome === 'trimmed';
-  const removesTail = removesRecords || decision.outcome === 'fenced';
   return {
     presentFiles,
     storedBytes: storedBytesOf(presentFiles),
     decision,
-    unreachableRecords: removesTail ? sumOf(files, (file) => file.unreachableRecords) : 0,
+    unreachableRecords: truncatesAtSeal(decision)
+      ? sumOf(files, (file) => file.unreachableRecords)
+      : 0,
     changes,
     rewrite: removesRecords ? itemAt(files, decision.keep.length - 1).rewrite : null,
     hasIntentMarker: intentMarkers.includes(SETTLING_MARKER),

@@ -15,7 +15,13 @@ import type { RaftReplays } from '../../engine/raft/raft-replays.js';
 import { MalachiError, unlessMissing } from '../../errors.js';
 import { authorize, evidenceOf, type Verdict } from '../../policy/metadata/authorize.js';
 import { NO_FILES } from '../../policy/metadata/cluster-files.js';
+import {
+  findExceededSeal,
+  probedCopies,
+  refuseTruncation,
+} from '../../policy/metadata/protected-overruns.js';
 import { isFullNodeName } from '../../policy/naming/host-names.js';
+import { truncatesAtSeal, type SealDecision } from '../../policy/seal/seal-decision.js';
 import { planCopy, type CopyToSettle } from './plan-copy.js';
 import { settleAsPlanned } from './settle-as-planned.js';
 import { failedResult, type CopyResult } from './copy-result.js';
@@ -25,7 +31,7 @@ export interface SealOptions extends ChangeOptions, WriteOptions {
   readonly dropRot: boolean;
   /** Proceed even if `malachi.format` is not recognized. */
   readonly ignoreFormat?: boolean;
-  /** Proceed even if the node's Raft state or its next segment contradicts the seal. */
+  /** Proceed even if the node's Raft state or its next segment contradicts the seal, or if the only replica exceeds it. */
   readonly trustMetadata?: boolean;
   /** Called if the node's Raft state has the copy's topic under legal hold. */
   readonly onLegalHold?: (topic: string) => void;
@@ -51,7 +57,7 @@ export function* sealAtSteps(
     // The Raft state is found beside the given path, which may be a symbolic link.
     const volume = options.apply ? session.open({ node, root: copy.logRoot }) : null;
     if (!volume) requireUnlocked(disk, copy.logRoot);
-    const verdict = verdictOn(disk, copy, options, replays);
+    const verdict = verdictOn(disk, copy, pending.decision, options, replays);
     if (verdict.kind === 'refused') throw refusalOf(verdict);
     if (verdict.legalHold !== null) options.onLegalHold?.(verdict.legalHold);
     const quarantine =
@@ -82,6 +88,7 @@ function withRealPaths(disk: Disk, copy: CopyToSettle): CopyToSettle {
 function verdictOn(
   disk: Disk,
   { replica, segment, logRoot: root, directory, seal }: CopyToSettle,
+  decision: SealDecision,
   { trustMetadata }: SealOptions,
   replays: RaftReplays | undefined,
 ): Verdict {
@@ -93,5 +100,11 @@ function verdictOn(
     return pathExists(disk, path) ? [probeCopy(disk, node, path)] : [];
   };
   const evidence = evidenceOf(state, { ...NO_FILES, copiesOf }, trustMetadata ? [segment] : []);
-  return authorize(evidence, { segment, saved: { replica: node, seal, context: null } });
+  const claim = { segment, saved: { replica: node, seal, context: null } };
+  const verdict = authorize(evidence, claim);
+  if (verdict.kind === 'refused' || !truncatesAtSeal(decision)) return verdict;
+
+  // This one copy is a majority only if the node's Raft state lists no other replica.
+  const exceeded = findExceededSeal(evidence, claim, probedCopies(evidence.files, segment));
+  return refuseTruncation(evidence, claim, exceeded, [node]) ?? verdict;
 }

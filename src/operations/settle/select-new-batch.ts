@@ -73,6 +73,7 @@ export async function selectNewBatch(
     source: { kind: 'new', measurement, plan },
     state,
     listings,
+    supplied,
     copies: selected.map((copy) => ({ copy })),
     counts: batchCountsOf(plan, inputs),
     sizeFindings: sizeFindingsOf(plan, { interrupted, blankTails, skippedOverruns, confirmed }),

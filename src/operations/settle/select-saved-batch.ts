@@ -51,14 +51,14 @@ export async function selectSavedBatch(
   const { copies, withoutSeal, remaining } = selectSaved(batch, nodes, state.snapshot, trusts);
   requireWithinLimit(path, copies, limit);
 
-  const selected = copies.map(({ copy }) => copy);
-  const findings = savedFindings(batch, selected, ({ replica }) => accessByNode.has(replica));
+  const findings = savedFindings(batch, ({ replica }) => accessByNode.has(replica));
   const hostErrors = inputs.remoteMeasurement?.errors ?? [];
   const { nextAfter, isLast } = batch;
   return {
     source: { kind: 'saved', findings },
     state,
     listings: local.listings,
+    supplied: nodes,
     copies: withSavedSeals(copies, batch, accessByNode),
     counts: { nextAfter, isLast, remaining, measured: null, waiting: 0 },
     sizeFindings: {
@@ -107,13 +107,17 @@ function withSavedSeals(
   accessByNode: AccessByNode,
 ): SelectedCopy[] {
   const contexts = new Map(batch.seals?.map((context) => [context.segment, context]));
+  const causes = new Map(batch.undecidedSeals.map(({ segment, cause }) => [segment, cause]));
+  const exceeded = new Set(batch.exceededSeals);
 
   // A refusal names a node to ask for newer metadata. The given nodes come last, because they are probably stopped.
   const otherNodes = batch.nodes.filter((node) => !accessByNode.has(node));
   const peers = [...otherNodes, ...accessByNode.keys()];
 
   return copies.map(({ copy, refusal }) => {
-    const saved = { ...copy, context: contexts.get(copy.segment) ?? null, peers };
+    const { segment } = copy;
+    const majority = exceeded.has(segment) ? (causes.get(segment) ?? 'records') : undefined;
+    const saved = { ...copy, context: contexts.get(segment) ?? null, peers, majority } as const;
     return refusal === undefined ? { copy, saved } : { copy, saved, refusal: blockerOf(refusal) };
   });
 }

@@ -10,7 +10,7 @@ import type { PendingCopy } from '../../policy/seal/select-copies.js';
 import type { SkipCounts, SkippedCopy } from '../../policy/seal/skipped-copies.js';
 import type { UnresolvedCopy } from '../../policy/seal/unresolved-copies.js';
 
-export interface SelectedBatch extends Pick<Measurement, 'state' | 'listings'> {
+export interface SelectedBatch extends Pick<Measurement, 'state' | 'listings' | 'supplied'> {
   readonly source: BatchSource;
   readonly copies: readonly SelectedCopy[];
   readonly counts: BatchCounts;

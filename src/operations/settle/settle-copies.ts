@@ -14,6 +14,7 @@ import { inProcessRunner, type JobRunner } from '../../engine/runtime/jobs.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { totalBytes, withProgress, type Progress } from '../../engine/runtime/progress.js';
 import type { Permit } from '../../policy/metadata/authorize.js';
+import { truncatesAtSeal } from '../../policy/seal/seal-decision.js';
 import type { PendingCopy } from '../../policy/seal/select-copies.js';
 import { failedResult, type CopyResult } from './copy-result.js';
 import type { CopyToSettle } from './plan-copy.js';
@@ -23,7 +24,12 @@ import { planCopyJob, type PlanCopyInput } from './plan-copy-job.js';
 
 /** One copy of a batch with its verdict. Plain data, so that a host can receive it. */
 export type WorkItem = { readonly copy: PendingCopy } & (
-  { readonly permit: Permit } | { readonly refusal: Blocker }
+  | {
+      readonly permit: Permit;
+      /** Applies only if the full read shows that settling would truncate the copy at its seal. */
+      readonly ifTruncated: Blocker | null;
+    }
+  | { readonly refusal: Blocker }
 );
 
 export interface SettleCopiesOptions {
@@ -54,6 +60,7 @@ interface LocatedCopy {
   readonly clearance: Clearance | null;
   /** A copy with a blocker is rejected without being read. */
   readonly blocker: Blocker | null;
+  readonly ifTruncated: Blocker | null;
 }
 
 /**
@@ -78,7 +85,7 @@ export async function settleCopies(
     // The plans arrive in the order of the jobs, so the next one is that of the next unblocked copy.
     const plans = runner.run(planCopyJob, jobs);
     try {
-      for (const { copy, clearance, blocker } of copies) {
+      for (const { copy, clearance, blocker, ifTruncated } of copies) {
         await yieldToEventLoop();
         if (blocker) {
           results.push(failedResult(disk, copy, blocker));
@@ -89,6 +96,11 @@ export async function settleCopies(
         if (!plan) throw new RangeError(`internal error: ${copy.directory} was not read`);
         if (!plan.ok) {
           results.push(failedResult(disk, copy, plan.problem));
+          continue;
+        }
+
+        if (ifTruncated && truncatesAtSeal(plan.value.decision)) {
+          results.push(failedResult(disk, copy, ifTruncated));
           continue;
         }
 
@@ -137,7 +149,8 @@ async function locateCopies(
       const blocker = firstBlocker(access, listing, item);
       const copy = { logRoot, directory: listing.directoryOf(item.copy.segment), ...item.copy };
       const clearance = volume && 'permit' in item ? { volume, permit: item.permit } : null;
-      located.set(item, { copy, clearance, blocker });
+      const ifTruncated = 'permit' in item ? item.ifTruncated : null;
+      located.set(item, { copy, clearance, blocker, ifTruncated });
     }
   }
   return items.flatMap((item) => located.get(item) ?? []);

@@ -122,7 +122,9 @@ export async function settleBatch(
   const items = batch.copies.map((checked) => permitOrRefuse(checked, request, listener));
   const settled = await batch.cluster.settleCopies(items);
 
-  const verdicts = new Map(batch.copies.map(({ copy, verdict }) => [copyName(copy), verdict]));
+  const verdicts = new Map(
+    batch.copies.map((one) => [copyName(one.copy), one.truncationRefusal ?? one.verdict]),
+  );
   const results = settled.results.map((one) => withVerdict(one, verdicts.get(copyName(one))));
   const outcomes = results.map(({ outcome }) => outcome);
 
@@ -146,7 +148,7 @@ export async function settleBatch(
 
 /** A copy keeps the permit of `authorize` only if neither its saved batch nor the prompt rules it out. */
 function permitOrRefuse(
-  { copy, verdict, refusal: savedRefusal }: CheckedCopy,
+  { copy, verdict, truncationRefusal, refusal: savedRefusal }: CheckedCopy,
   { apply, preview }: SettleRequest,
   listener: SettleListener,
 ): WorkItem {
@@ -160,7 +162,8 @@ function permitOrRefuse(
   if (unconfirmed) return { copy, refusal: toProblem(copy.segment, unconfirmed) };
 
   if (verdict.legalHold !== null) listener.legalHold?.(verdict.legalHold);
-  return { copy, permit: verdict.permit };
+  const ifTruncated = truncationRefusal && toProblem(copy.segment, refusalOf(truncationRefusal));
+  return { copy, permit: verdict.permit, ifTruncated };
 }
 
 function lastingUnreached(

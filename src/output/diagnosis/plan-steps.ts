@@ -35,8 +35,8 @@ export const PLAN_STEP_TEXT = {
       ? `${lostRecords ? count(lostRecords, 'record is', 'records are') : 'records are'} not intact on any replica. `
       : 'purged records are corrupt on every replica. ') +
     `${lostRecords || !purgedRecords ? 'Unless --donor supplies them from a backup,' : 'Planning again with'} --fill-lost inserts empty placeholders${keptRecords ? `, so that ${count(keptRecords, 'later record becomes', 'later records become')} readable` : ''}.${unprovenRemark(step)}`,
-  plan_trust: (_, { segments }) =>
-    `The plan leaves ${segments} unchanged: the metadata may be stale.`,
+  plan_trust: ({ needsConfirmation }, { segments }) =>
+    `The plan leaves ${segments} unchanged: ${needsConfirmation ? 'the records beyond the seal may have been acknowledged' : 'the metadata may be stale'}.`,
   finish_plan: () => 'Finish the interrupted plan, with the nodes stopped.',
   abandon_plan: (_, { at }) => `Abandon the interrupted plan${at}, with the nodes stopped.`,
   add_nodes: (_, { nodes }) =>

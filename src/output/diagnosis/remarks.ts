@@ -1,4 +1,4 @@
-import { sealWarningSentences } from '../../control-plane/lost-safeguards.js';
+import { diagnosedSealSentences } from '../../control-plane/lost-safeguards.js';
 import { count, offsetRangesText, MAX_LISTED_RANGES, number } from '../../basics/counting.js';
 import { groupBy } from '../../basics/lists.js';
 import { rfc3339 } from '../../basics/timestamp.js';
@@ -37,7 +37,7 @@ const MAX_LISTED_BACKUPS = 3;
 /** Informational notes, shown whether or not the cluster is healthy. */
 export function remarksOf(diagnosis: Diagnosis): string[] {
   return [
-    ...sealWarningSentences(diagnosis),
+    ...diagnosedSealSentences(diagnosis),
     ...wrongSizeRemarks(diagnosis),
     ...sizeOnlyRemarks(diagnosis),
     ...noticeSentences(diagnosis),

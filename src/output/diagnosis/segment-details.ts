@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
-import { sealWarningSentences } from '../../control-plane/lost-safeguards.js';
+import { diagnosedSealSentences } from '../../control-plane/lost-safeguards.js';
 import { diagnoseCommandLine } from '../command-line.js';
 import { fileStem } from '../../format/layout/names.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
@@ -50,7 +50,7 @@ function adviceText(diagnosis: Diagnosis, view: RunView): string {
     renderLosses(diagnosis, style) +
     paragraphs(
       [
-        ...sealWarningSentences(diagnosis),
+        ...diagnosedSealSentences(diagnosis),
         ...expiredSentences(diagnosis),
         ...possiblyExpiredSentences(diagnosis),
         ...possibleExpiryRemarks(diagnosis),

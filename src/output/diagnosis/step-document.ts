@@ -11,6 +11,7 @@ const DOUBTS = {
   reused: 'reused',
   unowned: 'unowned',
   exceeded: 'unowned',
+  majority: 'unowned',
   uncertain: 'uncertain',
 } as const;
 
@@ -110,8 +111,9 @@ export function flatStep<Line>(step: Step, lineOf: (command: Command) => Line): 
     choices,
     doubt,
     isOnlyOnMinority: _,
+    needsConfirmation: _needsConfirmation,
     ...rest
-  } = { doubt: undefined, ...step };
+  } = { doubt: undefined, needsConfirmation: undefined, ...step };
   const flatChoice = (choice: Choice): FlatChoice<Line> => {
     const { host, history, rebuildsRaft, finding } = choice;
     return {

@@ -48,6 +48,24 @@ export const needs: ExplanationGroup = {
         'errors, and run the command that it recommends.',
     },
     {
+      term: 'exceeded_seals',
+      label: 'exceeded seal',
+      aliases: ['exceeded seal', 'confirm the seal', 'undecided_seals', 'sizes_only'],
+      summary: 'a majority of the replicas has records beyond the seal',
+      what:
+        'A write is acknowledged once a majority has it, so these records may have been ' +
+        'acknowledged. One replica is its own majority. The metadata may be old or mistyped. A ' +
+        'correct seal can be exceeded too, if the primary has lost unflushed records, or if a late ' +
+        'catch-up has spread an overrun. undecided_seals lists the segments with an unreadable ' +
+        'copy, and those for which an inventory has only sizes (sizes_only).',
+      node: 'The server truncates these records without a backup, once all replicas are live.',
+      next:
+        'Start no stopped replica yet. Fix any read error, take inventories with --records, and ' +
+        'check that the metadata is current. DATA LOSS: to confirm the seal, add --trust-metadata ' +
+        'SEGMENT to settle, repair or diagnose --plan-out. The quarantine keeps the records: see ' +
+        '"malachi explain replay".',
+    },
+    {
       term: 'retake',
       label: 'refresh metadata',
       aliases: [

@@ -1,4 +1,4 @@
-import { sealWarningSentences } from '../../control-plane/lost-safeguards.js';
+import { diagnosedSealSentences } from '../../control-plane/lost-safeguards.js';
 import type { Overview } from '../../report-viewer/data/model.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { Origin } from '../../operations/report/origin.js';
@@ -69,7 +69,7 @@ export function overviewOf(
     steps: steps.map((step) => shownStep(step, steps)),
     remarks: [
       ...(takenAt === null ? [] : [ageSentence(takenAt)]),
-      ...sealWarningSentences(diagnosis),
+      ...diagnosedSealSentences(diagnosis),
       ...wrongSizeRemarks(diagnosis),
       ...expiredSentences(diagnosis),
       ...sweepWarnings(diagnosis),

@@ -100,7 +100,8 @@ export function endsWithRemedy(errors: readonly object[]): boolean {
 
 /** The warning of a result that leaves the next step to its errors. Empty if their remedy gives it. */
 export function beforeStartSentences(errors: readonly object[]): string[] {
-  if (errors.some((error) => adviceOf(error)?.wayOut === 'diagnose')) return [];
+  const remedies = errors.map((error) => adviceOf(error)?.wayOut);
+  if (remedies.includes('diagnose') || remedies.includes('committed_majority')) return [];
   return ['Before you start a stopped node, run malachi diagnose on all volumes.'];
 }
 

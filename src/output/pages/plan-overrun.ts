@@ -4,6 +4,8 @@ import { namesText } from '../../basics/counting.js';
 import { compareCopyKeys, copyName, parseCopyKey } from '../../control-plane/copy-key.js';
 import type { PlannedAction } from '../../control-plane/overrun-plan-document.js';
 import { doubtsMetadata, type OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
+import { valuesOf } from '../../policy/common/command-call.js';
+import { TRUST_FLAG } from '../../policy/metadata/staleness.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import { planCommandLine, settleCommandLine, diagnoseCommandLine } from '../command-line.js';
 import type { RunView } from '../page.js';
@@ -282,7 +284,7 @@ function nextText(batch: OverrunPlanResult, view: PlanView): string {
   if (isRepairNext(batch, view)) return beforeStartText(view);
 
   const canSettle = batch.actions.length > 0 && !awaitsNodes(batch, view.call);
-  if (canSettle) return settlingText(view);
+  if (canSettle) return confirmingText(batch, view) ?? settlingText(view);
 
   const missingInput = missingInputText(batch, view);
   if (missingInput !== '') return missingInput;
@@ -310,6 +312,20 @@ function diagnosingText({ call, style }: RunView): string {
     diagnoseCommandLine(call),
     style,
   );
+}
+
+/** Returns `null` unless `settle` would refuse a seal. A plan settles the other copies, and offers to confirm it. */
+function confirmingText(batch: OverrunPlanResult, view: RunView): string | null {
+  const { exceededSeals = [], undecidedSeals = [] } = batch;
+  const bySize = undecidedSeals.filter(({ cause }) => cause === 'sizes_only');
+  const allowed = new Set([...valuesOf(view.call, TRUST_FLAG), ...segmentsOf(bySize)]);
+  const segments = exceededSeals.filter((segment) => !allowed.has(segment));
+  if (segments.length === 0) return null;
+
+  const refusal = `settle removes no record of ${namesText(segments)} without ${TRUST_FLAG}.`;
+  const line = planCommandLine(view.call);
+  if (line === null) return paragraph(refusal, view.style) + settlingText(view);
+  return suggestCommand(`${refusal} To review that, and plan any other repair`, line, view.style);
 }
 
 function settlingText({ call, style }: RunView): string {

@@ -4,10 +4,12 @@ import { offsetsText } from '../../basics/counting.js';
 import { sumOf } from '../../basics/lists.js';
 import { safeText, shellWord } from '../../basics/safe-text.js';
 import { copyName } from '../../control-plane/copy-key.js';
+import { adviceOf } from '../../engine/runtime/problem.js';
 import type { CopyResult } from '../../operations/settle/copy-result.js';
 import type { SettleResult } from '../../operations/settle/settle.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
 import { hasOption } from '../../policy/common/command-call.js';
+import { needsConfirmation } from '../../policy/metadata/remedies.js';
 import { diagnoseCommandLine, nextBatchLine } from '../command-line.js';
 import { outcomeLabel } from '../labels.js';
 import type { ChangeView } from '../page.js';
@@ -43,6 +45,7 @@ import {
 } from './batch-findings.js';
 import { possiblyExpiredSentences } from '../expiry-text.js';
 import { shortened } from '../long-lists.js';
+import { confirmedLossText, type HostsView } from './confirmed-loss.js';
 import { isSettled, settleVerdict, shownOutcome } from './settle-verdict.js';
 
 const COLUMNS: readonly Column[] = [
@@ -53,9 +56,9 @@ const COLUMNS: readonly Column[] = [
   { group: 'REMOVED', head: 'BYTES', align: 'right' },
 ];
 
-type SettleView = ChangeView & BatchView;
+type SettleView = ChangeView & BatchView & HostsView;
 
-export function renderSettling(result: SettleResult, runView: BatchView): string {
+export function renderSettling(result: SettleResult, runView: BatchView & HostsView): string {
   const view = { ...runView, applied: result.applied };
   return renderResult(
     {
@@ -113,7 +116,7 @@ function rowOf(copy: CopyResult, { applied, style }: ChangeView): Row {
   ];
 }
 
-function exceptionsText(result: SettleResult, view: ChangeView): string {
+function exceptionsText(result: SettleResult, view: SettleView): string {
   const { style, call, quarantineDisabled } = view;
   const losses =
     paragraphs(possiblyExpiredSentences(result), style) +
@@ -125,14 +128,25 @@ function exceptionsText(result: SettleResult, view: ChangeView): string {
   sentences.push(
     ...reasonSentences(result, view),
     ...nothingMeasuredSentences(result),
-    ...findingSentences(result, call),
+    ...findingSentences(withoutRefusedSeals(result), call),
     ...skippedSentences(result, call),
     ...blankTailSentences(result),
     ...elsewhereSentences(result),
     ...runningSentences(result),
     ...keptRotSentences(result),
   );
-  return losses + paragraphs(sentences, style);
+  return losses + paragraphs(sentences, style) + confirmedLossText(result, view);
+}
+
+/** The refusal of a seal follows on stderr, and replaces the warning about it. */
+function withoutRefusedSeals(result: SettleResult): SettleResult {
+  const refused = result.results.filter(({ error }) => error && awaitsConfirmation(error));
+  const segments = new Set(refused.map(({ segment }) => segment));
+  return { ...result, exceededSeals: result.exceededSeals?.filter((one) => !segments.has(one)) };
+}
+
+function awaitsConfirmation(error: object): boolean {
+  return needsConfirmation(adviceOf(error)?.wayOut);
 }
 
 function keptRotSentences({ results, confirmedCopies = 0 }: SettleResult): string[] {
@@ -208,13 +222,17 @@ function nextText(result: SettleResult, view: SettleView): string {
 
   const cursor = nextCursor(result);
   const errors = [...result.errors, ...result.results.flatMap(({ error }) => error ?? [])];
-  if (endsWithRemedy(errors) || mustResume(result)) {
+  const isPending = !result.applied && changingCopies(result).length > 0;
+
+  // A seal that awaits confirmation does not hold up the work on other segments.
+  const hasOtherWork = isPending || cursor !== null;
+  const blocking = hasOtherWork ? errors.filter((error) => !awaitsConfirmation(error)) : errors;
+  if (endsWithRemedy(blocking) || mustResume(result)) {
     // That advice follows this text. The cursor lets the operator pass copies that keep failing.
     const sentences = cursor === null ? [] : [cursorSentence(cursor)];
     return paragraphs([...sentences, ...beforeStartSentences(errors)], view.style);
   }
 
-  const isPending = !result.applied && changingCopies(result).length > 0;
   if (isPending) return pendingChangesText(result, view);
   if (cursor !== null) return nextBatchText(result, cursor, view);
   return missingInputText(result, view) || verifyingText(result, view);

@@ -323,7 +323,8 @@ const UNRESOLVED: Readonly<Record<UnresolvedSegment['reason'], (segment: string)
     `Choose which records to keep: malachi diagnose lists the choices. ${DATA_LOSS}to discard the other versions, plan again with --prefer ${segment}=NODE.`,
   lost: (segment) =>
     `Records are not intact on any replica. Plan again with --donor BACKUP. ${DATA_LOSS}without a backup, plan again with --fill-lost ${segment}.`,
-  metadata: () => 'The metadata may be stale. See the steps of malachi diagnose.',
+  metadata: () =>
+    'The metadata may be stale, or a seal needs confirmation. See the steps of malachi diagnose.',
   other: () => 'See the steps of malachi diagnose.',
 };
 

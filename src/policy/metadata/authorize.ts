@@ -2,6 +2,7 @@
  * The one decision on whether a segment's copies may be truncated or rewritten. A metadata file, a saved
  * batch and a plan only claim to know a segment's seal, so every route compares that claim with the
  * volumes here. The commit protocol accepts a settle or a repair only with the resulting `Permit`.
+ * Records that a majority has beyond a sound seal have a further guard, in protected-overruns.ts.
  */
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { SealContext } from '../../control-plane/overrun-plan-document.js';
@@ -20,6 +21,7 @@ import { compareWithRaft, type NewerSource } from './compare-age.js';
 import { adviceAbout, type MetadataSources, type RefusalAdvice } from './remedies.js';
 import { refusalText } from './remedy-text.js';
 import { isTrusted, type Doubt, type StalenessReason } from './staleness.js';
+import type { ExceedingMajority } from './exceeded-seals.js';
 import { ExpiryCheck } from './expiry.js';
 
 /** Everything that is known about the volumes that are to change. */
@@ -80,6 +82,8 @@ export interface SavedSeal {
   readonly context: SealContext | null;
   /** The nodes of the batch that could supply a newer snapshot, best first. */
   readonly peers?: readonly string[];
+  /** Set if the batch lists the segment in `exceeded_seals`. */
+  readonly majority?: ExceedingMajority['evidence'] | undefined;
 }
 
 declare const authorized: unique symbol;
@@ -119,18 +123,20 @@ export function authorize(evidence: SealEvidence, change: Change): Verdict {
   if (difference) return { kind: 'refused', reason: 'outdated', message: difference };
   const doubts = isTrusted(segment, trusted, snapshot) ? [] : doubtsAbout(evidence, change, entry);
   for (const doubt of doubts)
-    if (doubt && !ignores?.includes(doubt.reason)) {
-      const advice = adviceAbout(segment, doubt, evidence, saved?.peers);
-      return {
-        kind: 'refused',
-        reason: doubt.reason,
-        message: refusalText(advice, snapshot),
-        advice,
-      };
-    }
+    if (doubt && !ignores?.includes(doubt.reason)) return refusalFor(evidence, change, doubt);
   const legalHold = [entry, ownEntryOf(segment, own)].find((one) => one?.legalHold)?.topic ?? null;
   const endOffset = claimOf(entry, saved)?.seal?.endOffset ?? null;
   return { kind: 'authorized', permit: { segment, endOffset } as Permit, legalHold };
+}
+
+export function refusalFor(
+  evidence: SealEvidence,
+  { segment, saved }: Pick<Change, 'segment' | 'saved'>,
+  doubt: Doubt,
+): Refusal {
+  const advice = adviceAbout(segment, doubt, evidence, saved?.peers);
+  const message = refusalText(advice, evidence.snapshot);
+  return { kind: 'refused', reason: doubt.reason, message, advice };
 }
 
 /** Yields the result of each check, most decisive first. Later checks may read files. */

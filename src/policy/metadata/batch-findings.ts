@@ -1,16 +1,16 @@
 /* What `plan-overrun` and `settle` report besides the copies to settle. Both commands derive it here. */
 import type { NodeCopies } from '../../control-plane/inventory.js';
+import type { SealFindings } from '../../control-plane/lost-safeguards.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { CopyName } from '../seal/orphaned-fence.js';
 import { isSavedDirectory, type SkippedCopy } from '../seal/skipped-copies.js';
 import type { SealEvidence } from './authorize.js';
 import { blockingFollowers } from './blocking-followers.js';
-import { isExceededBySize } from './exceeded-seals.js';
 import type { ExpiryFindings } from './expiry.js';
 
 /** Each key is absent if it would be empty or false. */
-export interface BatchFindings extends ExpiryFindings {
+export interface BatchFindings extends ExpiryFindings, SealFindings {
   /** The skipped segments that have expired or were deleted. */
   readonly leftovers?: readonly string[];
   /** The segments of `--segment` whose deletion a Raft majority has committed. */
@@ -19,8 +19,6 @@ export interface BatchFindings extends ExpiryFindings {
   readonly fencedFollowers?: readonly CopyName[];
   /** Those fences were not compared with a Raft majority, so they may belong to a failover that has finished. */
   readonly fencesUnconfirmed?: true;
-  /** The segments of the batch in which a majority of the replicas has records beyond the seal. */
-  readonly exceededSeals?: readonly string[];
   /** The nodes of the metadata that were not given, or did not answer. */
   readonly missingNodes?: readonly string[];
   readonly metadataFromMinority?: true;
@@ -34,12 +32,11 @@ export interface BatchFacts {
   /** Unlike `SealEvidence.snapshot`, it has only the segments that `--segment` selects. */
   readonly selectedMetadata: Snapshot;
   readonly supplied: readonly NodeCopies[];
-  readonly actions: readonly CopyName[];
   readonly skipped: readonly SkippedCopy[];
 }
 
 export function batchFindings(evidence: SealEvidence, facts: BatchFacts): BatchFindings {
-  const { selectedMetadata, supplied, actions } = facts;
+  const { selectedMetadata, supplied } = facts;
   const nodes = new Map(supplied.map((copies) => [copies.node, copies]));
   const hasRaftMajority = evidence.own.kind === 'majority';
 
@@ -52,8 +49,6 @@ export function batchFindings(evidence: SealEvidence, facts: BatchFacts): BatchF
 
   const fencedFollowers = blockingFollowers(selectedMetadata, nodes, evidence.own);
   const fencesUnconfirmed = fencedFollowers.length > 0 && !hasRaftMajority;
-
-  const exceededSeals = segmentsOf(actions).filter((one) => isExceeded(one, evidence, nodes));
 
   const missingNodes = [...selectedMetadata.nodes].filter((node) => !nodes.has(node));
   missingNodes.sort(compareUtf8);
@@ -69,36 +64,18 @@ export function batchFindings(evidence: SealEvidence, facts: BatchFacts): BatchF
     ...(leftovers.length > 0 && { leftovers }),
     ...(fencedFollowers.length > 0 && { fencedFollowers }),
     ...(fencesUnconfirmed && { fencesUnconfirmed }),
-    ...(exceededSeals.length > 0 && { exceededSeals }),
     ...(missingNodes.length > 0 && { missingNodes }),
     ...(metadataFromMinority && { metadataFromMinority }),
     ...(unverifiedCopies.length > 0 && { unverifiedCopies }),
   };
 }
 
-/** Whether a majority of the segment's replicas has records beyond its seal. */
-function isExceeded(
-  segment: string,
-  { snapshot, files }: SealEvidence,
-  nodes: ReadonlyMap<string, NodeCopies>,
-): boolean {
-  const entry = snapshot?.byName.get(segment);
-  if (entry?.state !== 'sealed') return false;
-
-  const sizeOn = (node: string) => nodes.get(node)?.copies.get(segment)?.storedBytes;
-  return isExceededBySize(entry, sizeOn, files);
-}
-
 /** The findings of a saved batch that still concern the given nodes. */
 export function savedFindings(
-  saved: Required<Pick<BatchFindings, 'exceededSeals' | 'fencedFollowers' | 'unverifiedCopies'>> &
+  saved: Required<Pick<BatchFindings, 'fencedFollowers' | 'unverifiedCopies'>> &
     Pick<BatchFindings, 'hiddenOverruns'>,
-  selected: readonly CopyName[],
   isGiven: (copy: CopyName) => boolean,
 ): BatchFindings {
-  const exceededSeals = segmentsOf(selected).filter((segment) =>
-    saved.exceededSeals.includes(segment),
-  );
   const unverifiedCopies = saved.unverifiedCopies.filter(isGiven);
   const fencedFollowers = saved.fencedFollowers.filter(isGiven);
   const hiddenOverruns = saved.hiddenOverruns?.filter(isGiven) ?? [];
@@ -107,7 +84,6 @@ export function savedFindings(
   return {
     ...(hiddenOverruns.length > 0 && { hiddenOverruns }),
     ...(fencedFollowers.length > 0 && { fencedFollowers, fencesUnconfirmed: true }),
-    ...(exceededSeals.length > 0 && { exceededSeals }),
     ...(unverifiedCopies.length > 0 && { metadataFromMinority: true, unverifiedCopies }),
   };
 }

@@ -24,7 +24,7 @@ export function sealContextOf(
   copiesOf: CopiesOf,
 ): SealContext {
   const { byName, isCurrent, changedAt } = snapshot;
-  const { name, isTimeUnreadable } = entry;
+  const { name, isTimeUnreadable, replicaSet } = entry;
   const sealedAt = latestSealTime(entry);
   return {
     segment: name,
@@ -34,6 +34,7 @@ export function sealContextOf(
     successorFollows: byName.get(successorOf(name))?.startOffset === endOffset(entry),
     // Complete Raft state can still be a backup that is older than the files.
     currentAt: isCurrent && sealedAt !== null ? larger(sealedAt, changedAt ?? sealedAt) : null,
+    replicaSet,
   };
 }
 

@@ -15,6 +15,8 @@ export const COPY_FACTS = [
   'firstIntactTimestamp',
   // Identifies the copy's history. Unknown if the first record is corrupt.
   'firstTimestamp',
+  // Like `endOffset`, but also counts the complete frames in a corrupt tail. Garbage and a torn write are none.
+  'framesEndOffset',
   // The size that a node compares with the sealed size.
   'logicalBytes',
   // The size of the records, without preallocated space. A corrupt file counts in full. Takes a full read.
@@ -24,7 +26,7 @@ export const COPY_FACTS = [
 export type CopyFact = (typeof COPY_FACTS)[number];
 
 /**
- * - `ends`: only blank space or a torn write follows
+ * - `ends`: the copy is shorter, or only blank space or a torn write follows
  * - `exceeds`: a record beyond the seal starts there
  * - `undecided`: only a full read can tell, as with corruption, batches or a wrong sealed size
  */
@@ -42,7 +44,7 @@ export interface CopyProbe extends Readonly<Record<CopyFact, () => bigint | null
    */
   readonly looksBlankFrom?: (size: bigint) => boolean | null;
   /** What follows the sealed size. A sample too, of a few pages, and absent or `null` in the same cases. */
-  readonly sampleSeal?: (seal: Pick<Seal, 'byteSize' | 'endOffset'>) => SealSample | null;
+  readonly sampleSeal?: (seal: Seal) => SealSample | null;
   /** Whether `logicalBytes` may include preallocated space. A sample too, and absent or `null` in the same cases. */
   readonly looksPreallocated?: () => boolean | null;
 }

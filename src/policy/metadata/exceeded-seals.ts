@@ -1,69 +1,131 @@
 /*
- * A write is acknowledged once a majority has it, and a failover seals after every such write. Records beyond a
- * seal on a majority of the replica set therefore put the seal in doubt. Example: an old snapshot seals s0 at
- * offset 2. n2 and n3 have 6 records, and n1 was down. Settling removes 4 acknowledged records from the cluster.
+ * The one rule for whether a majority of a segment's replicas exceeds its seal. Such records may have been
+ * acknowledged, because a write succeeds once a majority has it. One replica is its own majority.
  *
- * A late catch-up can also spread an overrun, so this finding raises a warning and never causes a refusal.
- */
-import { isMajority, majorityOf } from '../../basics/majority.js';
-import { endOffset, type SealedSegment } from '../../control-plane/listed-segment.js';
-import { readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
-import { sealOf, type Seal } from '../seal/seal-decision.js';
-import { mayExceed } from './check-seal.js';
-import type { ClusterFiles, CopyProbe } from './cluster-files.js';
-
-/**
- * Whether a majority of the replicas has records beyond the seal, judged by their sizes and by samples.
+ * Example: the primary n1 loses its unflushed records and is sealed at offset 12, but n2 and n3 have 16 records.
+ * Settling both would remove 4 acknowledged records from the cluster. An old snapshot can have the same effect.
  *
- * @param sizeOn returns the logical size of a node's copy, if it is known.
+ * A late catch-up also spreads an overrun, and leaves the same files. The rule therefore never questions the seal
+ * itself: `protected-overruns.ts` only requires the operator to confirm it.
  */
-export function isExceededBySize(
-  entry: SealedSegment,
-  sizeOn: (node: string) => bigint | null | undefined,
-  files: Pick<ClusterFiles, 'copiesOf'>,
-): boolean {
-  const { name, replicaSet, byteSize } = entry;
-  const larger = replicaSet.filter((node) => (sizeOn(node) ?? byteSize) > byteSize);
-  if (!isMajority(larger.length, replicaSet.length)) return false;
+import { isMajority } from '../../basics/majority.js';
+import type { Seal } from '../seal/seal-decision.js';
+import type { CopyProbe } from './cluster-files.js';
 
-  // An inventory has only sizes, and blank tails on the followers are normal. Its copies therefore count only if
-  // every replica is too large, and every available copy has records beyond the seal.
-  const available = files.copiesOf(name).filter(({ node }) => larger.includes(node));
-  const majority = majorityOf(replicaSet.length);
-  const isEveryCopyLarger = larger.length === replicaSet.length;
-  const required = isEveryCopyLarger ? Math.min(majority, available.length) : majority;
-  return haveRecordsBeyond(available, required, sealOf(entry));
+/** What is known about one node's copy. */
+export interface ReplicaCopy {
+  readonly node: string;
+  /** The logical size; `null` if it could not be measured. Absent if the records are already known. */
+  readonly bytes?: bigint | null;
+  /** Absent if an inventory has only the size, or if the node's copies could not be listed. */
+  readonly records?: Pick<CopyProbe, 'sampleSeal' | 'endOffset' | 'framesEndOffset'> | undefined;
 }
 
-/** Whether at least `required` of the copies have records beyond the seal. Reads copies in full only if the samples cannot decide. */
-function haveRecordsBeyond(copies: readonly CopyProbe[], required: number, seal: Seal): boolean {
-  let candidates = copies.length;
-  const undecided: CopyProbe[] = [];
-  for (const copy of copies) {
-    if (candidates < required) return false;
-    const sample = copy.sampleSeal?.(seal);
-    if (sample === 'undecided') undecided.push(copy);
-    else if (sample !== 'exceeds') candidates--;
+/**
+ * What a copy has beyond a seal. Blank space, a torn write and garbage were never records, so they do not count.
+ *
+ * - `intact`: a record, even if it follows corruption
+ * - `corrupt`: a complete frame that fails verification
+ * - `unreadable`: unknown, because of a read error
+ * - `unread`: unknown, because an inventory has only the size
+ */
+export type Excess = 'intact' | 'corrupt' | 'unreadable' | 'unread';
+
+export interface ExceedingMajority {
+  /**
+   * - `records`: a majority exceeds the seal, and at least one of its records is intact
+   * - `unreadable`: a copy exceeds the seal, and the unreadable copies would complete a majority
+   * - `sizes_only`: the copies of which only the size is known would complete a majority
+   */
+  readonly evidence: 'records' | 'unreadable' | 'sizes_only';
+  /** By node. Omits the copies that end at the seal or before it. */
+  readonly excesses: ReadonlyMap<string, Excess>;
+}
+
+/**
+ * Returns `null` if too few replicas exceed the seal.
+ *
+ * @param copies of the given nodes. A replica that was not given is evidence of nothing.
+ */
+export function exceedingMajority(
+  seal: Seal,
+  replicaSet: readonly string[],
+  copies: readonly ReplicaCopy[],
+): ExceedingMajority | null {
+  const replicas = copies.filter(({ node }) => replicaSet.includes(node));
+  const excesses = findExcesses(seal, replicas, replicaSet.length);
+  if (!excesses) return null;
+
+  const countOf = (kind: Excess) => [...excesses.values()].filter((one) => one === kind).length;
+  const isEnough = (count: number) => isMajority(count, replicaSet.length);
+  const seen = countOf('intact') + countOf('corrupt');
+  const unreadable = countOf('unreadable');
+
+  if (countOf('intact') > 0 && isEnough(seen)) return { evidence: 'records', excesses };
+
+  // Example: n2 exceeds the seal, and n3 is unreadable. If this run truncated n2, the next run would take the
+  // records on n3 for an ordinary overrun, and remove their last copy.
+  if (seen > 0 && unreadable > 0 && isEnough(seen + unreadable))
+    return { evidence: 'unreadable', excesses };
+
+  return countOf('unread') > 0 ? { evidence: 'sizes_only', excesses } : null;
+}
+
+/**
+ * Examines the copies with the cheapest means first: their sizes, then a sample, and then a full read. Returns `null`
+ * as soon as too few are left for a majority, so an ordinary overrun costs at most a few pages.
+ */
+function findExcesses(
+  seal: Seal,
+  copies: readonly ReplicaCopy[],
+  replicas: number,
+): Map<string, Excess> | null {
+  // A smaller copy can exceed the seal too: it may have lost a file, and a corrupt file of batches has the size 0.
+  const candidates = copies.filter(({ bytes }) => bytes !== seal.byteSize);
+  const excesses = new Map<string, Excess>();
+  let remaining = candidates.length;
+  const record = (node: string, excess: Excess | null): void => {
+    if (excess) excesses.set(node, excess);
+    else remaining--;
+  };
+
+  const undecided: ReplicaCopy[] = [];
+  for (const copy of candidates) {
+    if (!isMajority(remaining, replicas)) return null;
+
+    const excess = sampledExcess(copy, seal);
+    if (excess === 'undecided') undecided.push(copy);
+    else record(copy.node, excess);
   }
-  if (candidates < required) return false;
-
-  const missing = required - (candidates - undecided.length);
-  return missing <= 0 || undecided.filter((copy) => mayExceed(copy, seal)).length >= missing;
+  for (const copy of undecided) {
+    if (!isMajority(remaining, replicas)) return null;
+    record(copy.node, readExcess(copy, seal));
+  }
+  return isMajority(remaining, replicas) ? excesses : null;
 }
 
-/**
- * Whether a majority of the replicas has intact records beyond the seal, judged by a full read.
- *
- * @param copies keyed by node. Copies outside the replica set are ignored.
- */
-export function isExceededByRecords(
-  entry: SealedSegment,
-  copies: ReadonlyMap<string, Pick<CopyHolding, 'files' | 'behindDamage'>>,
-): boolean {
-  const longer = entry.replicaSet.filter((node) => {
-    const copy = copies.get(node);
-    const intact = copy ? [...readableRangesOf(copy), ...(copy.behindDamage ?? [])] : [];
-    return intact.some(({ last }) => last >= endOffset(entry));
-  });
-  return isMajority(longer.length, entry.replicaSet.length);
+/** What one copy has beyond the seal; `null` if nothing that counts. */
+export function excessOf(copy: ReplicaCopy, seal: Seal): Excess | null {
+  return findExcesses(seal, [copy], 1)?.get(copy.node) ?? null;
+}
+
+function sampledExcess({ bytes, records }: ReplicaCopy, seal: Seal): Excess | 'undecided' | null {
+  if (!records) return bytes === null ? 'unreadable' : 'unread';
+  if (!records.sampleSeal) return 'undecided';
+
+  // The sample is `null` until the copy's host has responded, and the check is then repeated.
+  const sample = records.sampleSeal(seal);
+  if (sample === 'exceeds') return 'intact';
+  return sample === 'undecided' ? sample : null;
+}
+
+function readExcess({ bytes, records }: ReplicaCopy, seal: Seal): Excess | null {
+  // Asking for both facts at once saves a remote host a second read.
+  const endOffset = records?.endOffset() ?? null;
+  const framesEndOffset = records?.framesEndOffset() ?? null;
+
+  // A copy without a log file has no end either.
+  if (endOffset === null) return bytes === 0n ? null : 'unreadable';
+  if (endOffset > seal.endOffset) return 'intact';
+  return framesEndOffset !== null && framesEndOffset > seal.endOffset ? 'corrupt' : null;
 }

@@ -8,9 +8,13 @@ import { ownEntryOf, raftStanding, type OwnState } from './contradictions.js';
 import {
   dependsOnUnknownRules,
   doubtsSeal,
+  isMajorityReason,
+  MAJORITY_REASONS,
+  mayBeRefreshed,
   STALENESS_TEXT,
   UNKNOWN_RULES_TEXT,
   type Doubt,
+  type MajorityReason,
 } from './staleness.js';
 
 const CHECK_SEALED_AT =
@@ -27,9 +31,22 @@ const INCLUDE_PEERS =
  * - `diagnose`: the Raft state is older than the files, so a start could delete segments
  * - `refresh`: fetch a newer snapshot
  * - `all_raft`, `upgrade`: the replay needs more Raft directories, or newer rules
+ * - a `MajorityReason`: rule out its harmless cause, and then confirm the seal
  */
 export type WayOut =
-  'own_state' | 'overrule' | 'salvage' | 'diagnose' | 'refresh' | 'all_raft' | 'upgrade';
+  | 'own_state'
+  | 'overrule'
+  | 'salvage'
+  | 'diagnose'
+  | 'refresh'
+  | 'all_raft'
+  | 'upgrade'
+  | MajorityReason;
+
+/** Whether the operator only has to confirm the seal. Such a refusal casts no doubt on other segments. */
+export function needsConfirmation(wayOut: WayOut | undefined): boolean {
+  return MAJORITY_REASONS.some((reason) => reason === wayOut);
+}
 
 export interface RefusalAdvice {
   readonly segment: string;
@@ -160,7 +177,10 @@ function findingOf(
  */
 function wayOutOf(segment: string, { reason, isProven }: Doubt, sources: MetadataSources): WayOut {
   const { snapshot, own } = sources;
-  if (isProven || sources.newerSource() === 'raft') return 'own_state';
+  if (mayBeRefreshed(reason) && (isProven || sources.newerSource() === 'raft')) return 'own_state';
+
+  // A correct seal can be exceeded too, so that is no reason to salvage the Raft state.
+  if (isMajorityReason(reason)) return reason;
 
   if (reason === 'uncertain')
     return dependsOnUnknownRules([segment], snapshot) ? 'upgrade' : 'all_raft';
@@ -204,8 +224,8 @@ export function groupByRemedy(refusals: readonly RefusalAdvice[]): Map<WayOut, R
 
 /** Whether a refusal mentions `--trust-metadata` as an alternative to its remedy. */
 export function offersTrust({ wayOut, isOutdated }: RefusalAdvice): boolean {
-  // These two offers are marked as data loss, and ignore `isOutdated`.
-  if (wayOut === 'overrule' || wayOut === 'salvage') return true;
+  // These offers are marked as data loss, and ignore `isOutdated`.
+  if (wayOut === 'overrule' || wayOut === 'salvage' || needsConfirmation(wayOut)) return true;
   // These remedies assume that the metadata is old. Trust is an alternative only while it may still be current.
   if (wayOut === 'diagnose' || wayOut === 'refresh') return !isOutdated;
   return false;

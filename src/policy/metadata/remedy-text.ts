@@ -15,7 +15,13 @@ import {
   type CommandCall,
   type GivenOption,
 } from '../common/command-call.js';
-import { offersTrust, refusalsToTrust, type RefusalAdvice, type WayOut } from './remedies.js';
+import {
+  needsConfirmation,
+  offersTrust,
+  refusalsToTrust,
+  type RefusalAdvice,
+  type WayOut,
+} from './remedies.js';
 import { TRUST_FLAG } from './staleness.js';
 
 /** What the commands achieve, without final punctuation, and then each command line. */
@@ -23,7 +29,9 @@ export type Offer = readonly [purpose: string, ...commands: string[]];
 
 /** The commands that a terminal can suggest. Each is derived from the refused command. */
 export interface Commands {
-  /** The refused command, as a dry run. */
+  /** The refused command. */
+  readonly call: CommandCall;
+  /** The same command, as a dry run. */
   readonly dryRun: CommandCall;
   /** Returns the `diagnose` command for the same inputs, with further options. */
   readonly diagnose: (options?: readonly GivenOption[]) => string;
@@ -50,12 +58,21 @@ const OMIT_METADATA =
   'Run the command again without --metadata and --ra-dir, or their keys in a cluster file';
 const HAS_THIS_SEAL = 'Raft state has this seal, and may be an old backup. To keep the records';
 const UPGRADE_OR_FETCH = 'Upgrade malachi, or fetch the metadata from a running node';
+const NO_START =
+  'Start no stopped replica yet, because the server would truncate those records without a backup';
+const IS_COMMITTED = `The Raft state has this seal. ${NO_START}`;
+const CHECK_SNAPSHOT = 'The metadata may be old or mistyped';
+const FIX_READ_ERROR =
+  'Fix the read error, and run the command again. If it uses a saved batch, plan that again';
 
 const SALVAGE_OPTIONS = [{ flag: '--plan-out', value: 'plan.json' }, { flag: '--salvage-raft' }];
 
 const inBothForms = (text: string) => ({ line: text, terminal: text });
 const IF_CURRENT = inBothForms('If the metadata is current');
 const IF_SEAL_IS_RIGHT = inBothForms(`${DATA_LOSS}only if the metadata is current and correct`);
+const CONFIRM_SEAL = inBothForms(
+  `${DATA_LOSS}to confirm the seal, and remove those records from every replica`,
+);
 
 const WORDING: Readonly<Record<WayOut, Wording>> = {
   own_state: {
@@ -100,6 +117,25 @@ const WORDING: Readonly<Record<WayOut, Wording>> = {
   upgrade: {
     line: ({ fetch }) => `${UPGRADE_OR_FETCH} with ${fetch}`,
     terminal: ({ refresh }) => [UPGRADE_OR_FETCH, ...refresh],
+  },
+  majority: {
+    line: ({ fetch }) =>
+      `${CHECK_SNAPSHOT}: if a node is running, refresh it with ${fetch}. ${NO_START}`,
+    terminal: ({ refresh }) => [
+      `${NO_START}. ${CHECK_SNAPSHOT}. To refresh it, if a node is running`,
+      ...refresh,
+    ],
+    trust: CONFIRM_SEAL,
+  },
+  committed_majority: {
+    line: () => IS_COMMITTED,
+    terminal: ({ diagnose }) => [`${IS_COMMITTED}. To review the cluster first`, diagnose()],
+    trust: CONFIRM_SEAL,
+  },
+  unreadable_majority: {
+    line: () => FIX_READ_ERROR,
+    terminal: () => [FIX_READ_ERROR],
+    trust: CONFIRM_SEAL,
   },
 };
 
@@ -158,7 +194,9 @@ export function terminalOffers(
   const trust = trustWording(trustable);
   if (trust) {
     const options = optionsOf(TRUST_FLAG, new Set(trustable.map(({ segment }) => segment)));
-    offers.push([trust.terminal, renderCommand(withOptions(commands.dryRun, options))]);
+    // The finding has counted the records that a confirmation removes, so no further dry run is needed.
+    const call = needsConfirmation(remedy) ? commands.call : commands.dryRun;
+    offers.push([trust.terminal, renderCommand(withOptions(call, options))]);
   }
   return offers;
 }

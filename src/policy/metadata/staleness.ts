@@ -1,8 +1,24 @@
 import type { RaftFacts } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 
-/** Why the metadata entry of a segment may be stale. */
+/**
+ * Why a seal needs the operator's confirmation, although nothing contradicts it. See protected-overruns.ts.
+ *
+ * - `majority`: a majority exceeds the seal of a snapshot, which may be wrong
+ * - `committed_majority`: a majority exceeds a seal that the Raft state has
+ * - `unreadable_majority`: a majority may exceed the seal, but a copy is unreadable
+ */
+export const MAJORITY_REASONS = ['majority', 'committed_majority', 'unreadable_majority'] as const;
+
+export type MajorityReason = (typeof MAJORITY_REASONS)[number];
+
+export function isMajorityReason(reason: StalenessReason | undefined): reason is MajorityReason {
+  return MAJORITY_REASONS.some((one) => one === reason);
+}
+
+/** Why the metadata entry of a segment may be stale, or must be confirmed. */
 export type StalenessReason =
+  | MajorityReason
   | 'rolled'
   | 'fenced'
   | 'expired'
@@ -26,8 +42,13 @@ export interface Doubt {
 
 export const TRUST_FLAG = '--trust-metadata';
 
+const ON_MAJORITY = 'may have acknowledged records beyond the seal';
+
 /** Each text follows the name of one or more segments. */
 export const STALENESS_TEXT: Readonly<Record<StalenessReason, string>> = {
+  majority: `${ON_MAJORITY} (a majority of the replicas exceeds it)`,
+  committed_majority: `${ON_MAJORITY} (a majority of the replicas exceeds it)`,
+  unreadable_majority: `${ON_MAJORITY} (an unreadable copy could complete a majority)`,
   rolled: 'may have been sealed since the metadata was saved (a newer segment exists on disk)',
   fenced:
     'may have been sealed since the metadata was saved (at least half the replicas are fenced)',
@@ -76,6 +97,16 @@ export type RaftStanding = 'same' | 'superseded' | 'unknown';
 /** Whether the files question the seal itself. If the nodes' Raft state has that seal, no refresh can help. */
 export function doubtsSeal(reason: StalenessReason): boolean {
   return reason === 'exceeded' || reason === 'unowned' || reason === 'reused';
+}
+
+export type RefreshableReason = Exclude<
+  StalenessReason,
+  'committed_majority' | 'unreadable_majority'
+>;
+
+/** Whether newer metadata could remove the doubt. */
+export function mayBeRefreshed(reason: StalenessReason): reason is RefreshableReason {
+  return reason !== 'committed_majority' && reason !== 'unreadable_majority';
 }
 
 export function legalHoldText(topic: string): string {

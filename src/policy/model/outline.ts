@@ -116,6 +116,12 @@ export function ownerOf(outline: Outline, run: RunOutline): Source {
   return itemAt(outline.sources, sourceOf(outline, run));
 }
 
+/** Whether a node has an intact record at this offset or later. Donors do not count. */
+export function hasRecordsFrom(outline: Outline, offset: bigint): boolean {
+  const runs = [...outline.runs, ...(outline.unverified ?? [])];
+  return runs.some((run) => endOf(run) > offset && ownerOf(outline, run).role !== 'donor');
+}
+
 /** Whether the operator's choice forbids a source to supply any offset from `first` up to `end`. */
 export function isRejectedIn(
   { rejectedFrom, rejectedRange }: Source,

@@ -3,6 +3,11 @@ import { groupBy, sumOf } from '../../basics/lists.js';
 import { parseLogName } from '../../format/layout/names.js';
 import { authorize, evidenceOf, type KnownState, type Verdict } from '../metadata/authorize.js';
 import type { ClusterFiles } from '../metadata/cluster-files.js';
+import {
+  findExceededSeal,
+  probedCopies,
+  refuseTruncation,
+} from '../metadata/protected-overruns.js';
 import { segmentOf } from './copy-files.js';
 import type { ClusterPlan, CopyPlan } from './plan.js';
 
@@ -17,16 +22,27 @@ export function authorizePlan(
     nodes.flatMap(({ copies }) => copies),
     segmentOf,
   );
+  const owners = new Map(nodes.flatMap(({ node, copies }) => copies.map((copy) => [copy, node])));
   const evidence = evidenceOf(state, files, options.trustMetadata);
   return [...groupBy(pending, segmentOf)].map(([segment, copies]) => {
     const agree = options.prefer.every((choice) => choice.segment !== segment);
-    return authorize(evidence, {
+    const verdict = authorize(evidence, {
       segment,
       copiesRecords: copies.some(({ copiedRecords }) => copiedRecords > 0n),
       agreeingSizes: agree ? (planned.get(segment) ?? []).flatMap(sizeBefore) : [],
       // These depend on which copies exist. The plan has checked that, and a partly applied plan changes it.
       ignores: ['rolled', 'fenced', 'expired'],
     });
+    if (verdict.kind === 'refused') return verdict;
+
+    const changing = copies
+      .filter(({ before }) => before)
+      .flatMap((copy) => owners.get(copy) ?? []);
+    if (changing.length === 0) return verdict;
+
+    // Any change to a sealed copy also ends it at the seal.
+    const exceeded = findExceededSeal(evidence, { segment }, probedCopies(evidence.files, segment));
+    return refuseTruncation(evidence, { segment }, exceeded, changing) ?? verdict;
   });
 }
 

@@ -48,6 +48,8 @@ export interface PlanOutcome {
   readonly openSteps: readonly Step[];
   /** Segments that are left unchanged until their metadata is refreshed or trusted. */
   readonly doubted: readonly string[];
+  /** Segments that are left unchanged until the operator confirms a seal that a majority exceeds. */
+  readonly unconfirmed: readonly string[];
   /** Segments with copies that the operator has to back up, because the plan does not secure their records. */
   readonly toBackUp?: readonly string[];
 }
@@ -248,10 +250,9 @@ function decisionSteps(outcome: PlanOutcome, { diagnose }: PlanCommands): Draft[
   }));
 }
 
-export function openDecisions({
-  openSteps,
-  doubted,
-}: Pick<PlanOutcome, 'openSteps' | 'doubted'>): Decision[] {
+export type OpenQuestions = Pick<PlanOutcome, 'openSteps' | 'doubted' | 'unconfirmed'>;
+
+export function openDecisions({ openSteps, doubted, unconfirmed }: OpenQuestions): Decision[] {
   const trust: DecisionChoice = {
     when: TRUST_CONDITION,
     effect: 'trust the metadata, but only if refreshed metadata gives the same result',
@@ -263,7 +264,19 @@ export function openDecisions({
     ...openSteps.filter(does('decide')).map(conflictDecision),
     ...openSteps.filter(does('fill')).map(lossDecision),
     ...(doubted.length > 0 ? [{ step: doubt, choices: [trust] }] : []),
+    ...(unconfirmed.length > 0 ? [confirmationDecision(unconfirmed)] : []),
   ];
+}
+
+function confirmationDecision(segments: readonly string[]): Decision {
+  const choice: DecisionChoice = {
+    when: 'To confirm the seal',
+    effect:
+      'confirm the seal, and remove the records beyond it from every replica. The new plan saves them for a replay',
+    options: optionsOf('--trust-metadata', segments),
+    loss: 'certain',
+  };
+  return { step: { action: 'plan_trust', segments, needsConfirmation: true }, choices: [choice] };
 }
 
 function conflictDecision(step: Step<'decide'>): Decision {

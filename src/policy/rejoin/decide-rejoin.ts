@@ -2,7 +2,7 @@
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import type { SegmentReading } from '../assess/running-copies.js';
-import type { StalenessReason } from '../metadata/staleness.js';
+import type { MajorityReason, StalenessReason } from '../metadata/staleness.js';
 import type { Unlisted } from '../metadata/unlisted.js';
 import {
   judgeAllAs,
@@ -42,6 +42,8 @@ export interface RejoinFacts extends LiveFindings {
   /** The segments that are not plainly healthy. */
   readonly readings: readonly SegmentReading[];
   readonly staleness: ReadonlyMap<string, StalenessReason>;
+  /** The segments in which a majority exceeds the seal. */
+  readonly majorities: ReadonlyMap<string, MajorityReason>;
   /** Omits the leftovers. */
   readonly unlisted: ReadonlyMap<string, Unlisted>;
   /** A log directory must be corrected, or was not checked completely. */
@@ -142,7 +144,8 @@ export function isSealDoubted(
   control: SegmentDiagnosis['control'],
   doubt: StalenessReason | undefined,
 ): boolean {
-  if (!doubt || control?.state !== 'sealed') return false;
+  // A read error is fixed without stopping any node.
+  if (!doubt || doubt === 'unreadable_majority' || control?.state !== 'sealed') return false;
   const verdict = VERDICT_OF[cause];
   return verdict === 'settle' || (verdict === 'set_aside' && doubt !== 'reused');
 }
@@ -157,7 +160,26 @@ function judgeListed(reading: SegmentReading, facts: RejoinFacts): SegmentJudgem
   const obstacles = judgement.obstacles.map((one): Obstacle =>
     isSealDoubted(one, reading.facts.control, doubt) ? { ...one, cause: 'doubted_seal' } : one,
   );
-  return { ...judgement, obstacles };
+  return { ...judgement, obstacles: withMajorityObstacles(obstacles, segment, facts) };
+}
+
+/**
+ * The server truncates overruns once all replicas run, so even an intact replica must wait. Example: n2 and n3 run
+ * with 4 records beyond the seal, and n1 ends at the seal. Starting n1 would remove those records from n2 and n3.
+ */
+function withMajorityObstacles(
+  obstacles: readonly Obstacle[],
+  segment: string,
+  { majorities, snapshot, stopped }: RejoinFacts,
+): readonly Obstacle[] {
+  const reason = majorities.get(segment);
+  if (!reason) return obstacles;
+
+  const cause = reason === 'unreadable_majority' ? 'unreadable' : 'exceeded_seal';
+  const replicaSet = snapshot.byName.get(segment)?.replicaSet ?? [];
+  const waiting = stopped.filter((node) => replicaSet.includes(node));
+  const others = obstacles.filter((one) => one.cause !== 'doubted_seal' && one.cause !== cause);
+  return [...others, ...waiting.map((node): Obstacle => ({ node, cause, segment }))];
 }
 
 /** Returns `null` if the nodes delete their copies by themselves, or have only just opened the segment. */

@@ -29,6 +29,8 @@ const REASONS: Readonly<Record<Cause | 'misnamed', (nodes: string, segments: str
     `Some records of ${segments} on ${nodes} could not be compared with the other replicas`,
   doubted_seal: (nodes, segments) =>
     `The files of ${segments} contradict the seal, which ${nodes} would enforce without a backup`,
+  exceeded_seal: (nodes, segments) =>
+    `After a start of ${nodes}, the server would truncate the records that a majority has beyond the seal of ${segments}, without a backup`,
   unlisted: (nodes, segments) =>
     `The metadata does not list ${segments} on ${nodes}, so a start would delete the files. Nothing shows that their records have expired`,
   misnamed: (nodes, segments) =>

@@ -33,6 +33,7 @@ export const VERDICT_OF = {
   disagreement: 'stop_cluster',
   not_compared: 'stop_cluster',
   doubted_seal: 'stop_cluster',
+  exceeded_seal: 'stop_cluster',
   vnode_member: 'stop_cluster',
   diverged: 'set_aside',
   corrupt: 'set_aside',

@@ -10,7 +10,12 @@ import {
   type CommandCall,
 } from '../common/command-call.js';
 import type { Step } from './step.js';
-import { TRUST_FLAG, dependsOnUnknownRules, type StalenessReason } from '../metadata/staleness.js';
+import {
+  TRUST_FLAG,
+  dependsOnUnknownRules,
+  isMajorityReason,
+  type StalenessReason,
+} from '../metadata/staleness.js';
 
 export const TRUST_CONDITION = 'Only if you have confirmed that the metadata is correct';
 
@@ -40,8 +45,11 @@ export function guardStep(step: Step, staleness: ReadonlyMap<string, StalenessRe
     ...choice,
     commands: choice.commands.map(trusting),
   }));
+  // The records that a majority has beyond a seal are lost even if the metadata is correct.
+  const isExceeded = staleSegments.some((segment) => isMajorityReason(staleness.get(segment)));
+  const loss = isExceeded ? 'certain' : 'possible';
   if (guarded.length > 0)
-    choices.push({ when: TRUST_CONDITION, loss: 'possible', host: step.host, commands: guarded });
+    choices.push({ when: TRUST_CONDITION, loss, host: step.host, commands: guarded });
   return { ...step, commands, ...(choices.length > 0 && { choices }) };
 }
 

@@ -7,7 +7,7 @@ import { EMPTY_REPAIR_PREVIEW, type RepairPreview } from '../assess/repair-previ
 import { optionsOf, type GivenOption } from '../common/command-call.js';
 import type { SegmentOffsetRange } from '../common/offset-ranges.js';
 import { remoteOptions } from '../digests/export-commands.js';
-import type { StalenessReason } from '../metadata/staleness.js';
+import type { MajorityReason, StalenessReason } from '../metadata/staleness.js';
 import type { Unlisted } from '../metadata/unlisted.js';
 import type { ConsumerGap } from '../model/consumer-gap.js';
 import type { RangeRule } from '../model/digested-range.js';
@@ -102,6 +102,8 @@ export interface StepInputs extends BackupLocation {
   readonly opened: ReadonlySet<string>;
   /** By segment. */
   readonly staleness: ReadonlyMap<string, StalenessReason>;
+  /** The segments in which a majority exceeds the seal. */
+  readonly majorities: ReadonlyMap<string, MajorityReason>;
   readonly expiries: ReadonlyMap<string, Expiry>;
   /** The interrupted restores. */
   readonly restoring: ReadonlyMap<CopyDiagnosis, InterruptedRestore>;

@@ -1,6 +1,6 @@
 /* What a recovery step is. Each action has its own details, and the output layer turns them into text and JSON. */
 import type { Command } from '../common/command-call.js';
-import type { StalenessReason } from '../metadata/staleness.js';
+import type { RefreshableReason } from '../metadata/staleness.js';
 import type { ConflictCause } from '../model/choice.js';
 import type { ConsumerGap } from '../model/consumer-gap.js';
 import type { StartLoss } from '../start/start-losses.js';
@@ -90,7 +90,7 @@ interface MetadataRequest {
 interface Refresh extends MetadataRequest {
   readonly cause?: 'outdated' | 'unowned' | 'not_known' | 'running';
   /** Why the metadata of these segments may be stale. */
-  readonly doubt?: Exclude<StalenessReason, 'contradicted'>;
+  readonly doubt?: Exclude<RefreshableReason, 'contradicted'>;
   /** The Raft log cannot be replayed exactly, so more Raft directories cannot help. */
   readonly unknownRules?: true;
 }
@@ -202,6 +202,10 @@ interface Details {
   /** The details are set unless the Raft state shows that the copies had expired. */
   readonly move_foreign_copies: { readonly removesData?: true; readonly lostRecords?: bigint };
   readonly set_aside: Details['move_foreign_copies'];
+  readonly plan_trust: {
+    /** Nothing contradicts the seals, but a majority exceeds them. */
+    readonly needsConfirmation?: true;
+  };
   readonly decide: Conflict;
   readonly plan_prefer: Conflict;
   readonly settle: { readonly cause?: 'unowned' };

@@ -10,6 +10,7 @@ import {
   withFinerRule,
 } from './input-steps.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import { mayBeRefreshed } from '../metadata/staleness.js';
 import { copiesToBackUp } from './backups.js';
 import { addRepairSteps, addRewindStep, convergingSegments } from './repair-steps.js';
 import { deferredSegments } from './outdated-metadata.js';
@@ -254,7 +255,8 @@ function addDiagnosis(
 /** The nodes that must stay as they are until the next diagnosis. */
 function conditionsOf(steps: StepList, inputs: StepInputs): StartConditions {
   const { nodes, running, situation } = inputs;
-  if (!mayStart(inputs)) return { keepStopped: [...nodes.keys()] };
+  if (isBanned(inputs) || (!mayStart(inputs) && running.length === 0))
+    return { keepStopped: [...nodes.keys()] };
   const stop = steps.all.find(does('stop'));
   if (stop?.keepRunning) return { keepStopped: stop.nodes, keepRunning: stop.keepRunning };
   // The operator may have to stop a node that hangs.
@@ -272,7 +274,16 @@ function isForbidden({ start }: StepInputs): boolean {
 
 /** Otherwise no step and no choice may start a node. */
 function mayStart(inputs: StepInputs): boolean {
-  return !isForbidden(inputs) && !inputs.isBanned;
+  return !isBanned(inputs) && !awaitsConfirmation(inputs);
+}
+
+function isBanned(inputs: StepInputs): boolean {
+  return isForbidden(inputs) || inputs.isBanned === true;
+}
+
+/** Once all replicas of a segment run, the server truncates even the overruns of a majority, without a backup. */
+function awaitsConfirmation({ majorities, running, nodes }: StepInputs): boolean {
+  return majorities.size > 0 && [...nodes.keys()].some((node) => !running.includes(node));
 }
 
 function runningFlags({ running, nodes, absent }: StepInputs): string[] {
@@ -319,7 +330,7 @@ function addMetadataSteps(
     inputs.staleness.get(segment) ??
     (mayBeEmptied && inputs.expiries.has(segment) ? 'expired' : null);
   for (const [doubt, group] of groupBy(unquestioned, doubtOf)) {
-    if (!doubt) continue;
+    if (!doubt || !mayBeRefreshed(doubt)) continue;
     steps.addFor(replicasOf(group), {
       action: 'refresh_metadata',
       commands,

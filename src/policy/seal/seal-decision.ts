@@ -124,6 +124,11 @@ export function decideSeal(
   return decideShort(files, seal);
 }
 
+/** Whether the copy loses everything after the sealed end. */
+export function truncatesAtSeal({ outcome }: SealDecision): boolean {
+  return outcome === 'trimmed' || outcome === 'fenced';
+}
+
 /** Handles a copy that reaches the sealed end in file `at`. */
 function decideAtEnd(
   files: readonly ScannedLogFile[],

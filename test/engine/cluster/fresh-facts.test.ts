@@ -113,6 +113,7 @@ describe('the facts about a copy', () => {
       fencedBytes: bytes,
       firstIntactTimestamp: NEXT_DAY,
       firstTimestamp: NEXT_DAY,
+      framesEndOffset: 10n,
       logicalBytes: bytes,
       recordBytes: bytes,
     }[fact];

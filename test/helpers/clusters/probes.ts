@@ -33,6 +33,7 @@ export function probedFiles(
         firstIntactTimestamp: () => (time === undefined ? null : BigInt(time)),
         firstTimestamp: () =>
           time === undefined || corrupt === 'first record' ? null : BigInt(time),
+        framesEndOffset: () => (end === undefined ? null : end + (corrupt === 'tail' ? 1n : 0n)),
         logicalBytes: () => allocated ?? bytes ?? null,
         recordBytes: () => bytes ?? null,
         sampleSeal: () => 'undecided' as const,

@@ -50,7 +50,7 @@ export interface Hazard {
   /** The hazard must also be refused with these options. */
   readonly despite?: readonly Confirmation[];
   /** The option that a refusal must offer. */
-  readonly override?: Confirmation;
+  readonly override?: Confirmation | '--trust-metadata';
   /** Introduces the hazard on n1, and returns the function that removes it. */
   readonly begin: (site: Site) => Undo;
   /** Returns a byte of the evidence for the hazard. The hazard must also be recognized with a bit flipped there. */
@@ -148,13 +148,22 @@ function addSuccessor(site: Site): Undo {
   return () => site.hosts.forEach((host) => site.remove(copyPath(host, SUCCESSOR)));
 }
 
-/** Every replica has offset 5, so that record was acknowledged. */
-function extendPeers(site: Site): Undo {
-  const write = (end: number) =>
-    ['n2', 'n3'].forEach((host) => site.write(logPath(host, SEALED), frames(0, end)));
-  write(6);
-  return () => write(5);
-}
+/** These peers have offset 5 too, so that record may have been acknowledged. */
+const extendPeers =
+  (...hosts: string[]) =>
+  (site: Site): Undo => {
+    const write = (end: number) =>
+      hosts.forEach((host) => site.write(logPath(host, SEALED), frames(0, end)));
+    write(6);
+    return () => write(5);
+  };
+
+/** Nothing contradicts the seal, because n3 ends there. The flipped bit is in the last record of n2. */
+const majorityBeyondSeal = (layout: Layout): Hazard => ({
+  ...wrongSeal(layout, extendPeers('n2'), () => [logPath('n2', SEALED), 6 * FRAME_BYTES - 5]),
+  despite: ['--yes'],
+  override: '--trust-metadata',
+});
 
 const running = (layout: Layout): Hazard => ({
   layout,
@@ -204,7 +213,13 @@ export const HAZARDS = {
     addSuccessor,
     inFirstRecord('n1', SUCCESSOR),
   ),
-  'every replica exceeds the seal': wrongSeal('default', extendPeers, inFirstRecord('n2')),
+  'every replica exceeds the seal': wrongSeal(
+    'default',
+    extendPeers('n2', 'n3'),
+    inFirstRecord('n2'),
+  ),
+  'a majority exceeds the seal': majorityBeyondSeal('default'),
+  'a majority exceeds the seal of a snapshot': majorityBeyondSeal('no Raft'),
 } satisfies Record<string, Hazard>;
 
 /** A legal hold is the layout `held`. It requires a warning, and not a refusal. */

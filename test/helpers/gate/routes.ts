@@ -18,6 +18,8 @@ export interface Route {
   readonly write: (site: Site) => CliResult;
   /** The route writes `plan.json`, which is judged in place of the volumes. */
   readonly writesPlan?: true;
+  /** The route applies `plan.json`, which any later change to a copy makes stale. */
+  readonly appliesPlan?: true;
   /** `write` names only backups, or is a printed command. It therefore applies to the volumes of `prepare`. */
   readonly followsBackups?: true;
   /** The hazards that do not apply, with the reason. */
@@ -29,12 +31,17 @@ export interface Route {
 const because = (reason: string, ...columns: Column[]): Exemptions =>
   Object.fromEntries(columns.map((column) => [column, reason]));
 
+const PEER_COLUMNS: Column[] = [
+  'every replica exceeds the seal',
+  'a majority exceeds the seal',
+  'a majority exceeds the seal of a snapshot',
+];
 const SEAL_COLUMNS: Column[] = [
   'longer seal in Raft',
   'longer seal in Raft elsewhere',
   'longer seal in Raft mounted later',
   'successor starts after the seal',
-  'every replica exceeds the seal',
+  ...PEER_COLUMNS,
 ];
 const NO_METADATA = because(
   'it reads no metadata and takes no seal',
@@ -56,7 +63,10 @@ const RAFT_ON_VOLUMES = {
   ...because(
     'it takes the metadata from the Raft state on the volumes',
     'running node, Raft elsewhere',
-    ...SEAL_COLUMNS.slice(1, -1),
+    'longer seal in Raft elsewhere',
+    'longer seal in Raft mounted later',
+    'successor starts after the seal',
+    'a majority exceeds the seal of a snapshot',
   ),
   ...because('it names each node after its Raft directory', "another node's volume"),
 };
@@ -176,15 +186,22 @@ function commandRoutes(where: 'local' | 'remote'): Record<string, Route> {
       writesPlan: true,
       exempt: PLANNING,
     },
-    [`apply, ${where}`]: { damage, prepare: run(planOut(cluster)), write: run(applyPlan(cluster)) },
+    [`apply, ${where}`]: {
+      damage,
+      prepare: run(planOut(cluster)),
+      write: run(applyPlan(cluster)),
+      appliesPlan: true,
+    },
     [`apply of a repair, ${where}`]: {
       damage: 'corrupt overrun',
       prepare: run(planOut(cluster)),
       write: run(applyPlan(cluster)),
+      appliesPlan: true,
     },
     [`apply, resumed, ${where}`]: {
       damage: 'corrupt overrun',
       ...resumed(applyPlan(cluster), 'REPAIRING', planOut(cluster)),
+      appliesPlan: true,
     },
     [`restore PLAN, ${where}`]: {
       damage,
@@ -213,7 +230,12 @@ function libraryRoutes(where: 'local' | 'remote'): Record<string, Route> {
     [`settle, library, ${where}`]: { damage, write: settle },
     [`settle, library, run.undo, ${where}`]: printedUndo(damage, settle),
     [`createPlan, ${where}`]: { damage, write: create, writesPlan: true, exempt: PLANNING },
-    [`applyPlan, ${where}`]: { damage, prepare: create, write: write('applyPlan') },
+    [`applyPlan, ${where}`]: {
+      damage,
+      prepare: create,
+      write: write('applyPlan'),
+      appliesPlan: true,
+    },
     [`restorePlan, ${where}`]: {
       damage,
       prepare: (site) => [create(site), write('applyPlan')(site)],
@@ -301,7 +323,7 @@ export const LIBRARY_ROUTES: Readonly<Record<string, Route>> = {
     exempt: {
       ...NO_RA_DIR,
       ...because('it takes one copy, and no name of a cluster', 'another cluster'),
-      ...because('it sees only one replica', 'every replica exceeds the seal'),
+      ...because('it sees only one replica', ...PEER_COLUMNS),
     },
   },
 };

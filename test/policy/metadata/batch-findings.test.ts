@@ -122,43 +122,16 @@ describe('fenced followers', () => {
   });
 });
 
-describe('a seal that n1 exceeds', () => {
-  const LONGER = { bytes: 164n, end: 4n };
-
-  test.each<[string, ProbedCopy[], string[] | undefined]>([
-    ['has more records too', [{ node: N2, ...LONGER }], [S0]],
-    [
-      'has more, unlike a stray copy',
-      [
-        { node: N2, ...LONGER },
-        { node: N3, end: 3n },
-      ],
-      [S0],
-    ],
-    ['has a corrupt record there', [{ node: N2, bytes: 164n, end: 3n, corrupt: 'tail' }], [S0]],
-    ['has only blank space', [{ node: N2, bytes: 4096n, end: 3n }], undefined],
-    ['has the sealed size', [{ node: N2, end: 3n }], undefined],
-    ['has more records in the sealed size', [{ node: N2, end: 4n }], undefined],
-    ['was not read', [], undefined],
-  ])('while the other replica %s', (_, others, expected) => {
-    const snapshot = listing(sealedJson(0, { replica_set: [N1, N2] }));
-    expect(findingsOf(snapshot, [{ node: N1, ...LONGER }, ...others]).exceededSeals).toEqual(
-      expected,
-    );
-  });
-});
-
 test('a saved batch keeps the findings of its own copies and nodes', () => {
   const unverifiedCopies = [{ replica: N1, segment: S2 }];
   const saved = {
-    exceededSeals: [S0],
     unverifiedCopies,
     fencedFollowers: [{ replica: N1, segment: S1 }],
   };
-  expect(savedFindings(saved, [{ replica: N1, segment: S0 }], () => true)).toEqual({
+  expect(savedFindings(saved, () => true)).toEqual({
     ...saved,
     fencesUnconfirmed: true,
     metadataFromMinority: true,
   });
-  expect(savedFindings(saved, [{ replica: N2, segment: S1 }], () => false)).toEqual({});
+  expect(savedFindings(saved, () => false)).toEqual({});
 });

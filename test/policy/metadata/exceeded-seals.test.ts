@@ -1,89 +1,120 @@
 import { expect, test } from 'vitest';
-import type { SealedSegment } from '../../../src/control-plane/listed-segment.js';
-import { UNKNOWN_FACTS, type CopyProbe } from '../../../src/policy/metadata/cluster-files.js';
+import type { SealSample } from '../../../src/policy/metadata/cluster-files.js';
 import {
-  isExceededByRecords,
-  isExceededBySize,
+  exceedingMajority,
+  type ExceedingMajority,
+  type ReplicaCopy,
 } from '../../../src/policy/metadata/exceeded-seals.js';
-import type { CopyHolding } from '../../../src/policy/model/copy-holding.js';
-import { sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
+
+const SEAL = { startOffset: 0n, endOffset: 3n, byteSize: 123n };
 
 const nodeAt = (index: number): string => `malachi@n${index + 1}`;
 
-/** Sealed at 3 records and 123 bytes, on the first nodes. */
-function sealedOn(replicas: number): SealedSegment {
-  const replicaSet = Array.from({ length: replicas }, (_, index) => nodeAt(index));
-  const topic = topicJson('orders', [sealedJson(0, { replica_set: replicaSet })]);
-  return snapshotOf(topic).byName.get('orders-r0-s0') as SealedSegment;
+interface Copy {
+  readonly bytes: bigint | null;
+  /** Absent if the records are not available. */
+  readonly sample?: SealSample | null;
+  readonly end?: bigint;
+  readonly framesEnd?: bigint;
 }
 
 const COPIES = {
-  exact: { storedBytes: 123n, end: 3n, sample: 'ends' },
-  short: { storedBytes: 41n, end: 1n, sample: 'ends' },
-  blank: { storedBytes: 4096n, end: 3n, sample: 'ends' },
-  overrun: { storedBytes: 205n, end: 5n, sample: 'exceeds' },
-  batches: { storedBytes: 205n, end: 5n, sample: 'undecided' },
+  exact: { bytes: 123n, sample: 'ends', end: 3n },
+  short: { bytes: 41n, sample: 'ends', end: 1n },
+  blank: { bytes: 4096n, sample: 'ends', end: 3n },
+  overrun: { bytes: 205n, sample: 'exceeds', end: 5n },
+  batches: { bytes: 205n, sample: 'undecided', end: 5n },
+  /** A file that fails verification has no logical size, but this one has intact records beyond the seal. */
+  rottenBatches: { bytes: 0n, sample: 'undecided', end: 5n },
   /** The records end at the seal, but the sealed size is too small. */
-  missized: { storedBytes: 205n, end: 3n, sample: 'undecided' },
-  /** An inventory lists it as too large. */
-  listed: { storedBytes: 205n, end: null, sample: null },
-  unread: { storedBytes: null, end: null, sample: null },
-} as const;
+  missized: { bytes: 205n, sample: 'undecided', end: 3n },
+  corruptFrame: { bytes: 164n, sample: 'undecided', end: 3n, framesEnd: 4n },
+  garbage: { bytes: 164n, sample: 'undecided', end: 3n, framesEnd: 3n },
+  withoutLog: { bytes: 0n, sample: 'undecided' },
+  unreadable: { bytes: null, sample: 'undecided' },
+  unreadableLarger: { bytes: 205n, sample: 'undecided' },
+  unreadableWithManifest: { bytes: 123n, sample: 'undecided' },
+  unlistable: { bytes: null },
+  sizeOnly: { bytes: 205n },
+  /** Its host has yet to respond. */
+  pending: { bytes: 205n, sample: null, end: 5n },
+} satisfies Record<string, Copy>;
 
-// The last two columns: whether the seal is exceeded, and whether that takes a full read of a copy.
-test.each<[(keyof typeof COPIES)[], number, boolean, boolean]>([
-  [['overrun', 'exact', 'exact'], 3, false, false],
-  [['overrun', 'blank', 'blank'], 3, false, false],
-  [['batches', 'blank', 'blank'], 3, false, false],
-  [['short', 'blank', 'blank'], 3, false, false],
-  [['blank', 'blank', 'blank'], 3, false, false],
-  [['exact', 'overrun', 'overrun'], 3, true, false],
-  [['short', 'overrun', 'overrun'], 3, true, false],
-  [['unread', 'overrun', 'overrun'], 3, true, false],
-  [['unread', 'unread', 'overrun'], 3, false, false],
-  [['blank', 'overrun', 'overrun'], 3, true, false],
-  [['batches', 'overrun', 'overrun'], 3, true, false],
-  [['batches', 'overrun', 'exact'], 3, true, true],
-  [['missized', 'missized', 'missized'], 3, false, true],
-  [['missized', 'missized', 'short'], 3, false, true],
-  [['listed', 'listed', 'listed'], 3, true, false],
-  [['overrun', 'listed', 'listed'], 3, true, false],
-  [['blank', 'listed', 'listed'], 3, false, false],
-  [['unread', 'listed', 'listed'], 3, false, false],
-  [['exact', 'overrun'], 2, false, false],
-  [['overrun'], 1, true, false],
-  [['overrun', 'exact', 'exact', 'overrun'], 3, false, false],
-  [['overrun', 'overrun', 'exact', 'exact'], 4, false, false],
-])('judges the sizes of %j, of which %i are replicas', (kinds, replicas, ...expected) => {
-  const byNode = new Map(kinds.map((kind, index) => [nodeAt(index), COPIES[kind]]));
-  let isReadInFull = false;
-  const probes = [...byNode].flatMap(([node, { end, sample }]): CopyProbe[] => {
+type Kind = keyof typeof COPIES;
+
+function judge(kinds: readonly Kind[], replicas: number) {
+  let fullReads = 0;
+  const copies = kinds.map((kind, index): ReplicaCopy => {
+    const copy: Copy = COPIES[kind];
+    const { bytes, sample, end = null, framesEnd = end } = copy;
+    const node = nodeAt(index);
+    if (sample === undefined) return { node, bytes };
+
     const endOffset = () => {
-      isReadInFull = true;
+      fullReads++;
       return end;
     };
-    return end === null ? [] : [{ ...UNKNOWN_FACTS, node, endOffset, sampleSeal: () => sample }];
+    const records = { sampleSeal: () => sample, endOffset, framesEndOffset: () => framesEnd };
+    return { node, bytes, records };
   });
-
-  const sizeOn = (node: string) => byNode.get(node)?.storedBytes;
-  const isExceeded = isExceededBySize(sealedOn(replicas), sizeOn, { copiesOf: () => probes });
-  expect([isExceeded, isReadInFull]).toEqual(expected);
-});
-
-function holding(records: number, lastAfterCorruption?: bigint): CopyHolding {
-  const last = lastAfterCorruption;
-  const behindDamage = last === undefined ? [] : [{ first: last, last }];
-  return { files: [{ baseOffset: 0n, records }], behindDamage } as unknown as CopyHolding;
+  const replicaSet = Array.from({ length: replicas }, (_, index) => nodeAt(index));
+  const majority = exceedingMajority(SEAL, replicaSet, copies);
+  return { majority, fullReads };
 }
 
-test.each<[string, CopyHolding[], boolean]>([
-  ['one overrun', [holding(4), holding(3), holding(3)], false],
-  ['a majority', [holding(4), holding(4), holding(3)], true],
-  ['a majority, and an unread replica', [holding(4), holding(4)], true],
-  ['a record after corruption', [holding(4), holding(1, 3n), holding(3)], true],
-  ['a sealed record after corruption', [holding(4), holding(1, 2n), holding(3)], false],
-  ['an overrun and a stray', [holding(4), holding(3), holding(3), holding(4)], false],
-])('judges the records of %s', (_, holdings, expected) => {
-  const copies = new Map(holdings.map((copy, index) => [nodeAt(index), copy]));
-  expect(isExceededByRecords(sealedOn(3), copies)).toBe(expected);
+// The last two columns: the evidence for a majority, and the number of copies that are read in full.
+test.each<[Kind[], number, ExceedingMajority['evidence'] | null, number]>([
+  [['overrun', 'exact', 'exact'], 3, null, 0],
+  [['overrun', 'blank', 'blank'], 3, null, 0],
+  [['overrun', 'short', 'blank'], 3, null, 0],
+  [['batches', 'blank', 'blank'], 3, null, 0],
+  [['short', 'blank', 'blank'], 3, null, 0],
+  [['blank', 'blank', 'blank'], 3, null, 0],
+  [['exact', 'overrun', 'overrun'], 3, 'records', 0],
+  [['short', 'overrun', 'overrun'], 3, 'records', 0],
+  [['blank', 'overrun', 'overrun'], 3, 'records', 0],
+  [['overrun', 'overrun'], 3, 'records', 0],
+  [['overrun'], 3, null, 0],
+  [['batches', 'overrun', 'exact'], 3, 'records', 1],
+  [['rottenBatches', 'overrun', 'exact'], 3, 'records', 1],
+  [['withoutLog', 'overrun', 'exact'], 3, null, 1],
+  [['missized', 'missized', 'missized'], 3, null, 2],
+  [['missized', 'missized', 'short'], 3, null, 1],
+  [['corruptFrame', 'overrun', 'exact'], 3, 'records', 1],
+  [['corruptFrame', 'corruptFrame', 'exact'], 3, null, 2],
+  [['garbage', 'overrun', 'exact'], 3, null, 1],
+  [['unreadable', 'overrun', 'exact'], 3, 'unreadable', 1],
+  [['unreadableLarger', 'overrun', 'exact'], 3, 'unreadable', 1],
+  [['unlistable', 'overrun', 'exact'], 3, 'unreadable', 0],
+  [['unlistable', 'corruptFrame', 'exact'], 3, 'unreadable', 1],
+  [['unreadableWithManifest', 'overrun', 'exact'], 3, null, 0],
+  [['unlistable', 'unlistable', 'blank'], 3, null, 0],
+  [['unlistable', 'overrun', 'overrun'], 3, 'records', 0],
+  [['sizeOnly', 'sizeOnly', 'sizeOnly'], 3, 'sizes_only', 0],
+  [['overrun', 'sizeOnly', 'exact'], 3, 'sizes_only', 0],
+  [['sizeOnly', 'exact', 'exact'], 3, null, 0],
+  [['sizeOnly', 'overrun', 'overrun'], 3, 'records', 0],
+  [['pending', 'pending', 'exact'], 3, null, 0],
+  [['exact', 'overrun'], 2, null, 0],
+  [['overrun', 'overrun'], 2, 'records', 0],
+  [['overrun'], 1, 'records', 0],
+  [['blank'], 1, null, 0],
+  [['corruptFrame'], 1, null, 1],
+  [['overrun', 'exact', 'exact', 'overrun'], 3, null, 0],
+  [['overrun', 'overrun', 'exact', 'exact'], 4, null, 0],
+  [['overrun', 'overrun', 'blank', 'blank', 'blank'], 5, null, 0],
+  [['overrun', 'unlistable', 'exact', 'exact', 'exact'], 5, null, 0],
+])('judges the copies %j of %i replicas', (kinds, replicas, evidence, reads) => {
+  const { majority, fullReads } = judge(kinds, replicas);
+  expect([majority?.evidence ?? null, fullReads]).toEqual([evidence, reads]);
+});
+
+test('lists what each copy of the majority has, and omits the others', () => {
+  const { majority } = judge(['overrun', 'corruptFrame', 'batches', 'unreadable', 'blank'], 5);
+  expect(majority && Object.fromEntries(majority.excesses)).toEqual({
+    'malachi@n1': 'intact',
+    'malachi@n2': 'corrupt',
+    'malachi@n3': 'intact',
+    'malachi@n4': 'unreadable',
+  });
 });

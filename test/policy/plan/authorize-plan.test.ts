@@ -40,7 +40,10 @@ function outcomes({
   stored = [{ bytes: 150n }],
 }: Situation): string[] {
   const plan = {
-    nodes: [{ copies: pending }, { copies: finished }],
+    nodes: [
+      { node: 'malachi@n1', copies: pending },
+      { node: 'malachi@n2', copies: finished },
+    ],
     options: { prefer: [], trustMetadata: [], ...options },
   } as unknown as ClusterPlan;
   return authorizePlan(plan, { snapshot, own }, probedFiles(stored), pending).map((verdict) =>
@@ -77,6 +80,24 @@ test.each<[string, Situation, string]>([
   ['has no such peer', { finished: [copyPlan({ before: SEALED_FILES.slice(1) })] }, 'reused'],
 ])('judges a copy that is newer than its seal and %s', (_, situation, outcome) => {
   expect(outcomes({ stored: [{ bytes: 150n, time: 1_000_000 }], ...situation })).toEqual([outcome]);
+});
+
+const longer = (node: string) => ({ node, bytes: 150n, end: 4n });
+const MAJORITY = NODES.slice(0, 2).map(longer);
+
+// An earlier release wrote such plans without the override.
+test.each<[string, Situation, string]>([
+  ['belongs to a majority', { stored: MAJORITY }, 'majority'],
+  ['belongs to a confirmed majority', { stored: MAJORITY, options: { trustMetadata: [S0] } }, S0],
+  ['is the only overrun', { stored: MAJORITY.slice(0, 1) }, S0],
+  [
+    'is short beside a majority',
+    { stored: [{ bytes: 60n, end: 2n }, ...NODES.slice(1).map(longer)] },
+    S0,
+  ],
+])('judges a change to a copy that %s', (_, situation, outcome) => {
+  const pending = [copyPlan({ before: SEALED_FILES })];
+  expect(outcomes({ pending, ...situation })).toEqual([outcome]);
 });
 
 const fenced = ['malachi@n2', 'malachi@n3'].map((node) => ({ node, end: 3n, fenced: true }));

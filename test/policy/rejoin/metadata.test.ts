@@ -277,6 +277,7 @@ test.each<[string, Partial<RejoinFacts>, string]>([
     doubt: null,
     readings: [],
     staleness: new Map(),
+    majorities: new Map(),
     unlisted: new Map(),
     hasVolumeFault: false,
     stranded: [],

@@ -1,0 +1,41 @@
+/* Describes the copies that a survey has read, so that the rule for exceeded seals need not read them again. */
+import { isDamage } from '../../format/scan/tail.js';
+import type { ComparedFacts } from '../../policy/assess/copy-state.js';
+import type { CopyProbe, SealSample } from '../../policy/metadata/cluster-files.js';
+import type { ReplicaCopy } from '../../policy/metadata/exceeded-seals.js';
+import { intactEndOf, type CopyHolding } from '../../policy/model/copy-holding.js';
+import type { Seal } from '../../policy/seal/seal-decision.js';
+
+/** Only an intact overrun or a read error can protect a copy, so any other fault needs no further read. */
+export function mayBeExceeded({ copies }: ComparedFacts, seal: Seal): boolean {
+  return [...copies.values()].some(
+    (holding) => holding.status === 'unreadable' || compareWithSeal(holding, seal) === 'exceeds',
+  );
+}
+
+/** @param probes are asked only about an unreadable copy, or about the frames in a corrupt tail. */
+export function surveyedReplicas(
+  { copies }: ComparedFacts,
+  probes: readonly CopyProbe[],
+): ReplicaCopy[] {
+  const replicas: ReplicaCopy[] = [];
+  for (const [node, holding] of copies) {
+    const probe = probes.find((one) => one.node === node);
+    if (holding.status === 'unreadable') {
+      replicas.push({ node, bytes: probe?.logicalBytes() ?? null, records: probe });
+    } else if (probe) {
+      const sampleSeal = (seal: Seal) => compareWithSeal(holding, seal);
+      const endOffset = () => intactEndOf(holding);
+      const { framesEndOffset } = probe;
+      replicas.push({ node, records: { sampleSeal, endOffset, framesEndOffset } });
+    }
+  }
+  return replicas;
+}
+
+function compareWithSeal(holding: CopyHolding, seal: Seal): SealSample {
+  const end = intactEndOf(holding);
+  if (end === null) return 'ends';
+  if (end > seal.endOffset) return 'exceeds';
+  return isDamage(holding.status) && !holding.unfinishedWrite ? 'undecided' : 'ends';
+}

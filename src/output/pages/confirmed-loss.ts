@@ -1,0 +1,60 @@
+/* Says where the records are that `settle` has removed from a majority, and how to replay them. */
+import { namesText } from '../../basics/counting.js';
+import { groupBy, sumOf } from '../../basics/lists.js';
+import { DATA_LOSS } from '../../basics/next-command.js';
+import { safeText } from '../../basics/safe-text.js';
+import type { CopyResult } from '../../operations/settle/copy-result.js';
+import type { SettleResult } from '../../operations/settle/settle.js';
+import { renderCommand } from '../../policy/common/command-call.js';
+import type { RunView } from '../page.js';
+import { paragraph, suggestCommands } from '../prose.js';
+import { count } from '../words.js';
+
+export interface HostsView {
+  /** Has the nodes whose quarantines are on other hosts. */
+  readonly remoteNodes?: Pick<ReadonlySet<string>, 'has'>;
+}
+
+type TruncatedCopy = CopyResult & { readonly droppedRecords: number };
+
+export function confirmedLossText(result: SettleResult, view: RunView & HostsView): string {
+  const { style, remoteNodes } = view;
+  const longest = result.applied ? longestOverruns(result) : [];
+  if (longest.length === 0) return '';
+
+  const total = sumOf(longest, ({ droppedRecords }) => droppedRecords);
+  const segments = namesText(longest.map(({ segment }) => segment));
+  const loss = `${DATA_LOSS}removed ${count(total, 'record')} of ${segments} that may have been acknowledged.`;
+
+  const byHost = groupBy(longest, ({ replica }) => (remoteNodes?.has(replica) ? replica : null));
+  const exports = [...byHost].map(([node, copies]) => {
+    const lines = copies.flatMap((copy) => exportLine(copy) ?? []);
+    const place = node === null ? '' : `, on the host of ${safeText(node)}`;
+    const purpose = `To produce them again (see "malachi explain replay"), export them from the quarantine${place}`;
+    return lines.length > 0 ? suggestCommands(purpose, lines, style) : '';
+  });
+  return paragraph(loss, style) + exports.join('');
+}
+
+/** For each exceeded seal, the copy that has lost the most records. The others have lost a prefix of those. */
+function longestOverruns({ results, exceededSeals }: SettleResult): TruncatedCopy[] {
+  const exceeded = new Set(exceededSeals);
+  const truncated = results.filter(
+    (copy): copy is TruncatedCopy => exceeded.has(copy.segment) && Boolean(copy.droppedRecords),
+  );
+  return [...groupBy(truncated, ({ segment }) => segment).values()].map((copies) =>
+    copies.reduce((most, copy) => (copy.droppedRecords > most.droppedRecords ? copy : most)),
+  );
+}
+
+/** Returns `null` if there is no backup. Unlike `dump`, `salvage` also reads the records that follow corruption. */
+function exportLine({ segment, endOffset, quarantine }: CopyResult): string | null {
+  if (quarantine === null) return null;
+
+  const options = [
+    { flag: '--from-offset', value: String(endOffset) },
+    { flag: '--format', value: 'ndjson' },
+    { flag: '--out', value: `${segment}.ndjson` },
+  ];
+  return renderCommand({ name: 'salvage', operands: [quarantine], options });
+}

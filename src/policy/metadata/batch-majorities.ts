@@ -1,0 +1,66 @@
+/* Applies the rule for exceeded seals to the segments of one batch, for `plan-overrun` and `settle`. */
+import type { NodeCopies } from '../../control-plane/inventory.js';
+import type { SealFindings, UndecidedSeal } from '../../control-plane/lost-safeguards.js';
+import type { SealEvidence } from './authorize.js';
+import {
+  findExceededSeal,
+  measuredCopies,
+  type ExceededSeal,
+  type SealClaim,
+} from './protected-overruns.js';
+
+/** Examines each segment once, however many of its copies the batch has. */
+export class BatchMajorities {
+  readonly #evidence: SealEvidence;
+  readonly #nodes: readonly NodeCopies[];
+  readonly #bySegment = new Map<string, ExceededSeal | null>();
+
+  /** @param nodes the measured nodes, including those of inventories. */
+  constructor(evidence: SealEvidence, nodes: readonly NodeCopies[]) {
+    this.#evidence = evidence;
+    this.#nodes = nodes;
+  }
+
+  /** Call it right after `authorize`, whose listings of the copies are then reused. */
+  examine(claim: SealClaim): ExceededSeal | null {
+    const { segment } = claim;
+    const known = this.#bySegment.get(segment);
+    if (known !== undefined) return known;
+
+    const copies = measuredCopies(this.#evidence.files, this.#nodes, segment);
+    const exceeded = findExceededSeal(this.#evidence, claim, copies);
+    this.#bySegment.set(segment, exceeded);
+    return exceeded;
+  }
+
+  /** The findings about the segments that were examined. */
+  findings(): SealFindings {
+    const exceededSeals: string[] = [];
+    const undecidedSeals: UndecidedSeal[] = [];
+    for (const [segment, exceeded] of this.#bySegment) {
+      if (!exceeded) continue;
+
+      const { evidence } = exceeded;
+      if (evidence !== 'records') undecidedSeals.push({ segment, cause: evidence });
+      if (evidence !== 'sizes_only' || isSuspectBySize(exceeded)) exceededSeals.push(segment);
+    }
+    return {
+      ...(exceededSeals.length > 0 && { exceededSeals }),
+      ...(undecidedSeals.length > 0 && { undecidedSeals }),
+    };
+  }
+}
+
+/** Blank tails on the followers are normal, so sizes raise a warning only if no replica ends at the seal. */
+function isSuspectBySize({
+  seal,
+  copies,
+  replicaSet,
+  excesses,
+  isFromBatch,
+}: ExceededSeal): boolean {
+  if (isFromBatch) return true;
+
+  const larger = copies.filter(({ bytes }) => typeof bytes === 'bigint' && bytes > seal.byteSize);
+  return larger.filter(({ node }) => excesses.has(node)).length === replicaSet.length;
+}

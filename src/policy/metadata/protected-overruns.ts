@@ -1,0 +1,149 @@
+/*
+ * The overruns that only `--trust-metadata` may remove: those of a majority that exceeds its seal (exceeded-seals.ts).
+ * `authorize` decides whether a seal can be relied on. Every route that then truncates a copy asks here too.
+ */
+import { larger } from '../../basics/bigints.js';
+import { count, sentenceList } from '../../basics/counting.js';
+import type { MeasuredCopy, NodeCopies } from '../../control-plane/inventory.js';
+import { sealOf, type Seal } from '../seal/seal-decision.js';
+import { refusalFor, type Change, type Refusal, type SealEvidence } from './authorize.js';
+import type { ClusterFiles } from './cluster-files.js';
+import { ownEntryOf, raftStanding } from './contradictions.js';
+import {
+  exceedingMajority,
+  excessOf,
+  type ExceedingMajority,
+  type Excess,
+  type ReplicaCopy,
+} from './exceeded-seals.js';
+import { isTrusted, type MajorityReason } from './staleness.js';
+
+export type SealClaim = Pick<Change, 'segment' | 'saved'>;
+
+export interface ExceededSeal extends ExceedingMajority {
+  readonly seal: Seal;
+  readonly copies: readonly ReplicaCopy[];
+  readonly replicaSet: readonly string[];
+  /** Only a saved batch shows the majority, because its other copies are on other hosts. */
+  readonly isFromBatch?: true;
+}
+
+/**
+ * Returns `null` if the segment has no seal, or if too few of its replicas exceed it.
+ *
+ * @param copies from `probedCopies` or `measuredCopies`.
+ */
+export function findExceededSeal(
+  { snapshot, own }: SealEvidence,
+  { segment, saved }: SealClaim,
+  copies: readonly ReplicaCopy[],
+): ExceededSeal | null {
+  const entry = snapshot?.byName.get(segment);
+  const seal = entry?.state === 'sealed' ? sealOf(entry) : saved?.seal;
+  if (!seal) return null;
+
+  const replicaSet = (entry ?? ownEntryOf(segment, own) ?? saved?.context)?.replicaSet ?? [];
+  const majority = exceedingMajority(seal, replicaSet, copies);
+  if (majority) return { ...majority, seal, copies, replicaSet };
+  if (!saved?.majority) return null;
+
+  const excesses = new Map<string, Excess>();
+  for (const copy of copies) {
+    const excess = excessOf(copy, seal);
+    if (excess) excesses.set(copy.node, excess);
+  }
+  return { evidence: saved.majority, excesses, seal, copies, replicaSet, isFromBatch: true };
+}
+
+/** The copies of a segment, for a caller that has not measured them. */
+export function probedCopies({ copiesOf }: ClusterFiles, segment: string): ReplicaCopy[] {
+  return copiesOf(segment).map((probe) => ({
+    node: probe.node,
+    bytes: probe.logicalBytes(),
+    records: probe,
+  }));
+}
+
+/** The copies of a segment, with the sizes that were measured on their nodes or in inventories. */
+export function measuredCopies(
+  { copiesOf }: ClusterFiles,
+  nodes: readonly NodeCopies[],
+  segment: string,
+): ReplicaCopy[] {
+  const probes = copiesOf(segment);
+  const found: ReplicaCopy[] = [];
+  for (const { node, copies, complete } of nodes) {
+    const copy = copies.get(segment);
+    // An incomplete listing can hide the copy, which then counts as unreadable.
+    if (copy === undefined && complete) continue;
+
+    const records = probes.find((probe) => probe.node === node) ?? inventoriedRecords(copy);
+    found.push({ node, bytes: copy?.storedBytes ?? null, records });
+  }
+  return found;
+}
+
+function inventoriedRecords(copy: MeasuredCopy | null | undefined): ReplicaCopy['records'] {
+  const end = copy?.recordsEnd;
+  return end && { endOffset: () => end.endOffset, framesEndOffset: () => end.framesEndOffset };
+}
+
+/**
+ * Refuses to truncate the copies on `nodes`, if one of them belongs to the majority. That includes a corrupt copy.
+ * Example: n2 has the record at the seal intact, and n3 has it with a flipped bit. Once n3 is truncated, the next
+ * run would take the record on n2 for an ordinary overrun.
+ *
+ * Sizes alone refuse nothing, because followers keep their preallocated space.
+ */
+export function refuseTruncation(
+  evidence: SealEvidence,
+  claim: SealClaim,
+  exceeded: ExceededSeal | null,
+  nodes: readonly string[],
+): Refusal | null {
+  if (!exceeded || exceeded.evidence === 'sizes_only') return null;
+  if (!nodes.some((node) => exceeded.excesses.has(node))) return null;
+  if (isTrusted(claim.segment, evidence.trusted, evidence.snapshot)) return null;
+
+  const doubt = { reason: majorityReason(evidence, claim, exceeded), detail: detailOf(exceeded) };
+  return refusalFor(evidence, claim, doubt);
+}
+
+/** The reason selects the remedy. Newer metadata cannot change a seal that a Raft majority has committed. */
+export function majorityReason(
+  { snapshot, own }: Pick<SealEvidence, 'snapshot' | 'own'>,
+  { segment, saved }: SealClaim,
+  { evidence }: Pick<ExceedingMajority, 'evidence'>,
+): MajorityReason {
+  if (evidence === 'unreadable') return 'unreadable_majority';
+
+  const isOnVolumes = raftStanding(segment, snapshot?.byName.get(segment), own) === 'same';
+  const isFromRaft = snapshot ? snapshot.isCurrent : Boolean(saved?.context?.currentAt);
+  return isOnVolumes || isFromRaft ? 'committed_majority' : 'majority';
+}
+
+function detailOf({ seal, copies, excesses, isFromBatch }: ExceededSeal): string {
+  const nodesWith = (kind: Excess): string[] =>
+    [...excesses.keys()].filter((node) => excesses.get(node) === kind);
+  const clauses = [`the seal ends at offset ${seal.endOffset}`];
+
+  const intact = nodesWith('intact');
+  if (intact.length > 0) {
+    const ends = copies
+      .filter(({ node }) => intact.includes(node))
+      .flatMap(({ records }) => records?.endOffset() ?? []);
+    const records = ends.reduce(larger, seal.endOffset + 1n) - seal.endOffset;
+    clauses.push(
+      `${count(records, 'record follows', 'records follow')} on ${sentenceList(intact)}`,
+    );
+  }
+
+  const corrupt = nodesWith('corrupt');
+  if (corrupt.length > 0) clauses.push(`a corrupt record follows on ${sentenceList(corrupt)}`);
+
+  const unreadable = nodesWith('unreadable');
+  if (unreadable.length > 0) clauses.push(`the copy on ${sentenceList(unreadable)} is unreadable`);
+
+  if (isFromBatch) clauses.push('the batch lists the segment in exceeded_seals');
+  return sentenceList(clauses);
+}
