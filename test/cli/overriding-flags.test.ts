@@ -95,22 +95,41 @@ test('marks --discard-unproven as a loss if a wrong sealed size prevents placeho
   expect(site.read(logPath('n1', SEALED)).subarray(2 * FRAME_BYTES)).toEqual(frames(2, 10));
 });
 
-test('the advised padding reconstructs a record if it can, and fills no other segment', () => {
+/** The first segment has an unrecoverable record, and a group has committed offset 15 of the active one. */
+function siteWithCommit(active: Buffer): Site {
   const site = siteWith(() => destroyed(frames(0, 10)));
-  const flipped = frames(10, 15);
-  const at = flipped.lastIndexOf('stored');
-  flipped.writeUInt8(flipped.readUInt8(at) ^ 1, at);
-  for (const host of HOSTS) site.write(logPath(host, NEXT), flipped);
+  for (const host of HOSTS) site.write(logPath(host, NEXT), active);
   site.writeMetadata([SEALED, NEXT]);
   const positions = '"consumer_positions":[{"group":"g","range":0,"offset":15}],"ranges"';
   site.write('metadata.json', site.read('metadata.json').toString().replace('"ranges"', positions));
+  return site;
+}
+
+test('advises a reconstruction, and no padding, if the committed record can be reconstructed', () => {
+  const flipped = frames(10, 15);
+  const at = flipped.lastIndexOf('stored');
+  flipped.writeUInt8(flipped.readUInt8(at) ^ 1, at);
+  const site = siteWithCommit(flipped);
+
+  const advice = proseOf(site.run(`repair v ${METADATA}`));
+  const [, flags] = /can be reconstructed[^.]*\. Add ([^.]*)\./.exec(advice) ?? [];
+  expect(advice).not.toContain('--segment orders-r0-s1 --heal-bits --splice --fill-lost');
+  // The first segment remains incomplete.
+  expect(site.run(`repair v ${METADATA} ${flags} --apply --yes`).status).toBe(1);
+  expect(site.read(logPath('n1', NEXT))).toEqual(frames(10, 15));
+  expect(site.read(logPath('n1', SEALED))).toEqual(destroyed(frames(0, 10)));
+});
+
+test('the advised padding first tries to reconstruct, and fills no other segment', () => {
+  const site = siteWithCommit(frames(10, 14));
 
   const [, flags] =
     /DATA LOSS: if no backup has the records[^.]*: add ([^.]*)\./.exec(
       proseOf(site.run(`repair v ${METADATA}`)),
     ) ?? [];
+  expect(flags).toBe('--segment orders-r0-s1 --heal-bits --splice --fill-lost');
   expect(site.run(`repair v ${METADATA} ${flags} --apply --yes`).status).toBe(0);
-  expect(site.read(logPath('n1', NEXT))).toEqual(frames(10, 15));
+  expect(site.read(logPath('n1', NEXT)).toString('latin1')).toContain('malachi-repair');
   expect(site.read(logPath('n1', SEALED))).toEqual(destroyed(frames(0, 10)));
 });
 
