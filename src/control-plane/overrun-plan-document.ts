@@ -46,6 +46,7 @@ export interface SealContext {
   readonly sealedAt: bigint | null;
   /** The snapshot has a time that cannot be read, so any record may be newer than the seal. */
   readonly isTimeUnreadable?: true;
+  readonly legalHold?: true;
   /** The next segment starts later than this segment ends. */
   readonly gapFollows: boolean;
   /** The metadata lists the direct successor at the end of this segment. */
@@ -144,6 +145,7 @@ function readSeal(node: JsonNode): SealContext {
     segment: node.field('segment').text("a segment's name"),
     sealedAt: node.field('sealed_at').nullable((time) => time.u64()),
     ...(node.field('is_time_unreadable').value === true && { isTimeUnreadable: true }),
+    ...(node.field('legal_hold').value === true && { legalHold: true }),
     gapFollows: gapFollows.value,
     successorFollows: node.field('successor_follows').value === true,
     currentAt: node.has('current_at')

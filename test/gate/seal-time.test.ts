@@ -95,3 +95,17 @@ test.each([
     expect(stdout).toContain('"legal_hold": true');
   },
 );
+
+test('an undated snapshot does not erase the time in a saved batch', () => {
+  const site = siteOf(`"sealed_at":${LONG_AGO}`, [8, 8, 12]);
+  site.saveBatch(`v ${METADATA} --trust-metadata orders-r0-s0`);
+  expect(site.run(`settle v --plan batch.json --metadata undated.json ${WRITE}`).status).toBe(4);
+  expect(site.read(logPath('n3', SEALED))).toEqual(frames(0, 12));
+});
+
+test('a saved batch keeps a legal hold without its snapshot', () => {
+  const site = siteOf('"sealed_at":null', [10, 10, 12]);
+  site.writeMetadata([SEALED], true);
+  site.saveBatch(`v ${METADATA}`);
+  expect(site.run('settle v --plan batch.json').stderr).toContain('orders is under legal hold');
+});

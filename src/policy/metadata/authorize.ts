@@ -6,9 +6,10 @@
  */
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { SealContext } from '../../control-plane/overrun-plan-document.js';
+import { parseSegmentName } from '../../format/layout/names.js';
 import { sealOf, type Seal } from '../seal/seal-decision.js';
 import { isPurged, MetadataCheck } from './check-metadata.js';
-import { checkSeal, sealContextOf, checkFences } from './check-seal.js';
+import { checkSeal, mergeSealContexts, sealContextOf, checkFences } from './check-seal.js';
 import { NO_FILES, type ClusterFiles } from './cluster-files.js';
 import {
   batchDifference,
@@ -124,7 +125,8 @@ export function authorize(evidence: SealEvidence, change: Change): Verdict {
   const doubts = isTrusted(segment, trusted, snapshot) ? [] : doubtsAbout(evidence, change, entry);
   for (const doubt of doubts)
     if (doubt && !ignores?.includes(doubt.reason)) return refusalFor(evidence, change, doubt);
-  const legalHold = [entry, ownEntryOf(segment, own)].find((one) => one?.legalHold)?.topic ?? null;
+  const isHeld = [entry, ownEntryOf(segment, own), saved?.context].some((one) => one?.legalHold);
+  const legalHold = isHeld ? (parseSegmentName(segment)?.topic ?? null) : null;
   const endOffset = claimOf(entry, saved)?.seal?.endOffset ?? null;
   return { kind: 'authorized', permit: { segment, endOffset } as Permit, legalHold };
 }
@@ -166,7 +168,7 @@ function* doubtsAbout(
   }
   const sealed = entry?.state === 'sealed' ? entry : null;
   const listed = snapshot && sealed && sealContextOf(sealed, snapshot, files.copiesOf);
-  const context = listed ? { ...saved?.context, ...listed } : saved?.context;
+  const context = listed ? mergeSealContexts(saved?.context ?? null, listed) : saved?.context;
   const facts = {
     segment,
     source: claim.source,

@@ -24,18 +24,32 @@ export function sealContextOf(
   copiesOf: CopiesOf,
 ): SealContext {
   const { byName, isCurrent, changedAt } = snapshot;
-  const { name, isTimeUnreadable, replicaSet } = entry;
+  const { name, isTimeUnreadable, legalHold, replicaSet } = entry;
   const sealedAt = latestSealTime(entry);
   return {
     segment: name,
     sealedAt: isCurrent ? null : sealedAt,
     ...(isTimeUnreadable && { isTimeUnreadable }),
+    ...(legalHold && { legalHold }),
     gapFollows: unownedAfter(name, snapshot, () => recordSizesOf(copiesOf(name))) !== null,
     successorFollows: byName.get(successorOf(name))?.startOffset === endOffset(entry),
     // Complete Raft state can still be a backup that is older than the files.
     currentAt: isCurrent && sealedAt !== null ? larger(sealedAt, changedAt ?? sealedAt) : null,
     replicaSet,
   };
+}
+
+/**
+ * Combines what a saved batch and the supplied metadata know about one seal. The earlier time wins, as in a merge of
+ * snapshots, so metadata without a time does not erase that of the batch. Complete Raft state decides alone.
+ */
+export function mergeSealContexts(saved: SealContext | null, listed: SealContext): SealContext {
+  const merged = { ...saved, ...listed };
+  if (!saved || listed.currentAt !== null) return merged;
+
+  const times = [saved.sealedAt ?? [], listed.sealedAt ?? []].flat();
+  const sealedAt = times.length > 0 ? times.reduce(smaller) : null;
+  return { ...merged, sealedAt, currentAt: saved.currentAt };
 }
 
 /** For a seal that the files have confirmed: keeps a host that sees only its own copy from doubting it again. */
