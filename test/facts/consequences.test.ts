@@ -74,7 +74,8 @@ test('does not resume the interrupted settle of a copy that --failed excludes', 
   const cluster = smallCluster([sealedAs(0, 0, 3)], {
     [S0]: [interrupted, interrupted, log(0, frames(0, 3))],
   });
-  const results = await applySettle(cluster, { failed: [parseCopyKey(`${S0}/${N1}`, '--failed')] });
+  const failed = [parseCopyKey(`${S0}/${N1}`, '--failed')];
+  const results = await applySettle(cluster, { failed, trustMetadata: [S0] });
   expect(logOnN1(cluster)).toEqual(frames(0, 5));
   expect(results).toMatchObject([{ replica: N2, outcome: 'trimmed' }]);
 });

@@ -187,9 +187,16 @@ describe('following a saved batch', () => {
     return selectSavedBatch(nodeDisk, path, inputs, access, limit);
   }
 
-  test('repeats the warning for a seal that every replica exceeds', async () => {
-    const { source } = await work({ actions: [action(N1)], exceeded_seals: [S0] });
-    expect(source).toEqual({ kind: 'saved', findings: { exceededSeals: [S0] } });
+  const undecided = (cause: string) => ({ undecided_seals: [{ segment: S0, cause }] });
+
+  test.each([
+    [{ exceeded_seals: [S0] }, 'records'],
+    [{ exceeded_seals: [S0], ...undecided('unreadable') }, 'unreadable'],
+    [{ exceeded_seals: [S0], ...undecided('sizes_only') }, 'sizes_only'],
+    [undecided('sizes_only'), undefined],
+  ])('passes on the majority in %j', async (findings, majority) => {
+    const { copies } = await work({ actions: [action(N1)], ...findings });
+    expect(copies.map(({ saved }) => saved?.majority)).toEqual([majority]);
   });
 
   test('selects the copies of the given nodes and counts the others', async () => {

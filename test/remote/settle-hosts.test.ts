@@ -13,8 +13,10 @@ import { findFile, memberWal } from '../helpers/raft/volumes.js';
 import { hostsOf, type MemoryHosts } from '../helpers/remote/memory-hosts.js';
 
 const DAY_MS = 86_400_000n;
+/** With these replicas, the given hosts are no majority. */
+const OTHER_NODES = ['malachi@n4', 'malachi@n5', 'malachi@n6', 'malachi@n7'];
 
-/** Every host has a copy of a segment that was sealed at 5, by default with 8 records. */
+/** Each host has a copy of a segment that was sealed at 5, by default with 8 records. */
 function overruns(sealedAt: bigint, log = framesOf(0, 8)): MemoryHosts {
   const directory = tempDirectory();
   const roots = new Map(NODES.map((node, at) => [node, join(directory, `n${at + 1}`, 'log')]));
@@ -23,7 +25,7 @@ function overruns(sealedAt: bigint, log = framesOf(0, 8)): MemoryHosts {
     length: 5,
     byte_size: framesOf(0, 5).length,
     sealed_at: sealedAt,
-    replica_set: NODES,
+    replica_set: [...NODES, ...OTHER_NODES],
   };
   const topics = [topicJson('orders', [sealedJson(0, seal)])];
   writeFileSync(join(directory, 'metadata.json'), jsonText({ topics }));
@@ -33,7 +35,7 @@ function overruns(sealedAt: bigint, log = framesOf(0, 8)): MemoryHosts {
 /** Returns, for each host, whether its files changed, and the code of its error. */
 async function settle(hosts: MemoryHosts, { dropRot = false } = {}) {
   const before = hosts.logDirectories();
-  const batch = { batchSize: 10, after: null, replicationFactor: null, partial: false, failed: [] };
+  const batch = { batchSize: 10, after: null, replicationFactor: null, partial: true, failed: [] };
   const inputs = { ...hosts.cluster, ...batch, inventories: [], failedHosts: [] };
   const how = { plan: null, all: true, apply: true, dropRot, assumeStopped: false };
   const request = { ...how, inputs, quarantine: null, remoteQuarantine: 'quarantine' };

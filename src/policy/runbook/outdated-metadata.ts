@@ -87,7 +87,7 @@ export function isUnlistedOnlyOnMinority({
   return segments.every((segment) => unlisted.has(segment) && !listing.mayBeLive(segment));
 }
 
-/** The segments that wait for better metadata. All others can be repaired now. */
+/** The segments that wait for better metadata, or for a copy that could complete a majority to be readable. All others can be repaired now. */
 export function deferredSegments(
   diagnoses: readonly SegmentDiagnosis[],
   { unlisted, expiries, staleness }: StepInputs,
@@ -97,6 +97,7 @@ export function deferredSegments(
     unlisted.get(segment) === 'newer' ||
     unlisted.get(segment) === 'topic' ||
     expiries.get(segment) === 'deleted' ||
+    staleness.get(segment) === 'unreadable_majority' ||
     requiresNewerMetadata(staleness.get(segment), hasNewer);
   return new Set(diagnoses.filter(isDeferred));
 }

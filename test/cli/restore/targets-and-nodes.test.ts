@@ -14,7 +14,9 @@ test.each([[['n2', 'n3']], [['n3']]])(
     const logs = () => site.hosts.map((host) => site.read(logPath(host, SEALED)));
     const before = logs();
     const nodes = `n1:${site.at('v/n1')} n2:${site.at('v/n2')} --node malachi@n3=v/n3/log`;
-    const { stdout } = site.run(`settle ${nodes} ${METADATA} --apply --yes --json`);
+    const { stdout } = site.run(
+      `settle ${nodes} ${METADATA} --trust-metadata orders-r0-s0 --apply --yes --json`,
+    );
     expect(logs()).toEqual(site.hosts.map(() => frames(0, 10)));
 
     const { undo } = (JSON.parse(stdout) as { run: { undo: string[] } }).run;

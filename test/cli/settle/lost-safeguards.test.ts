@@ -39,6 +39,10 @@ function warningsIn(output: string): string[] {
 }
 
 const ALL = ['n1', 'n2', 'n3'];
+/** Without this, a refusal takes the place of the warning about a majority. */
+const CONFIRMED = '--trust-metadata orders-r0-s0';
+const confirmed = { trustMetadata: ['orders-r0-s0'] };
+
 const CASES: [string, Case, string[]][] = [
   ['one overrun, and an unknown key', { overrun: ['n3'], time: '"created_at":1' }, []],
   ['an unreadable time', { overrun: ['n3'], time: '"sealed_at":"May"' }, ['unreadable']],
@@ -55,13 +59,19 @@ describe.each(CASES)('given %s', (_, row, expected) => {
     const site = siteOf(row);
     if (isSaved) site.saveBatch(`v ${METADATA}`);
     for (const targets of ['v', site.remoteTargets]) {
-      const line = `${command} ${targets} ${METADATA}${isSaved ? ' --plan batch.json' : ''}`;
+      const isExceeded = expected.includes('exceeded');
+      const options = [
+        ...(isSaved ? ['--plan batch.json'] : []),
+        ...(isExceeded ? [CONFIRMED] : []),
+      ];
+      const line = [command, targets, METADATA, ...options].join(' ');
       const text = site.run(line);
       const json = site.run(`${line} --json --quiet`);
       const library = site.call(call, {
         targets: targets.split(' '),
         metadata: 'metadata.json',
         ...(isSaved && { plan: 'batch.json' }),
+        ...(isExceeded && confirmed),
       });
       const outputs = [text.stdout + text.stderr, json.stderr, library.stderr];
       expect(outputs.map(warningsIn), line).toEqual([expected, expected, expected]);
@@ -79,10 +89,11 @@ describe.each<[string, readonly string[], string[]]>([
     const targets = place === 'local' ? 'v' : site.remoteTargets;
     const cluster = { targets: targets.split(' '), metadata: 'metadata.json' };
     const diagnose = `diagnose ${targets} ${METADATA}`;
+    const isExceeded = expected.length > 0;
     const lines = [
       `explain orders-r0-s0 ${targets} ${METADATA}`,
       diagnose,
-      `${diagnose} --plan-out plan.json`,
+      `${diagnose} --plan-out plan.json${isExceeded ? ` ${CONFIRMED}` : ''}`,
       `apply plan.json ${targets}`,
     ];
     for (const line of lines) {
@@ -92,13 +103,15 @@ describe.each<[string, readonly string[], string[]]>([
         expected,
         expected,
       ]);
-      expect(json.stdout.includes('"exceeded_seals"'), line).toBe(expected.length > 0);
-      expect(json.stdout, line).not.toContain('"data_loss": true');
+      expect(json.stdout.includes('"exceeded_seals"'), line).toBe(isExceeded);
+      const isLossy = isExceeded && line.includes('plan.json');
+      expect(json.stdout.includes('"data_loss": true'), line).toBe(isLossy);
     }
 
     const outputs = [
       site.call('diagnose', cluster).stderr,
-      site.call('createPlan', { ...cluster, out: 'plan.json' }).stderr,
+      site.call('createPlan', { ...cluster, ...(isExceeded && confirmed), out: 'plan.json' })
+        .stderr,
       site.call('applyPlan', 'plan.json', cluster).stderr,
     ];
     expect(outputs.map(warningsIn)).toEqual([expected, expected, expected]);
@@ -114,7 +127,7 @@ describe.each<[string, readonly string[], string[]]>([
   ])('a repair of %s warns only if it truncates that copy', (host, truncates) => {
     const site = siteOf({ overrun });
     site.write(logPath(host, SEALED), corrupt(site.read(logPath(host, SEALED))));
-    const { stderr } = site.run(`repair v ${METADATA} --apply --yes`);
+    const { stderr } = site.run(`repair v ${METADATA} ${CONFIRMED} --apply --yes`);
     expect(site.read(logPath(host, SEALED))).toEqual(frames(0, 10));
     expect(warningsIn(stderr)).toEqual(truncates ? expected : []);
   });
@@ -124,7 +137,7 @@ test('a saved batch repeats that every replica exceeds the seal, without its sna
   const site = siteOf({ overrun: ALL });
   site.saveBatch(`v ${METADATA}`);
   const outputs = [
-    site.run('settle v --plan batch.json').stdout,
+    site.run(`settle v --plan batch.json ${CONFIRMED}`).stdout,
     site.run('settle v --plan batch.json --json').stderr,
     site.call('settle', { targets: 'v', plan: 'batch.json' }).stderr,
   ];
@@ -176,7 +189,13 @@ describe('in the library', () => {
     const onNote = (text: string): void => {
       if (warningsIn(text).length > 0) throw new Error(text);
     };
-    const options = { ...optionsOf(site), quarantine: site.at('q'), apply: true, yes: true };
+    const options = {
+      ...optionsOf(site),
+      ...confirmed,
+      quarantine: site.at('q'),
+      apply: true,
+      yes: true,
+    };
     await expect(settle({ ...options, onNote })).rejects.toThrow('every replica');
     for (const host of ALL) expect(site.read(logPath(host, SEALED))).toEqual(frames(0, 12));
     expect((await settle({ ...options, onNote: () => undefined })).isDone).toBe(true);

@@ -7,6 +7,7 @@ import { lockLogRoot } from '../../../src/disk/lock.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import {
+  CONFIRMING_SEALS,
   clusterRoot,
   droppedRecordsOf,
   expectedCluster,
@@ -52,7 +53,7 @@ function settle(...args: string[]) {
 }
 
 function settleAll(cluster: string, ...args: string[]) {
-  const given = [...metadata, ...nodesOf(cluster), '--all'];
+  const given = [...metadata, ...nodesOf(cluster), ...CONFIRMING_SEALS, '--all'];
   return settle(...given, '--quarantine', `${cluster}-quarantine`, ...args);
 }
 
@@ -126,7 +127,14 @@ describe('the golden cluster', () => {
     const planning = ['plan-overrun', ...metadata, ...nodesOf(cluster), '--json'];
     writeFileSync(plan, malachi([...planning, '--batch-size', '1000']).stdout);
     const others = [readTree(join(cluster, 'n1')), readTree(join(cluster, 'n3'))];
-    const run = ['--plan', plan, '--node', `malachi@n2=${join(cluster, 'n2')}`, '--apply'];
+    const run = [
+      '--plan',
+      plan,
+      '--node',
+      `malachi@n2=${join(cluster, 'n2')}`,
+      '--apply',
+      ...CONFIRMING_SEALS,
+    ];
     const first = settle(...run, ...metadata);
     const keys = planned.filter((key) => key.endsWith('/malachi@n2'));
     expect(first.answer?.results.map(({ segment }) => `${segment}/malachi@n2`)).toEqual(keys);
@@ -233,7 +241,8 @@ describe('refusals', () => {
 
 test('concurrent runs settle the cluster and leave no locks or temporary files', async () => {
   const cluster = tempCopy(clusterRoot);
-  const args = ['settle', ...metadata, ...nodesOf(cluster), '--all', '--apply', '--json'];
+  const inputs = [...metadata, ...nodesOf(cluster), ...CONFIRMING_SEALS];
+  const args = ['settle', ...inputs, '--all', '--apply', '--json'];
   const { bin, bareEnvironment } = await import('../../helpers/cli/cli.js');
   const runs = ['a', 'b'].map(async (name) => {
     const quarantine = ['--quarantine', `${cluster}-${name}`];

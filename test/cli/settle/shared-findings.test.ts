@@ -34,7 +34,7 @@ describe.each(['plan-overrun', 'settle'])('%s', (command) => {
     site.writeMetadata([SEALED]);
     for (const host of site.hosts) site.write(logPath(host, SEALED), frames(0, 12));
     for (const targets of ['v', site.remoteTargets]) {
-      const line = `${command} ${targets} ${METADATA} --batch-size 1`;
+      const line = `${command} ${targets} ${METADATA} --batch-size 1 --trust-metadata orders-r0-s0`;
       expect(site.run(line).stdout).toContain(
         'WARNING: a majority of the replicas of orders-r0-s0',
       );

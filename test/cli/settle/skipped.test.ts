@@ -124,6 +124,7 @@ describe('an option that limits a write', () => {
       ...inputs,
       ...cluster.apply,
       ...failed,
+      '--trust-metadata=t-r0-s1',
     ]);
     expect([exitCode, copiesOf(batch)]).toEqual([0, [`t-r0-s1/${N1}`]]);
     expect(batch.skipped_by_reason['failed']).toBe(1);

@@ -9,6 +9,9 @@ import { requestOf } from '../../helpers/network/taking.js';
 
 const OLD = { seq: 0, start: 0, length: 10, sealedAt: WRITTEN_AT - 60 * 86_400_000 };
 
+/** One copy is no majority, and no peer confirms its seal, so only the time decides. */
+const ONE_NODE = `--node malachi@n1=v/n1/log ${METADATA} --partial`;
+
 /** The range has expired since `OLD` was sealed, and a new segment of that name has 60 records. */
 function reusedName(snapshot: string): Site {
   const site = new Site();
@@ -77,17 +80,17 @@ test('compare keeps the time of a seal that the newer copies do not confirm', ()
 });
 
 test('the refusal of a sealed_at in seconds names the key, the date and the unit', () => {
-  const site = new Site(['n1']);
+  const site = new Site();
   site.write(logPath('n1', OLD), frames(0, 12));
   site.writeMetadata([{ ...OLD, sealedAt: Math.ceil(WRITTEN_AT / 1000) }]);
   for (const command of ['plan-overrun', 'settle', 'settle --json'])
-    expect(site.run(`${command} v ${METADATA}`).stderr.replaceAll('\n', ' ')).toMatch(
+    expect(site.run(`${command} ${ONE_NODE}`).stderr.replaceAll('\n', ' ')).toMatch(
       /sealed_at in the metadata is 1970-01-.*copy sealed_at from the cluster, in milliseconds/,
     );
   expect(site.run(`diagnose v ${METADATA}`).stdout).toContain('sealed_at');
 
   site.writeMetadata([{ ...OLD, sealedAt: WRITTEN_AT }]);
-  expect(site.run(`settle v ${METADATA} --apply --yes`).status).toBe(0);
+  expect(site.run(`settle ${ONE_NODE} --apply --yes`).status).toBe(0);
 });
 
 const withSealTime = (time: string): string =>
@@ -112,7 +115,7 @@ test.each([withoutZone(OLD.sealedAt), `${withoutZone(OLD.sealedAt)} UTC`])(
 
 test('a true seal in the local time of the last zone is not refused', () => {
   const site = reusedName(withSealTime(withoutZone(WRITTEN_AT - 12 * 3_600_000)));
-  expect(site.run(`settle v ${METADATA} --apply --yes`).status).toBe(0);
+  expect(site.run(`settle ${ONE_NODE} --apply --yes`).status).toBe(0);
 });
 
 test('every command and function that checks a seal warns once of an unreadable time', () => {

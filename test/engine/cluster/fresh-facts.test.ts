@@ -32,7 +32,7 @@ function snapshotText(length: number, name = 'orders'): string {
     length,
     byte_size: framesOf(0, length).length,
     sealed_at: Number(TIMESTAMP),
-    replica_set: [NODE],
+    replica_set: [NODE, 'malachi@n2', 'malachi@n3'],
   });
   return jsonText({ topics: [{ name, ranges: [{ seq: 0, segments: [segment] }] }] });
 }
@@ -147,7 +147,7 @@ test.each([
     batchSize: 10,
     after: null,
     replicationFactor: null,
-    partial: false,
+    partial: true,
     failed: [],
   };
   const options = {

@@ -148,6 +148,8 @@ const COMMANDS = {
           { node: 'malachi@n2', root: peer },
         ],
         metadata: [metadata],
+        // Both replicas get an overrun in one test.
+        trustMetadata: [SHOWN],
         inventories: [],
         batchSize: 10,
         after: null,

@@ -9,6 +9,19 @@ import { naiveFrames } from '../records/naive-resync.js';
 export const clusterRoot = join(fixtures, 'golden-cluster');
 export const metadataPath = join(clusterRoot, 'metadata.json');
 
+/** A majority exceeds these seals. The server enforces them, and `settle` only once they are confirmed. */
+export const EXCEEDED_SEALS = [
+  'Z-r0-s4',
+  'Z-r0-s5',
+  'Z-r1-s2',
+  'events-r0-s7',
+  'events-r1-s1',
+  'events-2-r0-s3',
+  'events-2-r0-s6',
+  'events-2-r0-s7',
+];
+export const CONFIRMING_SEALS = EXCEEDED_SEALS.flatMap((segment) => ['--trust-metadata', segment]);
+
 /** The expected result of settling one copy. Every integer is a bigint. */
 export interface ExpectedCopy {
   kind: string;

@@ -46,11 +46,13 @@ describe('a flipped bit in the base offset of the last batch', () => {
 
   test.each([1004, 992])('lists records at %i after a destroyed header as unproven', async (at) => {
     const copy = joined(X, headless, withOffset(Z, at));
-    expect(await batchCluster(1500, copy).repair('--fill-lost')).toMatchObject({
+    // From 1004, the batch ends beyond the seal of its only replica.
+    const options = ['--fill-lost', '--trust-metadata', SEGMENT];
+    expect(await batchCluster(1500, copy).repair(...options)).toMatchObject({
       unproven: [{ offsets: [{ first: at }], kept: true }],
     });
     expect(
-      await batchCluster(1500, copy).repair('--fill-lost', '--discard-unproven', SEGMENT),
+      await batchCluster(1500, copy).repair(...options, '--discard-unproven', SEGMENT),
     ).toMatchObject({
       segments: [{ filled: [{ first: 500, last: 1499 }], unverified: [{ first: at }] }],
     });

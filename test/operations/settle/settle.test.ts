@@ -10,7 +10,12 @@ import {
   type SettleListener,
   type SettleRequest,
 } from '../../../src/operations/settle/settle.js';
-import { clusterInputs, clusterRoot, expectedCluster } from '../../helpers/clusters/cluster.js';
+import {
+  EXCEEDED_SEALS,
+  clusterInputs,
+  clusterRoot,
+  expectedCluster,
+} from '../../helpers/clusters/cluster.js';
 import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
@@ -22,7 +27,7 @@ const silent: SettleListener = {
 
 function request(cluster: string, more: Partial<SettleRequest> = {}): SettleRequest {
   return {
-    inputs: clusterInputs(cluster),
+    inputs: { ...clusterInputs(cluster), trustMetadata: EXCEEDED_SEALS },
     plan: null,
     apply: true,
     all: true,
