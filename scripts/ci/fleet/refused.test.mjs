@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { Bed, HOSTS } from './bed.mjs';
 
 /** Position of the length field in a frame. The segment has ten frames of equal size. */
@@ -77,4 +78,28 @@ test('does not stop a node that could not start again from its Raft state', asyn
   assert.notEqual(run.status, 0);
   assert.match(run.text, /The Raft state is damaged: \S+names\.dets: the file is missing/);
   assert.deepEqual(bed.nodeLog, []);
+});
+
+const FULL = { skip: process.env.TEST_FULL !== '1' && 'needs TEST_FULL=1' };
+
+/** Gives only this host faults, puts its volume on NFS, and expects that the playbook leaves it running. */
+async function refuseOnNfs(playbook, host) {
+  bed.reset(host);
+  const preload = fileURLToPath(new URL('on-nfs.cjs', import.meta.url));
+  const program = ['env', `NODE_OPTIONS=--require "${preload}"`, bed.program];
+  bed.writeInventory({ [host]: { malachi_program: program } });
+  const run = await bed.play(playbook);
+  assert.match(run.text, /Failed: n\d: not stopped [^"]*shared file system[^"]*DATA LOSS/);
+  assert.deepEqual(bed.nodeLog, []);
+}
+
+test('does not stop a node on a shared file system without malachi_assume_stopped', async () => {
+  await refuseOnNfs('settle', 'n4');
+  const run = await bed.play('repair', ['-e', 'malachi_assume_stopped=true']);
+  assert.equal(run.status, 0, run.text);
+  assert.equal(bed.compare().status, 0);
+});
+
+test('does not stop a node on a shared file system for a repair either', FULL, async () => {
+  await refuseOnNfs('repair', 'n3');
 });

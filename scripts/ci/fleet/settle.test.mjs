@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Bed } from './bed.mjs';
@@ -27,18 +28,16 @@ test('reports an unreachable host and stops no node that shares a segment with i
 test('resumes a run of 0.11.0 and replans a stale plan once, leaving nothing for the next run', async () => {
   bed.leaveLegacyRun('n2');
   bed.node('stop', 'n2');
-  const log = join(bed.home, 'n4/data', unsettled, '00000000000000000050.log');
-  bed.whenStopped('n4', `truncate -s 16384 ${log}`);
+  const logOf = (host) => join(bed.home, host, 'data', unsettled, '00000000000000000050.log');
+  // With this blank tail, only the records show that the overrun of n4 is on no majority.
+  truncateSync(logOf('n1'), 8192);
+  bed.whenStopped('n4', `truncate -s 16384 ${logOf('n4')}`);
   const run = await bed.play('settle');
   assert.equal(run.status, 0, run.text);
   assert.match(run.text, /replan-and-settle/);
   assert.equal(verdict(), 'identical');
-  assert.deepEqual(bed.nodeLog, [
-    ['n2', 'stop'],
-    ['n2', 'start'],
-    ['n4', 'stop'],
-    ['n4', 'start'],
-  ]);
+  const restarted = bed.nodeLog.map(([host]) => host).join();
+  assert.match(restarted, /^n2,n2,(n1,n1,n4,n4|n4,n4,n1,n1)$/);
   assert.deepEqual(bed.leftovers, []);
 
   const settled = bed.hash();

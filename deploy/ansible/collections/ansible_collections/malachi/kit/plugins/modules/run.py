@@ -41,6 +41,11 @@ options:
     description: Input files to create in the command's working directory, as a map from name to contents.
     type: dict
     default: {}
+  records_of:
+    description:
+      - For an inventory of sizes, the segments whose records are read too, as a map from name to sealed size.
+      - A copy that has its sealed size is not read. The option C(max-rate) limits the read.
+    type: dict
   save_to:
     description: Save the output to this file on the controller instead of returning it.
     type: path
@@ -82,6 +87,10 @@ stale:
   description: Whether the only failure was that copies changed after planning.
   type: bool
   returned: always
+undetectable:
+  description: Whether a dry run predicts that the change needs C(--assume-stopped).
+  type: bool
+  returned: always
 exit_code:
   description: The exit code.
   type: int
@@ -98,6 +107,7 @@ node_errors:
 
 import json
 import os
+import shutil
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -107,6 +117,7 @@ FINDINGS = 1
 # Distinguishes errors from notes on stderr.
 PREFIX = "malachi: "
 REFUSED = 4
+FORMAT_MARKER = "malachi.format"
 
 
 def option_words(options):
@@ -163,6 +174,53 @@ def is_stale(rc, answer):
     return summary.get("stale", 0) > 0 and refused == 0
 
 
+def link_copies(node, copies, view):
+    """Makes `view` a log directory that has only these copies, as links."""
+    os.mkdir(view)
+    marker = os.path.join(node["root"], FORMAT_MARKER)
+    if os.path.exists(marker):
+        shutil.copy(marker, view)
+    for copy in copies:
+        shard = "" if copy["shard"] is None else "shard_%d" % copy["shard"]
+        os.symlink(os.path.join(node["root"], shard, copy["segment"]), os.path.join(view, copy["segment"]))
+
+
+def take_mixed_inventory(module):
+    """Takes an inventory of sizes, and adds the records of the segments in `records_of`.
+
+    `malachi inventory --records` reads a whole log directory, so it is given one that links to those copies.
+    The command line therefore does not grow with their number.
+    """
+    options = dict(module.params["options"])
+    max_rate = options.pop("max-rate", None)
+    sealed_sizes = module.params["records_of"]
+
+    def take(changes):
+        words = option_words({**options, **changes, "json": True})
+        return module.run_command(module.params["program"] + ["inventory"] + words, cwd=module.tmpdir)
+
+    rc, out, err = take({})
+    if rc not in ANSWERS:
+        return rc, out, err
+    inventory = json.loads(out)
+    for number, node in enumerate(inventory["nodes"]):
+        copies = {
+            copy["segment"]: copy
+            for copy in node["copies"]
+            if copy["segment"] in sealed_sizes and copy["stored_bytes"] != sealed_sizes[copy["segment"]]
+        }
+        if not copies:
+            continue
+        view = os.path.join(module.tmpdir, "log-%d" % number)
+        link_copies(node, copies.values(), view)
+        read_rc, out, err = take({"node": node["node"] + "=" + view, "records": True, "max-rate": max_rate})
+        if read_rc not in ANSWERS:
+            return read_rc, out, err.replace(view, node["root"])
+        for copy in json.loads(out)["nodes"][0]["copies"]:
+            copies[copy["segment"]]["log"] = copy["log"]
+    return rc, json.dumps(inventory), ""
+
+
 def main():
     """Writes the input files, runs the command in their directory and reports the result."""
     module = AnsibleModule(
@@ -174,6 +232,7 @@ def main():
             "apply": {"type": "bool", "default": False},
             "plans": {"type": "bool", "default": False},
             "documents": {"type": "dict", "default": {}},
+            "records_of": {"type": "dict"},
             # Consumed by the action plugin on the controller.
             "save_to": {"type": "path"},
         },
@@ -189,12 +248,17 @@ def main():
         result["diff"] = {"prepared": module.run_command(command, cwd=module.tmpdir)[1]}
     if params["apply"] and not module.check_mode:
         command = command + ["--apply"]
-    rc, out, err = module.run_command(command + ["--json"], cwd=module.tmpdir)
+    if params["records_of"] is None:
+        rc, out, err = module.run_command(command + ["--json"], cwd=module.tmpdir)
+    else:
+        rc, out, err = take_mixed_inventory(module)
     try:
         answer = json.loads(out)
     except ValueError:
         answer = {}
     result.update(exit_code=rc, findings=rc == FINDINGS, stale=is_stale(rc, answer), document=out)
+    # The JSON output has no key for this prediction, but the note names the option.
+    result["undetectable"] = "--assume-stopped" in err
     is_inventory = answer and params["command"] == "inventory"
     result["unfinished"] = unfinished_copies(answer) if is_inventory else []
     result["node_errors"] = [error for node in answer["nodes"] for error in node["errors"]] if is_inventory else []

@@ -41,6 +41,10 @@ malachi_reads_before_restart: true
 # the limit may mean that the wrong volume is mounted.
 malachi_max_mend:
 
+# The segments to change although a majority of their replicas has records beyond the seal, or their
+# metadata looks stale. Give all hosts the same list. DATA LOSS: those records may have been acknowledged.
+malachi_trust_metadata: []
+
 # Whether to change copies where a running node cannot be detected, as on NFS. The playbooks stop only
 # this host's node. DATA LOSS if another machine runs a node on the same volume.
 malachi_assume_stopped: false

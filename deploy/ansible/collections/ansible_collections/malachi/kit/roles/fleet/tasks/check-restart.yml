@@ -1,4 +1,10 @@
 ---
+- name: Verify that a start would not let the server truncate acknowledged records
+  ansible.builtin.assert:
+    that: not malachi_own_withheld
+    quiet: true
+    fail_msg: "not restarted because it is a replica of {{ malachi_own_withheld | join(', ') }}"
+
 - name: Verify that the log directory allows a start
   ansible.builtin.assert:
     that: not malachi_marker_errors and not malachi_needed_files
@@ -12,3 +18,7 @@
 
 - name: Check the Raft state
   ansible.builtin.import_tasks: check-raft.yml
+
+- name: Check that a change would be allowed after the stop
+  ansible.builtin.include_tasks: check-detection.yml
+  when: malachi_runs and not malachi_assume_stopped | bool

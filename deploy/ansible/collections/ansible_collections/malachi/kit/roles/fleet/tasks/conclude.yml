@@ -24,6 +24,11 @@
     malachi_warnings: >-
       {{ malachi_batch | malachi.kit.plan_warnings(malachi_result | length > 0) + (malachi_problems if ansible_check_mode else []) }}
 
+- name: Report where the records beyond the confirmed seals are
+  ansible.builtin.debug:
+    msg: '{{ malachi_losses }}'
+  when: not ansible_check_mode and malachi_losses | length > 0
+
 - name: Remove the temporary directory
   ansible.builtin.file:
     path: '{{ malachi_scratch }}'
@@ -37,11 +42,13 @@
     that:
       - not malachi_unseen and not malachi_held_back and not malachi_unsound and not malachi_failures
       - ansible_check_mode or not malachi_problems
+      - not malachi_seal_refusal
     quiet: true
     fail_msg: "{{ malachi_left | select | join(' ') }}"
   vars:
     malachi_held_back: '{{ groups.malachi_held_back | default([]) }}'
     malachi_reasons: "{{ malachi_failures | map('extract', hostvars, 'malachi_failure') | map('trim') | map('trim', '.') }}"
+    malachi_seal_refusal: '{{ malachi_all_exceeded | malachi.kit.seal_refusal }}'
     malachi_left:
       - "{{ 'Hosts skipped because they did not respond: ' ~ malachi_unseen | join(', ') ~ '.' if malachi_unseen }}"
       - "{{ 'Hosts skipped because another replica of their segments is down: ' ~ malachi_held_back | join(', ') ~ '.' if malachi_held_back }}"
@@ -49,3 +56,4 @@
       - "{{ 'Nodes that are down now: ' ~ malachi_left_down | join(', ') ~ '. No further nodes were stopped.' if malachi_left_down }}"
       - "{{ malachi_unsound | malachi.kit.what_is_left(malachi_diagnosis.answer | default({})) | join(' ') }}"
       - "{{ malachi_problems | join('. ') ~ '.' if malachi_problems }}"
+      - '{{ malachi_seal_refusal }}'

@@ -6,6 +6,10 @@
   delegate_facts: true
   run_once: true
 
+- name: Check the seals of the segments to repair
+  ansible.builtin.include_tasks: diagnose-seals.yml
+  when: malachi_compared.answer.segments | length > 0
+
 - name: Transfer intact records between hosts
   block:
     - name: Export ranges

@@ -54,6 +54,16 @@
               Do not start the node. Run this playbook again
           when: malachi_must_repair | default([]) | length > 0
 
+        # Once all replicas run, the server truncates the records beyond a seal without a backup.
+        - name: Keep the node stopped while its start could remove acknowledged records
+          ansible.builtin.assert:
+            that: not malachi_at_risk
+            quiet: true
+            fail_msg: >-
+              the server could truncate {{ malachi_at_risk | join(', ') }} without a backup.
+              Do not start the node. Run this playbook again
+          when: malachi_exceeded | default({}) | length > 0
+
         - name: Start the node and wait until it is ready
           ansible.builtin.include_tasks: start.yml
       rescue:

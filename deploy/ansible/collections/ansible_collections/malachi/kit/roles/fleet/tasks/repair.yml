@@ -9,6 +9,7 @@
       segment: '{{ malachi_suspects }}'
       donor: "{{ malachi_donors | map('regex_replace', '^', malachi_pieces_dir ~ '/') }}"
       quarantine: '{{ malachi_work_dir }}/quarantine'
+      trust-metadata: '{{ malachi_trusted }}'
       assume-stopped: '{{ malachi_assume_stopped | bool }}'
       max-mend: '{{ malachi_max_mend }}'
     documents:

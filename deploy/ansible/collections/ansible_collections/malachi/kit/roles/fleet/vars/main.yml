@@ -26,7 +26,42 @@ malachi_steady: >-
 malachi_runs: "{{ 'running' in malachi_state.stdout_lines }}"
 malachi_was_stopped: "{{ 'stopped' in malachi_state.stdout_lines }}"
 
-malachi_actions: "{{ malachi_plan.answer.actions | selectattr('replica', 'eq', malachi_node) }}"
+# A single name, as from "-e malachi_trust_metadata=NAME", counts as a list.
+malachi_trusted: '{{ [malachi_trust_metadata] | flatten | select }}'
+malachi_plan_options:
+  metadata: '{{ malachi_metadata }}'
+  inventory: '{{ malachi_inventories }}'
+  down: "{{ (malachi_unseen + malachi_off) | map('extract', hostvars, 'malachi_node') }}"
+  trust-metadata: '{{ malachi_trusted }}'
+  batch-size: 1000000
+malachi_widest_plan: '{{ malachi_partial_plan.answer | default(malachi_plan.answer) }}'
+malachi_undecided: '{{ malachi_widest_plan | malachi.kit.undecided_by_size }}'
+
+# The segments whose seal a majority exceeds, or may exceed, and that no host may change. Their replicas are neither
+# stopped nor started, because the server truncates the records once all replicas run.
+malachi_withheld: '{{ malachi_exceeded | default({}) | malachi.kit.withheld }}'
+malachi_own_withheld: '{{ malachi_exceeded | default({}) | malachi.kit.withheld(malachi_node) }}'
+# After a failure, the records beyond a confirmed seal may not be in the quarantine yet.
+malachi_at_risk: >-
+  {{ malachi_own_withheld + (malachi_actions | map(attribute='segment') | intersect(malachi_exceeded | list)
+   if malachi_failure is defined else []) }}
+malachi_all_exceeded: >-
+  {{ groups.malachi | map('extract', hostvars) | selectattr('malachi_exceeded', 'defined')
+   | map(attribute='malachi_exceeded') | combine }}
+malachi_losses: >-
+  {{ malachi_all_exceeded | malachi.kit.confirmed_losses(groups.malachi | map('extract', hostvars)
+   | selectattr('malachi_backups', 'defined') | map(attribute='malachi_backups') | flatten) }}
+
+malachi_actions: >-
+  {{ malachi_plan.answer.actions | selectattr('replica', 'eq', malachi_node) | rejectattr('segment', 'in', malachi_withheld) }}
+malachi_own_batch: "{{ malachi_plan.answer | combine({'actions': malachi_actions}) }}"
+malachi_settle_options:
+  plan: plan.json
+  node: '{{ malachi_node }}={{ malachi_log_root }}'
+  quarantine: '{{ malachi_work_dir }}/quarantine'
+  trust-metadata: '{{ malachi_trusted }}'
+  assume-stopped: '{{ malachi_assume_stopped | bool }}'
+
 # A node must stay running if it shares a segment with a node that is down. Interrupted hosts are
 # resumed together, so a running node is among them only if all other nodes are steady.
 malachi_turn: >-
@@ -40,10 +75,11 @@ malachi_turn: >-
 
 # The ranges that this host exports, the ranges that it needs, and its segments with findings.
 malachi_given: "{{ malachi_compared.answer.pieces | selectattr('from', 'eq', malachi_node) }}"
-malachi_needed: "{{ malachi_compared.answer.pieces | selectattr('for', 'eq', malachi_node) }}"
+malachi_needed: >-
+  {{ malachi_compared.answer.pieces | selectattr('for', 'eq', malachi_node) | rejectattr('segment', 'in', malachi_withheld) }}
 malachi_suspects: >-
   {{ malachi_compared.answer.segments | default([]) | rejectattr('unlisted') | selectattr('copies', 'contains', malachi_node)
-   | map(attribute='segment') | difference(malachi_half_settled) }}
+   | map(attribute='segment') | difference(malachi_half_settled + malachi_withheld) }}
 malachi_donors: "{{ malachi_needed | map(attribute='segment') | unique | intersect(malachi_suspects) }}"
 
 # From this host's latest repair or dry run: the repaired segments and the remaining restart risks.
@@ -56,7 +92,7 @@ malachi_half_settled: >-
   {{ malachi_inventory.unfinished | selectattr('unfinished', 'eq', 'settle') | map(attribute='segment') }}
 malachi_half_repaired: >-
   {{ malachi_inventory.unfinished | selectattr('unfinished', 'eq', 'repair') | map(attribute='segment')
-   | difference(malachi_suspects) }}
+   | difference(malachi_suspects + malachi_withheld) }}
 
 # Hosts may share malachi_work_dir, so each node has its own directory for everything but the
 # quarantine, whose entries are named after their node.
