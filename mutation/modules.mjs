@@ -18,6 +18,10 @@ export const MODULES = {
     source: 'src/policy/metadata/{authorize,check-seal,contradictions}.ts',
     tests: 'test/policy/metadata/authorize.test.ts',
   },
+  majority: {
+    source: 'src/policy/metadata/{exceeded-seals,protected-overruns,batch-majorities}.ts',
+    tests: 'test/policy/metadata/',
+  },
   expiry: { source: 'src/policy/metadata/expiry.ts', tests: 'test/policy/metadata/expiry.test.ts' },
   findings: {
     source: 'src/policy/metadata/{batch-findings,blocking-followers}.ts',

@@ -24,10 +24,11 @@ test("the manual's examples compile against the package and print the documented
   }
 });
 
-test("the manual's first example stops if every replica exceeds a seal", () => {
+test("the manual's first example reports the refusal if every replica exceeds a seal", () => {
   const { emitted } = compile({ 'first.ts': examples[0] ?? '' });
   const printed = runProgram(emitted['first.ts'] ?? '', undefined, generateExceededSeal);
-  expect(printed).toContain('Error: a majority exceeds the seal of orders-r0-s0');
+  expect(printed).toContain('add --trust-metadata orders-r0-s0');
+  expect(printed).toMatch(/^false$/m);
 });
 
 test.each(['sealed', 'damaged_tail'])(

@@ -88,6 +88,17 @@ describe.each<Access>(['local', 'remote'])('on %s volumes', (access) => {
   });
 });
 
+test.each([
+  ['waits for', '', 16],
+  ['goes on after the declared loss of', ' --without malachi@malachi2', 12],
+])('a plan %s a follower that was not given', (_, option, length) => {
+  const cluster = unflushed();
+  const { stdout } = cluster.run(`diagnose v/n1 v/n3 --plan-out plan.json${option} --json`);
+  expect(JSON.parse(stdout)).not.toHaveProperty('exceeded_seals');
+  cluster.run('apply plan.json v/n1 v/n3 --apply');
+  expect(lengthsIn(cluster)).toEqual([12, 16, length]);
+});
+
 test('the steps start no node before the seal is confirmed', () => {
   const { steps } = JSON.parse(unflushed().run('diagnose v --json').stdout) as { steps: object[] };
   expect(steps).toMatchObject([{ kind: 'settle', commands: [] }, { kind: 'diagnose' }]);

@@ -67,6 +67,31 @@ test('refuses a seal that both replicas exceed, although one sealed file ends in
   ]);
 });
 
+test('keeps an overrun if a follower has records after lost pages at the seal', async () => {
+  const lostPages = Buffer.alloc(8192);
+  const cluster = smallCluster([sealedAs(0, 0, 3)], {
+    [S0]: [
+      log(0, frames(0, 300)),
+      log(0, frames(0, 3), lostPages, frames(250, 300), lostPages),
+      log(0, frames(0, 3)),
+    ],
+  });
+  const [result] = await applySettle(cluster);
+  expect(result).toMatchObject({ replica: N1, error: { code: 'EMETADATA' } });
+  expect(logOnN1(cluster)).toEqual(frames(0, 300));
+});
+
+test('keeps a last sealed record that looks torn because of a flipped bit', async () => {
+  const flipped = Buffer.concat([frames(0, 3), Buffer.alloc(8192)]);
+  const position = frames(0, 3).length - 6;
+  flipped.writeUInt8(flipped.readUInt8(position) ^ 1, position);
+  const cluster = smallCluster([sealedAs(0, 0, 3, { replica_set: [N1] })], {
+    [S0]: [log(0, flipped)],
+  });
+  expect(await applySettle(cluster)).toMatchObject([{ outcome: 'damaged', droppedBytes: 0 }]);
+  expect(logOnN1(cluster)).toEqual(flipped);
+});
+
 test('does not resume the interrupted settle of a copy that --failed excludes', async () => {
   const seal = { startOffset: 0n, endOffset: 3n, byteSize: BigInt(frames(0, 3).length) };
   const SETTLING = renderSettlingMarker({ ...seal, quarantine: null, manifests: [] });

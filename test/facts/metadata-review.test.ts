@@ -109,6 +109,7 @@ describe('the collected files', () => {
       files: NO_FILES,
       staleness: new Map(),
       majorities: new Map(),
+      awaitingReplicas: new Set(),
       expiries: new Map(),
       unlisted: new Map(),
       leftovers: new Set(),

@@ -66,7 +66,7 @@ export const settleCommand: CommandSpec<typeof OPTIONS> = {
     1: 'short or corrupt copies, orphaned fences, copies still to settle, skipped overruns, copies for which a Raft minority has no seal, or no copy could be compared',
     2: 'invalid input',
     3: 'I/O or system error, or a host could not be reached',
-    4: 'refused: a file is open, the log directory is locked, or the batch or metadata is stale',
+    4: 'refused: a file is open, the log directory is locked, the batch or metadata is stale, or a majority has records beyond a seal',
   },
   run: runSettle,
 };

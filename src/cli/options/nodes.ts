@@ -25,7 +25,7 @@ export const RA_DIRS = listOption(
 
 export const TRUST_METADATA = listOption(
   '--trust-metadata <segment>',
-  'change this segment even if its metadata looks stale',
+  'change this segment even if its metadata looks stale, or a majority has records beyond its seal',
   String,
 ).helpGroup(GROUPS.input);
 

@@ -190,7 +190,7 @@ function checkSeals(
   const { copiesOf } = evidence.files;
   const refusals = new Map<string, Refusal>();
   const seals: SealContext[] = [];
-  const majorities = new BatchMajorities(evidence, supplied);
+  const majorities = new BatchMajorities(evidence, supplied, 'sampled');
 
   for (const segment of segments) {
     const verdict = authorize(evidence, { segment });

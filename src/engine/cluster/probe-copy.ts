@@ -33,37 +33,31 @@ import {
 } from '../../policy/metadata/cluster-files.js';
 import { framesFrom } from '../../policy/runs/corrupt-regions.js';
 import type { Seal } from '../../policy/seal/seal-decision.js';
-import { listCopyFiles, type LogFile } from '../copies/copy-files.js';
+import { listCopyFiles, type CopyFiles, type LogFile } from '../copies/copy-files.js';
 import { probeFile } from '../reading/probe.js';
 import { orProblem } from '../runtime/problem.js';
 
+type CopyReader<T> = (files: readonly LogFile[], isFenced: boolean) => T | null;
+
 /**
- * A probe remembers each fact that it has read, so every check needs a new one.
+ * A probe remembers its listing and each fact that it has read, so every check needs a new one.
  * Read errors yield "unknown"; commands report them when they read the full copy.
  *
  * @param directory `null` for a copy on another host.
  */
 export function probeCopy(disk: Disk, node: string, directory: string | null): CopyProbe {
-  let latestFiles: readonly LogFile[] | undefined;
-  const probe = <T>(read: (files: readonly LogFile[], isFenced: boolean) => T | null) => {
-    let fact: T | null = null;
-    return () => {
-      if (directory === null) return null;
-      fact ??= orProblem(directory, [], () => {
-        const { logFiles, fenced } = listCopyFiles(disk, directory);
-        latestFiles = logFiles;
-        return read(logFiles, fenced);
-      });
-      return fact;
-    };
+  let listing: CopyFiles | undefined;
+  const readCopy = <T>(read: CopyReader<T>): T | null => {
+    if (directory === null) return null;
+    return orProblem(directory, [], () => {
+      listing ??= listCopyFiles(disk, directory);
+      return read(listing.logFiles, listing.fenced);
+    });
   };
-  // A sample justifies no write, so it can reuse the listing from which the size was taken.
-  const readSample = <T>(read: (files: readonly LogFile[]) => T): T | null =>
-    directory === null
-      ? null
-      : orProblem(directory, [], () =>
-          read(latestFiles ?? listCopyFiles(disk, directory).logFiles),
-        );
+  const probe = <T>(read: CopyReader<T>) => {
+    let fact: T | null = null;
+    return () => (fact ??= readCopy(read));
+  };
   const sizeOf = (files: readonly LogFile[]) =>
     BigInt(sumOf(files, (file) => probeFile(disk, file)));
   const recordBytes = (files: readonly LogFile[]) =>
@@ -88,15 +82,15 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
     logicalBytes: probe(sizeOf),
     recordBytes: probe(recordBytes),
     looksBlankFrom: (size) =>
-      readSample(
+      readCopy(
         (files) =>
           hasBlankPage(disk, files.at(-1), positionOf(files, size)) ?? recordBytes(files) <= size,
       ) === true,
     sampleSeal: (seal) =>
-      readSample((files) =>
+      readCopy((files) =>
         sampleLastFile(disk, files.at(-1), positionOf(files, seal.byteSize), seal),
       ) ?? 'undecided',
-    looksPreallocated: () => readSample((files) => endsInBlankSpace(disk, files)) === true,
+    looksPreallocated: () => readCopy((files) => endsInBlankSpace(disk, files)) === true,
   };
 }
 

@@ -351,7 +351,7 @@ function stepInputs(
 ): StepInputs {
   const { metadata, hosts, without = [], backfill = false } = request;
   const { boot, fixes, snapshot, outside, backups, cluster, backupRecords, start } = examination;
-  const { staleness, majorities, expiries, unlisted } = examination.review;
+  const { staleness, majorities, awaitingReplicas, expiries, unlisted } = examination.review;
   const { comparison, isRemote, running } = cluster;
   const { volumes, shards } = cluster.placement;
   const hasAllExpired = snapshot?.emptyRanges !== undefined && cluster.bareNodes.length === 0;
@@ -387,6 +387,7 @@ function stepInputs(
     isPartial: request.segments !== undefined,
     staleness,
     majorities,
+    awaitingReplicas,
     expiries,
     unlisted,
     opened: examination.opened,

@@ -40,6 +40,8 @@ export interface MetadataFindings {
   readonly staleness: Map<string, StalenessReason>;
   /** The segments in which a majority exceeds the seal. `staleness` has them too, possibly for another reason. */
   readonly majorities: Map<string, MajorityReason>;
+  /** The segments with an overrun that could be on a majority, depending on a replica that was not given. */
+  readonly awaitingReplicas: Set<string>;
   /** The listed segments that have or may have expired. */
   readonly expiries: Map<string, Expiry>;
   /** Omits the leftovers. */
@@ -56,12 +58,14 @@ export class MetadataReview {
   readonly #segments = new Map<string, Pick<ExaminedSegment, 'copies' | 'readings'>>();
   readonly #populatedNodes = new Set<string>();
   #unread: ReadonlySet<string> = new Set();
+  #without: readonly string[] = [];
 
   /** Returns the request to pass to the survey. */
   observe(request: DiagnoseRequest, { own }: ClusterState): DiagnoseRequest {
     let wasHealthy = true;
     let hasListedCopy = false;
     if (request.unread) this.#unread = request.unread.names;
+    if (request.without) this.#without = request.without;
     return {
       ...request,
       onCompared: (examined, healthy) => {
@@ -96,6 +100,7 @@ export class MetadataReview {
       files,
       staleness: new Map(),
       majorities: new Map(),
+      awaitingReplicas: new Set(),
       expiries: new Map(),
       unlisted: new Map(),
       leftovers: new Set(),
@@ -121,7 +126,7 @@ export class MetadataReview {
       // Running nodes seal segments at any time.
       const endOfCopies = running.length > 0 && control?.state === 'active' ? null : endOf(facts);
       judge(evidence, { segment, endOfCopies, agreeingSizes, isRepair: true });
-      addMajority(findings, evidence, facts);
+      addMajority(findings, evidence, facts, this.#without);
       const unlisted = evidence.check?.classify(segment);
       if (unlisted === 'leftover') findings.leftovers.add(segment);
       else if (unlisted) findings.unlisted.set(segment, unlisted);
@@ -171,6 +176,7 @@ function addMajority(
   findings: MetadataFindings,
   evidence: SealEvidence,
   facts: ComparedFacts,
+  without: readonly string[],
 ): void {
   const { segment } = facts;
   const entry = evidence.snapshot?.byName.get(segment);
@@ -178,11 +184,21 @@ function addMajority(
 
   const replicas = surveyedReplicas(facts, evidence.files.copiesOf(segment));
   const exceeded = findExceededSeal(evidence, { segment }, replicas);
-  if (!exceeded) return;
+  if (exceeded) {
+    const reason = majorityReason(evidence, { segment }, exceeded);
+    findings.majorities.set(segment, reason);
+    if (!findings.staleness.has(segment)) findings.staleness.set(segment, reason);
+    return;
+  }
 
-  const reason = majorityReason(evidence, { segment }, exceeded);
-  findings.majorities.set(segment, reason);
-  if (!findings.staleness.has(segment)) findings.staleness.set(segment, reason);
+  // A replica that was not given raises no alarm, but the overrun waits for it, as in a `settle` without `--partial`.
+  // Example: n2 and n3 exceed the seal. If a plan for n1 and n3 truncated n3, the next one would truncate n2 too.
+  const absent = facts.notSupplied.filter((node) => !without.includes(node));
+  if (absent.length === 0) return;
+
+  const unknown = absent.map((node) => ({ node, bytes: null }));
+  if (findExceededSeal(evidence, { segment }, [...replicas, ...unknown]))
+    findings.awaitingReplicas.add(segment);
 }
 
 function exists({ place }: CopyToCompare): boolean {

@@ -174,7 +174,7 @@ export async function stageSegments(
 
 function affectedSegments(request: StagingRequest): string[] {
   const { examination, diagnosis, donors, removed } = request;
-  const { staleness, expiries, unlisted } = examination.review;
+  const { staleness, awaitingReplicas, expiries, unlisted } = examination.review;
   const unhealthy = diagnosis.segments
     .filter(needsStaging)
     .filter(({ segment }) => !defersLoss(expiries.get(segment)))
@@ -184,6 +184,7 @@ function affectedSegments(request: StagingRequest): string[] {
     (name) =>
       isCopyName(name) &&
       !staleness.has(name) &&
+      !awaitingReplicas.has(name) &&
       !unlisted.has(name) &&
       !removed.has(name) &&
       !examination.dangerous.has(name),

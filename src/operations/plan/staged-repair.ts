@@ -64,7 +64,10 @@ export function dropTrustedDoubts(
   { trustMetadata }: PlanChoices,
 ): string[] {
   const trusted = trustMetadata.filter((segment) => isTrusted(segment, trustMetadata, snapshot));
-  for (const segment of trusted) review.expiries.delete(segment);
+  for (const segment of trusted) {
+    review.expiries.delete(segment);
+    review.awaitingReplicas.delete(segment);
+  }
   return trusted.filter((segment) => review.staleness.delete(segment));
 }
 

@@ -54,7 +54,7 @@ export async function checkBatch(
   const hasRunningNodes = batch.reading.running.length > 0;
 
   const compareWithVolumes = async (evidence: SealEvidence) => {
-    const majorities = new BatchMajorities(evidence, batch.supplied);
+    const majorities = new BatchMajorities(evidence, batch.supplied, 'verified');
     const copies = batch.copies.map((selected) => authorizeCopy(evidence, majorities, selected));
     const unowned = unownedOffsets(evidence);
     const newer = hasRunningNodes ? newerSegments(evidence) : [];

@@ -232,12 +232,15 @@ function* readAgainstSeal(
   // A bad sector after the sealed end can be truncated. An earlier one needs a repair.
   const reachesEnd = reading.state.nextOffset >= options.endOffset;
   if (tolerant.firstError && !reachesEnd) throw tolerant.firstError;
+  const isTornEarly = !reachesEnd && file.classification === 'torn';
+  const mayBeRecord = isTornEarly && reading.format.mayBeRecord(tolerant, file.validBytes);
   requireUnchanged(source);
 
   const { bytes, lastBatch, index, manifest } = reading.belowEnd;
   if (!index) throw new RangeError('internal error: no index was built while reading a log file');
   return {
     ...file,
+    mayBeRecord,
     unreachableRecords: beyond ? beyond.records : 0,
     ...(unreadable[0] !== undefined && { firstUnreadablePosition: unreadable[0] }),
     sidecars: {

@@ -2,6 +2,7 @@
 import type { NodeCopies } from '../../control-plane/inventory.js';
 import type { SealFindings, UndecidedSeal } from '../../control-plane/lost-safeguards.js';
 import type { SealEvidence } from './authorize.js';
+import { isLarger, type BlankSpace } from './exceeded-seals.js';
 import {
   findExceededSeal,
   measuredCopies,
@@ -13,12 +14,14 @@ import {
 export class BatchMajorities {
   readonly #evidence: SealEvidence;
   readonly #nodes: readonly NodeCopies[];
+  readonly #blankSpace: BlankSpace;
   readonly #bySegment = new Map<string, ExceededSeal | null>();
 
   /** @param nodes the measured nodes, including those of inventories. */
-  constructor(evidence: SealEvidence, nodes: readonly NodeCopies[]) {
+  constructor(evidence: SealEvidence, nodes: readonly NodeCopies[], blankSpace: BlankSpace) {
     this.#evidence = evidence;
     this.#nodes = nodes;
+    this.#blankSpace = blankSpace;
   }
 
   /** Call it right after `authorize`, whose listings of the copies are then reused. */
@@ -28,7 +31,7 @@ export class BatchMajorities {
     if (known !== undefined) return known;
 
     const copies = measuredCopies(this.#evidence.files, this.#nodes, segment);
-    const exceeded = findExceededSeal(this.#evidence, claim, copies);
+    const exceeded = findExceededSeal(this.#evidence, claim, copies, this.#blankSpace);
     this.#bySegment.set(segment, exceeded);
     return exceeded;
   }
@@ -61,6 +64,6 @@ function isSuspectBySize({
 }: ExceededSeal): boolean {
   if (isFromBatch) return true;
 
-  const larger = copies.filter(({ bytes }) => typeof bytes === 'bigint' && bytes > seal.byteSize);
-  return larger.filter(({ node }) => excesses.has(node)).length === replicaSet.length;
+  const suspects = copies.filter((copy) => isLarger(copy, seal) && excesses.has(copy.node));
+  return suspects.length === replicaSet.length;
 }

@@ -43,6 +43,12 @@ export interface ExceedingMajority {
 }
 
 /**
+ * How far a copy is read if the page after its seal is blank. Lost pages can hide later records from a sample, so
+ * any command that writes verifies the rest. `plan-overrun` would take many times as long with that.
+ */
+export type BlankSpace = 'verified' | 'sampled';
+
+/**
  * Returns `null` if too few replicas exceed the seal.
  *
  * @param copies of the given nodes. A replica that was not given is evidence of nothing.
@@ -51,9 +57,10 @@ export function exceedingMajority(
   seal: Seal,
   replicaSet: readonly string[],
   copies: readonly ReplicaCopy[],
+  blankSpace: BlankSpace = 'verified',
 ): ExceedingMajority | null {
   const replicas = copies.filter(({ node }) => replicaSet.includes(node));
-  const excesses = findExcesses(seal, replicas, replicaSet.length);
+  const excesses = findExcesses(seal, replicas, replicaSet.length, blankSpace);
   if (!excesses) return null;
 
   const countOf = (kind: Excess) => [...excesses.values()].filter((one) => one === kind).length;
@@ -73,12 +80,13 @@ export function exceedingMajority(
 
 /**
  * Examines the copies with the cheapest means first: their sizes, then a sample, and then a full read. Returns `null`
- * as soon as too few are left for a majority, so an ordinary overrun costs at most a few pages.
+ * as soon as too few are left for a majority.
  */
 function findExcesses(
   seal: Seal,
   copies: readonly ReplicaCopy[],
   replicas: number,
+  blankSpace: BlankSpace,
 ): Map<string, Excess> | null {
   // A smaller copy can exceed the seal too: it may have lost a file, and a corrupt file of batches has the size 0.
   const candidates = copies.filter(({ bytes }) => bytes !== seal.byteSize);
@@ -90,23 +98,31 @@ function findExcesses(
   };
 
   const undecided: ReplicaCopy[] = [];
+  const lookBlank: ReplicaCopy[] = [];
   for (const copy of candidates) {
     if (!isMajority(remaining, replicas)) return null;
 
     const excess = sampledExcess(copy, seal);
     if (excess === 'undecided') undecided.push(copy);
+    else if (!excess && blankSpace === 'verified' && isLarger(copy, seal)) lookBlank.push(copy);
     else record(copy.node, excess);
   }
   for (const copy of undecided) {
     if (!isMajority(remaining, replicas)) return null;
-    record(copy.node, readExcess(copy, seal));
+    record(copy.node, excessOf(copy, seal));
+  }
+
+  // Most followers have a blank tail, so it is read only beside a copy that exceeds the seal.
+  if (excesses.size === 0) return null;
+  for (const copy of lookBlank) {
+    if (!isMajority(remaining, replicas)) return null;
+    record(copy.node, excessOf(copy, seal));
   }
   return isMajority(remaining, replicas) ? excesses : null;
 }
 
-/** What one copy has beyond the seal; `null` if nothing that counts. */
-export function excessOf(copy: ReplicaCopy, seal: Seal): Excess | null {
-  return findExcesses(seal, [copy], 1)?.get(copy.node) ?? null;
+export function isLarger({ bytes }: ReplicaCopy, { byteSize }: Seal): boolean {
+  return typeof bytes === 'bigint' && bytes > byteSize;
 }
 
 function sampledExcess({ bytes, records }: ReplicaCopy, seal: Seal): Excess | 'undecided' | null {
@@ -119,7 +135,8 @@ function sampledExcess({ bytes, records }: ReplicaCopy, seal: Seal): Excess | 'u
   return sample === 'undecided' ? sample : null;
 }
 
-function readExcess({ bytes, records }: ReplicaCopy, seal: Seal): Excess | null {
+/** Reads the copy in full. Returns `null` if it has nothing beyond the seal that counts. */
+export function excessOf({ bytes, records }: ReplicaCopy, seal: Seal): Excess | null {
   // Asking for both facts at once saves a remote host a second read.
   const endOffset = records?.endOffset() ?? null;
   const framesEndOffset = records?.framesEndOffset() ?? null;

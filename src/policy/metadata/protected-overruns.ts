@@ -12,6 +12,7 @@ import { ownEntryOf, raftStanding } from './contradictions.js';
 import {
   exceedingMajority,
   excessOf,
+  type BlankSpace,
   type ExceedingMajority,
   type Excess,
   type ReplicaCopy,
@@ -37,18 +38,19 @@ export function findExceededSeal(
   { snapshot, own }: SealEvidence,
   { segment, saved }: SealClaim,
   copies: readonly ReplicaCopy[],
+  blankSpace?: BlankSpace,
 ): ExceededSeal | null {
   const entry = snapshot?.byName.get(segment);
   const seal = entry?.state === 'sealed' ? sealOf(entry) : saved?.seal;
   if (!seal) return null;
 
   const replicaSet = (entry ?? ownEntryOf(segment, own) ?? saved?.context)?.replicaSet ?? [];
-  const majority = exceedingMajority(seal, replicaSet, copies);
+  const majority = exceedingMajority(seal, replicaSet, copies, blankSpace);
   if (majority) return { ...majority, seal, copies, replicaSet };
   if (!saved?.majority) return null;
 
   const excesses = new Map<string, Excess>();
-  for (const copy of copies) {
+  for (const copy of copies.filter(({ bytes }) => bytes !== seal.byteSize)) {
     const excess = excessOf(copy, seal);
     if (excess) excesses.set(copy.node, excess);
   }

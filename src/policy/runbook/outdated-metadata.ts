@@ -87,16 +87,17 @@ export function isUnlistedOnlyOnMinority({
   return segments.every((segment) => unlisted.has(segment) && !listing.mayBeLive(segment));
 }
 
-/** The segments that wait for better metadata, or for a copy that could complete a majority to be readable. All others can be repaired now. */
+/** The segments that wait for better metadata, or for a copy that could complete a majority. All others can be repaired now. */
 export function deferredSegments(
   diagnoses: readonly SegmentDiagnosis[],
-  { unlisted, expiries, staleness }: StepInputs,
+  { unlisted, expiries, staleness, awaitingReplicas }: StepInputs,
 ): Set<SegmentDiagnosis> {
   const hasNewer = diagnoses.some(({ segment }) => unlisted.get(segment) === 'newer');
   const isDeferred = ({ segment }: SegmentDiagnosis): boolean =>
     unlisted.get(segment) === 'newer' ||
     unlisted.get(segment) === 'topic' ||
     expiries.get(segment) === 'deleted' ||
+    awaitingReplicas.has(segment) ||
     staleness.get(segment) === 'unreadable_majority' ||
     requiresNewerMetadata(staleness.get(segment), hasNewer);
   return new Set(diagnoses.filter(isDeferred));

@@ -104,6 +104,8 @@ export interface StepInputs extends BackupLocation {
   readonly staleness: ReadonlyMap<string, StalenessReason>;
   /** The segments in which a majority exceeds the seal. */
   readonly majorities: ReadonlyMap<string, MajorityReason>;
+  /** The segments whose overruns wait for a replica that was not given. */
+  readonly awaitingReplicas: ReadonlySet<string>;
   readonly expiries: ReadonlyMap<string, Expiry>;
   /** The interrupted restores. */
   readonly restoring: ReadonlyMap<CopyDiagnosis, InterruptedRestore>;

@@ -33,6 +33,8 @@ export interface ScannedLogFile {
   readonly classification: TailClass;
   /** Intact frames after the first corrupt byte. */
   readonly framesBeyond: number;
+  /** The torn tail is a full-length frame, so it may be a corrupt record. Only `settle` checks that. */
+  readonly mayBeRecord?: boolean;
   /** Position of the first record with an unexpected offset, if any. */
   readonly firstOutOfSequencePosition?: number;
   /** Position of the first frame that verifies but cannot be decoded, if any. */
@@ -193,9 +195,13 @@ function decideShort(files: readonly ScannedLogFile[], seal: Seal): SealDecision
   };
 }
 
-/** A torn tail is harmless only in the last file, and only if no intact frames follow it. */
-function isDamaged({ classification, framesBeyond }: ScannedLogFile, isLast: boolean): boolean {
-  if (classification === 'torn') return !isLast || framesBeyond > 0;
+/**
+ * A torn tail is harmless only in the last file, and only if it has no record. Example: the last sealed record has a
+ * flipped bit before blank space, and so looks torn. A plan can correct that bit, unless a settle has removed the record.
+ */
+function isDamaged(file: ScannedLogFile, isLast: boolean): boolean {
+  const { classification, framesBeyond, mayBeRecord = false } = file;
+  if (classification === 'torn') return !isLast || framesBeyond > 0 || mayBeRecord;
   return classification === 'rot';
 }
 

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { SealSample } from '../../../src/policy/metadata/cluster-files.js';
 import {
   exceedingMajority,
+  type BlankSpace,
   type ExceedingMajority,
   type ReplicaCopy,
 } from '../../../src/policy/metadata/exceeded-seals.js';
@@ -22,6 +23,8 @@ const COPIES = {
   exact: { bytes: 123n, sample: 'ends', end: 3n },
   short: { bytes: 41n, sample: 'ends', end: 1n },
   blank: { bytes: 4096n, sample: 'ends', end: 3n },
+  /** Lost pages at the seal look like a blank tail, but records follow them. */
+  lostPages: { bytes: 65536n, sample: 'ends', end: 90n },
   overrun: { bytes: 205n, sample: 'exceeds', end: 5n },
   batches: { bytes: 205n, sample: 'undecided', end: 5n },
   /** A file that fails verification has no logical size, but this one has intact records beyond the seal. */
@@ -42,7 +45,7 @@ const COPIES = {
 
 type Kind = keyof typeof COPIES;
 
-function judge(kinds: readonly Kind[], replicas: number) {
+function judge(kinds: readonly Kind[], replicas: number, blankSpace: BlankSpace = 'sampled') {
   let fullReads = 0;
   const copies = kinds.map((kind, index): ReplicaCopy => {
     const copy: Copy = COPIES[kind];
@@ -58,7 +61,7 @@ function judge(kinds: readonly Kind[], replicas: number) {
     return { node, bytes, records };
   });
   const replicaSet = Array.from({ length: replicas }, (_, index) => nodeAt(index));
-  const majority = exceedingMajority(SEAL, replicaSet, copies);
+  const majority = exceedingMajority(SEAL, replicaSet, copies, blankSpace);
   return { majority, fullReads };
 }
 
@@ -106,6 +109,18 @@ test.each<[Kind[], number, ExceedingMajority['evidence'] | null, number]>([
   [['overrun', 'unlistable', 'exact', 'exact', 'exact'], 5, null, 0],
 ])('judges the copies %j of %i replicas', (kinds, replicas, evidence, reads) => {
   const { majority, fullReads } = judge(kinds, replicas);
+  expect([majority?.evidence ?? null, fullReads]).toEqual([evidence, reads]);
+});
+
+test.each<[Kind[], ExceedingMajority['evidence'] | null, number]>([
+  [['overrun', 'lostPages', 'exact'], 'records', 1],
+  [['blank', 'lostPages', 'batches'], 'records', 3],
+  [['overrun', 'blank', 'blank'], null, 2],
+  [['overrun', 'short', 'exact'], null, 0],
+  [['exact', 'blank', 'blank'], null, 0],
+  [['blank', 'blank', 'blank'], null, 0],
+])('verifies the blank space of %j only beside an overrun', (kinds, evidence, reads) => {
+  const { majority, fullReads } = judge(kinds, 3, 'verified');
   expect([majority?.evidence ?? null, fullReads]).toEqual([evidence, reads]);
 });
 

@@ -142,7 +142,7 @@ describe('a batch from inventories', () => {
       return { node, copies: new Map([[S0, copy]]), complete: true };
     });
     const evidence = evidenceOf({ snapshot: SNAPSHOT, own: ABSENT }, NO_FILES);
-    const majorities = new BatchMajorities(evidence, nodes);
+    const majorities = new BatchMajorities(evidence, nodes, 'sampled');
     majorities.examine({ segment: S0 });
     expect(majorities.findings()).toEqual(findings);
   });

@@ -29,6 +29,13 @@ describe('decideSeal', () => {
     ['an empty file at the end', [file(0, 10), file(10, 0)], 'fenced', 10, 0],
     ['rot after the records', [file(0, 10, rot)], 'confirmed', 10, 0],
     ['rot in a file past the records', [file(0, 10), file(10, 0, rot)], 'confirmed', 10, 0],
+    [
+      'a full-length frame that looks torn',
+      [file(0, 9, { ...torn, mayBeRecord: true })],
+      'damaged',
+      9,
+      0,
+    ],
     ['rot before the file with the end', [file(0, 4, rot), file(4, 6)], 'damaged', 4, 0],
     ['an undecodable last record', [file(0, 12, undecodable(9))], 'damaged', 12, 0],
     ['an undecodable record past the end', [file(0, 12, undecodable(10))], 'trimmed', 12, 2],
