@@ -185,8 +185,17 @@ function readSealTime(node: JsonNode, warnings: SealTimeWarnings): SealTime {
   const excerptTime = readExcerptTime(node);
   if (excerptTime.kind !== 'absent' || node.has('sealed_at')) return excerptTime;
 
-  const unknownKeys = node.keys().filter((key) => !RESPONSE_KEYS.includes(key));
+  // A key such as `"sealed": true` or `"sealedAt": null` has no time that could be lost.
+  const unknownKeys = node
+    .keys()
+    .filter((key) => !RESPONSE_KEYS.includes(key) && mayBeTime(node.field(key).value));
   return warnings.addMisspelled(node, unknownKeys) ? UNREADABLE_TIME : NO_TIME;
+}
+
+function mayBeTime(value: unknown): boolean {
+  return typeof value === 'string'
+    ? /\d/.test(value)
+    : value !== null && typeof value !== 'boolean';
 }
 
 /** The excerpt that `compare` prints has `sealed_before` in place of a date without a zone. */

@@ -1,15 +1,17 @@
 /* Follows each route on real volumes whose followers both have four acknowledged records beyond a correct seal. */
-import { readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { UnpackedCluster, type Access } from '../helpers/advice/unpacked-cluster.js';
 import { schemaViolations } from '../helpers/cli/schema.js';
 import { generateExceededSeal } from '../helpers/clusters/exceeded-seal.js';
+import { logName } from '../helpers/clusters/log-files.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 import { runInOneProcess } from '../helpers/gate/site.js';
 import { OPEN_FILES, requireLinux } from '../helpers/machine/linux.js';
 
 const SEGMENT = 'gc-r0-s0';
 const CONFIRMED = `--trust-metadata ${SEGMENT}`;
+const SEALED_BYTES = 1302;
 const BEYOND_SEAL = [12, 13, 14, 15];
 
 const unflushed = (access?: Access) => new UnpackedCluster('seals/unflushed-primary', access);
@@ -97,6 +99,17 @@ test.each([
   expect(JSON.parse(stdout)).not.toHaveProperty('exceeded_seals');
   cluster.run('apply plan.json v/n1 v/n3 --apply');
   expect(lengthsIn(cluster)).toEqual([12, 16, length]);
+});
+
+test.each([
+  ['waits for', '', true],
+  ['goes on after the declared loss of', ' --without malachi@malachi2', false],
+])('a repair %s a follower that was not given', (_, option, keepsOverrun) => {
+  const cluster = unflushed();
+  const path = cluster.at(`v/n3/log/${SEGMENT}/${logName(0)}`);
+  writeFileSync(path, readFileSync(path).fill(0xff, 60, 62));
+  cluster.run(`repair v/n1 v/n3 --metadata snapshot.json${option} --apply`);
+  expect(readFileSync(path).length > SEALED_BYTES).toBe(keepsOverrun);
 });
 
 test('the steps start no node before the seal is confirmed', () => {

@@ -28,23 +28,30 @@ import {
   writeCopy,
   type SmallCluster,
 } from '../helpers/clusters/small-cluster.js';
+import { withBadRange } from '../helpers/disk/bad-range.js';
 import { withoutProcesses } from '../helpers/disk/quiet-disk.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 
 /** The records appear to have been written an hour after the seal. */
 const FAST_CLOCK = { sealed_at: 1_700_000_000_000 - 3_600_000 };
 
-async function applySettle({ root, inputs }: SmallCluster, options: Partial<OverrunInputs> = {}) {
+const LOST_PAGES = Buffer.alloc(8192);
+
+async function applySettle(
+  { root, inputs }: SmallCluster,
+  options: Partial<OverrunInputs> = {},
+  { disk = nodeDisk, dropRot = false } = {},
+) {
   const request = {
     inputs: { ...inputs, ...options },
     plan: null,
     apply: true,
     all: true,
-    dropRot: false,
+    dropRot,
     quarantine: join(root, 'quarantine'),
     assumeStopped: false,
   };
-  const { results } = await settleLocalNodes(withoutProcesses(nodeDisk), request, {
+  const { results } = await settleLocalNodes(withoutProcesses(disk), request, {
     unseen: () => undefined,
   });
   return results;
@@ -68,17 +75,61 @@ test('refuses a seal that both replicas exceed, although one sealed file ends in
 });
 
 test('keeps an overrun if a follower has records after lost pages at the seal', async () => {
-  const lostPages = Buffer.alloc(8192);
   const cluster = smallCluster([sealedAs(0, 0, 3)], {
     [S0]: [
       log(0, frames(0, 300)),
-      log(0, frames(0, 3), lostPages, frames(250, 300), lostPages),
+      log(0, frames(0, 3), LOST_PAGES, frames(250, 300), LOST_PAGES),
       log(0, frames(0, 3)),
     ],
   });
   const [result] = await applySettle(cluster);
   expect(result).toMatchObject({ replica: N1, error: { code: 'EMETADATA' } });
   expect(logOnN1(cluster)).toEqual(frames(0, 300));
+});
+
+test.each([
+  ['lost pages, even with --drop-rot', frames(0, 3), true],
+  ['a torn write and lost pages', frames(0, 4).subarray(0, -20), false],
+])('keeps the records that the only replica has after %s', async (_, start, dropRot) => {
+  const bytes = Buffer.concat([start, LOST_PAGES, frames(250, 300), LOST_PAGES]);
+  const cluster = smallCluster([sealedAs(0, 0, 3, { replica_set: [N1] })], {
+    [S0]: [log(0, bytes)],
+  });
+  const results = await applySettle(cluster, {}, { dropRot });
+  expect(results).toMatchObject([{ error: { code: 'EMETADATA' } }]);
+  expect(logOnN1(cluster)).toEqual(bytes);
+});
+
+test('keeps the records that the only replica has around a bad sector beyond the seal', async () => {
+  const cluster = smallCluster([sealedAs(0, 0, 3, { replica_set: [N1] })], {
+    [S0]: [log(0, frames(0, 400))],
+  });
+  const disk = withBadRange(nodeDisk, join(cluster.root, 'n1', S0, logName(0)), 4096, 8192);
+  expect(await applySettle(cluster, {}, { disk })).toMatchObject([
+    { error: { code: 'EMETADATA' } },
+  ]);
+  expect(logOnN1(cluster)).toEqual(frames(0, 400));
+});
+
+test.each([
+  ['before the seal', 0, 300],
+  ['in blank space', 20480, 300],
+  ['at the seal', 12288, 310],
+])('settles an overrun unless a bad sector can hide a majority: %s', async (_, position, end) => {
+  const cluster = smallCluster([sealedAs(0, 0, 300)], {
+    [S0]: [
+      log(0, frames(0, 310)),
+      log(0, frames(0, 300), Buffer.alloc(32768)),
+      log(0, frames(0, 300)),
+    ],
+  });
+  const follower = join(cluster.root, 'n2', S0, logName(0));
+  await applySettle(
+    cluster,
+    {},
+    { disk: withBadRange(nodeDisk, follower, position, position + 1) },
+  );
+  expect(logOnN1(cluster)).toEqual(frames(0, end));
 });
 
 test('keeps a last sealed record that looks torn because of a flipped bit', async () => {
@@ -88,7 +139,7 @@ test('keeps a last sealed record that looks torn because of a flipped bit', asyn
   const cluster = smallCluster([sealedAs(0, 0, 3, { replica_set: [N1] })], {
     [S0]: [log(0, flipped)],
   });
-  expect(await applySettle(cluster)).toMatchObject([{ outcome: 'damaged', droppedBytes: 0 }]);
+  expect(await applySettle(cluster)).toMatchObject([{ outcome: 'short', droppedBytes: 0 }]);
   expect(logOnN1(cluster)).toEqual(flipped);
 });
 

@@ -239,9 +239,9 @@ const LARGE = encodeFrame({ ...recordAt(3), value: Buffer.alloc(9000, 'x') });
 
 test.each<[string, Files, SealSample]>([
   ['a blank tail', log(0, frames(0, 3), BLANK), 'ends'],
-  ['a torn write', log(0, frames(0, 4).subarray(0, -12)), 'ends'],
-  ['a torn header', log(0, frames(0, 3), frames(3, 4).subarray(0, 4)), 'ends'],
-  ['a torn write in blank space', log(0, frames(0, 4).subarray(0, -20), BLANK), 'ends'],
+  ['a torn write', log(0, frames(0, 4).subarray(0, -12)), 'undecided'],
+  ['a torn header', log(0, frames(0, 3), frames(3, 4).subarray(0, 4)), 'undecided'],
+  ['a torn write in blank space', log(0, frames(0, 4).subarray(0, -20), BLANK), 'undecided'],
   ['a large torn write', log(0, frames(0, 3), LARGE.subarray(0, 8000)), 'undecided'],
   [
     'a large torn write in blank space',

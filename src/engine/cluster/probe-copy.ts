@@ -11,7 +11,6 @@ import {
   startsWithMagic,
 } from '../../format/frame/frame-header.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
-import { isUnfinished } from '../../format/frame/rotted-record.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import {
@@ -25,6 +24,7 @@ import { findFramesAfterCorruption } from '../../format/scan/frames-after-corrup
 import { loadBytes } from '../../format/scan/loaded-bytes.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { isDamage } from '../../format/scan/tail.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { runToEnd } from '../../format/scan/walk.js';
 import {
   recordBytesOf,
@@ -153,11 +153,9 @@ function sampleLastFile(
     const isRecord =
       head !== null &&
       (isInPage ? frameChecksumMatches(file, head) : !isBlankBefore(file, head.end));
-    if (isRecord) return head.offset >= endOffset ? 'exceeds' : 'undecided';
 
-    const isTorn =
-      isInPage && !logFile.sealed && isUnfinished(prefixSource(file, pageEnd), position);
-    return isTorn ? 'ends' : 'undecided';
+    // What looks like a torn write can be a lost page, with records after it.
+    return isRecord && head.offset >= endOffset ? 'exceeds' : 'undecided';
   });
 }
 
@@ -184,32 +182,44 @@ function recordBytesIn(disk: Disk, { path, baseOffset }: LogFile): number {
 interface LogEnd {
   readonly endOffset: bigint;
   readonly corruptTailOffset: bigint | null;
-  readonly framesEndOffset: bigint;
-}
-
-function endingAt(endOffset: bigint): LogEnd {
-  return { endOffset, corruptTailOffset: null, framesEndOffset: endOffset };
+  readonly framesEndOffset: bigint | null;
 }
 
 function endOf(disk: Disk, lastFile: LogFile | undefined): LogEnd | null {
   if (!lastFile) return null;
-  const { path, baseOffset, sealed } = lastFile;
-  return withFile(disk, path, (file) =>
-    runToEnd(
-      withKernel(function* (kernel) {
-        const reading = yield* readLogFile(file, kernel, { baseOffset, parse: false });
-        const { format, validBytes, classification, state } = reading;
-        const endOffset = baseOffset + BigInt(state.records);
-        if (!isDamage(classification)) return endingAt(endOffset);
-        const later = format.findAfterCorruption(file, validBytes, endOffset, kernel);
-        const { lastOffset } = yield* sumFrames(later, endOffset);
-        if (lastOffset !== null && lastOffset >= endOffset) return endingAt(lastOffset + 1n);
-        if (!sealed && format.isUnfinished(file, validBytes)) return endingAt(endOffset);
-        const frames = framesFrom({ source: file, position: validBytes, offset: endOffset });
-        return { endOffset, corruptTailOffset: endOffset, framesEndOffset: frames.end };
-      }),
-    ),
+  return withFile(disk, lastFile.path, (file) =>
+    runToEnd(withKernel((kernel) => readEnd(new TolerantSource(file), kernel, lastFile))),
   );
+}
+
+/** A bad sector hides only its own records, so it matters only if no intact record follows it. */
+function* readEnd(
+  file: TolerantSource,
+  kernel: FrameKernel,
+  { baseOffset, sealed }: LogFile,
+): Interruptible<LogEnd> {
+  const reading = yield* readLogFile(file, kernel, { baseOffset, parse: false });
+  const { format, validBytes, classification, state } = reading;
+  const endOffset = baseOffset + BigInt(state.records);
+  const endingAt = (offset: bigint, position: number): LogEnd => {
+    const hidesEnd = file.holes.some((hole) => hole.position >= position);
+    return {
+      endOffset: offset,
+      corruptTailOffset: null,
+      framesEndOffset: hidesEnd ? null : offset,
+    };
+  };
+  if (!isDamage(classification)) return endingAt(endOffset, file.size);
+
+  const later = format.findAfterCorruption(file, validBytes, endOffset, kernel);
+  const { lastOffset, endPosition } = yield* sumFrames(later, endOffset);
+  if (lastOffset !== null && lastOffset >= endOffset)
+    return endingAt(lastOffset + 1n, endPosition ?? validBytes);
+  if (!sealed && format.isUnfinished(file, validBytes)) return endingAt(endOffset, validBytes);
+
+  const frames = framesFrom({ source: file, position: validBytes, offset: endOffset });
+  const framesEndOffset = file.firstError ? null : frames.end;
+  return { endOffset, corruptTailOffset: endOffset, framesEndOffset };
 }
 
 function withRecords<T>(

@@ -126,7 +126,8 @@ export class MetadataReview {
       // Running nodes seal segments at any time.
       const endOfCopies = running.length > 0 && control?.state === 'active' ? null : endOf(facts);
       judge(evidence, { segment, endOfCopies, agreeingSizes, isRepair: true });
-      addMajority(findings, evidence, facts, this.#without);
+      const readings = this.#segments.get(segment)?.readings ?? new Map();
+      addMajority(findings, evidence, facts, readings, this.#without);
       const unlisted = evidence.check?.classify(segment);
       if (unlisted === 'leftover') findings.leftovers.add(segment);
       else if (unlisted) findings.unlisted.set(segment, unlisted);
@@ -176,13 +177,14 @@ function addMajority(
   findings: MetadataFindings,
   evidence: SealEvidence,
   facts: ComparedFacts,
+  readings: ExaminedSegment['readings'],
   without: readonly string[],
 ): void {
   const { segment } = facts;
   const entry = evidence.snapshot?.byName.get(segment);
-  if (entry?.state !== 'sealed' || !mayBeExceeded(facts, sealOf(entry))) return;
+  if (entry?.state !== 'sealed' || !mayBeExceeded(facts, readings, sealOf(entry))) return;
 
-  const replicas = surveyedReplicas(facts, evidence.files.copiesOf(segment));
+  const replicas = surveyedReplicas(facts, readings, evidence.files.copiesOf(segment));
   const exceeded = findExceededSeal(evidence, { segment }, replicas);
   if (exceeded) {
     const reason = majorityReason(evidence, { segment }, exceeded);

@@ -1,4 +1,6 @@
 /* Describes the copies that a survey has read, so that the rule for exceeded seals need not read them again. */
+import type { CopyReading } from '../../engine/reading/copy-reading.js';
+import { isBadSector } from '../../engine/runtime/bad-sectors.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type { ComparedFacts } from '../../policy/assess/copy-state.js';
 import type { CopyProbe, SealSample } from '../../policy/metadata/cluster-files.js';
@@ -6,22 +8,27 @@ import type { ReplicaCopy } from '../../policy/metadata/exceeded-seals.js';
 import { intactEndOf, type CopyHolding } from '../../policy/model/copy-holding.js';
 import type { Seal } from '../../policy/seal/seal-decision.js';
 
+/** By node. */
+type Readings = ReadonlyMap<string, CopyReading>;
+
 /** Only an intact overrun or a read error can protect a copy, so any other fault needs no further read. */
-export function mayBeExceeded({ copies }: ComparedFacts, seal: Seal): boolean {
-  return [...copies.values()].some(
-    (holding) => holding.status === 'unreadable' || compareWithSeal(holding, seal) === 'exceeds',
+export function mayBeExceeded({ copies }: ComparedFacts, readings: Readings, seal: Seal): boolean {
+  return [...copies].some(
+    ([node, holding]) =>
+      hasReadError(holding, readings.get(node)) || compareWithSeal(holding, seal) === 'exceeds',
   );
 }
 
-/** @param probes are asked only about an unreadable copy, or about the frames in a corrupt tail. */
+/** @param probes are asked only about a copy with a read error, or about the frames in a corrupt tail. */
 export function surveyedReplicas(
   { copies }: ComparedFacts,
+  readings: Readings,
   probes: readonly CopyProbe[],
 ): ReplicaCopy[] {
   const replicas: ReplicaCopy[] = [];
   for (const [node, holding] of copies) {
     const probe = probes.find((one) => one.node === node);
-    if (holding.status === 'unreadable') {
+    if (hasReadError(holding, readings.get(node))) {
       replicas.push({ node, bytes: probe?.logicalBytes() ?? null, records: probe });
     } else if (probe) {
       const sampleSeal = (seal: Seal) => compareWithSeal(holding, seal);
@@ -31,6 +38,10 @@ export function surveyedReplicas(
     }
   }
   return replicas;
+}
+
+function hasReadError({ status }: CopyHolding, reading: CopyReading | undefined): boolean {
+  return status === 'unreadable' || reading?.problems.some(isBadSector) === true;
 }
 
 function compareWithSeal(holding: CopyHolding, seal: Seal): SealSample {

@@ -1,6 +1,8 @@
 /* Applies the verdicts of `authorize` to the planned repairs. */
 import { confirmedLossText } from '../../control-plane/lost-safeguards.js';
 import { larger } from '../../basics/bigints.js';
+import { sentenceList } from '../../basics/counting.js';
+import { DATA_LOSS } from '../../basics/next-command.js';
 import type { Disk } from '../../disk/disk.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
 import { NOTHING_TO_REBUILD } from '../../engine/assess/segment-rebuild.js';
@@ -18,7 +20,7 @@ import {
 } from '../../policy/metadata/remedies.js';
 import { refusalText } from '../../policy/metadata/remedy-text.js';
 import { segmentTargetOf } from '../../policy/model/assessment-request.js';
-import { exceededAmong } from './exceeded-copies.js';
+import { awaitedReplicas, exceededAmong } from './exceeded-copies.js';
 import { chooseNames, tasksOf, type TaskInputs } from './plan-tasks.js';
 import { jobFor, repairJob } from './repair-job.js';
 import { pendingSegmentOf, type PendingSegment } from './segment-result.js';
@@ -88,21 +90,47 @@ export function guardRepair(
     return withheld(skip('the metadata may be stale'), refusalText(advice, snapshot), advice);
   }
 
-  // A repair leaves an overrun to `settle`, unless it rewrites that copy anyway.
-  const rewritten = pending.rebuilds.flatMap((rebuild) => (rebuild?.exists ? rebuild.node : []));
-  // Only an intact overrun or a read error can protect a copy, so the usual repair reads nothing again.
-  const mayBeExceeded = pending.hasOverrun === true || problems.length > 0;
-  const exceeded = mayBeExceeded ? exceededAmong(evidence, task, rewritten) : null;
-  const refusal = refuseTruncation(evidence, { segment }, exceeded, rewritten);
-  if (refusal) {
+  const protection = protectOverruns(evidence, task, pending, problems.length > 0, warn);
+  if (protection) {
     // It is not withheld, because a second attempt without metadata would spread the records beyond the seal.
     const skipped = { ...skip('a majority may exceed the seal'), problems };
-    return withProblem(skipped, refusal.message, refusal.advice);
+    return withProblem(skipped, protection.message, protection.advice);
   }
-  if (exceeded) warn?.(confirmedLossText(segment));
 
   if (verdict.legalHold !== null && hasChanges) legalHold?.(verdict.legalHold);
   return { ...reported, permit: verdict.permit };
+}
+
+/**
+ * Returns why the segment's copies must not be rewritten, or `null`. A repair leaves an overrun to `settle`,
+ * unless it rewrites that copy anyway.
+ */
+function protectOverruns(
+  evidence: SealEvidence,
+  task: RepairTask,
+  { rebuilds, hasOverrun }: PendingSegment,
+  hasReadErrors: boolean,
+  warn: GuardOptions['warn'],
+): { readonly message: string; readonly advice?: RefusalAdvice } | null {
+  // Only an intact overrun or a read error can protect a copy, so the usual repair reads nothing again.
+  if (!hasOverrun && !hasReadErrors) return null;
+
+  const { segment } = task;
+  const rewritten = rebuilds.flatMap((rebuild) => (rebuild?.exists ? rebuild.node : []));
+  const exceeded = exceededAmong(evidence, task, rewritten);
+  if (exceeded) {
+    const refusal = refuseTruncation(evidence, { segment }, exceeded, rewritten);
+    if (!refusal) warn?.(confirmedLossText(segment));
+    return refusal;
+  }
+
+  const awaited = awaitedReplicas(evidence, task, rewritten);
+  if (awaited.length === 0) return null;
+
+  const nodes = sentenceList(awaited);
+  return {
+    message: `${segment}: a repair would remove records beyond the seal, which a majority may have. Add the log directory of ${nodes}. ${DATA_LOSS}only if a node is permanently lost, add --without NODE`,
+  };
 }
 
 /** Without metadata, a truncated copy looks the same as an overrun on the other replicas. */

@@ -49,12 +49,14 @@ export async function checkBatch(
   disk: Disk,
   inputs: OverrunInputs,
   batch: SelectedBatch,
+  dropRot: boolean,
 ): Promise<CheckedBatch> {
   const { source, state, counts, sizeFindings } = batch;
   const hasRunningNodes = batch.reading.running.length > 0;
 
   const compareWithVolumes = async (evidence: SealEvidence) => {
-    const majorities = new BatchMajorities(evidence, batch.supplied, 'verified');
+    const blankSpace = dropRot ? 'verified' : 'beside_overrun';
+    const majorities = new BatchMajorities(evidence, batch.supplied, blankSpace);
     const copies = batch.copies.map((selected) => authorizeCopy(evidence, majorities, selected));
     const unowned = unownedOffsets(evidence);
     const newer = hasRunningNodes ? newerSegments(evidence) : [];

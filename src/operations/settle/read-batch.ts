@@ -96,7 +96,7 @@ async function readBatchOnce(
       ? await selectNewBatch(disk, inputs, accessByNode, { all, dropRot, progress, note })
       : await selectSavedBatch(disk, plan, inputs, accessByNode, planLimit);
 
-  const checked = await checkBatch(disk, inputs, selected);
+  const checked = await checkBatch(disk, inputs, selected, dropRot);
   return { ...checked, cluster, transientUnreached: [] };
 }
 

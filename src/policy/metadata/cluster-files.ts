@@ -16,6 +16,7 @@ export const COPY_FACTS = [
   // Identifies the copy's history. Unknown if the first record is corrupt.
   'firstTimestamp',
   // Like `endOffset`, but also counts the complete frames in a corrupt tail. Garbage and a torn write are none.
+  // Unknown if a bad sector follows the last intact record.
   'framesEndOffset',
   // The size that a node compares with the sealed size.
   'logicalBytes',
@@ -26,9 +27,9 @@ export const COPY_FACTS = [
 export type CopyFact = (typeof COPY_FACTS)[number];
 
 /**
- * - `ends`: the copy is shorter, or only blank space or a torn write follows
+ * - `ends`: the copy is shorter, or only blank space follows
  * - `exceeds`: a record beyond the seal starts there
- * - `undecided`: only a full read can tell, as with corruption, batches or a wrong sealed size
+ * - `undecided`: only a full read can tell, as with a torn write, corruption, batches or a wrong sealed size
  */
 export const SEAL_SAMPLES = ['ends', 'exceeds', 'undecided'] as const;
 

@@ -43,10 +43,14 @@ export interface ExceedingMajority {
 }
 
 /**
- * How far a copy is read if the page after its seal is blank. Lost pages can hide later records from a sample, so
- * any command that writes verifies the rest. `plan-overrun` would take many times as long with that.
+ * Whether a copy is read in full if the page after its seal is blank. Lost pages can hide later records from a sample.
+ *
+ * - `verified`: always, for a command that would remove such records
+ * - `beside_overrun`: if another copy exceeds the seal. It suits a `settle` that leaves rot in place, because most
+ *   followers have a blank tail
+ * - `sampled`: never, because `plan-overrun` would take many times as long
  */
-export type BlankSpace = 'verified' | 'sampled';
+export type BlankSpace = 'verified' | 'beside_overrun' | 'sampled';
 
 /**
  * Returns `null` if too few replicas exceed the seal.
@@ -104,7 +108,7 @@ function findExcesses(
 
     const excess = sampledExcess(copy, seal);
     if (excess === 'undecided') undecided.push(copy);
-    else if (!excess && blankSpace === 'verified' && isLarger(copy, seal)) lookBlank.push(copy);
+    else if (!excess && blankSpace !== 'sampled' && isLarger(copy, seal)) lookBlank.push(copy);
     else record(copy.node, excess);
   }
   for (const copy of undecided) {
@@ -112,11 +116,12 @@ function findExcesses(
     record(copy.node, excessOf(copy, seal));
   }
 
-  // Most followers have a blank tail, so it is read only beside a copy that exceeds the seal.
-  if (excesses.size === 0) return null;
+  if (excesses.size === 0 && blankSpace !== 'verified') return null;
   for (const copy of lookBlank) {
     if (!isMajority(remaining, replicas)) return null;
-    record(copy.node, excessOf(copy, seal));
+
+    // Garbage or a bad sector somewhere in preallocated space is no sign of a record.
+    record(copy.node, excessOf(copy, seal) === 'intact' ? 'intact' : null);
   }
   return isMajority(remaining, replicas) ? excesses : null;
 }
@@ -136,7 +141,9 @@ function sampledExcess({ bytes, records }: ReplicaCopy, seal: Seal): Excess | 'u
 }
 
 /** Reads the copy in full. Returns `null` if it has nothing beyond the seal that counts. */
-export function excessOf({ bytes, records }: ReplicaCopy, seal: Seal): Excess | null {
+export function excessOf(copy: ReplicaCopy, seal: Seal): Excess | null {
+  const { bytes, records } = copy;
+
   // Asking for both facts at once saves a remote host a second read.
   const endOffset = records?.endOffset() ?? null;
   const framesEndOffset = records?.framesEndOffset() ?? null;
@@ -144,5 +151,6 @@ export function excessOf({ bytes, records }: ReplicaCopy, seal: Seal): Excess | 
   // A copy without a log file has no end either.
   if (endOffset === null) return bytes === 0n ? null : 'unreadable';
   if (endOffset > seal.endOffset) return 'intact';
-  return framesEndOffset !== null && framesEndOffset > seal.endOffset ? 'corrupt' : null;
+  if (framesEndOffset === null) return bytes === null || isLarger(copy, seal) ? 'unreadable' : null;
+  return framesEndOffset > seal.endOffset ? 'corrupt' : null;
 }

@@ -40,8 +40,9 @@ export function authorizePlan(
       .flatMap((copy) => owners.get(copy) ?? []);
     if (changing.length === 0) return verdict;
 
-    // Any change to a sealed copy also ends it at the seal.
-    const exceeded = findExceededSeal(evidence, { segment }, probedCopies(evidence.files, segment));
+    // Any change to a sealed copy also ends it at the seal. The plan was made from a full read of the same files.
+    const replicas = probedCopies(evidence.files, segment);
+    const exceeded = findExceededSeal(evidence, { segment }, replicas, 'beside_overrun');
     return refuseTruncation(evidence, { segment }, exceeded, changing) ?? verdict;
   });
 }

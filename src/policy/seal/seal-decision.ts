@@ -183,25 +183,28 @@ function decideShort(files: readonly ScannedLogFile[], seal: Seal): SealDecision
     const reason = `the copy has ${heldRecords} records in ${keptBytes} bytes, but the seal has ${length} records in ${seal.byteSize} bytes`;
     return { ...untouched('damaged', files, reason), heldRecords, keptBytes };
   }
+
+  // A torn tail is removed unless it may be a record. Example: the last sealed record has a flipped bit before
+  // blank space, and so looks torn. A plan can correct that bit, but only while the record is there.
+  const keep = files.map((file) => ({
+    file,
+    sizeBytes: file.mayBeRecord ? file.sizeBytes : file.validBytes,
+  }));
   return {
     outcome: 'short',
     heldRecords,
     droppedRecords: 0,
     keptBytes,
-    keep: files.map((file) => ({ file, sizeBytes: file.validBytes })),
+    keep,
     remove: [],
     fence: true,
     reason: `the copy has ${heldRecords} of ${length} records: repair it from a replica that has the rest`,
   };
 }
 
-/**
- * A torn tail is harmless only in the last file, and only if it has no record. Example: the last sealed record has a
- * flipped bit before blank space, and so looks torn. A plan can correct that bit, unless a settle has removed the record.
- */
-function isDamaged(file: ScannedLogFile, isLast: boolean): boolean {
-  const { classification, framesBeyond, mayBeRecord = false } = file;
-  if (classification === 'torn') return !isLast || framesBeyond > 0 || mayBeRecord;
+/** A torn tail is harmless only in the last file, and only if no intact frames follow it. */
+function isDamaged({ classification, framesBeyond }: ScannedLogFile, isLast: boolean): boolean {
+  if (classification === 'torn') return !isLast || framesBeyond > 0;
   return classification === 'rot';
 }
 

@@ -47,6 +47,7 @@ const CASES: [string, Case, string[]][] = [
   ['one overrun, and an unknown key', { overrun: ['n3'], time: '"created_at":1' }, []],
   ['an unreadable time', { overrun: ['n3'], time: '"sealed_at":"May"' }, ['unreadable']],
   ['a majority beyond the seal', { overrun: ['n2', 'n3'] }, ['exceeded']],
+  ['a similar key without a time', { overrun: ['n3'], time: '"sealed":true' }, []],
   ['a misspelled time', { overrun: ['n3'], time: '"sealedAt":1' }, ['misspelled']],
 ];
 

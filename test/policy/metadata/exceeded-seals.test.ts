@@ -16,7 +16,7 @@ interface Copy {
   /** Absent if the records are not available. */
   readonly sample?: SealSample | null;
   readonly end?: bigint;
-  readonly framesEnd?: bigint;
+  readonly framesEnd?: bigint | null;
 }
 
 const COPIES = {
@@ -33,6 +33,8 @@ const COPIES = {
   missized: { bytes: 205n, sample: 'undecided', end: 3n },
   corruptFrame: { bytes: 164n, sample: 'undecided', end: 3n, framesEnd: 4n },
   garbage: { bytes: 164n, sample: 'undecided', end: 3n, framesEnd: 3n },
+  badSectorAtSeal: { bytes: 8192n, sample: 'undecided', end: 3n, framesEnd: null },
+  badSectorInBlank: { bytes: 65536n, sample: 'ends', end: 3n, framesEnd: null },
   withoutLog: { bytes: 0n, sample: 'undecided' },
   unreadable: { bytes: null, sample: 'undecided' },
   unreadableLarger: { bytes: 205n, sample: 'undecided' },
@@ -116,10 +118,21 @@ test.each<[Kind[], ExceedingMajority['evidence'] | null, number]>([
   [['overrun', 'lostPages', 'exact'], 'records', 1],
   [['blank', 'lostPages', 'batches'], 'records', 3],
   [['overrun', 'blank', 'blank'], null, 2],
+  [['overrun', 'badSectorAtSeal', 'exact'], 'unreadable', 1],
+  [['overrun', 'badSectorInBlank', 'exact'], null, 1],
   [['overrun', 'short', 'exact'], null, 0],
   [['exact', 'blank', 'blank'], null, 0],
   [['blank', 'blank', 'blank'], null, 0],
 ])('verifies the blank space of %j only beside an overrun', (kinds, evidence, reads) => {
+  const { majority, fullReads } = judge(kinds, 3, 'beside_overrun');
+  expect([majority?.evidence ?? null, fullReads]).toEqual([evidence, reads]);
+});
+
+test.each<[Kind[], ExceedingMajority['evidence'] | null, number]>([
+  [['lostPages', 'lostPages', 'exact'], 'records', 2],
+  [['blank', 'blank', 'blank'], null, 2],
+  [['lostPages', 'exact', 'exact'], null, 0],
+])('verifies the blank space of %j for a command that removes rot', (kinds, evidence, reads) => {
   const { majority, fullReads } = judge(kinds, 3, 'verified');
   expect([majority?.evidence ?? null, fullReads]).toEqual([evidence, reads]);
 });

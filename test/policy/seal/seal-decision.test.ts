@@ -8,6 +8,7 @@ import {
 
 const blank = { classification: 'blank' } as const;
 const torn = { classification: 'torn' } as const;
+const fullLength = { classification: 'torn', mayBeRecord: true } as const;
 const tornBeforeFrames = { classification: 'torn', framesBeyond: 2 } as const;
 const rot = { classification: 'rot' } as const;
 const undecodable = (record: number) => ({ firstUnreadablePosition: record * RECORD_BYTES });
@@ -29,13 +30,6 @@ describe('decideSeal', () => {
     ['an empty file at the end', [file(0, 10), file(10, 0)], 'fenced', 10, 0],
     ['rot after the records', [file(0, 10, rot)], 'confirmed', 10, 0],
     ['rot in a file past the records', [file(0, 10), file(10, 0, rot)], 'confirmed', 10, 0],
-    [
-      'a full-length frame that looks torn',
-      [file(0, 9, { ...torn, mayBeRecord: true })],
-      'damaged',
-      9,
-      0,
-    ],
     ['rot before the file with the end', [file(0, 4, rot), file(4, 6)], 'damaged', 4, 0],
     ['an undecodable last record', [file(0, 12, undecodable(9))], 'damaged', 12, 0],
     ['an undecodable record past the end', [file(0, 12, undecodable(10))], 'trimmed', 12, 2],
@@ -62,6 +56,7 @@ describe('decideSeal', () => {
     // description, files, sizes of the retained files, removed files
     ['an overrun', [file(0, 4, blank), file(4, 7), file(11, 1)], [164, 246], 1],
     ['a short copy', [file(0, 4, blank), file(4, 1, torn)], [164, 41], 0],
+    ['a full-length frame that looks torn', [file(0, 1, fullLength)], [48], 0],
     ['rot after the records', [file(0, 10, rot), file(10, 0)], [417, 0], 0],
     ['rot below the end', [file(0, 4, rot), file(5, 7)], [171, 287], 0],
   ])('fences %s, and retains every sealed record', (_, files, sizes, removed) => {
