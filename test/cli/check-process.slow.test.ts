@@ -103,7 +103,7 @@ test('help and usage errors are finished runs', () => {
   expect(malachi(['check', cases]).stdout).toBe('2 cases: 2 passed.\n');
 });
 
-test('where nodes cannot be detected, only a private copy is changed without --yes', () => {
+test('where nodes cannot be detected, only a private copy is changed without --assume-stopped', () => {
   // The simulated system has no /dev/shm.
   const cwd = tempDirectory(tmpdir());
   cpSync(join(fixtures, 'incident'), cwd, { recursive: true });
@@ -115,6 +115,6 @@ test('where nodes cannot be detected, only a private copy is changed without --y
   const options = { cwd, environment: { TEST_PLATFORM: 'darwin' } };
   expect(malachi(['check', '.'], options).stdout).toBe('1 case: 1 passed.\n');
   const direct = malachi(args, options);
-  expect(direct.stderr).toContain('add --yes if the node is already stopped');
+  expect(direct.stderr).toContain('Only if the node is stopped, add --assume-stopped');
   expect(direct.status).toBe(4);
 });

@@ -49,15 +49,16 @@ describe.each(NAMES)('in a directory named %j', (name) => {
     const cwd = tempDirectory();
     const bytes = framesOf(0, 5);
     writeLog(join(cwd, name, 'events-r0-s1'), 0, bytes);
+    writeLog(join(cwd, 'peer', 'events-r0-s1'), 0, framesOf(0, 3));
     const before = readTree(join(cwd, name));
     const sealed = sealedJson(1, {
       byte_size: framesOf(0, 3).length,
       primary: 'n1',
-      replica_set: ['n1'],
+      replica_set: ['n1', 'n2'],
     });
     const metadata = jsonText({ topics: [topicJson('events', [sealed])] });
     writeFileSync(join(cwd, `${name}.json`), metadata);
-    const inputs = ['--metadata', `${name}.json`, '--node', `n1=${name}`];
+    const inputs = ['--metadata', `${name}.json`, '--node', `n1=${name}`, '--node', 'n2=peer'];
     const settling = only(run(cwd, ['plan-overrun', ...inputs]));
     const planned = runCommandLine(settling, cwd);
     expect([planned.status, planned.stderr]).toEqual([1, '']);

@@ -69,7 +69,11 @@ export async function checkBatch(
 
   // A host that has failed is no reason to read again.
   const hostErrors = inputs.remoteMeasurement?.errors ?? [];
-  const refused = copies.filter(({ verdict }) => verdict.kind === 'refused');
+
+  // A copy that its node deletes during the reading looks unreadable, and so can seem to complete a majority.
+  const refused = copies.filter(
+    ({ verdict, truncationRefusal }) => verdict.kind === 'refused' || truncationRefusal !== null,
+  );
   const reading = {
     ...batch.reading,
     newer,

@@ -43,8 +43,8 @@ const ROUTES: Readonly<Record<string, Route>> = {
     },
   },
   '--drop-rot of confirmed copies': {
-    command: async ({ inputs, apply }) => {
-      await runInProcess(['settle', ...inputs, ...apply, '--all']);
+    command: async ({ inputs, apply, confirmSeals }) => {
+      await runInProcess(['settle', ...inputs, ...apply, ...confirmSeals, '--all']);
       return ['settle', ...inputs, ...apply, '--drop-rot'];
     },
   },

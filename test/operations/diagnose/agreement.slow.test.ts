@@ -50,9 +50,13 @@ test('agrees with compare, plan-overrun, settle and repair about every copy', as
       const { stdout } = await runInProcess([command, '--json', '--cluster', file, ...options]);
       return parseLossless<T>(stdout);
     };
+    const { exceeded_seals: exceeded = [] } = await runJson<{ exceeded_seals?: string[] }>(
+      'plan-overrun',
+    );
+    const confirmSeals = exceeded.flatMap((segment) => ['--trust-metadata', segment]);
     const { segments } = await runJson<{
       segments: { segment: string; copies: (Copy & { node: string })[] }[];
-    }>('diagnose');
+    }>('diagnose', ...confirmSeals);
     const diagnosed = new Map(
       segments.flatMap(({ segment, copies }) =>
         copies.map((copy) => [`${segment}/${copy.node}`, copy] as const),
@@ -76,7 +80,7 @@ test('agrees with compare, plan-overrun, settle and repair about every copy', as
 
     const settled = await runJson<{
       results: { replica: string; segment: string; outcome: string }[];
-    }>('settle', '--all');
+    }>('settle', '--all', ...confirmSeals);
     for (const { replica, segment, outcome } of settled.results) {
       const what = `seed ${seed}: settle calls ${segment}/${replica} ${outcome}`;
       expect(STATES[outcome], what).toContain(diagnosisOf(segment, replica).state);
@@ -97,7 +101,7 @@ test('agrees with compare, plan-overrun, settle and repair about every copy', as
 
     const repaired = await runJson<{
       segments: { segment: string; copies: { replica: string; outcome: string }[] }[];
-    }>('repair');
+    }>('repair', ...confirmSeals);
     for (const { segment, copies } of repaired.segments) {
       for (const { replica, outcome } of copies) {
         const what = `seed ${seed}: repair calls ${segment}/${replica} ${outcome}`;

@@ -68,7 +68,7 @@ describe.each(ACCESSES)('through %s', (access) => {
     const results = await sweep(
       { create, change: { ...change, stagesOn }, gap },
       async (cluster) => {
-        const result = await settleServing(cluster, access, named);
+        const result = await settleServing(cluster, access, named, hasFault ? [SEALED] : []);
         expect(peerCopies(cluster)).toEqual(expectedCopies);
         return { ...result, log: cluster.read(logPath('n3', SEALED)) };
       },
