@@ -56,6 +56,8 @@ describe.each<Access>(['local', 'remote'])('on %s volumes', (access) => {
     const [safeStep, override] = commandsIn(refused.stderr);
     expect(safeStep).toBe(`diagnose ${cluster.targets}`);
     expect(refused.stderr).toMatch(/^DATA LOSS: .*\n {2}malachi settle .*\n$/m);
+    const preview = cluster.run(String(override).replace(' --apply', ''));
+    expect(preview.stdout).toContain(`DATA LOSS: --apply would remove 4 records of ${SEGMENT}`);
     const settled = cluster.run(String(override));
     expect([settled.status, lengthsIn(cluster)]).toEqual([0, [12, 12, 12]]);
     expect(settled.stdout).toContain(`DATA LOSS: removed 4 records of ${SEGMENT}`);

@@ -6,6 +6,7 @@ import { parseCopyKey } from '../../src/control-plane/copy-key.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import type { OverrunInputs } from '../../src/engine/assess/overrun-inputs.js';
 import { inspectFileSteps } from '../../src/engine/reading/inspect-file.js';
+import { encodeFrame } from '../../src/format/frame/frame.js';
 import { renderSettlingMarker } from '../../src/format/layout/markers.js';
 import { runToEnd } from '../../src/format/scan/walk.js';
 import { planCopy } from '../../src/operations/settle/plan-copy.js';
@@ -35,7 +36,8 @@ import { tempDirectory } from '../helpers/disk/temp.js';
 /** The records appear to have been written an hour after the seal. */
 const FAST_CLOCK = { sealed_at: 1_700_000_000_000 - 3_600_000 };
 
-const LOST_PAGES = Buffer.alloc(8192);
+/** More than the server examines when it classifies a tail. */
+const LOST_PAGES = Buffer.alloc(70_000);
 
 async function applySettle(
   { root, inputs }: SmallCluster,
@@ -127,16 +129,25 @@ test.each([
   await applySettle(
     cluster,
     {},
-    { disk: withBadRange(nodeDisk, follower, position, position + 1) },
+    { disk: withBadRange(nodeDisk, follower, position, position + 4096) },
   );
   expect(logOnN1(cluster)).toEqual(frames(0, end));
 });
 
 test('keeps a last sealed record that looks torn because of a flipped bit', async () => {
-  const flipped = Buffer.concat([frames(0, 3), Buffer.alloc(8192)]);
-  const position = frames(0, 3).length - 6;
+  // Without headers, a record ends in zeros.
+  const last = encodeFrame({
+    offset: 2n,
+    timestamp: 1n,
+    key: null,
+    value: Buffer.from('paid'),
+    headers: [],
+  });
+  const byteSize = frames(0, 2).length + last.length;
+  const flipped = Buffer.concat([frames(0, 2), last, Buffer.alloc(8192)]);
+  const position = byteSize - 6;
   flipped.writeUInt8(flipped.readUInt8(position) ^ 1, position);
-  const cluster = smallCluster([sealedAs(0, 0, 3, { replica_set: [N1] })], {
+  const cluster = smallCluster([sealedAs(0, 0, 3, { replica_set: [N1], byte_size: byteSize })], {
     [S0]: [log(0, flipped)],
   });
   expect(await applySettle(cluster)).toMatchObject([{ outcome: 'short', droppedBytes: 0 }]);

@@ -25,9 +25,9 @@ import type { SalvageInput } from './salvage-input.js';
 import { SalvagedFile } from './salvaged-file.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { RecordView } from '../../format/batch/record-view.js';
-import { followBatches } from '../../format/healing/corrupt-batches.js';
+import { followBatches, plausibleHead } from '../../format/healing/corrupt-batches.js';
 import type { CorruptRegion, HealedBit } from '../../format/healing/heal-bits.js';
-import { healRegion } from '../../format/healing/heal-region.js';
+import { healedFirstOffset, healRegion } from '../../format/healing/heal-region.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { BufferedSource } from '../../format/scan/buffered-source.js';
 import type { AscentPart } from '../../policy/sequence/longest-ascent.js';
@@ -180,7 +180,7 @@ function* healDamages(
 ): Interruptible<HealedBit[]> {
   const bits: HealedBit[] = [];
   let position = 0;
-  let nextOffset = base;
+  let nextOffset = base ?? firstOffsetOf(source);
   for (let at = 0; at <= runs.length; at++) {
     const next = at < runs.length ? runs.at(at) : null;
     // A frame embedded in a corrupt record's value does not end the corrupt range.
@@ -199,6 +199,11 @@ function* healDamages(
     }
   }
   return bits;
+}
+
+function firstOffsetOf(source: ByteSource): bigint | null {
+  if (source instanceof RecordView) return plausibleHead(source.stored, 0)?.offset ?? null;
+  return healedFirstOffset(source);
 }
 
 function* healRecords(

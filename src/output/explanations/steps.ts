@@ -61,10 +61,11 @@ export const steps: ExplanationGroup = {
         'with "malachi dump QUARANTINE/PLAN_ID/ENTRY".',
       next:
         'Export the records with "malachi salvage BACKUP --from-offset A --to-offset B ' +
-        '--format ndjson --out=-", where BACKUP can be a quarantine entry, and produce them again. ' +
+        '--format ndjson --out=-", where BACKUP can be a quarantine entry, and produce them again with your own client: ' +
+        'see "Producing records again" in docs/finding-records.md. ' +
         'A corrupt record is never listed: to try to reconstruct it, include its offset and add --heal-bits. ' +
         'PLAN.discarded already has this format. If malachi 0.8.0 wrote it, skip the lines marked "expired". For records after a seal, only the ' +
-        'producer knows whether they were acknowledged. Then rename or remove the directory that diagnose lists.',
+        'producer knows whether they were acknowledged. If diagnose lists a directory, then rename or remove it.',
     },
     {
       term: 'copy',

@@ -1,4 +1,4 @@
-/* Says where the records are that `settle` has removed from a majority, and how to replay them. */
+/* Counts the records that `settle` removes from a majority, and says how to replay them. */
 import { namesText } from '../../basics/counting.js';
 import { groupBy, sumOf } from '../../basics/lists.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
@@ -19,12 +19,14 @@ type TruncatedCopy = CopyResult & { readonly droppedRecords: number };
 
 export function confirmedLossText(result: SettleResult, view: RunView & HostsView): string {
   const { style, remoteNodes } = view;
-  const longest = result.applied ? longestOverruns(result) : [];
+  const longest = longestOverruns(result);
   if (longest.length === 0) return '';
 
   const total = sumOf(longest, ({ droppedRecords }) => droppedRecords);
   const segments = namesText(longest.map(({ segment }) => segment));
-  const loss = `${DATA_LOSS}removed ${count(total, 'record')} of ${segments} that may have been acknowledged.`;
+  const verb = result.applied ? 'removed' : '--apply would remove';
+  const loss = `${DATA_LOSS}${verb} ${count(total, 'record')} of ${segments} that may have been acknowledged.`;
+  if (!result.applied) return paragraph(loss, style);
 
   const byHost = groupBy(longest, ({ replica }) => (remoteNodes?.has(replica) ? replica : null));
   const exports = [...byHost].map(([node, copies]) => {

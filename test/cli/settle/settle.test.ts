@@ -57,6 +57,14 @@ function settleAll(cluster: string, ...args: string[]) {
   return settle(...given, '--quarantine', `${cluster}-quarantine`, ...args);
 }
 
+/** Its only record is corrupt and looks torn. It stays for a repair, so the copy is selected again. */
+const KEEPS_CORRUPT_RECORD = {
+  segment: 'Z-r1-s1',
+  replica: 'malachi@n3',
+  outcome: 'short',
+  dropped_bytes: 0,
+};
+
 describe('the golden cluster', () => {
   test('settles idempotently and can be restored', () => {
     const cluster = tempCopy(clusterRoot);
@@ -89,8 +97,9 @@ describe('the golden cluster', () => {
 
     const settled = readTree(cluster);
     const again = settleAll(cluster, '--apply');
-    expect(again.answer?.results.every(({ outcome }) => outcome === 'damaged')).toBe(true);
-    expect(again.answer?.results.length).toBe(answer?.summary['damaged']);
+    const others = again.answer?.results.filter(({ outcome }) => outcome !== 'damaged');
+    expect(others).toMatchObject([KEEPS_CORRUPT_RECORD]);
+    expect(again.answer?.summary['damaged']).toBe(answer?.summary['damaged']);
     expect(readTree(cluster)).toEqual(settled);
 
     const entries = readdirSync(`${cluster}-quarantine`).map((name) =>
@@ -253,11 +262,11 @@ test('concurrent runs settle the cluster and leave no locks or temporary files',
   });
   const codes = await Promise.all(runs);
   expect(codes.every((code) => code === 1 || code === 4)).toBe(true);
-  expect(settleAll(cluster, '--apply').answer?.summary).toMatchObject({
-    trimmed: 0,
-    fenced: 0,
-    short: 0,
-  });
+  const { answer } = settleAll(cluster, '--apply');
+  expect(answer?.summary).toMatchObject({ trimmed: 0, fenced: 0 });
+  expect(answer?.results.filter(({ outcome }) => outcome === 'short')).toMatchObject([
+    KEEPS_CORRUPT_RECORD,
+  ]);
   for (const node of ['n1', 'n2', 'n3']) {
     const names = [...readTree(join(cluster, node)).keys()];
     expect(names.filter((name) => /lock|tmp|SETTLING/.test(name))).toEqual([]);

@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseLossless, runInProcess } from '../../helpers/cli/in-process.js';
@@ -58,6 +58,24 @@ test.each([0, 5000])(
     expect(stored()).toHaveLength(684);
   },
 );
+
+test.each([
+  ['its offset', 701],
+  ['its value', 750],
+])('salvage heals a discarded record with a flipped bit in %s', async (_, position) => {
+  const [directory, quarantine] = [join(tempDirectory(), 'orders-r0-s7'), tempDirectory()];
+  const rotted = Buffer.from(INTACT);
+  rotted.writeUInt8(rotted.readUInt8(position) ^ 1, position);
+  mkdirSync(directory);
+  writeFileSync(join(directory, '00000000000000000180.log'), rotted);
+  const discard = ['--discard-recoverable', '--apply', '--quarantine', quarantine];
+  await runInProcess(['recover', directory, ...discard]);
+
+  const entry = join(quarantine, String(readdirSync(quarantine)[0]));
+  const out = join(tempDirectory(), 'healed.log');
+  await runInProcess(['salvage', entry, '--heal-bits', '--out', out]);
+  expect(readFileSync(out)).toEqual(INTACT.subarray(684));
+});
 
 test.each([
   ['the file ends inside it', INTACT.subarray(0, 755)],
