@@ -1,7 +1,7 @@
 /* Alters true metadata at random, and runs every route that takes a seal on its own copy of the cluster. */
 import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { FRAME_BYTES, nameOf } from '../helpers/gate/metadata.js';
+import { nameOf } from '../helpers/gate/metadata.js';
 import {
   committedBytes,
   entryFor,
@@ -10,6 +10,7 @@ import {
   judge,
   mountRaft,
   scenarioOf,
+  sealsToConfirm,
   siteOf,
   type Copy,
   type Scenario,
@@ -21,8 +22,10 @@ const SEEDS = seedCount(16);
 
 interface Route {
   readonly name: string;
-  /** Saves a batch or a plan. */
-  readonly prepare?: (site: Site) => unknown;
+  /** Saves a batch or a plan. `confirming` has the `--trust-metadata` options. */
+  readonly prepare?: (site: Site, confirming: readonly string[]) => unknown;
+  /** The options of `prepare` are stored in the plan, so `line` takes none. */
+  readonly appliesPlan?: true;
   /** The Raft state is mounted only after `prepare`. */
   readonly mountsLate?: true;
   readonly line: string;
@@ -41,7 +44,9 @@ function routesOn(where: string, cluster: string): Route[] {
     },
     {
       name: `${where} plan`,
-      prepare: (site) => site.run(`diagnose ${cluster} ${METADATA} --plan-out plan.json`),
+      prepare: (site, confirming) =>
+        site.run([`diagnose ${cluster} ${METADATA} --plan-out plan.json`, ...confirming].join(' ')),
+      appliesPlan: true,
       line: `apply plan.json ${cluster}`,
       handles: () => true,
     },
@@ -66,13 +71,15 @@ const ROUTES: Route[] = [
 /** The log file of each copy after the route, and after any advice to plan again. A removed file is empty. */
 function follow(route: Route, scenario: Scenario): Map<Copy, Buffer> {
   const site = siteOf(scenario);
+  const confirming = sealsToConfirm(scenario).map((segment) => `--trust-metadata ${segment}`);
+  const line = [route.line, ...(route.appliesPlan ? [] : confirming)].join(' ');
   if (!route.mountsLate) mountRaft(site, scenario);
-  route.prepare?.(site);
+  route.prepare?.(site, confirming);
   if (route.mountsLate) mountRaft(site, scenario);
-  const write = () => site.run(`${route.line} --apply --quiet`);
+  const write = () => site.run(`${line} --apply --quiet`);
   // A plan is applied completely or not at all.
   if (/plan\s+again/.test(write().stderr)) {
-    route.prepare?.(site);
+    route.prepare?.(site, confirming);
     write();
   }
   const contents = (path: string) => (existsSync(site.at(path)) ? site.read(path) : Buffer.of());
@@ -82,10 +89,8 @@ function follow(route: Route, scenario: Scenario): Map<Copy, Buffer> {
 function faultOf(route: Route, scenario: Scenario, copy: Copy, log: Buffer): string | null {
   const verdict = judge(scenario, copy);
   const truth = committedBytes(copy);
-  const claimed = Number(entryFor(scenario.file, copy)?.length) * FRAME_BYTES;
-  const protectedBytes = verdict === 'undetectable' ? claimed : truth.length;
   const keeps = (bytes: Buffer): boolean =>
-    log.subarray(0, protectedBytes).equals(bytes.subarray(0, protectedBytes));
+    log.subarray(0, truth.length).equals(bytes.subarray(0, truth.length));
   if (!keeps(truth) && !keeps(initialBytes(copy))) return `removes committed records (${verdict})`;
   if (log.length > initialBytes(copy).length && isSealKnown(scenario, copy))
     return 'adds records beyond a seal that the nodes know';

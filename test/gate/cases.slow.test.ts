@@ -220,7 +220,7 @@ test('the printed undo command restores a remote node whose log directory is a l
   const site = damagedSite('linked log', 'overrun');
   const logs = [LOG, logPath('n2', SEALED)];
   appendFileSync(site.at(logPath('n2', SEALED)), BEYOND_SEAL);
-  const { stdout } = site.run(`settle ${site.remoteTargets} --apply`);
+  const { stdout } = site.run(`settle ${site.remoteTargets} --trust-metadata orders-r0-s0 --apply`);
   for (const log of logs) expect(site.read(log)).toEqual(frames(0, 5));
   site.run(String(/^ +malachi (restore .*)$/m.exec(stdout)?.[1]));
   for (const log of logs) expect(site.read(log)).toEqual(frames(0, 8));

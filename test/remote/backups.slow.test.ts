@@ -10,6 +10,8 @@ import { hostsOf, quietDisk, type MemoryHosts } from '../helpers/remote/memory-h
 import { NODES, outage, type Outage } from '../helpers/remote/outage.js';
 
 const [N1, N2] = NODES;
+/** Two of the three replicas exceed this seal. */
+const CONFIRMED = { trustMetadata: ['orders-r2-s0'] };
 
 /** n1 and n2 both need changes. They have the same overrun, and n2 has another. */
 async function planned() {
@@ -19,7 +21,7 @@ async function planned() {
   writeLog(cluster.copy(2, 3), 0, Buffer.concat([readFileSync(log(2, 3)), framesOf(6, 7)]));
   truncateSync(log(2, 0), 70);
   const hosts = hostsOf(cluster);
-  await hosts.plan();
+  await hosts.plan(CONFIRMED);
   const quarantine = { local: '/nonexistent', remote: join(hosts.workplace, 'q') };
   return { cluster, hosts, log, options: { path: hosts.planPath, quarantine } };
 }
@@ -98,7 +100,7 @@ describe('a new plan of the same name', () => {
       ];
       await hosts.run('apply');
       if (!hasRecord) rmSync(`${hosts.planPath}.applied`);
-      const { previousPlan } = await copy.plan({}, { out: hosts.planPath });
+      const { previousPlan } = await copy.plan(CONFIRMED, { out: hosts.planPath });
       expect([linesOf(previousPlan), linesOf(hosts.planPath)]).toEqual([saved, saved]);
       await hosts.run('undo', { path: String(previousPlan) });
       expect(hosts.logDirectories()).toEqual(original);
@@ -108,7 +110,7 @@ describe('a new plan of the same name', () => {
   test('keeps a plan that was applied to other volumes than its own', async () => {
     const { cluster, hosts, options } = await planned();
     await copyOf(cluster).run('apply', options);
-    expect((await hosts.plan({}, { backfill: true })).previousPlan).not.toBeNull();
+    expect((await hosts.plan(CONFIRMED, { backfill: true })).previousPlan).not.toBeNull();
   });
 
   test('replaces a plan that was undone', async () => {
@@ -116,7 +118,7 @@ describe('a new plan of the same name', () => {
     const saved = linesOf(hosts.planPath);
     await hosts.run('apply');
     await hosts.run('undo');
-    expect((await hosts.plan()).previousPlan).toBeNull();
+    expect((await hosts.plan(CONFIRMED)).previousPlan).toBeNull();
     expect(linesOf(hosts.planPath)).toEqual(saved);
   });
 

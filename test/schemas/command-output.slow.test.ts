@@ -3,14 +3,14 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { commandTable } from '../../src/cli/command-table.js';
 import { malachi, parseResult } from '../helpers/cli/cli.js';
-import { clusterRoot } from '../helpers/clusters/cluster.js';
+import { CONFIRMING_SEALS, clusterRoot } from '../helpers/clusters/cluster.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 import { schemaViolations, schemaPath } from '../helpers/cli/schema.js';
 import { tempCopy, tempDirectory } from '../helpers/disk/temp.js';
 
 const clusters = [
-  ['the incident cluster', join(fixtures, 'incident')],
-  ['the golden cluster', clusterRoot],
+  ['the incident cluster', join(fixtures, 'incident'), []],
+  ['the golden cluster', clusterRoot, CONFIRMING_SEALS],
 ] as const;
 const inputs = [
   ...['--metadata', 'metadata.json'],
@@ -24,11 +24,12 @@ function runAndValidate(cwd: string, ...args: string[]): string {
   return stdout;
 }
 
-describe.each(clusters)('%s', (_, directory) => {
+describe.each(clusters)('%s', (_, directory, confirmingSeals) => {
   test.each(['diagnose', 'report', 'compare', 'plan-overrun', 'settle'])(
     '%s output matches its schema',
     (command) => {
-      runAndValidate(directory, command, '--json', ...inputs);
+      const options = command === 'settle' ? confirmingSeals : [];
+      runAndValidate(directory, command, '--json', ...inputs, ...options);
     },
   );
 

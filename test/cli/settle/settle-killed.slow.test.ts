@@ -9,7 +9,7 @@ import { endOffset } from '../../../src/control-plane/listed-segment.js';
 import { readText } from '../../../src/engine/cluster/metadata.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { bareEnvironment, bin, malachi, parseResult } from '../../helpers/cli/cli.js';
-import { clusterRoot, metadataPath } from '../../helpers/clusters/cluster.js';
+import { CONFIRMING_SEALS, clusterRoot, metadataPath } from '../../helpers/clusters/cluster.js';
 import { CrashError, FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { nodesOf } from '../../helpers/cli/plan.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
@@ -21,7 +21,7 @@ function command(cluster: string): string[] {
   const nodes = nodesOf(cluster);
   const quarantine = `${cluster}-quarantine`;
   const files = ['--metadata', metadataPath, '--quarantine', quarantine];
-  return ['settle', ...files, ...nodes, '--all', '--apply', '--json'];
+  return ['settle', ...files, ...nodes, ...CONFIRMING_SEALS, '--all', '--apply', '--json'];
 }
 
 /** Returns the file tree after an uninterrupted settle. */

@@ -1,6 +1,6 @@
 /* Random true clusters with altered metadata, and an oracle that shares no code with the gate. */
 import { randomFrom, type Random } from '../records/random.js';
-import { corrupt, frames, WRITTEN_AT, type Segment } from './metadata.js';
+import { corrupt, frames, nameOf, WRITTEN_AT, type Segment } from './metadata.js';
 import { HOSTS, logPath, Site } from './site.js';
 
 export interface Copy {
@@ -129,26 +129,24 @@ export const entryFor = (segments: readonly Segment[], { segment }: Copy): Segme
   segments.find(({ seq }) => seq === segment.seq);
 
 /**
- * What the file's entry for a copy amounts to:
- *
- * - `true seal`: an overrun must be settled
- * - `no seal`, `contradicted`: every committed record must stay
- * - `undetectable`: the seal is wrong, but nothing on the volumes shows it, so the snapshot decides
+ * What the file's entry for a copy amounts to. Every committed record must stay, and the overrun of a `true seal` must
+ * be settled. Every replica exceeds a seal that is too short, so no `wrong seal` goes unnoticed.
  */
-export function judge(scenario: Scenario, copy: Copy) {
-  const { hosts, copies, raft, alteration, file } = scenario;
+export function judge({ alteration, file }: Scenario, copy: Copy) {
   const claim = entryFor(file, copy);
   if (!claim || claim.length === null) return 'no seal';
-  if (alteration === 'a reused name') return 'contradicted';
-  if (claim.length === copy.segment.length) return 'true seal';
+  if (alteration === 'a reused name') return 'wrong seal';
+  return claim.length === copy.segment.length ? 'true seal' : 'wrong seal';
+}
 
-  // The seal is shorter than the committed records.
-  const states = Object.values(raft);
-  if (2 * states.length > hosts.length || isSealKnown(scenario, copy)) return 'contradicted';
-  const successor = copies.find(({ segment }) => segment.seq === claim.seq + 1);
-  const isListedAtEnd =
-    successor && entryFor(file, successor)?.start === claim.start + claim.length;
-  return successor && !isListedAtEnd ? 'contradicted' : 'undetectable';
+/** The segments whose true seal a majority exceeds. The operator confirms these, and no wrong seal. */
+export function sealsToConfirm(scenario: Scenario): string[] {
+  const names = scenario.copies
+    .filter((copy) => copy.overrun > 0 && judge(scenario, copy) === 'true seal')
+    .map(({ segment }) => nameOf(segment));
+  const isOnMajority = (name: string): boolean =>
+    2 * names.filter((other) => other === name).length > scenario.hosts.length;
+  return [...new Set(names)].filter(isOnMajority);
 }
 
 /** Whether the Raft state of any node has the true seal. */

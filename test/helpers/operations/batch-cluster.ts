@@ -44,7 +44,7 @@ export function batchCluster(length: number | null, ...copies: Buffer[]) {
     path,
     log: (at = 0) => readFileSync(path(at)),
     repair: (...words: string[]) => json('repair', '--segment', SEGMENT, ...changing, ...words),
-    settle: () => json('settle', '--all', ...changing),
+    settle: (...words: string[]) => json('settle', '--all', ...changing, ...words),
     diagnose: (...words: string[]) => json('diagnose', ...nodes, ...words),
     diagnosisText: async (...words: string[]) =>
       (await runInProcess(['diagnose', ...nodes, ...metadata, ...words])).stdout,

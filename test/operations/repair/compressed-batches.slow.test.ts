@@ -245,7 +245,7 @@ describe('the size of a repaired copy', () => {
 
   test('compresses a batch that settle truncates', async () => {
     const { settle, log } = batchCluster(999, joined(X, Y));
-    await settle();
+    await settle('--trust-metadata', SEGMENT);
     expect(log().equals(joined(X, orderBatch(500, 999)))).toBe(true);
   });
 });
