@@ -69,6 +69,8 @@ test('moves no healthy record, and each other block at most once in each directi
     'list',
     'read',
     'check',
+    // `apply` checks again that no majority exceeds a seal.
+    'probe',
     'install',
     'inventory',
     'inventory',

@@ -67,29 +67,48 @@ async function planWith(
   }
 }
 
-/** Runs `repair` with the options, and then the `settle` steps of a diagnosis, as a plan does. */
-async function repairLocally(
-  { directory, segments }: FaultyCluster,
+const clusterOptions = ({ directory }: FaultyCluster): string[] => [
+  '--cluster',
+  join(directory, 'cluster.json'),
+  '--json',
+];
+
+/** The dry run that repairs one segment with the options. */
+function repairCommand(cluster: FaultyCluster, name: string, choices: PlanChoices): string[] {
+  return [
+    ...['repair', ...clusterOptions(cluster), '--segment', name],
+    ...choices.prefer.flatMap(({ segment, node }) => (segment === name ? ['--prefer', node] : [])),
+    ...(choices.fillLost.includes(name) ? ['--fill-lost'] : []),
+    ...(choices.discardUnproven?.includes(name) ? ['--discard-unproven', name] : []),
+    ...(choices.trustMetadata.includes(name) ? ['--trust-metadata', name] : []),
+    ...(choices.healBits ? ['--heal-bits'] : []),
+    ...(choices.splice ? ['--splice'] : []),
+  ];
+}
+
+/** Adds `--heal-bits --splice` if `repair` refuses to truncate a record that they would reconstruct. */
+async function withRequiredMethods(
+  cluster: FaultyCluster,
   choices: PlanChoices,
-): Promise<void> {
-  const cluster = ['--cluster', join(directory, 'cluster.json'), '--json'];
-  for (const { name } of segments) {
-    const { exitCode, stderr } = await runInProcess([
-      ...['repair', ...cluster, '--segment', name, '--apply', '--yes'],
-      ...choices.prefer.flatMap(({ segment, node }) =>
-        segment === name ? ['--prefer', node] : [],
-      ),
-      ...(choices.fillLost.includes(name) ? ['--fill-lost'] : []),
-      ...(choices.discardUnproven?.includes(name) ? ['--discard-unproven', name] : []),
-      ...(choices.trustMetadata.includes(name) ? ['--trust-metadata', name] : []),
-      ...(choices.healBits ? ['--heal-bits'] : []),
-      ...(choices.splice ? ['--splice'] : []),
-    ]);
+): Promise<PlanChoices> {
+  for (const { name } of cluster.segments) {
+    const { stdout } = await runInProcess(repairCommand(cluster, name, choices));
+    if (stdout.includes('"ERECONSTRUCTIBLE"')) return { ...choices, healBits: true, splice: true };
+  }
+  return choices;
+}
+
+/** Runs `repair` with the options, and then the `settle` steps of a diagnosis, as a plan does. */
+async function repairLocally(cluster: FaultyCluster, choices: PlanChoices): Promise<void> {
+  for (const { name } of cluster.segments) {
+    const command = repairCommand(cluster, name, choices);
+    const { exitCode, stderr } = await runInProcess([...command, '--apply', '--yes']);
     expect([0, 1], stderr).toContain(exitCode);
   }
-  const { steps } = parseLossless<Diagnosis>((await runInProcess(['diagnose', ...cluster])).stdout);
+  const { stdout } = await runInProcess(['diagnose', ...clusterOptions(cluster)]);
+  const { steps } = parseLossless<Diagnosis>(stdout);
   for (const command of steps.flatMap(({ kind, commands }) => (kind === 'settle' ? commands : [])))
-    await follow(command, directory);
+    await follow(command, cluster.directory);
 }
 
 const logFilesOf = (hosts: MemoryHosts) =>
@@ -122,7 +141,8 @@ test.each([...new Set([FOREIGN_FRAME, ...SEEDS])])(
   'a plan and repair agree under random options: cluster %i',
   async (seed) => {
     const [local, hosts] = [clusterOf(seed), hostsOf(clusterOf(seed))];
-    const { plan, choices } = await planWith(hosts, randomChoices(seed, local));
+    const requested = await withRequiredMethods(local, randomChoices(seed, local));
+    const { plan, choices } = await planWith(hosts, requested);
 
     const offers = (plan?.alternatives ?? []).map((offer) => ({
       ...offer,

@@ -39,17 +39,21 @@ test.each(CASES)('recovers every intact batch, with %s: cluster %i', async (vari
   const written = 8 + random(40);
   const length = random(2) ? written - random(6) : null;
   const copies = NODES.map((node) => join(place, node, SEGMENT));
-  const intact = copies.map((copy, at) => {
+  const replicas = copies.map((copy, at) => {
     const isMissing = at > 0 && random(8) === 0;
     mkdirSync(dirname(copy));
     writeFileSync(
       join(dirname(copy), 'malachi.format'),
       `format=${isMissing ? 1 : 2}\nwritten_by=0.28.0\nrequires=0.24.0\n`,
     );
-    return isMissing
-      ? []
-      : writeBatches(random, copy, at > 0 && random(2) ? 1 + random(written) : written);
+    if (isMissing) return { records: 0, offsets: [] };
+
+    const records = at > 0 && random(2) ? 1 + random(written) : written;
+    return { records, offsets: writeBatches(random, copy, records) };
   });
+  const intact = replicas.map(({ offsets }) => offsets);
+  const overruns = replicas.filter(({ records }) => length !== null && records > length);
+  const confirming = 2 * overruns.length > NODES.length ? ['--trust-metadata', SEGMENT] : [];
   const stream = faultStream(seed);
   const target = copies[stream(copies.length)] ?? '';
   const faults =
@@ -79,7 +83,8 @@ test.each(CASES)('recovers every intact batch, with %s: cluster %i', async (vari
     const stateOf = () => copies.map((copy) => existsSync(copy) && readTree(copy));
     const before = stateOf();
     const quarantine = join(place, 'quarantine');
-    const changing = [...nodes, ...metadata, '--quarantine', quarantine, '--apply', '--yes'];
+    const inputs = [...nodes, ...metadata, ...confirming];
+    const changing = [...inputs, '--quarantine', quarantine, '--apply', '--yes'];
     const methods = variant === 'reconstruction' ? ['--heal-bits', '--splice'] : [];
     const repair = await run('repair', '--fill-lost', ...methods, ...changing);
     expect(repair.exitCode, repair.what).toBeLessThan(2);
