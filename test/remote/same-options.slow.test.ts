@@ -106,7 +106,16 @@ async function repairLocally(cluster: FaultyCluster, choices: PlanChoices): Prom
     expect([0, 1], stderr).toContain(exitCode);
   }
   const { stdout } = await runInProcess(['diagnose', ...clusterOptions(cluster)]);
-  const { steps } = parseLossless<Diagnosis>(stdout);
+  const { steps, exceeded_seals: exceeded = [] } = parseLossless<
+    Diagnosis & { exceeded_seals?: string[] }
+  >(stdout);
+
+  // A diagnosis has no step for a seal that needs confirmation.
+  for (const name of exceeded.filter((segment) => choices.trustMetadata.includes(segment))) {
+    const options = ['--segment', name, '--trust-metadata', name, '--all', '--apply'];
+    await runInProcess(['settle', ...clusterOptions(cluster), ...options]);
+  }
+
   for (const command of steps.flatMap(({ kind, commands }) => (kind === 'settle' ? commands : [])))
     await follow(command, cluster.directory);
 }
