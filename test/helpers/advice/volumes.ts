@@ -58,6 +58,7 @@ export function listedSegments({ before }: Oracle): ListedSegment[] {
 /** Writes the volumes of a simulated history into `cwd/v`. */
 export function generateVolumes(cwd: string, nodeCount: number, random: Random): Volumes {
   const simulation = new Simulation(1 + random(2 ** 30), nodeCount, false);
+  simulation.dropUnreplicatedOverruns();
   const { nodes, log } = simulation;
   const paths = new Map(nodes.map((node) => [node, join(cwd, 'v', node.replace(/.*@/, ''))]));
   const isRecent = random(3) === 0;

@@ -72,6 +72,17 @@ export abstract class SimulatedCluster {
     );
   }
 
+  /** Removes the overruns of segments with one replica. Such a segment has no failover, which is what leaves an overrun. */
+  dropUnreplicatedOverruns(): void {
+    for (const { name, replicas, seal } of this.state.segments.values()) {
+      if (!seal || replicas.length > 1) continue;
+      for (const node of replicas) {
+        const copies = this.stored.get(name)?.copies;
+        if (copies?.has(node)) copies.set(node, seal.length);
+      }
+    }
+  }
+
   writeLogDirectory(node: string, root: string): void {
     mkdirSync(root, { recursive: true });
     for (const [name, { start, frames, copies }] of this.stored) {
