@@ -115,6 +115,8 @@ test('where nodes cannot be detected, only a private copy is changed without --a
   const options = { cwd, environment: { TEST_PLATFORM: 'darwin' } };
   expect(malachi(['check', '.'], options).stdout).toBe('1 case: 1 passed.\n');
   const direct = malachi(args, options);
-  expect(direct.stderr).toContain('Only if the node is stopped, add --assume-stopped');
+  expect(direct.stderr.replaceAll('\n', ' ')).toContain(
+    'Only if the node is stopped, add --assume-stopped',
+  );
   expect(direct.status).toBe(4);
 });

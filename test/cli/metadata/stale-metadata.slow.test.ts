@@ -200,10 +200,17 @@ describe('reused segment names', () => {
       cluster({ start: 0, count: 5, length: 5 }, { start: 5, count: 1 }),
       cluster({ start: 0, count: 9, length: 9, timestamp: LATER }),
     );
+    // A second overrun would complete a majority, and a copy of the sealed size would confirm the seal by itself.
+    remove(cwd, 't-r0-s0', ['n2', 'n3']);
+    expectUnchanged(cwd, ['settle', ...INPUTS], 4, 'recreated');
+
     cpSync(join(cluster({ segment: 1, start: 5, count: 1 }), 'n1'), join(cwd, 'n1'), {
       recursive: true,
     });
-    expect(malachi(['settle', ...INPUTS, '--apply'], { cwd }).status).toBe(0);
+    const { status, stdout, stderr } = malachi(['settle', ...INPUTS, '--apply'], { cwd });
+
+    expect(stdout).toMatch(/^Truncated 1 copy \(4 intact records\); settle cannot fix 2 short/);
+    expect([status, stderr]).toEqual([1, '']);
   });
 
   test.each([

@@ -3,6 +3,7 @@ import { execSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { unpackOutage } from '../../helpers/advice/real-outages.js';
+import { confirmVolumes } from '../../helpers/cli/confirm-volumes.js';
 import { PAIRS, withPairs } from '../../helpers/disk/directory-pairs.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { Site } from '../../helpers/gate/site.js';
@@ -27,7 +28,10 @@ function clusterWith(log: string, ra: string): Site {
 
 function repair(site: Site, targets: string, option: string): void {
   site.run(`diagnose ${targets} --plan-out plan.json ${option}`);
-  const { status, stderr } = site.run(`apply plan.json ${targets} --apply --yes`);
+  const confirmations = confirmVolumes(site.at('plan.json')).join(' ');
+  const { status, stderr } = site.run(
+    `apply plan.json ${targets} --apply --yes ${confirmations}`.trimEnd(),
+  );
   expect(status, stderr).toBe(0);
 }
 

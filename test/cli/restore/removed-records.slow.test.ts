@@ -169,7 +169,8 @@ test("the printed commands return a donor's records after the undo has removed a
   for (const host of ['n2', 'n3']) site.write(logPath(host, SEALED), corrupt(INTACT));
   for (const directory of ['log', 'ra']) site.remove(`v/n1/${directory}`);
   site.run(`diagnose ${LOCAL} --donor donor --rebuild-raft --plan-out plan.json`);
-  site.run(`apply plan.json ${LOCAL} --apply --yes`);
+  const applied = site.run(`apply plan.json ${LOCAL} --apply --yes --confirm-volume malachi@n1`);
+  expect(applied.status, outputOf(applied)).toBe(0);
   site.remove('donor');
 
   const { stdout } = site.run(`restore plan.json ${LOCAL} --apply --yes --json`);

@@ -13,8 +13,15 @@ import { randomFrom } from '../../helpers/records/random.js';
 const [N1, N2, N3] = REPLICAS;
 
 interface Route {
-  /** Prepares the cluster, and returns the command that selects a batch. */
-  readonly command: (cluster: OverrunCluster) => string[] | Promise<string[]>;
+  /**
+   * Prepares the cluster, and returns the command that selects a batch.
+   *
+   * @param confirmations the options that confirm the seals that a majority exceeds.
+   */
+  readonly command: (
+    cluster: OverrunCluster,
+    confirmations: readonly string[],
+  ) => string[] | Promise<string[]>;
   /** The command that carries out the batch after it was saved. */
   readonly settle?: (cluster: OverrunCluster) => string[];
   readonly nodes?: readonly string[];
@@ -43,12 +50,19 @@ const ROUTES: Readonly<Record<string, Route>> = {
     },
   },
   '--drop-rot of confirmed copies': {
-    command: async ({ inputs, apply, confirmSeals }) => {
-      await runInProcess(['settle', ...inputs, ...apply, ...confirmSeals, '--all']);
-      return ['settle', ...inputs, ...apply, '--drop-rot'];
+    command: async ({ inputs, apply }, confirmations) => {
+      await runInProcess(['settle', ...inputs, ...apply, ...confirmations, '--all']);
+      return ['settle', ...inputs, ...apply, ...confirmations, '--drop-rot'];
     },
   },
 };
+
+function confirmationsFor(segments: readonly (readonly CopyKind[])[]): string[] {
+  return segments.flatMap((kinds, segment) => {
+    const overruns = kinds.filter((kind) => kind === 'overrun' || kind === 'corrupt');
+    return overruns.length > REPLICAS.length / 2 ? ['--trust-metadata', `t-r0-s${segment}`] : [];
+  });
+}
 
 async function scenario(seed: number, name: string) {
   const random = randomFrom(seed);
@@ -65,7 +79,11 @@ async function scenario(seed: number, name: string) {
     ),
   );
   const size = 1 + random(3);
-  const command = [...(await route.command(cluster)), '--batch-size', String(size)];
+  const command = [
+    ...(await route.command(cluster, confirmationsFor(segments))),
+    '--batch-size',
+    String(size),
+  ];
   const batches = Math.max(1, Math.ceil(expected.length / size));
   return { cluster, route, command, expected, batches };
 }

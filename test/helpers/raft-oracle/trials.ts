@@ -178,15 +178,21 @@ export class Cluster {
     );
   }
 
-  /** Plans and applies the salvage, with any padding that it asks for, and judges every node's files. */
+  /** Plans and applies the salvage, with any padding or confirmation that it asks for, and judges every node's files. */
   planAndApply(loss: Loss, isRemote: boolean): Promise<Outcome> {
     const hosts = this.#hosts;
     const access = isRemote ? {} : { hosts: new Map() };
     return orRefusal(async () => {
-      const { plan, diagnosis } = await hosts.plan(SALVAGE, access);
-      if (!plan) throw new Error(`no plan: ${JSON.stringify(diagnosis.steps)}`);
+      const draft = await hosts.plan(SALVAGE, access);
+      const { diagnosis } = draft;
+      if (!draft.plan) throw new Error(`no plan: ${JSON.stringify(diagnosis.steps)}`);
       const fillLost = (diagnosis.consumerGroups ?? []).map(({ segment }) => segment);
-      if (fillLost.length > 0) await hosts.plan({ ...SALVAGE, fillLost }, access);
+      const trustMetadata = diagnosis.exceededSeals ?? [];
+      const isDecided = fillLost.length + trustMetadata.length > 0;
+      const { plan } = isDecided
+        ? await hosts.plan({ ...SALVAGE, fillLost, trustMetadata }, access)
+        : draft;
+      if (!plan) throw new Error('no plan with the decisions');
       await hosts.run('apply', { ...access, confirmedVolumes: [...this.roots.keys()] });
       const disks = readDisks(this.roots);
       const review = plan.raftGroups?.find(({ group }) => storesTopics(group))?.salvage;

@@ -15,6 +15,11 @@ interface Copy {
   readonly orphaned_fence: boolean;
 }
 
+interface RepairedSegment {
+  readonly segment: string;
+  readonly copies: readonly { readonly replica: string; readonly outcome: string }[];
+}
+
 const GOOD: Copy = { state: 'good', need: 'nothing', orphaned_fence: false };
 
 /** Maps the result of another command to the states that diagnose may report for the copy. */
@@ -33,6 +38,7 @@ const STATES: Readonly<Record<string, readonly string[]>> = {
 /** Maps a repair outcome to the needs that diagnose may report for the copy. */
 const NEEDS: Readonly<Record<string, readonly string[]>> = {
   mended: ['repair'],
+  healed: ['repair'],
   incomplete: ['keep'],
   conflict: ['decide', 'retake'],
   unsettled: ['settle'],
@@ -50,13 +56,11 @@ test('agrees with compare, plan-overrun, settle and repair about every copy', as
       const { stdout } = await runInProcess([command, '--json', '--cluster', file, ...options]);
       return parseLossless<T>(stdout);
     };
-    const { exceeded_seals: exceeded = [] } = await runJson<{ exceeded_seals?: string[] }>(
-      'plan-overrun',
-    );
-    const confirmSeals = exceeded.flatMap((segment) => ['--trust-metadata', segment]);
-    const { segments } = await runJson<{
+    const { segments, exceeded_seals: exceededSeals = [] } = await runJson<{
       segments: { segment: string; copies: (Copy & { node: string })[] }[];
-    }>('diagnose', ...confirmSeals);
+      exceeded_seals?: string[];
+    }>('diagnose');
+    const confirmations = exceededSeals.flatMap((segment) => ['--trust-metadata', segment]);
     const diagnosed = new Map(
       segments.flatMap(({ segment, copies }) =>
         copies.map((copy) => [`${segment}/${copy.node}`, copy] as const),
@@ -80,7 +84,7 @@ test('agrees with compare, plan-overrun, settle and repair about every copy', as
 
     const settled = await runJson<{
       results: { replica: string; segment: string; outcome: string }[];
-    }>('settle', '--all', ...confirmSeals);
+    }>('settle', '--all', ...confirmations);
     for (const { replica, segment, outcome } of settled.results) {
       const what = `seed ${seed}: settle calls ${segment}/${replica} ${outcome}`;
       expect(STATES[outcome], what).toContain(diagnosisOf(segment, replica).state);
@@ -99,10 +103,16 @@ test('agrees with compare, plan-overrun, settle and repair about every copy', as
     const fenced = [...diagnosed].flatMap(([copy, { orphaned_fence: is }]) => (is ? copy : []));
     expect(orphans.sort(), `seed ${seed}`).toEqual(fenced.sort());
 
-    const repaired = await runJson<{
-      segments: { segment: string; copies: { replica: string; outcome: string }[] }[];
-    }>('repair', ...confirmSeals);
-    for (const { segment, copies } of repaired.segments) {
+    const repair = async (...options: string[]) =>
+      (await runJson<{ segments: RepairedSegment[] }>('repair', ...options)).segments;
+    const repaired: RepairedSegment[] = [];
+    for (const result of await repair()) {
+      // A repair refuses to truncate a record that it can reconstruct, and asks for these options.
+      const reconstruction = ['--segment', result.segment, '--heal-bits', '--splice'];
+      const isRefused = result.copies.some(({ outcome }) => outcome === 'refused');
+      repaired.push(...(isRefused ? await repair(...reconstruction) : [result]));
+    }
+    for (const { segment, copies } of repaired) {
       for (const { replica, outcome } of copies) {
         const what = `seed ${seed}: repair calls ${segment}/${replica} ${outcome}`;
         if (outcome !== 'skipped')

@@ -236,6 +236,17 @@ const CASES: readonly [name: string, cause: Cause | null, actions: string, ...Ch
     active(frames(20, 33)),
     (cluster) => {
       cluster.commit([seal(ACTIVE.seq, 10, 10 * FRAME_BYTES)]);
+      cluster.open({ ...UNLISTED, start: 33 });
+      cluster.store(PEERS, { ...UNLISTED, start: 33 }, frames(33, 34));
+    },
+  ],
+  [
+    'an overrun on every replica that no segment continues',
+    'exceeded_seal',
+    STOP,
+    active(frames(20, 33)),
+    (cluster) => {
+      cluster.commit([seal(ACTIVE.seq, 10, 10 * FRAME_BYTES)]);
       cluster.append(PEERS, ACTIVE, frames(30, 33));
       cluster.open({ ...UNLISTED, start: 33 });
     },

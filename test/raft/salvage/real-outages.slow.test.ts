@@ -162,10 +162,11 @@ test('marks a truncation of the only replica as a loss, and says how to produce 
   const site = new Site(['n1']);
   site.write(logPath('n1', { seq: 0, start: 0, length: 5 }), frames(0, 8));
   site.write(logPath('n1', { seq: 1, start: 5, length: null }), frames(5, 9));
-  for (const line of [
-    `diagnose ${LOCAL} --plan-out plan.json --salvage-raft`,
-    `apply plan.json ${LOCAL} --apply`,
-  ]) {
+  const salvage = `diagnose ${LOCAL} --plan-out plan.json --salvage-raft`;
+  const confirmation = '--trust-metadata orders-r0-s0';
+  expect(site.run(salvage).stdout).toContain(confirmation);
+
+  for (const line of [`${salvage} ${confirmation}`, `apply plan.json ${LOCAL} --apply`]) {
     const text = site.run(line).stdout.replaceAll('\n', ' ');
     expect(text).toContain('DATA LOSS: orders-r0-s0 on malachi@n1: 3 records (offsets 5 to 7)');
     expect(text).toMatch(/plan.json.discarded has the 3 .* To produce a record again/);
