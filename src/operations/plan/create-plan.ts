@@ -33,7 +33,7 @@ import { keepsServing } from '../../policy/next/after-rejoin.js';
 import { offeringPlan, withAdvice, withWaysOn } from './advise.js';
 import { keepingCall, planAdvice } from './plan-advice.js';
 import { applyCall, planCommands, type PlanInvocation } from './plan-commands.js';
-import { planContentsOf, trustableSegments } from './plan-contents.js';
+import { planContentsOf, segmentsToFill, trustableSegments } from './plan-contents.js';
 import { planDonors } from './plan-donors.js';
 import { openSteps, refine } from './staged-findings.js';
 import { checkPlanPlace, identifyPlan, writePlanFile, type PlanPlace } from './plan-file.js';
@@ -261,11 +261,13 @@ async function planSegments(
     const staged = await stageSegments(controller, { ...inputs, ...selection, ...outputs });
     const examination = refine(rough, staged);
     const diagnosis = conclude(disk, survey.request, examination);
+    const trustable = trustableSegments(examination);
     const open = {
       openSteps: openSteps(staged)
         .filter((step) => !step.segments.some((one) => awaited.has(one)))
         .filter((step) => !(diagnosis.hasOutdatedMetadata && offersPlaceholders(step))),
-      ...trustableSegments(examination),
+      ...trustable,
+      unconfirmedLosses: segmentsToFill(diagnosis, trustable.unconfirmed, choices),
     };
     const contents = {
       ...planContentsOf(request, survey, staged, { diagnosis, examination }),

@@ -6,7 +6,12 @@ import type { Examination } from '../diagnose/examine.js';
 import { isMajorityReason, requiresNewerMetadata } from '../../policy/metadata/staleness.js';
 import { changedCopies } from '../../policy/plan/copy-files.js';
 import { whyUnresolved, type OpenQuestions } from '../../policy/plan/plan-steps.js';
-import type { NodePlan, PlanContents, UnresolvedSegment } from '../../policy/plan/plan.js';
+import type {
+  NodePlan,
+  PlanContents,
+  UnresolvedSegment,
+  PlanChoices,
+} from '../../policy/plan/plan.js';
 import { readMarker } from '../../remote/agent/root-state.js';
 import { metadataDigest } from '../hosts/cluster-metadata.js';
 import type { PlanInvocation } from './plan-commands.js';
@@ -82,6 +87,20 @@ export function trustableSegments({ review }: Examination): Omit<OpenQuestions, 
     doubted: segments.filter((segment) => !needsConfirmation(segment)),
     unconfirmed: segments.filter(needsConfirmation),
   };
+}
+
+/** Those of `names` for which `--fill-lost` is still to be offered. */
+export function segmentsToFill(
+  { segments, hasOutdatedMetadata }: Diagnosis,
+  names: readonly string[],
+  { fillLost }: Pick<PlanChoices, 'fillLost'>,
+): string[] {
+  if (hasOutdatedMetadata) return [];
+
+  const candidates = new Set(names.filter((name) => !fillLost.includes(name)));
+  return segments
+    .filter(({ segment, lost }) => candidates.has(segment) && lost.length > 0)
+    .map(({ segment }) => segment);
 }
 
 function nodePlans(

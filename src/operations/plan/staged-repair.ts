@@ -165,7 +165,8 @@ async function perform(
 }
 
 function reconstructionOf({ healBits = false, splice = false }: PlanChoices, call: CommandCall) {
-  return { healBits, splice, fillLost: hasOption(call, '--fill-lost') };
+  // A plan uses both methods by default.
+  return { healBits, splice, isDeliberate: true, fillLost: hasOption(call, '--fill-lost') };
 }
 
 /** The parts of a request that `repair` and `settle` share. */

@@ -34,11 +34,11 @@ export function* assessKeepingTailsSteps(
 
 /** Whether the repair removes data without having tried both methods of reconstruction on it. */
 function mayTruncateUntried(
-  { seal, out, reconstruction: { healBits, splice } }: RepairTask,
+  { seal, out, reconstruction: { healBits, splice, isDeliberate } }: RepairTask,
   { copies }: SegmentRebuild,
 ): boolean {
   // A seal shows that records are missing, so such a copy is skipped. With --out, no original changes.
   if (seal || out) return false;
-  if (healBits && splice) return false;
+  if (isDeliberate || (healBits && splice)) return false;
   return copies.some(({ assessment }) => assessment?.reasonCode === 'data_loss');
 }

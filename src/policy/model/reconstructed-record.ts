@@ -7,6 +7,8 @@ export interface ReconstructionOptions {
   readonly healBits: boolean;
   /** Combine copies of a record that are corrupt at different positions. */
   readonly splice: boolean;
+  /** The operator has turned off any method that is not selected. Otherwise, it may only have been forgotten. */
+  readonly isDeliberate?: boolean;
   /** As a last resort, insert placeholders. */
   readonly fillLost?: boolean;
 }

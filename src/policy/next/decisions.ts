@@ -11,18 +11,22 @@ type Selection = readonly (DecisionChoice & { readonly segments: readonly string
 /**
  * Returns every segment's first choice, and one alternative for each node whose records can be kept.
  * Where that node has no version of its own, the alternative takes the segment's first choice.
- * `--trust-metadata` is always an alternative of its own.
+ * Trusting metadata that looks stale is always an alternative of its own, but a seal is confirmed with the other losses.
  */
 export function combineDecisions(decisions: readonly Decision[]): Remedy[] {
   const open = decisions.filter(({ choices }) => choices.length > 0);
-  const doubts = open.filter(({ step }) => step.action === 'plan_trust');
-  const losses = open.filter(({ step }) => step.action !== 'plan_trust');
+  const doubts = open.filter(isDoubt);
+  const losses = open.filter((decision) => !isDoubt(decision));
   const versions = losses.flatMap(({ choices }) => choices.flatMap(({ history }) => history ?? []));
   const keepers = [null, ...versions.map(({ nodes }) => nodes[0])];
   const selections = [...keepers.map((node) => select(losses, node)), select(doubts, undefined)];
   const remedies = selections.filter(({ length }) => length > 0).map(remedyOf);
   const distinct = groupBy(remedies, ({ options }) => JSON.stringify(options)).values();
   return [...distinct].map((same) => itemAt(same, 0));
+}
+
+function isDoubt({ step }: Decision): boolean {
+  return step.action === 'plan_trust' && !step.needsConfirmation;
 }
 
 /** @param node `undefined` selects the choices that keep no node's version, and `null` the first choices. */

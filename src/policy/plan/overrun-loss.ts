@@ -23,7 +23,7 @@ export function whyOverrunIsLoss(
   { isOverruled, isSalvage, copies }: SealOrigin,
   truncated: number,
 ): string | null {
-  if (isOverruled) return '--trust-metadata enforces metadata that the volumes contradict';
+  if (isOverruled) return '--trust-metadata enforces a seal that the volumes call into question';
   return isSalvage && isMajority(truncated, copies)
     ? 'they follow the salvaged seal, but may have been acknowledged'
     : null;

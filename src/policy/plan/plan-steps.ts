@@ -3,7 +3,7 @@
  * repair, and their backups. Each remaining decision becomes an option of the next `diagnose`.
  */
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { count } from '../../basics/counting.js';
+import { count, listOrCount } from '../../basics/counting.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import {
   hasOption,
@@ -50,6 +50,8 @@ export interface PlanOutcome {
   readonly doubted: readonly string[];
   /** Segments that are left unchanged until the operator confirms a seal that a majority exceeds. */
   readonly unconfirmed: readonly string[];
+  /** Those of `unconfirmed` that have lost sealed records too, so that a confirmation alone cannot resolve them. */
+  readonly unconfirmedLosses?: readonly string[];
   /** Segments with copies that the operator has to back up, because the plan does not secure their records. */
   readonly toBackUp?: readonly string[];
 }
@@ -250,9 +252,13 @@ function decisionSteps(outcome: PlanOutcome, { diagnose }: PlanCommands): Draft[
   }));
 }
 
-export type OpenQuestions = Pick<PlanOutcome, 'openSteps' | 'doubted' | 'unconfirmed'>;
+export type OpenQuestions = Pick<
+  PlanOutcome,
+  'openSteps' | 'doubted' | 'unconfirmed' | 'unconfirmedLosses'
+>;
 
-export function openDecisions({ openSteps, doubted, unconfirmed }: OpenQuestions): Decision[] {
+export function openDecisions(questions: OpenQuestions): Decision[] {
+  const { openSteps, doubted, unconfirmed, unconfirmedLosses = [] } = questions;
   const trust: DecisionChoice = {
     when: TRUST_CONDITION,
     effect: 'trust the metadata, but only if refreshed metadata gives the same result',
@@ -264,16 +270,19 @@ export function openDecisions({ openSteps, doubted, unconfirmed }: OpenQuestions
     ...openSteps.filter(does('decide')).map(conflictDecision),
     ...openSteps.filter(does('fill')).map(lossDecision),
     ...(doubted.length > 0 ? [{ step: doubt, choices: [trust] }] : []),
-    ...(unconfirmed.length > 0 ? [confirmationDecision(unconfirmed)] : []),
+    ...(unconfirmed.length > 0 ? [confirmationDecision(unconfirmed, unconfirmedLosses)] : []),
   ];
 }
 
-function confirmationDecision(segments: readonly string[]): Decision {
+function confirmationDecision(segments: readonly string[], toFill: readonly string[]): Decision {
+  const placeholders =
+    toFill.length > 0
+      ? `, and inserts empty placeholders for the lost records of ${listOrCount(toFill, 'segment')}`
+      : '';
   const choice: DecisionChoice = {
     when: 'To confirm the seal',
-    effect:
-      'confirm the seal, and remove the records beyond it from every replica. The new plan saves them for a replay',
-    options: optionsOf('--trust-metadata', segments),
+    effect: `confirm the seal, and remove the records beyond it from every replica. The new plan saves them for a replay${placeholders}`,
+    options: [...optionsOf('--trust-metadata', segments), ...optionsOf('--fill-lost', toFill)],
     loss: 'certain',
   };
   return { step: { action: 'plan_trust', segments, needsConfirmation: true }, choices: [choice] };

@@ -45,8 +45,6 @@ export class OverrunCluster {
   readonly snapshot = join(this.target, 'metadata.json');
   readonly inputs = [this.target, '--metadata', this.snapshot];
   readonly apply = ['--apply', '--yes', '--quarantine', join(this.home, 'quarantine')];
-  /** Confirms each seal that a majority exceeds. */
-  readonly confirmSeals: string[] = [];
 
   /** @param segments for each sealed segment `t-r0-sN`, the copies of the three nodes. */
   static async create(segments: readonly (readonly CopyKind[])[]): Promise<OverrunCluster> {
@@ -68,10 +66,6 @@ export class OverrunCluster {
         ),
       })),
     };
-    for (const [segment, kinds] of segments.entries()) {
-      const overruns = kinds.filter((kind) => COPIES[kind].count > LENGTH);
-      if (overruns.length >= 2) cluster.confirmSeals.push('--trust-metadata', `t-r0-s${segment}`);
-    }
     const path = cluster.save('spec.json', JSON.stringify({ cluster: spec }));
     expect((await runInProcess(['fixture', path, '--out', cluster.target])).stderr).toBe('');
     return cluster;

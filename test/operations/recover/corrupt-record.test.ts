@@ -1,5 +1,5 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseLossless, runInProcess } from '../../helpers/cli/in-process.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
@@ -76,6 +76,26 @@ test.each([
   await runInProcess(['salvage', entry, '--heal-bits', '--out', out]);
   expect(readFileSync(out)).toEqual(INTACT.subarray(684));
 });
+
+test.each([
+  [[], 760],
+  [['--no-reconstruct'], 684],
+])(
+  'a plan with the options %j leaves %i bytes of a log whose last record has a flipped bit',
+  async (options, bytes) => {
+    const home = tempDirectory();
+    const [root, plan] = [join(home, 'n1'), join(home, 'plan.json')];
+    const path = join(root, 'orders-r0-s7', '00000000000000000180.log');
+    const rotted = Buffer.from(INTACT);
+    rotted.writeUInt8(rotted.readUInt8(750) ^ 1, 750);
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, rotted);
+
+    await runInProcess(['diagnose', root, '--plan-out', plan, ...options]);
+    await runInProcess(['apply', plan, root, '--apply', '--quarantine', join(home, 'quarantine')]);
+    expect(readFileSync(path)).toEqual(INTACT.subarray(0, bytes));
+  },
+);
 
 test.each([
   ['the file ends inside it', INTACT.subarray(0, 755)],

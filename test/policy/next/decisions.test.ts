@@ -25,6 +25,10 @@ const DOUBT: Decision = {
   step: { action: 'plan_trust', segments: ['d'] },
   choices: [choice('trust', 'd')],
 };
+const CONFIRMATION: Decision = {
+  step: { action: 'plan_trust', segments: ['e'], needsConfirmation: true },
+  choices: [choice('trust', 'e')],
+};
 
 test.each<[string, Decision[], string[]]>([
   ['nothing', [], []],
@@ -50,6 +54,7 @@ test.each<[string, Decision[], string[]]>([
       'fill a, prefer b=n2, prefer c=n2',
     ],
   ],
+  ['an exceeded seal and a loss', [loss('a'), CONFIRMATION], ['fill a, trust e']],
   ['stale metadata and a loss', [DOUBT, loss('a')], ['fill a', 'trust d']],
 ])('combines %s', (_, decisions, alternatives) => {
   const texts = combineDecisions(decisions).map(({ options }) =>
