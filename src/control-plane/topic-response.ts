@@ -192,9 +192,10 @@ function readSealTime(node: JsonNode, warnings: SealTimeWarnings): SealTime {
   return warnings.addMisspelled(node, unknownKeys) ? UNREADABLE_TIME : NO_TIME;
 }
 
+/** A time in a string has a year or a count of seconds. A node name such as `malachi@n1` has neither. */
 function mayBeTime(value: unknown): boolean {
   return typeof value === 'string'
-    ? /\d/.test(value)
+    ? /\d{4}/.test(value)
     : value !== null && typeof value !== 'boolean';
 }
 

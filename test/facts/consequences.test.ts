@@ -39,6 +39,8 @@ const FAST_CLOCK = { sealed_at: 1_700_000_000_000 - 3_600_000 };
 /** More than the server examines when it classifies a tail. */
 const LOST_PAGES = Buffer.alloc(70_000);
 
+const REFUSED = { error: { code: 'EMETADATA' } };
+
 async function applySettle(
   { root, inputs }: SmallCluster,
   options: Partial<OverrunInputs> = {},
@@ -90,15 +92,16 @@ test('keeps an overrun if a follower has records after lost pages at the seal', 
 });
 
 test.each([
-  ['lost pages, even with --drop-rot', frames(0, 3), true],
-  ['a torn write and lost pages', frames(0, 4).subarray(0, -20), false],
-])('keeps the records that the only replica has after %s', async (_, start, dropRot) => {
+  ['lost pages', frames(0, 3), false, { outcome: 'confirmed' }],
+  ['lost pages, even with --drop-rot', frames(0, 3), true, REFUSED],
+  ['a torn write and lost pages', frames(0, 4).subarray(0, -20), false, REFUSED],
+])('keeps the records that the only replica has after %s', async (_, start, dropRot, expected) => {
   const bytes = Buffer.concat([start, LOST_PAGES, frames(250, 300), LOST_PAGES]);
   const cluster = smallCluster([sealedAs(0, 0, 3, { replica_set: [N1] })], {
     [S0]: [log(0, bytes)],
   });
   const results = await applySettle(cluster, {}, { dropRot });
-  expect(results).toMatchObject([{ error: { code: 'EMETADATA' } }]);
+  expect(results).toMatchObject([expected]);
   expect(logOnN1(cluster)).toEqual(bytes);
 });
 

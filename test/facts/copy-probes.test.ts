@@ -11,7 +11,7 @@ import {
   type SealSample,
 } from '../../src/policy/metadata/cluster-files.js';
 import { frames, tornAt } from '../helpers/clusters/copies.js';
-import { recordAt } from '../helpers/clusters/log-files.js';
+import { logName, recordAt } from '../helpers/clusters/log-files.js';
 import {
   batch,
   byInventory,
@@ -29,6 +29,7 @@ import {
   type Files,
 } from '../helpers/clusters/small-cluster.js';
 import { activeJson } from '../helpers/clusters/snapshots.js';
+import { withBadRange } from '../helpers/disk/bad-range.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 
 type Facts = Partial<Record<CopyFact, bigint | null>>;
@@ -195,6 +196,23 @@ describe('a local copy', () => {
 
 test('a copy on another host has unknown facts', () => {
   expect(factsOf(probeCopy(nodeDisk, N1, null))).toEqual(UNKNOWN);
+});
+
+const SPACE = Buffer.alloc(16384);
+
+test.each<[string, Files, bigint | null]>([
+  ['in blank space', log(0, frames(0, 3), SPACE), 3n],
+  ['in blank space after a torn write', log(0, frames(0, 3), tornAt(3), SPACE), 3n],
+  ['in blank space after batches', log(0, batch(0, 3), SPACE), 3n],
+  ['between records', log(0, frames(0, 300)), 300n],
+  ['on the last records', log(0, frames(0, 200), SPACE), null],
+])('a bad sector %s gives the same end locally and in an inventory', async (_, copy, expected) => {
+  const cluster = smallCluster([activeJson(0)], { [S0]: [copy] });
+  const directory = join(cluster.root, 'n1', S0);
+  const disk = withBadRange(nodeDisk, join(directory, logName(0)), 8192, 12288);
+  const { files } = await reviewMetadata(cluster, await byInventory(cluster, disk));
+  const probes = [probeCopy(disk, N1, directory), ...files.copiesOf(S0)];
+  expect(probes.map((probe) => probe.framesEndOffset())).toEqual([expected, expected]);
 });
 
 describe('a copy in an inventory', () => {

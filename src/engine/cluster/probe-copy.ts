@@ -19,21 +19,19 @@ import {
   readBytes,
   type ByteSource,
 } from '../../format/scan/byte-source.js';
-import { sumFrames } from '../../format/scan/find-frames.js';
 import { findFramesAfterCorruption } from '../../format/scan/frames-after-corruption.js';
 import { loadBytes } from '../../format/scan/loaded-bytes.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
-import { isDamage } from '../../format/scan/tail.js';
-import { TolerantSource } from '../../format/scan/tolerant-source.js';
+import { TAIL_WINDOW_BYTES } from '../../format/scan/tail.js';
 import { runToEnd } from '../../format/scan/walk.js';
 import {
   recordBytesOf,
   type CopyProbe,
   type SealSample,
 } from '../../policy/metadata/cluster-files.js';
-import { framesFrom } from '../../policy/runs/corrupt-regions.js';
 import type { Seal } from '../../policy/seal/seal-decision.js';
 import { listCopyFiles, type CopyFiles, type LogFile } from '../copies/copy-files.js';
+import { readLogEnd, type LogEnd } from '../reading/log-end.js';
 import { probeFile } from '../reading/probe.js';
 import { orProblem } from '../runtime/problem.js';
 
@@ -142,10 +140,9 @@ function sampleLastFile(
     // A copy of several files can be too small because it has lost one of them, and still exceed the seal.
     if (position > file.size) return logFile.baseOffset === startOffset ? 'ends' : 'undecided';
 
-    // Corruption can zero a page too, but then the file does not end in blank space.
     const pageEnd = Math.min(file.size, position + SAMPLE_BYTES);
     if (isAllZero(readBytes(file, position, pageEnd - position)))
-      return pageEnd === file.size || isBlankBefore(file, file.size) ? 'ends' : 'undecided';
+      return looksBlankToEnd(file, position) ? 'ends' : 'undecided';
 
     // A frame that is longer than the page is not verified. Its last bytes show that its write finished.
     const head = readFrameHead(file, position);
@@ -157,6 +154,13 @@ function sampleLastFile(
     // What looks like a torn write can be a lost page, with records after it.
     return isRecord && head.offset >= endOffset ? 'exceeds' : 'undecided';
   });
+}
+
+/** Corruption can zero pages too. So this reads as far as the server does to classify a tail, and then the last bytes. */
+function looksBlankToEnd(file: ByteSource, position: number): boolean {
+  const windowEnd = Math.min(file.size, position + TAIL_WINDOW_BYTES);
+  if (!isAllZero(readBytes(file, position, windowEnd - position))) return false;
+  return windowEnd === file.size || isBlankBefore(file, file.size);
 }
 
 /** A record normally ends in fewer zeros than a frame header has bytes. */
@@ -179,47 +183,8 @@ function recordBytesIn(disk: Disk, { path, baseOffset }: LogFile): number {
   });
 }
 
-interface LogEnd {
-  readonly endOffset: bigint;
-  readonly corruptTailOffset: bigint | null;
-  readonly framesEndOffset: bigint | null;
-}
-
 function endOf(disk: Disk, lastFile: LogFile | undefined): LogEnd | null {
-  if (!lastFile) return null;
-  return withFile(disk, lastFile.path, (file) =>
-    runToEnd(withKernel((kernel) => readEnd(new TolerantSource(file), kernel, lastFile))),
-  );
-}
-
-/** A bad sector hides only its own records, so it matters only if no intact record follows it. */
-function* readEnd(
-  file: TolerantSource,
-  kernel: FrameKernel,
-  { baseOffset, sealed }: LogFile,
-): Interruptible<LogEnd> {
-  const reading = yield* readLogFile(file, kernel, { baseOffset, parse: false });
-  const { format, validBytes, classification, state } = reading;
-  const endOffset = baseOffset + BigInt(state.records);
-  const endingAt = (offset: bigint, position: number): LogEnd => {
-    const hidesEnd = file.holes.some((hole) => hole.position >= position);
-    return {
-      endOffset: offset,
-      corruptTailOffset: null,
-      framesEndOffset: hidesEnd ? null : offset,
-    };
-  };
-  if (!isDamage(classification)) return endingAt(endOffset, file.size);
-
-  const later = format.findAfterCorruption(file, validBytes, endOffset, kernel);
-  const { lastOffset, endPosition } = yield* sumFrames(later, endOffset);
-  if (lastOffset !== null && lastOffset >= endOffset)
-    return endingAt(lastOffset + 1n, endPosition ?? validBytes);
-  if (!sealed && format.isUnfinished(file, validBytes)) return endingAt(endOffset, validBytes);
-
-  const frames = framesFrom({ source: file, position: validBytes, offset: endOffset });
-  const framesEndOffset = file.firstError ? null : frames.end;
-  return { endOffset, corruptTailOffset: endOffset, framesEndOffset };
+  return lastFile ? withFile(disk, lastFile.path, (file) => readLogEnd(file, lastFile)) : null;
 }
 
 function withRecords<T>(

@@ -19,7 +19,12 @@ import type { DigestedRange } from '../../policy/model/digested-range.js';
 import type { Digests } from '../../policy/digests/digests.js';
 import { sizeWithin } from '../../policy/digests/size-bounds.js';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
-import type { LogTail, SizeBounds, TailFrames } from '../../policy/model/evidence.js';
+import {
+  framesEndOf,
+  type LogTail,
+  type SizeBounds,
+  type TailFrames,
+} from '../../policy/model/evidence.js';
 import type { ScannedLogFile, Seal } from '../../policy/seal/seal-decision.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { oneOf } from '../runtime/json-fields.js';
@@ -119,8 +124,8 @@ function readInventoryEntry(
 /** Reads where the records of a copy end, from the `log` of its entry. */
 export function readRecordsEnd(log: JsonNode): RecordsEnd {
   const endOffset = intactEndOf(readFacts(log));
-  const frames = log.has('tail') ? readTail(log.field('tail')).frames : undefined;
-  return { endOffset, framesEndOffset: frames?.end ?? endOffset };
+  const tail = log.has('tail') ? readTail(log.field('tail')) : undefined;
+  return { endOffset, framesEndOffset: framesEndOf(tail, endOffset) };
 }
 
 function readFacts(log: JsonNode): CopyHolding {
@@ -154,11 +159,15 @@ function readFacts(log: JsonNode): CopyHolding {
 }
 
 function readTail(tail: JsonNode): LogTail {
+  const framesEnd = tail.field('frames_end_offset');
   return {
     sealed: tail.object('the end of its last file, an object').field('sealed').boolean(),
     damagedBytes: readNumber(tail.field('damaged_bytes')),
     ...(tail.has('declared_end') && { declaredEnd: tail.field('declared_end').u64() }),
     ...(tail.has('frames') && { frames: readTailFrames(tail.field('frames')) }),
+    ...(framesEnd.value !== undefined && {
+      framesEndOffset: framesEnd.value === null ? null : framesEnd.u64(),
+    }),
     unfinished: tail.field('unfinished').boolean(),
   };
 }

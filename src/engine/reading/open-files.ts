@@ -1,5 +1,5 @@
 import type { Disk } from '../../disk/disk.js';
-import { FileSource } from '../../disk/file-source.js';
+import { FileSource, withFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
 import { RecordView } from '../../format/batch/record-view.js';
 import { recordsIn, FORMATS } from '../../format/frame-format.js';
@@ -58,6 +58,11 @@ export class OpenFiles {
       ...(file.format === 'batch' && { batches }),
       readInto: (target, position) => this.#bytesOf(file).readInto(target, position),
     };
+  }
+
+  /** Reads the file as it is stored, with any read errors. */
+  withStored<T>({ path }: KnownFile, read: (stored: ByteSource) => T): T {
+    return withFile(this.#disk, path, read);
   }
 
   close(): void {

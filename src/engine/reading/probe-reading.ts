@@ -2,13 +2,13 @@ import { sumOf } from '../../basics/lists.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { recordBytesOf, type CopyProbe } from '../../policy/metadata/cluster-files.js';
 import { intactEndOf, isMeasured } from '../../policy/model/copy-holding.js';
-import { isBadSector } from '../runtime/bad-sectors.js';
+import { framesEndOf } from '../../policy/model/evidence.js';
 import type { CopyReading } from './copy-reading.js';
 
 /** Describes a copy that has been read already, or is in an inventory. Opens no file. */
 export function probeReading(
   node: string,
-  { holding, problems, scanned, firstTimestamp, tail, storedBytes = null }: CopyReading,
+  { holding, scanned, firstTimestamp, tail, storedBytes = null }: CopyReading,
 ): CopyProbe {
   const bytes = isMeasured(holding)
     ? BigInt(sumOf(holding.files, ({ size, logicalBytes }) => logicalBytes ?? size))
@@ -25,8 +25,7 @@ export function probeReading(
     fencedBytes: () => (holding.fenced ? bytes : null),
     firstIntactTimestamp: () => firstTimestamp ?? null,
     firstTimestamp: () => (holding.files[0]?.records ? (firstTimestamp ?? null) : null),
-    framesEndOffset: () =>
-      endsCorrupt && problems.some(isBadSector) ? null : (tail?.frames?.end ?? end),
+    framesEndOffset: () => framesEndOf(tail, end),
     logicalBytes: () => bytes,
     recordBytes: () => scanned && BigInt(sumOf(scanned, recordBytesOf)),
   };

@@ -35,6 +35,8 @@ import {
 } from '../copies/copy-files.js';
 import { logRootOfCopy } from '../copies/log-root.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
+import { LOWEST_OFFSET } from '../../format/frame/frame.js';
+import { readLogEnd } from './log-end.js';
 import { endInManifest } from './check-manifest.js';
 import { WITH_MD5, type Hashing } from './digester.js';
 import type { OpenFiles } from './open-files.js';
@@ -226,7 +228,15 @@ function tailOf(
   const source = () =>
     file.format === 'batch' ? openFiles.sourceOf(file) : sourceOf(lastFile, openFiles);
   const { end, frames } = damagedBytes > 0 ? measureTail(runs, file, source()) : {};
-  const tail = { sealed: file.sealed, damagedBytes, unfinished: file.unfinished !== null };
+  const start = { baseOffset: file.baseOffset ?? LOWEST_OFFSET, sealed: file.sealed };
+  const logEnd =
+    lastFile.unread && openFiles.withStored(file, (stored) => readLogEnd(stored, start));
+  const tail = {
+    sealed: file.sealed,
+    damagedBytes,
+    ...(logEnd && { framesEndOffset: logEnd.framesEndOffset }),
+    unfinished: file.unfinished !== null,
+  };
   return {
     tail: { ...tail, ...(end !== undefined && { declaredEnd: end }), ...(frames && { frames }) },
   };

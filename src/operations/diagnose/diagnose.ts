@@ -353,7 +353,6 @@ function stepInputs(
   const { boot, fixes, snapshot, outside, backups, cluster, backupRecords, start } = examination;
   const { staleness, majorities, awaitingReplicas, expiries, unlisted } = examination.review;
   const { comparison, isRemote, running } = cluster;
-  const { volumes, shards } = cluster.placement;
   const hasAllExpired = snapshot?.emptyRanges !== undefined && cluster.bareNodes.length === 0;
   return {
     ...cluster,
@@ -393,10 +392,10 @@ function stepInputs(
     opened: examination.opened,
     outside,
     kept: backupRecords,
-    swapped: request.segments ? [] : volumes.swapped(),
+    swapped: request.segments ? [] : cluster.placement.volumes.swapped(),
     strayFiles: neededStrayFiles(comparison),
     savedReplicas: comparison.savedReplicas,
-    misplaced: shards.misplaced(),
+    misplaced: cluster.placement.shards.misplaced(),
     badMarkers: badMarkersIn(cluster),
     files: examination.review.files,
     isQuick: typeof request.unread?.sizeOnly === 'number',

@@ -16,7 +16,7 @@ export const COPY_FACTS = [
   // Identifies the copy's history. Unknown if the first record is corrupt.
   'firstTimestamp',
   // Like `endOffset`, but also counts the complete frames in a corrupt tail. Garbage and a torn write are none.
-  // Unknown if a bad sector follows the last intact record.
+  // Unknown if a bad sector can hide further frames.
   'framesEndOffset',
   // The size that a node compares with the sealed size.
   'logicalBytes',

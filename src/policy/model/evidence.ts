@@ -129,6 +129,14 @@ export interface LogTail {
   readonly declaredEnd?: bigint;
   /** Absent without such bytes, and in inventories from before 0.11.0. */
   readonly frames?: TailFrames;
+  /** Only for a file with a bad sector, which the other facts take for corrupt bytes. See `COPY_FACTS`. */
+  readonly framesEndOffset?: bigint | null;
   /** The bytes look like an interrupted write. */
   readonly unfinished: boolean;
+}
+
+/** @param endOffset the offset after the copy's last intact record. */
+export function framesEndOf(tail: LogTail | undefined, endOffset: bigint | null): bigint | null {
+  if (tail?.framesEndOffset !== undefined) return tail.framesEndOffset;
+  return tail?.frames?.end ?? endOffset;
 }

@@ -10,6 +10,7 @@ export async function writeRecordInventory(
   path: string,
   roots: Iterable<readonly [string, string]>,
   rule: RangeRule = DEFAULT_RANGE_RULE,
+  disk = nodeDisk,
 ): Promise<string> {
   const nodes = [...roots].map(([node, root]) => ({ node, root }));
   const page = new InventoryPage();
@@ -20,7 +21,7 @@ export async function writeRecordInventory(
     version: '0.0.0',
     ...rule,
   });
-  for await (const part of takeRecords(nodeDisk, nodes, { rule }, inProcessRunner(nodeDisk))) {
+  for await (const part of takeRecords(disk, nodes, { rule }, inProcessRunner(disk))) {
     text += page.part(part);
   }
   writeFileSync(path, text + page.end());

@@ -124,9 +124,12 @@ export function withRaftState(state: ClusterState, segments: Json[]): ClusterSta
 }
 
 /** The options that replace the cluster's log directories with an inventory. */
-export async function byInventory({ root, inputs }: SmallCluster) {
+export async function byInventory({ root, inputs }: SmallCluster, disk = nodeDisk) {
   const roots = inputs.nodes.map((entry) => [entry.node, entry.root] as const);
-  return { nodes: [], inventories: [await writeRecordInventory(join(root, 'all.json'), roots)] };
+  return {
+    nodes: [],
+    inventories: [await writeRecordInventory(join(root, 'all.json'), roots, undefined, disk)],
+  };
 }
 
 /** Surveys the cluster as `diagnose` does, and returns the findings about its metadata. */

@@ -1,0 +1,77 @@
+/* Finds where the records of a log file end, in spite of corruption and bad sectors. */
+import type { Interruptible } from '../../basics/interruptible.js';
+import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
+import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
+import { withKernel } from '../../format/kernel/kernel-pool.js';
+import {
+  isAllZero,
+  prefixSource,
+  readBytes,
+  type ByteSource,
+} from '../../format/scan/byte-source.js';
+import { sumFrames } from '../../format/scan/find-frames.js';
+import { readLogFile } from '../../format/scan/read-log-file.js';
+import { isDamage } from '../../format/scan/tail.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
+import { runToEnd } from '../../format/scan/walk.js';
+import { writtenEnd } from '../../format/scan/written-end.js';
+import { framesFrom } from '../../policy/runs/corrupt-regions.js';
+
+/** These facts are defined in `COPY_FACTS`. */
+export interface LogEnd {
+  readonly endOffset: bigint;
+  readonly corruptTailOffset: bigint | null;
+  readonly framesEndOffset: bigint | null;
+}
+
+interface FileStart {
+  readonly baseOffset: bigint;
+  readonly sealed: boolean;
+}
+
+export function readLogEnd(file: ByteSource, start: FileStart): LogEnd {
+  return runToEnd(withKernel((kernel) => findEnd(new TolerantSource(file), kernel, start)));
+}
+
+function* findEnd(
+  file: TolerantSource,
+  kernel: FrameKernel,
+  { baseOffset, sealed }: FileStart,
+): Interruptible<LogEnd> {
+  const reading = yield* readLogFile(file, kernel, { baseOffset, parse: false });
+  const { format, validBytes, classification, state } = reading;
+  const endOffset = baseOffset + BigInt(state.records);
+  const intactEnd = { endOffset, corruptTailOffset: null, framesEndOffset: endOffset };
+  if (!isDamage(classification)) return intactEnd;
+
+  const later = format.findAfterCorruption(file, validBytes, endOffset, kernel);
+  const { lastOffset, endPosition } = yield* sumFrames(later, endOffset);
+  if (lastOffset !== null && lastOffset >= endOffset) {
+    const end = lastOffset + 1n;
+    const isKnown = readablePart(file, endPosition ?? validBytes) !== null;
+    return { endOffset: end, corruptTailOffset: null, framesEndOffset: isKnown ? end : null };
+  }
+
+  const source = readablePart(file, validBytes);
+  if (!source) return { endOffset, corruptTailOffset: endOffset, framesEndOffset: null };
+  if (source !== file && writtenEnd(source, validBytes) <= validBytes) return intactEnd;
+  if (!sealed && format.isUnfinished(source, validBytes)) return intactEnd;
+
+  const frames = framesFrom({ source, position: validBytes, offset: endOffset });
+  return { endOffset, corruptTailOffset: endOffset, framesEndOffset: frames.end };
+}
+
+/**
+ * Returns the file up to its first bad sector after `position`, or `null` if that sector can hide records.
+ * It cannot if blank space precedes it. Example: a follower's records end at byte 1,500, and the sector at byte
+ * 40,960 of its preallocated space is unreadable.
+ */
+function readablePart(file: TolerantSource, position: number): ByteSource | null {
+  const hole = file.holes.find((one) => one.position + one.bytes > position);
+  if (!hole) return file;
+
+  const blankFrom = hole.position - FRAME_HEADER_BYTES;
+  const followsBlankSpace =
+    blankFrom >= position && isAllZero(readBytes(file, blankFrom, FRAME_HEADER_BYTES));
+  return followsBlankSpace ? prefixSource(file, hole.position) : null;
+}
