@@ -24,6 +24,8 @@ export interface MeasuredCopy extends SettledClaim {
 export interface RecordsEnd {
   readonly endOffset: bigint | null;
   readonly framesEndOffset: bigint | null;
+  /** See `writtenBytesOf`. */
+  readonly writtenBytes: bigint | null;
 }
 
 export interface InventoryContext {

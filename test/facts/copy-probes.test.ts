@@ -206,6 +206,7 @@ test.each<[string, Files, bigint | null]>([
   ['in blank space after batches', log(0, batch(0, 3), SPACE), 3n],
   ['between records', log(0, frames(0, 300)), 300n],
   ['on the last records', log(0, frames(0, 200), SPACE), null],
+  ['in a value of zeros', log(0, encodeFrame({ ...recordAt(0), value: SPACE }), SPACE), null],
 ])('a bad sector %s gives the same end locally and in an inventory', async (_, copy, expected) => {
   const cluster = smallCluster([activeJson(0)], { [S0]: [copy] });
   const directory = join(cluster.root, 'n1', S0);
@@ -213,6 +214,17 @@ test.each<[string, Files, bigint | null]>([
   const { files } = await reviewMetadata(cluster, await byInventory(cluster, disk));
   const probes = [probeCopy(disk, N1, directory), ...files.copiesOf(S0)];
   expect(probes.map((probe) => probe.framesEndOffset())).toEqual([expected, expected]);
+});
+
+test.each<[string, Files, bigint, SealSample]>([
+  ['records before the seal', log(0, frames(0, 200), SPACE), 13_000n, 'ends'],
+  ['records at the seal', log(0, frames(0, 200), SPACE), 12_000n, 'undecided'],
+])('samples an inventory with a bad sector on %s', async (_, copy, byteSize, expected) => {
+  const cluster = smallCluster([activeJson(0)], { [S0]: [copy] });
+  const disk = withBadRange(nodeDisk, join(cluster.root, 'n1', S0, logName(0)), 8192, 12288);
+  const { files } = await reviewMetadata(cluster, await byInventory(cluster, disk));
+  const seal = { startOffset: 0n, endOffset: 230n, byteSize };
+  expect(files.copiesOf(S0)[0]?.sampleSeal?.(seal)).toBe(expected);
 });
 
 describe('a copy in an inventory', () => {

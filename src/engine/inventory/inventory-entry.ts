@@ -19,6 +19,7 @@ import type { DigestedRange } from '../../policy/model/digested-range.js';
 import type { Digests } from '../../policy/digests/digests.js';
 import { sizeWithin } from '../../policy/digests/size-bounds.js';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
+import { writtenBytesOf } from '../reading/probe-reading.js';
 import {
   framesEndOf,
   type LogTail,
@@ -123,9 +124,14 @@ function readInventoryEntry(
 
 /** Reads where the records of a copy end, from the `log` of its entry. */
 export function readRecordsEnd(log: JsonNode): RecordsEnd {
-  const endOffset = intactEndOf(readFacts(log));
+  const holding = readFacts(log);
+  const endOffset = intactEndOf(holding);
   const tail = log.has('tail') ? readTail(log.field('tail')) : undefined;
-  return { endOffset, framesEndOffset: framesEndOf(tail, endOffset) };
+  return {
+    endOffset,
+    framesEndOffset: framesEndOf(tail, endOffset),
+    writtenBytes: writtenBytesOf(holding, tail),
+  };
 }
 
 function readFacts(log: JsonNode): CopyHolding {

@@ -1,6 +1,7 @@
 /* Finds where the records of a log file end, in spite of corruption and bad sectors. */
 import type { Interruptible } from '../../basics/interruptible.js';
-import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
+import type { FrameFormat } from '../../format/frame-format.js';
+import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import {
@@ -48,11 +49,11 @@ function* findEnd(
   const { lastOffset, endPosition } = yield* sumFrames(later, endOffset);
   if (lastOffset !== null && lastOffset >= endOffset) {
     const end = lastOffset + 1n;
-    const isKnown = readablePart(file, endPosition ?? validBytes) !== null;
+    const isKnown = readablePart(file, format, endPosition ?? validBytes) !== null;
     return { endOffset: end, corruptTailOffset: null, framesEndOffset: isKnown ? end : null };
   }
 
-  const source = readablePart(file, validBytes);
+  const source = readablePart(file, format, validBytes);
   if (!source) return { endOffset, corruptTailOffset: endOffset, framesEndOffset: null };
   if (source !== file && writtenEnd(source, validBytes) <= validBytes) return intactEnd;
   if (!sealed && format.isUnfinished(source, validBytes)) return intactEnd;
@@ -66,9 +67,17 @@ function* findEnd(
  * It cannot if blank space precedes it. Example: a follower's records end at byte 1,500, and the sector at byte
  * 40,960 of its preallocated space is unreadable.
  */
-function readablePart(file: TolerantSource, position: number): ByteSource | null {
+function readablePart(
+  file: TolerantSource,
+  format: FrameFormat,
+  position: number,
+): ByteSource | null {
   const hole = file.holes.find((one) => one.position + one.bytes > position);
   if (!hole) return file;
+
+  // A value can have zeros too, so the frame at `position` must end before them.
+  const front = readBytes(file, position, Math.min(MIN_FRAME_BYTES, file.size - position));
+  if (position + format.claim(front, front.length) > hole.position) return null;
 
   const blankFrom = hole.position - FRAME_HEADER_BYTES;
   const followsBlankSpace =

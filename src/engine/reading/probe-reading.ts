@@ -1,8 +1,9 @@
 import { sumOf } from '../../basics/lists.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { recordBytesOf, type CopyProbe } from '../../policy/metadata/cluster-files.js';
-import { intactEndOf, isMeasured } from '../../policy/model/copy-holding.js';
-import { framesEndOf } from '../../policy/model/evidence.js';
+import { sampleByWrittenBytes } from '../../policy/metadata/exceeded-seals.js';
+import { intactEndOf, isMeasured, type CopyHolding } from '../../policy/model/copy-holding.js';
+import { framesEndOf, type LogTail } from '../../policy/model/evidence.js';
 import type { CopyReading } from './copy-reading.js';
 
 /** Describes a copy that has been read already, or is in an inventory. Opens no file. */
@@ -27,6 +28,17 @@ export function probeReading(
     firstTimestamp: () => (holding.files[0]?.records ? (firstTimestamp ?? null) : null),
     framesEndOffset: () => framesEndOf(tail, end),
     logicalBytes: () => bytes,
+    sampleSeal: sampleByWrittenBytes(writtenBytesOf(holding, tail)),
     recordBytes: () => scanned && BigInt(sumOf(scanned, recordBytesOf)),
   };
+}
+
+/**
+ * For a single file whose end a bad sector hides: the most bytes that it can have before its blank space.
+ * Otherwise `null`, and also for batches, whose size does not limit their records.
+ */
+export function writtenBytesOf({ files }: CopyHolding, tail: LogTail | undefined): bigint | null {
+  const isPlainFile = files.length === 1 && files[0]?.logicalBytes === undefined;
+  if (!isPlainFile || tail?.framesEndOffset !== null || !tail.frames) return null;
+  return BigInt(tail.frames.position + tail.damagedBytes);
 }

@@ -10,7 +10,7 @@
  */
 import { isMajority } from '../../basics/majority.js';
 import type { Seal } from '../seal/seal-decision.js';
-import type { CopyProbe } from './cluster-files.js';
+import type { CopyProbe, SealSample } from './cluster-files.js';
 
 /** What is known about one node's copy. */
 export interface ReplicaCopy {
@@ -141,9 +141,7 @@ function sampledExcess({ bytes, records }: ReplicaCopy, seal: Seal): Excess | 'u
 }
 
 /** Reads the copy in full. Returns `null` if it has nothing beyond the seal that counts. */
-export function excessOf(copy: ReplicaCopy, seal: Seal): Excess | null {
-  const { bytes, records } = copy;
-
+export function excessOf({ bytes, records }: ReplicaCopy, seal: Seal): Excess | null {
   // Asking for both facts at once saves a remote host a second read.
   const endOffset = records?.endOffset() ?? null;
   const framesEndOffset = records?.framesEndOffset() ?? null;
@@ -151,6 +149,17 @@ export function excessOf(copy: ReplicaCopy, seal: Seal): Excess | null {
   // A copy without a log file has no end either.
   if (endOffset === null) return bytes === 0n ? null : 'unreadable';
   if (endOffset > seal.endOffset) return 'intact';
-  if (framesEndOffset === null) return bytes === null || isLarger(copy, seal) ? 'unreadable' : null;
+  if (framesEndOffset === null) return 'unreadable';
   return framesEndOffset > seal.endOffset ? 'corrupt' : null;
+}
+
+/**
+ * The counterpart of a sample for a copy in an inventory. Example: a follower that lags has a bad sector at byte 4,096
+ * and only blank space after it, so it cannot exceed a seal at byte 13,790.
+ *
+ * @param writtenBytes from `writtenBytesOf`.
+ */
+export function sampleByWrittenBytes(writtenBytes: bigint | null): (seal: Seal) => SealSample {
+  return ({ byteSize }) =>
+    writtenBytes !== null && writtenBytes <= byteSize ? 'ends' : 'undecided';
 }

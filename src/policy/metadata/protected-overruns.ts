@@ -12,6 +12,7 @@ import { ownEntryOf, raftStanding } from './contradictions.js';
 import {
   exceedingMajority,
   excessOf,
+  sampleByWrittenBytes,
   type BlankSpace,
   type ExceedingMajority,
   type Excess,
@@ -87,7 +88,13 @@ export function measuredCopies(
 
 function inventoriedRecords(copy: MeasuredCopy | null | undefined): ReplicaCopy['records'] {
   const end = copy?.recordsEnd;
-  return end && { endOffset: () => end.endOffset, framesEndOffset: () => end.framesEndOffset };
+  if (!end) return undefined;
+
+  return {
+    sampleSeal: sampleByWrittenBytes(end.writtenBytes),
+    endOffset: () => end.endOffset,
+    framesEndOffset: () => end.framesEndOffset,
+  };
 }
 
 /**

@@ -277,7 +277,7 @@ export function openDecisions(questions: OpenQuestions): Decision[] {
 function confirmationDecision(segments: readonly string[], toFill: readonly string[]): Decision {
   const placeholders =
     toFill.length > 0
-      ? `, and inserts empty placeholders for the lost records of ${listOrCount(toFill, 'segment')}`
+      ? `, and inserts empty placeholders for any records of ${listOrCount(toFill, 'segment')} that it cannot reconstruct`
       : '';
   const choice: DecisionChoice = {
     when: 'To confirm the seal',

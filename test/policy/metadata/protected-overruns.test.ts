@@ -115,7 +115,9 @@ describe('a batch from inventories', () => {
     storedBytes,
     fenced: false,
     settled: null,
-    ...(endOffset !== undefined && { recordsEnd: { endOffset, framesEndOffset: endOffset } }),
+    ...(endOffset !== undefined && {
+      recordsEnd: { endOffset, framesEndOffset: endOffset, writtenBytes: null },
+    }),
   });
   const [SEALED, LARGER] = [measured(123n), measured(205n)];
   const [OVERRUN, BLANK] = [measured(205n, 5n), measured(205n, 3n)];
