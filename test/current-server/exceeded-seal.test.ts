@@ -51,6 +51,7 @@ describe.each<Access>(['local', 'remote'])('on %s volumes', (access) => {
     expect(cluster.run(`settle ${cluster.targets}`).status).toBe(4);
     const refused = cluster.run(`settle ${cluster.targets} --apply`);
     expect([refused.status, cluster.files()]).toEqual([4, before]);
+    expect(refused.stdout).toContain(`Kept the records beyond the seal of ${SEGMENT}`);
     expect(refused.stderr.replace(/\s+/g, ' ')).toContain('4 records follow');
 
     const [safeStep, override] = commandsIn(refused.stderr);

@@ -1,6 +1,6 @@
 /* The text output of `settle`. */
 import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
-import { offsetsText } from '../../basics/counting.js';
+import { offsetsText, namesText } from '../../basics/counting.js';
 import { sumOf } from '../../basics/lists.js';
 import { safeText, shellWord } from '../../basics/safe-text.js';
 import { copyName } from '../../control-plane/copy-key.js';
@@ -128,7 +128,7 @@ function exceptionsText(result: SettleResult, view: SettleView): string {
   sentences.push(
     ...reasonSentences(result, view),
     ...nothingMeasuredSentences(result),
-    ...findingSentences(withoutRefusedSeals(result), call),
+    ...sealSentences(result, view),
     ...skippedSentences(result, call),
     ...blankTailSentences(result),
     ...elsewhereSentences(result),
@@ -138,11 +138,19 @@ function exceptionsText(result: SettleResult, view: SettleView): string {
   return losses + paragraphs(sentences, style) + confirmedLossText(result, view);
 }
 
-/** The refusal of a seal follows on stderr, and replaces the warning about it. */
-function withoutRefusedSeals(result: SettleResult): SettleResult {
+/** The findings. The refusal of a seal follows on stderr with its advice, so one sentence replaces that warning. */
+function sealSentences(result: SettleResult, { call }: SettleView): string[] {
   const refused = result.results.filter(({ error }) => error && awaitsConfirmation(error));
   const segments = new Set(refused.map(({ segment }) => segment));
-  return { ...result, exceededSeals: result.exceededSeals?.filter((one) => !segments.has(one)) };
+  const exceededSeals = result.exceededSeals?.filter((one) => !segments.has(one));
+  const findings = findingSentences({ ...result, exceededSeals }, call);
+  if (segments.size === 0) return findings;
+
+  const names = namesText([...segments]);
+  return [
+    `Kept the records beyond the seal of ${names}, which may have been acknowledged.`,
+    ...findings,
+  ];
 }
 
 function awaitsConfirmation(error: object): boolean {
