@@ -69,7 +69,7 @@ test('moves no healthy record, and each other block at most once in each directi
     'list',
     'read',
     'check',
-    // `apply` checks again that no majority exceeds a seal.
+    // The plan removes an overrun, so `apply` checks again that no majority has it.
     'probe',
     'install',
     'inventory',

@@ -38,9 +38,11 @@ export function authorizePlan(
     const changing = copies
       .filter(({ before }) => before)
       .flatMap((copy) => owners.get(copy) ?? []);
-    if (changing.length === 0) return verdict;
+    // The plan was made from a full read of the same files, so one without an overrun needs no probe of the hosts.
+    const hasOverrun = planned.get(segment)?.some(({ overrunRecords }) => overrunRecords > 0n);
+    if (changing.length === 0 || !hasOverrun) return verdict;
 
-    // Any change to a sealed copy also ends it at the seal. The plan was made from a full read of the same files.
+    // Any change to a sealed copy also ends it at the seal.
     const replicas = probedCopies(evidence.files, segment);
     const exceeded = findExceededSeal(evidence, { segment }, replicas, 'beside_overrun');
     return refuseTruncation(evidence, { segment }, exceeded, changing) ?? verdict;

@@ -96,7 +96,7 @@ test.each<[string, Situation, string]>([
     S0,
   ],
 ])('judges a change to a copy that %s', (_, situation, outcome) => {
-  const pending = [copyPlan({ before: SEALED_FILES })];
+  const pending = [copyPlan({ before: SEALED_FILES, overrunRecords: 1n })];
   expect(outcomes({ pending, ...situation })).toEqual([outcome]);
 });
 
