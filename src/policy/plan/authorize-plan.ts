@@ -13,7 +13,7 @@ import type { ClusterPlan, CopyPlan } from './plan.js';
 
 /** Returns a verdict for each segment of which one of the `pending` copies is still to change. */
 export function authorizePlan(
-  { nodes, options }: ClusterPlan,
+  { nodes, options, overruns }: ClusterPlan,
   state: KnownState,
   files: ClusterFiles,
   pending: readonly CopyPlan[],
@@ -23,6 +23,7 @@ export function authorizePlan(
     segmentOf,
   );
   const owners = new Map(nodes.flatMap(({ node, copies }) => copies.map((copy) => [copy, node])));
+  const overrunSegments = overruns && new Set(overruns.map(({ segment }) => segment));
   const evidence = evidenceOf(state, files, options.trustMetadata);
   return [...groupBy(pending, segmentOf)].map(([segment, copies]) => {
     const agree = options.prefer.every((choice) => choice.segment !== segment);
@@ -39,8 +40,9 @@ export function authorizePlan(
       .filter(({ before }) => before)
       .flatMap((copy) => owners.get(copy) ?? []);
     // The plan was made from a full read of the same files, so one without an overrun needs no probe of the hosts.
-    const hasOverrun = planned.get(segment)?.some(({ overrunRecords }) => overrunRecords > 0n);
-    if (changing.length === 0 || !hasOverrun) return verdict;
+    // A copy's `overrunRecords` cannot tell: it may omit the records that follow corruption.
+    const mayHaveOverrun = overrunSegments?.has(segment) !== false;
+    if (changing.length === 0 || !mayHaveOverrun) return verdict;
 
     // Any change to a sealed copy also ends it at the seal.
     const replicas = probedCopies(evidence.files, segment);

@@ -28,6 +28,7 @@ interface Situation extends Partial<KnownState> {
   readonly finished?: readonly CopyPlan[];
   readonly options?: Partial<PlanOptions>;
   readonly stored?: readonly ProbedCopy[];
+  readonly overruns?: readonly { readonly segment: string }[];
 }
 
 /** The segment of each permit, or the reason for each refusal. */
@@ -37,6 +38,7 @@ function outcomes({
   pending = [copyPlan()],
   finished = [],
   options,
+  overruns,
   stored = [{ bytes: 150n }],
 }: Situation): string[] {
   const plan = {
@@ -45,6 +47,7 @@ function outcomes({
       { node: 'malachi@n2', copies: finished },
     ],
     options: { prefer: [], trustMetadata: [], ...options },
+    overruns,
   } as unknown as ClusterPlan;
   return authorizePlan(plan, { snapshot, own }, probedFiles(stored), pending).map((verdict) =>
     verdict.kind === 'refused' ? verdict.reason : verdict.permit.segment,
@@ -88,6 +91,11 @@ const MAJORITY = NODES.slice(0, 2).map(longer);
 // An earlier release wrote such plans without the override.
 test.each<[string, Situation, string]>([
   ['belongs to a majority', { stored: MAJORITY }, 'majority'],
+  [
+    'has an overrun that the plan lists',
+    { stored: MAJORITY, overruns: [{ segment: S0 }] },
+    'majority',
+  ],
   ['belongs to a confirmed majority', { stored: MAJORITY, options: { trustMetadata: [S0] } }, S0],
   ['is the only overrun', { stored: MAJORITY.slice(0, 1) }, S0],
   [
@@ -96,7 +104,7 @@ test.each<[string, Situation, string]>([
     S0,
   ],
 ])('judges a change to a copy that %s', (_, situation, outcome) => {
-  const pending = [copyPlan({ before: SEALED_FILES, overrunRecords: 1n })];
+  const pending = [copyPlan({ before: SEALED_FILES })];
   expect(outcomes({ pending, ...situation })).toEqual([outcome]);
 });
 
