@@ -99,6 +99,16 @@ describe.each(WHERE)('%s volumes', (where, cluster) => {
     });
   });
 
+  test('a batch protects an overrun if another host has records after lost pages', () => {
+    const site = damagedSite('default', 'overrun');
+    const lostPages = Buffer.alloc(200_000);
+    const follower = Buffer.concat([frames(0, 5), lostPages, frames(900, 903), lostPages]);
+    site.write(logPath('n2', SEALED), follower);
+    site.saveBatch(`${cluster} ${METADATA}`);
+    expectRefusal(site, 'settle v/n1 --plan batch.json --apply', 'EMETADATA');
+    expect(site.read(LOG)).toEqual(frames(0, 8));
+  });
+
   test('a refused copy does not keep another copy from being settled', () => {
     const site = damagedSite('no Raft', 'overrun');
     const other: Segment = { seq: 1, start: 5, length: 5 };

@@ -190,7 +190,9 @@ function checkSeals(
   const { copiesOf } = evidence.files;
   const refusals = new Map<string, Refusal>();
   const seals: SealContext[] = [];
-  const majorities = new BatchMajorities(evidence, supplied, 'sampled');
+
+  // A host that settles this batch cannot see its peers, so the check must be that of a `settle` on all nodes.
+  const majorities = new BatchMajorities(evidence, supplied, 'beside_overrun');
 
   for (const segment of segments) {
     const verdict = authorize(evidence, { segment });

@@ -142,7 +142,7 @@ function sampleLastFile(
 
     const pageEnd = Math.min(file.size, position + SAMPLE_BYTES);
     if (isAllZero(readBytes(file, position, pageEnd - position)))
-      return looksBlankToEnd(file, position) ? 'ends' : 'undecided';
+      return looksBlankToEnd(file, position, pageEnd) ? 'ends' : 'undecided';
 
     // A frame that is longer than the page is not verified. Its last bytes show that its write finished.
     const head = readFrameHead(file, position);
@@ -156,10 +156,14 @@ function sampleLastFile(
   });
 }
 
-/** Corruption can zero pages too. So this reads as far as the server does to classify a tail, and then the last bytes. */
-function looksBlankToEnd(file: ByteSource, position: number): boolean {
-  const windowEnd = Math.min(file.size, position + TAIL_WINDOW_BYTES);
-  if (!isAllZero(readBytes(file, position, windowEnd - position))) return false;
+/**
+ * Corruption can zero pages too. So this reads as far as the server does to classify a tail, and then the last bytes.
+ *
+ * @param zerosEnd the end of the bytes from `tailStart` on that are known to be zero.
+ */
+function looksBlankToEnd(file: ByteSource, tailStart: number, zerosEnd: number): boolean {
+  const windowEnd = Math.min(file.size, tailStart + TAIL_WINDOW_BYTES);
+  if (!isAllZero(readBytes(file, zerosEnd, windowEnd - zerosEnd))) return false;
   return windowEnd === file.size || isBlankBefore(file, file.size);
 }
 

@@ -63,9 +63,9 @@ function* findEnd(
 }
 
 /**
- * Returns the file up to its first bad sector after `position`, or `null` if that sector can hide records.
- * It cannot if blank space precedes it. Example: a follower's records end at byte 1,500, and the sector at byte
- * 40,960 of its preallocated space is unreadable.
+ * Returns the part of the file that precedes its first bad sector after `position`, or `null` if that sector may hide
+ * records. A sector that follows blank space hides none. Example: a follower's records end at byte 1,500, and the
+ * sector at byte 40,960 of its preallocated space is unreadable.
  */
 function readablePart(
   file: TolerantSource,

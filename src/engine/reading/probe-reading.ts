@@ -34,8 +34,9 @@ export function probeReading(
 }
 
 /**
- * For a single file whose end a bad sector hides: the most bytes that it can have before its blank space.
- * Otherwise `null`, and also for batches, whose size does not limit their records.
+ * Returns the position at which the blank tail starts, for a copy whose last records are on a bad sector. No record
+ * can end after that position. Returns `null` for any other copy, and if a position in the file is no logical size,
+ * as with batches or several files.
  */
 export function writtenBytesOf({ files }: CopyHolding, tail: LogTail | undefined): bigint | null {
   const isPlainFile = files.length === 1 && files[0]?.logicalBytes === undefined;

@@ -44,9 +44,12 @@ export interface CopyProbe extends Readonly<Record<CopyFact, () => bigint | null
    * copy's host has responded.
    */
   readonly looksBlankFrom?: (size: bigint) => boolean | null;
-  /** What follows the sealed size. A sample too, of a few pages, and absent or `null` in the same cases. */
+  /**
+   * What follows the sealed size. A sample too, so `ends` can miss records after lost pages. Absent if nothing is
+   * known about the records, and `null` until the copy's host has responded.
+   */
   readonly sampleSeal?: (seal: Seal) => SealSample | null;
-  /** Whether `logicalBytes` may include preallocated space. A sample too, and absent or `null` in the same cases. */
+  /** Whether `logicalBytes` may include preallocated space. A sample, and absent or `null` like `looksBlankFrom`. */
   readonly looksPreallocated?: () => boolean | null;
 }
 

@@ -43,14 +43,14 @@ export interface ExceedingMajority {
 }
 
 /**
- * Whether a copy is read in full if the page after its seal is blank. Lost pages can hide later records from a sample.
+ * When a copy is read in full although its sample shows a blank tail. Lost pages at the seal look the same, and can
+ * have records after them.
  *
- * - `verified`: always, for a command that would remove such records
- * - `beside_overrun`: if another copy exceeds the seal. It suits a `settle` that leaves rot in place, because most
- *   followers have a blank tail
- * - `sampled`: never, because `plan-overrun` would take many times as long
+ * - `verified`: always, for a command that would remove those records
+ * - `beside_overrun`: only if another copy exceeds the seal, for a command that leaves rot in place. That is rare:
+ *   a roll leaves blank tails but no overrun, and a failover leaves an overrun but trims the followers
  */
-export type BlankSpace = 'verified' | 'beside_overrun' | 'sampled';
+export type BlankSpace = 'verified' | 'beside_overrun';
 
 /**
  * Returns `null` if too few replicas exceed the seal.
@@ -108,7 +108,7 @@ function findExcesses(
 
     const excess = sampledExcess(copy, seal);
     if (excess === 'undecided') undecided.push(copy);
-    else if (!excess && blankSpace !== 'sampled' && isLarger(copy, seal)) lookBlank.push(copy);
+    else if (!excess && isLarger(copy, seal)) lookBlank.push(copy);
     else record(copy.node, excess);
   }
   for (const copy of undecided) {
@@ -116,7 +116,7 @@ function findExcesses(
     record(copy.node, excessOf(copy, seal));
   }
 
-  if (excesses.size === 0 && blankSpace !== 'verified') return null;
+  if (excesses.size === 0 && blankSpace === 'beside_overrun') return null;
   for (const copy of lookBlank) {
     if (!isMajority(remaining, replicas)) return null;
 

@@ -47,7 +47,7 @@ const COPIES = {
 
 type Kind = keyof typeof COPIES;
 
-function judge(kinds: readonly Kind[], replicas: number, blankSpace: BlankSpace = 'sampled') {
+function judge(kinds: readonly Kind[], replicas: number, blankSpace: BlankSpace = 'beside_overrun') {
   let fullReads = 0;
   const copies = kinds.map((kind, index): ReplicaCopy => {
     const copy: Copy = COPIES[kind];
@@ -70,14 +70,12 @@ function judge(kinds: readonly Kind[], replicas: number, blankSpace: BlankSpace 
 // The last two columns: the evidence for a majority, and the number of copies that are read in full.
 test.each<[Kind[], number, ExceedingMajority['evidence'] | null, number]>([
   [['overrun', 'exact', 'exact'], 3, null, 0],
-  [['overrun', 'blank', 'blank'], 3, null, 0],
-  [['overrun', 'short', 'blank'], 3, null, 0],
-  [['batches', 'blank', 'blank'], 3, null, 0],
+  [['overrun', 'short', 'blank'], 3, null, 1],
+  [['batches', 'blank', 'blank'], 3, null, 3],
   [['short', 'blank', 'blank'], 3, null, 0],
-  [['blank', 'blank', 'blank'], 3, null, 0],
   [['exact', 'overrun', 'overrun'], 3, 'records', 0],
   [['short', 'overrun', 'overrun'], 3, 'records', 0],
-  [['blank', 'overrun', 'overrun'], 3, 'records', 0],
+  [['blank', 'overrun', 'overrun'], 3, 'records', 1],
   [['overrun', 'overrun'], 3, 'records', 0],
   [['overrun'], 3, null, 0],
   [['batches', 'overrun', 'exact'], 3, 'records', 1],
@@ -93,7 +91,7 @@ test.each<[Kind[], number, ExceedingMajority['evidence'] | null, number]>([
   [['unlistable', 'overrun', 'exact'], 3, 'unreadable', 0],
   [['unlistable', 'corruptFrame', 'exact'], 3, 'unreadable', 1],
   [['unreadableWithManifest', 'overrun', 'exact'], 3, null, 0],
-  [['unlistable', 'unlistable', 'blank'], 3, null, 0],
+  [['unlistable', 'unlistable', 'blank'], 3, null, 1],
   [['unlistable', 'overrun', 'overrun'], 3, 'records', 0],
   [['sizeOnly', 'sizeOnly', 'sizeOnly'], 3, 'sizes_only', 0],
   [['overrun', 'sizeOnly', 'exact'], 3, 'sizes_only', 0],
@@ -107,7 +105,7 @@ test.each<[Kind[], number, ExceedingMajority['evidence'] | null, number]>([
   [['corruptFrame'], 1, null, 1],
   [['overrun', 'exact', 'exact', 'overrun'], 3, null, 0],
   [['overrun', 'overrun', 'exact', 'exact'], 4, null, 0],
-  [['overrun', 'overrun', 'blank', 'blank', 'blank'], 5, null, 0],
+  [['overrun', 'overrun', 'blank', 'blank', 'blank'], 5, null, 3],
   [['overrun', 'unlistable', 'exact', 'exact', 'exact'], 5, null, 0],
 ])('judges the copies %j of %i replicas', (kinds, replicas, evidence, reads) => {
   const { majority, fullReads } = judge(kinds, replicas);
@@ -124,7 +122,7 @@ test.each<[Kind[], ExceedingMajority['evidence'] | null, number]>([
   [['exact', 'blank', 'blank'], null, 0],
   [['blank', 'blank', 'blank'], null, 0],
 ])('verifies the blank space of %j only beside an overrun', (kinds, evidence, reads) => {
-  const { majority, fullReads } = judge(kinds, 3, 'beside_overrun');
+  const { majority, fullReads } = judge(kinds, 3);
   expect([majority?.evidence ?? null, fullReads]).toEqual([evidence, reads]);
 });
 

@@ -144,7 +144,7 @@ describe('a batch from inventories', () => {
       return { node, copies: new Map([[S0, copy]]), complete: true };
     });
     const evidence = evidenceOf({ snapshot: SNAPSHOT, own: ABSENT }, NO_FILES);
-    const majorities = new BatchMajorities(evidence, nodes, 'sampled');
+    const majorities = new BatchMajorities(evidence, nodes, 'beside_overrun');
     majorities.examine({ segment: S0 });
     expect(majorities.findings()).toEqual(findings);
   });
