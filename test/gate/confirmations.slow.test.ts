@@ -1,6 +1,7 @@
 /* Each option confirms one thing. The table tests the refusals, and this file the ways through them. */
 import { describe, expect, test } from 'vitest';
 import { bareEnvironment, malachiInNewProcess } from '../helpers/cli/cli.js';
+import { schemaViolations } from '../helpers/cli/schema.js';
 import { onNfs } from '../helpers/disk/nfs.js';
 import { printedRun } from '../helpers/gate/backups.js';
 import { damagedSite, HAZARDS, LOG, SEALED, type Damage } from '../helpers/gate/hazards.js';
@@ -24,6 +25,19 @@ describe('on a shared file system', () => {
     const { status, stdout, stderr } = site.run(`settle ${LOCAL} ${METADATA}`);
     expect([status, stdout]).toEqual([1, assumed.stdout.replace(' --assume-stopped', '')]);
     expect(stderr).toMatch(/^With --apply, this would be refused.*\(NFS\).*--assume-stopped/s);
+  });
+
+  test.each<[string, Damage]>([
+    [`settle ${LOCAL}`, 'overrun'],
+    [`repair ${LOCAL}`, 'corrupt overrun'],
+    [`recover ${LOG}`, 'torn tail'],
+    [`reindex ${LOG}`, 'bad index'],
+  ])('the JSON of a dry %s predicts the refusal', (line, damage) => {
+    const site = overrunOnNfs(damage);
+    const { stdout } = site.run(`${line} --json`);
+    expect(JSON.parse(stdout)).toMatchObject({ predicted_refusal: { code: 'EUNCHECKED' } });
+    expect(schemaViolations(stdout)).toEqual([]);
+    expect(site.run(`${line} --json --assume-stopped`).stdout).not.toContain('predicted_refusal');
   });
 
   test.each([LOCAL, REMOTE])('the printed next batch works with %s', (cluster) => {

@@ -47,7 +47,11 @@ const COPIES = {
 
 type Kind = keyof typeof COPIES;
 
-function judge(kinds: readonly Kind[], replicas: number, blankSpace: BlankSpace = 'beside_overrun') {
+function judge(
+  kinds: readonly Kind[],
+  replicas: number,
+  blankSpace: BlankSpace = 'beside_overrun',
+) {
   let fullReads = 0;
   const copies = kinds.map((kind, index): ReplicaCopy => {
     const copy: Copy = COPIES[kind];

@@ -257,8 +257,7 @@ def main():
     except ValueError:
         answer = {}
     result.update(exit_code=rc, findings=rc == FINDINGS, stale=is_stale(rc, answer), document=out)
-    # The JSON output has no key for this prediction, but the note names the option.
-    result["undetectable"] = "--assume-stopped" in err
+    result["undetectable"] = answer.get("predicted_refusal", {}).get("code") == "EUNCHECKED"
     is_inventory = answer and params["command"] == "inventory"
     result["unfinished"] = unfinished_copies(answer) if is_inventory else []
     result["node_errors"] = [error for node in answer["nodes"] for error in node["errors"]] if is_inventory else []
