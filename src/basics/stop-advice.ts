@@ -8,6 +8,10 @@
 export const BEFORE_A_STOP =
   'Before you stop a node, run "malachi diagnose" on all volumes: a stop can end the majority';
 
+/** The risk of the override where no running node can be detected. Has no final period either. */
+export const ASSUME_STOPPED_RISK =
+  'a change can destroy the records of a running node. Only if the node is stopped, add --assume-stopped';
+
 /** Follows the finding that files changed unexpectedly. */
 export const RETRY_IF_CHANGED = `run the command again. If the error recurs, a node may be running. ${BEFORE_A_STOP}`;
 

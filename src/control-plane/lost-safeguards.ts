@@ -23,6 +23,15 @@ export interface SealFindings {
   readonly undecidedSeals?: readonly UndecidedSeal[] | undefined;
 }
 
+/** Returns the reason for which each segment is in `exceededSeals`. */
+export function evidenceBySegment({
+  exceededSeals = [],
+  undecidedSeals = [],
+}: SealFindings): Map<string, UndecidedSeal['cause'] | 'records'> {
+  const causes = new Map(undecidedSeals.map(({ segment, cause }) => [segment, cause]));
+  return new Map(exceededSeals.map((segment) => [segment, causes.get(segment) ?? 'records']));
+}
+
 const EXCEEDED_TEXT = {
   records: (segments: string) =>
     `a majority of the replicas of ${segments} has records beyond the seal, so they may have been acknowledged. The seal removes them from every replica. Check that the metadata is current and correct`,
@@ -32,10 +41,11 @@ const EXCEEDED_TEXT = {
     `every copy of ${segments} is larger than its seal, so a majority may have acknowledged records beyond it. Sizes cannot decide that, and do not stop settle. First plan again with inventories that were taken with --records`,
 };
 
-export function sealWarnings({ exceededSeals = [], undecidedSeals = [] }: SealFindings): string[] {
-  const causes = new Map(undecidedSeals.map(({ segment, cause }) => [segment, cause]));
-  const groups = groupBy(exceededSeals, (segment) => causes.get(segment) ?? 'records');
-  return [...groups].map(([evidence, segments]) => EXCEEDED_TEXT[evidence](namesText(segments)));
+export function sealWarnings(findings: SealFindings): string[] {
+  const groups = groupBy([...evidenceBySegment(findings)], ([, evidence]) => evidence);
+  return [...groups].map(([evidence, entries]) =>
+    EXCEEDED_TEXT[evidence](namesText(entries.map(([segment]) => segment))),
+  );
 }
 
 /** For a repair that `--trust-metadata` allows to truncate such records. */

@@ -6,7 +6,7 @@
  */
 import { join } from 'node:path';
 import { DATA_LOSS } from '../basics/next-command.js';
-import { BEFORE_A_STOP } from '../basics/stop-advice.js';
+import { ASSUME_STOPPED_RISK, BEFORE_A_STOP } from '../basics/stop-advice.js';
 import { sleepMs } from '../basics/sleep.js';
 import { RefusedError, isStorageError, orNull } from '../errors.js';
 import type { Disk, OpenFileCheck } from './disk.js';
@@ -236,9 +236,8 @@ function unchecked(blindSpot: string, check: Exclude<OpenFileCheck, { kind: 'fre
 }
 
 function uncheckedError(cause: string, safeStep: string): RefusedError {
-  const override = `${DATA_LOSS}a change can destroy the records of a running node. Only if the node is stopped, add --assume-stopped`;
   return new RefusedError(
     'EUNCHECKED',
-    `refused, ${cause}: ${safeStep}. ${BEFORE_A_STOP}. ${override}`,
+    `refused, ${cause}: ${safeStep}. ${BEFORE_A_STOP}. ${DATA_LOSS}${ASSUME_STOPPED_RISK}`,
   );
 }

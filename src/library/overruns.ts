@@ -17,6 +17,7 @@ import {
   type PlanOverrunOptions,
   type SettleOptions,
 } from './overrun-options.js';
+import { undoOverrides } from './undo-overrides.js';
 
 export interface OverrunBatch extends BatchResult {
   /** True if nothing needs attention, so that the command would exit with 0. */
@@ -99,14 +100,9 @@ function isDone({ hasOnlyUnusedCopies }: Cluster, exitCodes: readonly ExitCode[]
 }
 
 /** `restore` finds the backups of a remote cluster through its nodes. */
-function undoOptions(
-  cluster: ResolvedCluster,
-  { quarantine, ignoreFormat, assumeStopped }: SettleOptions,
-): GivenOption[] {
-  const overrides = [
-    ...(ignoreFormat ? [{ flag: '--ignore-format' }] : []),
-    ...(assumeStopped ? [{ flag: '--assume-stopped' }] : []),
-  ];
+function undoOptions(cluster: ResolvedCluster, options: SettleOptions): GivenOption[] {
+  const { quarantine } = options;
+  const overrides = undoOverrides(options);
   if (!isRemote(cluster)) return overrides;
   return [
     ...undoInputs(cluster.inputs).filter(({ flag }) => flag === '--node'),

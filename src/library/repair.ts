@@ -25,6 +25,7 @@ import {
   type OneOrMore,
   type TargetOptions,
 } from './cluster-options.js';
+import { undoOverrides } from './undo-overrides.js';
 
 /** The options of `malachi repair`, with the same defaults. */
 export interface RepairOptions extends ClusterOptions, TargetOptions {
@@ -96,11 +97,7 @@ export async function repair(options: Options): Promise<Repair> {
   const operation = await import('../operations/repair/repair.js');
   const unseenProcesses: NamedProcess[] = [];
   const note = distinctNotes(options);
-  const restoreOptions = [
-    ...(request.ignoreFormat ? [{ flag: '--ignore-format' }] : []),
-    ...(request.assumeStopped ? [{ flag: '--assume-stopped' }] : []),
-  ];
-  const run = new CurrentRun(libraryRunRecord('repair', request), restoreOptions);
+  const run = new CurrentRun(libraryRunRecord('repair', request), undoOverrides(request));
   const result = await operation.repair(
     nodeDisk,
     { ...request, run },

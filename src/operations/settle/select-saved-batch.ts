@@ -1,5 +1,6 @@
 /* Selects the copies of `settle --plan`, from a batch that `plan-overrun` has saved. Writes nothing. */
 import { groupBy } from '../../basics/lists.js';
+import { evidenceBySegment } from '../../control-plane/lost-safeguards.js';
 import {
   parseOverrunPlan,
   type SavedOverrunPlan,
@@ -107,8 +108,7 @@ function withSavedSeals(
   accessByNode: AccessByNode,
 ): SelectedCopy[] {
   const contexts = new Map(batch.seals?.map((context) => [context.segment, context]));
-  const causes = new Map(batch.undecidedSeals.map(({ segment, cause }) => [segment, cause]));
-  const exceeded = new Set(batch.exceededSeals);
+  const majorities = evidenceBySegment(batch);
 
   // A refusal names a node to ask for newer metadata. The given nodes come last, because they are probably stopped.
   const otherNodes = batch.nodes.filter((node) => !accessByNode.has(node));
@@ -116,7 +116,7 @@ function withSavedSeals(
 
   return copies.map(({ copy, refusal }) => {
     const { segment } = copy;
-    const majority = exceeded.has(segment) ? (causes.get(segment) ?? 'records') : undefined;
+    const majority = majorities.get(segment);
     const saved = { ...copy, context: contexts.get(segment) ?? null, peers, majority } as const;
     return refusal === undefined ? { copy, saved } : { copy, saved, refusal: blockerOf(refusal) };
   });

@@ -1,5 +1,5 @@
 import { DATA_LOSS } from '../../basics/next-command.js';
-import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
+import { ASSUME_STOPPED_RISK, BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 import { code, type ExplanationGroup } from './explanation.js';
 
@@ -125,7 +125,7 @@ export const errorCodes: ExplanationGroup = {
       'a running node could not be detected here',
       `If permission was denied, run malachi as the files' owner or as root. In a container, install Perl or Python. ` +
         `On a shared file system or outside Linux, check yourself that no node runs on the volume. ${BEFORE_A_STOP}. ` +
-        `${DATA_LOSS}a change can destroy the records of a running node. Only if the node is stopped, add --assume-stopped.`,
+        `${DATA_LOSS}${ASSUME_STOPPED_RISK}.`,
     ),
     code(
       'ELOCKED',

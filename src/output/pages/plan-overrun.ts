@@ -2,6 +2,7 @@
 import { segmentsOf } from '../../policy/metadata/batch-findings.js';
 import { namesText } from '../../basics/counting.js';
 import { compareCopyKeys, copyName, parseCopyKey } from '../../control-plane/copy-key.js';
+import { evidenceBySegment } from '../../control-plane/lost-safeguards.js';
 import type { PlannedAction } from '../../control-plane/overrun-plan-document.js';
 import { doubtsMetadata, type OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
 import { valuesOf } from '../../policy/common/command-call.js';
@@ -314,12 +315,15 @@ function diagnosingText({ call, style }: RunView): string {
   );
 }
 
-/** Returns `null` unless `settle` would refuse a seal. A plan settles the other copies, and offers to confirm it. */
+/**
+ * The next step if `settle` would refuse a seal, and otherwise `null`. It advises a plan, which settles the other
+ * copies and prints the command that confirms the seal.
+ */
 function confirmingText(batch: OverrunPlanResult, view: RunView): string | null {
-  const { exceededSeals = [], undecidedSeals = [] } = batch;
-  const bySize = undecidedSeals.filter(({ cause }) => cause === 'sizes_only');
-  const allowed = new Set([...valuesOf(view.call, TRUST_FLAG), ...segmentsOf(bySize)]);
-  const segments = exceededSeals.filter((segment) => !allowed.has(segment));
+  const trusted = new Set(valuesOf(view.call, TRUST_FLAG));
+  const segments = [...evidenceBySegment(batch)]
+    .filter(([segment, evidence]) => evidence !== 'sizes_only' && !trusted.has(segment))
+    .map(([segment]) => segment);
   if (segments.length === 0) return null;
 
   const refusal = `settle removes no record of ${namesText(segments)} without ${TRUST_FLAG}.`;

@@ -9,7 +9,7 @@ import type { CopyResult } from '../../operations/settle/copy-result.js';
 import type { SettleResult } from '../../operations/settle/settle.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
 import { hasOption } from '../../policy/common/command-call.js';
-import { needsConfirmation } from '../../policy/metadata/remedies.js';
+import { isMajorityReason } from '../../policy/metadata/staleness.js';
 import { diagnoseCommandLine, nextBatchLine } from '../command-line.js';
 import { outcomeLabel } from '../labels.js';
 import type { ChangeView } from '../page.js';
@@ -154,7 +154,7 @@ function sealSentences(result: SettleResult, { call }: SettleView): string[] {
 }
 
 function awaitsConfirmation(error: object): boolean {
-  return needsConfirmation(adviceOf(error)?.wayOut);
+  return isMajorityReason(adviceOf(error)?.wayOut);
 }
 
 function keptRotSentences({ results, confirmedCopies = 0 }: SettleResult): string[] {

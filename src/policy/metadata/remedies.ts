@@ -9,7 +9,6 @@ import {
   dependsOnUnknownRules,
   doubtsSeal,
   isMajorityReason,
-  MAJORITY_REASONS,
   mayBeRefreshed,
   STALENESS_TEXT,
   UNKNOWN_RULES_TEXT,
@@ -42,11 +41,6 @@ export type WayOut =
   | 'all_raft'
   | 'upgrade'
   | MajorityReason;
-
-/** Whether the operator only has to confirm the seal. Such a refusal casts no doubt on other segments. */
-export function needsConfirmation(wayOut: WayOut | undefined): boolean {
-  return MAJORITY_REASONS.some((reason) => reason === wayOut);
-}
 
 export interface RefusalAdvice {
   readonly segment: string;
@@ -225,7 +219,7 @@ export function groupByRemedy(refusals: readonly RefusalAdvice[]): Map<WayOut, R
 /** Whether a refusal mentions `--trust-metadata` as an alternative to its remedy. */
 export function offersTrust({ wayOut, isOutdated }: RefusalAdvice): boolean {
   // These offers are marked as data loss, and ignore `isOutdated`.
-  if (wayOut === 'overrule' || wayOut === 'salvage' || needsConfirmation(wayOut)) return true;
+  if (wayOut === 'overrule' || wayOut === 'salvage' || isMajorityReason(wayOut)) return true;
   // These remedies assume that the metadata is old. Trust is an alternative only while it may still be current.
   if (wayOut === 'diagnose' || wayOut === 'refresh') return !isOutdated;
   return false;

@@ -15,14 +15,8 @@ import {
   type CommandCall,
   type GivenOption,
 } from '../common/command-call.js';
-import {
-  needsConfirmation,
-  offersTrust,
-  refusalsToTrust,
-  type RefusalAdvice,
-  type WayOut,
-} from './remedies.js';
-import { TRUST_FLAG } from './staleness.js';
+import { offersTrust, refusalsToTrust, type RefusalAdvice, type WayOut } from './remedies.js';
+import { isMajorityReason, TRUST_FLAG } from './staleness.js';
 
 /** What the commands achieve, without final punctuation, and then each command line. */
 export type Offer = readonly [purpose: string, ...commands: string[]];
@@ -195,7 +189,7 @@ export function terminalOffers(
   if (trust) {
     const options = optionsOf(TRUST_FLAG, new Set(trustable.map(({ segment }) => segment)));
     // The finding has counted the records that a confirmation removes, so no further dry run is needed.
-    const call = needsConfirmation(remedy) ? commands.call : commands.dryRun;
+    const call = isMajorityReason(remedy) ? commands.call : commands.dryRun;
     offers.push([trust.terminal, renderCommand(withOptions(call, options))]);
   }
   return offers;

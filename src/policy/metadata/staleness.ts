@@ -8,11 +8,12 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
  * - `committed_majority`: a majority exceeds a seal that the Raft state has
  * - `unreadable_majority`: a majority may exceed the seal, but a copy is unreadable
  */
-export const MAJORITY_REASONS = ['majority', 'committed_majority', 'unreadable_majority'] as const;
+const MAJORITY_REASONS = ['majority', 'committed_majority', 'unreadable_majority'] as const;
 
 export type MajorityReason = (typeof MAJORITY_REASONS)[number];
 
-export function isMajorityReason(reason: StalenessReason | undefined): reason is MajorityReason {
+/** Whether the operator only has to confirm the seal. Such a refusal casts no doubt on other segments. */
+export function isMajorityReason(reason: string | undefined): reason is MajorityReason {
   return MAJORITY_REASONS.some((one) => one === reason);
 }
 

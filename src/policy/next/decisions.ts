@@ -11,7 +11,8 @@ type Selection = readonly (DecisionChoice & { readonly segments: readonly string
 /**
  * Returns every segment's first choice, and one alternative for each node whose records can be kept.
  * Where that node has no version of its own, the alternative takes the segment's first choice.
- * Trusting metadata that looks stale is always an alternative of its own, but a seal is confirmed with the other losses.
+ * Trusting metadata that looks stale is an alternative of its own. Confirming a seal that a majority exceeds is not:
+ * it only accepts a loss, so every alternative includes it.
  */
 export function combineDecisions(decisions: readonly Decision[]): Remedy[] {
   const open = decisions.filter(({ choices }) => choices.length > 0);
