@@ -16,7 +16,7 @@ export const MODULES = {
   },
   gate: {
     source: 'src/policy/metadata/{authorize,check-seal,contradictions}.ts',
-    tests: 'test/policy/metadata/authorize.test.ts',
+    tests: 'test/policy/metadata/',
   },
   majority: {
     source: 'src/policy/metadata/{exceeded-seals,protected-overruns,batch-majorities}.ts',
@@ -47,7 +47,9 @@ export const MODULES = {
   },
   snapshot: {
     source: 'src/control-plane/snapshot.ts',
-    tests: 'test/control-plane/snapshot.test.ts',
+    tests: ['snapshot', 'merge-segments', 'seal-time'].map(
+      (name) => `test/control-plane/${name}.test.ts`,
+    ),
   },
   'seal-time': {
     source: 'src/control-plane/seal-time.ts',
@@ -107,7 +109,7 @@ export const MODULES = {
   },
   remedies: {
     source: 'src/policy/metadata/remedies.ts',
-    tests: 'test/policy/metadata/remedies.test.ts',
+    tests: 'test/policy/metadata/',
   },
   'refusal-text': {
     source: 'src/{policy/metadata/remedy-text,output/refusal-text}.ts',

@@ -31,7 +31,7 @@ function mutate(name) {
   return new Stryker({
     mutate: values.only ?? [source],
     plugins: [import.meta.resolve('@stryker-mutator/mocha-runner')],
-    buildCommand: `node mutation/bundle.mjs ${tests} tests.mjs`,
+    buildCommand: `node mutation/bundle.mjs tests.mjs ${[tests].flat().join(' ')}`,
     testRunner: 'mocha',
     mochaOptions: { spec: ['tests.mjs'] },
     ignorePatterns: ['/dist', '/out', '/docs', '/bench', '/deploy', '/fixtures'],

@@ -25,8 +25,10 @@ globalThis.afterEach(() => {
 function define(name) {
   const one = (title, body) => globalThis[name](`${++count} ${title}`, () => body());
   one.each = (rows) => (title, body) => {
+    // As in vitest, an array among other values is one argument.
+    const isTable = rows.every(Array.isArray);
     for (const row of rows) {
-      const args = Array.isArray(row) ? row : [row];
+      const args = isTable ? row : [row];
       one(format(title, args[0]).slice(0, 80), () => body(...args));
     }
   };

@@ -1,6 +1,6 @@
 import { LosslessNumber } from 'lossless-json';
 import { expect, test } from 'vitest';
-import { sealTimeOf } from '../../src/control-plane/seal-time.js';
+import { exactTimeOf, sealTimeOf } from '../../src/control-plane/seal-time.js';
 import { activeJson, sealedJson, snapshotOf, topicJson } from '../helpers/clusters/snapshots.js';
 
 test.each([
@@ -139,4 +139,14 @@ test('warns of both an unreadable and a misspelled time in one file', () => {
     expect.stringContaining('found "May"'),
     expect.stringContaining('"sealedAt"'),
   ]);
+});
+
+test.each([
+  [0, 0n],
+  [1.5, 2n],
+  [-1, null],
+  [null, null],
+  [undefined, null],
+])('reads %j as the exact time %s', (value, expected) => {
+  expect(exactTimeOf(value)).toBe(expected);
 });

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { SealSample } from '../../../src/policy/metadata/cluster-files.js';
 import {
   exceedingMajority,
+  sampleByWrittenBytes,
   type BlankSpace,
   type ExceedingMajority,
   type ReplicaCopy,
@@ -137,6 +138,15 @@ test.each<[Kind[], ExceedingMajority['evidence'] | null, number]>([
 ])('verifies the blank space of %j for a command that removes rot', (kinds, evidence, reads) => {
   const { majority, fullReads } = judge(kinds, 3, 'verified');
   expect([majority?.evidence ?? null, fullReads]).toEqual([evidence, reads]);
+});
+
+test.each<[bigint | null, SealSample]>([
+  [122n, 'ends'],
+  [123n, 'ends'],
+  [124n, 'undecided'],
+  [null, 'undecided'],
+])('samples an inventory whose blank tail starts at byte %s', (writtenBytes, expected) => {
+  expect(sampleByWrittenBytes(writtenBytes)(SEAL)).toBe(expected);
 });
 
 test('lists what each copy of the majority has, and omits the others', () => {

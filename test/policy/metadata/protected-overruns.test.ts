@@ -61,6 +61,39 @@ test('counts the records, and offers the override last', () => {
   expect(message).toMatch(/DATA LOSS: [^.]*, add --trust-metadata t-r0-s0$/);
 });
 
+test.each<[string, ProbedCopy[], Given]>([
+  [
+    `1 record follows on ${N3} and a corrupt record follows on ${N2}`,
+    [corrupt(N2), longer(N3)],
+    {},
+  ],
+  [
+    `a corrupt record follows on ${N2} and the copy on ${N3} is unreadable`,
+    [corrupt(N2), unreadable(N3)],
+    {},
+  ],
+  [
+    `1 record follows on ${N2} and the batch lists the segment in exceeded_seals`,
+    [longer(N2)],
+    { snapshot: null, saved: { majority: 'records' } },
+  ],
+])('gives the evidence: %s', (evidence, copies, given) => {
+  expect(refusalOf(N2, copies, given)?.message).toContain(`ends at offset 3, ${evidence}`);
+});
+
+test('refuses to truncate several copies if any of them belongs to the majority', () => {
+  const evidence = evidenceOf({ snapshot: SNAPSHOT, own: ABSENT }, probedFiles(MAJORITY));
+  const claim = { segment: S0 };
+  const exceeded = findExceededSeal(evidence, claim, probedCopies(evidence.files, S0));
+  expect(refuseTruncation(evidence, claim, exceeded, [N1, N2])?.reason).toBe('majority');
+});
+
+test('finds no exceeded seal in a segment that is not listed', () => {
+  const evidence = evidenceOf({ snapshot: SNAPSHOT, own: ABSENT }, probedFiles(MAJORITY));
+  const copies = probedCopies(evidence.files, S0);
+  expect(findExceededSeal(evidence, { segment: 't-r0-s9' }, copies)).toBeNull();
+});
+
 test('accepts a seal that the operator has confirmed, and no other', () => {
   expect(refusalOf(N2, MAJORITY, { trusted: [S0] })).toBeNull();
   expect(refusalOf(N2, MAJORITY, { trusted: ['t-r0-s1'] })).not.toBeNull();
@@ -124,13 +157,14 @@ describe('a batch from inventories', () => {
   const exceeded = { exceededSeals: [S0] };
   const undecided = (cause: string) => ({ undecidedSeals: [{ segment: S0, cause }] });
 
-  test.each<[string, (MeasuredCopy | null | 'unlisted')[], object]>([
+  test.each<[string, (MeasuredCopy | null | 'unlisted' | 'missing')[], object]>([
     ['one larger copy', [LARGER, SEALED, SEALED], {}],
     ['two larger copies', [SEALED, LARGER, LARGER], undecided('sizes_only')],
     ['only larger copies', [LARGER, LARGER, LARGER], { ...exceeded, ...undecided('sizes_only') }],
     ['one blank tail and two sizes', [BLANK, LARGER, LARGER], undecided('sizes_only')],
     ['the records of blank followers', [OVERRUN, BLANK, BLANK], {}],
     ['the records of a majority', [SEALED, OVERRUN, OVERRUN], exceeded],
+    ['a missing copy', [SEALED, OVERRUN, 'missing'], {}],
     ['an unmeasured copy', [SEALED, OVERRUN, null], { ...exceeded, ...undecided('unreadable') }],
     [
       'an incomplete listing',
@@ -141,11 +175,39 @@ describe('a batch from inventories', () => {
     const nodes = copies.map((copy, index): NodeCopies => {
       const node = String(NODES[index]);
       if (copy === 'unlisted') return { node, copies: new Map(), complete: false };
+      if (copy === 'missing') return { node, copies: new Map(), complete: true };
       return { node, copies: new Map([[S0, copy]]), complete: true };
     });
     const evidence = evidenceOf({ snapshot: SNAPSHOT, own: ABSENT }, NO_FILES);
     const majorities = new BatchMajorities(evidence, nodes, 'beside_overrun');
     majorities.examine({ segment: S0 });
     expect(majorities.findings()).toEqual(findings);
+  });
+});
+
+describe('a batch from volumes', () => {
+  function findingsOf(copies: readonly ProbedCopy[], saved?: SavedSeal) {
+    const nodes = copies.map(({ node = N1, bytes = 0n }): NodeCopies => {
+      const copy = { storedBytes: bytes, fenced: false, settled: null };
+      return { node, copies: new Map([[S0, copy]]), complete: true };
+    });
+    const evidence = evidenceOf({ snapshot: SNAPSHOT, own: ABSENT }, probedFiles(copies));
+    const majorities = new BatchMajorities(evidence, nodes, 'beside_overrun');
+    majorities.examine({ segment: S0, saved });
+    return majorities.findings();
+  }
+
+  test('judges each copy by its own records', () => {
+    expect(findingsOf([longer(N1), blank(N2), blank(N3)])).toEqual({});
+    expect(findingsOf(MAJORITY)).toEqual({ exceededSeals: [S0] });
+  });
+
+  test('repeats the warning of a saved batch that knew only sizes', () => {
+    const seal = { startOffset: 0n, endOffset: 3n, byteSize: 123n };
+    const saved = { replica: N1, seal, context: null, majority: 'sizes_only' } as const;
+    expect(findingsOf([longer(N1)], saved)).toEqual({
+      exceededSeals: [S0],
+      undecidedSeals: [{ segment: S0, cause: 'sizes_only' }],
+    });
   });
 });

@@ -52,6 +52,12 @@ describe('the remedy for a doubt', () => {
   test.each<[string, WayOut, Doubt, Partial<MetadataSources>]>([
     ['a committed deletion', 'own_state', { reason: 'expired', isProven: true }, {}],
     ['a possible expiry', 'refresh', { reason: 'expired', isProven: false }, {}],
+    [
+      'a majority beyond a committed seal',
+      'committed_majority',
+      { reason: 'committed_majority' },
+      { snapshot: RAFT },
+    ],
     ['an uncertain entry', 'all_raft', { reason: 'uncertain' }, { snapshot: RAFT }],
     ['unknown Raft commands', 'upgrade', { reason: 'uncertain' }, { snapshot: UNKNOWN_RULES }],
     [

@@ -96,6 +96,16 @@ test.each<[string, Situation, string]>([
     { stored: MAJORITY, overruns: [{ segment: S0 }] },
     'majority',
   ],
+  ['has no overrun, according to the plan', { stored: MAJORITY, overruns: [] }, S0],
+  ['is missing beside a majority', { stored: MAJORITY, pending: [copyPlan()] }, S0],
+  [
+    'belongs to a majority of a reused name',
+    {
+      stored: MAJORITY.map((copy) => ({ ...copy, time: 1_000_000 })),
+      pending: [copyPlan({ before: [] })],
+    },
+    'reused',
+  ],
   ['belongs to a confirmed majority', { stored: MAJORITY, options: { trustMetadata: [S0] } }, S0],
   ['is the only overrun', { stored: MAJORITY.slice(0, 1) }, S0],
   [
