@@ -92,7 +92,7 @@ export async function confirmAndRun<End extends WithProblems>(
   if (hasPendingChanges(options, command, end)) context.raise(1);
 
   const refusal = predictRefusal(context, options, command, end);
-  if (refusal) context.output.note(`With --apply, this would be ${refusal.message}.`);
+  if (refusal) context.output.note(`--apply would fail with this error: ${refusal.message}.`);
 
   const errorsToPrint = options.json ? undefined : command.errorsBesideText?.(end);
   await reportProblemsAndRefusals(context, options, end.errors, errorsToPrint, command.peers?.());

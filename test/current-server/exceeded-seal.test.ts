@@ -93,6 +93,15 @@ describe.each<Access>(['local', 'remote'])('on %s volumes', (access) => {
   });
 });
 
+test('a batch that is settled host by host says that its exports overlap', () => {
+  const cluster = unflushed();
+  saveBatch(cluster, 'v');
+  const settle = (targets: string) =>
+    cluster.run(`settle ${targets} --plan batch.json --apply ${CONFIRMED}`).stdout;
+  expect(settle('v/n2')).toContain('The exports of other hosts repeat these records');
+  expect(settle('v')).not.toContain('other hosts');
+});
+
 test.each([
   ['waits for', '', 16],
   ['goes on after the declared loss of', ' --without malachi@malachi2', 12],

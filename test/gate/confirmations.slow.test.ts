@@ -24,7 +24,9 @@ describe('on a shared file system', () => {
 
     const { status, stdout, stderr } = site.run(`settle ${LOCAL} ${METADATA}`);
     expect([status, stdout]).toEqual([1, assumed.stdout.replace(' --assume-stopped', '')]);
-    expect(stderr).toMatch(/^With --apply, this would be refused.*\(NFS\).*--assume-stopped/s);
+    expect(stderr).toMatch(
+      /^--apply would fail with this error: refused.*\(NFS\).*--assume-stopped/s,
+    );
   });
 
   test.each<[string, Damage]>([

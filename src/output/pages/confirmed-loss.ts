@@ -17,6 +17,9 @@ export interface HostsView {
 
 type TruncatedCopy = CopyResult & { readonly droppedRecords: number };
 
+const OVERLAPPING_EXPORTS =
+  'The exports of other hosts repeat these records. Produce only the longest export of each segment.';
+
 export function confirmedLossText(result: SettleResult, view: RunView & HostsView): string {
   const { style, remoteNodes } = view;
   const longest = longestOverruns(result);
@@ -35,7 +38,8 @@ export function confirmedLossText(result: SettleResult, view: RunView & HostsVie
     const purpose = `To produce them again (see "malachi explain replay"), export them from the quarantine${place}`;
     return lines.length > 0 ? suggestCommands(purpose, lines, style) : '';
   });
-  return paragraph(loss, style) + exports.join('');
+  const overlap = result.elsewhere.length > 0 ? paragraph(OVERLAPPING_EXPORTS, style) : '';
+  return paragraph(loss, style) + exports.join('') + overlap;
 }
 
 /** For each exceeded seal, the copy that has lost the most records. The others have lost a prefix of those. */
