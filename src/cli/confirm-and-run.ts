@@ -89,40 +89,26 @@ export async function confirmAndRun<End extends WithProblems>(
   await buffer?.writeTo(context.output);
   if (!end) return null;
 
-  if (hasPendingChanges(options, command, end)) context.raise(1);
-
-  const refusal = predictRefusal(context, options, command, end);
-  if (refusal) context.output.note(`--apply would fail with this error: ${refusal.message}.`);
+  const hasPendingChanges = !writes && command.changes(end) > 0;
+  if (hasPendingChanges) context.raise(1);
+  if (hasPendingChanges && end.errors.length === 0) predictSharedVolume(context, options, command);
 
   const errorsToPrint = options.json ? undefined : command.errorsBesideText?.(end);
   await reportProblemsAndRefusals(context, options, end.errors, errorsToPrint, command.peers?.());
   return end;
 }
 
-function hasPendingChanges<End>(
-  { apply }: RunOptions,
-  { writes = apply, changes }: PreviewableRun<End>,
-  end: End,
-): boolean {
-  return !writes && changes(end) > 0;
-}
-
 /** A dry run keeps its result on a shared file system, but says that `--apply` would not work. */
-function predictRefusal<End extends WithProblems>(
-  { disk }: Context,
-  options: RunOptions,
-  command: PreviewableRun<End>,
-  end: End,
-): Pick<RefusedError, 'code' | 'message'> | null {
-  const { assumeStopped, cluster, nodes = [] } = options;
-
+function predictSharedVolume<End>(
+  { disk, output }: Context,
+  { assumeStopped, cluster, nodes = [] }: RunOptions,
+  { logPaths = nodes.map(({ root }) => root) }: PreviewableRun<End>,
+): void {
   // A command without that option changes no log directory.
-  if (assumeStopped !== false || isRemote(cluster)) return null;
-  if (end.errors.length > 0 || !hasPendingChanges(options, command, end)) return null;
+  if (assumeStopped !== false || isRemote(cluster)) return;
 
-  const logPaths = command.logPaths ?? nodes.map(({ root }) => root);
   const [refusal] = logPaths.flatMap((path) => sharedVolumeRefusal(disk, path) ?? []);
-  return refusal ? { code: refusal.code, message: refusal.message } : null;
+  if (refusal) output.note(`With --apply, this would be ${refusal.message}.`);
 }
 
 /** Warns if the backups would be less durable than the logs. */
@@ -145,7 +131,7 @@ function warnOfQuarantine<End>(
  *
  * @param buffer receives the result of a run that writes files.
  */
-async function runCommand<End extends WithProblems>(
+async function runCommand<End>(
   context: Context,
   options: RunOptions,
   command: PreviewableRun<End>,
@@ -159,14 +145,9 @@ async function runCommand<End extends WithProblems>(
 
   // A result in a file or a pipe must be complete, because the preview went to the terminal.
   const previewText = process.stdout.isTTY ? text : undefined;
-  const moreFields = (end: End) => {
-    const predictedRefusal = predictRefusal(context, options, command, end);
-    return predictedRefusal && { predictedRefusal };
-  };
   try {
     const printable = await command.run(options.apply, preview);
-    const printOptions = { ...options, previewText, moreFields };
-    const end = await printResult(context, printOptions, printable, buffer);
+    const end = await printResult(context, { ...options, previewText }, printable, buffer);
     cancelWarning?.();
     return end;
   } catch (error) {

@@ -22,17 +22,15 @@ export interface WithProblems {
 }
 
 /** Where and in which format a result is printed. */
-interface PrintTarget<End> {
+interface PrintTarget {
   readonly sink: ResultSink;
   /** The text view or, for `--json`, the command name that identifies the schema. */
   readonly form: RunView | string;
   readonly raise: (codes: readonly ExitCode[]) => void;
-  /** JSON properties that follow those of the result. */
-  readonly moreFields?: ((end: End) => object | null) | undefined;
 }
 
 /** Prints a result. Resolves to its summary, or to `null` if the reader closed the pipe early. */
-export type Printable<End> = (audience: PrintTarget<End>) => Promise<End | null>;
+export type Printable<End> = (audience: PrintTarget) => Promise<End | null>;
 
 /**
  * Wraps a result that is complete before printing starts.
@@ -44,11 +42,9 @@ export function completeResult<Result extends object>(
   render: (result: Result, view: RunView) => string,
   documentOf: (result: Result) => object = () => result,
 ): Printable<Result> {
-  return async ({ sink, form, moreFields }) => {
+  return async ({ sink, form }) => {
     await sink.result(
-      typeof form === 'string'
-        ? renderJson(form, { ...documentOf(result), ...moreFields?.(result) })
-        : render(result, form),
+      typeof form === 'string' ? renderJson(form, documentOf(result)) : render(result, form),
     );
     return result;
   };
@@ -68,7 +64,7 @@ export function streamedResult<Item extends object, End extends object>(
   stream: AnswerStream<Item, End>,
   { head = {}, list, page: textPage, isShown = () => true, exitCodes }: StreamLayout<Item, End>,
 ): Printable<End> {
-  return async ({ sink, form, raise, moreFields }) => {
+  return async ({ sink, form, raise }) => {
     const page: Page<Item, End> =
       typeof form === 'string' ? new JsonPage(form, head, list) : await textPage(form);
     const writer = new ResultWriter(sink);
@@ -76,7 +72,7 @@ export function streamedResult<Item extends object, End extends object>(
       while (!sink.readerGone) {
         const { done, value } = await stream.next();
         if (done === true) {
-          await writer.write(page.end({ ...value, ...moreFields?.(value) }));
+          await writer.write(page.end(value));
           await writer.flush();
           return value;
         }
@@ -96,13 +92,12 @@ type ViewOptions = OutputOptions & Partial<QuarantineOptions> & Pick<RunView, 'p
 /** Prints a result as JSON (`--json`) or as text. */
 export async function printResult<End>(
   context: Context,
-  options: ViewOptions & Pick<PrintTarget<End>, 'moreFields'>,
+  options: ViewOptions,
   result: Printable<End>,
   sink: ResultSink = context.output,
 ): Promise<End | null> {
   const form = options.json ? context.call.name : await viewOf(context, options, process.stdout);
-  const moreFields = options.json ? options.moreFields : undefined;
-  return result({ sink, form, moreFields, raise: (codes) => context.raise(...codes) });
+  return result({ sink, form, raise: (codes) => context.raise(...codes) });
 }
 
 export async function viewOf(

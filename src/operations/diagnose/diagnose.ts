@@ -351,7 +351,6 @@ function stepInputs(
 ): StepInputs {
   const { metadata, hosts, without = [], backfill = false } = request;
   const { boot, fixes, snapshot, outside, backups, cluster, backupRecords, start } = examination;
-  const { staleness, majorities, awaitingReplicas, expiries, unlisted } = examination.review;
   const { comparison, isRemote, running } = cluster;
   const hasAllExpired = snapshot?.emptyRanges !== undefined && cluster.bareNodes.length === 0;
   return {
@@ -384,11 +383,7 @@ function stepInputs(
     restoring: isRemote ? new Map() : interruptedRestores(disk, segments),
     nonReplicaNodes: comparison.unknownNodes,
     isPartial: request.segments !== undefined,
-    staleness,
-    majorities,
-    awaitingReplicas,
-    expiries,
-    unlisted,
+    ...metadataFindings(examination),
     opened: examination.opened,
     outside,
     kept: backupRecords,
@@ -397,7 +392,6 @@ function stepInputs(
     savedReplicas: comparison.savedReplicas,
     misplaced: cluster.placement.shards.misplaced(),
     badMarkers: badMarkersIn(cluster),
-    files: examination.review.files,
     isQuick: typeof request.unread?.sizeOnly === 'number',
     situation: situationOf(examination.situationFacts),
     needsSudo: hiddenByPrivileges(examination.situationFacts).some((node) =>
@@ -408,6 +402,11 @@ function stepInputs(
     alreadyBackedUp: isRemote ? new Set() : alreadyBackedUp(disk, backups, segments),
     run: stampOf(new Date()),
   };
+}
+
+function metadataFindings({ review }: Examination) {
+  const { staleness, overruled, majorities, awaitingReplicas, expiries, unlisted, files } = review;
+  return { staleness, overruled, majorities, awaitingReplicas, expiries, unlisted, files };
 }
 
 function raftSourceOf({

@@ -38,6 +38,8 @@ import { probeReading } from '../../engine/reading/probe-reading.js';
 
 export interface MetadataFindings {
   readonly staleness: Map<string, StalenessReason>;
+  /** The doubts that `--trust-metadata` has taken out of `staleness`. */
+  readonly overruled: Map<string, StalenessReason>;
   /** The segments in which a majority exceeds the seal. `staleness` has them too, possibly for another reason. */
   readonly majorities: Map<string, MajorityReason>;
   /** The segments with an overrun that could be on a majority, depending on a replica that was not given. */
@@ -99,6 +101,7 @@ export class MetadataReview {
     const findings: MetadataFindings = {
       files,
       staleness: new Map(),
+      overruled: new Map(),
       majorities: new Map(),
       awaitingReplicas: new Set(),
       expiries: new Map(),

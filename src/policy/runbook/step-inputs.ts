@@ -102,6 +102,8 @@ export interface StepInputs extends BackupLocation {
   readonly opened: ReadonlySet<string>;
   /** By segment. */
   readonly staleness: ReadonlyMap<string, StalenessReason>;
+  /** The doubts that `--trust-metadata` has overruled for a plan. */
+  readonly overruled?: ReadonlyMap<string, StalenessReason>;
   /** The segments in which a majority exceeds the seal. */
   readonly majorities: ReadonlyMap<string, MajorityReason>;
   /** The segments whose overruns wait for a replica that was not given. */

@@ -46,7 +46,12 @@ export function recoverySteps(diagnoses: readonly SegmentDiagnosis[], inputs: St
   const steps = stepsFor(inputs);
   return (offeredBan(steps) ? stepsFor({ ...inputs, isBanned: true }) : steps)
     .map((step) => markUnknownRules(step, inputs.snapshot))
-    .map((step) => guardStep(usedRaftState(step), inputs.staleness));
+    .map((step) => guardStep(usedRaftState(step), doubtsFor(step, inputs)));
+}
+
+/** An interrupted command is resumed outside the plan, so it needs `--trust-metadata` even if the plan has it. */
+function doubtsFor(step: Step, { staleness, overruled }: StepInputs): StepInputs['staleness'] {
+  return step.action === 'resume' && overruled ? new Map([...staleness, ...overruled]) : staleness;
 }
 
 /** The steps so far, and what they are derived from. */
