@@ -1,6 +1,6 @@
 /* The steps of every command that modifies files: confirm, run and report. */
 import { DATA_LOSS } from '../basics/next-command.js';
-import { sharedVolumeRefusal } from '../disk/in-use.js';
+import type { Prediction } from '../engine/commit/forecast.js';
 import type { Preview } from '../engine/commit/preview.js';
 import type { CurrentRun } from '../engine/quarantine/current-run.js';
 import { RefusedError, type ExitCode } from '../errors.js';
@@ -11,7 +11,7 @@ import type { GuessedTargets } from '../policy/next/missing-nodes.js';
 import { warnOfVolatileQuarantine } from '../output/write-warnings.js';
 import { ask, confirmingTerminal } from './confirm.js';
 import type { Context } from './context.js';
-import type { ApplyOptions, ConfirmOptions, QuarantineOptions } from './options/changing.js';
+import type { ConfirmOptions, QuarantineOptions } from './options/changing.js';
 import type { OutputOptions } from './options/common.js';
 import type { ClusterOptions } from './options/nodes.js';
 import {
@@ -24,7 +24,7 @@ import {
 
 type RunOptions = OutputOptions &
   ConfirmOptions & { readonly cluster: Cluster } & Partial<
-    QuarantineOptions & Pick<ApplyOptions, 'assumeStopped'> & Pick<ClusterOptions, 'nodes'>
+    QuarantineOptions & Pick<ClusterOptions, 'nodes'>
   >;
 
 const RESUME =
@@ -69,7 +69,7 @@ interface Confirmation {
  * @throws RefusedError `EDECLINED` if the user declines; `EWANTSYES` if `--no-quarantine` is used
  *   with neither a terminal nor `--yes`.
  */
-export async function confirmAndRun<End extends WithProblems>(
+export async function confirmAndRun<End extends WithProblems & Prediction>(
   context: Context,
   options: RunOptions,
   command: PreviewableRun<End>,
@@ -89,26 +89,13 @@ export async function confirmAndRun<End extends WithProblems>(
   await buffer?.writeTo(context.output);
   if (!end) return null;
 
-  const hasPendingChanges = !writes && command.changes(end) > 0;
-  if (hasPendingChanges) context.raise(1);
-  if (hasPendingChanges && end.errors.length === 0) predictSharedVolume(context, options, command);
+  if (!writes && command.changes(end) > 0) context.raise(1);
+  if (end.predictedRefusal)
+    context.output.note(`--apply would fail with this error: ${end.predictedRefusal.message}.`);
 
   const errorsToPrint = options.json ? undefined : command.errorsBesideText?.(end);
   await reportProblemsAndRefusals(context, options, end.errors, errorsToPrint, command.peers?.());
   return end;
-}
-
-/** A dry run keeps its result on a shared file system, but says that `--apply` would not work. */
-function predictSharedVolume<End>(
-  { disk, output }: Context,
-  { assumeStopped, cluster, nodes = [] }: RunOptions,
-  { logPaths = nodes.map(({ root }) => root) }: PreviewableRun<End>,
-): void {
-  // A command without that option changes no log directory.
-  if (assumeStopped !== false || isRemote(cluster)) return;
-
-  const [refusal] = logPaths.flatMap((path) => sharedVolumeRefusal(disk, path) ?? []);
-  if (refusal) output.note(`With --apply, this would be ${refusal.message}.`);
 }
 
 /** Warns if the backups would be less durable than the logs. */

@@ -31,6 +31,7 @@ describe('on a shared file system', () => {
 
   test.each<[string, Damage]>([
     [`settle ${LOCAL}`, 'overrun'],
+    [`settle ${REMOTE}`, 'overrun'],
     [`repair ${LOCAL}`, 'corrupt overrun'],
     [`recover ${LOG}`, 'torn tail'],
     [`reindex ${LOG}`, 'bad index'],
@@ -40,6 +41,24 @@ describe('on a shared file system', () => {
     expect(JSON.parse(stdout)).toMatchObject({ predicted_refusal: { code: 'EUNCHECKED' } });
     expect(schemaViolations(stdout)).toEqual([]);
     expect(site.run(`${line} --json --assume-stopped`).stdout).not.toContain('predicted_refusal');
+  });
+
+  test.each([LOCAL, REMOTE])('the dry run of an undo predicts the refusal with %s', (cluster) => {
+    const site = overrunOnNfs();
+    const settled = site.run(`settle ${cluster} --apply --assume-stopped --json`);
+    const dryRun = String(printedRun(settled.stdout)?.undo).replace(
+      / --(apply|assume-stopped)/g,
+      '',
+    );
+    const { status, stdout } = site.run(`${dryRun} --json`);
+    expect([status, schemaViolations(stdout)]).toEqual([1, []]);
+    expect(JSON.parse(stdout)).toMatchObject({ predicted_refusal: { code: 'EUNCHECKED' } });
+  });
+
+  test('a dry run of the library predicts the refusal', () => {
+    const site = overrunOnNfs();
+    const { stdout } = site.call('settle', { targets: ['v'] });
+    expect(JSON.parse(stdout)).toMatchObject({ predictedRefusal: { code: 'EUNCHECKED' } });
   });
 
   test.each([LOCAL, REMOTE])('the printed next batch works with %s', (cluster) => {
@@ -84,6 +103,18 @@ describe('on a shared file system', () => {
     });
     expect(result.status, result.stdout).toBe(0);
   });
+});
+
+test('a plan that confirms a seal leads through an interrupted settle of that segment', () => {
+  const site = damagedSite('default', 'overrun');
+  HAZARDS['a majority exceeds the seal'].begin(site);
+  const trust = '--trust-metadata orders-r0-s0';
+  site.interrupt(`settle ${LOCAL} --apply ${trust}`, 'SETTLING');
+
+  const { stdout } = site.run(`diagnose ${LOCAL} --plan-out plan.json ${trust}`);
+  const [, resume] = /DATA LOSS: .*\n +malachi (settle .*)/.exec(stdout) ?? [];
+  expect(site.run(String(resume)).status, stdout).toBe(0);
+  expect(site.read(LOG)).toEqual(frames(0, 5));
 });
 
 test('only --confirm-volume confirms an empty log directory', () => {

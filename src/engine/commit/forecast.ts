@@ -1,5 +1,6 @@
 /* What a dry run predicts about the real run, besides its changes. */
 import type { Disk } from '../../disk/disk.js';
+import { sharedVolumeRefusal } from '../../disk/in-use.js';
 import { requireMountedHere } from '../../disk/mounts.js';
 import { heldLocks } from '../copies/held-locks.js';
 import { logRootOfCopy } from '../copies/log-root.js';
@@ -18,11 +19,40 @@ export function forecastObstacles(
   roots: Iterable<string>,
   needs: readonly SpaceNeed[],
 ): Problem[] {
-  const changed = needs.flatMap(({ path, isBackup }) => (isBackup ? [] : logRootOfCopy(path)));
-  const readOnly = forecastReadOnly(disk, changed);
+  const readOnly = forecastReadOnly(disk, changedRoots(needs));
   // A read-only file system can report no free space.
   const volumes = readOnly.length > 0 ? readOnly : forecastSpace(disk, needs);
   return [...forecastLocks(disk, roots), ...volumes];
+}
+
+/** A part of the result of every command that changes copies. */
+export interface Prediction {
+  /** For a dry run on a shared file system: the error with which the real run would be refused. */
+  readonly predictedRefusal?: Pick<Problem, 'code' | 'message'>;
+}
+
+/**
+ * Predicts that the real run needs `--assume-stopped`. Unlike an obstacle, this is no error of the dry run, which
+ * operators make before they stop the node.
+ *
+ * @param needs those of the pending changes.
+ */
+export function forecastRefusal(
+  disk: Disk,
+  needs: readonly SpaceNeed[],
+  { apply, assumeStopped }: Readonly<Record<'apply' | 'assumeStopped', boolean>>,
+): Prediction {
+  if (apply || assumeStopped) return {};
+
+  for (const root of changedRoots(needs)) {
+    const refusal = sharedVolumeRefusal(disk, root);
+    if (refusal) return { predictedRefusal: { code: refusal.code, message: refusal.message } };
+  }
+  return {};
+}
+
+function changedRoots(needs: readonly SpaceNeed[]): Set<string> {
+  return new Set(needs.flatMap(({ path, isBackup }) => (isBackup ? [] : logRootOfCopy(path))));
 }
 
 export function forecastLocks(disk: Disk, roots: Iterable<string>): Problem[] {

@@ -13,7 +13,7 @@ import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.j
 import type { RunRecord } from '../../engine/quarantine/run-record.js';
 import { isUnanswered } from '../../engine/runtime/problem.js';
 import { volumeOf, type Procedure } from '../../remote/agent/agent.js';
-import type { Controller } from '../../remote/transport/host.js';
+import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEachHost } from '../../remote/transport/hosts.js';
 import { warnOfVolatileHostQuarantines, type VolatileKind } from '../apply/check-hosts.js';
 import type { SettleCluster } from '../settle/read-batch.js';
@@ -32,7 +32,16 @@ import {
   type SettleResult,
 } from '../settle/settle.js';
 import { measureHosts, type HostOverrunInputs, type MeasuredHost } from './measure-hosts.js';
-import { flag, problems, copyResult, shaped, text, texts, workItem } from './schemas.js';
+import {
+  flag,
+  prediction,
+  problems,
+  copyResult,
+  shaped,
+  text,
+  texts,
+  workItem,
+} from './schemas.js';
 import { RESPONSES, runRecord } from '../../remote/messages.js';
 import { protocolError } from '../../remote/transport/frames.js';
 import { raftStamp } from '../../engine/raft/raft-replays.js';
@@ -75,6 +84,7 @@ export const settleProcedure: Procedure<HostRequest, HostResponse> = {
     v.object({
       results: v.array(copyResult),
       errors: problems,
+      ...prediction,
       runIds: texts,
       quarantine: v.nullable(text),
       volatileKind: RESPONSES.check.entries.volatileQuarantine,
@@ -191,20 +201,29 @@ async function settleCopiesOnHosts(
   const results = new Map<WorkItem, CopyResult>();
   const errors = outcomes.flatMap((outcome, index) => {
     const { host, items } = itemAt(batches, index);
-    const located = <T extends { readonly message: string }>(error: T): T => ({
-      ...error,
-      message: `${host.target.node}: ${error.message}`,
-    });
     const isUnknown = apply && !outcome.ok && isUnanswered(outcome.problem);
     if (isUnknown && local !== null) run?.addRun(run.record.id);
     const doubt = isUnknown && ({ outcomeUnknown: true } as const);
     for (const [at, item] of items.entries()) {
       const result = outcome.ok ? itemAt(outcome.value.results, at) : null;
-      if (result) results.set(item, { ...result, error: result.error && located(result.error) });
+      if (result)
+        results.set(item, { ...result, error: result.error && onNode(host, result.error) });
       else if (!outcome.ok)
         results.set(item, { ...unknownResult(item.copy, outcome.problem), ...doubt });
     }
-    return outcome.ok ? outcome.value.errors.map(located) : [];
+    return outcome.ok ? outcome.value.errors.map((error) => onNode(host, error)) : [];
   });
-  return { results: allItems.flatMap((item) => results.get(item) ?? []), errors };
+  const [predictedRefusal] = outcomes.flatMap((outcome, index) => {
+    const refusal = outcome.ok && outcome.value.predictedRefusal;
+    return refusal ? onNode(itemAt(batches, index).host, refusal) : [];
+  });
+  return {
+    results: allItems.flatMap((item) => results.get(item) ?? []),
+    errors,
+    ...(predictedRefusal && { predictedRefusal }),
+  };
+}
+
+function onNode<T extends { readonly message: string }>({ target }: Host, error: T): T {
+  return { ...error, message: `${target.node}: ${error.message}` };
 }

@@ -5,7 +5,11 @@
 import { dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { walPathsAt, type NodeRoot } from '../../engine/cluster/nodes.js';
-import { forecastObstacles } from '../../engine/commit/forecast.js';
+import {
+  forecastObstacles,
+  forecastRefusal,
+  type Prediction,
+} from '../../engine/commit/forecast.js';
 import type { Previewed } from '../../engine/commit/preview.js';
 import { spaceForChange, writeOf, type SpaceNeed } from '../../engine/commit/space.js';
 import { clearTemporaryFiles } from '../../engine/commit/temporary-files.js';
@@ -28,7 +32,7 @@ import { recoverAsPlanned, type RecoveredFileReport, type RecoverOptions } from 
 import { recoverJob } from './recover-job.js';
 
 /** Results that are available after every file has been processed. */
-export interface RecoveryEnd {
+export interface RecoveryEnd extends Prediction {
   /** Offset discontinuities between files. Not checked for files passed individually. */
   readonly gaps: readonly SegmentGap[];
   /** The saved copies and backups that were skipped. Absent if there are none. */
@@ -124,6 +128,7 @@ export async function* recoverStream(
   return {
     gaps,
     ...(targets.ignored.size > 0 && { ignoredFiles: [...targets.ignored] }),
+    ...forecastRefusal(disk, forecast, request),
     errors: [...targets.problems, ...errors],
     summary: { ...summary, gaps: gaps.length },
     ...request.run?.result(),

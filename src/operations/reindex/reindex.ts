@@ -5,7 +5,11 @@
 import { dirname } from 'node:path';
 import { countsOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { forecastObstacles } from '../../engine/commit/forecast.js';
+import {
+  forecastObstacles,
+  forecastRefusal,
+  type Prediction,
+} from '../../engine/commit/forecast.js';
 import type { SpaceNeed } from '../../engine/commit/space.js';
 import { clearTemporaryFiles } from '../../engine/commit/temporary-files.js';
 import { WriteSession } from '../../engine/commit/write-session.js';
@@ -33,7 +37,7 @@ import {
   type ReindexOptions,
 } from './reindex-file.js';
 
-export interface ReindexResult {
+export interface ReindexResult extends Prediction {
   readonly applied: boolean;
   /** The files that are sealed or already indexed, sorted by path. */
   readonly files: readonly ReindexedFile[];
@@ -95,6 +99,7 @@ export async function reindex(
     applied: request.apply,
     files,
     ...(targets.ignored.size > 0 && { ignoredFiles: [...targets.ignored] }),
+    ...forecastRefusal(disk, forecast, request),
     errors,
     summary: summarise(files, unsealedFiles),
   };

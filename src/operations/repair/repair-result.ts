@@ -1,3 +1,4 @@
+import type { Prediction } from '../../engine/commit/forecast.js';
 import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
 import { countsOf } from '../../basics/lists.js';
 import type { ExitCode } from '../../errors.js';
@@ -62,7 +63,7 @@ export interface RepairedSegment extends Omit<
 }
 
 /** Totals that are available after every segment has been assessed and repaired. */
-export interface RepairEnd {
+export interface RepairEnd extends Prediction {
   /** Segments in the metadata whose directory name cannot be derived. */
   readonly foreign: readonly string[];
   /** Nodes that need more repairs than are allowed without confirmation. */

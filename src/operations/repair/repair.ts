@@ -63,7 +63,7 @@ import { clusterFiles } from '../../engine/cluster/cluster-files.js';
 import { evidenceOf, type SealEvidence } from '../../policy/metadata/authorize.js';
 import type { SpaceNeed } from '../../engine/commit/space.js';
 import type { ClusterFiles } from '../../policy/metadata/cluster-files.js';
-import { forecastObstacles } from '../../engine/commit/forecast.js';
+import { forecastObstacles, forecastRefusal } from '../../engine/commit/forecast.js';
 import { checkAgainstMetadata, checkRequest, type RepairRequest } from './repair-request.js';
 import { taskDonors } from './task-donors.js';
 import { writeOut } from './write-out.js';
@@ -152,6 +152,7 @@ export async function* repairStream(
       overLimit: out === null ? nodesPastLimit(needs.nodes, request.maxMend) : [],
       unproven,
       startOrder: request.nodes.map(({ node }) => node),
+      ...forecastRefusal(disk, forecast, request),
       summary,
       errors: uniqueProblems([...errors, ...leftOvers]),
       ...request.run?.result(),

@@ -1,7 +1,11 @@
 /* Settles selected copies in local log directories. Jobs read them; the calling thread changes one at a time. */
 import type { Disk } from '../../disk/disk.js';
 import type { Clearance } from '../../engine/commit/change-copy.js';
-import { forecastObstacles } from '../../engine/commit/forecast.js';
+import {
+  forecastObstacles,
+  forecastRefusal,
+  type Prediction,
+} from '../../engine/commit/forecast.js';
 import type { SpaceNeed } from '../../engine/commit/space.js';
 import { clearTemporaryFiles } from '../../engine/commit/temporary-files.js';
 import type { NodeAccess } from '../../engine/commit/write-session.js';
@@ -48,7 +52,7 @@ export interface SettleServices {
   readonly runner?: JobRunner;
 }
 
-export interface SettledCopies {
+export interface SettledCopies extends Prediction {
   /** One for each item, in order. */
   readonly results: readonly CopyResult[];
   readonly errors: readonly Problem[];
@@ -121,7 +125,7 @@ export async function settleCopies(
     clearTemporaryFiles(disk, clearance?.volume ?? null, copy, errors);
   }
 
-  return { results, errors };
+  return { results, errors, ...forecastRefusal(disk, forecast, options) };
 }
 
 /** Progress weight of a copy whose size is unknown. */

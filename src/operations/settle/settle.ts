@@ -13,6 +13,7 @@ import type { OverrunInputs } from '../../engine/assess/overrun-inputs.js';
 import { refusalOf } from '../../engine/cluster/cluster-files.js';
 import { checkNodeRoots } from '../../engine/cluster/nodes.js';
 import { observeNodes } from '../../engine/cluster/running-nodes.js';
+import type { Prediction } from '../../engine/commit/forecast.js';
 import type { Previewed } from '../../engine/commit/preview.js';
 import { WriteSession, type SessionListener } from '../../engine/commit/write-session.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
@@ -44,7 +45,7 @@ export interface SettleRequest extends SettleCopiesOptions, BatchRequest, Previe
   readonly inputs: OverrunInputs;
 }
 
-export interface SettleResult extends SizeFindings, BatchCounts, BatchFindings {
+export interface SettleResult extends SizeFindings, BatchCounts, BatchFindings, Prediction {
   readonly applied: boolean;
   readonly results: readonly CopyResult[];
   /** Gaps in the metadata: offsets that follow a sealed segment and belong to no other segment. */
@@ -140,6 +141,7 @@ export async function settleBatch(
     ...batch.volumeFindings,
     unreached: lastingUnreached(batch, results),
     ...(runningNodes.length > 0 && { runningNodes }),
+    ...(settled.predictedRefusal && { predictedRefusal: settled.predictedRefusal }),
     summary: countsOf(SEAL_OUTCOMES, outcomes),
     errors: [...batch.errors, ...settled.errors],
     ...request.run?.result(),
