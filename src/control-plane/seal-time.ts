@@ -22,7 +22,6 @@ const MAX_ZONE_LAG_MS = 12n * HOUR_MS;
  * of a millisecond rounds up. Returns `null` for any other value.
  */
 export function exactTimeOf(value: unknown): bigint | null {
-  if (value === null || value === undefined) return null;
   // The server's own spelling needs no parsing, and a snapshot can have a million times.
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return BigInt(value);
 

@@ -201,3 +201,27 @@ test('fetches from the best node if several nodes are given', () => {
   const given = settleWith({ flag: '--node', value: 'malachi@n2=log2' });
   expect(screenOf([advice], given).join()).toContain('http://n1:4041');
 });
+
+const CONFIRM_SEAL = 'DATA LOSS: to confirm the seal, and remove those records from every replica';
+
+test.each<[WayOut, RegExp, string[]]>([
+  ['majority', /Start no stopped replica.*old or mistyped/, WITH_NEW_SNAPSHOT],
+  [
+    'committed_majority',
+    /The Raft state has this seal\. Start no stopped replica/,
+    ['  malachi diagnose --node malachi@n1=log --metadata old.json'],
+  ],
+  ['unreadable_majority', /Fix the read error/, []],
+])('for %s, offers the safe step first and the confirmation last', (wayOut, advice, safeStep) => {
+  const screen = screenOf([adviceOf(wayOut)]);
+  expect(screen.join(' ')).toMatch(advice);
+  expect(screen.filter((line) => line.startsWith('  malachi'))).toEqual([
+    ...safeStep,
+    '  malachi settle --node malachi@n1=log --metadata old.json --apply --yes --trust-metadata s0',
+  ]);
+  expect(screen.at(-2)).toBe(`${CONFIRM_SEAL}:`);
+
+  const line = refusalText(adviceOf(wayOut), SNAPSHOT);
+  expect(line).toMatch(wayOut === 'majority' ? /old or mistyped.*Start no stopped/ : advice);
+  expect(line).toContain(`. ${CONFIRM_SEAL}, add --trust-metadata s0`);
+});
