@@ -117,6 +117,21 @@ test('a plan that confirms a seal leads through an interrupted settle of that se
   expect(site.read(LOG)).toEqual(frames(0, 5));
 });
 
+test('resuming the repair of a copy outside that majority needs no confirmation', () => {
+  const site = damagedSite('default', 'overrun');
+  HAZARDS['a majority exceeds the seal'].begin(site);
+  site.rot(logPath('n3', SEALED), 20, 21);
+  site.interrupt(`repair ${LOCAL} --apply`, 'REPAIRING');
+
+  const { stdout } = site.run(`diagnose ${LOCAL} --plan-out plan.json --json`);
+  const { next } = JSON.parse(stdout) as { next: { command: string }[] };
+  const [, resume] = /^malachi (repair .*--apply);/.exec(String(next[0]?.command)) ?? [];
+  expect(resume).not.toContain('--trust-metadata');
+  site.run(String(resume));
+  expect(site.read(logPath('n3', SEALED))).toEqual(frames(0, 5));
+  expect(site.read(LOG)).toEqual(frames(0, 8));
+});
+
 test('only --confirm-volume confirms an empty log directory', () => {
   const site = damagedSite('default', 'overrun');
   for (const name of ['orders-r0-s0', 'malachi.format', 'malachi.cluster'])

@@ -292,7 +292,7 @@ function asReported(
 function sealFindings({ review: { majorities } }: Examination): SealFindings {
   const exceededSeals = [...majorities.keys()];
   const undecidedSeals = exceededSeals
-    .filter((segment) => majorities.get(segment) === 'unreadable_majority')
+    .filter((segment) => majorities.get(segment)?.reason === 'unreadable_majority')
     .map((segment) => ({ segment, cause: 'unreadable' as const }));
   return {
     ...(exceededSeals.length > 0 && { exceededSeals }),
@@ -351,6 +351,7 @@ function stepInputs(
 ): StepInputs {
   const { metadata, hosts, without = [], backfill = false } = request;
   const { boot, fixes, snapshot, outside, backups, cluster, backupRecords, start } = examination;
+  const { staleness, majorities, awaitingReplicas, expiries, unlisted } = examination.review;
   const { comparison, isRemote, running } = cluster;
   const hasAllExpired = snapshot?.emptyRanges !== undefined && cluster.bareNodes.length === 0;
   return {
@@ -383,7 +384,11 @@ function stepInputs(
     restoring: isRemote ? new Map() : interruptedRestores(disk, segments),
     nonReplicaNodes: comparison.unknownNodes,
     isPartial: request.segments !== undefined,
-    ...metadataFindings(examination),
+    staleness,
+    majorities,
+    awaitingReplicas,
+    expiries,
+    unlisted,
     opened: examination.opened,
     outside,
     kept: backupRecords,
@@ -392,6 +397,7 @@ function stepInputs(
     savedReplicas: comparison.savedReplicas,
     misplaced: cluster.placement.shards.misplaced(),
     badMarkers: badMarkersIn(cluster),
+    files: examination.review.files,
     isQuick: typeof request.unread?.sizeOnly === 'number',
     situation: situationOf(examination.situationFacts),
     needsSudo: hiddenByPrivileges(examination.situationFacts).some((node) =>
@@ -402,11 +408,6 @@ function stepInputs(
     alreadyBackedUp: isRemote ? new Set() : alreadyBackedUp(disk, backups, segments),
     run: stampOf(new Date()),
   };
-}
-
-function metadataFindings({ review }: Examination) {
-  const { staleness, overruled, majorities, awaitingReplicas, expiries, unlisted, files } = review;
-  return { staleness, overruled, majorities, awaitingReplicas, expiries, unlisted, files };
 }
 
 function raftSourceOf({

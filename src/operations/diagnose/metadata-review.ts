@@ -21,7 +21,7 @@ import {
 } from '../../policy/metadata/cluster-files.js';
 import { ownEntryOf } from '../../policy/metadata/contradictions.js';
 import { findExceededSeal, majorityReason } from '../../policy/metadata/protected-overruns.js';
-import type { MajorityReason, StalenessReason } from '../../policy/metadata/staleness.js';
+import type { SealMajority, StalenessReason } from '../../policy/metadata/staleness.js';
 import type { Unlisted } from '../../policy/metadata/unlisted.js';
 import { isMeasured } from '../../policy/model/copy-holding.js';
 import type { BackupRecords } from '../../policy/runbook/backups.js';
@@ -38,10 +38,8 @@ import { probeReading } from '../../engine/reading/probe-reading.js';
 
 export interface MetadataFindings {
   readonly staleness: Map<string, StalenessReason>;
-  /** The doubts that `--trust-metadata` has taken out of `staleness`. */
-  readonly overruled: Map<string, StalenessReason>;
   /** The segments in which a majority exceeds the seal. `staleness` has them too, possibly for another reason. */
-  readonly majorities: Map<string, MajorityReason>;
+  readonly majorities: Map<string, SealMajority>;
   /** The segments with an overrun that could be on a majority, depending on a replica that was not given. */
   readonly awaitingReplicas: Set<string>;
   /** The listed segments that have or may have expired. */
@@ -101,7 +99,6 @@ export class MetadataReview {
     const findings: MetadataFindings = {
       files,
       staleness: new Map(),
-      overruled: new Map(),
       majorities: new Map(),
       awaitingReplicas: new Set(),
       expiries: new Map(),
@@ -191,7 +188,7 @@ function addMajority(
   const exceeded = findExceededSeal(evidence, { segment }, replicas);
   if (exceeded) {
     const reason = majorityReason(evidence, { segment }, exceeded);
-    findings.majorities.set(segment, reason);
+    findings.majorities.set(segment, { reason, nodes: [...exceeded.excesses.keys()] });
     if (!findings.staleness.has(segment)) findings.staleness.set(segment, reason);
     return;
   }

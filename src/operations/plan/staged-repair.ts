@@ -67,9 +67,6 @@ export function dropTrustedDoubts(
   for (const segment of trusted) {
     review.expiries.delete(segment);
     review.awaitingReplicas.delete(segment);
-
-    const doubt = review.staleness.get(segment);
-    if (doubt) review.overruled.set(segment, doubt);
   }
   return trusted.filter((segment) => review.staleness.delete(segment));
 }

@@ -12,6 +12,12 @@ const MAJORITY_REASONS = ['majority', 'committed_majority', 'unreadable_majority
 
 export type MajorityReason = (typeof MAJORITY_REASONS)[number];
 
+/** A majority that exceeds the seal of a segment. */
+export interface SealMajority {
+  readonly reason: MajorityReason;
+  readonly nodes: readonly string[];
+}
+
 /** Whether the operator only has to confirm the seal. Such a refusal casts no doubt on other segments. */
 export function isMajorityReason(reason: string | undefined): reason is MajorityReason {
   return MAJORITY_REASONS.some((one) => one === reason);

@@ -2,7 +2,7 @@
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import type { SegmentReading } from '../assess/running-copies.js';
-import type { MajorityReason, StalenessReason } from '../metadata/staleness.js';
+import type { SealMajority, StalenessReason } from '../metadata/staleness.js';
 import type { Unlisted } from '../metadata/unlisted.js';
 import {
   judgeAllAs,
@@ -43,7 +43,7 @@ export interface RejoinFacts extends LiveFindings {
   readonly readings: readonly SegmentReading[];
   readonly staleness: ReadonlyMap<string, StalenessReason>;
   /** The segments in which a majority exceeds the seal. */
-  readonly majorities: ReadonlyMap<string, MajorityReason>;
+  readonly majorities: ReadonlyMap<string, SealMajority>;
   /** Omits the leftovers. */
   readonly unlisted: ReadonlyMap<string, Unlisted>;
   /** A log directory must be corrected, or was not checked completely. */
@@ -172,7 +172,7 @@ function withMajorityObstacles(
   segment: string,
   { majorities, snapshot, stopped }: RejoinFacts,
 ): readonly Obstacle[] {
-  const reason = majorities.get(segment);
+  const reason = majorities.get(segment)?.reason;
   if (!reason) return obstacles;
 
   const cause = reason === 'unreadable_majority' ? 'unreadable' : 'exceeded_seal';

@@ -9,6 +9,8 @@ import {
   type Command,
   type CommandCall,
 } from '../common/command-call.js';
+import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import type { StepInputs } from './step-inputs.js';
 import type { Step } from './step.js';
 import {
   TRUST_FLAG,
@@ -18,6 +20,28 @@ import {
 } from '../metadata/staleness.js';
 
 export const TRUST_CONDITION = 'Only if you have confirmed that the metadata is correct';
+
+/**
+ * The doubts that guard a step. An interrupted command is resumed outside any plan, so it needs `--trust-metadata` even
+ * if the plan has that option. Beside a majority, it does so only if its own copy exceeds the seal. Example: n2 and
+ * n3 exceed the seal, but resuming the repair of n1 removes no record.
+ */
+export function doubtsFor(
+  step: Step,
+  diagnoses: readonly SegmentDiagnosis[],
+  { staleness, majorities }: Pick<StepInputs, 'staleness' | 'majorities'>,
+): ReadonlyMap<string, StalenessReason> {
+  if (step.action !== 'resume') return staleness;
+
+  const doubts = new Map([...staleness].filter(([, reason]) => !isMajorityReason(reason)));
+  for (const { segment, copies } of diagnoses) {
+    const majority = majorities.get(segment);
+    const interrupted = copies.filter(({ unfinished }) => unfinished !== null);
+    if (majority && interrupted.some(({ node }) => majority.nodes.includes(node)))
+      doubts.set(segment, majority.reason);
+  }
+  return doubts;
+}
 
 /** Turns the commands that change a segment with doubtful metadata into a choice for the operator. */
 export function guardStep(step: Step, staleness: ReadonlyMap<string, StalenessReason>): Step {

@@ -7,7 +7,7 @@ import { EMPTY_REPAIR_PREVIEW, type RepairPreview } from '../assess/repair-previ
 import { optionsOf, type GivenOption } from '../common/command-call.js';
 import type { SegmentOffsetRange } from '../common/offset-ranges.js';
 import { remoteOptions } from '../digests/export-commands.js';
-import type { MajorityReason, StalenessReason } from '../metadata/staleness.js';
+import type { SealMajority, StalenessReason } from '../metadata/staleness.js';
 import type { Unlisted } from '../metadata/unlisted.js';
 import type { ConsumerGap } from '../model/consumer-gap.js';
 import type { RangeRule } from '../model/digested-range.js';
@@ -102,10 +102,8 @@ export interface StepInputs extends BackupLocation {
   readonly opened: ReadonlySet<string>;
   /** By segment. */
   readonly staleness: ReadonlyMap<string, StalenessReason>;
-  /** The doubts that `--trust-metadata` has overruled for a plan. */
-  readonly overruled?: ReadonlyMap<string, StalenessReason>;
   /** The segments in which a majority exceeds the seal. */
-  readonly majorities: ReadonlyMap<string, MajorityReason>;
+  readonly majorities: ReadonlyMap<string, SealMajority>;
   /** The segments whose overruns wait for a replica that was not given. */
   readonly awaitingReplicas: ReadonlySet<string>;
   readonly expiries: ReadonlyMap<string, Expiry>;

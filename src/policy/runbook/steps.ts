@@ -17,7 +17,7 @@ import { deferredSegments } from './outdated-metadata.js';
 import { addSituationSteps, situationFlags } from './situation-steps.js';
 import { startLosses, withoutIgnored, type StartLoss } from '../start/start-losses.js';
 import { addForeignCopySteps, foreignCopiesToMove } from './foreign-copy-steps.js';
-import { guardStep, markUnknownRules } from './guard-steps.js';
+import { doubtsFor, guardStep, markUnknownRules } from './guard-steps.js';
 import { byHost, type StepInputs } from './step-inputs.js';
 import { does, type StartConditions, type Step } from './step.js';
 import { StepList } from './step-list.js';
@@ -46,12 +46,7 @@ export function recoverySteps(diagnoses: readonly SegmentDiagnosis[], inputs: St
   const steps = stepsFor(inputs);
   return (offeredBan(steps) ? stepsFor({ ...inputs, isBanned: true }) : steps)
     .map((step) => markUnknownRules(step, inputs.snapshot))
-    .map((step) => guardStep(usedRaftState(step), doubtsFor(step, inputs)));
-}
-
-/** An interrupted command is resumed outside the plan, so it needs `--trust-metadata` even if the plan has it. */
-function doubtsFor(step: Step, { staleness, overruled }: StepInputs): StepInputs['staleness'] {
-  return step.action === 'resume' && overruled ? new Map([...staleness, ...overruled]) : staleness;
+    .map((step) => guardStep(usedRaftState(step), doubtsFor(step, diagnoses, inputs)));
 }
 
 /** The steps so far, and what they are derived from. */
