@@ -98,8 +98,8 @@ test('a batch that is settled host by host says that its exports overlap', () =>
   saveBatch(cluster, 'v');
   const settle = (targets: string) =>
     cluster.run(`settle ${targets} --plan batch.json --apply ${CONFIRMED}`).stdout;
-  expect(settle('v/n2')).toContain('The exports of other hosts repeat these records');
-  expect(settle('v')).not.toContain('other hosts');
+  expect(settle('v/n2')).toContain('If another host exports the same segment');
+  expect(settle('v')).not.toContain('another host');
 });
 
 test.each([

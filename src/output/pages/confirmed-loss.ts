@@ -18,7 +18,7 @@ export interface HostsView {
 type TruncatedCopy = CopyResult & { readonly droppedRecords: number };
 
 const OVERLAPPING_EXPORTS =
-  'The exports of other hosts repeat these records. Produce only the longest export of each segment.';
+  'If another host exports the same segment, produce only the longest export: they overlap.';
 
 export function confirmedLossText(result: SettleResult, view: RunView & HostsView): string {
   const { style, remoteNodes } = view;
@@ -38,7 +38,8 @@ export function confirmedLossText(result: SettleResult, view: RunView & HostsVie
     const purpose = `To produce them again (see "malachi explain replay"), export them from the quarantine${place}`;
     return lines.length > 0 ? suggestCommands(purpose, lines, style) : '';
   });
-  const overlap = result.elsewhere.length > 0 ? paragraph(OVERLAPPING_EXPORTS, style) : '';
+  const mayOverlap = result.elsewhere.length > 0 && exports.some((text) => text !== '');
+  const overlap = mayOverlap ? paragraph(OVERLAPPING_EXPORTS, style) : '';
   return paragraph(loss, style) + exports.join('') + overlap;
 }
 

@@ -127,6 +127,8 @@ def confirmed_losses(exceeded, backups):
             command = "malachi salvage %s --from-offset %d --format ndjson --out %s"
             arguments = (quote(one["quarantine"]), seal["end_offset"], quote(segment + ".ndjson"))
             lines.append("On the host of %s: %s" % (one["node"], command % arguments))
+        if len(entries) > 1:
+            lines.append("These exports overlap. Produce only the longest.")
     return lines
 
 
