@@ -19,7 +19,7 @@ export function forecastObstacles(
   roots: Iterable<string>,
   needs: readonly SpaceNeed[],
 ): Problem[] {
-  const readOnly = forecastReadOnly(disk, changedRoots(needs));
+  const readOnly = forecastReadOnly(disk, changedDirectories(needs).map(logRootOfCopy));
   // A read-only file system can report no free space.
   const volumes = readOnly.length > 0 ? readOnly : forecastSpace(disk, needs);
   return [...forecastLocks(disk, roots), ...volumes];
@@ -35,24 +35,25 @@ export interface Prediction {
  * Predicts that the real run needs `--assume-stopped`. Unlike an obstacle, this is no error of the dry run, which
  * operators make before they stop the node.
  *
- * @param needs those of the pending changes.
+ * @param copies the directories that would change. Each is checked itself, because a shard can be a mount of its own.
  */
 export function forecastRefusal(
   disk: Disk,
-  needs: readonly SpaceNeed[],
+  copies: readonly string[],
   { apply, assumeStopped }: Readonly<Record<'apply' | 'assumeStopped', boolean>>,
 ): Prediction {
   if (apply || assumeStopped) return {};
 
-  for (const root of changedRoots(needs)) {
-    const refusal = sharedVolumeRefusal(disk, root);
+  for (const directory of new Set([...copies.map(logRootOfCopy), ...copies])) {
+    const refusal = sharedVolumeRefusal(disk, directory);
     if (refusal) return { predictedRefusal: { code: refusal.code, message: refusal.message } };
   }
   return {};
 }
 
-function changedRoots(needs: readonly SpaceNeed[]): Set<string> {
-  return new Set(needs.flatMap(({ path, isBackup }) => (isBackup ? [] : logRootOfCopy(path))));
+/** The copies that have these needs, as opposed to their quarantine. */
+export function changedDirectories(needs: readonly SpaceNeed[]): string[] {
+  return needs.flatMap(({ path, isBackup }) => (isBackup ? [] : path));
 }
 
 export function forecastLocks(disk: Disk, roots: Iterable<string>): Problem[] {

@@ -84,6 +84,7 @@ export async function* recoverStream(
     refused: 0,
   };
   const forecast: SpaceNeed[] = [];
+  const dueCopies: string[] = [];
   const roots = new Set<string>();
   const session = new WriteSession(disk, request, request);
   try {
@@ -114,11 +115,8 @@ export async function* recoverStream(
       const report = result ?? (errors.at(-1)?.exitCode === 4 ? refusedReport(value.report) : null);
       if (result) clearTemporaryFiles(disk, volume, value.change, errors);
       if (!report) continue;
-      const { outcome: finalOutcome, beyond, begun } = report;
-      summary.files++;
-      summary[finalOutcome]++;
-      if (finalOutcome === 'discarded' && beyond) summary.discardedRecords += beyond.newFrames;
-      if (finalOutcome === 'discarded' || finalOutcome === 'extended' || begun) summary.due++;
+      addToSummary(summary, report);
+      if (isDue(report)) dueCopies.push(value.change.directory);
       yield report;
     }
   } finally {
@@ -128,11 +126,26 @@ export async function* recoverStream(
   return {
     gaps,
     ...(targets.ignored.size > 0 && { ignoredFiles: [...targets.ignored] }),
-    ...forecastRefusal(disk, forecast, request),
+    ...forecastRefusal(disk, dueCopies, request),
     errors: [...targets.problems, ...errors],
     summary: { ...summary, gaps: gaps.length },
     ...request.run?.result(),
   };
+}
+
+function addToSummary(
+  summary: Record<Exclude<keyof RecoveryEnd['summary'], 'gaps'>, number>,
+  report: RecoveredFileReport,
+): void {
+  const { outcome, beyond } = report;
+  summary.files++;
+  summary[outcome]++;
+  if (outcome === 'discarded' && beyond) summary.discardedRecords += beyond.newFrames;
+  if (isDue(report)) summary.due++;
+}
+
+function isDue({ outcome, begun }: RecoveredFileReport): boolean {
+  return outcome === 'discarded' || outcome === 'extended' || begun !== null;
 }
 
 /** Marks a planned recovery as refused. The reason is reported in `errors`. */

@@ -6,6 +6,7 @@ import { dirname } from 'node:path';
 import { countsOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import {
+  changedDirectories,
   forecastObstacles,
   forecastRefusal,
   type Prediction,
@@ -99,7 +100,7 @@ export async function reindex(
     applied: request.apply,
     files,
     ...(targets.ignored.size > 0 && { ignoredFiles: [...targets.ignored] }),
-    ...forecastRefusal(disk, forecast, request),
+    ...forecastRefusal(disk, changedDirectories(forecast), request),
     errors,
     summary: summarise(files, unsealedFiles),
   };

@@ -41,7 +41,12 @@ export function lockedVolumesOf(nodes: Iterable<NodeAccess>): LockedVolumes {
   return new Map([...nodes].flatMap(({ volume }) => (volume ? [[volume.root, volume]] : [])));
 }
 
-interface ResumeOptions extends ChangeOptions, Previewed {
+export interface ResumeGate {
+  readonly volumes: LockedVolumes;
+  readonly evidence: SealEvidence;
+}
+
+export interface ResumeOptions extends ChangeOptions, Previewed {
   readonly apply: boolean;
   readonly legalHold?: ((topic: string) => void) | undefined;
 }
@@ -54,7 +59,7 @@ interface ResumeOptions extends ChangeOptions, Previewed {
  */
 export function* resumeInterruptedRepairs(
   disk: Disk,
-  { volumes, evidence }: { readonly volumes: LockedVolumes; readonly evidence: SealEvidence },
+  { volumes, evidence }: ResumeGate,
   tasks: Iterable<RepairTask>,
   options: ResumeOptions,
   leftOvers: Problem[],

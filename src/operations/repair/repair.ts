@@ -26,6 +26,8 @@ import { collectStream, type AnswerStream } from '../../engine/runtime/stream.js
 import { DonorArchives } from '../../engine/donors/donor-archives.js';
 import {
   resumeInterruptedRepairs,
+  type ResumeGate,
+  type ResumeOptions,
   applyRepairs,
   spaceToRepair,
   lockedVolumesOf,
@@ -63,7 +65,11 @@ import { clusterFiles } from '../../engine/cluster/cluster-files.js';
 import { evidenceOf, type SealEvidence } from '../../policy/metadata/authorize.js';
 import type { SpaceNeed } from '../../engine/commit/space.js';
 import type { ClusterFiles } from '../../policy/metadata/cluster-files.js';
-import { forecastObstacles, forecastRefusal } from '../../engine/commit/forecast.js';
+import {
+  changedDirectories,
+  forecastObstacles,
+  forecastRefusal,
+} from '../../engine/commit/forecast.js';
 import { checkAgainstMetadata, checkRequest, type RepairRequest } from './repair-request.js';
 import { taskDonors } from './task-donors.js';
 import { writeOut } from './write-out.js';
@@ -120,10 +126,7 @@ export async function* repairStream(
     const changeOptions = { quarantine, run: request.run };
     const resumeOptions = { ...changeOptions, apply, preview, legalHold: listener.legalHold };
     const leftOvers: Problem[] = [];
-    const resumed = (tasks: Iterable<RepairTask>) =>
-      out === null
-        ? resumeInterruptedRepairs(disk, { volumes, evidence }, tasks, resumeOptions, leftOvers)
-        : tasks;
+    const resumed = resumer(disk, { volumes, evidence }, request, resumeOptions, leftOvers);
     const needs = new RepairCounter(emptyRoots(disk, nodes));
     const review = reviewer(disk, evidence, request, listener, resumed);
     const tasks = resumed(planTasks(disk, inputs, bySegment));
@@ -138,6 +141,7 @@ export async function* repairStream(
     const forecast: SpaceNeed[] = [];
     for await (const { segment, problems, rebuilds } of results) {
       if (!isWritten) forecast.push(...spaceToRepair(disk, rebuilds, changeOptions, errors));
+      if (!isWritten) forecast.push(...markersToRemove(segment));
       for (const { outcome } of segment.copies) summary[outcome]++;
       errors.push(...problems);
       unproven.push(...unprovenOf(segment).map(withoutSample));
@@ -152,7 +156,7 @@ export async function* repairStream(
       overLimit: out === null ? nodesPastLimit(needs.nodes, request.maxMend) : [],
       unproven,
       startOrder: request.nodes.map(({ node }) => node),
-      ...forecastRefusal(disk, forecast, request),
+      ...forecastRefusal(disk, changedDirectories(forecast), request),
       summary,
       errors: uniqueProblems([...errors, ...leftOvers]),
       ...request.run?.result(),
@@ -161,6 +165,23 @@ export async function* repairStream(
     if (!listener.archives) archives.close();
     session.close();
   }
+}
+
+/** Returns a function that completes the interrupted repairs among its tasks. A repair to `--out` changes no copy. */
+function resumer(
+  disk: Disk,
+  gate: ResumeGate,
+  { out }: RepairRequest,
+  options: ResumeOptions,
+  leftOvers: Problem[],
+): (tasks: Iterable<RepairTask>) => Iterable<RepairTask> {
+  return (tasks) =>
+    out === null ? resumeInterruptedRepairs(disk, gate, tasks, options, leftOvers) : tasks;
+}
+
+/** Removing the intent marker of an interrupted repair changes the copy, but needs no space. */
+function markersToRemove({ copies }: RepairedSegment): SpaceNeed[] {
+  return copies.flatMap(({ begun, directory }) => (begun ? { path: directory, bytes: 0 } : []));
 }
 
 function quarantineOf(disk: Disk, { quarantine }: RepairRequest, roots: string[]): string | null {

@@ -125,7 +125,8 @@ export async function settleCopies(
     clearTemporaryFiles(disk, clearance?.volume ?? null, copy, errors);
   }
 
-  return { results, errors, ...forecastRefusal(disk, forecast, options) };
+  const directories = unblocked.map(({ copy }) => copy.directory);
+  return { results, errors, ...forecastRefusal(disk, directories, options) };
 }
 
 /** Progress weight of a copy whose size is unknown. */

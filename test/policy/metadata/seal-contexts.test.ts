@@ -78,7 +78,7 @@ function verdictOf(time: unknown, copies: readonly ProbedCopy[], context?: SealC
 test('refuses a seal with an unreadable time unless a copy confirms it', () => {
   expect(verdictOf('soon', [OVERRUN])).toMatchObject({
     reason: 'reused',
-    message: expect.stringMatching(/is unreadable, and no copy .* confirms the seal/),
+    message: expect.stringMatching(/is unreadable, and no copy .* confirms the seal/) as string,
   });
   expect(verdictOf('soon', [OVERRUN, EXACT]).kind).not.toBe('refused');
 });
