@@ -22,9 +22,9 @@ import {
 export const TRUST_CONDITION = 'Only if you have confirmed that the metadata is correct';
 
 /**
- * The doubts that guard a step. An interrupted command is resumed outside any plan, so it needs `--trust-metadata` even
- * if the plan has that option. Beside a majority, it does so only if its own copy exceeds the seal. Example: n2 and
- * n3 exceed the seal, but resuming the repair of n1 removes no record.
+ * The doubts that guard a step. A majority guards an interrupted command only if that command's own copy exceeds the
+ * seal. Example: n2 and n3 exceed the seal, but resuming the repair of n1 removes no record. Resuming that of n2 needs
+ * `--trust-metadata` even if the diagnosis has the option, because the command runs outside any plan.
  */
 export function doubtsFor(
   step: Step,
