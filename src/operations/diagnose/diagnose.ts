@@ -351,8 +351,8 @@ function stepInputs(
 ): StepInputs {
   const { metadata, hosts, without = [], backfill = false } = request;
   const { boot, fixes, snapshot, outside, backups, cluster, backupRecords, start } = examination;
-  const { staleness, majorities, awaitingReplicas, expiries, unlisted } = examination.review;
   const { comparison, isRemote, running } = cluster;
+  const { volumes, shards } = cluster.placement;
   const hasAllExpired = snapshot?.emptyRanges !== undefined && cluster.bareNodes.length === 0;
   return {
     ...cluster,
@@ -384,20 +384,15 @@ function stepInputs(
     restoring: isRemote ? new Map() : interruptedRestores(disk, segments),
     nonReplicaNodes: comparison.unknownNodes,
     isPartial: request.segments !== undefined,
-    staleness,
-    majorities,
-    awaitingReplicas,
-    expiries,
-    unlisted,
+    ...metadataFindings(examination),
     opened: examination.opened,
     outside,
     kept: backupRecords,
-    swapped: request.segments ? [] : cluster.placement.volumes.swapped(),
+    swapped: request.segments ? [] : volumes.swapped(),
     strayFiles: neededStrayFiles(comparison),
     savedReplicas: comparison.savedReplicas,
-    misplaced: cluster.placement.shards.misplaced(),
+    misplaced: shards.misplaced(),
     badMarkers: badMarkersIn(cluster),
-    files: examination.review.files,
     isQuick: typeof request.unread?.sizeOnly === 'number',
     situation: situationOf(examination.situationFacts),
     needsSudo: hiddenByPrivileges(examination.situationFacts).some((node) =>
@@ -408,6 +403,11 @@ function stepInputs(
     alreadyBackedUp: isRemote ? new Set() : alreadyBackedUp(disk, backups, segments),
     run: stampOf(new Date()),
   };
+}
+
+function metadataFindings({ review }: Examination) {
+  const { staleness, majorities, awaitingReplicas, expiries, unlisted, files } = review;
+  return { staleness, majorities, awaitingReplicas, expiries, unlisted, files };
 }
 
 function raftSourceOf({

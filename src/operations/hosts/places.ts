@@ -23,6 +23,11 @@ export function problemOn(host: Host, problem: Problem): Problem {
   return { ...problem, path: pathOn(host, problem.path), message };
 }
 
+/** Prefixes the message of an error with the name of the host's node. */
+export function onNode<T extends { readonly message: string }>({ target }: Host, error: T): T {
+  return { ...error, message: `${target.node}: ${error.message}` };
+}
+
 export function gapOn<Gap extends Record<'after' | 'before', string>>(host: Host, gap: Gap): Gap {
   return { ...gap, after: pathOn(host, gap.after), before: pathOn(host, gap.before) };
 }

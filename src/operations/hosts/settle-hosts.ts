@@ -13,7 +13,7 @@ import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.j
 import type { RunRecord } from '../../engine/quarantine/run-record.js';
 import { isUnanswered } from '../../engine/runtime/problem.js';
 import { volumeOf, type Procedure } from '../../remote/agent/agent.js';
-import type { Controller, Host } from '../../remote/transport/host.js';
+import type { Controller } from '../../remote/transport/host.js';
 import { onEachHost } from '../../remote/transport/hosts.js';
 import { warnOfVolatileHostQuarantines, type VolatileKind } from '../apply/check-hosts.js';
 import type { SettleCluster } from '../settle/read-batch.js';
@@ -32,6 +32,7 @@ import {
   type SettleResult,
 } from '../settle/settle.js';
 import { measureHosts, type HostOverrunInputs, type MeasuredHost } from './measure-hosts.js';
+import { onNode } from './places.js';
 import {
   flag,
   prediction,
@@ -222,8 +223,4 @@ async function settleCopiesOnHosts(
     errors,
     ...(predictedRefusal && { predictedRefusal }),
   };
-}
-
-function onNode<T extends { readonly message: string }>({ target }: Host, error: T): T {
-  return { ...error, message: `${target.node}: ${error.message}` };
 }

@@ -139,9 +139,9 @@ export async function* repairStream(
     const unproven: SegmentUnproven[] = [];
     const errors = listedNodes.flatMap((node) => node.listing?.problems ?? []);
     const forecast: SpaceNeed[] = [];
-    for await (const { segment, problems, rebuilds } of results) {
-      if (!isWritten) forecast.push(...spaceToRepair(disk, rebuilds, changeOptions, errors));
-      if (!isWritten) forecast.push(...markersToRemove(segment));
+    for await (const pending of results) {
+      const { segment, problems } = pending;
+      if (!isWritten) forecast.push(...forecastSegment(disk, pending, changeOptions, errors));
       for (const { outcome } of segment.copies) summary[outcome]++;
       errors.push(...problems);
       unproven.push(...unprovenOf(segment).map(withoutSample));
@@ -179,9 +179,17 @@ function resumer(
     out === null ? resumeInterruptedRepairs(disk, gate, tasks, options, leftOvers) : tasks;
 }
 
-/** Removing the intent marker of an interrupted repair changes the copy, but needs no space. */
-function markersToRemove({ copies }: RepairedSegment): SpaceNeed[] {
-  return copies.flatMap(({ begun, directory }) => (begun ? { path: directory, bytes: 0 } : []));
+/** Lists the space that a segment's repair needs, with an entry for every copy that would change. */
+function forecastSegment(
+  disk: Disk,
+  { segment, rebuilds }: PendingSegment,
+  options: ChangeOptions,
+  errors: Problem[],
+): SpaceNeed[] {
+  // Removing the intent marker of an interrupted repair changes the copy, but needs no space.
+  const interrupted = segment.copies.filter(({ begun }) => begun !== null);
+  const markers = interrupted.map(({ directory }) => ({ path: directory, bytes: 0 }));
+  return [...spaceToRepair(disk, rebuilds, options, errors), ...markers];
 }
 
 function quarantineOf(disk: Disk, { quarantine }: RepairRequest, roots: string[]): string | null {
