@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
+import type { SegmentDiagnosis } from '../../../src/policy/assess/diagnose-segment.js';
 import { commandArgv, optionsOf } from '../../../src/policy/common/command-call.js';
+import type { StalenessReason } from '../../../src/policy/metadata/staleness.js';
 import { stagedActions } from '../../../src/policy/plan/actions.js';
-import { guardStep } from '../../../src/policy/runbook/guard-steps.js';
+import { doubtsFor, guardStep } from '../../../src/policy/runbook/guard-steps.js';
+import type { Step } from '../../../src/policy/runbook/step.js';
 import { StepList } from '../../../src/policy/runbook/step-list.js';
 
 const [STALE, CURRENT] = ['-a-r0-s0', 'b-r0-s0'];
@@ -37,3 +40,27 @@ test('a path that starts with a dash is not an option of mv', () => {
     `mv -- ${STALE} kept/`,
   );
 });
+
+// Columns: the step, the node of the interrupted copy, the doubt of the diagnosis, and the expected guard.
+test.each<[Step['action'], string, StalenessReason | undefined, StalenessReason | undefined]>([
+  ['resume', 'n2', 'majority', 'majority'],
+  ['resume', 'n2', undefined, 'majority'],
+  ['resume', 'n1', 'majority', undefined],
+  ['resume', 'n1', 'reused', 'reused'],
+  ['repair', 'n1', 'majority', 'majority'],
+  ['repair', 'n2', undefined, undefined],
+])(
+  'if n2 and n3 exceed a seal, guards a %s on %s with the doubt %s',
+  (action, node, doubt, expected) => {
+    const copies = ['n1', 'n2', 'n3'].map((name) => ({
+      node: name,
+      unfinished: name === node ? 'repair' : null,
+    }));
+    const diagnosis = { segment: CURRENT, copies } as unknown as SegmentDiagnosis;
+    const doubts = doubtsFor({ action } as Step, [diagnosis], {
+      staleness: new Map(doubt ? [[CURRENT, doubt]] : []),
+      majorities: new Map([[CURRENT, { reason: 'majority', nodes: ['n2', 'n3'] }]]),
+    });
+    expect(doubts.get(CURRENT)).toBe(expected);
+  },
+);
