@@ -35,7 +35,8 @@ export interface Prediction {
  * Predicts that the real run needs `--assume-stopped`. Unlike an obstacle, this is no error of the dry run, which
  * operators make before they stop the node.
  *
- * @param copies the directories that would change. Each is checked itself, because a shard can be a mount of its own.
+ * @param copies the directories that would change. Checking their log directories is not enough, because a shard can
+ *   be a separate mount.
  */
 export function forecastRefusal(
   disk: Disk,
@@ -51,7 +52,7 @@ export function forecastRefusal(
   return {};
 }
 
-/** The copies that have these needs, as opposed to their quarantine. */
+/** Returns the directories of the copies that would change. Omits the quarantine. */
 export function changedDirectories(needs: readonly SpaceNeed[]): string[] {
   return needs.flatMap(({ path, isBackup }) => (isBackup ? [] : path));
 }

@@ -60,7 +60,7 @@ export class OpenFiles {
     };
   }
 
-  /** Reads the file as it is stored, with any read errors. */
+  /** Reads the raw bytes of the file. Batches are not decoded, and bad sectors cause errors. */
   withStored<T>({ path }: KnownFile, read: (stored: ByteSource) => T): T {
     return withFile(this.#disk, path, read);
   }

@@ -89,7 +89,7 @@ export function trustableSegments({ review }: Examination): Omit<OpenQuestions, 
   };
 }
 
-/** Those of `names` for which `--fill-lost` is still to be offered. */
+/** Returns the segments in `names` that have lost records and are not yet given to `--fill-lost`. */
 export function segmentsToFill(
   { segments, hasOutdatedMetadata }: Diagnosis,
   names: readonly string[],

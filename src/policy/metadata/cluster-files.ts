@@ -45,11 +45,14 @@ export interface CopyProbe extends Readonly<Record<CopyFact, () => bigint | null
    */
   readonly looksBlankFrom?: (size: bigint) => boolean | null;
   /**
-   * What follows the sealed size. A sample too, so `ends` can miss records after lost pages. Absent if nothing is
+   * Samples the bytes after the sealed size. The result `ends` can miss records after lost pages. Absent if nothing is
    * known about the records, and `null` until the copy's host has responded.
    */
   readonly sampleSeal?: (seal: Seal) => SealSample | null;
-  /** Whether `logicalBytes` may include preallocated space. A sample, and absent or `null` like `looksBlankFrom`. */
+  /**
+   * Whether `logicalBytes` may include preallocated space. Reads only a sample. Absent if the files are not available,
+   * and `null` until the copy's host has responded.
+   */
   readonly looksPreallocated?: () => boolean | null;
 }
 

@@ -43,8 +43,8 @@ export interface ExceedingMajority {
 }
 
 /**
- * When a copy is read in full although its sample shows a blank tail. Lost pages at the seal look the same, and can
- * have records after them.
+ * Selects when to read a copy in full although its sample shows a blank tail. Lost pages at the seal look like a blank
+ * tail, but records can follow them.
  *
  * - `verified`: always, for a command that would remove those records
  * - `beside_overrun`: only if another copy exceeds the seal, for a command that leaves rot in place. That is rare:

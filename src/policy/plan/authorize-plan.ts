@@ -39,7 +39,7 @@ export function authorizePlan(
     const changing = copies
       .filter(({ before }) => before)
       .flatMap((copy) => owners.get(copy) ?? []);
-    // The plan was made from a full read of the same files, so one without an overrun needs no probe of the hosts.
+    // Planning has read the same files in full, so the hosts are probed only for the overruns that the plan lists.
     // A copy's `overrunRecords` cannot tell: it may omit the records that follow corruption.
     const mayHaveOverrun = overrunSegments?.has(segment) !== false;
     if (changing.length === 0 || !mayHaveOverrun) return verdict;

@@ -50,7 +50,7 @@ export interface PlanOutcome {
   readonly doubted: readonly string[];
   /** Segments that are left unchanged until the operator confirms a seal that a majority exceeds. */
   readonly unconfirmed: readonly string[];
-  /** Those of `unconfirmed` that have lost sealed records too, so that a confirmation alone cannot resolve them. */
+  /** The `unconfirmed` segments that have also lost sealed records, and so need `--fill-lost` too. */
   readonly unconfirmedLosses?: readonly string[];
   /** Segments with copies that the operator has to back up, because the plan does not secure their records. */
   readonly toBackUp?: readonly string[];

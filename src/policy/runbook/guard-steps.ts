@@ -22,9 +22,11 @@ import {
 export const TRUST_CONDITION = 'Only if you have confirmed that the metadata is correct';
 
 /**
- * The doubts that guard a step. A majority guards an interrupted command only if that command's own copy exceeds the
- * seal. Example: n2 and n3 exceed the seal, but resuming the repair of n1 removes no record. Resuming that of n2 needs
- * `--trust-metadata` even if the diagnosis has the option, because the command runs outside any plan.
+ * Returns the segments for which the commands of a step need `--trust-metadata`, with the reasons.
+ *
+ * If a majority exceeds a seal, resuming a command needs the option only if the interrupted copy is in that majority.
+ * Example: n2 and n3 exceed the seal. Resuming a repair on n1 removes no record. Resuming a repair on n2 needs the
+ * option even if the diagnosis has it, because the repair runs outside any plan.
  */
 export function doubtsFor(
   step: Step,
