@@ -116,6 +116,7 @@ async function restore(
       knownNodes: options.cluster.knownNodes,
       preview,
       progress: context.progress(options),
+      onInterrupt: context.onInterrupt,
       onRelocated: (recordedRoot, currentRoot) =>
         context.output.note(`Using ${currentRoot} for entries that were made in ${recordedRoot}.`),
     });

@@ -46,8 +46,6 @@ export interface SessionOptions {
   readonly ignoreFormat?: boolean | undefined;
   /** The caller has its own rule for a volume on which a plan was interrupted. */
   readonly checksPlan?: true;
-  /** The operation opens a session for each copy, and has called `forgetFailedChecks` once. */
-  readonly continuesOperation?: true;
 }
 
 /** The caller's side of a session. */
@@ -141,7 +139,7 @@ export class WriteSession {
     this.#disk = disk;
     this.#options = options;
     this.#listener = listener;
-    if (!options.continuesOperation) forgetFailedChecks();
+    forgetFailedChecks();
     this.#unregister = listener.onInterrupt?.(() => this.#release());
   }
 

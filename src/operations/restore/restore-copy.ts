@@ -1,0 +1,186 @@
+/* Restores the entries of one copy, within the write session of a `restore`. */
+import { basename, dirname, resolve } from 'node:path';
+import { itemAt } from '../../basics/lists.js';
+import type { DirectoryEntry, Disk } from '../../disk/disk.js';
+import { pathExists } from '../../disk/durable.js';
+import { walPathsAt, type NodeRoot } from '../../engine/cluster/nodes.js';
+import { isLeftoverFile } from '../../engine/commit/apply-file-changes.js';
+import type { WriteOptions } from '../../engine/commit/change-copy.js';
+import { clearTemporaryFiles } from '../../engine/commit/temporary-files.js';
+import type { WriteSession } from '../../engine/commit/write-session.js';
+import { checkFormat, logRootOfCopy, isMounted } from '../../engine/copies/log-root.js';
+import { hasKeptPieces } from '../../engine/quarantine/kept-pieces.js';
+import type { OwnerOptions } from '../../engine/quarantine/present-volumes.js';
+import {
+  wasEmpty,
+  leavesNothing,
+  type FoundEntry,
+  type Manifest,
+} from '../../engine/quarantine/quarantine-manifest.js';
+import { isPlanDirectory } from '../../engine/quarantine/quarantine-name.js';
+import {
+  restoreEntry,
+  type Restoration,
+  type RestoreHooks,
+} from '../../engine/quarantine/restore-entry.js';
+import type { RunRecord } from '../../engine/quarantine/run-record.js';
+import { hasUndoRecord, recordUndo, undoneChangeOf } from '../../engine/quarantine/undo-record.js';
+import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
+import { orProblem, type Problem } from '../../engine/runtime/problem.js';
+import { RefusedError, isStorageError, orNull } from '../../errors.js';
+import {
+  FENCE_MARKER,
+  isCopyName,
+  parseLogName,
+  INTENT_MARKERS,
+  parseCopyFileName,
+} from '../../format/layout/names.js';
+import { restoredView } from './restored-view.js';
+
+export interface RestoreCopyOptions extends WriteOptions, Pick<OwnerOptions, 'names'> {
+  /** Also accept log directories with an unsupported `malachi.format`. */
+  readonly ignoreFormat?: boolean;
+  /** Nodes whose Raft directories are known, for finding a running node. They move no entry. */
+  readonly knownNodes?: readonly NodeRoot[];
+  /** The run to record in each restored entry. */
+  readonly record?: RunRecord;
+}
+
+/** The state that all copies of one `restore` share. */
+export interface Undo {
+  readonly options: RestoreCopyOptions;
+  readonly session: WriteSession;
+  readonly hooks: RestoreHooks;
+  /** Receives the entries that could not be restored. */
+  readonly errors: Problem[];
+  /** The log directories that are known to be mounted. Finding out lists all of their copies. */
+  readonly mountedRoots: Set<string>;
+}
+
+/**
+ * Restores the entries of one copy. Clocks can be wrong, so the next entry is the first whose digests
+ * match the copy.
+ *
+ * @param entries newest first.
+ */
+export async function restoreCopy(
+  disk: Disk,
+  entries: readonly FoundEntry[],
+  undo: Undo,
+): Promise<Restoration[]> {
+  const { options, errors } = undo;
+  const { apply, record } = options;
+  const results: Restoration[] = [];
+  const remaining = [...entries];
+  let view = disk;
+  const matches = (backup: FoundEntry): boolean =>
+    orProblem(backup.entry, [], () => {
+      requireRestorable(view, backup.manifest, undo);
+      return restoreEntry(view, null, backup.entry, backup.manifest);
+    }) !== null;
+  while (remaining.length > 0) {
+    await yieldToEventLoop();
+    const mustSearch = entries.length > 1 || isLeftByPlanUndo(disk, itemAt(entries, 0).entry);
+    const next = mustSearch ? remaining.findIndex(matches) : 0;
+    const backup = itemAt(remaining.splice(Math.max(0, next), 1), 0);
+    const { entry, manifest } = backup;
+    // An earlier run undid this entry, and the copy has since been taken further back.
+    if (next < 0 && results.length > 0 && hasUndoRecord(disk, entry)) continue;
+    if (next < 0 && isLeftByPlanUndo(disk, entry)) continue;
+
+    const restoration = orProblem(entry, errors, () => restoreOne(view, backup, undo));
+    if (!restoration) continue;
+    results.push(restoration);
+    const names = new Set(restoration.files.map(({ name }) => name));
+    if (apply) {
+      if (record && names.size > 0) recordUndo(disk, entry, record, [undoneChangeOf(backup)]);
+      continue;
+    }
+    if (names.size === 0 && pathExists(disk, manifest.directory))
+      clearTemporaryFiles(disk, null, manifest, errors);
+    view = restoredView(view, entry, manifest, names);
+  }
+  return results;
+}
+
+export function isUndonePlan(disk: Disk, directory: string): boolean {
+  return isPlanDirectory(basename(resolve(directory))) && hasUndoRecord(disk, directory);
+}
+
+/** Such an entry remains only for its removed records, so it is no error if its copy has changed since. */
+function isLeftByPlanUndo(disk: Disk, entry: string): boolean {
+  const isLeft = () => isUndonePlan(disk, dirname(resolve(entry))) && hasKeptPieces(disk, entry);
+  return orNull(isLeft, isStorageError) === true;
+}
+
+/** Synchronous, so that no signal handler releases the lock during a change. */
+function restoreOne(disk: Disk, { entry, manifest }: FoundEntry, undo: Undo): Restoration {
+  const { options, session, hooks } = undo;
+  requireRestorable(disk, manifest, undo);
+
+  const { directory, walPaths } = manifest;
+  const root = logRootOfCopy(directory);
+  const writes = options.apply && (pathExists(disk, directory) || leavesNothing(manifest));
+  const volume = writes ? session.open({ ...walPaths, node: null, root }) : null;
+  volume?.watch(
+    walPathsAt(disk, root, [...(options.names?.nodes ?? []), ...(options.knownNodes ?? [])]),
+  );
+  return restoreEntry(disk, volume, entry, manifest, hooks);
+}
+
+/** @throws RefusedError `ENOCOPY`, `ELINK`, `EFORMAT` */
+function requireRestorable(disk: Disk, manifest: Manifest, { options, mountedRoots }: Undo): void {
+  requireCopy(disk, manifest, mountedRoots);
+  if (options.ignoreFormat !== true) checkFormat(disk, logRootOfCopy(manifest.directory));
+}
+
+/**
+ * Verifies that the directory in the untrusted manifest is a segment copy. Every truncation leaves
+ * a log file or a fence marker. Only a copy that was created or removed as a whole may have neither.
+ *
+ * @throws RefusedError `ENOCOPY`, `ELINK`
+ */
+function requireCopy(disk: Disk, manifest: Manifest, mountedRoots: Set<string>): void {
+  const { directory, segment } = manifest;
+  const isNamed = isCopyName(segment);
+  const wasRemoved =
+    leavesNothing(manifest) &&
+    isNamed &&
+    isMountedOnce(disk, logRootOfCopy(directory), mountedRoots);
+  if (!pathExists(disk, directory)) {
+    if (wasRemoved || !leavesNothing(manifest)) return;
+    throw new RefusedError(
+      'ENOCOPY',
+      `${directory}: refused, its parent is not a log directory: check that the volume is mounted`,
+    );
+  }
+  const realPath = disk.realPath(directory);
+  if (realPath !== directory) {
+    throw new RefusedError(
+      'ELINK',
+      `${directory}: refused, the path resolves through a symbolic link to ${realPath}`,
+    );
+  }
+  const isLog = ({ name }: DirectoryEntry): boolean =>
+    parseLogName(name) !== null || name === FENCE_MARKER;
+  const children = disk.readDirectory(directory);
+  const isOwn = (child: DirectoryEntry): boolean =>
+    parseCopyFileName(child.name) !== null ||
+    INTENT_MARKERS.has(child.name) ||
+    isLeftoverFile(child);
+  if (
+    children.some(isLog) ||
+    (wasEmpty(manifest) && isNamed) ||
+    (wasRemoved && children.every(isOwn))
+  )
+    return;
+  throw new RefusedError(
+    'ENOCOPY',
+    `${directory}: refused, not a segment directory: it contains neither a log file nor ${FENCE_MARKER}`,
+  );
+}
+
+function isMountedOnce(disk: Disk, root: string, mountedRoots: Set<string>): boolean {
+  if (!mountedRoots.has(root) && isMounted(disk, root)) mountedRoots.add(root);
+  return mountedRoots.has(root);
+}
