@@ -110,7 +110,7 @@ export interface FileStat {
   readonly ctimeNs?: bigint;
   /** Device and inode. Equal only for paths to the same file. */
   readonly identity: string;
-  /** Creation time in Unix nanoseconds, or a constant if unknown. Detects inode reuse. */
+  /** Creation time in Unix nanoseconds, or 0 if unknown. Detects inode reuse. */
   readonly birthNs: bigint;
   readonly ownerId: number;
   readonly groupId: number;

@@ -4,6 +4,7 @@ import { resolve, dirname } from 'node:path';
 import { getSystemErrorMap, getSystemErrorName } from 'node:util';
 import { isError } from '../basics/realms.js';
 import { SPACE_ADVICE, StorageError } from '../errors.js';
+import { birthTimeOf } from './birth-times.js';
 import { confinedDisk, confinement } from './confined-disk.js';
 import type {
   DirectoryEntry,
@@ -255,7 +256,7 @@ function toStat(stats: fs.BigIntStats): FileStat {
     mtimeNs: stats.mtimeNs,
     identity: `${stats.dev}:${stats.ino}`,
     ctimeNs: stats.ctimeNs,
-    birthNs: stats.birthtimeNs,
+    birthNs: birthTimeOf(stats),
     ownerId: Number(stats.uid),
     groupId: Number(stats.gid),
     permissions: Number(stats.mode) & 0o7777,

@@ -10,6 +10,8 @@ export interface FileIdentity {
   readonly key: Buffer;
   /** Identity of the copy's directory. Changes if the directory is deleted and recreated. */
   readonly copy: Buffer;
+  /** The identity that an earlier run may have stored for the same directory. */
+  readonly formerCopy: () => Buffer;
   /** Creation time of the directory in epoch milliseconds; 0 if unknown. */
   readonly madeMs: number;
 }
@@ -30,8 +32,10 @@ export function knownRow(table: FileTable, file: FileIdentity): FileRow | null {
   const row = findRow(table, file);
   if (row < 0) return null;
   const { digest, copy, ...rest } = table.get(row);
+  const existedAtCheck = rest.checkedMs !== null && file.madeMs <= rest.checkedMs;
+  // The first version of the state has no identities.
   const isSame =
-    copy?.equals(file.copy) ?? (rest.checkedMs !== null && file.madeMs <= rest.checkedMs);
+    copy?.equals(file.copy) || (existedAtCheck && (!copy || copy.equals(file.formerCopy())));
   // Copy the digest, because the table can move its rows in memory.
   return isSame ? { ...rest, digest: Buffer.from(digest), copy: file.copy } : null;
 }

@@ -83,6 +83,7 @@ export class SealedFiles {
       segment,
       fenced: copy.fenced,
       copy: identityOf(directory),
+      formerCopy: () => formerIdentityOf(directory),
       madeMs: Number(directory.birthNs / 1_000_000n),
       tie: keyOfCopy.readUInt32LE(TIE_AT),
     };
@@ -120,10 +121,27 @@ export class SealedFiles {
  * A stable directory identity. Prefers the birth time, because device numbers change on reboot and
  * inode numbers are reused.
  */
-function identityOf({ identity, birthNs }: FileStat): Buffer {
+function identityOf(directory: FileStat): Buffer {
+  return directory.birthNs > 0n ? identityByTime(directory.birthNs) : identityByInode(directory);
+}
+
+/**
+ * An earlier run may have had no birth times, as in a container. On a system without them, releases up to 0.13.0
+ * used the change time.
+ */
+function formerIdentityOf(directory: FileStat): Buffer {
+  const { birthNs, ctimeNs } = directory;
+  const usedChangeTime = birthNs === 0n && ctimeNs !== undefined;
+  return usedChangeTime ? identityByTime(ctimeNs) : identityByInode(directory);
+}
+
+function identityByTime(timeNs: bigint): Buffer {
+  return shortDigest(`made ${timeNs}`).subarray(0, COPY_BYTES);
+}
+
+function identityByInode({ identity }: FileStat): Buffer {
   const inode = identity.slice(identity.indexOf(':') + 1);
-  const text = birthNs > 0n ? `made ${birthNs}` : `inode ${inode}`;
-  return shortDigest(text).subarray(0, COPY_BYTES);
+  return shortDigest(`inode ${inode}`).subarray(0, COPY_BYTES);
 }
 
 function endBySeal(

@@ -119,7 +119,7 @@ export function isConfirmedByVolume(ownership: Ownership): boolean {
  * after n1 to n0 and n2 to n1, the volume that is now n1 was n2.
  */
 function wasRenamedAsAnotherNode(backup: BackupSource, { logStamp }: PresentVolume): boolean {
-  const isOfVolume = (rename: Rename): boolean => logStamp !== null && rename.logStamp === logStamp;
+  const isOfVolume = (rename: Rename): boolean => areSameStamps(rename.logStamp, logStamp);
   // Only the volume's first rename since the backup has its name of that time.
   const together = byRun(backup.renames ?? []).find((run) => run.some(isOfVolume)) ?? [];
   const ofNode = together.filter(({ from }) => recordedNames(backup).includes(from));
@@ -208,7 +208,19 @@ function hasSameStamp(
   present: Omit<VolumeMarks, 'raftNames'>,
   stamp: 'copyStamp' | 'logStamp',
 ): boolean {
-  return present[stamp] !== null && present[stamp] === volume?.[stamp];
+  return volume !== undefined && areSameStamps(volume[stamp], present[stamp]);
+}
+
+/**
+ * A birth time counts only if both stamps have one. A change may run on the host, and its undo in a container that
+ * has no birth times: `12:1700` then matches `12:0`.
+ */
+function areSameStamps(first: string | null, second: string | null): boolean {
+  if (first === null || second === null) return false;
+  const withoutBirthTime = (stamp: string): string => stamp.replace(/:\d+$/, ':0');
+  return (
+    first === second || withoutBirthTime(first) === second || first === withoutBirthTime(second)
+  );
 }
 
 /** What a host that sees a backup has at the backup's path. */

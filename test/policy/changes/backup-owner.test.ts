@@ -365,3 +365,15 @@ test('a backup counts the renames from the start of its own run on', () => {
 
   expect(renamesSince([1, 2, 3].map(renameOn), renameOn(2).at)).toEqual([2, 3].map(renameOn));
 });
+
+test.each([
+  ['neither has a birth time', '30:0', '30:0', true],
+  ['only the backup has a birth time', '30:2000', '30:0', true],
+  ['only the volume has a birth time', '30:0', '30:2000', true],
+  ['the birth times differ', '30:2000', '30:20', false],
+  ['the inodes differ', '30:2000', '3:0', false],
+])('compares the stamps of log directories if %s', (_, recorded, present, expected) => {
+  const backup = backupOf(N1, { logStamp: recorded });
+
+  expect(isOriginal(backup, { copyStamp: null, logStamp: present })).toBe(expected);
+});
