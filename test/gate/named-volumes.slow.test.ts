@@ -26,9 +26,7 @@ const NAMING = select(
   readsPaths,
 );
 
-/** Without `--run`, the default cluster can name the new disk of a node. `given-volumes.test.ts` covers that. */
-const UNMOVED = ALL.filter(([name]) => name !== 'restore ENTRY');
-const FOLLOWING = UNMOVED.filter(([, route]) => route.followsBackups);
+const FOLLOWING = ALL.filter(([, route]) => route.followsBackups);
 
 function prepared(route: Route): Site {
   const site = damagedSite('default', route.damage);
@@ -96,7 +94,7 @@ describe('with only the peers named', () => {
 });
 
 describe('with a clone in MALACHI_CLUSTER', () => {
-  test.each(UNMOVED)('%s changes only the original, and loses no record', (name, route) => {
+  test.each(ALL)('%s changes only the original, and loses no record', (name, route) => {
     const site = damagedSite('default', route.damage);
     makeCloneTheDefault(site, name);
     route.prepare?.(site);

@@ -134,7 +134,8 @@ async function restore(
     operands,
     includesNodes,
   );
-  const restored = await quarantines.restore(request, preview);
+  const recordedPathsOnly = includesNodes && cluster.isFromEnvironment;
+  const restored = await quarantines.restore({ ...request, recordedPathsOnly }, preview);
   return { restored, kept: await keptOnHosts(quarantines, keptIn(restored)) };
 }
 

@@ -9,7 +9,7 @@ import { namesNodes } from './host-quarantines.js';
 
 export type RestoreScope =
   /** The operands are quarantines or entries on this host. */
-  | ({ readonly kind: 'entries' } & Pick<OwnerOptions, 'names' | 'given' | 'nameSource'>)
+  | ({ readonly kind: 'entries' } & Pick<OwnerOptions, 'names' | 'given'>)
   /** The backups must be found through the volumes. */
   | {
       readonly kind: 'volumes';
@@ -21,7 +21,7 @@ export type RestoreScope =
 /** @throws InvalidInputError for a local quarantine beside a cluster file with remote nodes. */
 export function restoreScope(
   context: Context,
-  { cluster, runs }: { readonly cluster: Cluster; readonly runs: readonly string[] },
+  { cluster }: { readonly cluster: Cluster },
   operands: readonly string[],
 ): RestoreScope {
   if (operands.length === 0) return { kind: 'volumes', cluster, includesNodes: true };
@@ -38,7 +38,7 @@ export function restoreScope(
     throw remoteNodesError('restore ENTRY', 'the cluster file', cluster.hosts);
   }
 
-  if (!operands.some(isTarget)) return entriesScope(cluster, runs.length > 0);
+  if (!operands.some(isTarget)) return entriesScope(cluster);
   if (cluster.isFromEnvironment) return { kind: 'volumes', cluster: local, includesNodes: false };
 
   // Targets replace the nodes of a cluster file, as for every command. Remote nodes are the exception:
@@ -47,13 +47,10 @@ export function restoreScope(
   return { kind: 'volumes', cluster, includesNodes };
 }
 
-/** The command does not name the nodes of `MALACHI_CLUSTER`, so they exclude no volume. */
-function entriesScope({ nodes, isFromEnvironment }: Cluster, hasRuns: boolean): RestoreScope {
+/** The command does not name the nodes of `MALACHI_CLUSTER`, so they neither exclude a volume nor add one. */
+function entriesScope({ nodes, isFromEnvironment }: Cluster): RestoreScope {
   const names = { nodes, elsewhere: [] };
-  if (nodes.length === 0) return { kind: 'entries', names };
-  if (isFromEnvironment) {
-    return { kind: 'entries', names, nameSource: hasRuns ? 'environment_with_run' : 'environment' };
-  }
+  if (nodes.length === 0 || isFromEnvironment) return { kind: 'entries', names };
 
   const roots = nodes.map(({ root }) => resolve(root));
   return { kind: 'entries', names, given: { roots, targets: [] } };

@@ -20,12 +20,22 @@ export interface GivenVolumes {
 /** Every log directory that a method takes or returns has its links resolved. */
 export class GivenRoots {
   readonly #given: GivenVolumes | undefined;
+  readonly #recordedPathsOnly: boolean;
   readonly #pathsByRoot: ReadonlyMap<string, readonly string[]>;
   readonly #nodes: readonly (NodeRoot & { readonly realRoot: string })[];
 
-  /** @param given `undefined` to allow every log directory. */
-  constructor(disk: Disk, nodes: readonly NodeRoot[], given: GivenVolumes | undefined) {
+  /**
+   * @param given `undefined` to allow every recorded path, and no other. `nodes` then only name the volumes there.
+   * @param recordedPathsOnly allow only the recorded paths among `given`.
+   */
+  constructor(
+    disk: Disk,
+    nodes: readonly NodeRoot[],
+    given: GivenVolumes | undefined,
+    recordedPathsOnly = false,
+  ) {
     this.#given = given;
+    this.#recordedPathsOnly = recordedPathsOnly || given === undefined;
     this.#pathsByRoot = groupBy(given?.roots ?? [], (root) => realLogRoot(disk, root));
     this.#nodes = nodes.map((node) => ({ ...node, realRoot: realLogRoot(disk, node.root) }));
   }
@@ -40,6 +50,8 @@ export class GivenRoots {
 
   /** The log directories in which the volume of a backup may be. */
   candidatesFor(node: string | null, recordedRoot: string): string[] {
+    if (this.#recordedPathsOnly) return this.allows(recordedRoot) ? [recordedRoot] : [];
+
     const ofNode = this.#nodesNamed(node).map(({ realRoot }) => realRoot);
     const roots = new Set([recordedRoot, ...ofNode, ...this.#pathsByRoot.keys()]);
     return [...roots].filter((root) => this.allows(root));

@@ -17,20 +17,7 @@ export interface Candidate {
   readonly ownership: Ownership | null;
   /** The result of `isOriginal`: this is not merely a copy of the backup's volume. */
   readonly isOriginal: boolean;
-  /** The log directory was created after the backup, or its age is unknown. */
-  readonly isNewer: boolean;
-  /** The same for the directory of the backup's segment in it. */
-  readonly hasNewerCopy: boolean;
 }
-
-/**
- * Where the names of the nodes come from. A command does not name the nodes of `MALACHI_CLUSTER`.
- *
- * - `command`: from `--node` or `--cluster`
- * - `environment`: from `MALACHI_CLUSTER`
- * - `environment_with_run`: the same, in a command with `--run`, which every printed undo has
- */
-export type NameSource = 'command' | 'environment' | 'environment_with_run';
 
 export type Location<T> =
   /** The volume may still be another node's. */
@@ -42,21 +29,14 @@ export type Location<T> =
 /**
  * Chooses the log directory in which to restore a backup.
  *
- * @param allCandidates they include the recorded path only if the command allows it.
+ * @param candidates they include the recorded path only if the command allows it.
  */
-export function locateBackup<T extends Candidate>(
-  allCandidates: readonly T[],
-  source: NameSource,
-): Location<T> {
+export function locateBackup<T extends Candidate>(candidates: readonly T[]): Location<T> {
   const found = (candidate: T): Location<T> => ({ kind: 'found', candidate });
-  const candidates = source === 'command' ? allCandidates : allCandidates.filter(mayHaveTheChange);
   const recorded = candidates.find(({ isRecorded }) => isRecorded);
   const named = candidates.find(({ givenFor }) => givenFor === 'its_node');
 
-  // The default cluster has the node on a new disk, and the old one is still mounted.
-  if (source === 'environment' && named?.isNewer) return found(named);
-
-  // Otherwise the original comes before any copy of it.
+  // The original comes before any copy of it.
   if (recorded && hasNotMoved(recorded)) return found(recorded);
 
   // The operator has said where the node is now.
@@ -76,14 +56,6 @@ export function locateBackup<T extends Candidate>(
   return recognized.length > 1
     ? { kind: 'ambiguous', candidates: recognized }
     : { kind: 'not_given' };
-}
-
-/**
- * Whether a volume can be the changed one, or a later copy of it. After a rehearsal on a copy, the live volume has
- * the same name, and may have the same files. But it is older than the backup.
- */
-function mayHaveTheChange({ isRecorded, isOriginal, isNewer, hasNewerCopy }: Candidate): boolean {
-  return isRecorded || isOriginal || isNewer || hasNewerCopy;
 }
 
 /** Whether the volume that was changed is still at the recorded path. */

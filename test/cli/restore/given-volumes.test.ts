@@ -213,11 +213,8 @@ describe('with the live volumes in MALACHI_CLUSTER', () => {
     return { site, undo };
   }
 
-  test("the undo of a rehearsal's quarantine stays on the copy, and so does the next command", ({
-    skip,
-  }) => {
+  test("the undo of a rehearsal's quarantine stays on the copy, and so does the next command", () => {
     const { site } = rehearsed(false);
-    if (!hasBirthTimes(site)) skip(NO_BIRTH_TIMES);
 
     const { stdout, stderr } = succeed(site, 'restore rehearsal --apply');
 
@@ -231,9 +228,8 @@ describe('with the live volumes in MALACHI_CLUSTER', () => {
     ['not yet set', false, 4],
   ] as const)(
     'the printed undo of a deleted rehearsal fails, if the variable was %s',
-    ([, isSet, status], { skip }) => {
+    ([, isSet, status]) => {
       const { site, undo } = rehearsed(isSet);
-      if (!hasBirthTimes(site)) skip(NO_BIRTH_TIMES);
       site.remove('copy');
 
       expect([site.run(undo).status, isRestored(site, 'v')]).toEqual([status, false]);
@@ -247,16 +243,39 @@ describe('with the live volumes in MALACHI_CLUSTER', () => {
   });
 });
 
-test.each([
+describe.each<[string, (site: Site, id: string) => string]>([
+  ['restore QUARANTINE --run', (_, id) => `restore ${QUARANTINE} --run ${id} --apply`],
   ['restore QUARANTINE', () => `restore ${QUARANTINE} --apply`],
-  ['restore ENTRY', (site: Site) => `restore ${entriesOf(site).join(' ')} --apply`],
-])('%s follows MALACHI_CLUSTER to a new disk, although the old one is mounted', (_, line) => {
-  const { site } = settled();
-  copyVolume(site.at('v'), site.at('new'));
-  site.nameVolumes('new');
-  site.variables['MALACHI_CLUSTER'] = site.at('local.json');
+  ['restore ENTRY', (site) => `restore ${entriesOf(site).join(' ')} --apply`],
+  ['restore --run', (_, id) => `restore --run ${id} --apply`],
+])('%s with other paths in MALACHI_CLUSTER', (name, line) => {
+  function relocated(relocate: (site: Site) => void) {
+    const { site, id } = settled();
+    relocate(site);
+    site.nameVolumes('new');
+    site.variables['MALACHI_CLUSTER'] = site.at('local.json');
+    return { site, undo: line(site, id) };
+  }
 
-  succeed(site, line(site));
+  test('never changes a clone', () => {
+    const { site, undo } = relocated((one) => copyVolume(one.at('v'), one.at('new')));
+    const namesBackups = name !== 'restore --run';
 
-  expect([isRestored(site, 'new'), isRestored(site, 'v')]).toEqual([true, false]);
+    const { status } = site.run(undo);
+
+    expect([isRestored(site, 'new'), isRestored(site, 'v')]).toEqual([false, namesBackups]);
+    expect(status).toBe(namesBackups ? 0 : 4);
+  });
+
+  test('refuses a moved volume until --node or --cluster gives it', () => {
+    const { site, undo } = relocated((one) => one.move('v', 'new'));
+
+    const { status, stderr } = site.run(undo);
+
+    expect([status, isRestored(site, 'new')]).toEqual([4, false]);
+    expect(stderr).toContain('--node malachi@n1=DIR');
+    succeed(site, `${undo} --node malachi@n1=new/n1/log`);
+    expect(isRestored(site, 'new')).toBe(true);
+    succeed(site, `${undo} --cluster local.json`);
+  });
 });

@@ -1,10 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Evidence, Ownership } from '../../../src/policy/changes/backup-owner.js';
-import {
-  locateBackup,
-  type Candidate,
-  type NameSource,
-} from '../../../src/policy/changes/backup-place.js';
+import { locateBackup, type Candidate } from '../../../src/policy/changes/backup-place.js';
 
 const own = (...evidence: Evidence[]): Ownership => ({ kind: 'own', evidence });
 
@@ -32,8 +28,6 @@ function target(volume: Volume, facts: Partial<Candidate> = {}): Candidate {
     ...VOLUMES[volume],
     isRecorded: false,
     givenFor: 'no_node',
-    isNewer: false,
-    hasNewerCopy: false,
     ...facts,
   };
 }
@@ -69,65 +63,22 @@ test.each<[string, chosen: Candidate, ...others: Candidate[]]>([
     [chosen, ...others],
     [...others, chosen],
   ]) {
-    expect(locateBackup(candidates, 'command')).toEqual({ kind: 'found', candidate: chosen });
+    expect(locateBackup(candidates)).toEqual({ kind: 'found', candidate: chosen });
   }
 });
 
 test.each<[Volume[]]>([[[]], [['peer']], [['unnamed']], [['lookalike']], [['unmounted']]])(
   'finds no volume among %j at other paths',
   (volumes) => {
-    expect(
-      locateBackup(
-        volumes.map((volume) => target(volume)),
-        'command',
-      ),
-    ).toEqual({ kind: 'not_given' });
+    expect(locateBackup(volumes.map((volume) => target(volume)))).toEqual({ kind: 'not_given' });
   },
 );
 
 test('does not choose between two copies', () => {
   const copies = [target('copy'), target('refilled')];
 
-  expect(locateBackup([...copies, target('peer')], 'command')).toEqual({
+  expect(locateBackup([...copies, target('peer')])).toEqual({
     kind: 'ambiguous',
     candidates: copies,
-  });
-});
-
-const LIVE = named('copy');
-const NEW_DISK = named('copy', { isNewer: true, hasNewerCopy: true });
-const PREPARED_DISK = named('copy', { hasNewerCopy: true });
-const MOVED = named('original');
-
-test.each<[string, NameSource, Volume, Candidate, 'recorded' | 'named']>([
-  ['a rehearsal', 'environment', 'original', LIVE, 'recorded'],
-  ['a rehearsal whose copy is gone', 'environment', 'unmounted', LIVE, 'recorded'],
-  ['a rehearsal whose copy is gone', 'environment_with_run', 'unmounted', LIVE, 'recorded'],
-  [
-    'a rehearsal, and a later refill of the live volume',
-    'environment',
-    'original',
-    PREPARED_DISK,
-    'recorded',
-  ],
-  ['a copy to a new disk', 'environment', 'original', NEW_DISK, 'named'],
-  ['a copy to a new disk', 'environment_with_run', 'original', NEW_DISK, 'recorded'],
-  ['a replaced disk', 'environment_with_run', 'unmounted', NEW_DISK, 'named'],
-  [
-    'a new disk without the segment',
-    'environment_with_run',
-    'unmounted',
-    named('copy', { isNewer: true }),
-    'named',
-  ],
-  ['a copy into an older directory', 'environment_with_run', 'unmounted', PREPARED_DISK, 'named'],
-  ['a move', 'environment_with_run', 'unmounted', MOVED, 'named'],
-  ['a rehearsal whose copy is gone', 'command', 'unmounted', LIVE, 'named'],
-])('decides after %s, with names from the %s', (_, source, volume, ofNode, expected) => {
-  const atPath = recorded(volume, { isOriginal: volume === 'original' });
-
-  expect(locateBackup([atPath, ofNode], source)).toEqual({
-    kind: 'found',
-    candidate: expected === 'named' ? ofNode : atPath,
   });
 });
