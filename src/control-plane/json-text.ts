@@ -6,9 +6,9 @@ import { QUOTE } from './json-bytes.js';
 const WHOLE_NUMBER = /^(0|-?[1-9]\d{0,19})$/;
 /**
  * Matches numbers whose value or notation `JSON.parse` would lose. A false match inside a string
- * only selects the slower parser.
+ * only selects the slower parser. The colon must follow a key, or every time such as `10:15:30.123` would match.
  */
-const NEEDS_LOSSLESS = /(?:^|[:,[])\s*(?:-?\d{16}|-?\d+[.eE]|-0)/;
+const NEEDS_LOSSLESS = /(?:^|"\s*:|[,[])\s*(?:-?\d{16}|-?\d+[.eE]|-0)/;
 
 /** Replaces the values of a key that repeats with different values. Only reading it is an error. */
 export class DuplicateKey {

@@ -49,9 +49,17 @@ test('accepts a duplicate key with the same value', () => {
 });
 
 test('uses the fast parser for strings that contain colons', () => {
-  const value = { at: '10:30:00', items: [null, { message: 'a: b' }] };
+  const value = { at: '10:30:00.123', items: [null, { message: 'a: b' }] };
   expect(parsePlainJson(JSON.stringify(value, null, 2))).toEqual(value);
 });
+
+test.each(['{"a":1.0}', '{"a" :\n1e3}', '{"":-0}', '{"a\\\\"\t: 9007199254740993}'])(
+  'keeps the number in %s from the fast parser',
+  (text) => {
+    expect(JSON.parse(text)).toBeTypeOf('object');
+    expect(parsePlainJson(text)).toBeUndefined();
+  },
+);
 
 test.each([
   ['', 'found empty input'],

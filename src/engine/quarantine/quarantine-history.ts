@@ -4,7 +4,7 @@
  * change adds a file.
  */
 import { basename, dirname, join } from 'node:path';
-import { sumOf } from '../../basics/lists.js';
+import { addTo, sumOf } from '../../basics/lists.js';
 import type { Disk, DirectoryEntry } from '../../disk/disk.js';
 import { realDirectory } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
@@ -199,10 +199,13 @@ export function unknownRun(id: string): InvalidInputError {
 
 /** Selects the entries of some runs and of every interrupted run that they resumed. */
 export function entriesToUndo({ entries }: History, ids: readonly string[]): StoredEntry[] {
+  const creatorsByResumer = new Map<string, string[]>();
+  for (const { creator, resumedBy } of entries)
+    for (const { id } of resumedBy) addTo(creatorsByResumer, id, creator.id);
+
   const selected = new Set(ids);
   // The loop also visits the IDs that it adds.
   for (const id of selected)
-    for (const entry of entries)
-      if (entry.resumedBy.some((run) => run.id === id)) selected.add(entry.creator.id);
+    for (const creatorId of creatorsByResumer.get(id) ?? []) selected.add(creatorId);
   return entries.filter(({ creator }) => selected.has(creator.id));
 }

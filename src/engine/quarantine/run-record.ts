@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { hostname, userInfo } from 'node:os';
 import { isAbsolute, resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { parseJson, type JsonNode } from '../../control-plane/json-node.js';
 import { isInvalidInput, orNull } from '../../errors.js';
 
@@ -93,7 +94,24 @@ export function runDocument({ id, startedAt, ...rest }: RunRecord): object {
   return { id, started_at: startedAt, ...rest };
 }
 
-/** Returns `null` if the record is missing or invalid, which must never prevent a restore. */
+/** By ID, the parsed records that are still in use. */
+const parsedRecords = new Map<string, WeakRef<RunRecord>>();
+
+/**
+ * Returns an equal record that is already in memory, or else the given one. Every entry repeats the record of its
+ * run, and a put-back of version 0.13.0 recorded a donor for each copy: 3,000 entries can have 9 million paths.
+ */
+function shareRecord(record: RunRecord): RunRecord {
+  const parsed = parsedRecords.get(record.id)?.deref();
+  if (parsed && isDeepStrictEqual(parsed, record)) return parsed;
+  parsedRecords.set(record.id, new WeakRef(record));
+  return record;
+}
+
+/**
+ * Returns `null` if the record is missing or invalid, which must never prevent a restore. Equal records may be the
+ * same object.
+ */
 export function parseRunRecord(node: JsonNode): RunRecord | null {
   return orNull(() => {
     const text = (key: string): string => node.object('an object').field(key).text('text');
@@ -101,14 +119,14 @@ export function parseRunRecord(node: JsonNode): RunRecord | null {
       [...node.field('sources').object('an object').field(key).elements('an array')].map((item) =>
         item.text('a path'),
       );
-    return {
+    return shareRecord({
       id: text('id'),
       startedAt: text('started_at'),
       user: text('user'),
       host: text('host'),
       command: text('command'),
       sources: { replicas: list('replicas'), donors: list('donors'), metadata: list('metadata') },
-    };
+    });
   }, isInvalidInput);
 }
 
