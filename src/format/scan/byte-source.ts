@@ -50,6 +50,21 @@ export function prefixSource(source: ByteSource, bytes: number): ByteSource {
   };
 }
 
+/** Concatenates sources, and pads them with zeros to `size`. */
+export function joinedSource(parts: readonly ByteSource[], size: number): ByteSource {
+  const readInto = (target: Uint8Array, position: number): void => {
+    target.fill(0);
+    let start = 0;
+    for (const part of parts) {
+      const from = Math.max(start, position);
+      const to = Math.min(start + part.size, position + target.length);
+      if (from < to) part.readInto(target.subarray(from - position, to - position), from - start);
+      start += part.size;
+    }
+  };
+  return { size, readInto };
+}
+
 const CHUNK_BYTES = 1024 * 1024;
 
 /** Reads a range in bounded chunks. Each chunk overwrites the previous one. */

@@ -9,6 +9,7 @@ import type { WriteOptions } from '../../engine/commit/change-copy.js';
 import { clearTemporaryFiles } from '../../engine/commit/temporary-files.js';
 import type { WriteSession } from '../../engine/commit/write-session.js';
 import { checkFormat, logRootOfCopy, isMounted } from '../../engine/copies/log-root.js';
+import { presentStates, recordedStates } from '../../engine/quarantine/copy-states.js';
 import { hasKeptPieces } from '../../engine/quarantine/kept-pieces.js';
 import type { OwnerOptions } from '../../engine/quarantine/present-volumes.js';
 import {
@@ -35,7 +36,8 @@ import {
   INTENT_MARKERS,
   parseCopyFileName,
 } from '../../format/layout/names.js';
-import { restoredView } from './restored-view.js';
+import { UndoOrder } from '../../policy/changes/undo-order.js';
+import { RestoredView } from './restored-view.js';
 
 export interface RestoreCopyOptions extends WriteOptions, Pick<OwnerOptions, 'names'> {
   /** Also accept log directories with an unsupported `malachi.format`. */
@@ -58,8 +60,7 @@ export interface Undo {
 }
 
 /**
- * Restores the entries of one copy. Clocks can be wrong, so the next entry is the first whose digests
- * match the copy.
+ * Restores the entries of one copy, in the order in which their digests match it.
  *
  * @param entries newest first.
  */
@@ -70,23 +71,23 @@ export async function restoreCopy(
 ): Promise<Restoration[]> {
   const { options, errors } = undo;
   const { apply, record } = options;
+  const first = itemAt(entries, 0);
+  const mustSearch = entries.length > 1 || isLeftByPlanUndo(disk, first.entry);
+  const order = new UndoOrder(entries, ({ manifest }) => recordedStates(manifest));
+  const simulation = apply || !mustSearch ? null : new RestoredView(disk, first.manifest.directory);
+  const view = simulation?.disk ?? disk;
+
   const results: Restoration[] = [];
-  const remaining = [...entries];
-  let view = disk;
-  const matches = (backup: FoundEntry): boolean =>
-    orProblem(backup.entry, [], () => {
-      requireRestorable(view, backup.manifest, undo);
-      return restoreEntry(view, null, backup.entry, backup.manifest);
-    }) !== null;
-  while (remaining.length > 0) {
+  for (let newest = order.newest; newest; newest = order.newest) {
     await yieldToEventLoop();
-    const mustSearch = entries.length > 1 || isLeftByPlanUndo(disk, itemAt(entries, 0).entry);
-    const next = mustSearch ? remaining.findIndex(matches) : 0;
-    const backup = itemAt(remaining.splice(Math.max(0, next), 1), 0);
+    const match = mustSearch ? await findMatch(view, order, newest.manifest, undo) : newest;
+    // If no entry matches, restoring the newest one reports why.
+    const backup = match ?? newest;
     const { entry, manifest } = backup;
+    order.remove(backup);
     // An earlier run undid this entry, and the copy has since been taken further back.
-    if (next < 0 && results.length > 0 && hasUndoRecord(disk, entry)) continue;
-    if (next < 0 && isLeftByPlanUndo(disk, entry)) continue;
+    if (!match && results.length > 0 && hasUndoRecord(disk, entry)) continue;
+    if (!match && isLeftByPlanUndo(disk, entry)) continue;
 
     const restoration = orProblem(entry, errors, () => restoreOne(view, backup, undo));
     if (!restoration) continue;
@@ -98,9 +99,32 @@ export async function restoreCopy(
     }
     if (names.size === 0 && pathExists(disk, manifest.directory))
       clearTemporaryFiles(disk, null, manifest, errors);
-    view = restoredView(view, entry, manifest, names);
+    simulation?.restore(backup, names);
   }
   return results;
+}
+
+/**
+ * Finds the newest remaining entry that can be restored now.
+ *
+ * @param copy the manifest of any entry of the copy.
+ */
+async function findMatch(
+  disk: Disk,
+  order: UndoOrder<FoundEntry>,
+  copy: Manifest,
+  undo: Undo,
+): Promise<FoundEntry | null> {
+  for (const backup of order.candidates(() => presentStates(disk, copy))) {
+    const { entry, manifest } = backup;
+    const restoration = orProblem(entry, [], () => {
+      requireRestorable(disk, manifest, undo);
+      return restoreEntry(disk, null, entry, manifest);
+    });
+    if (restoration) return backup;
+    await yieldToEventLoop();
+  }
+  return null;
 }
 
 export function isUndonePlan(disk: Disk, directory: string): boolean {
