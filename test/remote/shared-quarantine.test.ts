@@ -61,7 +61,9 @@ class SharedQuarantine {
 
   restore(hosts = HOSTS) {
     const options = { runs: this.runs, apply: true, assumeStopped: false };
-    return this.#on(hosts, (quarantines) => quarantines.restore(options));
+    return this.#on(hosts, (quarantines) =>
+      quarantines.restore(options, () => expect.unreachable()),
+    );
   }
 
   list(hosts = HOSTS) {

@@ -5,6 +5,7 @@ import { containsPath } from '../../basics/paths.js';
 import type { Disk } from '../../disk/disk.js';
 import { atRealRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
 import type { Preview } from '../../engine/commit/preview.js';
+import { findNewerRuns } from '../../engine/quarantine/newer-runs.js';
 import { readManifest } from '../../engine/quarantine/quarantine-manifest.js';
 import type { Restoration } from '../../engine/quarantine/restore-entry.js';
 import type { RunRecord, RunSources } from '../../engine/quarantine/run-record.js';
@@ -19,6 +20,7 @@ import {
 import { restoreEntries, type RestoreResult } from '../../operations/restore/restore-entries.js';
 import { removalPrompt, warnOfUnkeptRecords } from '../../output/pages/removed-records.js';
 import { removalsOf, renderRestoration } from '../../output/pages/restore.js';
+import type { OrderConflict } from '../../policy/changes/run-order.js';
 import { withoutOptions } from '../../policy/common/command-call.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import type { Context } from '../context.js';
@@ -26,6 +28,7 @@ import type { ApplyOptions } from '../options/changing.js';
 import { hasRemotePath, requirePaths, type PlaceOptions } from '../places.js';
 import { completeResult } from '../print-result.js';
 import { hostQuarantines } from './host-quarantines.js';
+import { newerRunProblem } from './newer-run-advice.js';
 import { restoreScope, type RestoreScope } from './restore-scope.js';
 import { startRun } from './start-run.js';
 
@@ -106,6 +109,7 @@ async function restore(
 ): Promise<{ readonly restored: RestoreResult; readonly kept: readonly KeptCopy[] }> {
   const { runs, ignoreFormat, assumeStopped } = options;
   const request = { runs, ignoreFormat, assumeStopped, record, apply };
+  const refuse = (conflict: OrderConflict) => newerRunProblem(context.call, conflict);
   const keptIn = ({ results }: RestoreResult) =>
     results.filter(({ hasRemovedRecords }) => apply && hasRemovedRecords);
 
@@ -117,6 +121,8 @@ async function restore(
       preview,
       progress: context.progress(options),
       onInterrupt: context.onInterrupt,
+      checkOrder: async (entries) =>
+        (await findNewerRuns(context.disk, entries, scope)).map(refuse),
       onRelocated: (recordedRoot, currentRoot) =>
         context.output.note(`Using ${currentRoot} for entries that were made in ${recordedRoot}.`),
     });
@@ -135,7 +141,7 @@ async function restore(
     includesNodes,
   );
   const recordedPathsOnly = includesNodes && cluster.isFromEnvironment;
-  const restored = await quarantines.restore({ ...request, recordedPathsOnly }, preview);
+  const restored = await quarantines.restore({ ...request, recordedPathsOnly }, refuse, preview);
   return { restored, kept: await keptOnHosts(quarantines, keptIn(restored)) };
 }
 

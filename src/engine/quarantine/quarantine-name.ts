@@ -1,3 +1,4 @@
+import { basename, dirname, resolve } from 'node:path';
 import { QUARANTINE_ENTRY_SUFFIX } from '../../format/layout/names.js';
 import { digestOf } from './file-pieces.js';
 
@@ -61,6 +62,12 @@ export function isKeptPieceName(name: string): boolean {
 /** Whether a subdirectory of a quarantine is named after a plan. */
 export function isPlanDirectory(name: string): boolean {
   return /^[\da-f]{16}$/.test(name);
+}
+
+/** The absolute path of the quarantine that has an entry. */
+export function quarantineOfEntry(entry: string): string {
+  const parent = dirname(resolve(entry));
+  return isPlanDirectory(basename(parent)) ? dirname(parent) : parent;
 }
 
 export function namePart(text: string): string {

@@ -65,10 +65,19 @@ export interface Quarantine {
   readonly entries: readonly SeenEntry[];
 }
 
-export const nodeNames = v.object({
+const nodeNames = v.object({
   nodes: v.array(v.object({ node: text, root: text, raftDirectories: v.optional(texts) })),
   elsewhere: texts,
 });
+
+/** The keys of every request that works in one quarantine. */
+export const inQuarantine = {
+  path: text,
+  runs: texts,
+  names: nodeNames,
+  given: v.optional(v.object({ roots: texts, targets: texts })),
+  share: v.optional(v.object({ assigned: texts, contested: texts })),
+};
 
 /** Finds the quarantines of a volume. Any other directory is itself taken for a quarantine. */
 export const findProcedure: Procedure<Search, Found> = {
@@ -253,6 +262,6 @@ function mergeViews<T extends Quarantine & { readonly targets: readonly string[]
 }
 
 /** All local nodes are on one machine. */
-function machineOf(host: Host): string {
+export function machineOf(host: Host): string {
   return pathOn(host, '');
 }

@@ -8,6 +8,7 @@ import { probeProcedure } from './host-files.js';
 import { measureProcedure } from './measure-hosts.js';
 import { listRunsProcedure, pruneProcedure, restoreProcedure } from './quarantine-hosts.js';
 import { settleProcedure } from './settle-hosts.js';
+import { compareChangesProcedure, listChangesProcedure } from './run-order.js';
 
 /** The operations that `malachi agent` runs for a controller. */
 const PROCEDURES: readonly Procedure[] = [
@@ -22,6 +23,8 @@ const PROCEDURES: readonly Procedure[] = [
   findProcedure,
   listRunsProcedure,
   pruneProcedure,
+  listChangesProcedure,
+  compareChangesProcedure,
   restoreProcedure,
 ];
 

@@ -28,6 +28,7 @@ import {
 } from './planned-root.js';
 import { compareRaft } from './planned-raft.js';
 import { checkUndo } from './check-undo.js';
+import { requireNoNewerRun } from './check-order.js';
 import { copyOfEntry, entryPrefix } from '../../engine/quarantine/quarantine-name.js';
 import { entriesIn, readManifest } from '../../engine/quarantine/quarantine-manifest.js';
 import { requireUnlocked } from '../../disk/lock.js';
@@ -55,6 +56,7 @@ export async function checkPlan(
   const { goal, dryRun, assumeStopped, readsRaft } = request;
   const isChanged = countChanges(request.plan) > 0;
   const inspect = async (volume: LockedVolume | null): Promise<Responses['check']> => {
+    if (goal === 'undo') await requireNoNewerRun(agent, request);
     const planned = await comparePlan(agent, request, goal);
     const { root, quarantine, copies } = planned;
     const needs: SpaceNeed[] = [];

@@ -176,7 +176,13 @@ const COMMANDS = {
   'restore on a host': {
     addWork: addBackup,
     run: (cluster, apply, preview) =>
-      onHost(cluster, (host) => host.restore({ runs: [], apply, assumeStopped: false }, preview)),
+      onHost(cluster, (host) =>
+        host.restore(
+          { runs: [], apply, assumeStopped: false },
+          () => expect.unreachable(),
+          preview,
+        ),
+      ),
   },
   'prune on a host': {
     addWork: addBackup,

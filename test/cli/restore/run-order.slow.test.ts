@@ -1,0 +1,141 @@
+/* An older run is not undone beneath a newer one. `test/policy/changes/run-order.test.ts` has the boundary cases. */
+import { basename } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { treeState } from '../../helpers/disk/tree-state.js';
+import { copyVolume } from '../../helpers/disk/volumes.js';
+import { entriesOf } from '../../helpers/gate/backups.js';
+import { damagedSite, LOG, SEALED } from '../../helpers/gate/hazards.js';
+import { frames } from '../../helpers/gate/metadata.js';
+import {
+  LOCAL,
+  logPath,
+  outputOf,
+  QUARANTINE,
+  REMOTE,
+  type Site,
+} from '../../helpers/gate/site.js';
+
+function succeed(site: Site, line: string) {
+  const result = site.run(line);
+  expect(result.status, outputOf(result)).toBe(0);
+  return result;
+}
+
+/** Settles or repairs the volumes. Returns the ID of the run. */
+function change(site: Site, kind: 'run' | 'plan', volumes: string, plan = 'plan.json'): string {
+  if (kind === 'plan') site.run(`diagnose ${volumes} --plan-out ${plan}`);
+  succeed(site, `${kind === 'plan' ? `apply ${plan}` : 'settle'} ${volumes} --apply`);
+
+  const list = succeed(site, `quarantine list ${volumes} --json`);
+  const { runs } = JSON.parse(list.stdout) as { runs: { id: string }[] };
+  return String(runs.at(-1)?.id);
+}
+
+/** Checks that the undo and its dry run name the newer run and change nothing. Returns the error. */
+function expectRefusal(site: Site, undo: string, newer: string): string {
+  const logs = () => site.hosts.map((host) => site.read(logPath(host, SEALED)));
+  const before = logs();
+
+  const [dryRun, applied] = [site.run(undo), site.run(`${undo} --apply`)];
+
+  for (const { status, stderr } of [dryRun, applied])
+    expect([status, stderr]).toEqual([4, expect.stringContaining(`the newer run ${newer}`)]);
+  expect(logs()).toEqual(before);
+  return applied.stderr;
+}
+
+const advisedUndo = (error: string): string => String(/: malachi (restore .*)/.exec(error)?.[1]);
+
+describe.each([
+  ['local volumes', LOCAL],
+  ['hosts', REMOTE],
+])('on %s', (_, volumes) => {
+  test.each([
+    ['run', 'run'],
+    ['run', 'plan'],
+    ['plan', 'run'],
+    ['plan', 'plan'],
+  ] as const)('refuses a %s beneath a %s that left the same bytes', (first, second) => {
+    const site = damagedSite('default', 'overrun');
+    const older = change(site, first, volumes, 'older.json');
+    site.write(LOG, frames(0, 7));
+    const newer = change(site, second, volumes);
+    const undo = `restore ${volumes} --run ${older}`;
+
+    if (first === 'plan') expectRefusal(site, `restore older.json ${volumes}`, newer);
+    succeed(site, advisedUndo(expectRefusal(site, undo, newer)));
+
+    expect(site.read(LOG)).toEqual(frames(0, 7));
+  });
+
+  function beneathPlanOnPeer() {
+    const site = damagedSite('default', 'overrun');
+    const older = change(site, 'run', volumes);
+    site.write(logPath('n3', SEALED), frames(0, 2));
+    return {
+      site,
+      undo: `restore ${volumes} --run ${older}`,
+      newer: change(site, 'plan', volumes),
+    };
+  }
+
+  test('refuses a run beneath a plan that repaired a peer, until the plan is undone', () => {
+    const { site, undo, newer } = beneathPlanOnPeer();
+
+    expectRefusal(site, undo, newer);
+    succeed(site, `restore plan.json ${volumes} --apply`);
+    succeed(site, `${undo} --apply`);
+
+    expect(site.read(LOG)).toEqual(frames(0, 8));
+    succeed(site, `${undo} --apply`);
+  });
+
+  test('undoes both runs in one command', () => {
+    const { site, undo, newer } = beneathPlanOnPeer();
+
+    succeed(site, `${undo} --run ${newer} --apply`);
+
+    expect([site.read(LOG), site.read(logPath('n3', SEALED))]).toEqual([
+      frames(0, 8),
+      frames(0, 2),
+    ]);
+  });
+
+  test('undoes the older run once the newer one is pruned', () => {
+    const { site, undo, newer } = beneathPlanOnPeer();
+
+    succeed(site, `quarantine prune ${volumes} --run ${newer} --apply`);
+    succeed(site, `${undo} --apply`);
+
+    expect(site.read(LOG)).toEqual(frames(0, 8));
+  });
+});
+
+test('refuses a quarantine with --run, and a single entry', () => {
+  const site = damagedSite('default', 'overrun');
+  const older = change(site, 'run', LOCAL);
+  const entry = `${QUARANTINE}/${basename(String(entriesOf(site)[0]))}`;
+  site.write(logPath('n3', SEALED), frames(0, 2));
+  const newer = change(site, 'plan', LOCAL);
+
+  expectRefusal(site, `restore ${QUARANTINE} --run ${older}`, newer);
+  succeed(site, advisedUndo(expectRefusal(site, `restore ${entry}`, newer)));
+  succeed(site, `restore ${entry} --apply`);
+
+  expect(site.read(LOG)).toEqual(frames(0, 8));
+});
+
+test.each([QUARANTINE, 'v'])(
+  'restore %s ignores a newer rehearsal in the quarantine',
+  (operand) => {
+    const site = damagedSite('default', 'overrun');
+    copyVolume(site.at('v'), site.at('clone'));
+    const older = change(site, 'run', 'v');
+    change(site, 'plan', 'clone');
+    const clone = treeState(site.at('clone'));
+
+    succeed(site, `restore ${operand} --run ${older} --apply`);
+
+    expect([site.read(LOG), treeState(site.at('clone'))]).toEqual([frames(0, 8), clone]);
+  },
+);
