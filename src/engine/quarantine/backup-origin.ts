@@ -4,6 +4,7 @@
  * can move or be copied, but removes only the backups that were made at this path on this volume.
  */
 import { dirname, join, relative } from 'node:path';
+import { groupBy } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { isExpected, orNull, unlessMissing } from '../../errors.js';
@@ -34,16 +35,40 @@ export interface CopyBackups {
   readonly own: readonly string[];
 }
 
-/** Finds the entries with a copy's node and segment in the directory of a plan. */
-export function findCopyBackups(
-  disk: Disk,
-  planQuarantine: string,
-  copy: Record<'node' | 'segment' | 'logRoot' | 'directory', string>,
-): CopyBackups {
-  const prefix = entryPrefix(copy);
-  const entries = (unlessMissing(() => disk.readDirectory(planQuarantine)) ?? []).flatMap(
-    ({ name }) => (copyOfEntry(name) === prefix ? join(planQuarantine, name) : []),
-  );
+type BackedUpCopy = Record<'node' | 'segment' | 'logRoot' | 'directory', string>;
+
+/** The entries in the directory of a plan. The directory is listed once, at the first use, so later entries are not found. */
+export class PlanBackups {
+  readonly #disk: Disk;
+  readonly #directory: string;
+  #namesByCopy: Map<string | null, string[]> | undefined;
+
+  constructor(disk: Disk, planQuarantine: string) {
+    this.#disk = disk;
+    this.#directory = planQuarantine;
+  }
+
+  /** Finds the entries with a copy's node and segment that still exist. */
+  of(copy: BackedUpCopy): CopyBackups {
+    const entries = (this.#list().get(entryPrefix(copy)) ?? [])
+      .map((name) => join(this.#directory, name))
+      .filter((entry) => pathExists(this.#disk, entry));
+    return divideBackups(this.#disk, entries, copy);
+  }
+
+  #list(): Map<string | null, string[]> {
+    if (!this.#namesByCopy) {
+      const children = unlessMissing(() => this.#disk.readDirectory(this.#directory)) ?? [];
+      this.#namesByCopy = groupBy(
+        children.map(({ name }) => name),
+        copyOfEntry,
+      );
+    }
+    return this.#namesByCopy;
+  }
+}
+
+function divideBackups(disk: Disk, entries: readonly string[], copy: BackedUpCopy): CopyBackups {
   const complete = entries.filter((entry) => pathExists(disk, join(entry, MANIFEST_NAME)));
   const stamps = {
     copyStamp: copyStampOf(disk, copy.directory),

@@ -2,7 +2,6 @@
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { deviceOf, type SpaceNeed } from '../../engine/commit/space.js';
-import { findCopyBackups } from '../../engine/quarantine/backup-origin.js';
 import { canStore, type Removal } from '../../engine/quarantine/kept-pieces.js';
 import { existingAncestor } from '../../engine/quarantine/quarantine-durability.js';
 import { backupBytesOf } from '../../engine/quarantine/quarantine-manifest.js';
@@ -30,6 +29,7 @@ export async function checkUndo(
   const filled = new Set([...sources.fromReplicas, ...sources.fromDonors]);
   const removals: PendingRemoval[] = [];
   for (const copy of planned.copies.filter(({ state }) => state !== 'before')) {
+    await yieldToEventLoop();
     const hasAddedRecords = filled.has(copy.segment) && copy.plan.action !== 'truncate';
     const removal = checkCopy(disk, copy, planned, hasAddedRecords, forecast);
     if (removal.records > 0 || removal.deleted) removals.push(removal);
@@ -63,7 +63,7 @@ function checkCopy(
 
   // The undo then removes the backup, unless it came from another path or volume.
   const backupBytes = backupBytesOf(manifest);
-  if (findCopyBackups(disk, planned.quarantine, copy).own.includes(entry)) {
+  if (planned.backups.of(copy).own.includes(entry)) {
     forecast.push({ path: entry, bytes: -backupBytes });
   }
 

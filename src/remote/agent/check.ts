@@ -39,7 +39,6 @@ import {
   requireWritable,
   requireWritableInPlace,
 } from '../../engine/commit/writable.js';
-import { findCopyBackups } from '../../engine/quarantine/backup-origin.js';
 import { parseLogName } from '../../format/layout/names.js';
 import type { LockedVolume } from '../../engine/commit/write-session.js';
 import { measureSpace, occupied, type SpaceNeed } from '../../engine/commit/space.js';
@@ -131,7 +130,7 @@ function lockIfNeeded(
 /** New files are created in each copy or its parent. */
 function requireWritableCopies(
   { disk, lacksRoot }: Agent,
-  { quarantine, copies }: PlannedRoot,
+  { quarantine, backups, copies }: PlannedRoot,
   goal: 'apply' | 'undo',
 ): void {
   if (lacksRoot) return;
@@ -144,7 +143,7 @@ function requireWritableCopies(
     if (goal === 'apply' && copy.state === 'before') requireWritableFiles(disk, copy);
     if (goal === 'apply') continue;
     // An undo removes the backups.
-    for (const entry of findCopyBackups(disk, quarantine, copy).own)
+    for (const entry of backups.of(copy).own)
       for (const path of [quarantine, entry]) requireWritable(disk, path);
   }
 }

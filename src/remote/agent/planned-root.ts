@@ -11,6 +11,7 @@ import {
   type CopyListing,
   type PresentFile,
 } from '../../engine/copies/copy-directory.js';
+import { PlanBackups } from '../../engine/quarantine/backup-origin.js';
 import { PresentVolumes } from '../../engine/quarantine/present-volumes.js';
 import {
   resolveNewQuarantine,
@@ -54,6 +55,8 @@ export interface PlannedRoot {
   readonly root: string;
   /** The plan's own directory in the quarantine. It may not exist. */
   readonly quarantine: string;
+  /** The entries in that directory, for an undo. */
+  readonly backups: PlanBackups;
   /** Every segment of which the log directory has a copy. */
   readonly segments: string[];
   /** The copies that the plan changes. */
@@ -186,7 +189,8 @@ export async function comparePlan(
   }
   const names = { nodes: [volumeOf(agent)], elsewhere: [] };
   const volumes = plan.raft ? null : new PresentVolumes(disk, { names });
-  return { root, quarantine, segments: [...state.listing.segments()], copies, volumes };
+  const backups = new PlanBackups(disk, quarantine);
+  return { root, quarantine, backups, segments: [...state.listing.segments()], copies, volumes };
 }
 
 function stateOf(
