@@ -5,7 +5,11 @@ import { nodeDisk } from '../../src/disk/node-disk.js';
 import { recordAppliedPlaces } from '../../src/operations/plan/applied-file.js';
 import type { BlockWriter } from '../../src/operations/plan/block-file.js';
 import type { DiscardedRecords } from '../../src/operations/plan/discarded-records.js';
-import { checkPlanPlace, writePlanFile } from '../../src/operations/plan/plan-file.js';
+import {
+  checkPlanPlace,
+  readPlanFile,
+  writePlanFile,
+} from '../../src/operations/plan/plan-file.js';
 import { appliedFileOf } from '../../src/policy/common/plan-defaults.js';
 import { forEachCrash } from '../helpers/disk/crashes.js';
 import { MANY_SEEDS } from '../helpers/disk/reorderings.js';
@@ -14,6 +18,18 @@ import { hostsOf } from '../helpers/remote/memory-hosts.js';
 import { outage } from '../helpers/remote/outage.js';
 
 const COMPANIONS = ['.blocks', '.discarded'];
+
+test('reads the times of a plan exactly, however the file is laid out', async () => {
+  const hosts = hostsOf(outage());
+  const { plan } = await hosts.plan();
+  const text = readFileSync(hosts.planPath, 'utf8');
+  expect(text).toMatch(/"changed_at": \d{19},?\n/);
+
+  for (const layout of [text, text.replaceAll('\n', '\r\n'), text.replaceAll('\n', '')]) {
+    writeFileSync(hosts.planPath, layout);
+    expect(readPlanFile(nodeDisk, hosts.planPath).nodes).toEqual(plan?.nodes);
+  }
+});
 
 test('a power loss separates no plan from its files when a plan replaces an applied one', async () => {
   const hosts = hostsOf(outage());

@@ -48,7 +48,7 @@ export function identifyPlan(
 
 /** @throws InvalidInputError if the file is not a plan, or was edited. */
 export function readPlanFile(disk: Disk, path: string): ClusterPlan {
-  const root = parseJson(path, readText(disk, path)).object('a plan, an object');
+  const root = parseJson(path, quoteTimes(readText(disk, path))).object('a plan, an object');
   const schema = root.field('schema');
   if (schema.value === OVERRUN_PLAN_SCHEMA)
     throw new InvalidInputError(
@@ -73,6 +73,19 @@ export function readPlanFile(disk: Disk, path: string): ClusterPlan {
   );
 }
 
+/**
+ * The `changed_at` of each node is in nanoseconds, which only the exact JSON parser can read. That parser needs
+ * 40 MiB more for a plan of 3,000 copies, so these numbers are parsed as strings.
+ * A match is never inside a string, because a line break follows it.
+ */
+function quoteTimes(text: string): string {
+  return text.replaceAll(/("changed_at": )([1-9]\d*)(?=,?\n)/g, '$1"$2"');
+}
+
+function isQuotedTime(key: string, value: unknown): value is string {
+  return key === 'changed_at' && typeof value === 'string' && /^\d+$/.test(value);
+}
+
 /** A plan nests far less deeply. Anything deeper is left for the validation to reject or ignore. */
 const MAX_DEPTH = 16;
 
@@ -83,7 +96,7 @@ function withCamelKeys(value: unknown, depth = 0): unknown {
   return Object.fromEntries(
     Object.entries(value).map(([key, part]) => [
       key.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase()),
-      withCamelKeys(part, depth + 1),
+      isQuotedTime(key, part) ? BigInt(part) : withCamelKeys(part, depth + 1),
     ]),
   );
 }
