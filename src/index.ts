@@ -108,5 +108,11 @@ export { readRaftMetadata } from './library/raft-metadata.js';
 export type { HostOptions, RemoteHost } from './library/cluster-options.js';
 export type { ClusterPlan, CopyPlan, NodePlan, NodeRun, PlannedLoss } from './policy/plan/plan.js';
 export type { PlanRemoval } from './policy/plan/undo-removals.js';
-export type { CreatedPlan, CreatePlanOptions, PlanRun, PlanRunOptions } from './library/plans.js';
+export type {
+  CreatedPlan,
+  CreatePlanOptions,
+  PlanRun,
+  PlanRunOptions,
+  RestorePlanOptions,
+} from './library/plans.js';
 export { applyPlan, createPlan, readPlan, restorePlan } from './library/plans.js';

@@ -6,6 +6,7 @@ import { pathExists } from '../disk/durable.js';
 import { InvalidInputError } from '../errors.js';
 import { remoteTargetOf } from '../operations/cluster/remote-target.js';
 import { rootOfNodeValue, type CommandCall } from '../policy/common/command-call.js';
+import { parseRunDonor } from '../policy/common/run-donor.js';
 
 const COPY_IT = 'Copy it to this machine first';
 const ADVICE: Readonly<Record<string, string>> = {
@@ -33,9 +34,14 @@ export function requireLocalOptions(
 ): void {
   for (const path of operands) requireLocal(disk, path, path, OPERAND_ADVICE[name]);
   for (const { flag, value = '' } of options) {
-    const path = flag === '--node' ? rootOfNodeValue(value) : value;
-    requireLocal(disk, `${flag} ${value}`, path, ADVICE[flag]);
+    requireLocal(disk, `${flag} ${value}`, pathIn(flag, value), ADVICE[flag]);
   }
+}
+
+function pathIn(flag: string, value: string): string {
+  if (flag === '--node') return rootOfNodeValue(value);
+  if (flag === '--donor') return parseRunDonor(value)?.quarantine ?? value;
+  return value;
 }
 
 /** @throws InvalidInputError */

@@ -59,8 +59,8 @@ export interface Disk {
   makeDirectory(path: string, permissions?: number): void;
   removeDirectory(path: string): void;
   /**
-   * Free space on the file system of `path`, for this process or for the new files of any user. The latter
-   * excludes root's reserve, and is 0 if no inode is free.
+   * Free space on the file system of `path`. With `user`, it is the space for the new files of this process or of any
+   * user, and is 0 if no inode is free. `any` excludes root's reserve.
    */
   freeBytes(path: string, user?: 'self' | 'any'): number;
   /** Whether the file system is known to be inaccessible to other machines. */

@@ -105,7 +105,7 @@ export const nodeDisk: Disk =
 function freeBytes(path: string, user?: 'self' | 'any'): number {
   const stats = fs.statfsSync(path);
   const { blocks, bavail, bsize, files, ffree } = stats;
-  if (user === 'any' && files > 0 && ffree === 0) return 0;
+  if (user !== undefined && files > 0 && ffree === 0) return 0;
   // ramfs and an unlimited tmpfs report no size. Unlike Infinity, this value survives JSON.
   if (blocks === 0) return Number.MAX_SAFE_INTEGER;
   if (process.platform !== 'linux' || isLocalFileSystem(path))

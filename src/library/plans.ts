@@ -88,6 +88,11 @@ export interface PlanRunOptions
   readonly yes?: boolean;
 }
 
+export interface RestorePlanOptions extends PlanRunOptions {
+  /** DATA LOSS: proceed if the records that the undo removes cannot be backed up. */
+  readonly discardRecoverable?: boolean;
+}
+
 export interface PlanRun {
   readonly plan: ClusterPlan;
   /** Whether all checks passed and the hosts were told to make their changes. */
@@ -129,6 +134,7 @@ const RUN_OPTIONS = [
   ...COMMON_OPTIONS,
   ...(['apply', 'quarantine', 'confirmVolumes', 'assumeStopped', 'yes'] as const),
 ] satisfies (keyof PlanRunOptions)[];
+const UNDO_OPTIONS = [...RUN_OPTIONS, 'discardRecoverable'] satisfies (keyof RestorePlanOptions)[];
 
 /**
  * Diagnoses a cluster and writes the plan that repairs it. Changes no log directory.
@@ -218,20 +224,20 @@ export function applyPlan(path: string, options: PlanRunOptions = {}): Promise<W
 
 /**
  * Returns every host to its state before the plan, and removes the plan's backups. Records that the plan
- * added are first backed up, unless the replicas that supplied them are still intact.
+ * added are first backed up, unless the replicas that supplied them are still intact. If that fails, nothing is changed.
  *
  * @throws InvalidInputError for invalid options or an invalid plan.
  */
-export function restorePlan(path: string, options: PlanRunOptions = {}): Promise<PlanRun> {
+export function restorePlan(path: string, options: RestorePlanOptions = {}): Promise<PlanRun> {
   return run('undo', path, options);
 }
 
 async function run(
   goal: 'apply' | 'undo',
   path: string,
-  options: PlanRunOptions,
+  options: RestorePlanOptions,
 ): Promise<WithNext<PlanRun>> {
-  requireKnownOptions(options, RUN_OPTIONS);
+  requireKnownOptions(options, goal === 'apply' ? RUN_OPTIONS : UNDO_OPTIONS);
   const { withController, resolveOptions } = await import('./hosts.js');
   const { planRunInputs, runPlan } = await import('../operations/apply/run-plan.js');
   const plan = await readPlan(path);
@@ -261,6 +267,7 @@ async function run(
       quarantine: { local: resolve(quarantine), remote: quarantine },
       confirmedVolumes: listOf('confirmVolumes', options.confirmVolumes),
       assumeStopped: options.assumeStopped === true,
+      discardRecoverable: options.discardRecoverable === true,
     });
     if (result.removed) {
       const { warnOfUnkeptRecords } = await import('../output/pages/removed-records.js');

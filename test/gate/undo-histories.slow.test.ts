@@ -1,12 +1,13 @@
 /*
- * Random sequences of damage, repairs, settles, lost sources and undos. After each command, every acknowledged
- * record that was intact on a volume or in a quarantine still is, unless the command said `DATA LOSS`.
+ * Random sequences of damage, repairs, settles, lost sources, undos and put-backs. After each command, every
+ * acknowledged record that was intact on a volume or in a quarantine still is, unless the command said `DATA LOSS`.
+ * An undo whose backup fails changes no copy, and a put-back returns what its undo has removed.
  */
 import { expect, test } from 'vitest';
-import { playHistory, UNDO_KINDS, type Outcome } from '../helpers/gate/histories.js';
+import { EVENTS, playHistory, UNDO_KINDS, type Outcome } from '../helpers/gate/histories.js';
 import { distinctSeeds, HAS_CHOSEN_SEEDS } from '../helpers/seeds.js';
 
-const SEEDS = distinctSeeds(60, [6, 10, 12, 23, 47]);
+const SEEDS = distinctSeeds(60, [4, 10, 23, 27, 56]);
 const outcomes = new Map<number, Outcome>();
 
 function outcomeOf(seed: number): Outcome {
@@ -27,5 +28,14 @@ test.skipIf(HAS_CHOSEN_SEEDS)(
     const kinds = SEEDS.flatMap((seed) => [...outcomeOf(seed).rescuingUndos]);
 
     expect(new Set(kinds)).toEqual(new Set(UNDO_KINDS));
+  },
+);
+
+test.skipIf(HAS_CHOSEN_SEEDS)(
+  'a backup fails, and each kind of put-back runs, in some seed',
+  () => {
+    const events = SEEDS.flatMap((seed) => [...outcomeOf(seed).events]);
+
+    expect(new Set(events)).toEqual(new Set(EVENTS));
   },
 );

@@ -28,7 +28,8 @@ const OPTIONS = {
   donors: listOption(
     '--donor <path>',
     'extra source of records: a log file, salvaged file, quarantine entry, or a backup with ' +
-      'segment directories at any depth (directory, .tar, .tar.gz or .tar.zst)',
+      'segment directories at any depth (directory, .tar, .tar.gz or .tar.zst); QUARANTINE:RUN ' +
+      'puts back what the undo of that run removed, and selects its segments',
     String,
   ),
   prefer: textOption(

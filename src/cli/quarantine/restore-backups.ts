@@ -12,11 +12,8 @@ import type { RunRecord, RunSources } from '../../engine/quarantine/run-record.j
 import { InvalidInputError, isExpected, orNull } from '../../errors.js';
 import { remoteTargetOf } from '../../operations/cluster/remote-target.js';
 import type { HostQuarantines } from '../../operations/hosts/quarantine-hosts.js';
-import {
-  diagnosisAfterRestore,
-  putBackAfterRestore,
-  type KeptCopy,
-} from '../../operations/restore/next-diagnosis.js';
+import { diagnosisAfterRestore } from '../../operations/restore/next-diagnosis.js';
+import { putBackAfterRestore, type KeptCopy } from '../../operations/restore/put-back-inputs.js';
 import { restoreEntries, type RestoreResult } from '../../operations/restore/restore-entries.js';
 import { removalPrompt, warnOfUnkeptRecords } from '../../output/pages/removed-records.js';
 import { removalsOf, renderRestoration } from '../../output/pages/restore.js';
@@ -37,6 +34,7 @@ interface RestoreOptions extends ApplyOptions, PlaceOptions {
   readonly runs: readonly string[];
   readonly planQuarantine: string;
   readonly ignoreFormat: boolean;
+  readonly discardRecoverable: boolean;
 }
 
 interface Undo {
@@ -82,7 +80,7 @@ export async function restoreBackups(
   if (lacksPeers) {
     context.output.note(
       'The command that puts the records back lacks some nodes of the undone run. If it reports stale ' +
-        'metadata, add those nodes. For other hosts, pass its --donor entries to malachi diagnose --plan-out.',
+        'metadata, add those nodes. For other hosts, pass its --donor to malachi diagnose --plan-out.',
     );
   }
   if (scope.kind === 'entries' && isBesideDefaultCluster(context, options, result)) {
@@ -107,8 +105,8 @@ async function restore(
   { scope, operands, record }: Undo,
   { apply, preview }: { readonly apply: boolean; readonly preview: Preview | undefined },
 ): Promise<{ readonly restored: RestoreResult; readonly kept: readonly KeptCopy[] }> {
-  const { runs, ignoreFormat, assumeStopped } = options;
-  const request = { runs, ignoreFormat, assumeStopped, record, apply };
+  const { runs, ignoreFormat, assumeStopped, discardRecoverable } = options;
+  const request = { runs, ignoreFormat, assumeStopped, discardRecoverable, record, apply };
   const refuse = (conflict: OrderConflict) => newerRunProblem(context.call, conflict);
   const keptIn = ({ results }: RestoreResult) =>
     results.filter(({ hasRemovedRecords }) => apply && hasRemovedRecords);

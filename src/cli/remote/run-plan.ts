@@ -38,6 +38,7 @@ export interface PlanRunOptions extends ApplyOptions, HostOptions, ProgressOptio
   readonly cluster: Cluster;
   readonly planQuarantine: string;
   readonly copies?: boolean;
+  readonly discardRecoverable?: boolean;
   readonly confirmedVolumes?: readonly string[];
 }
 
@@ -68,6 +69,7 @@ export async function runPlanCommand(
     quarantine: quarantineLocations(cluster, planQuarantine),
     confirmedVolumes,
     assumeStopped: options.assumeStopped,
+    discardRecoverable: options.discardRecoverable === true,
     inputs: inputsOf(context.call),
     call: context.call,
     replays: cluster.replays ?? new RaftReplays(),

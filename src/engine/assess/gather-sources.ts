@@ -66,7 +66,7 @@ export function* gatherSourcesSteps(
       : [];
   });
   const { problems, unread } = builder;
-  for (const { name, files, isFromSearch } of task.donors) {
+  for (const { name, files, mayBeEmpty } of task.donors) {
     const source = builder.addSource({ name, role: 'donor' });
     const { length: filesBefore } = builder.files;
     const { length: runsBefore } = builder.runs;
@@ -89,7 +89,7 @@ export function* gatherSourcesSteps(
       yield* readInLockstep(disk, [request], { endOffset: null, tolerant: true });
     }
     const hasReadError = problems.length > problemsBefore;
-    if (!isFromSearch && builder.files.length > filesBefore && builder.runs.length === runsBefore)
+    if (!mayBeEmpty && builder.files.length > filesBefore && builder.runs.length === runsBefore)
       problems.push(emptyDonorProblem(name));
     // A log file without records was read. Any other such file may be an archive that has them.
     const isForeignFile =

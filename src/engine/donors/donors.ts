@@ -31,9 +31,9 @@ export interface Donor {
   readonly name: string;
   readonly segment: string;
   readonly files: readonly FileToRead[];
-  /** The copy was found by searching a backup, which may legitimately have empty segments. */
-  readonly isFromSearch?: true;
-  /** The directory that contains such a copy, unless the backup is an archive. */
+  /** It is only a part of what the user named, such as one copy in a backup, so it need not have records. */
+  readonly mayBeEmpty?: true;
+  /** The directory that contains a copy which was found by searching a backup, unless that is an archive. */
   readonly foundIn?: string;
 }
 
@@ -125,7 +125,8 @@ function splitByUndo(donor: Donor): Donor[] {
   if (removed.length === 0 || backedUp.length === 0) return [donor];
 
   return [
-    { ...donor, files: backedUp },
+    // If the copy ended inside its first record, its backup has no intact record.
+    { ...donor, files: backedUp, mayBeEmpty: true },
     { ...donor, name: donor.name + REMOVED_RECORDS_SUFFIX, files: removed },
   ];
 }
@@ -183,7 +184,7 @@ export function donorsOfCopies(backup: string, copies: readonly BackupCopy[]): D
         group.length > 1
           ? `${backup}:${dirname(directory)}${version > 1 ? `@${version}` : ''}`
           : backup;
-      return { ...copy, name, segment, isFromSearch: true };
+      return { ...copy, name, segment, mayBeEmpty: true };
     }),
   );
 }

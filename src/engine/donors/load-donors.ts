@@ -15,6 +15,7 @@ import { ArchiveError, archiveKindOf, type ArchiveKind } from '../archive/archiv
 import { clusterInputAt, requireOneCluster, type ClusterInput } from '../cluster/one-cluster.js';
 import { checkFormat, enclosingLogRoot, readFormat } from '../copies/log-root.js';
 import { REMOVED_RECORDS_SUFFIX } from '../quarantine/quarantine-name.js';
+import { yieldToEventLoop } from '../runtime/event-loop.js';
 import type { Progress } from '../runtime/progress.js';
 import { isMarker, type DonorArchives, type Extraction } from './donor-archives.js';
 import {
@@ -26,6 +27,7 @@ import {
   topicsOfSegments,
   type Donor,
 } from './donors.js';
+import { splitDonors } from './run-donors.js';
 
 export interface DonorRequest {
   /** The paths as the user typed them. */
@@ -85,8 +87,14 @@ export async function loadDonors(disk: Disk, request: DonorRequest): Promise<Map
       checkFormat(disk, root, readFormat(disk, directory));
     return donorsIn(extraction);
   };
-  const names = new Set(request.names);
+  const names = await donorPaths(
+    disk,
+    request.names,
+    (segment) => segments.has(segment),
+    request.note,
+  );
   for (const name of names) {
+    await yieldToEventLoop();
     const donors = await load(name).catch((error: unknown) => {
       if (
         !(error instanceof NoSegmentError) ||
@@ -96,14 +104,38 @@ export async function loadDonors(disk: Disk, request: DonorRequest): Promise<Map
       unused.push(error);
       return [];
     });
-    requireOneCluster(disk, request.roots, clusters);
     if (request.prefer !== null) requireOneHistory(request.prefer, name, donors);
     for (const donor of donors) addTo(bySegment, donor.segment, donor);
   }
+  requireOneCluster(disk, request.roots, clusters);
+
   if (unused[0] && unused.length === names.size) throw unused[0];
   for (const { donor } of unused)
     request.note?.(`--donor ${donor}: not used, it has no segment that is being repaired.`);
   return bySegment;
+}
+
+/**
+ * Replaces each `QUARANTINE:RUN` with its entries for the wanted segments.
+ *
+ * @throws InvalidInputError if an entry is unreadable.
+ */
+async function donorPaths(
+  disk: Disk,
+  names: readonly string[],
+  isWanted: (segment: string) => boolean,
+  note?: (text: string) => void,
+): Promise<Set<string>> {
+  const { paths, entries, problems } = await splitDonors(disk, names);
+  const [problem] = problems;
+  if (problem) throw new InvalidInputError(`--donor: ${problem.message}`, problem.code);
+
+  const result = new Set(paths);
+  for (const { entry, segment } of entries) {
+    if (isWanted(segment)) result.add(entry);
+    else note?.(`--donor ${entry}: not used, because ${segment} is not being repaired.`);
+  }
+  return result;
 }
 
 /**
@@ -130,7 +162,7 @@ export async function listDonorSegments(
     for await (const member of tarMembers(disk, name, kind, progress))
       add(basename(dirname(member.name)), parseLogName(basename(member.name)));
   };
-  for (const name of new Set(names))
+  for (const name of await donorPaths(disk, names, () => true))
     await list(name).catch((error: unknown) => {
       throw asDonorError(name, error);
     });

@@ -1,7 +1,6 @@
 /*
  * An undo backs up the records that it removes, because their source may be gone. Each range becomes one more
- * piece in the entry that is undone. The manifest does not list these pieces, so it is never rewritten, and
- * earlier releases can still prune the entry and read it with `--donor`.
+ * piece in the entry that is undone. The manifest does not list these pieces, so it is never rewritten.
  */
 import { join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
@@ -20,6 +19,7 @@ import { RangeComparison, copyRange } from './file-pieces.js';
 import type { FoundEntry, ManifestFile } from './quarantine-manifest.js';
 import { isKeptPieceName, keptPieceName } from './quarantine-name.js';
 import { findRemovedRanges, type RemovedRange } from './removed-records.js';
+import { withRepairedFile } from './repaired-file.js';
 
 /** The records that the undo of one entry is about to remove. */
 export interface Removal {
@@ -59,7 +59,7 @@ export function findRemoval(
 function isStored(disk: Disk, entry: string, directory: string, range: RemovedRange): boolean {
   const compare = (): boolean =>
     withFile(disk, join(entry, keptPieceName(range)), (piece) =>
-      withFile(disk, join(directory, range.name), (log) =>
+      withRepairedFile(disk, directory, range, (log) =>
         new RangeComparison(log, piece).isEqual(range.fromByte, 0, range.toByte - range.fromByte),
       ),
     );
@@ -70,38 +70,37 @@ export function hasKeptPieces(disk: Disk, entry: string): boolean {
   return disk.readDirectory(entry).some(({ name }) => isKeptPieceName(name));
 }
 
-/** Whether `storeRemoval` has the permission that it needs. */
-export function canStore(disk: Disk, { entry, unstored }: Removal): boolean {
-  if (unstored.length === 0) return true;
-  return orNull(() => requireWritable(disk, entry), isStorageError) !== null;
+/** @throws StorageError if `storeRemoval` lacks the permission that it needs. */
+export function requireStorable(disk: Disk, { entry, unstored }: Removal): void {
+  if (unstored.length > 0) requireWritable(disk, entry);
 }
 
 /**
- * Durably copies the records into their entry. A full or read-only quarantine must not block an undo, so
- * storage errors are not thrown.
+ * Durably copies the records into their entry.
  *
- * @returns whether the entry now has all the records.
+ * @throws StorageError, after deleting what it has written.
  */
-export function storeRemoval(disk: Disk, { entry, directory, unstored, bytes }: Removal): boolean {
-  if (unstored.length === 0) {
-    // The interrupted undo may have ended between its rename and its sync.
-    bestEffort(() => disk.syncDirectory(entry));
-    return true;
-  }
+export function storeRemoval(disk: Disk, removal: Removal): void {
+  const { entry, directory, unstored } = removal;
+  try {
+    // An interrupted undo may have ended between its rename and its sync.
+    if (unstored.length === 0) bestEffort(() => disk.syncDirectory(entry));
 
-  const store = (): boolean => {
-    const pieces = unstored.map((range) => ({ ...range, path: join(entry, keptPieceName(range)) }));
-    for (const { path } of pieces) removeIfExists(disk, path + TEMPORARY_SUFFIX);
-
-    // The budget assumes that a deleted copy frees its space, which a file system with snapshots does not.
-    if (bytes > disk.freeBytes(entry) / 2) return false;
-
-    for (const { name, path, fromByte, toByte } of pieces) {
-      withFile(disk, join(directory, name), (log) =>
+    for (const range of unstored) {
+      const { fromByte, toByte } = range;
+      const path = join(entry, keptPieceName(range));
+      removeIfExists(disk, path + TEMPORARY_SUFFIX);
+      withRepairedFile(disk, directory, range, (log) =>
         replaceFileWith(disk, path, (fd) => void copyRange(disk, log, fromByte, toByte, fd, 0)),
       );
     }
-    return true;
-  };
-  return orNull(store, isStorageError) === true;
+  } catch (error) {
+    bestEffort(() => deleteRemoval(disk, removal));
+    throw error;
+  }
+}
+
+/** Deletes the pieces that `storeRemoval` has added. Only safe before the copy is changed. */
+export function deleteRemoval(disk: Disk, { entry, unstored }: Removal): void {
+  for (const range of unstored) removeIfExists(disk, join(entry, keptPieceName(range)));
 }

@@ -39,7 +39,7 @@ export interface RunInputs {
   readonly metadata?: readonly string[];
 }
 
-/** Every entry repeats the command, and a run can list thousands of segments. */
+/** Every entry repeats the command and its donors, and a run can list thousands of segments or donors. */
 const MAX_COMMAND_LENGTH = 8000;
 
 /** Describes a run that starts now. Passwords in URLs are masked. */
@@ -59,10 +59,22 @@ export function newRunRecord(command: string, inputs: RunInputs): RunRecord {
         ...nodes.map(({ node, root }) => `${node}=${absolute(root)}`),
         ...paths.map(absolute),
       ],
-      donors: donors.map(absolute),
+      donors: firstPaths(donors.map(absolute)),
       metadata: metadata.map(absolute),
     },
   };
+}
+
+/** Like the command, a longer list ends with `...`. */
+function firstPaths(paths: readonly string[]): string[] {
+  const first: string[] = [];
+  let length = 0;
+  for (const path of paths) {
+    length += path.length;
+    if (length > MAX_COMMAND_LENGTH) return [...first, '...'];
+    first.push(path);
+  }
+  return first;
 }
 
 /** Describes a library call without the program's arguments, which may contain passwords. */

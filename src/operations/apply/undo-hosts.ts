@@ -1,17 +1,21 @@
 /* Undoes a plan on its checked hosts, and accounts for the records that this removes. */
 import { count } from '../../basics/counting.js';
-import { sumOf } from '../../basics/lists.js';
-import type { RunRecord } from '../../engine/quarantine/run-record.js';
+import { groupBy, sumOf } from '../../basics/lists.js';
+import { noBackup } from '../../engine/quarantine/removal-backups.js';
+import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import { countChanges } from '../../policy/plan/copy-files.js';
 import {
   decideRemovals,
+  needsBackup,
   recordSourcesOf,
   type HostRemovals,
   type PlanRemoval,
   type UndoRemovals,
 } from '../../policy/plan/undo-removals.js';
-import { undoProcedure } from '../../remote/agent/handlers.js';
+import { keepProcedure, undoProcedure } from '../../remote/agent/handlers.js';
 import type { Controller } from '../../remote/transport/host.js';
+import { onEachHost, problemsAmong } from '../../remote/transport/hosts.js';
+import { onNode } from '../hosts/places.js';
 import type { KeptEntry } from '../restore/put-back.js';
 import { viaOf, type CheckedHost, type PlanRunRequest } from './check-hosts.js';
 
@@ -22,33 +26,94 @@ export interface UndoneHost {
   readonly kept: readonly KeptEntry[];
 }
 
-/** Predicts which removed records the undo backs up. */
-export function forecastRemovals(
+/** What the undo will remove and back up, unless it is refused. */
+export interface PreparedUndo extends UndoRemovals {
+  readonly errors: readonly Problem[];
+}
+
+export const NO_UNDO: PreparedUndo = { withoutSource: [], removals: [], errors: [] };
+
+/**
+ * Has every host back up the records that may have no other source. A dry run predicts the result. With
+ * `discardRecoverable`, each host instead backs up what fits while it undoes its copies.
+ */
+export async function prepareUndo(
+  controller: Controller,
   request: PlanRunRequest,
   hosts: readonly CheckedHost[],
-): UndoRemovals {
+): Promise<PreparedUndo> {
+  const found = hosts.flatMap((host) => removalsOn(request, host, hosts) ?? []);
+  const forecast = decideRemovals(recordSourcesOf(request.plan), found);
+  if (request.discardRecoverable) return { ...forecast, errors: [] };
+
+  const needed = groupBy(forecast.removals.filter(needsBackup), ({ node }) => node);
+  const pending = hosts.flatMap((host) => {
+    const removals = needed.get(host.body.plan.node);
+    const space = found.find(({ node }) => node === host.body.plan.node);
+    return removals && space ? { ...host, removals, reservedBytes: space.reservedBytes } : [];
+  });
+
+  const errors = request.apply
+    ? await backUp(controller, pending)
+    : pending.flatMap(predictRefusal);
+  if (errors.length > 0) return { ...NO_UNDO, errors };
+
+  const removals = forecast.removals.map((one) => ({ ...one, kept: needsBackup(one) }));
+  return { ...forecast, removals, errors };
+}
+
+function removalsOn(
+  request: PlanRunRequest,
+  host: CheckedHost,
+  hosts: readonly CheckedHost[],
+): HostRemovals | null {
+  if (!host.removed) return null;
+
   const fileSystemOf = ({ body }: CheckedHost, device: string): string =>
     [device, ...viaOf(request, body.plan.node)].join(' ');
-  const needs = hosts.flatMap((host) =>
-    host.space.map((one) => ({ ...one, fileSystem: fileSystemOf(host, one.device) })),
+  const fileSystem = fileSystemOf(host, host.removed.device);
+  const needs = hosts.flatMap((other) =>
+    other.space.filter(({ device }) => fileSystemOf(other, device) === fileSystem),
   );
+  const reservedBytes = sumOf(needs, ({ neededBytes }) => neededBytes);
+  return { ...host.removed, node: host.body.plan.node, fileSystem, reservedBytes };
+}
 
-  const found: HostRemovals[] = [];
-  for (const host of hosts) {
-    if (!host.removed) continue;
-    const fileSystem = fileSystemOf(host, host.removed.device);
-    const shared = needs.filter((need) => need.fileSystem === fileSystem);
-    const reservedBytes = sumOf(shared, ({ neededBytes }) => neededBytes);
-    found.push({ ...host.removed, node: host.body.plan.node, fileSystem, reservedBytes });
-  }
-  return decideRemovals(recordSourcesOf(request.plan), found);
+/** A host with records to back up. */
+interface PendingHost extends CheckedHost {
+  readonly removals: readonly PlanRemoval[];
+  readonly reservedBytes: number;
+}
+
+async function backUp(controller: Controller, hosts: readonly PendingHost[]): Promise<Problem[]> {
+  if (hosts.length === 0) return [];
+
+  const total = sumOf(hosts, ({ removals }) => removals.length);
+  const outcomes = await onEachHost(
+    controller,
+    { label: 'Backing up', total, unit: 'copies' },
+    hosts,
+    ({ host, body, removals, reservedBytes }) => {
+      const keeps = removals.map(({ segment }) => segment);
+      return host.call(keepProcedure, { ...body, keeps, reservedBytes });
+    },
+  );
+  return problemsAmong(outcomes);
+}
+
+/** The check has already refused a quarantine that is not writable, so only space can be lacking. */
+function predictRefusal({ host, quarantine, removals }: PendingHost): Problem[] {
+  const records = sumOf(removals, ({ kept, records }) => (kept ? 0 : records));
+  if (records === 0) return [];
+  return [onNode(host, toProblem(quarantine, noBackup(quarantine, records, 'ENOSPC')))];
 }
 
 export async function undoOnHost(
   { note }: Controller,
   { host, body, quarantine }: CheckedHost,
   { withoutSource, removals }: UndoRemovals,
-  { run, locking }: { readonly run: RunRecord | undefined; readonly locking: 'holds' | 'releases' },
+  { run, discardRecoverable }: PlanRunRequest,
+  locking: 'holds' | 'releases',
 ): Promise<UndoneHost> {
   if (countChanges(body.plan) === 0) return { changedCopies: 0, removed: [], kept: [] };
 
@@ -56,7 +121,7 @@ export async function undoOnHost(
   const keeps = predicted.filter(({ kept }) => kept).map(({ segment }) => segment);
   const { changedCopies, foreignBackups, stored, keptEntries } = await host.call(
     { ...undoProcedure, locking },
-    { ...body, run, withoutSource, keeps },
+    { ...body, run, withoutSource, keeps, discardRecoverable },
   );
 
   if (foreignBackups > 0) {
@@ -65,7 +130,7 @@ export async function undoOnHost(
     );
   }
 
-  // A write can fail although the check has found room.
+  // With `discardRecoverable`, a write can fail although the check has found room.
   const storedSegments = new Set(stored);
   return {
     changedCopies,
@@ -73,6 +138,6 @@ export async function undoOnHost(
       ...removal,
       kept: storedSegments.has(removal.segment),
     })),
-    kept: keptEntries.map((one) => ({ ...one, node: body.plan.node, host })),
+    kept: keptEntries.map((one) => ({ ...one, host })),
   };
 }

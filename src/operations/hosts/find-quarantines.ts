@@ -10,7 +10,7 @@ import { findUsedRoots, ownerOfRoot } from '../../engine/cluster/volumes.js';
 import { logRootOn } from '../../engine/copies/find-volumes.js';
 import type { GivenVolumes } from '../../engine/quarantine/given-roots.js';
 import type { NodeNames } from '../../engine/quarantine/present-volumes.js';
-import { readHistory, runIdsOf } from '../../engine/quarantine/quarantine-history.js';
+import { readHistory, runIdsOf, type History } from '../../engine/quarantine/quarantine-history.js';
 import { entriesIn } from '../../engine/quarantine/quarantine-manifest.js';
 import { InvalidInputError, isStorageError, orNull } from '../../errors.js';
 import { divideEntries, type SeenEntry } from '../../policy/changes/shared-backups.js';
@@ -60,6 +60,8 @@ interface Found {
 export interface Quarantine {
   readonly path: string;
   readonly runs: readonly string[];
+  /** Those of `runs` whose undo can remove records. */
+  readonly repairs: readonly string[];
   /** The quarantine or one of its entries could not be read, so `runs` may lack some. */
   readonly hasErrors: boolean;
   readonly entries: readonly SeenEntry[];
@@ -97,7 +99,13 @@ export const findProcedure: Procedure<Search, Found> = {
     owners: texts,
     home: v.nullable(v.object({ node: text, root: text })),
     quarantines: v.array(
-      v.object({ path: text, runs: texts, hasErrors: flag, entries: v.array(seenEntry) }),
+      v.object({
+        path: text,
+        runs: texts,
+        repairs: texts,
+        hasErrors: flag,
+        entries: v.array(seenEntry),
+      }),
     ),
   }),
   run: async (agent, { locations, names, isNode, hasOtherHosts, action }) => {
@@ -136,11 +144,22 @@ export const findProcedure: Procedure<Search, Found> = {
         ? describeEntries(disk, history.entries, { names, given }, action === 'restore')
         : [];
       const hasErrors = history.errors.length > 0;
-      quarantines.push({ path: real, runs: [...runIdsOf(history)], hasErrors, entries });
+      quarantines.push({
+        path: real,
+        runs: [...runIdsOf(history)],
+        repairs: repairsIn(history),
+        hasErrors,
+        entries,
+      });
     }
     return { ...place, quarantines };
   },
 };
+
+function repairsIn(history: History): string[] {
+  const entries = history.entries.filter(({ operation }) => operation === 'repair');
+  return [...runIdsOf({ ...history, entries, undos: [] })];
+}
 
 /** @param isVolume otherwise the path is a node's log directory, which matters only if a backup is from there. */
 function hasEntries(disk: Disk, path: string, isVolume: boolean): boolean {

@@ -40,6 +40,8 @@ export interface TaskInputs {
   readonly without: readonly string[];
   /** Shard in which to create a missing copy if the node has no other segment of the topic. */
   readonly shard?: bigint | null;
+  /** By segment, the default of `shard`. */
+  readonly formerShards?: ReadonlyMap<string, bigint | null>;
   readonly prefer: string | null;
   readonly reconstruction: ReconstructionOptions;
   readonly discardUnproven?: readonly string[] | undefined;
@@ -107,7 +109,8 @@ function taskOf(
   inputs: TaskInputs,
   donors: readonly Donor[],
 ): RepairTask {
-  const { nodes, snapshot, without, prefer, reconstruction, out, shard, discardUnproven } = inputs;
+  const { nodes, snapshot, without, prefer, reconstruction, out, discardUnproven } = inputs;
+  const shard = inputs.shard ?? inputs.formerShards?.get(segment);
   const entry = snapshot?.byName.get(segment) ?? null;
   const nodeNames = nodes.map(({ access }) => access.node);
   const listings = nodes.flatMap((node) => node.listing ?? []);

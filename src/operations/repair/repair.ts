@@ -24,6 +24,7 @@ import { uniqueProblems, toProblem, type Problem } from '../../engine/runtime/pr
 import type { Progress } from '../../engine/runtime/progress.js';
 import { collectStream, type AnswerStream } from '../../engine/runtime/stream.js';
 import { DonorArchives } from '../../engine/donors/donor-archives.js';
+import { splitDonors, type SplitDonors } from '../../engine/donors/run-donors.js';
 import {
   resumeInterruptedRepairs,
   type ResumeGate,
@@ -35,7 +36,8 @@ import {
 } from './apply-repairs.js';
 import { guardRepair, additiveRepair, withoutMetadata, hiddenRepairs } from './metadata-guard.js';
 import { withoutLagRefusals } from './live-segments.js';
-import { planTasks, type NodeToRepair } from './plan-tasks.js';
+import { chooseNames, planTasks, type NodeToRepair, type TaskInputs } from './plan-tasks.js';
+import { repairScope, type RepairScope } from './put-back-scope.js';
 import {
   emptyRepairSummary,
   type RepairResult,
@@ -98,9 +100,11 @@ export interface RepairListener extends SessionListener {
  */
 export async function* repairStream(
   disk: Disk,
-  request: RepairRequest,
+  given: RepairRequest,
   listener: RepairListener,
 ): AnswerStream<RepairedSegment, RepairEnd> {
+  const donors = await splitDonors(disk, given.donors);
+  const request = { ...given, ...repairScope(donors, given.segments) };
   const { nodes, apply, out, assumeStopped, ignoreFormat, preview } = request;
   checkRequest(disk, request);
   const roots = nodes.map(({ root }) => root);
@@ -109,10 +113,8 @@ export async function* repairStream(
   const session = new WriteSession(disk, { assumeStopped, ignoreFormat }, listener);
   const archives = listener.archives ?? new DonorArchives(disk, listener.onInterrupt);
   try {
-    const accessByNode = session.acquire(withRaftDirectories(disk, nodes, request.metadata), {
-      apply: changes,
-      usesNames: request.metadata.length > 0,
-    });
+    const mode = { apply: changes, usesNames: request.metadata.length > 0 };
+    const accessByNode = session.acquire(withRaftDirectories(disk, nodes, request.metadata), mode);
     const state = readClusterState(disk, request, nodes);
     const { snapshot } = state;
     checkAgainstMetadata(request, snapshot, listener.note);
@@ -121,7 +123,7 @@ export async function* repairStream(
     const listedNodes = await list();
     const evidence = evidenceOf(state, filesOf(disk, listedNodes), request.trustMetadata);
     const runningNodes = runningAmong(disk, accessByNode.values(), snapshot);
-    const inputs = { ...request, nodes: listedNodes, snapshot, runningNodes };
+    const inputs = withScope({ ...given, nodes: listedNodes, snapshot, runningNodes }, donors);
     const bySegment = await taskDonors(disk, inputs, { ...listener, archives });
     const changeOptions = { quarantine, run: request.run };
     const resumeOptions = { ...changeOptions, apply, preview, legalHold: listener.legalHold };
@@ -158,13 +160,19 @@ export async function* repairStream(
       startOrder: request.nodes.map(({ node }) => node),
       ...forecastRefusal(disk, changedDirectories(forecast), request),
       summary,
-      errors: uniqueProblems([...errors, ...leftOvers]),
+      errors: uniqueProblems([...inputs.problems, ...errors, ...leftOvers]),
       ...request.run?.result(),
     };
   } finally {
     if (!listener.archives) archives.close();
     session.close();
   }
+}
+
+/** Narrows a put-back to the segments that a given node has, or should have. */
+function withScope<T extends TaskInputs>(inputs: T, donors: SplitDonors): T & RepairScope {
+  const known = new Set(donors.entries.length > 0 ? chooseNames({ ...inputs, segments: [] }) : []);
+  return { ...inputs, ...repairScope(donors, inputs.segments, (segment) => known.has(segment)) };
 }
 
 /** Returns a function that completes the interrupted repairs among its tasks. A repair to `--out` changes no copy. */

@@ -1,7 +1,16 @@
-/* Builds the commands that return the records which an undo has removed and backed up. */
-import { basename, dirname } from 'node:path';
+/*
+ * Builds the commands that return the records which an undo has removed and backed up. They name runs
+ * instead of entries, so their length does not depend on the number of copies.
+ */
+import { randomBytes } from 'node:crypto';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { shellWord } from '../../basics/safe-text.js';
+import type { Disk } from '../../disk/disk.js';
+import { requireWritable } from '../../engine/commit/writable.js';
+import { quarantineOfEntry } from '../../engine/quarantine/quarantine-name.js';
+import { isStorageError, orNull } from '../../errors.js';
 import { shardOf } from '../../format/layout/names.js';
 import {
   optionsOf,
@@ -11,15 +20,17 @@ import {
   type CommandCall,
   type GivenOption,
 } from '../../policy/common/command-call.js';
+import { runDonorName } from '../../policy/common/run-donor.js';
 import type { Host } from '../../remote/transport/host.js';
 
 /** An entry in which an undo has backed up records. */
 export interface KeptEntry {
   /** The path on its host. */
   readonly entry: string;
+  /** The run that made the entry. The ID starts with its time. */
+  readonly runId: string;
   /** The copy's directory on that host. */
   readonly directory: string;
-  readonly node: string | null;
   readonly segment: string;
   /** Absent for this host. */
   readonly host?: Host | undefined;
@@ -28,82 +39,105 @@ export interface KeptEntry {
 /** The options of a diagnosis that `repair` takes too. */
 const REPAIR_INPUTS = ['--node', '--metadata', '--without', '--ignore-format'];
 const PLAN_FILE = 'put-back.json';
+const FETCHED_DIRECTORY = 'put-back.donors';
 
 /**
- * For a cluster on this host, `repair` reads the entries in place. It takes one shard for the copies that it creates,
- * so each shard gets its own command.
+ * For a cluster on this host, `repair` reads the entries in place, and adds its own backups to their quarantine.
  *
  * @param diagnosis the command that diagnoses the cluster, which supplies the nodes and the metadata.
+ * @param overrides those of the undo, which the repair needs too.
  */
-export function putBackLocally(kept: readonly KeptEntry[], diagnosis: CommandCall): string[] {
+export function putBackLocally(
+  kept: readonly KeptEntry[],
+  diagnosis: CommandCall,
+  overrides: readonly GivenOption[],
+): string {
   const inputs = (diagnosis.options ?? []).filter(({ flag }) => REPAIR_INPUTS.includes(flag));
-  const byShard = groupSegments(kept, ({ directory }) => shardOf(directory));
-
-  return [...byShard].map(([shard, entries]) => {
-    const segments = new Set(entries.map(({ segment }) => segment));
-    const options = [
-      ...inputs,
-      ...optionsOf('--segment', segments),
-      ...optionsOf('--donor', new Set(entries.map(({ entry }) => entry))),
-      ...optionsOf('--shard', shard === null ? [] : [`${shard}`]),
-      // The default limit takes many missing copies, or an empty log directory, for an unmounted volume.
-      { flag: '--max-mend', value: `${segments.size}` },
-      { flag: '--apply' },
-    ];
-    return renderCommand({ ...diagnosis, name: 'repair', options });
-  });
+  const segments = new Set(kept.map(({ segment }) => segment));
+  const options = [
+    ...inputs,
+    ...(segments.size === 1 ? entryOptions(kept) : runOptions(kept)),
+    { flag: '--quarantine', value: quarantineOfEntry(itemAt(kept, 0).entry) },
+    // The default limit takes many missing copies, or an empty log directory, for an unmounted volume.
+    { flag: '--max-mend', value: `${segments.size}` },
+    ...overrides,
+    { flag: '--apply' },
+  ];
+  return renderCommand({ ...diagnosis, name: 'repair', options });
 }
 
-/** Groups entries by the key of their segment's first entry, because a segment may need all its entries at once. */
-export function groupSegments<T extends KeptEntry, Key>(
-  kept: readonly T[],
-  keyOf: (entry: T) => Key,
-): Map<Key, T[]> {
-  const segments = [...groupBy(kept, ({ segment }) => segment).values()];
-  const groups = groupBy(segments, (entries) => keyOf(itemAt(entries, 0)));
-  return new Map([...groups].map(([key, group]) => [key, group.flat()]));
+/** One segment is named exactly, because `restore ENTRY` undoes only a part of a run. */
+function entryOptions(kept: readonly KeptEntry[]): GivenOption[] {
+  const { segment, directory } = itemAt(kept, 0);
+  const shard = shardOf(directory);
+  return [
+    { flag: '--segment', value: segment },
+    ...optionsOf('--donor', new Set(kept.map(({ entry }) => entry))),
+    ...optionsOf('--shard', shard === null ? [] : [`${shard}`]),
+  ];
+}
+
+/** @param fetched the local directory with the entries of other hosts. */
+function runOptions(kept: readonly KeptEntry[], fetched = ''): GivenOption[] {
+  const donors = kept.map(({ host, entry, runId }) =>
+    runDonorName({ quarantine: host?.isRemote ? fetched : quarantineOfEntry(entry), id: runId }),
+  );
+  return optionsOf('--donor', new Set(donors));
 }
 
 /**
- * Only a plan reaches other hosts, and it reads its donors on this one. So the entries are first copied to the
- * working directory. Their names are distinct, because they start with the node's.
+ * Only a plan reaches other hosts, and it reads its donors on this one. So their entries are first copied to one
+ * local directory. The names are distinct, because they start with the node's.
  *
- * @param earlier the options with which an undone plan was made and applied, if the new plan needs them too.
+ * @param earlier the options of the undo and of its plan that the new plan needs too.
  */
 export function putBackWithPlan(
+  disk: Disk,
   kept: readonly KeptEntry[],
   diagnosis: CommandCall,
-  earlier: Record<'planning' | 'applying', readonly GivenOption[]> = { planning: [], applying: [] },
+  earlier: Record<'planning' | 'applying', readonly GivenOption[]>,
 ): string[] {
+  const scratch = scratchDirectory(disk);
+  const fetched = join(scratch ?? '.', FETCHED_DIRECTORY);
+  const planFile = join(scratch ?? '.', PLAN_FILE);
+
   const remote = kept.filter(({ host }) => host?.isRemote);
   const byDirectory = groupBy(remote, ({ host, entry }) => `${host?.name}:${dirname(entry)}`);
-  const fetches = [...byDirectory.values()].map(fetchCommand);
+  const fetches = [...byDirectory.values()].map((group) => fetchCommand(itemAt(group, 0), fetched));
 
-  const donors = kept.map(({ host, entry }) => (host?.isRemote ? basename(entry) : entry));
+  const newDirectories = [...(scratch ? [scratch] : []), ...(remote.length > 0 ? [fetched] : [])];
+  const mkdir = renderCommand(['mkdir', '-p', '-m', '700', ...newDirectories]);
+
   const planning = withOptions(diagnosis, [
     ...earlier.planning,
-    ...optionsOf('--donor', donors),
-    { flag: '--plan-out', value: PLAN_FILE },
+    ...runOptions(kept, fetched),
+    { flag: '--plan-out', value: planFile },
   ]);
   // The plan records the other options.
   const nodes = withoutOptions(diagnosis, ['--without', '--backfill', '--ignore-format']);
   const applying = withOptions(
-    { ...nodes, name: 'apply', operands: [PLAN_FILE, ...(nodes.operands ?? [])] },
+    { ...nodes, name: 'apply', operands: [planFile, ...(nodes.operands ?? [])] },
     [...earlier.applying, { flag: '--apply' }],
   );
-  return [...fetches, renderCommand(planning), renderCommand(applying)];
+  return [
+    ...(newDirectories.length > 0 ? [mkdir] : []),
+    ...fetches,
+    renderCommand(planning),
+    renderCommand(applying),
+  ];
 }
 
-/** @param entries in one directory of one host. */
-function fetchCommand(entries: readonly KeptEntry[]): string {
-  const { host, entry } = itemAt(entries, 0);
-  const pack = [
-    'tar',
-    '-cf',
-    '-',
-    '-C',
-    dirname(entry),
-    ...entries.map((one) => basename(one.entry)),
-  ];
-  return `${(host?.programLine(pack) ?? pack).map(shellWord).join(' ')} | tar -xf -`;
+/** A new path for the plan and its donors; `null` if the working directory is writable. */
+function scratchDirectory(disk: Disk): string | null {
+  if (orNull(() => requireWritable(disk, '.'), isStorageError) !== null) return null;
+  return join(tmpdir(), `malachi-put-back-${randomBytes(6).toString('hex')}`);
+}
+
+/** Copies the directory that has the entry. With `-o`, the copies belong to the local user. */
+function fetchCommand({ host, entry }: KeptEntry, destination: string): string {
+  const pack = ['tar', '-cf', '-', '-C', dirname(entry), '.'];
+  const unpack = ['tar', '-xof', '-', '-C', destination];
+  return [host?.programLine(pack) ?? pack, unpack]
+    .map((words) => words.map(shellWord).join(' '))
+    .join(' | ');
 }

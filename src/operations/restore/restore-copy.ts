@@ -7,7 +7,7 @@ import { walPathsAt, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { isLeftoverFile } from '../../engine/commit/apply-file-changes.js';
 import type { WriteOptions } from '../../engine/commit/change-copy.js';
 import { clearTemporaryFiles } from '../../engine/commit/temporary-files.js';
-import type { WriteSession } from '../../engine/commit/write-session.js';
+import type { LockedVolume, WriteSession } from '../../engine/commit/write-session.js';
 import { checkFormat, logRootOfCopy, isMounted } from '../../engine/copies/log-root.js';
 import { presentStates, recordedStates } from '../../engine/quarantine/copy-states.js';
 import { hasKeptPieces } from '../../engine/quarantine/kept-pieces.js';
@@ -139,17 +139,26 @@ function isLeftByPlanUndo(disk: Disk, entry: string): boolean {
 
 /** Synchronous, so that no signal handler releases the lock during a change. */
 function restoreOne(disk: Disk, { entry, manifest }: FoundEntry, undo: Undo): Restoration {
-  const { options, session, hooks } = undo;
+  const { options, hooks } = undo;
   requireRestorable(disk, manifest, undo);
 
-  const { directory, walPaths } = manifest;
+  const writes = options.apply && (pathExists(disk, manifest.directory) || leavesNothing(manifest));
+  const volume = writes ? lockVolumeOf(disk, manifest, undo) : null;
+  return restoreEntry(disk, volume, entry, manifest, hooks);
+}
+
+/** Locks the log directory of an entry's copy for the rest of the session. */
+export function lockVolumeOf(
+  disk: Disk,
+  { directory, walPaths }: Manifest,
+  { options, session }: Undo,
+): LockedVolume {
   const root = logRootOfCopy(directory);
-  const writes = options.apply && (pathExists(disk, directory) || leavesNothing(manifest));
-  const volume = writes ? session.open({ ...walPaths, node: null, root }) : null;
-  volume?.watch(
+  const volume = session.open({ ...walPaths, node: null, root });
+  volume.watch(
     walPathsAt(disk, root, [...(options.names?.nodes ?? []), ...(options.knownNodes ?? [])]),
   );
-  return restoreEntry(disk, volume, entry, manifest, hooks);
+  return volume;
 }
 
 /** @throws RefusedError `ENOCOPY`, `ELINK`, `EFORMAT` */

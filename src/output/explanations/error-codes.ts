@@ -223,6 +223,12 @@ export const errorCodes: ExplanationGroup = {
         'ENTRY" can use its records.',
     ),
     code(
+      'ENOBACKUP',
+      'an undo cannot back up the records that it would remove',
+      'They may exist nowhere else, so they were not removed. Give the quarantine free space and inodes, or make ' +
+        `it writable, and run the command again. ${DATA_LOSS}to undo without that backup instead, add --discard-recoverable.`,
+    ),
+    code(
       'ENEEDED',
       'an interrupted change may still need the quarantine entry',
       'Resume or undo the interrupted change, then prune again. If the log directory is missing, ' +

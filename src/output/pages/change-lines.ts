@@ -60,13 +60,17 @@ export function noBackupWarning(loss: string): string {
  * Suggests running `diagnose`. Even after a successful change, starting a node can lose records in
  * other segments or in copies that were skipped.
  */
-export function beforeStartText({ call, style }: RunView, errors: readonly Problem[] = []): string {
+export function beforeStartText(
+  { call, style }: RunView,
+  errors: readonly Problem[] = [],
+  donors: readonly string[] = [],
+): string {
   const isStale = errors.some((problem) => adviceOf(problem)?.wayOut === 'own_state');
   const hasOnlyBatch = hasOption(call, '--plan') && !hasOption(call, '--metadata');
   const hint = hasOnlyBatch ? '. Without Raft state, add the --metadata of the batch' : '';
   return suggestCommand(
     `Before you start a stopped node, check for remaining problems${hint}`,
-    planCommandLine(call, isStale) ?? diagnoseCommandLine(call),
+    planCommandLine(call, isStale, donors) ?? diagnoseCommandLine(call),
     style,
   );
 }

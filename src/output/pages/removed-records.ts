@@ -51,7 +51,7 @@ export function removalSentences(removals: readonly CopyRemoval[], applied: bool
   return loss ? [...sentences, `${loss}.`] : sentences;
 }
 
-/** The warning about records without a backup, without its final period; `null` if there are none. */
+/** The warning about the records that `--discard-recoverable` removes without a backup, without its final period; `null` if there are none. */
 function lossText(removals: readonly CopyRemoval[], applied: boolean): string | null {
   const lost = removals.filter(isLost);
   if (lost.length === 0) return null;

@@ -13,6 +13,7 @@ import {
   type CommandCall,
   type GivenOption,
 } from '../../policy/common/command-call.js';
+import { carriedDonors } from '../../policy/common/carried-inputs.js';
 import { countBlockingProblems } from '../../engine/runtime/problem.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { surplus } from '../../policy/findings/copies.js';
@@ -109,7 +110,8 @@ export function nextText(end: RepairEnd, tally: RepairTally, run: ChangeView): s
   const { summary, overLimit, errors } = end;
   const wait = waitText(errors, run);
   if (wait !== null) return wait;
-  if (run.applied || countRepaired(summary) === 0) return tally.areNew ? '' : afterRepairText(run);
+  if (run.applied || countRepaired(summary) === 0)
+    return tally.areNew ? '' : afterRepairText(run, tally.unresolvedSegments + errors.length === 0);
   const condition = overLimit.length > 0 ? ', once you have checked the volume' : '';
   const lines = applyingLines(run.call, limitThatPasses(overLimit), tally);
   return suggestCommands(applyLabel(errors) + condition, lines, run.style);
@@ -152,10 +154,10 @@ function absentText({ absent, absentSegments }: RepairTally): string {
 }
 
 /** Suggests `diagnose`, except for transferred copies, which do not reflect their hosts' state. */
-function afterRepairText(view: RunView): string {
+function afterRepairText(view: RunView, isResolved: boolean): string {
   if (valuesOf(view.call, '--node').some(isStagedPath))
     return 'The copies on the other hosts are unchanged. Do not start any node yet.\nContinue with the recovery steps from diagnose.\n';
-  return beforeStartText(view);
+  return beforeStartText(view, [], carriedDonors(view.call, isResolved));
 }
 
 const REPAIRED_OUTCOMES: readonly RepairOutcome[] = ['mended', 'healed', 'spliced', 'filled'];

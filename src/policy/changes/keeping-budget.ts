@@ -1,7 +1,4 @@
-/*
- * Decides how much space an undo may use to back up the records that it removes. Scripts rely on an undo
- * that works on a full disk, so those backups must never be the reason that it fails.
- */
+/* Predicts whether the backups of an undo fit beside the space that the undo itself needs. */
 import { sumOf } from '../../basics/lists.js';
 
 /** What the undo of one copy does to a file system, in bytes. */
@@ -22,12 +19,24 @@ export function reserveFor(undos: readonly UndoSpace[]): number {
   return growth + largestExcess;
 }
 
-/** The space for backups on one file system: half of what the undo itself leaves free. */
+/**
+ * When a backup fits:
+ *
+ * - `at_once`: before the undo changes anything, together with all earlier backups
+ * - `in_turn`: only after the undo has deleted the earlier copies, which are on the same file system
+ */
+export type Fit = 'at_once' | 'in_turn' | 'never';
+
+/** The space for backups on one file system: what the undo itself leaves free. */
 export class KeepingBudget {
-  #remainingBytes: number;
+  readonly reservedBytes: number;
+  #bytesAtOnce: number;
+  #bytesInTurn: number;
 
   constructor(freeBytes: number, reservedBytes: number) {
-    this.#remainingBytes = Math.max(0, freeBytes - reservedBytes) / 2;
+    this.reservedBytes = reservedBytes;
+    this.#bytesAtOnce = Math.max(0, freeBytes - reservedBytes);
+    this.#bytesInTurn = this.#bytesAtOnce;
   }
 
   /**
@@ -36,9 +45,11 @@ export class KeepingBudget {
    * @param freedBytes what the undo of that copy then frees on this file system. The records of a refilled
    *   copy only move to the quarantine, so 10 GB of such copies fit in a budget of 1 GB, one at a time.
    */
-  take(bytes: number, freedBytes = 0): boolean {
-    if (bytes > this.#remainingBytes) return false;
-    this.#remainingBytes -= Math.max(0, bytes - freedBytes);
-    return true;
+  take(bytes: number, freedBytes = 0): Fit {
+    if (bytes > this.#bytesInTurn) return 'never';
+
+    this.#bytesInTurn -= Math.max(0, bytes - freedBytes);
+    this.#bytesAtOnce -= bytes;
+    return this.#bytesAtOnce >= 0 ? 'at_once' : 'in_turn';
   }
 }

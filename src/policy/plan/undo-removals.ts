@@ -47,8 +47,8 @@ export interface PendingRemoval {
   readonly segment: string;
   readonly records: number;
   readonly deleted: boolean;
-  /** The space for a backup of the records; `null` if the entry is not writable. */
-  readonly keptBytes: number | null;
+  /** The space for a backup of the records. */
+  readonly keptBytes: number;
   /** The size of the plan's own backup, which then stays too. */
   readonly backupBytes: number;
 }
@@ -78,6 +78,14 @@ export interface PlanRemoval {
   readonly kept: boolean;
 }
 
+/** Whether these may be the last records of their kind, so that the undo must back them up. */
+export function needsBackup({
+  records,
+  hasSource,
+}: Pick<PlanRemoval, 'records' | 'hasSource'>): boolean {
+  return records > 0 && !hasSource;
+}
+
 export interface UndoRemovals {
   /** The segments whose added records may exist nowhere else. */
   readonly withoutSource: string[];
@@ -95,17 +103,16 @@ export function decideRemovals(
     const { freeBytes, reservedBytes } = itemAt(sharing, 0);
     const budget = new KeepingBudget(freeBytes, reservedBytes);
     const takeSpace = ({ keptBytes, backupBytes }: PendingRemoval): boolean => {
-      if (keptBytes === null) return false;
       if (keptBytes === 0) return true;
       // The undo has counted on the space of each backup that it deletes, and this one now stays.
-      return budget.take(reservedBytes > 0 ? keptBytes + backupBytes : keptBytes);
+      return budget.take(reservedBytes > 0 ? keptBytes + backupBytes : keptBytes) !== 'never';
     };
 
     for (const { node, removals: pending } of sharing) {
       for (const removal of pending) {
         const { segment, records, deleted } = removal;
         const hasSource = !withoutSource.has(segment);
-        const kept = !hasSource && records > 0 && takeSpace(removal);
+        const kept = needsBackup({ records, hasSource }) && takeSpace(removal);
         removals.push({ node, segment, records, deleted, hasSource, kept });
       }
     }

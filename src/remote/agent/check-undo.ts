@@ -2,10 +2,9 @@
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { deviceOf, type SpaceNeed } from '../../engine/commit/space.js';
-import { canStore, type Removal } from '../../engine/quarantine/kept-pieces.js';
 import { existingAncestor } from '../../engine/quarantine/quarantine-durability.js';
 import { backupBytesOf } from '../../engine/quarantine/quarantine-manifest.js';
-import { restoreEntry } from '../../engine/quarantine/restore-entry.js';
+import { restoreEntry, type KeepRecords } from '../../engine/quarantine/restore-entry.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { isExpected, orNull } from '../../errors.js';
 import { areSameFiles, segmentOf } from '../../policy/plan/copy-files.js';
@@ -40,7 +39,7 @@ export async function checkUndo(
     removals,
     changedSources: await changedSources(disk, planned.root, plan, sources.fromReplicas),
     device: deviceOf(disk, backups),
-    freeBytes: disk.freeBytes(backups),
+    freeBytes: disk.freeBytes(backups, 'self'),
   };
 }
 
@@ -53,9 +52,9 @@ function checkCopy(
 ): PendingRemoval {
   const { entry, manifest } = backupToUndo(disk, copy, planned);
 
-  let keptBytes: number | null = null;
-  const measure = (removal: Removal): boolean => {
-    if (canStore(disk, removal)) keptBytes = removal.bytes;
+  let keptBytes = 0;
+  const measure: KeepRecords = (_, removal) => {
+    keptBytes = removal.bytes;
     return false;
   };
   const keep = hasAddedRecords ? measure : undefined;

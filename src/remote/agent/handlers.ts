@@ -5,6 +5,7 @@ import { checkPlan } from './check.js';
 import { digest } from './digest.js';
 import { install } from './install.js';
 import { inventory } from './inventory.js';
+import { keepRecords } from './keep-records.js';
 import { list, read } from './list.js';
 import { locate, peers } from './locate.js';
 import { exportRaft } from './raft-place.js';
@@ -66,5 +67,9 @@ export const markProcedure = procedure('mark', mark, { isReadOnly: false, lockin
 export const unmarkProcedure = procedure('unmark', unmark, WRITES);
 export const tracesProcedure = procedure('traces', traces);
 export const installProcedure = procedure('install', install, WRITES);
+export const keepProcedure = procedure('keep', keepRecords, {
+  isReadOnly: false,
+  locking: 'holds',
+});
 export const undoProcedure = procedure('undo', undo, WRITES);
 export const unlockProcedure = procedure('unlock', unlock, WRITES);

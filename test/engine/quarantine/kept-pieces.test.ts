@@ -1,13 +1,14 @@
-/* The undo of a repair backs up the records that it removes, unless the quarantine cannot take them. */
+/* The undo of a repair backs up the records that it removes, or else is refused. */
 import { readFileSync, readdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { sumOf } from '../../../src/basics/lists.js';
 import type { Disk } from '../../../src/disk/disk.js';
 import { TEMPORARY_SUFFIX } from '../../../src/disk/durable.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { overlay } from '../../../src/disk/overlay.js';
-import { storeRemoval } from '../../../src/engine/quarantine/kept-pieces.js';
 import { readManifest } from '../../../src/engine/quarantine/quarantine-manifest.js';
+import { keepOrRefuse } from '../../../src/engine/quarantine/removal-backups.js';
 import { restoreEntry } from '../../../src/engine/quarantine/restore-entry.js';
 import { StorageError } from '../../../src/errors.js';
 import { prune } from '../../../src/operations/quarantine/prune.js';
@@ -15,9 +16,10 @@ import { restoreEntries } from '../../../src/operations/restore/restore-entries.
 import { forEachCrash } from '../../helpers/disk/crashes.js';
 import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
+import { contentState } from '../../helpers/disk/tree-state.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
-import { entriesOf, recordsOf } from '../../helpers/gate/backups.js';
+import { entriesOf, filesIn, recordsOf } from '../../helpers/gate/backups.js';
 import { damagedSite, LOG, SEALED } from '../../helpers/gate/hazards.js';
 import { corrupt, FRAME_BYTES, frames } from '../../helpers/gate/metadata.js';
 import { copyPath, LOCAL, logPath, METADATA, QUARANTINE, Site } from '../../helpers/gate/site.js';
@@ -43,35 +45,41 @@ function repaired(damage: keyof typeof DAMAGES, options = '') {
   site.run(`repair ${LOCAL} --apply --yes${options}`);
 
   const entry = site.at(String(entriesOf(site)[0]));
-  const undo = async (disk: Disk, apply: boolean) => {
-    const { results, errors } = await restoreEntries(withoutProcesses(disk), [entry], {
+  const restore = (disk: Disk, apply: boolean, discardRecoverable = false) =>
+    restoreEntries(withoutProcesses(disk), [entry], {
       apply,
+      discardRecoverable,
       assumeStopped: false,
     });
+  const undo = async (disk: Disk, apply: boolean, discardRecoverable = false) => {
+    const { results, errors } = await restore(disk, apply, discardRecoverable);
     expect(errors).toEqual([]);
     return results[0]?.removed;
   };
   const keptPieces = () => readdirSync(entry).filter((name) => /\.log\.0\d/.test(name));
-  return { site, entry, damaged, undo, keptPieces };
+  return { site, entry, damaged, restore, undo, keptPieces };
 }
 
 test.each([
-  ['missing', 0, 5],
-  ['short', 2, 5],
-  ['corrupt', 1, 2],
-  ['shifted', 1, 2],
-] as const)('keeps only the records that a %s copy lacked', async (damage, first, end) => {
-  const { site, entry, damaged, undo, keptPieces } = repaired(damage);
-  const expected = { records: end - first, kept: true };
+  ['missing', 5, 0, 5],
+  ['short', 3, 2, 5],
+  ['corrupt', 1, 1, 3],
+  ['shifted', 1, 1, 5],
+] as const)(
+  'keeps the records that a %s copy lacked, and those that prove the rest',
+  async (damage, records, first, end) => {
+    const { site, entry, damaged, undo, keptPieces } = repaired(damage);
+    const expected = { records, kept: true };
 
-  expect([await undo(nodeDisk, false), keptPieces()]).toEqual([expected, []]);
-  expect(await undo(nodeDisk, true)).toEqual(expected);
+    expect([await undo(nodeDisk, false), keptPieces()]).toEqual([expected, []]);
+    expect(await undo(nodeDisk, true)).toEqual(expected);
 
-  const piece = `${NAME}.0${first * FRAME_BYTES}-${end * FRAME_BYTES}`;
-  expect(keptPieces()).toEqual([piece]);
-  expect(readFileSync(join(entry, piece))).toEqual(frames(first, end));
-  expect(readTree(site.at('v/n1/log'))).toEqual(damaged);
-});
+    const piece = `${NAME}.0${first * FRAME_BYTES}-${end * FRAME_BYTES}`;
+    expect(keptPieces()).toEqual([piece]);
+    expect(readFileSync(join(entry, piece))).toEqual(frames(first, end));
+    expect(readTree(site.at('v/n1/log'))).toEqual(damaged);
+  },
+);
 
 test('finds the removed records between the equal parts of a large file', async () => {
   const site = new Site();
@@ -90,9 +98,9 @@ test('finds the removed records between the equal parts of a large file', async 
     assumeStopped: false,
   });
 
-  const piece = `${NAME}.0${2000 * FRAME_BYTES}-${3501 * FRAME_BYTES}`;
+  const piece = `${NAME}.0${2000 * FRAME_BYTES}-${3502 * FRAME_BYTES}`;
   expect(results[0]?.removed).toEqual({ records: 2, kept: true });
-  expect(readFileSync(join(entry, piece)).equals(frames(2000, 3501))).toBe(true);
+  expect(readFileSync(join(entry, piece)).equals(frames(2000, 3502))).toBe(true);
 });
 
 test('keeps nothing if the repair only inserted a placeholder', async () => {
@@ -103,49 +111,104 @@ test('keeps nothing if the repair only inserted a placeholder', async () => {
 
 const isKeptPiece = (path: string): boolean => /\.log\.0\d/.test(path);
 
-test.each<[string, (entry: string) => Disk, boolean]>([
-  [
-    'is too full',
-    (entry) => overlay(nodeDisk, { freeBytes: (path) => (path === entry ? 4096 : 2 ** 30) }),
-    false,
-  ],
+const withFreeBytes = (entry: string, bytes: number, disk: Disk = nodeDisk): Disk =>
+  overlay(disk, { freeBytes: (path) => (path === entry ? bytes : 2 ** 30) });
+const failingWrite = (code: string): Disk =>
+  new FaultyDisk().inject(
+    { kind: 'fail', code },
+    ({ name, path }) => name === 'write' && isKeptPiece(path),
+  );
+
+describe.each<[string, (entry: string) => Disk, boolean]>([
+  ['is full', (entry) => withFreeBytes(entry, 0, failingWrite('ENOSPC')), false],
+  ['has no room beside the undo itself', (entry) => withFreeBytes(entry, 4096), false],
   [
     'is read-only',
     (entry) =>
-      overlay(nodeDisk, {
+      overlay(failingWrite('EROFS'), {
         checkWritable: (path) => {
           if (path === entry) throw new StorageError('EROFS', path, 'read-only');
         },
       }),
     false,
   ],
-  [
-    'fills up during the write',
-    () =>
-      new FaultyDisk().inject(
-        { kind: 'fail', code: 'ENOSPC' },
-        ({ name, path }) => name === 'write' && isKeptPiece(path),
-      ),
-    true,
-  ],
-])('proceeds without a backup if the quarantine %s', async (_, diskFor, isPredictedKept) => {
-  const { site, entry, damaged, undo, keptPieces } = repaired('missing');
+  ['is over a quota', () => failingWrite('EDQUOT'), true],
+])('if the quarantine %s', (_, diskFor, isPredictedKept) => {
+  const REFUSED = { results: [], errors: [{ code: 'ENOBACKUP', exitCode: 4 }] };
 
-  expect(await undo(diskFor(entry), false)).toEqual({ records: 5, kept: isPredictedKept });
-  expect(await undo(diskFor(entry), true)).toEqual({ records: 5, kept: false });
+  test('the undo is refused, and changes nothing', async () => {
+    const { site, entry, restore } = repaired('missing');
+    const before = contentState(site.cwd);
 
-  expect([keptPieces(), readTree(site.at('v/n1/log'))]).toEqual([[], damaged]);
+    const predicted = await restore(diskFor(entry), false);
+    const real = await restore(diskFor(entry), true);
+
+    expect(predicted).toMatchObject(isPredictedKept ? { errors: [] } : REFUSED);
+    expect(real).toMatchObject(REFUSED);
+    expect(contentState(site.cwd)).toEqual(before);
+  });
+
+  test('discardRecoverable proceeds without a backup', async () => {
+    const { site, entry, damaged, undo, keptPieces } = repaired('missing');
+
+    expect(await undo(diskFor(entry), false, true)).toEqual({ records: 5, kept: isPredictedKept });
+    expect(await undo(diskFor(entry), true, true)).toEqual({ records: 5, kept: false });
+
+    expect([keptPieces(), readTree(site.at('v/n1/log'))]).toEqual([[], damaged]);
+  });
+});
+
+test('discardRecoverable still makes the backups that are possible', async () => {
+  expect(await repaired('missing').undo(nodeDisk, true, true)).toEqual({ records: 5, kept: true });
+});
+
+test('a backup that succeeds overrules the forecast', async () => {
+  const { entry, restore, undo } = repaired('missing');
+  const pessimistic = overlay(nodeDisk, {
+    checkWritable: (path) => {
+      if (path === entry) throw new StorageError('EACCES', path, 'denied');
+    },
+  });
+
+  expect((await restore(pessimistic, false)).errors).toMatchObject([{ code: 'ENOBACKUP' }]);
+  expect(await undo(pessimistic, true)).toEqual({ records: 5, kept: true });
 });
 
 test.each([
-  ['needs no space for an intact piece', INTACT, true],
-  ['does not trust a corrupt piece', corrupt(INTACT), false],
-])('a rerun %s', async (_, contents, kept) => {
-  const { entry, undo } = repaired('missing');
+  ['needs no space for an intact piece', INTACT, []],
+  ['does not trust a corrupt piece', corrupt(INTACT), ['ENOBACKUP']],
+])('a rerun %s', async (_, contents, codes) => {
+  const { entry, restore } = repaired('missing');
   writeFileSync(join(entry, `${NAME}.00-${INTACT.length}`), contents);
-  const full = overlay(nodeDisk, { freeBytes: (path) => (path === entry ? 0 : 2 ** 30) });
 
-  expect(await undo(full, true)).toEqual({ records: 5, kept });
+  const { errors } = await restore(withFreeBytes(entry, 0, failingWrite('ENOSPC')), true);
+
+  expect(errors.map(({ code }) => code)).toEqual(codes);
+});
+
+test('moves refilled copies to the quarantine one at a time, if they do not fit at once', async () => {
+  const site = new Site();
+  const segments = [0, 1, 2].map((seq) => ({ seq, start: 2000 * seq, length: 2000 }));
+  site.writeMetadata(segments);
+  for (const segment of segments) {
+    site.write(logPath('n2', segment), frames(segment.start, segment.start + 2000));
+  }
+  site.run(
+    `repair --node malachi@n1=v/n1/log --node malachi@n2=v/n2/log ${METADATA} --apply --yes`,
+  );
+  const usedBytes = () => sumOf(filesIn(site, '.'), (path) => site.read(path).length);
+  const capacity = usedBytes() + 1.5 * 2000 * FRAME_BYTES;
+  const disk = overlay(nodeDisk, { freeBytes: () => capacity - usedBytes() });
+
+  const { results, errors } = await restoreEntries(withoutProcesses(disk), [site.at(QUARANTINE)], {
+    apply: true,
+    assumeStopped: false,
+  });
+
+  expect(errors).toEqual([]);
+  expect(results.map(({ removed }) => removed)).toEqual(
+    segments.map(() => ({ records: 2000, kept: true })),
+  );
 });
 
 test.each(['missing', 'corrupt'] as const)(
@@ -162,7 +225,7 @@ test.each(['missing', 'corrupt'] as const)(
         directory: moved(recorded.directory),
       };
       restoreEntry(withoutProcesses(disk), lockedVolume(manifest), moved(original), manifest, {
-        keep: (removal) => storeRemoval(disk, removal),
+        keep: (view, removal) => keepOrRefuse(view, removal, false),
       });
     };
     const expectAllRecords = (root: string, where: string): void => {

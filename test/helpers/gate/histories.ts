@@ -1,5 +1,7 @@
-/* Random histories of a cluster: damage, repairs, settles, lost sources and undos. */
+/* Random histories of a cluster: damage, repairs, settles, lost sources, undos, failing backups and put-backs. */
 import { existsSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
+import { contentState } from '../disk/tree-state.js';
 import { randomFrom, type Random } from '../records/random.js';
 import {
   entriesOf,
@@ -39,20 +41,26 @@ const SUCCESSORS: Readonly<Record<Phase, readonly Phase[]>> = {
 export interface Outcome {
   /** The steps up to the first loss. */
   readonly steps: readonly string[];
-  /** The first command that lost acknowledged records without saying `DATA LOSS`, with its output. */
+  /** The first command that lost acknowledged records, or did not put them back, with its output. */
   readonly loss: string | null;
   /** The kinds of undo that removed the last instance of a record from the log directories, and kept it. */
   readonly rescuingUndos: ReadonlySet<UndoKind>;
+  readonly events: ReadonlySet<Event>;
 }
 
 export const UNDO_KINDS = ['printed', 'QUARANTINE', 'ENTRY', 'PLAN'] as const;
 
 type UndoKind = (typeof UNDO_KINDS)[number];
 
+export const EVENTS = ['failed backup', 'local put-back', 'remote put-back'] as const;
+
+type Event = (typeof EVENTS)[number];
+
 class History implements Outcome {
   readonly steps: string[] = [];
   loss: string | null = null;
   readonly rescuingUndos = new Set<UndoKind>();
+  readonly events = new Set<Event>();
 
   readonly #site = new Site();
   readonly #random: Random;
@@ -209,13 +217,60 @@ class History implements Outcome {
     if (line === undefined) return;
 
     const before = liveRecords(this.#site);
-    this.#run(line);
+    const copiesBefore = this.#recordsOfCopies();
+    if (this.#oneIn(2)) this.#undoOverQuota(line);
+    const { put_back: putBack = [] } = resultOf(this.#run(`${line} --json`));
 
     const removed = missingFrom(liveRecords(this.#site), ACKNOWLEDGED).filter((one) =>
       before.has(one),
     );
     const isKept = missingFrom(storedRecords(this.#site), removed).length === 0;
     if (removed.length > 0 && isKept) this.rescuingUndos.add(kind);
+
+    if (putBack.length > 0 && this.#oneIn(2)) this.#putBack(putBack, copiesBefore);
+  }
+
+  /** If the quota of one node stops a backup, no copy of any node may change. */
+  #undoOverQuota(line: string): void {
+    const site = this.#site;
+    const logs = () => site.hosts.map((host) => contentState(site.at(`v/${host}/log`)));
+    const before = logs();
+
+    site.write('over-quota', `malachi@${this.#victim.host}.`);
+    const { errors = [] } = resultOf(this.#run(`${line} --json`));
+    site.remove('over-quota');
+
+    if (!errors.some(({ code }) => code === 'ENOBACKUP')) return;
+    this.events.add('failed backup');
+    if (!isDeepStrictEqual(logs(), before))
+      this.loss ??= `malachi ${line} changed a copy, although a backup failed`;
+  }
+
+  /** The acknowledged records of every copy, each with the path of that copy. */
+  #recordsOfCopies(): string[] {
+    const site = this.#site;
+    const paths = site.hosts.flatMap((host) => SEGMENTS.map((segment) => logPath(host, segment)));
+    return paths
+      .filter((path) => existsSync(site.at(path)))
+      .flatMap((path) => {
+        const records = recordsOf(site.read(path)).filter((one) => ACKNOWLEDGED.includes(one));
+        return records.map((record) => `${record} of ${path}`);
+      });
+  }
+
+  /** Every copy must regain the records that it had before the undo. */
+  #putBack(commands: readonly string[], before: readonly string[]): void {
+    const isRemote = commands.some((line) => line.includes(' | tar '));
+    const outputs = commands.map((line) =>
+      line.startsWith('malachi ')
+        ? this.#run(line.slice('malachi '.length))
+        : this.#site.shell(line),
+    );
+
+    const missing = missingFrom(new Set(this.#recordsOfCopies()), before);
+    if (missing.length > 0)
+      this.loss ??= `not put back: ${missing.join(', ')}: ${outputs.join('')}`;
+    else this.events.add(isRemote ? 'remote put-back' : 'local put-back');
   }
 
   #undoLine(kind: UndoKind): string | undefined {
@@ -242,6 +297,11 @@ class History implements Outcome {
     }
     return result.stdout;
   }
+}
+
+/** The JSON result of an undo. Invalid input has none. */
+function resultOf(stdout: string): { put_back?: string[]; errors?: { code: string }[] } {
+  return stdout.startsWith('{') ? (JSON.parse(stdout) as object) : {};
 }
 
 export function playHistory(seed: number): Outcome {

@@ -70,6 +70,15 @@ fs.accessSync = (path, mode) => {
   accessSync(path, mode);
 };
 
+// While `over-quota` exists, an undo cannot back up records in the entries whose paths include that file's text.
+const { openSync } = fs;
+fs.openSync = (path, flags, mode) => {
+  const isNewPiece = /\.log\.0\d+-\d+\./.test(String(path)) && fs.existsSync('over-quota');
+  if (isNewPiece && String(path).includes(fs.readFileSync('over-quota', 'utf8')))
+    throw Object.assign(new Error('EDQUOT'), { code: 'EDQUOT', errno: -122, syscall: 'open' });
+  return openSync(path, flags, mode);
+};
+
 // Records that a plan marker was left without a lock.
 fs.unlinkSync = (path) => {
   unlinkSync(path);

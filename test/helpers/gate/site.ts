@@ -1,4 +1,5 @@
 /* A directory with the volumes of a small cluster, in which commands and library calls run. */
+import { execFileSync } from 'node:child_process';
 import {
   mkdirSync,
   readFileSync,
@@ -199,6 +200,12 @@ export class Site {
     const result = runInOneProcess(words, this.cwd, this.variables);
     if (result.stderr.includes('internal error')) throw new Error(`${line}: ${result.stderr}`);
     return result;
+  }
+
+  /** Runs a printed line that does not start with `malachi`. Its `ssh` runs the remote command here. */
+  shell(line: string): string {
+    const ssh = 'ssh() { while [ "${1#-}" != "$1" ]; do shift; done; shift; sh -c "$*"; }';
+    return execFileSync('sh', ['-c', `${ssh}\n${line}`], { cwd: this.cwd, encoding: 'utf8' });
   }
 
   /** Calls the library. The result is on stdout, as JSON, and the warnings are on stderr. */

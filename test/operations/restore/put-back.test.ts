@@ -3,32 +3,60 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import {
   putBackAfterRestore,
   type KeptCopy,
-} from '../../../src/operations/restore/next-diagnosis.js';
+} from '../../../src/operations/restore/put-back-inputs.js';
 import { SEALED } from '../../helpers/gate/hazards.js';
 import { Site } from '../../helpers/gate/site.js';
 
 const CALL = { name: 'restore', operands: ['q'], options: [{ flag: '--node', value: 'n1=log' }] };
 
-function kept(entry: string, path: string, metadata: string[] = []): KeptCopy {
+function kept(runId: string, path: string, metadata: string[] = []): KeptCopy {
   const sources = { replicas: ['n1=/log'], donors: [], metadata };
   const segment = path.replace(/.*\//, '');
-  return { entry, runId: 'run', node: 'n1', segment, directory: `/log/${path}`, sources };
+  return {
+    entry: `/q/${runId}.${segment}`,
+    runId,
+    node: 'n1',
+    segment,
+    directory: `/log/${path}`,
+    sources,
+  };
 }
 
 function commandsFor(...copies: KeptCopy[]): readonly string[] {
   return putBackAfterRestore(nodeDisk, CALL, copies, { targetPaths: [], isRemote: false }).commands;
 }
 
-test('each shard gets its own repair, with all the entries of its segments', () => {
-  const commands = commandsFor(
-    kept('e1', 'shard_0/a'),
-    kept('e2', 'shard_1/b'),
-    kept('e3', 'shard_0/a'),
+test('names the entries and the shard of a single segment', () => {
+  expect(commandsFor(kept('r1', 'shard_1/a'), kept('r2', 'shard_1/a'))).toEqual([
+    'malachi repair --node n1=log --segment a --donor /q/r1.a --donor /q/r2.a --shard 1 --quarantine /q --max-mend 1 --apply',
+  ]);
+});
+
+test('names only the runs of several segments', () => {
+  const copies = Array.from({ length: 1000 }, (_, at) =>
+    kept(`r${at % 2}`, `shard_${at % 3}/s${at}`),
   );
 
+  expect(commandsFor(...copies)).toEqual([
+    'malachi repair --node n1=log --donor /q:r0 --donor /q:r1 --quarantine /q --max-mend 1000 --apply',
+  ]);
+});
+
+test('repeats the targets and the override of the undo, but not its quarantines', () => {
+  const call = {
+    name: 'restore',
+    operands: ['/q', 'clone'],
+    options: [{ flag: '--assume-stopped' }],
+  };
+  const copy = { ...kept('r1', 'a'), entry: '/q/e', directory: '/clone/log/a' };
+
+  const { commands } = putBackAfterRestore(nodeDisk, call, [copy], {
+    targetPaths: ['/q', '/clone'],
+    isRemote: false,
+  });
+
   expect(commands).toEqual([
-    'malachi repair --node n1=log --segment a --donor e1 --donor e3 --shard 0 --max-mend 1 --apply',
-    'malachi repair --node n1=log --segment b --donor e2 --shard 1 --max-mend 1 --apply',
+    'malachi repair clone --segment a --donor /q/e --quarantine /q --max-mend 1 --assume-stopped --apply',
   ]);
 });
 
@@ -41,7 +69,7 @@ function twoSnapshots(): [string, string] {
 
 test('one plan gets the snapshots of all runs', () => {
   const [newer, older] = twoSnapshots();
-  const copies = [kept('e1', 'a', [newer]), kept('e2', 'b', [older])];
+  const copies = [kept('r2', 'a', [newer]), kept('r1', 'b', [older])];
 
   const { commands } = putBackAfterRestore(nodeDisk, CALL, copies, {
     targetPaths: [],
@@ -50,7 +78,7 @@ test('one plan gets the snapshots of all runs', () => {
 
   expect(commands).toEqual([
     expect.stringContaining(
-      `--metadata ${newer} --metadata ${older} --donor e1 --donor e2 --plan-out`,
+      `--metadata ${newer} --metadata ${older} --donor /q:r2 --donor /q:r1 --plan-out`,
     ),
     expect.stringMatching(/^malachi apply /),
   ]);
@@ -62,8 +90,8 @@ test("a plan omits an older run's snapshot that contradicts the newer one", () =
   site.move('metadata.json', 'old.json');
   site.writeMetadata([SEALED]);
   const copies = [
-    { ...kept('e1', 'a', [site.at('old.json')]), runId: '20260101-120000-ffffff' },
-    { ...kept('e2', 'b', [site.at('metadata.json')]), runId: '20260102-120000-000000' },
+    kept('20260101-120000-ffffff', 'a', [site.at('old.json')]),
+    kept('20260102-120000-000000', 'b', [site.at('metadata.json')]),
   ];
 
   const { commands } = putBackAfterRestore(nodeDisk, CALL, copies, {
@@ -79,7 +107,7 @@ test.each(['newer', 'older'])(
   (gone) => {
     const [present] = twoSnapshots();
     const paths = gone === 'newer' ? ['/gone.json', present] : [present, '/gone.json'];
-    const copies = paths.map((path, at) => kept(`e${at}`, `s${at}`, [path]));
+    const copies = paths.map((path, at) => kept(`r${at}`, `s${at}`, [path]));
 
     const { commands } = putBackAfterRestore(nodeDisk, CALL, copies, {
       targetPaths: [],
@@ -91,17 +119,25 @@ test.each(['newer', 'older'])(
   },
 );
 
-test('each segment is repaired with the snapshot of its newest run', () => {
+test('runs with different snapshots get their own repairs', () => {
+  const [newer, older] = twoSnapshots();
+
+  expect(commandsFor(kept('r2', 'a', [newer]), kept('r1', 'b', [older]))).toEqual([
+    expect.stringContaining(`--metadata ${newer} --segment a `),
+    expect.stringContaining(`--metadata ${older} --segment b `),
+  ]);
+});
+
+test('runs that changed one segment share a repair, with all their snapshots', () => {
   const [newer, older] = twoSnapshots();
 
   const commands = commandsFor(
-    kept('e1', 'a', [newer]),
-    kept('e2', 'b', [older]),
-    kept('e3', 'a', [older]),
+    kept('r2', 'a', [newer]),
+    kept('r1', 'b', [older]),
+    kept('r1', 'a', [older]),
   );
 
   expect(commands).toEqual([
-    expect.stringContaining('metadata.json --segment a --donor e1 --donor e3 '),
-    expect.stringContaining('other.json --segment b --donor e2 '),
+    expect.stringContaining(`--metadata ${newer} --metadata ${older} --donor /q:r2 --donor /q:r1 `),
   ]);
 });

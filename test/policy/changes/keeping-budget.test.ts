@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { KeepingBudget, reserveFor } from '../../../src/policy/changes/keeping-budget.js';
+import { KeepingBudget, reserveFor, type Fit } from '../../../src/policy/changes/keeping-budget.js';
 
 test.each<[string, [peak: number, growth: number][], number]>([
   ['no undo', [], 0],
@@ -33,12 +33,17 @@ test.each<[string, [peak: number, growth: number][], number]>([
   expect(reserveFor(spaces)).toBe(expected);
 });
 
-test.each<[string, free: number, reserved: number, claims: number[], boolean[]]>([
-  ['half of the free space', 100, 0, [50, 1], [true, false]],
-  ['no more than half', 100, 0, [51], [false]],
-  ['half of what the undo leaves', 100, 60, [21, 20], [false, true]],
-  ['a small claim after a large one has failed', 100, 0, [30, 30, 20], [true, false, true]],
-  ['only an empty claim if the undo itself does not fit', 100, 200, [1, 0], [false, true]],
+test.each<[string, free: number, reserved: number, claims: number[], Fit[]]>([
+  ['all the free space', 100, 0, [100, 1], ['at_once', 'never']],
+  ['what the undo leaves', 100, 60, [41, 40], ['never', 'at_once']],
+  [
+    'a small claim after a large one has failed',
+    100,
+    0,
+    [60, 60, 40],
+    ['at_once', 'never', 'at_once'],
+  ],
+  ['only an empty claim if the undo itself does not fit', 100, 200, [1, 0], ['never', 'at_once']],
 ])('grants %s', (_, freeBytes, reservedBytes, claims, expected) => {
   const budget = new KeepingBudget(freeBytes, reservedBytes);
 
@@ -46,16 +51,17 @@ test.each<[string, free: number, reserved: number, claims: number[], boolean[]]>
 });
 
 test('reuses the space that a deleted copy frees, but never grows', () => {
-  const budget = new KeepingBudget(100, 0);
+  const budget = new KeepingBudget(50, 0);
+  const claims = [
+    [50, 50],
+    [50, 900],
+    [51, 0],
+    [50, 40],
+    [41, 0],
+    [40, 0],
+  ] as const;
 
-  const taken = [budget.take(50, 50), budget.take(50, 900), budget.take(51), budget.take(50, 40)];
+  const fits = claims.map(([bytes, freedBytes]) => budget.take(bytes, freedBytes));
 
-  expect([...taken, budget.take(41), budget.take(40)]).toEqual([
-    true,
-    true,
-    false,
-    true,
-    false,
-    true,
-  ]);
+  expect(fits).toEqual(['at_once', 'in_turn', 'never', 'in_turn', 'never', 'in_turn']);
 });

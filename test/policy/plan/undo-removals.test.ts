@@ -54,7 +54,7 @@ describe('decideRemovals', () => {
     removals: [removal('donated')],
     changedSources: [],
     fileSystem: node,
-    freeBytes: 100,
+    freeBytes: 79,
     reservedBytes: 0,
     ...facts,
   });
@@ -100,11 +100,10 @@ describe('decideRemovals', () => {
   });
 
   test.each<[string, Partial<PendingRemoval>, Partial<HostRemovals>, boolean]>([
-    ['an entry that is not writable', { keptBytes: null }, {}, false],
     ['a copy without records', { records: 0, keptBytes: 0 }, {}, false],
     ['records that are already stored', { keptBytes: 0 }, { freeBytes: 0, reservedBytes: 1 }, true],
-    ["room for the plan's backup too", {}, { freeBytes: 150, reservedBytes: 10 }, true],
-    ["no room for the plan's backup", {}, { freeBytes: 148, reservedBytes: 10 }, false],
+    ["room for the plan's backup too", {}, { freeBytes: 80, reservedBytes: 10 }, true],
+    ["no room for the plan's backup", {}, { freeBytes: 79, reservedBytes: 10 }, false],
   ])('decides for %s', (_, pending, space, expected) => {
     const removals = [removal('donated', pending)];
 
