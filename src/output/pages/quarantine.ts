@@ -12,6 +12,8 @@ import { applyText, failedPathsText } from './change-lines.js';
 import { valuesOf } from '../../policy/common/command-call.js';
 
 const MAX_LISTED_SEGMENTS = 3;
+/** A put-back of version 0.13.0 recorded a donor for each copy. */
+const MAX_LISTED_DONORS = 10;
 
 const entriesText = (entries: number): string => count(entries, 'entry', 'entries');
 
@@ -33,6 +35,11 @@ const INTERRUPTED_PRUNE = 'A prune was interrupted. Run it again to finish delet
 function renderRun(run: ListedRun, { style }: RunView): string {
   const { id, startedAt, user, host, command, sources, plan } = run;
   const segments = firstOf(run.segments, MAX_LISTED_SEGMENTS, (rest) => `${rest} more`);
+  const donors = firstOf(
+    sources?.donors ?? [],
+    MAX_LISTED_DONORS,
+    (rest) => `${number(rest)} more (see --json)`,
+  );
   const fields: [label: string, values: readonly string[]][] = [
     ['Started', [startedAt]],
     ['User', user === null ? [] : [`${user} on ${host}`]],
@@ -41,7 +48,7 @@ function renderRun(run: ListedRun, { style }: RunView): string {
     ['Resumed', run.resumed],
     ['Undid', run.undid ?? []],
     ['Replicas', sources?.replicas ?? []],
-    ['Donors', sources?.donors ?? []],
+    ['Donors', donors],
     ['Metadata', sources?.metadata ?? []],
     ['Segments', [segments.join(', ')]],
     ['Backups', run.undid ? [] : [`${entriesText(run.entries)}, ${bytesInUnits(run.bytes)}`]],
