@@ -31,6 +31,7 @@ const BENCHMARKS = {
   scrub: ['False positives of scrub beside a writer', '0'],
   segments: ['Time and memory of each command on many segments', '10'],
   speed: ['diagnose and inspect with a warm and a cold cache, beside cat', '0.1 1'],
+  undo: ['The growth of restore, its put-back and the quarantine commands', '1 2'],
 };
 
 function run(name, args, options) {
