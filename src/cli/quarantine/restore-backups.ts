@@ -18,7 +18,7 @@ import { restoreEntries, type RestoreResult } from '../../operations/restore/res
 import { removalPrompt, warnOfUnkeptRecords } from '../../output/pages/removed-records.js';
 import { removalsOf, renderRestoration } from '../../output/pages/restore.js';
 import type { OrderConflict } from '../../policy/changes/run-order.js';
-import { withoutOptions } from '../../policy/common/command-call.js';
+import { withoutOptions, type CommandCall } from '../../policy/common/command-call.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import type { Context } from '../context.js';
 import type { ApplyOptions } from '../options/changing.js';
@@ -68,7 +68,9 @@ export async function restoreBackups(
         ...restored,
         ...(putBack.commands.length > 0 && { putBack: putBack.commands }),
       };
-      return completeResult(whole, (one, view) => renderRestoration(one, view, diagnosis()));
+      return completeResult(whole, (one, view) =>
+        renderRestoration(one, { ...view, call: typedCall(context, options) }, diagnosis()),
+      );
     },
     changes: ({ results }) => results.filter(({ files }) => files.length > 0).length,
     question: (_, preview) =>
@@ -107,7 +109,8 @@ async function restore(
 ): Promise<{ readonly restored: RestoreResult; readonly kept: readonly KeptCopy[] }> {
   const { runs, ignoreFormat, assumeStopped, discardRecoverable } = options;
   const request = { runs, ignoreFormat, assumeStopped, discardRecoverable, record, apply };
-  const refuse = (conflict: OrderConflict) => newerRunProblem(context.call, conflict);
+  const refuse = (conflict: OrderConflict) =>
+    newerRunProblem(typedCall(context, options), conflict);
   const keptIn = ({ results }: RestoreResult) =>
     results.filter(({ hasRemovedRecords }) => apply && hasRemovedRecords);
 
@@ -141,6 +144,15 @@ async function restore(
   const recordedPathsOnly = includesNodes && cluster.isFromEnvironment;
   const restored = await quarantines.restore({ ...request, recordedPathsOnly }, refuse, preview);
   return { restored, kept: await keptOnHosts(quarantines, keptIn(restored)) };
+}
+
+/**
+ * The call for a printed `restore`. Printing `MALACHI_CLUSTER` as `--cluster` would name its volumes, and so direct
+ * the undo of a rehearsal to the live ones.
+ */
+function typedCall({ call }: Context, { cluster }: RestoreOptions): CommandCall {
+  if (!cluster.isFromEnvironment) return call;
+  return { ...call, options: call.options?.filter((option) => option.cluster === undefined) ?? [] };
 }
 
 function runSourcesOf(disk: Disk, entry: string): RunSources | null {

@@ -25,9 +25,9 @@ function refusal(action: Action, { entry }: RefusedBackup, reason: string): Refu
   return new RefusedError(code, `${entry}: refused, ${reason}`);
 }
 
-function locationAdvice({ node }: RefusedBackup): string {
+function locationAdvice({ node }: Pick<RefusedBackup, 'node'>): string {
   const option = node === null ? 'a single --node NAME' : `--node ${node}`;
-  return `give its current location with ${option}=DIR`;
+  return `give its current location with ${option}=DIR, or as a target or with --cluster FILE for another host`;
 }
 
 export function missingVolume(backup: RefusedBackup): RefusedError {
@@ -39,7 +39,7 @@ export function missingVolume(backup: RefusedBackup): RefusedError {
 
 export function missingGivenVolume({ node, root }: NodeRoot): InvalidInputError {
   return new InvalidInputError(
-    `${root}: expected the log directory of ${node}, found no directory`,
+    `${root}: expected the log directory of ${node}, found no directory. If it has moved, ${locationAdvice({ node })}`,
     'ENOENT',
   );
 }

@@ -20,7 +20,7 @@ export function noBackup(path: string, records: number, cause: string): RefusedE
     SPACE_ADVICE[cause] ?? 'make the quarantine writable, or run the command as its owner';
   return new RefusedError(
     NO_BACKUP,
-    `${path}: refused, the undo cannot back up ${count(records, 'record')} that it would remove (${cause}): ${advice}. ` +
+    `${path}: refused, the undo cannot back up ${count(records, 'record')} that it would remove (${cause}). To proceed, ${advice}. ` +
       `${DATA_LOSS}to undo without that backup instead, add --discard-recoverable`,
   );
 }

@@ -1,7 +1,7 @@
 /* Undoes a plan on its checked hosts, and accounts for the records that this removes. */
 import { count } from '../../basics/counting.js';
 import { groupBy, sumOf } from '../../basics/lists.js';
-import { noBackup } from '../../engine/quarantine/removal-backups.js';
+import { NO_BACKUP, noBackup } from '../../engine/quarantine/removal-backups.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import { countChanges } from '../../policy/plan/copy-files.js';
 import {
@@ -34,8 +34,8 @@ export interface PreparedUndo extends UndoRemovals {
 export const NO_UNDO: PreparedUndo = { withoutSource: [], removals: [], errors: [] };
 
 /**
- * Has every host back up the records that may have no other source. A dry run predicts the result. With
- * `discardRecoverable`, each host instead backs up what fits while it undoes its copies.
+ * Has every host back up the records that may have no other source. A dry run predicts the result.
+ * With `discardRecoverable`, only the backups that should fit are tried, and their failure stops nothing.
  */
 export async function prepareUndo(
   controller: Controller,
@@ -44,21 +44,22 @@ export async function prepareUndo(
 ): Promise<PreparedUndo> {
   const found = hosts.flatMap((host) => removalsOn(request, host, hosts) ?? []);
   const forecast = decideRemovals(recordSourcesOf(request.plan), found);
-  if (request.discardRecoverable) return { ...forecast, errors: [] };
+  const { apply, discardRecoverable } = request;
+  const isBackedUp = (one: PlanRemoval): boolean =>
+    discardRecoverable ? one.kept : needsBackup(one);
 
-  const needed = groupBy(forecast.removals.filter(needsBackup), ({ node }) => node);
+  const byNode = groupBy(forecast.removals.filter(isBackedUp), ({ node }) => node);
   const pending = hosts.flatMap((host) => {
-    const removals = needed.get(host.body.plan.node);
+    const removals = byNode.get(host.body.plan.node);
     const space = found.find(({ node }) => node === host.body.plan.node);
     return removals && space ? { ...host, removals, reservedBytes: space.reservedBytes } : [];
   });
 
-  const errors = request.apply
-    ? await backUp(controller, pending)
-    : pending.flatMap(predictRefusal);
+  const failures = apply ? await backUp(controller, pending) : pending.flatMap(predictRefusal);
+  const errors = failures.filter(({ code }) => !discardRecoverable || code !== NO_BACKUP);
   if (errors.length > 0) return { ...NO_UNDO, errors };
 
-  const removals = forecast.removals.map((one) => ({ ...one, kept: needsBackup(one) }));
+  const removals = forecast.removals.map((one) => ({ ...one, kept: isBackedUp(one) }));
   return { ...forecast, removals, errors };
 }
 

@@ -34,7 +34,7 @@ import { offeringPlan, withAdvice, withWaysOn } from './advise.js';
 import { keepingCall, planAdvice } from './plan-advice.js';
 import { applyCall, planCommands, type PlanInvocation } from './plan-commands.js';
 import { planContentsOf, segmentsToFill, trustableSegments } from './plan-contents.js';
-import { planDonors } from './plan-donors.js';
+import { planDonors, segmentsToPutBack } from './plan-donors.js';
 import { openSteps, refine } from './staged-findings.js';
 import { checkPlanPlace, identifyPlan, writePlanFile, type PlanPlace } from './plan-file.js';
 import {
@@ -46,7 +46,7 @@ import {
 } from './rebuild-raft.js';
 import { withScratch } from './scratch.js';
 import { stageSegments } from './stage-segments.js';
-import { dropTrustedDoubts } from './staged-repair.js';
+import { dropExpiryDoubts, dropTrustedDoubts } from './staged-repair.js';
 import { surveyHosts, withResurvey } from '../hosts/survey-hosts.js';
 import { DiscardedRecords } from './discarded-records.js';
 import type { SegmentUnproven } from '../../policy/model/unproven.js';
@@ -240,6 +240,8 @@ async function planSegments(
   const removed =
     rebuild && choices.salvageRaft ? segmentsToRemove(rebuild.groups, examined) : new Set<string>();
   const rough = afterRemoval(examined, removed);
+  const putBack = await segmentsToPutBack(controller, request);
+  dropExpiryDoubts(rough, putBack);
   const trusted = dropTrustedDoubts(rough, choices);
   const outline = conclude(disk, survey.request, rough);
   const awaited = new Set(neededStrayFiles(rough.cluster.comparison).map(({ segment }) => segment));
@@ -257,7 +259,7 @@ async function planSegments(
   try {
     const inputs = { survey, examination: rough, diagnosis: outline, scratch, stagingBytes };
     const outputs = { blocks, discarded };
-    const selection = { choices, donors, removed, trusted };
+    const selection = { choices, donors, removed, trusted, putBack };
     const staged = await stageSegments(controller, { ...inputs, ...selection, ...outputs });
     const examination = refine(rough, staged);
     const diagnosis = conclude(disk, survey.request, examination);

@@ -8,6 +8,16 @@ import type { PlanInvocation } from './plan-commands.js';
 import { DonorArchives } from '../../engine/donors/donor-archives.js';
 import type { Donor } from '../../engine/donors/donors.js';
 import { loadDonors } from '../../engine/donors/load-donors.js';
+import { splitDonors } from '../../engine/donors/run-donors.js';
+
+/** The segments whose removed records a `QUARANTINE:RUN` donor has. */
+export async function segmentsToPutBack(
+  { disk }: Controller,
+  { donors = [] }: PlanInvocation,
+): Promise<Set<string>> {
+  const { entries } = await splitDonors(disk, donors);
+  return new Set(entries.map(({ segment }) => segment));
+}
 
 /**
  * Returns the donors of the segments that may lack records.

@@ -69,6 +69,8 @@ export interface StagingRequest {
   readonly removed: ReadonlySet<string>;
   /** The segments whose refusal `--trust-metadata` overrides. */
   readonly trusted: readonly string[];
+  /** The segments whose removed records a `QUARANTINE:RUN` donor puts back. */
+  readonly putBack: ReadonlySet<string>;
   /** Receives the blocks of the repaired files. */
   readonly blocks: BlockWriter;
   readonly discarded: DiscardedRecords;
@@ -147,7 +149,13 @@ export async function stageSegments(
     // Blank tails do not justify worker threads, which would read them from the real disk.
     const minParallelBytes = MIN_PARALLEL_BYTES + staging.blankBytes;
     const runner = autoRunner(disk, controller.jobs, undefined, minParallelBytes);
-    const run = { staging, request: { ...staged, donorsBySegment: donors }, choices, runner };
+    const run = {
+      staging,
+      request: { ...staged, donorsBySegment: donors },
+      choices,
+      putBack: request.putBack,
+      runner,
+    };
     const first = await diagnoseStaged(run);
     const effective = await findEffectiveOptions(run, first, batch);
     const last = await repairStaged(run, first, effects);

@@ -33,6 +33,8 @@ export interface StagedRun {
   /** For the staged nodes and the segments of the batch. */
   readonly request: DiagnoseRequest;
   readonly choices: PlanChoices;
+  /** The segments whose removed records a `QUARANTINE:RUN` donor puts back. */
+  readonly putBack: ReadonlySet<string>;
   readonly runner: JobRunner;
 }
 
@@ -54,8 +56,21 @@ export async function diagnoseStaged(
   };
   const request = { ...run.request, assumed };
   const examination = await examine(staging.disk, request, runner);
+  dropExpiryDoubts(examination, run.putBack);
   const trusted = dropTrustedDoubts(examination, choices);
   return { trusted, examination, diagnosis: conclude(staging.disk, request, examination) };
+}
+
+/**
+ * An undo that deletes the last copy of a range's oldest segment makes it look expired. Its put-back explains the
+ * absence, as it does for `repair`. A proven deletion still counts.
+ */
+export function dropExpiryDoubts({ review }: Examination, putBack: ReadonlySet<string>): void {
+  for (const [segment, expiry] of review.expiries) {
+    if (expiry === 'deleted' || !putBack.has(segment)) continue;
+    review.expiries.delete(segment);
+    if (review.staleness.get(segment) === 'expired') review.staleness.delete(segment);
+  }
 }
 
 /** Returns the segments that had such a doubt. */

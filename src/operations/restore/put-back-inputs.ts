@@ -81,7 +81,7 @@ export function putBackAfterRestore(
     }
 
     for (const group of groupByMetadata(copies)) {
-      commands.push(putBackLocally(group, diagnosisOf(group), overrides));
+      commands.push(putBackLocally(disk, group, diagnosisOf(group), overrides));
     }
     const nodesOfRun = recordedNodes(itemAt(copies, 0).sources);
     lacksPeers ||= countLocalNodes(disk, volumes) < nodesOfRun.length;

@@ -4,13 +4,16 @@
  */
 import { randomBytes } from 'node:crypto';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { shellWord } from '../../basics/safe-text.js';
 import type { Disk } from '../../disk/disk.js';
 import { requireWritable } from '../../engine/commit/writable.js';
+import { directoriesIn } from '../../engine/copies/find-volumes.js';
+import { hasKeptPieces } from '../../engine/quarantine/kept-pieces.js';
+import { creatorOf, readManifest } from '../../engine/quarantine/quarantine-manifest.js';
 import { quarantineOfEntry } from '../../engine/quarantine/quarantine-name.js';
-import { isStorageError, orNull } from '../../errors.js';
+import { isExpected, isStorageError, orNull } from '../../errors.js';
 import { shardOf } from '../../format/layout/names.js';
 import {
   optionsOf,
@@ -48,6 +51,7 @@ const FETCHED_DIRECTORY = 'put-back.donors';
  * @param overrides those of the undo, which the repair needs too.
  */
 export function putBackLocally(
+  disk: Disk,
   kept: readonly KeptEntry[],
   diagnosis: CommandCall,
   overrides: readonly GivenOption[],
@@ -56,7 +60,7 @@ export function putBackLocally(
   const segments = new Set(kept.map(({ segment }) => segment));
   const options = [
     ...inputs,
-    ...(segments.size === 1 ? entryOptions(kept) : runOptions(kept)),
+    ...(segments.size === 1 ? entryOptions(kept) : [...runOptions(kept), ...narrowing(disk, kept)]),
     { flag: '--quarantine', value: quarantineOfEntry(itemAt(kept, 0).entry) },
     // The default limit takes many missing copies, or an empty log directory, for an unmounted volume.
     { flag: '--max-mend', value: `${segments.size}` },
@@ -75,6 +79,24 @@ function entryOptions(kept: readonly KeptEntry[]): GivenOption[] {
     ...optionsOf('--donor', new Set(kept.map(({ entry }) => entry))),
     ...optionsOf('--shard', shard === null ? [] : [`${shard}`]),
   ];
+}
+
+/** Lists the segments only if the runs have removed records of others, because an earlier undo took a part of them. */
+function narrowing(disk: Disk, kept: readonly KeptEntry[]): GivenOption[] {
+  const segments = new Set(kept.map(({ segment }) => segment));
+  const runIds = new Set(kept.map(({ runId }) => runId));
+  const own = new Set(kept.map(({ entry }) => resolve(entry)));
+
+  const isOfOtherSegment = (entry: string): boolean => {
+    if (own.has(entry) || !hasKeptPieces(disk, entry)) return false;
+    const manifest = readManifest(disk, entry);
+    return runIds.has(creatorOf(entry, manifest).id) && !segments.has(manifest.segment);
+  };
+  const directories = new Set([...own].map((entry) => dirname(entry)));
+  const hasOthers = [...directories]
+    .flatMap((directory) => orNull(() => directoriesIn(disk, directory), isExpected) ?? [])
+    .some((entry) => orNull(() => isOfOtherSegment(entry), isExpected));
+  return optionsOf('--segment', hasOthers ? segments : []);
 }
 
 /** @param fetched the local directory with the entries of other hosts. */
@@ -133,9 +155,12 @@ function scratchDirectory(disk: Disk): string | null {
   return join(tmpdir(), `malachi-put-back-${randomBytes(6).toString('hex')}`);
 }
 
-/** Copies the directory that has the entry. With `-o`, the copies belong to the local user. */
+/** Packs the manifests and the removed records below the directory `$0`. A quarantine can have much more. */
+const PACK = 'cd "$0" && find . -name manifest.json -o -name "*.log.0[0-9]*" | tar -cf - -T -';
+
+/** Copies from the directory that has the entry. With `-o`, the copies belong to the local user. */
 function fetchCommand({ host, entry }: KeptEntry, destination: string): string {
-  const pack = ['tar', '-cf', '-', '-C', dirname(entry), '.'];
+  const pack = ['sh', '-c', PACK, dirname(entry)];
   const unpack = ['tar', '-xof', '-', '-C', destination];
   return [host?.programLine(pack) ?? pack, unpack]
     .map((words) => words.map(shellWord).join(' '))

@@ -34,15 +34,22 @@ export function mayRemoveRecords({ manifest }: FoundEntry): boolean {
 /** Receives the removals in the order of the undo, each with a disk that shows the copy as it is at that point. */
 export class RecordKeeper {
   readonly #disk: Disk;
+  readonly #mayDiscard: boolean;
   readonly #undos: ReadonlyMap<string, MeasuredUndo>;
   readonly #budgets = new Map<string, KeepingBudget>();
+  readonly #fits = new Map<string, Fit>();
   readonly #backups = new RemovalBackups();
 
-  /** Measures the free space before anything changes, so that a dry run and the real run decide alike. */
-  constructor(disk: Disk, backups: readonly FoundEntry[]) {
+  /**
+   * Measures the free space before anything changes, so that a dry run and the real run decide alike.
+   *
+   * @param mayDiscard the undo proceeds without the backups that fail.
+   */
+  constructor(disk: Disk, backups: readonly FoundEntry[], mayDiscard: boolean) {
     // An entry that cannot be measured fails when it is restored.
     const undos = backups.flatMap((one) => orNull(() => measure(disk, one), isExpected) ?? []);
     this.#disk = disk;
+    this.#mayDiscard = mayDiscard;
     this.#undos = new Map(undos.map((undo) => [undo.entry, undo]));
 
     const undosByDevice = groupBy(undos, ({ device }) => device);
@@ -56,33 +63,29 @@ export class RecordKeeper {
     }
   }
 
-  /** The hook for the pass that restores the entries, or predicts that. */
-  hookFor({
-    apply,
-    discardRecoverable,
-  }: {
-    readonly apply: boolean;
-    readonly discardRecoverable?: boolean;
-  }): KeepRecords {
-    if (!apply) return (_, removal) => this.#predict(removal);
-    if (!discardRecoverable) return (disk, removal) => keepOrRefuse(disk, removal, false);
-    // The operator needs the undo more than the backups, so they must not take its space.
-    return (disk, removal) => this.#take(removal) !== 'never' && keepOrRefuse(disk, removal, true);
-  }
-
-  #predict(removal: Removal): boolean {
+  /** For a dry run. Returns whether the backup should succeed. */
+  readonly predict: KeepRecords = (_, removal) => {
     const denial = failureOf(() => requireStorable(this.#disk, removal));
-    const cause = denial ?? (this.#take(removal) === 'never' ? 'ENOSPC' : null);
-    if (cause !== null) this.#backups.fail(removal, cause);
+    const cause = denial ?? (this.#fitOf(removal) === 'never' ? 'ENOSPC' : null);
+    if (cause !== null && !this.#mayDiscard) this.#backups.fail(removal, cause);
     return cause === null;
+  };
+
+  /** Precedes the first change. By default, it also tries a backup that should not fit, because the write decides. */
+  keepAhead(disk: Disk, removal: Removal): void {
+    if (this.#fitOf(removal) === 'in_turn') return;
+
+    const budget = this.#budgetOf(removal);
+    if (this.#mayDiscard) this.keep(disk, removal);
+    else this.#backups.store(disk, removal, budget ? budget.reservedBytes : 0);
   }
 
-  /** Precedes the first change. It also tries a backup that is predicted to fail, because the write decides. */
-  keepAhead(disk: Disk, removal: Removal): void {
-    if (this.#take(removal) === 'in_turn') return;
-    const budget = this.#budgetOf(removal);
-    this.#backups.store(disk, removal, budget ? budget.reservedBytes : 0);
-  }
+  /** Precedes each removal. It makes the backup if `keepAhead` has not. */
+  readonly keep: KeepRecords = (disk, removal) => {
+    // The operator needs the undo more than the backups, so they must not take its space.
+    if (this.#mayDiscard && this.#fitOf(removal) === 'never') return false;
+    return keepOrRefuse(disk, removal, this.#mayDiscard);
+  };
 
   /** Ends a dry run, or the pass of `keepAhead`. Returns the refusal of the undo, if there is one. */
   finish(): Problem[] {
@@ -93,11 +96,17 @@ export class RecordKeeper {
     return this.#budgets.get(deviceOf(this.#disk, entry));
   }
 
-  #take(removal: Removal): Fit {
-    const undo = this.#undos.get(removal.entry);
-    const isSameDevice = undo?.device === deviceOf(this.#disk, removal.entry);
+  /** Each entry claims its space once. */
+  #fitOf(removal: Removal): Fit {
+    const { entry, bytes } = removal;
+    const undo = this.#undos.get(entry);
+    const isSameDevice = undo?.device === deviceOf(this.#disk, entry);
     const freedBytes = isSameDevice ? Math.max(0, -undo.growthBytes) : 0;
-    return this.#budgetOf(removal)?.take(removal.bytes, freedBytes) ?? 'at_once';
+
+    const fit =
+      this.#fits.get(entry) ?? this.#budgetOf(removal)?.take(bytes, freedBytes) ?? 'at_once';
+    this.#fits.set(entry, fit);
+    return fit;
   }
 }
 

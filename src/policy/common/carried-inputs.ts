@@ -20,14 +20,19 @@ export function carriedInputs(
 
 /**
  * The donors of a repair that the next plan repeats. Without them, it would offer to give up the records that they
- * still have. After a complete repair, only those from a quarantine remain, because any other may lack a segment
- * name. None remains after `--prefer`, whose conflict would return.
+ * still have.
  *
  * @param isResolved the repair has left no finding.
  */
 export function carriedDonors(call: CommandCall, isResolved: boolean): string[] {
-  const donors = valuesOf(call, '--donor');
-  if (!isResolved) return donors;
-  if (hasOption(call, '--prefer')) return [];
-  return donors.filter((name) => parseRunDonor(name) ?? QUARANTINE_ENTRY_SUFFIX.test(name));
+  // The conflict that the preference has resolved would return.
+  if (isResolved && hasOption(call, '--prefer')) return [];
+
+  // A plan refuses a donor without a segment name, which `repair` accepts beside a single `--segment`.
+  const takesAll = !isResolved && valuesOf(call, '--segment').length !== 1;
+  return valuesOf(call, '--donor').filter((name) => takesAll || isInQuarantine(name));
+}
+
+function isInQuarantine(donor: string): boolean {
+  return parseRunDonor(donor) !== null || QUARANTINE_ENTRY_SUFFIX.test(donor);
 }

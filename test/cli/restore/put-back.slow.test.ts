@@ -1,12 +1,14 @@
 /* The command that an undo prints returns the removed records, after their sources are gone. */
 import { expect, test } from 'vitest';
 import type { CliResult } from '../../helpers/cli/standby.js';
+import { copyVolume } from '../../helpers/disk/volumes.js';
 import { entriesOf, filesIn, printedRun } from '../../helpers/gate/backups.js';
 import { corrupt, FRAME_BYTES, frames, type Segment } from '../../helpers/gate/metadata.js';
 import {
   copyPath,
   LOCAL,
   logPath,
+  METADATA,
   outputOf,
   QUARANTINE,
   REMOTE,
@@ -224,3 +226,59 @@ test.each([['n1'], ['n1', 'n2', 'n3']])(
     expect(entriesOf(site).filter((entry) => !entry.includes('/backups/'))).toEqual([]);
   },
 );
+
+test('returns the last copy of the oldest segment to a host, with only a snapshot', () => {
+  const site = cluster();
+  for (const host of site.hosts) site.remove(site.raDir(host));
+  site.writeMetadata(SEGMENTS);
+  site.remove(copyPath('n1', FIRST));
+  site.run(`diagnose ${REMOTE} ${METADATA} --plan-out plan.json`);
+  const { id } = change(site, `apply plan.json ${REMOTE}`);
+  losePeers(site, FIRST);
+
+  expectIntact(site, follow(site, putBackOf(site, `restore ${REMOTE} --run ${id} --apply`)), FIRST);
+});
+
+test('returns only its own part of a run that was undone in two parts', () => {
+  const site = cluster();
+  for (const segment of SEGMENTS) site.remove(copyPath('n1', segment));
+  change(site, `repair ${LOCAL}`);
+  const [first, ...others] = entriesOf(site);
+  site.run(`restore ${String(first)} --apply`);
+
+  const result = follow(site, putBackOf(site, `restore ${others.join(' ')} --apply`));
+
+  expectIntact(site, result, SECOND, ACTIVE);
+  expect(filesIn(site, copyPath('n1', FIRST))).toEqual([]);
+});
+
+test('ignores an unreadable entry that is older than the run', () => {
+  const { site, undo } = repairedTwo();
+  const lines = putBackOf(site, undo);
+  const older = `${QUARANTINE}/malachi@n1.orders-r0-s0.0-0.20200101T000000.000Z`;
+  site.write(`${older}/manifest.json`, '{');
+  site.write(`${older}/${'0'.repeat(20)}.log.00-1`, 'M');
+
+  expectIntact(site, follow(site, lines), FIRST, ACTIVE);
+});
+
+test('the commands that the undo of a rehearsal prints never name MALACHI_CLUSTER', () => {
+  const site = cluster();
+  site.remove(copyPath('n1', FIRST));
+  copyVolume(site.at('v'), site.at('clone'));
+  const { id, undo } = change(site, 'repair clone --quarantine rehearsal');
+  change(site, `repair ${LOCAL}`);
+  site.variables['MALACHI_CLUSTER'] = 'local.json';
+  const followRestore = ({ stdout, stderr }: CliResult) =>
+    site.run(String(/malachi (restore .*--apply)/.exec(stdout + stderr)?.[1]));
+  const cloned = () => filesIn(site, copyPath('n1', FIRST).replace('v/', 'clone/'));
+
+  const applied = followRestore(site.run(`restore rehearsal --run ${id}`));
+  expectIntact(site, applied, FIRST);
+  expect(cloned()).toEqual([]);
+
+  follow(site, putBackOf(site, undo));
+  const newerFirst = followRestore(site.run(undo));
+  expectIntact(site, newerFirst, FIRST);
+  expect(cloned()).toEqual([]);
+});

@@ -10,6 +10,7 @@ import { overlay } from '../../../src/disk/overlay.js';
 import { readManifest } from '../../../src/engine/quarantine/quarantine-manifest.js';
 import { keepOrRefuse } from '../../../src/engine/quarantine/removal-backups.js';
 import { restoreEntry } from '../../../src/engine/quarantine/restore-entry.js';
+import { newRunRecord } from '../../../src/engine/quarantine/run-record.js';
 import { StorageError } from '../../../src/errors.js';
 import { prune } from '../../../src/operations/quarantine/prune.js';
 import { restoreEntries } from '../../../src/operations/restore/restore-entries.js';
@@ -160,6 +161,49 @@ describe.each<[string, (entry: string) => Disk, boolean]>([
 
 test('discardRecoverable still makes the backups that are possible', async () => {
   expect(await repaired('missing').undo(nodeDisk, true, true)).toEqual({ records: 5, kept: true });
+});
+
+test('discardRecoverable makes the backups that its dry run has promised', async () => {
+  const site = new Site();
+  const segments = [0, 1, 2].map((seq) => ({ seq, start: 5 * seq, length: 5 }));
+  site.writeMetadata(segments);
+  for (const segment of segments) {
+    const intact = frames(segment.start, segment.start + 5);
+    for (const host of site.hosts)
+      site.write(logPath(host, segment), host === 'n1' ? corrupt(intact) : intact);
+  }
+  site.run(`repair ${LOCAL} ${METADATA} --apply --yes`);
+
+  // The quarantine has its own file system, with room for two more files. The record of each undo would take one.
+  const limit = filesIn(site, QUARANTINE).length + 2;
+  const freeFiles = () => limit - filesIn(site, QUARANTINE).length;
+  const disk = overlay(withoutProcesses(nodeDisk), {
+    freeBytes: (path) => (path.includes(QUARANTINE) ? 4096 * freeFiles() : 2 ** 30),
+    stat: (path) => {
+      const stat = nodeDisk.stat(path);
+      return path.includes(QUARANTINE) ? { ...stat, identity: `0${stat.identity}` } : stat;
+    },
+    open: (path, mode, ...rest) => {
+      const isNew = path.includes(QUARANTINE) && mode !== 'read';
+      if (isNew && freeFiles() === 0) throw new StorageError('ENOSPC', path, 'full');
+      return nodeDisk.open(path, mode, ...rest);
+    },
+  });
+  const keptBy = async (apply: boolean) => {
+    const options = {
+      apply,
+      discardRecoverable: true,
+      assumeStopped: false,
+      record: newRunRecord('restore', {}),
+    };
+    const { results } = await restoreEntries(disk, [site.at(QUARANTINE)], options);
+    return results.map(({ removed }) => removed?.kept);
+  };
+
+  expect([await keptBy(false), await keptBy(true)]).toEqual([
+    [true, true, false],
+    [true, true, false],
+  ]);
 });
 
 test('a backup that succeeds overrules the forecast', async () => {
