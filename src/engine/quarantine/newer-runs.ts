@@ -1,5 +1,6 @@
 /* Reads the facts by which `run-order.ts` finds the runs that must be undone first. */
 import { resolve } from 'node:path';
+import { addTo } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { RefusedError, isExpected, orNull } from '../../errors.js';
 import {
@@ -16,7 +17,12 @@ import { withoutShard } from '../copies/log-root.js';
 import { realPathOf } from '../raft/read-raft.js';
 import { yieldToEventLoop } from '../runtime/event-loop.js';
 import { PresentVolumes, type OwnerOptions } from './present-volumes.js';
-import { readHistory, type History, type StoredEntry } from './quarantine-history.js';
+import {
+  readHistory,
+  type History,
+  type StoredEntry,
+  type StoredUndo,
+} from './quarantine-history.js';
 import { entriesIn, readManifest } from './quarantine-manifest.js';
 import { quarantineOfEntry } from './quarantine-name.js';
 import { RAFT_LABEL } from './raft-backup.js';
@@ -28,9 +34,8 @@ export class StoredChanges {
   readonly #volumes: PresentVolumes;
   readonly #entries: readonly StoredEntry[];
   readonly #selected: ReadonlySet<string>;
-  readonly #undoneEntries: ReadonlySet<string>;
-  /** The undo of a plan has one record for all entries of a run. */
-  readonly #undoneRuns: ReadonlySet<string>;
+  /** By entry. The undo of a plan has one record for all entries of a run, so its key is that run's ID. */
+  readonly #undos = new Map<string, StoredUndo[]>();
 
   constructor(
     disk: Disk,
@@ -44,8 +49,10 @@ export class StoredChanges {
       ({ entry, segment }) => segment !== RAFT_LABEL && this.#volumes.isAssigned(entry),
     );
     this.#selected = new Set(selected);
-    this.#undoneEntries = new Set(undos.flatMap(({ entry }) => entry ?? []));
-    this.#undoneRuns = new Set(undos.flatMap(({ entry, undid }) => (entry === null ? undid : [])));
+    for (const undo of undos) {
+      for (const key of undo.entry === null ? undo.undid : [undo.entry])
+        addTo(this.#undos, key, undo);
+    }
   }
 
   list(): ListedChange[] {
@@ -64,12 +71,15 @@ export class StoredChanges {
     return changes;
   }
 
-  #listed({ entry, segment, creator }: StoredEntry): ListedChange {
+  #listed({ entry, segment, creator, logRoot }: StoredEntry): ListedChange {
+    // An undo that was rehearsed on a clone leaves the change in effect on the original.
+    const isHere = (undo: StoredUndo) =>
+      undo.logRoot === null || undo.logRoot === withoutShard(logRoot);
     return {
       segment,
       startedMs: Date.parse(creator.startedAt),
       isSelected: this.#selected.has(entry),
-      hasUndoRecord: this.#undoneEntries.has(entry) || this.#undoneRuns.has(creator.id),
+      hasUndoRecord: [entry, creator.id].some((key) => this.#undos.get(key)?.some(isHere)),
     };
   }
 
@@ -79,7 +89,7 @@ export class StoredChanges {
 
     const { entry, creator, plan } = stored;
     return {
-      ...this.#listed(stored),
+      ...this.#listed(placed),
       entry,
       runId: creator.id,
       plan: plan === null ? null : { id: plan, roots: rootsOfRun(this.#disk, stored) },

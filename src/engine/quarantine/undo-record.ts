@@ -17,6 +17,8 @@ export interface UndoRecord {
   /** The IDs of the runs that made the changes. */
   readonly undid: readonly string[];
   readonly segments: readonly string[];
+  /** The log directory that was restored, which may be a clone's. Releases up to 0.13.0 recorded none. */
+  readonly logRoot: string | null;
 }
 
 export interface UndoneChange {
@@ -47,12 +49,14 @@ export function recordUndo(
   directory: string,
   run: RunRecord,
   undone: readonly UndoneChange[],
+  logRoot: string,
 ): void {
   const { node } = itemAt(undone, 0);
   const document = {
     ...runDocument(run),
     undid: [...new Set(undone.map(({ runId }) => runId))],
     segments: [...new Set(undone.map(({ segment }) => segment))],
+    log_root: logRoot,
   };
   // Local nodes share the directory of a plan.
   const name = `restored.${run.id}${node === null ? '' : `.${namePart(node)}`}.json`;
@@ -68,6 +72,7 @@ export function parseUndoRecord(path: string, text: string): UndoRecord | null {
     const run = parseRunRecord(root);
     const list = (key: string): string[] =>
       [...root.field(key).elements('an array')].map((item) => item.text('text'));
-    return run && { run, undid: list('undid'), segments: list('segments') };
+    const logRoot = root.has('log_root') ? root.field('log_root').text('a path') : null;
+    return run && { run, undid: list('undid'), segments: list('segments'), logRoot };
   }, isInvalidInput);
 }

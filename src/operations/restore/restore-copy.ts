@@ -94,7 +94,8 @@ export async function restoreCopy(
     results.push(restoration);
     const names = new Set(restoration.files.map(({ name }) => name));
     if (apply) {
-      if (record && names.size > 0) recordUndo(disk, entry, record, [undoneChangeOf(backup)]);
+      const root = logRootOfCopy(manifest.directory);
+      if (record && names.size > 0) recordUndo(disk, entry, record, [undoneChangeOf(backup)], root);
       continue;
     }
     if (names.size === 0 && pathExists(disk, manifest.directory))

@@ -7,6 +7,7 @@ import { entriesOf } from '../../helpers/gate/backups.js';
 import { damagedSite, LOG, SEALED } from '../../helpers/gate/hazards.js';
 import { frames } from '../../helpers/gate/metadata.js';
 import {
+  copyPath,
   LOCAL,
   logPath,
   outputOf,
@@ -137,5 +138,23 @@ test.each([QUARANTINE, 'v'])(
     succeed(site, `restore ${operand} --run ${older} --apply`);
 
     expect([site.read(LOG), treeState(site.at('clone'))]).toEqual([frames(0, 8), clone]);
+  },
+);
+
+test.each(['--run', 'plan.json'])(
+  'a newer plan still counts after restore %s on a clone',
+  (form) => {
+    const site = damagedSite('default', 'overrun');
+    const older = change(site, 'run', 'v');
+    site.remove(copyPath('n2', SEALED));
+    const newer = change(site, 'plan', 'v');
+    copyVolume(site.at('v'), site.at('clone'));
+
+    succeed(
+      site,
+      `restore ${form === '--run' ? `clone --run ${newer}` : 'plan.json clone'} --apply`,
+    );
+
+    expectRefusal(site, `restore v --run ${older}`, newer);
   },
 );
