@@ -22,6 +22,7 @@ import {
 } from '../../policy/changes/copy-change.js';
 import type { Permit } from '../../policy/metadata/authorize.js';
 import { listForChange } from '../copies/copy-directory.js';
+import { makeIfMissing } from '../copies/copy-place.js';
 import { allowBatches } from '../copies/root-release.js';
 import type { CurrentRun } from '../quarantine/current-run.js';
 import { discardEntry, quarantineCopy, type CopyToBackUp } from '../quarantine/quarantine-entry.js';
@@ -148,6 +149,15 @@ export function finishChange(
   finish(disk, copy.directory, orderChanges(changes), verify);
 }
 
+/**
+ * Creates the directory of a copy that a change has removed, so that `undoChange` can fill it. A missing directory
+ * allows only the check of the whole log directory, which is too slow to repeat for each copy.
+ */
+export function recreateCopy(disk: Disk, volume: LockedVolume, directory: string): void {
+  if (volume.sinceUnusedMs > RECENT_CHECK_MS) volume.requireUnused(disk);
+  makeIfMissing(disk, directory);
+}
+
 /** Rolls a copy back to the state saved in a quarantine entry. */
 export function undoChange(
   disk: Disk,
@@ -210,8 +220,8 @@ function backUp(
 }
 
 /**
- * Skip the open-file check before a backup if one passed this recently. That check only avoids a
- * wasted backup; the check after the backup always runs.
+ * Skip the open-file check before a backup or an empty directory if one passed this recently. That check
+ * only avoids wasted work; the check before the first change to a file always runs.
  */
 const RECENT_CHECK_MS = 1000;
 
