@@ -7,6 +7,7 @@ import { atRealRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
 import type { Preview } from '../../engine/commit/preview.js';
 import { findNewerRuns } from '../../engine/quarantine/newer-runs.js';
 import { readManifest } from '../../engine/quarantine/quarantine-manifest.js';
+import { NO_BACKUP } from '../../engine/quarantine/removal-backups.js';
 import type { Restoration } from '../../engine/quarantine/restore-entry.js';
 import type { RunRecord, RunSources } from '../../engine/quarantine/run-record.js';
 import { InvalidInputError, isExpected, orNull } from '../../errors.js';
@@ -72,9 +73,10 @@ export async function restoreBackups(
         renderRestoration(one, { ...view, call: typedCall(context, options) }, diagnosis()),
       );
     },
-    changes: ({ results }) => results.filter(({ files }) => files.length > 0).length,
-    question: (_, preview) =>
-      `${ONLY_STOPPED_NODES}\n${removalPrompt(removalsOf(preview))}Restore these backups?`,
+    // A predicted failure must not skip the prompt, because the backup may succeed.
+    changes: (one) =>
+      one.results.filter(({ files }) => files.length > 0).length + Number(lacksBackup(one)),
+    question: (_, preview) => `${ONLY_STOPPED_NODES}\n${questionAbout(preview)}`,
   });
   if (!result) return;
 
@@ -98,6 +100,16 @@ export async function restoreBackups(
         'that the copy is intact.',
     );
   }
+}
+
+function lacksBackup({ errors }: RestoreResult): boolean {
+  return errors.some(({ code }) => code === NO_BACKUP);
+}
+
+function questionAbout(preview: RestoreResult): string {
+  return lacksBackup(preview)
+    ? 'The undo removes records, and their backup will probably fail. Try it, and undo if it succeeds?'
+    : `${removalPrompt(removalsOf(preview))}Restore these backups?`;
 }
 
 /** @returns the result, and the copies whose removed records are now in their entries. */

@@ -71,7 +71,9 @@ export class StoredChanges {
     return changes;
   }
 
-  #listed({ entry, segment, creator, logRoot }: StoredEntry): ListedChange {
+  #listed({ entry, segment, creator, logRoot, keptAt }: StoredEntry): ListedChange {
+    // The undo of a plan writes its record first. Once it has finished, only the entries with removed records remain.
+    const keys = keptAt.length > 0 ? [entry, creator.id] : [entry];
     // An undo that was rehearsed on a clone leaves the change in effect on the original.
     const isHere = (undo: StoredUndo) =>
       undo.logRoot === null || undo.logRoot === withoutShard(logRoot);
@@ -79,7 +81,7 @@ export class StoredChanges {
       segment,
       startedMs: Date.parse(creator.startedAt),
       isSelected: this.#selected.has(entry),
-      hasUndoRecord: [entry, creator.id].some((key) => this.#undos.get(key)?.some(isHere)),
+      hasUndoRecord: keys.some((key) => this.#undos.get(key)?.some(isHere)),
     };
   }
 
@@ -147,5 +149,10 @@ export function newerRunRefusal(
     shared === 'copy'
       ? `${run} has changed the same copy`
       : `${run} has changed another replica of ${newer.segment}, and depends on this copy`;
-  return new RefusedError('EOUTDATED', `${older.entry}: refused, ${finding}. ${advice}`);
+  // For different replicas, only the clock shows the order.
+  const doubt =
+    shared === 'copy'
+      ? ''
+      : ' If a wrong clock made it look newer, undo both at once, each with --run.';
+  return new RefusedError('EOUTDATED', `${older.entry}: refused, ${finding}.${doubt} ${advice}`);
 }

@@ -66,8 +66,8 @@ export async function diagnoseStaged(
  * absence, as it does for `repair`. A proven deletion still counts.
  */
 export function dropExpiryDoubts({ review }: Examination, putBack: ReadonlySet<string>): void {
-  for (const [segment, expiry] of review.expiries) {
-    if (expiry === 'deleted' || !putBack.has(segment)) continue;
+  for (const segment of putBack) {
+    if (review.expiries.get(segment) === 'deleted') continue;
     review.expiries.delete(segment);
     if (review.staleness.get(segment) === 'expired') review.staleness.delete(segment);
   }

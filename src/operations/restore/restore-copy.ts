@@ -13,6 +13,7 @@ import { presentStates, recordedStates } from '../../engine/quarantine/copy-stat
 import { hasKeptPieces } from '../../engine/quarantine/kept-pieces.js';
 import type { OwnerOptions } from '../../engine/quarantine/present-volumes.js';
 import {
+  creatorOf,
   wasEmpty,
   leavesNothing,
   type FoundEntry,
@@ -86,7 +87,11 @@ export async function restoreCopy(
     const { entry, manifest } = backup;
     order.remove(backup);
     // An earlier run undid this entry, and the copy has since been taken further back.
-    if (!match && results.length > 0 && hasUndoRecord(disk, entry)) continue;
+    if (!match && results.length > 0 && hasUndoRecord(disk, entry)) {
+      // That run may have been killed before it printed the put-back.
+      if (hasKeptPieces(disk, entry)) results.push(alreadyUndone(backup));
+      continue;
+    }
     if (!match && isLeftByPlanUndo(disk, entry)) continue;
 
     const restoration = orProblem(entry, errors, () => restoreOne(view, backup, undo));
@@ -126,6 +131,13 @@ async function findMatch(
     await yieldToEventLoop();
   }
   return null;
+}
+
+function alreadyUndone({ entry, manifest }: FoundEntry): Restoration {
+  const { node, segment, directory } = manifest;
+  const nothing = { restoredBytes: 0, files: [], deleted: false };
+  const runId = creatorOf(entry, manifest).id;
+  return { entry, node, segment, directory, ...nothing, runId, hasRemovedRecords: true };
 }
 
 export function isUndonePlan(disk: Disk, directory: string): boolean {

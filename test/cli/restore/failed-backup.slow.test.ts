@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { schemaViolations } from '../../helpers/cli/schema.js';
 import type { CliResult } from '../../helpers/cli/standby.js';
+import { onTerminal } from '../../helpers/cli/terminal.js';
 import { contentState } from '../../helpers/disk/tree-state.js';
 import { filesIn, liveRecords, printedRun, storedRecords } from '../../helpers/gate/backups.js';
 import { damagedSite, LOG, SEALED } from '../../helpers/gate/hazards.js';
@@ -14,6 +15,7 @@ import {
   REMOTE,
   type Site,
 } from '../../helpers/gate/site.js';
+import { requireLinux } from '../../helpers/machine/linux.js';
 
 type Undo = (site: Site, runId: string, discardRecoverable: boolean) => CliResult;
 
@@ -90,4 +92,28 @@ test('a refused undo deletes its new backups, and succeeds once the cause is cor
     before,
   ]);
   expect([undone.status, storedRecords(site).size], outputOf(undone)).toEqual([0, 5]);
+});
+
+test('a terminal still asks if the dry run expects the backup to fail', () => {
+  requireLinux('the script command of util-linux');
+  const { site } = refilled(LOCAL);
+  const before = liveRecords(site);
+  // The file system reports no free inode, but every write succeeds.
+  site.write(
+    'no-inodes.cjs',
+    `const fs = require('node:fs');
+     const { statfsSync } = fs;
+     fs.statfsSync = (...args) => Object.assign(statfsSync(...args), { files: 1, ffree: 0 });
+     require('node:module').syncBuiltinESMExports();`,
+  );
+
+  const { terminal } = onTerminal(
+    ['restore', QUARANTINE, '--apply'],
+    'n\n',
+    site.cwd,
+    false,
+    (line) => `NODE_OPTIONS='--require ./no-inodes.cjs' ${line}`,
+  );
+
+  expect([terminal, liveRecords(site)]).toEqual([expect.stringContaining('probably fail'), before]);
 });

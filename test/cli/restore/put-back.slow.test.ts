@@ -232,11 +232,17 @@ test('returns the last copy of the oldest segment to a host, with only a snapsho
   for (const host of site.hosts) site.remove(site.raDir(host));
   site.writeMetadata(SEGMENTS);
   site.remove(copyPath('n1', FIRST));
+  site.write(logPath('n1', SECOND), corrupt(intact(SECOND)));
   site.run(`diagnose ${REMOTE} ${METADATA} --plan-out plan.json`);
   const { id } = change(site, `apply plan.json ${REMOTE}`);
-  losePeers(site, FIRST);
+  losePeers(site, FIRST, SECOND);
 
-  expectIntact(site, follow(site, putBackOf(site, `restore ${REMOTE} --run ${id} --apply`)), FIRST);
+  expectIntact(
+    site,
+    follow(site, putBackOf(site, `restore ${REMOTE} --run ${id} --apply`)),
+    FIRST,
+    SECOND,
+  );
 });
 
 test('returns only its own part of a run that was undone in two parts', () => {
@@ -281,4 +287,31 @@ test('the commands that the undo of a rehearsal prints never name MALACHI_CLUSTE
   const newerFirst = followRestore(site.run(undo));
   expectIntact(site, newerFirst, FIRST);
   expect(cloned()).toEqual([]);
+});
+
+test('covers both parts of a run that was undone node by node, without listing them', () => {
+  const site = cluster();
+  site.remove(copyPath('n2', FIRST));
+  for (const segment of [SECOND, ACTIVE]) site.remove(copyPath('n1', segment));
+  const { id } = change(site, `repair ${LOCAL}`);
+  site.run(`restore v/n2 --run ${id} --apply`);
+
+  const { stdout } = site.run(`restore v/n1 --run ${id} --apply --json`);
+  const [line = ''] = (JSON.parse(stdout) as { put_back: string[] }).put_back;
+
+  expect(line).toContain('--max-mend 3');
+  expect(line).not.toContain('--segment');
+  expectIntact(site, follow(site, [line.replace('v/n1', 'v')]), SECOND, ACTIVE);
+});
+
+test('a second undo prints the command again for a copy that it has taken further back', () => {
+  const site = cluster();
+  site.write(logPath('n1', ACTIVE), intact(ACTIVE).subarray(0, 2 * FRAME_BYTES + 20));
+  change(site, 'recover v/n1');
+  change(site, `repair ${LOCAL}`);
+  const undo = `restore ${QUARANTINE} --apply`;
+
+  const [first, second] = [putBackOf(site, undo), putBackOf(site, undo)];
+
+  expect([second, first]).toEqual([first, [expect.stringContaining('--donor')]]);
 });

@@ -158,3 +158,15 @@ test.each(['--run', 'plan.json'])(
     expectRefusal(site, `restore v --run ${older}`, newer);
   },
 );
+
+test('a newer plan still counts if its undo was killed', () => {
+  const site = damagedSite('default', 'overrun');
+  const older = change(site, 'run', 'v');
+  site.write(logPath('n2', SEALED), frames(0, 2));
+  const newer = change(site, 'plan', 'v');
+
+  site.interrupt('restore plan.json v --apply', 'RESTORING');
+
+  expectRefusal(site, `restore v --run ${older}`, newer);
+  succeed(site, 'restore plan.json v --apply');
+});
