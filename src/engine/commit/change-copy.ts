@@ -22,7 +22,7 @@ import {
 } from '../../policy/changes/copy-change.js';
 import type { Permit } from '../../policy/metadata/authorize.js';
 import { listForChange } from '../copies/copy-directory.js';
-import { makeIfMissing } from '../copies/copy-place.js';
+import { makeIfMissing, removeIfEmpty } from '../copies/copy-place.js';
 import { allowBatches } from '../copies/root-release.js';
 import type { CurrentRun } from '../quarantine/current-run.js';
 import { discardEntry, quarantineCopy, type CopyToBackUp } from '../quarantine/quarantine-entry.js';
@@ -155,7 +155,14 @@ export function finishChange(
  */
 export function recreateCopy(disk: Disk, volume: LockedVolume, directory: string): void {
   if (volume.sinceUnusedMs > RECENT_CHECK_MS) volume.requireUnused(disk);
-  makeIfMissing(disk, directory);
+  if (!makeIfMissing(disk, directory)) return;
+
+  try {
+    volume.requireUnused(disk, directory);
+  } catch (error) {
+    bestEffort(() => removeIfEmpty(disk, directory));
+    throw error;
+  }
 }
 
 /** Rolls a copy back to the state saved in a quarantine entry. */

@@ -113,6 +113,8 @@ class LockedVolume {
     if (!this.#isHeld || !containsPath(root, directory ?? root))
       throw new RangeError(`${directory ?? root} is not locked`);
     const watched = { root, ...this.walPaths, ...(directory !== undefined && { directory }) };
+    // A refusal cancels the earlier checks.
+    this.#lastUnusedAt = -Infinity;
     const bystanders = requireUnused(disk, watched, this.#assumeStopped);
     this.#lastUnusedAt = performance.now();
     return bystanders;

@@ -49,7 +49,7 @@ export class StoredChanges {
       ({ entry, segment }) => segment !== RAFT_LABEL && this.#volumes.isAssigned(entry),
     );
     this.#selected = new Set(selected);
-    for (const undo of undos) {
+    for (const undo of undos.filter(({ isFinished }) => isFinished)) {
       for (const key of undo.entry === null ? undo.undid : [undo.entry])
         addTo(this.#undos, key, undo);
     }
@@ -71,9 +71,7 @@ export class StoredChanges {
     return changes;
   }
 
-  #listed({ entry, segment, creator, logRoot, keptAt }: StoredEntry): ListedChange {
-    // The undo of a plan writes its record first. Once it has finished, only the entries with removed records remain.
-    const keys = keptAt.length > 0 ? [entry, creator.id] : [entry];
+  #listed({ entry, segment, creator, logRoot }: StoredEntry): ListedChange {
     // An undo that was rehearsed on a clone leaves the change in effect on the original.
     const isHere = (undo: StoredUndo) =>
       undo.logRoot === null || undo.logRoot === withoutShard(logRoot);
@@ -81,7 +79,7 @@ export class StoredChanges {
       segment,
       startedMs: Date.parse(creator.startedAt),
       isSelected: this.#selected.has(entry),
-      hasUndoRecord: keys.some((key) => this.#undos.get(key)?.some(isHere)),
+      hasUndoRecord: [entry, creator.id].some((key) => this.#undos.get(key)?.some(isHere)),
     };
   }
 

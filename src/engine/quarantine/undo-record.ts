@@ -19,6 +19,8 @@ export interface UndoRecord {
   readonly segments: readonly string[];
   /** The log directory that was restored, which may be a clone's. Releases up to 0.13.0 recorded none. */
   readonly logRoot: string | null;
+  /** The undo of a plan writes its record before its first change, and again after its last. */
+  readonly isFinished: boolean;
 }
 
 export interface UndoneChange {
@@ -49,7 +51,7 @@ export function recordUndo(
   directory: string,
   run: RunRecord,
   undone: readonly UndoneChange[],
-  logRoot: string,
+  { logRoot, isFinished }: Pick<UndoRecord, 'logRoot' | 'isFinished'>,
 ): void {
   const { node } = itemAt(undone, 0);
   const document = {
@@ -57,6 +59,7 @@ export function recordUndo(
     undid: [...new Set(undone.map(({ runId }) => runId))],
     segments: [...new Set(undone.map(({ segment }) => segment))],
     log_root: logRoot,
+    ...(!isFinished && { unfinished: true }),
   };
   // Local nodes share the directory of a plan.
   const name = `restored.${run.id}${node === null ? '' : `.${namePart(node)}`}.json`;
@@ -73,6 +76,7 @@ export function parseUndoRecord(path: string, text: string): UndoRecord | null {
     const list = (key: string): string[] =>
       [...root.field(key).elements('an array')].map((item) => item.text('text'));
     const logRoot = root.has('log_root') ? root.field('log_root').text('a path') : null;
-    return run && { run, undid: list('undid'), segments: list('segments'), logRoot };
+    const isFinished = root.field('unfinished').value !== true;
+    return run && { run, undid: list('undid'), segments: list('segments'), logRoot, isFinished };
   }, isInvalidInput);
 }

@@ -46,7 +46,7 @@ import {
 } from './rebuild-raft.js';
 import { withScratch } from './scratch.js';
 import { stageSegments } from './stage-segments.js';
-import { dropExpiryDoubts, dropTrustedDoubts } from './staged-repair.js';
+import { dropTrustedDoubts } from './staged-repair.js';
 import { surveyHosts, withResurvey } from '../hosts/survey-hosts.js';
 import { DiscardedRecords } from './discarded-records.js';
 import type { SegmentUnproven } from '../../policy/model/unproven.js';
@@ -231,7 +231,7 @@ async function planSegments(
   rebuild: RaftRebuild | null,
 ): Promise<PlannedDiagnosis> {
   const { disk, jobs, progress } = controller;
-  const { choices, stagingBytes } = request;
+  const choices = { ...request.choices, putBack: await segmentsToPutBack(controller, request) };
   const survey = await surveyHosts(controller, request, scratch, true);
   const source = withResurvey(controller, request, survey);
   const examined = await examine(disk, source, autoRunner(disk, jobs, progress), progress);
@@ -240,8 +240,6 @@ async function planSegments(
   const removed =
     rebuild && choices.salvageRaft ? segmentsToRemove(rebuild.groups, examined) : new Set<string>();
   const rough = afterRemoval(examined, removed);
-  const putBack = await segmentsToPutBack(controller, request);
-  dropExpiryDoubts(rough, putBack);
   const trusted = dropTrustedDoubts(rough, choices);
   const outline = conclude(disk, survey.request, rough);
   const awaited = new Set(neededStrayFiles(rough.cluster.comparison).map(({ segment }) => segment));
@@ -257,9 +255,9 @@ async function planSegments(
   const donors = await planDonors(controller, request, rough, outline, scratch);
   const discarded = new DiscardedRecords(disk, join(scratch, 'discarded'));
   try {
-    const inputs = { survey, examination: rough, diagnosis: outline, scratch, stagingBytes };
+    const inputs = { survey, examination: rough, diagnosis: outline, scratch };
     const outputs = { blocks, discarded };
-    const selection = { choices, donors, removed, trusted, putBack };
+    const selection = { choices, donors, removed, trusted, stagingBytes: request.stagingBytes };
     const staged = await stageSegments(controller, { ...inputs, ...selection, ...outputs });
     const examination = refine(rough, staged);
     const diagnosis = conclude(disk, survey.request, examination);

@@ -25,12 +25,7 @@ import {
   writtenFiles,
 } from '../../policy/plan/copy-files.js';
 import { needsStaging } from '../../policy/plan/plan-steps.js';
-import type {
-  CopyPlan,
-  KeepingChoice,
-  PlanChoices,
-  SegmentOption,
-} from '../../policy/plan/plan.js';
+import type { CopyPlan, KeepingChoice, SegmentOption } from '../../policy/plan/plan.js';
 import { contentsOf } from '../../policy/plan/prefix-copies.js';
 import { formatNeighbours, segmentOptions } from '../../policy/plan/segment-options.js';
 import { refuseSegment } from '../../policy/raft-salvage/refusal.js';
@@ -50,7 +45,12 @@ import {
   segmentsOn,
   type ProvenSegment,
 } from './prefix-segments.js';
-import { diagnoseStaged, repairStaged, type StagedRun } from './staged-repair.js';
+import {
+  diagnoseStaged,
+  repairStaged,
+  type StagedChoices,
+  type StagedRun,
+} from './staged-repair.js';
 import { Staging, type ListedHost, type StagedNode } from './staging.js';
 import { effectiveOptions, keepingChoices } from './try-options.js';
 import { defersLoss } from '../../policy/metadata/expiry.js';
@@ -62,15 +62,13 @@ export interface StagingRequest {
   readonly scratch: string;
   /** The size limit of a batch. */
   readonly stagingBytes: number;
-  readonly choices: PlanChoices;
+  readonly choices: StagedChoices;
   /** By segment. */
   readonly donors: ReadonlyMap<string, readonly Donor[]>;
   /** The unlisted or purged segments whose records are saved, and whose copies are removed. */
   readonly removed: ReadonlySet<string>;
   /** The segments whose refusal `--trust-metadata` overrides. */
   readonly trusted: readonly string[];
-  /** The segments whose removed records a `QUARANTINE:RUN` donor puts back. */
-  readonly putBack: ReadonlySet<string>;
   /** Receives the blocks of the repaired files. */
   readonly blocks: BlockWriter;
   readonly discarded: DiscardedRecords;
@@ -149,13 +147,7 @@ export async function stageSegments(
     // Blank tails do not justify worker threads, which would read them from the real disk.
     const minParallelBytes = MIN_PARALLEL_BYTES + staging.blankBytes;
     const runner = autoRunner(disk, controller.jobs, undefined, minParallelBytes);
-    const run = {
-      staging,
-      request: { ...staged, donorsBySegment: donors },
-      choices,
-      putBack: request.putBack,
-      runner,
-    };
+    const run = { staging, request: { ...staged, donorsBySegment: donors }, choices, runner };
     const first = await diagnoseStaged(run);
     const effective = await findEffectiveOptions(run, first, batch);
     const last = await repairStaged(run, first, effects);

@@ -28,13 +28,16 @@ import { isTrusted } from '../../policy/metadata/staleness.js';
 /** One pass can uncover more work, such as a conflict behind an overrun. */
 const MAX_PASSES = 4;
 
+export interface StagedChoices extends PlanChoices {
+  /** Segments whose removed records a `QUARANTINE:RUN` donor has. */
+  readonly putBack: ReadonlySet<string>;
+}
+
 export interface StagedRun {
   readonly staging: Staging;
   /** For the staged nodes and the segments of the batch. */
   readonly request: DiagnoseRequest;
-  readonly choices: PlanChoices;
-  /** The segments whose removed records a `QUARANTINE:RUN` donor puts back. */
-  readonly putBack: ReadonlySet<string>;
+  readonly choices: StagedChoices;
   readonly runner: JobRunner;
 }
 
@@ -56,28 +59,23 @@ export async function diagnoseStaged(
   };
   const request = { ...run.request, assumed };
   const examination = await examine(staging.disk, request, runner);
-  dropExpiryDoubts(examination, run.putBack);
   const trusted = dropTrustedDoubts(examination, choices);
   return { trusted, examination, diagnosis: conclude(staging.disk, request, examination) };
 }
 
-/**
- * An undo that deletes the last copy of a range's oldest segment makes it look expired. Its put-back explains the
- * absence, as it does for `repair`. A proven deletion still counts.
- */
-export function dropExpiryDoubts({ review }: Examination, putBack: ReadonlySet<string>): void {
+/** Returns the segments that had a doubt which `--trust-metadata` has removed. */
+export function dropTrustedDoubts(
+  { review, snapshot }: Examination,
+  { trustMetadata, putBack }: StagedChoices,
+): string[] {
+  // An undo that deletes the last copy of a range's oldest segment makes it look expired. Its put-back explains the
+  // absence, as it does for `repair`. A proven deletion still counts.
   for (const segment of putBack) {
     if (review.expiries.get(segment) === 'deleted') continue;
     review.expiries.delete(segment);
     if (review.staleness.get(segment) === 'expired') review.staleness.delete(segment);
   }
-}
 
-/** Returns the segments that had such a doubt. */
-export function dropTrustedDoubts(
-  { review, snapshot }: Examination,
-  { trustMetadata }: PlanChoices,
-): string[] {
   const trusted = trustMetadata.filter((segment) => isTrusted(segment, trustMetadata, snapshot));
   for (const segment of trusted) {
     review.expiries.delete(segment);

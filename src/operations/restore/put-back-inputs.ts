@@ -6,7 +6,7 @@ import { readMetadata } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { findUsedRoots } from '../../engine/cluster/volumes.js';
 import { isMounted, logRootOfCopy } from '../../engine/copies/log-root.js';
-import { isEntryName, isPlanDirectory } from '../../engine/quarantine/quarantine-name.js';
+import { isPlanDirectory } from '../../engine/quarantine/quarantine-name.js';
 import type { RunSources } from '../../engine/quarantine/run-record.js';
 import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { isExpected, orNull } from '../../errors.js';
@@ -60,7 +60,6 @@ export function putBackAfterRestore(
 ): PutBack {
   const given = givenCluster(call, targetPaths, kept);
   const overrides = call.options?.filter(({ flag }) => flag === '--assume-stopped') ?? [];
-  const listsEntries = call.operands?.some((path) => isEntryName(basename(path))) === true;
   // One quarantine can have the runs of several clusters, such as a rehearsal and the real repair.
   const clusterOf = ({ sources }: KeptCopy) =>
     namesVolumes(given) ? '' : String(sources?.replicas);
@@ -82,7 +81,7 @@ export function putBackAfterRestore(
     }
 
     for (const group of groupByMetadata(copies)) {
-      commands.push(putBackLocally(disk, group, diagnosisOf(group), { overrides, listsEntries }));
+      commands.push(putBackLocally(disk, group, diagnosisOf(group), overrides));
     }
     const nodesOfRun = recordedNodes(itemAt(copies, 0).sources);
     lacksPeers ||= countLocalNodes(disk, volumes) < nodesOfRun.length;

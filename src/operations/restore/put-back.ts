@@ -44,38 +44,26 @@ const REPAIR_INPUTS = ['--node', '--metadata', '--without', '--ignore-format'];
 const PLAN_FILE = 'put-back.json';
 const FETCHED_DIRECTORY = 'put-back.donors';
 
-/** What a put-back takes over from its undo. */
-export interface UndoForm {
-  readonly overrides: readonly GivenOption[];
-  /** The operator has listed entries, so the put-back may list their segments. */
-  readonly listsEntries?: boolean;
-}
-
 /**
  * For a cluster on this host, `repair` reads the entries in place, and adds its own backups to their quarantine.
  *
  * @param diagnosis the command that diagnoses the cluster, which supplies the nodes and the metadata.
+ * @param overrides those of the undo, which the repair needs too.
  */
 export function putBackLocally(
   disk: Disk,
   kept: readonly KeptEntry[],
   diagnosis: CommandCall,
-  { overrides, listsEntries }: UndoForm,
+  overrides: readonly GivenOption[],
 ): string {
   const inputs = (diagnosis.options ?? []).filter(({ flag }) => REPAIR_INPUTS.includes(flag));
   const segments = new Set(kept.map(({ segment }) => segment));
-
-  const others = segments.size === 1 ? [] : otherSegments(disk, kept);
-  const isNarrowed = listsEntries === true && others.length > 0;
-  const covered = isNarrowed ? segments : new Set([...segments, ...others]);
-
   const options = [
     ...inputs,
-    ...(segments.size === 1 ? entryOptions(kept) : runOptions(kept)),
-    ...optionsOf('--segment', isNarrowed ? segments : []),
+    ...(segments.size === 1 ? entryOptions(kept) : [...runOptions(kept), ...narrowing(disk, kept)]),
     { flag: '--quarantine', value: quarantineOfEntry(itemAt(kept, 0).entry) },
     // The default limit takes many missing copies, or an empty log directory, for an unmounted volume.
-    { flag: '--max-mend', value: `${covered.size}` },
+    { flag: '--max-mend', value: `${segments.size}` },
     ...overrides,
     { flag: '--apply' },
   ];
@@ -93,21 +81,25 @@ function entryOptions(kept: readonly KeptEntry[]): GivenOption[] {
   ];
 }
 
-/** Finds the other segments of the runs, whose records an earlier undo has removed. */
-function otherSegments(disk: Disk, kept: readonly KeptEntry[]): string[] {
+/**
+ * Lists the segments only if an earlier undo has removed records of other segments of the same runs. The put-back
+ * would otherwise change those too, and fail for their findings.
+ */
+function narrowing(disk: Disk, kept: readonly KeptEntry[]): GivenOption[] {
+  const segments = new Set(kept.map(({ segment }) => segment));
   const runIds = new Set(kept.map(({ runId }) => runId));
   const own = new Set(kept.map(({ entry }) => resolve(entry)));
-  const segmentOf = (entry: string): string | null => {
-    if (own.has(entry) || !hasKeptPieces(disk, entry)) return null;
-    const manifest = readManifest(disk, entry);
-    return runIds.has(creatorOf(entry, manifest).id) ? manifest.segment : null;
-  };
 
-  const segments = new Set(kept.map(({ segment }) => segment));
-  return [...new Set([...own].map((entry) => dirname(entry)))]
+  const isOfOtherSegment = (entry: string): boolean => {
+    if (own.has(entry) || !hasKeptPieces(disk, entry)) return false;
+    const manifest = readManifest(disk, entry);
+    return runIds.has(creatorOf(entry, manifest).id) && !segments.has(manifest.segment);
+  };
+  const directories = new Set([...own].map((entry) => dirname(entry)));
+  const hasOthers = [...directories]
     .flatMap((directory) => orNull(() => directoriesIn(disk, directory), isExpected) ?? [])
-    .flatMap((entry) => orNull(() => segmentOf(entry), isExpected) ?? [])
-    .filter((segment) => !segments.has(segment));
+    .some((entry) => orNull(() => isOfOtherSegment(entry), isExpected));
+  return optionsOf('--segment', hasOthers ? segments : []);
 }
 
 /** @param fetched the local directory with the entries of other hosts. */

@@ -99,8 +99,8 @@ export async function restoreCopy(
     results.push(restoration);
     const names = new Set(restoration.files.map(({ name }) => name));
     if (apply) {
-      const root = logRootOfCopy(manifest.directory);
-      if (record && names.size > 0) recordUndo(disk, entry, record, [undoneChangeOf(backup)], root);
+      const end = { logRoot: logRootOfCopy(manifest.directory), isFinished: true };
+      if (record && names.size > 0) recordUndo(disk, entry, record, [undoneChangeOf(backup)], end);
       continue;
     }
     if (names.size === 0 && pathExists(disk, manifest.directory))

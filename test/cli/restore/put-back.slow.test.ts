@@ -289,7 +289,7 @@ test('the commands that the undo of a rehearsal prints never name MALACHI_CLUSTE
   expect(cloned()).toEqual([]);
 });
 
-test('covers both parts of a run that was undone node by node, without listing them', () => {
+test('returns only its own part of a run that was undone node by node', () => {
   const site = cluster();
   site.remove(copyPath('n2', FIRST));
   for (const segment of [SECOND, ACTIVE]) site.remove(copyPath('n1', segment));
@@ -299,9 +299,8 @@ test('covers both parts of a run that was undone node by node, without listing t
   const { stdout } = site.run(`restore v/n1 --run ${id} --apply --json`);
   const [line = ''] = (JSON.parse(stdout) as { put_back: string[] }).put_back;
 
-  expect(line).toContain('--max-mend 3');
-  expect(line).not.toContain('--segment');
   expectIntact(site, follow(site, [line.replace('v/n1', 'v')]), SECOND, ACTIVE);
+  expect(filesIn(site, copyPath('n2', FIRST))).toEqual([]);
 });
 
 test('a second undo prints the command again for a copy that it has taken further back', () => {

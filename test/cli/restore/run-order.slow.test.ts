@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { treeState } from '../../helpers/disk/tree-state.js';
 import { copyVolume } from '../../helpers/disk/volumes.js';
-import { entriesOf } from '../../helpers/gate/backups.js';
+import { entriesOf, printedRun } from '../../helpers/gate/backups.js';
 import { damagedSite, LOG, SEALED } from '../../helpers/gate/hazards.js';
 import { frames } from '../../helpers/gate/metadata.js';
 import {
@@ -169,4 +169,18 @@ test('a newer plan still counts if its undo was killed', () => {
 
   expectRefusal(site, `restore v --run ${older}`, newer);
   succeed(site, 'restore plan.json v --apply');
+});
+
+test('a plan that was undone on a copied volume is no obstacle there', () => {
+  const site = damagedSite('default', 'overrun');
+  const older = change(site, 'run', 'v');
+  site.write(logPath('n2', SEALED), frames(0, 2));
+  change(site, 'plan', 'v');
+  copyVolume(site.at('v'), site.at('clone'));
+  succeed(site, 'restore plan.json clone --apply');
+  const again = printedRun(succeed(site, 'repair clone --apply --json').stdout);
+
+  succeed(site, `restore clone --run ${older} --run ${String(again?.id)} --apply`);
+
+  expect(site.read(logPath('n2', SEALED).replace('v/', 'clone/'))).toEqual(frames(0, 2));
 });
