@@ -14,13 +14,12 @@ import { yieldToEventLoop } from '../runtime/event-loop.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 import { MANIFEST_NAME, readManifest, creatorOf, type Manifest } from './quarantine-manifest.js';
 import { isEntryName, isKeptPieceName, isPlanDirectory } from './quarantine-name.js';
-import { parseRunFile, type StoredRun } from './run-record.js';
-import { isUndoFileName, parseUndoRecord, type UndoRecord } from './undo-record.js';
+import { RUN_FILE_LIMIT_BYTES, parseRunFile, type StoredRun } from './run-record.js';
+import { isUndoFileName, readUndoRecord, type UndoRecord } from './undo-record.js';
 import { RAFT_LABEL, isRaftBackupName, readRaftBackup } from './raft-backup.js';
 
 /** An entry is renamed with this suffix before its files are deleted. */
 export const PRUNED_SUFFIX = '.pruned';
-const RUN_FILE_LIMIT_BYTES = 16 * 1024 * 1024;
 
 export interface StoredEntry extends Pick<
   Manifest,
@@ -121,10 +120,7 @@ function readUndos(
   return children.flatMap(({ name, kind }) => {
     if (kind !== 'file' || !isUndoFileName(name)) return [];
     const path = join(directory, name);
-    const record = parseUndoRecord(
-      path,
-      readSmallFile(disk, path, RUN_FILE_LIMIT_BYTES).toString(),
-    );
+    const record = readUndoRecord(disk, path);
     return record ? { ...record, ...place, path } : [];
   });
 }

@@ -39,6 +39,9 @@ export interface RunInputs {
   readonly metadata?: readonly string[];
 }
 
+/** The size limit of a file that records a run. */
+export const RUN_FILE_LIMIT_BYTES = 16 * 1024 * 1024;
+
 /** Every entry repeats the command and its donors, and a run can list thousands of segments or donors. */
 const MAX_COMMAND_LENGTH = 8000;
 

@@ -7,10 +7,11 @@ import { itemAt } from '../../basics/lists.js';
 import { parseJson } from '../../control-plane/json-node.js';
 import type { Disk } from '../../disk/disk.js';
 import { bestEffort, replaceFile } from '../../disk/durable.js';
-import { isInvalidInput, orNull } from '../../errors.js';
+import { readSmallFile } from '../../disk/file-source.js';
+import { isInvalidInput, isStorageError, orNull } from '../../errors.js';
 import { creatorOf, type FoundEntry } from './quarantine-manifest.js';
 import { namePart } from './quarantine-name.js';
-import { parseRunRecord, runDocument, type RunRecord } from './run-record.js';
+import { RUN_FILE_LIMIT_BYTES, parseRunRecord, runDocument, type RunRecord } from './run-record.js';
 
 export interface UndoRecord {
   readonly run: RunRecord;
@@ -54,22 +55,43 @@ export function recordUndo(
   { logRoot, isFinished }: Pick<UndoRecord, 'logRoot' | 'isFinished'>,
 ): void {
   const { node } = itemAt(undone, 0);
+  const undid = [...new Set(undone.map(({ runId }) => runId))];
+  const segments = [...new Set(undone.map(({ segment }) => segment))];
+  // Local nodes share the directory of a plan.
+  const name = `restored.${run.id}${node === null ? '' : `.${namePart(node)}`}.json`;
+  bestEffort(() =>
+    writeRecord(disk, join(directory, name), { run, undid, segments, logRoot, isFinished }),
+  );
+}
+
+/** Marks the records of a plan's undo on one log directory as finished, also those of runs that were killed. */
+export function finishUndoRecords(disk: Disk, directory: string, logRoot: string): void {
+  const children = orNull(() => disk.readDirectory(directory), isStorageError) ?? [];
+  for (const { name } of children.filter((child) => isUndoFileName(child.name))) {
+    const path = join(directory, name);
+    bestEffort(() => {
+      const record = readUndoRecord(disk, path);
+      if (record?.logRoot !== logRoot || record.isFinished) return;
+      writeRecord(disk, path, { ...record, isFinished: true });
+    });
+  }
+}
+
+function writeRecord(disk: Disk, path: string, record: UndoRecord): void {
+  const { run, undid, segments, logRoot, isFinished } = record;
   const document = {
     ...runDocument(run),
-    undid: [...new Set(undone.map(({ runId }) => runId))],
-    segments: [...new Set(undone.map(({ segment }) => segment))],
+    undid,
+    segments,
     log_root: logRoot,
     ...(!isFinished && { unfinished: true }),
   };
-  // Local nodes share the directory of a plan.
-  const name = `restored.${run.id}${node === null ? '' : `.${namePart(node)}`}.json`;
-  const bytes = Buffer.from(`${JSON.stringify(document, null, 2)}\n`);
-  // The record only adds to the history, so a full or read-only quarantine must not fail the undo.
-  bestEffort(() => replaceFile(disk, join(directory, name), bytes));
+  replaceFile(disk, path, Buffer.from(`${JSON.stringify(document, null, 2)}\n`));
 }
 
 /** Returns `null` if the record is invalid, which must never prevent a restore. */
-export function parseUndoRecord(path: string, text: string): UndoRecord | null {
+export function readUndoRecord(disk: Disk, path: string): UndoRecord | null {
+  const text = readSmallFile(disk, path, RUN_FILE_LIMIT_BYTES).toString();
   return orNull(() => {
     const root = parseJson(path, text);
     const run = parseRunRecord(root);
