@@ -141,7 +141,9 @@ describe('without a free inode', () => {
       sh(useInodes);
       let result = malachi(`${command} ${APPLY}`);
       expect(result.status).toBe(3);
-      for (let inodes = 1; result.status === 3 && inodes < 200; inodes *= 3) {
+      // An undo is refused once it gets as far as the backup of its records.
+      const lacksInodes = () => result.status === 3 || /cannot\s+back\s+up/.test(result.stderr);
+      for (let inodes = 1; lacksInodes() && inodes < 200; inodes *= 3) {
         expect(result.stdout + result.stderr).toMatch(/space\s+or\s+inodes/);
         sh(`ls v/empty/* | head -${inodes} | xargs rm`);
         result = malachi(`${command} ${APPLY}`);

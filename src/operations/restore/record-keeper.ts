@@ -1,7 +1,13 @@
 /* Backs up the records that the entries of one `restore` remove, and shares the free space among them. */
 import { groupBy, sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { deviceOf, peakOf } from '../../engine/commit/space.js';
+import {
+  deviceOf,
+  occupied,
+  peakOf,
+  shortagesOf,
+  type FileSystemSpace,
+} from '../../engine/commit/space.js';
 import { requireStorable, type Removal } from '../../engine/quarantine/kept-pieces.js';
 import { existingAncestor } from '../../engine/quarantine/quarantine-durability.js';
 import type { FoundEntry } from '../../engine/quarantine/quarantine-manifest.js';
@@ -11,7 +17,7 @@ import {
   keepOrRefuse,
 } from '../../engine/quarantine/removal-backups.js';
 import { spaceToUndo, type KeepRecords } from '../../engine/quarantine/restore-entry.js';
-import type { Problem } from '../../engine/runtime/problem.js';
+import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import { isExpected, isStorageError, orNull } from '../../errors.js';
 import {
   KeepingBudget,
@@ -23,6 +29,8 @@ import {
 /** An undo's use of the file system of its copy. */
 interface MeasuredUndo extends UndoSpace {
   readonly entry: string;
+  /** An existing directory on that file system. */
+  readonly path: string;
   readonly device: string;
 }
 
@@ -89,7 +97,33 @@ export class RecordKeeper {
 
   /** Ends a dry run, or the pass of `keepAhead`. Returns the refusal of the undo, if there is one. */
   finish(): Problem[] {
-    return this.#backups.finish(this.#disk);
+    const refusals = this.#backups.finish(this.#disk);
+    const shortages = refusals.length > 0 ? this.#shortages() : [];
+    return shortages.length > 0 ? shortages : refusals;
+  }
+
+  /** Reports the file systems that are too full for the undo itself, where `--discard-recoverable` would not help. */
+  #shortages(): Problem[] {
+    const spaces: FileSystemSpace[] = [];
+    for (const [device, { reservedBytes, claimedBytes }] of this.#budgets) {
+      const undos = [...this.#undos.values()].filter((undo) => undo.device === device);
+      const [first] = undos;
+      if (!first) continue;
+
+      const freeBytes = this.#disk.freeBytes(first.path);
+      if (freeBytes >= reservedBytes) continue;
+
+      // Each entry also gets the record of its undo.
+      const neededBytes = reservedBytes + claimedBytes + undos.length * occupied(1);
+      spaces.push({
+        device,
+        path: first.path,
+        freeBytes,
+        neededBytes,
+        withoutBackups: reservedBytes,
+      });
+    }
+    return shortagesOf(spaces, 'for all changes').map((error) => toProblem(error.path, error));
   }
 
   #budgetOf({ entry }: Removal): KeepingBudget | undefined {
@@ -112,9 +146,11 @@ export class RecordKeeper {
 
 function measure(disk: Disk, { entry, manifest }: FoundEntry): MeasuredUndo {
   const needs = spaceToUndo(disk, manifest);
+  const path = existingAncestor(disk, manifest.directory);
   return {
     entry,
-    device: deviceOf(disk, existingAncestor(disk, manifest.directory)),
+    path,
+    device: deviceOf(disk, path),
     peakBytes: peakOf(needs),
     growthBytes: sumOf(needs, ({ bytes }) => bytes),
   };

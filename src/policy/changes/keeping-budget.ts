@@ -30,6 +30,8 @@ export type Fit = 'at_once' | 'in_turn' | 'never';
 /** The space for backups on one file system: what the undo itself leaves free. */
 export class KeepingBudget {
   readonly reservedBytes: number;
+  /** The sum of all claims, also of those that did not fit. */
+  claimedBytes = 0;
   #bytesAtOnce: number;
   #bytesInTurn: number;
 
@@ -46,6 +48,7 @@ export class KeepingBudget {
    *   copy only move to the quarantine, so 10 GB of such copies fit in a budget of 1 GB, one at a time.
    */
   take(bytes: number, freedBytes = 0): Fit {
+    this.claimedBytes += bytes;
     if (bytes > this.#bytesInTurn) return 'never';
 
     this.#bytesInTurn -= Math.max(0, bytes - freedBytes);
