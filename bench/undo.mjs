@@ -16,22 +16,18 @@
 // 12 times the CPU time and disk space, and 250 MiB. The undo of `settle` may cost 1.5 times that `settle`.
 // An inflated quarantine itself grows with the square of its entries, to 1 GB, so only its memory has a target.
 //
-// Single runs on the EPYC machine, beside other work. The last four rows were measured on tmpfs.
+// docs/performance.md has the main results. In the same run on the EPYC machine, ten times the copies multiply
+// the CPU time by these factors:
 //
-//   Command                    CPU time for 3,000  Over that for 300  Memory
-//   settle                     31 s                 5.6               165 MiB
-//   its undo                   20 s                 7.8               170 MiB
-//   its quarantine list        1.8 s                3.4               119 MiB
-//   one copy, dry undo         6.1 s                4.8               154 MiB
-//   one copy, clock set back   38 s                 7.7               180 MiB
-//   inflated, undo             41 s                12.1               185 MiB
-//   inflated, quarantine list  12 s                22.0               129 MiB
-//   undo of a repair           9.2 s                3.6               184 MiB
-//   its put-back               22 s                 5.0               191 MiB
-//   undo of a plan             9.9 s                6.2               183 MiB
-//   the same on hosts          17 s                 3.9               162 MiB
+//   Case      Undo  quarantine list  Put-back
+//   settle    5.4    3.7
+//   repair    7.6    4.9             7.8
+//   plan      5.5    3.1
+//   hosts     5.6    2.8
+//   one-copy  9.9
+//   inflated  9.6   15.5
 //
-// Each step that adds to a quarantine adds ten times as much for 3,000 copies as for 300.
+// Each step that adds to a quarantine adds ten times as much. The largest peak is 199 MiB, for the inflated undo.
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
