@@ -34,7 +34,7 @@ export class StoredChanges {
   readonly #volumes: PresentVolumes;
   readonly #entries: readonly StoredEntry[];
   readonly #selected: ReadonlySet<string>;
-  /** By entry. The undo of a plan has one record for all entries of a run, so its key is that run's ID. */
+  /** By entry, or by run for a record that covers all entries of that run. */
   readonly #undos = new Map<string, StoredUndo[]>();
 
   constructor(
@@ -49,9 +49,8 @@ export class StoredChanges {
       ({ entry, segment }) => segment !== RAFT_LABEL && this.#volumes.isAssigned(entry),
     );
     this.#selected = new Set(selected);
-    for (const undo of undos.filter(({ isFinished }) => isFinished)) {
-      for (const key of undo.entry === null ? undo.undid : [undo.entry])
-        addTo(this.#undos, key, undo);
+    for (const undo of undos) {
+      for (const key of keysOf(undo)) addTo(this.#undos, key, undo);
     }
   }
 
@@ -99,6 +98,15 @@ export class StoredChanges {
       state: orNull(() => stateOf(this.#disk, placed), isExpected) ?? 'other',
     };
   }
+}
+
+/**
+ * The record in a plan's directory precedes the undo, and so proves nothing about an entry. It must do for
+ * releases up to 0.13.0, which wrote no other record and no log directory.
+ */
+function keysOf({ entry, logRoot, undid }: StoredUndo): readonly string[] {
+  if (entry !== null) return [entry];
+  return logRoot === null ? undid : [];
 }
 
 function placeOf({ directory, logRoot, walPaths }: StoredEntry): CopyPlace {

@@ -1,6 +1,6 @@
 /*
- * Records an undo in the quarantine's history. The record is stored in the restored entry or, because
- * undoing a plan removes its entries, in the plan's directory.
+ * Records an undo in the quarantine's history. An entry gets its record once its copy is restored. The undo of
+ * a plan removes most of its entries, so it also stores a record in the plan's directory, before its first change.
  */
 import { join } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
@@ -8,9 +8,9 @@ import { parseJson } from '../../control-plane/json-node.js';
 import type { Disk } from '../../disk/disk.js';
 import { bestEffort, replaceFile } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
-import { isInvalidInput, isStorageError, orNull } from '../../errors.js';
+import { isInvalidInput, orNull } from '../../errors.js';
 import { creatorOf, type FoundEntry } from './quarantine-manifest.js';
-import { namePart } from './quarantine-name.js';
+import { isKeptPieceName, namePart } from './quarantine-name.js';
 import { RUN_FILE_LIMIT_BYTES, parseRunRecord, runDocument, type RunRecord } from './run-record.js';
 
 export interface UndoRecord {
@@ -20,8 +20,6 @@ export interface UndoRecord {
   readonly segments: readonly string[];
   /** The log directory that was restored, which may be a clone's. Releases up to 0.13.0 recorded none. */
   readonly logRoot: string | null;
-  /** The undo of a plan writes its record before its first change, and again after its last. */
-  readonly isFinished: boolean;
 }
 
 export interface UndoneChange {
@@ -52,41 +50,27 @@ export function recordUndo(
   directory: string,
   run: RunRecord,
   undone: readonly UndoneChange[],
-  { logRoot, isFinished }: Pick<UndoRecord, 'logRoot' | 'isFinished'>,
+  logRoot: string,
 ): void {
   const { node } = itemAt(undone, 0);
   const undid = [...new Set(undone.map(({ runId }) => runId))];
   const segments = [...new Set(undone.map(({ segment }) => segment))];
   // Local nodes share the directory of a plan.
   const name = `restored.${run.id}${node === null ? '' : `.${namePart(node)}`}.json`;
-  bestEffort(() =>
-    writeRecord(disk, join(directory, name), { run, undid, segments, logRoot, isFinished }),
-  );
+  const document = { ...runDocument(run), undid, segments, log_root: logRoot };
+  const bytes = Buffer.from(`${JSON.stringify(document, null, 2)}\n`);
+  bestEffort(() => replaceFile(disk, join(directory, name), bytes));
 }
 
-/** Marks the records of a plan's undo on one log directory as finished, also those of runs that were killed. */
-export function finishUndoRecords(disk: Disk, directory: string, logRoot: string): void {
-  const children = orNull(() => disk.readDirectory(directory), isStorageError) ?? [];
-  for (const { name } of children.filter((child) => isUndoFileName(child.name))) {
-    const path = join(directory, name);
-    bestEffort(() => {
-      const record = readUndoRecord(disk, path);
-      if (record?.logRoot !== logRoot || record.isFinished) return;
-      writeRecord(disk, path, { ...record, isFinished: true });
-    });
-  }
-}
-
-function writeRecord(disk: Disk, path: string, record: UndoRecord): void {
-  const { run, undid, segments, logRoot, isFinished } = record;
-  const document = {
-    ...runDocument(run),
-    undid,
-    segments,
-    log_root: logRoot,
-    ...(!isFinished && { unfinished: true }),
-  };
-  replaceFile(disk, path, Buffer.from(`${JSON.stringify(document, null, 2)}\n`));
+/**
+ * Whether an undo was killed before it wrote the record of this entry. Its rerun must write that record: after a
+ * put-back, the copy matches the entry again, and only the record shows that the change is no longer in effect.
+ *
+ * @param entry its copy is already restored.
+ */
+export function lacksUndoRecord(disk: Disk, entry: string): boolean {
+  const names = disk.readDirectory(entry).map(({ name }) => name);
+  return names.some(isKeptPieceName) && !names.some(isUndoFileName);
 }
 
 /** Returns `null` if the record is invalid, which must never prevent a restore. */
@@ -98,7 +82,6 @@ export function readUndoRecord(disk: Disk, path: string): UndoRecord | null {
     const list = (key: string): string[] =>
       [...root.field(key).elements('an array')].map((item) => item.text('text'));
     const logRoot = root.has('log_root') ? root.field('log_root').text('a path') : null;
-    const isFinished = root.field('unfinished').value !== true;
-    return run && { run, undid: list('undid'), segments: list('segments'), logRoot, isFinished };
+    return run && { run, undid: list('undid'), segments: list('segments'), logRoot };
   }, isInvalidInput);
 }

@@ -26,7 +26,12 @@ import {
   type RestoreHooks,
 } from '../../engine/quarantine/restore-entry.js';
 import type { RunRecord } from '../../engine/quarantine/run-record.js';
-import { hasUndoRecord, recordUndo, undoneChangeOf } from '../../engine/quarantine/undo-record.js';
+import {
+  hasUndoRecord,
+  lacksUndoRecord,
+  recordUndo,
+  undoneChangeOf,
+} from '../../engine/quarantine/undo-record.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import { RefusedError, isStorageError, orNull } from '../../errors.js';
@@ -99,8 +104,10 @@ export async function restoreCopy(
     results.push(restoration);
     const names = new Set(restoration.files.map(({ name }) => name));
     if (apply) {
-      const end = { logRoot: logRootOfCopy(manifest.directory), isFinished: true };
-      if (record && names.size > 0) recordUndo(disk, entry, record, [undoneChangeOf(backup)], end);
+      const logRoot = logRootOfCopy(manifest.directory);
+      if (record && (names.size > 0 || lacksUndoRecord(disk, entry))) {
+        recordUndo(disk, entry, record, [undoneChangeOf(backup)], logRoot);
+      }
       continue;
     }
     if (names.size === 0 && pathExists(disk, manifest.directory))

@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { treeState } from '../../helpers/disk/tree-state.js';
 import { copyVolume } from '../../helpers/disk/volumes.js';
-import { entriesOf, printedRun } from '../../helpers/gate/backups.js';
+import { entriesOf, filesIn, printedRun } from '../../helpers/gate/backups.js';
 import { damagedSite, LOG, SEALED } from '../../helpers/gate/hazards.js';
 import { frames } from '../../helpers/gate/metadata.js';
 import {
@@ -170,6 +170,33 @@ test('a newer plan still counts if its undo was killed', () => {
   expectRefusal(site, `restore v --run ${older}`, newer);
   succeed(site, 'restore plan.json v --apply');
 });
+
+test.each(['plan.json v', 'v --run RUN'])(
+  'a plan is no obstacle after restore %s has completed its killed undo',
+  (operands) => {
+    const site = damagedSite('default', 'overrun');
+    const corrupt = Buffer.from(frames(0, 5)).fill('X', 20, 22);
+    for (const host of site.hosts) site.write(logPath(host, SEALED), corrupt);
+    site.write(LOG, Buffer.concat([corrupt, Buffer.alloc(500)]));
+    site.write(LOG.replace('v/n1/log', 'donor'), frames(0, 5));
+    const runOf = (line: string) => String(printedRun(site.run(`${line} --json`).stdout)?.id);
+    const older = runOf('settle v --apply');
+    site.run('diagnose v --donor donor --plan-out plan.json');
+    const plan = runOf('apply plan.json v --apply');
+
+    // The undo is killed after it has restored a copy, and before it records that in the entry.
+    succeed(site, 'restore plan.json v --apply');
+    const records = filesIn(site, ...entriesOf(site)).filter((path) => path.includes('/restored.'));
+    expect(records).toHaveLength(3);
+    for (const record of records) site.remove(record);
+
+    succeed(site, `restore ${operands.replace('RUN', plan)} --apply`);
+    const putBack = runOf('repair v --donor donor --apply');
+    succeed(site, `restore v --run ${older} --run ${putBack} --apply`);
+
+    expect(site.read(LOG)).toEqual(Buffer.concat([corrupt, Buffer.alloc(500)]));
+  },
+);
 
 test('a plan that was undone on a copied volume is no obstacle there', () => {
   const site = damagedSite('default', 'overrun');
