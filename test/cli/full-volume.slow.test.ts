@@ -125,6 +125,44 @@ describe.each(Object.entries(MOUNTS))('%s', (_, mount) => {
   });
 });
 
+describe('an undo whose backups do not fit', () => {
+  const bytesToFree = (stderr: string) => Number(/Free (\d+) more bytes/.exec(stderr)?.[1]);
+
+  test("counts a donor's records in the bytes that a plan's undo asks for", async (context) => {
+    const { sh, malachi, fill, free } = await mounted(context, MOUNTS.tmpfs, large());
+    sh('cp -r v/n2/data donor; truncate -s 200000 v/n?/data/orders-r3-s0/*.log');
+    malachi(`${PLAN} --donor donor`);
+    const applied = malachi(`apply plan.json ${QUARANTINE} ${APPLY}`);
+    expect(applied.status, applied.stdout).toBe(0);
+    fill();
+
+    free(bytesToFree(malachi(`restore plan.json ${QUARANTINE}`).stderr));
+    const { status, stdout, stderr } = malachi(`restore plan.json ${QUARANTINE} ${APPLY}`);
+
+    expect([status, stdout], stderr).toEqual([0, expect.stringContaining('--donor')]);
+  });
+
+  test('offers to discard them only if the undo itself fits', async (context) => {
+    const { sh, malachi, logs, fill, free } = await mounted(context, MOUNTS.tmpfs, large());
+    sh('mkdir q; mount -t tmpfs -o size=8m tmpfs q');
+    malachi(`${REPAIR} --quarantine q/backups ${APPLY}`);
+    sh('cat /dev/zero > q/filler');
+    fill();
+    const before = logs();
+
+    const full = malachi(`restore q/backups ${APPLY}`);
+    free(bytesToFree(full.stderr));
+    const refused = malachi(`restore q/backups ${APPLY}`);
+
+    expect([full.status, refused.status, logs()]).toEqual([3, 4, before]);
+    expect(full.stdout).toMatch(/^No copy was restored\./);
+    expect(full.stderr).toContain('cannot back up');
+    expect(full.stderr).not.toContain('--discard-recoverable');
+    expect(refused.stderr).toContain('--discard-recoverable');
+    expect(malachi(`restore q/backups --discard-recoverable ${APPLY}`).status).toBe(0);
+  });
+});
+
 describe('without a free inode', () => {
   const mount = 'mount -t tmpfs -o size=32m,nr_inodes=400 tmpfs v';
   const useInodes = 'mkdir v/empty; i=0; while true > v/empty/$i; do i=$((i+1)); done';

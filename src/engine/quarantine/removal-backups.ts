@@ -8,21 +8,34 @@ import { DATA_LOSS } from '../../basics/next-command.js';
 import type { Disk } from '../../disk/disk.js';
 import { bestEffort } from '../../disk/durable.js';
 import { RefusedError, SPACE_ADVICE, StorageError, isStorageError } from '../../errors.js';
-import { toProblem, type Problem } from '../runtime/problem.js';
 import { deleteRemoval, storeRemoval, type Removal } from './kept-pieces.js';
 import { quarantineOfEntry } from './quarantine-name.js';
 
 export const NO_BACKUP = 'ENOBACKUP';
 
-/** @param cause the code of the storage error. */
-export function noBackup(path: string, records: number, cause: string): RefusedError {
-  const advice =
-    SPACE_ADVICE[cause] ?? 'make the quarantine writable, or run the command as its owner';
+export interface BackupFailure {
+  readonly path: string;
+  readonly records: number;
+  /** The code of the storage error. */
+  readonly cause: string;
+}
+
+export function noBackup(failure: BackupFailure): RefusedError {
   return new RefusedError(
     NO_BACKUP,
-    `${path}: refused, the undo cannot back up ${count(records, 'record')} that it would remove (${cause}). To proceed, ${advice}. ` +
-      `${DATA_LOSS}to undo without that backup instead, add --discard-recoverable`,
+    `${failureText(failure)}. ${DATA_LOSS}to undo without that backup instead, add --discard-recoverable`,
   );
+}
+
+/** For a volume that is too full for the undo itself, where `--discard-recoverable` is no alternative. */
+export function noBackupOnFullVolume(failure: BackupFailure): StorageError {
+  return new StorageError(NO_BACKUP, failure.path, failureText(failure));
+}
+
+function failureText({ path, records, cause }: BackupFailure): string {
+  const advice =
+    SPACE_ADVICE[cause] ?? 'make the quarantine writable, or run the command as its owner';
+  return `${path}: refused, the undo cannot back up ${count(records, 'record')} that it would remove (${cause}). To proceed, ${advice}`;
 }
 
 /** Returns the code of the storage error with which `write` fails, or `null`. */
@@ -46,7 +59,7 @@ export function keepOrRefuse(disk: Disk, removal: Removal, mayDiscard: boolean):
   const cause = failureOf(() => storeRemoval(disk, removal));
   if (cause === null) return true;
   if (mayDiscard) return false;
-  throw noBackup(removal.entry, removal.records, cause);
+  throw noBackup({ path: removal.entry, records: removal.records, cause });
 }
 
 /** Collects the backups that precede an undo, or the failures that a dry run predicts for them. */
@@ -74,17 +87,16 @@ export class RemovalBackups {
   }
 
   /**
-   * Returns the refusal of the undo if a backup has failed. The new backups are then deleted, because the copies
+   * Returns the failure that stops the undo, if there is one. The new backups are then deleted, because the copies
    * still have their records, and a volume that they have filled would keep its node from starting.
    */
-  finish(disk: Disk): Problem[] {
+  finish(disk: Disk): BackupFailure | null {
     const [first] = this.#failed;
-    if (!first) return [];
+    if (!first) return null;
 
     for (const removal of this.#stored) bestEffort(() => deleteRemoval(disk, removal));
 
-    const quarantine = quarantineOfEntry(first.removal.entry);
     const records = sumOf(this.#failed, ({ removal }) => removal.records);
-    return [toProblem(quarantine, noBackup(quarantine, records, first.cause))];
+    return { path: quarantineOfEntry(first.removal.entry), records, cause: first.cause };
   }
 }

@@ -8,6 +8,19 @@ interface NodeSpace {
   readonly via: readonly string[];
   readonly space: readonly FileSystemSpace[];
   readonly hasBegun: boolean;
+  /** The backups that an undo makes of the records that it removes. */
+  readonly keeps?: { readonly device: string; readonly bytes: number } | undefined;
+}
+
+/** Identifies a file system among those of all machines. */
+export function fileSystemOf({
+  device,
+  via,
+}: {
+  readonly device: string;
+  readonly via: readonly string[];
+}): string {
+  return [device, ...via].join(' ');
 }
 
 /** Nodes are changed at the same time, so their needs on a shared file system add up. */
@@ -15,11 +28,19 @@ export function checkSpace(nodes: readonly NodeSpace[]): Problem[] {
   // A plan must be resumed with its first quarantine.
   const movable = nodes.some(({ hasBegun }) => hasBegun) ? 'neededBytes' : 'withoutBackups';
   const uses = nodes.flatMap(({ node, via, space }) => space.map((one) => ({ ...one, node, via })));
-  const byFileSystem = groupBy(uses, ({ via, device }) => [device, ...via].join(' '));
-  return [...byFileSystem.values()].flatMap((shared) => {
+  const kept = nodes.flatMap(({ via, keeps }) => (keeps ? { ...keeps, via } : []));
+  const keptByFileSystem = groupBy(kept, fileSystemOf);
+
+  return [...groupBy(uses, fileSystemOf)].flatMap(([fileSystem, shared]) => {
+    const first = itemAt(shared, 0);
+    const changeBytes = sumOf(shared, ({ neededBytes }) => neededBytes);
+    // If only the backups of an undo may not fit, their write decides.
+    if (changeBytes <= first.freeBytes) return [];
+
     const total = {
-      ...itemAt(shared, 0),
-      neededBytes: sumOf(shared, ({ neededBytes }) => neededBytes),
+      ...first,
+      neededBytes:
+        changeBytes + sumOf(keptByFileSystem.get(fileSystem) ?? [], ({ bytes }) => bytes),
       withoutBackups: sumOf(shared, (use) => use[movable]),
     };
     return shortagesOf([total], 'for the plan').map((error) => ({

@@ -18,6 +18,7 @@ import { onEachHost, problemsAmong } from '../../remote/transport/hosts.js';
 import { onNode } from '../hosts/places.js';
 import type { KeptEntry } from '../restore/put-back.js';
 import { viaOf, type CheckedHost, type PlanRunRequest } from './check-hosts.js';
+import { fileSystemOf } from './check-space.js';
 
 /** What the undo has done on one host. */
 export interface UndoneHost {
@@ -70,11 +71,11 @@ function removalsOn(
 ): HostRemovals | null {
   if (!host.removed) return null;
 
-  const fileSystemOf = ({ body }: CheckedHost, device: string): string =>
-    [device, ...viaOf(request, body.plan.node)].join(' ');
-  const fileSystem = fileSystemOf(host, host.removed.device);
+  const fileSystemOn = ({ body }: CheckedHost, device: string): string =>
+    fileSystemOf({ device, via: viaOf(request, body.plan.node) });
+  const fileSystem = fileSystemOn(host, host.removed.device);
   const needs = hosts.flatMap((other) =>
-    other.space.filter(({ device }) => fileSystemOf(other, device) === fileSystem),
+    other.space.filter(({ device }) => fileSystemOn(other, device) === fileSystem),
   );
   const reservedBytes = sumOf(needs, ({ neededBytes }) => neededBytes);
   return { ...host.removed, node: host.body.plan.node, fileSystem, reservedBytes };
@@ -106,7 +107,9 @@ async function backUp(controller: Controller, hosts: readonly PendingHost[]): Pr
 function predictRefusal({ host, quarantine, removals }: PendingHost): Problem[] {
   const records = sumOf(removals, ({ kept, records }) => (kept ? 0 : records));
   if (records === 0) return [];
-  return [onNode(host, toProblem(quarantine, noBackup(quarantine, records, 'ENOSPC')))];
+
+  const refusal = noBackup({ path: quarantine, records, cause: 'ENOSPC' });
+  return [onNode(host, toProblem(quarantine, refusal))];
 }
 
 export async function undoOnHost(

@@ -3,10 +3,11 @@ import { groupBy, sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import {
   deviceOf,
+  measureSpace,
   occupied,
   peakOf,
   shortagesOf,
-  type FileSystemSpace,
+  type SpaceNeed,
 } from '../../engine/commit/space.js';
 import { requireStorable, type Removal } from '../../engine/quarantine/kept-pieces.js';
 import { existingAncestor } from '../../engine/quarantine/quarantine-durability.js';
@@ -15,6 +16,8 @@ import {
   RemovalBackups,
   failureOf,
   keepOrRefuse,
+  noBackup,
+  noBackupOnFullVolume,
 } from '../../engine/quarantine/removal-backups.js';
 import { spaceToUndo, type KeepRecords } from '../../engine/quarantine/restore-entry.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
@@ -29,8 +32,7 @@ import {
 /** An undo's use of the file system of its copy. */
 interface MeasuredUndo extends UndoSpace {
   readonly entry: string;
-  /** An existing directory on that file system. */
-  readonly path: string;
+  readonly needs: readonly SpaceNeed[];
   readonly device: string;
 }
 
@@ -95,35 +97,36 @@ export class RecordKeeper {
     return keepOrRefuse(disk, removal, this.#mayDiscard);
   };
 
-  /** Ends a dry run, or the pass of `keepAhead`. Returns the refusal of the undo, if there is one. */
+  /** Ends a dry run, or the pass of `keepAhead`. Returns the errors that refuse the whole undo, if there are any. */
   finish(): Problem[] {
-    const refusals = this.#backups.finish(this.#disk);
-    const shortages = refusals.length > 0 ? this.#shortages() : [];
-    return shortages.length > 0 ? shortages : refusals;
+    const failure = this.#backups.finish(this.#disk);
+    if (!failure) return [];
+
+    const shortages = this.#shortages();
+    const error = shortages.length > 0 ? noBackupOnFullVolume(failure) : noBackup(failure);
+    return [toProblem(failure.path, error), ...shortages];
   }
 
-  /** Reports the file systems that are too full for the undo itself, where `--discard-recoverable` would not help. */
+  /**
+   * Reports the file systems that are too full even without the backups, so that `--discard-recoverable` is not
+   * enough. The figure includes the backups, because the operator should have to free space only once.
+   */
   #shortages(): Problem[] {
-    const spaces: FileSystemSpace[] = [];
-    for (const [device, { reservedBytes, claimedBytes }] of this.#budgets) {
-      const undos = [...this.#undos.values()].filter((undo) => undo.device === device);
-      const [first] = undos;
-      if (!first) continue;
+    const undos = [...this.#undos.values()];
+    const spaces = measureSpace(
+      this.#disk,
+      undos.flatMap(({ needs }) => needs),
+    );
 
-      const freeBytes = this.#disk.freeBytes(first.path);
-      if (freeBytes >= reservedBytes) continue;
-
-      // Each entry also gets the record of its undo.
-      const neededBytes = reservedBytes + claimedBytes + undos.length * occupied(1);
-      spaces.push({
-        device,
-        path: first.path,
-        freeBytes,
-        neededBytes,
-        withoutBackups: reservedBytes,
+    const tooFull = spaces
+      .filter(({ neededBytes, freeBytes }) => neededBytes > freeBytes)
+      .map((space) => {
+        const budget = this.#budgets.get(space.device);
+        // Each entry also gets the record of its undo.
+        const recordBytes = undos.length * occupied(1);
+        return budget ? { ...space, neededBytes: budget.neededBytes + recordBytes } : space;
       });
-    }
-    return shortagesOf(spaces, 'for all changes').map((error) => toProblem(error.path, error));
+    return shortagesOf(tooFull, 'for all changes').map((error) => toProblem(error.path, error));
   }
 
   #budgetOf({ entry }: Removal): KeepingBudget | undefined {
@@ -146,11 +149,10 @@ export class RecordKeeper {
 
 function measure(disk: Disk, { entry, manifest }: FoundEntry): MeasuredUndo {
   const needs = spaceToUndo(disk, manifest);
-  const path = existingAncestor(disk, manifest.directory);
   return {
     entry,
-    path,
-    device: deviceOf(disk, path),
+    needs,
+    device: deviceOf(disk, existingAncestor(disk, manifest.directory)),
     peakBytes: peakOf(needs),
     growthBytes: sumOf(needs, ({ bytes }) => bytes),
   };

@@ -30,13 +30,17 @@ export type Fit = 'at_once' | 'in_turn' | 'never';
 /** The space for backups on one file system: what the undo itself leaves free. */
 export class KeepingBudget {
   readonly reservedBytes: number;
-  /** The sum of all claims, also of those that did not fit. */
-  claimedBytes = 0;
+  /** The free space with which every claim so far would have fitted. */
+  neededBytes: number;
+  /** What the undo reserves, and the claims so far would still occupy after their undos. */
+  #occupiedBytes: number;
   #bytesAtOnce: number;
   #bytesInTurn: number;
 
   constructor(freeBytes: number, reservedBytes: number) {
     this.reservedBytes = reservedBytes;
+    this.neededBytes = reservedBytes;
+    this.#occupiedBytes = reservedBytes;
     this.#bytesAtOnce = Math.max(0, freeBytes - reservedBytes);
     this.#bytesInTurn = this.#bytesAtOnce;
   }
@@ -48,10 +52,12 @@ export class KeepingBudget {
    *   copy only move to the quarantine, so 10 GB of such copies fit in a budget of 1 GB, one at a time.
    */
   take(bytes: number, freedBytes = 0): Fit {
-    this.claimedBytes += bytes;
+    const lastingBytes = Math.max(0, bytes - freedBytes);
+    this.neededBytes = Math.max(this.neededBytes, this.#occupiedBytes + bytes);
+    this.#occupiedBytes += lastingBytes;
     if (bytes > this.#bytesInTurn) return 'never';
 
-    this.#bytesInTurn -= Math.max(0, bytes - freedBytes);
+    this.#bytesInTurn -= lastingBytes;
     this.#bytesAtOnce -= bytes;
     return this.#bytesAtOnce >= 0 ? 'at_once' : 'in_turn';
   }

@@ -2,7 +2,7 @@
  * Decides which records the undo of a plan backs up before it removes them. The undo deletes the plan's
  * backups, so it keeps nothing that it has just read on another replica. Only the controller sees every host.
  */
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import { KeepingBudget } from '../changes/keeping-budget.js';
 import { segmentOf } from './copy-files.js';
 import type { ClusterPlan, SegmentOffsets } from './plan.js';
@@ -92,11 +92,29 @@ export interface UndoRemovals {
   readonly removals: readonly PlanRemoval[];
 }
 
-export function decideRemovals(
+export function segmentsWithoutSource(
   { fromDonors }: RecordSources,
+  hosts: readonly Pick<HostRemovals, 'changedSources'>[],
+): Set<string> {
+  return new Set([...fromDonors, ...hosts.flatMap((host) => host.changedSources)]);
+}
+
+/** The space for a host's backups, in addition to what the undo itself needs on their file system. */
+export function bytesToKeep(
+  removals: readonly PendingRemoval[],
+  withoutSource: ReadonlySet<string>,
+): number {
+  const kept = removals.filter(
+    ({ segment, keptBytes }) => keptBytes > 0 && withoutSource.has(segment),
+  );
+  return sumOf(kept, ({ keptBytes, backupBytes }) => keptBytes + backupBytes);
+}
+
+export function decideRemovals(
+  sources: RecordSources,
   hosts: readonly HostRemovals[],
 ): UndoRemovals {
-  const withoutSource = new Set([...fromDonors, ...hosts.flatMap((host) => host.changedSources)]);
+  const withoutSource = segmentsWithoutSource(sources, hosts);
 
   const removals: PlanRemoval[] = [];
   for (const sharing of groupBy(hosts, ({ fileSystem }) => fileSystem).values()) {

@@ -1,10 +1,9 @@
 /* Backs up the records that the undo of a plan will remove, before any host is changed. */
 import type { Disk } from '../../disk/disk.js';
 import type { Removal } from '../../engine/quarantine/kept-pieces.js';
-import { RemovalBackups } from '../../engine/quarantine/removal-backups.js';
+import { RemovalBackups, noBackup } from '../../engine/quarantine/removal-backups.js';
 import { restoreEntry } from '../../engine/quarantine/restore-entry.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
-import { RefusedError } from '../../errors.js';
 import type { Requests, Responses } from '../messages.js';
 import type { Agent } from './agent.js';
 import { comparePlan, holdLock } from './planned-root.js';
@@ -34,7 +33,7 @@ export async function keepRecords(
     await yieldToEventLoop();
   }
 
-  const [refusal] = backups.finish(disk);
-  if (refusal) throw new RefusedError(refusal.code, refusal.message);
+  const failure = backups.finish(disk);
+  if (failure) throw noBackup(failure);
   return {};
 }

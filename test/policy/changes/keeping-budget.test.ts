@@ -65,3 +65,42 @@ test('reuses the space that a deleted copy frees, but never grows', () => {
 
   expect(fits).toEqual(['at_once', 'in_turn', 'never', 'in_turn', 'never', 'in_turn']);
 });
+
+test.each<[string, claims: [bytes: number, freedBytes: number][], number]>([
+  ['no claim', [], 10],
+  [
+    'copies that stay',
+    [
+      [50, 0],
+      [30, 0],
+    ],
+    90,
+  ],
+  [
+    'copies that only move, one at a time',
+    [
+      [50, 50],
+      [80, 80],
+      [30, 900],
+    ],
+    90,
+  ],
+  [
+    'a copy that frees a part of its claim',
+    [
+      [50, 30],
+      [60, 60],
+    ],
+    90,
+  ],
+])('asks for exactly the space that %s would need', (_, claims, expected) => {
+  const claimAll = (freeBytes: number) => {
+    const budget = new KeepingBudget(freeBytes, 10);
+    const fits = claims.map(([bytes, freedBytes]) => budget.take(bytes, freedBytes));
+    return { neededBytes: budget.neededBytes, allFit: !fits.includes('never') };
+  };
+
+  expect(claimAll(0).neededBytes).toBe(expected);
+  expect(claimAll(expected)).toEqual({ neededBytes: expected, allFit: true });
+  expect(claimAll(expected - 1).allFit).toBe(claims.length === 0);
+});

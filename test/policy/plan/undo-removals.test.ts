@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { CopyPlan, NodePlan } from '../../../src/policy/plan/plan.js';
 import {
+  bytesToKeep,
   decideRemovals,
   recordSourcesOf,
   type HostRemovals,
@@ -90,6 +91,14 @@ describe('decideRemovals', () => {
       withoutSource: ['donated', 'copied'],
       removals: [{ node: 'n1', hasSource: false, kept: true }],
     });
+  });
+
+  test.each<[string, PendingRemoval[], number]>([
+    ["a donor's records and the plan's backup", [removal('donated'), removal('donated')], 140],
+    ['records that another replica has', [removal('copied')], 0],
+    ['records that are already stored', [removal('donated', { keptBytes: 0 })], 0],
+  ])('counts the bytes to keep for %s', (_, removals, expected) => {
+    expect(bytesToKeep(removals, new Set(['donated']))).toBe(expected);
   });
 
   test('shares the space of one file system among its hosts', () => {
