@@ -10,6 +10,10 @@ export const MODULES = {
     source: 'src/policy/changes/{backup-place,shared-backups,keeping-budget}.ts',
     tests: 'test/policy/changes/',
   },
+  'run-order': {
+    source: 'src/policy/changes/{run-order,undo-order}.ts',
+    tests: 'test/policy/changes/',
+  },
   'undo-removals': {
     source: 'src/policy/plan/undo-removals.ts',
     tests: 'test/policy/plan/undo-removals.test.ts',

@@ -84,6 +84,19 @@ test.each<[string, Change[], string[]]>([
     [selected(1, moved('v/n1', 'new/n1')), change(2, on('new/n1'))],
     ['run 2 copy'],
   ],
+  [
+    'a newer plan that reached the volume by another of its paths',
+    [
+      selected(1, { present: { directory: 'v/n1/s0', roots: ['link', 'v/n1'] } }),
+      change(2, PEER, PLAN),
+    ],
+    ['run 2 segment'],
+  ],
+  [
+    'a newer run, if an older selected change is of another copy',
+    [selected(0, PEER), selected(1), change(2)],
+    ['run 2 copy'],
+  ],
 ])('refuses an undo beneath %s', (_, changes, expected) => {
   for (const ordered of [changes, changes.toReversed()]) {
     const runs = findOrderConflicts(ordered).map(({ newer }) => newer.runId);
@@ -118,12 +131,20 @@ test.each<[string, Change[]]>([
     'a newer plan, if the undo was interrupted',
     [selected(1, { state: 'restoring' }), change(2, PEER, PLAN)],
   ],
+  ['two newer runs on a peer', [selected(1), change(2, PEER, NO_MATCH), change(3, PEER)]],
+  ['two newer runs that no longer match', [selected(1), change(2, NO_MATCH), change(3, NO_MATCH)]],
+  [
+    'a newer run that does not match, at the instant of one that does',
+    [selected(1), selected(2), change(2, NO_MATCH)],
+  ],
 ])('allows an undo beside %s', (_, changes) => {
   expect(findOrderConflicts(changes)).toEqual([]);
 });
 
 test.each<[string, Change[]]>([
   ['older', [selected(2), change(1)]],
+  ['older, like a third one', [selected(3), change(1), change(2)]],
+  ['of the same instant', [selected(1), change(1)]],
   ['undone', [selected(1), change(2, RECORDED)]],
   ['selected', [selected(1), selected(2)]],
   ['in another segment', [selected(1), change(2, { segment: 's1' })]],

@@ -111,6 +111,7 @@ describe('decideRemovals', () => {
   test.each<[string, Partial<PendingRemoval>, Partial<HostRemovals>, boolean]>([
     ['a copy without records', { records: 0, keptBytes: 0 }, {}, false],
     ['records that are already stored', { keptBytes: 0 }, { freeBytes: 0, reservedBytes: 1 }, true],
+    ['a quarantine on its own file system', {}, { freeBytes: 40, reservedBytes: 0 }, true],
     ["room for the plan's backup too", {}, { freeBytes: 80, reservedBytes: 10 }, true],
     ["no room for the plan's backup", {}, { freeBytes: 79, reservedBytes: 10 }, false],
   ])('decides for %s', (_, pending, space, expected) => {
