@@ -142,6 +142,19 @@ describe('an undo whose backups do not fit', () => {
     expect([status, stdout], stderr).toEqual([0, expect.stringContaining('--donor')]);
   });
 
+  test('counts every record if a read-only quarantine has room for one copy at a time', async (context) => {
+    const { sh, malachi, fill, free } = await mounted(context, MOUNTS.tmpfs, large());
+    sh('cp -r v/n2/data/orders-r[12]-s0 v/n1/data; rm -r v/n1/data/orders-r1-s0');
+    malachi(`${REPAIR} ${QUARANTINE} ${APPLY}`);
+    fill();
+    free(900_000);
+    sh('mount --bind -o ro v/backups v/backups');
+
+    for (const flags of ['', APPLY]) {
+      expect(malachi(`restore v/backups ${flags}`).stderr).toMatch(/back up 12 records .*EROFS/);
+    }
+  });
+
   test('offers to discard them only if the undo itself fits', async (context) => {
     const { sh, malachi, logs, fill, free } = await mounted(context, MOUNTS.tmpfs, large());
     sh('mkdir q; mount -t tmpfs -o size=8m tmpfs q');

@@ -5,11 +5,12 @@
 import { join } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import { parseJson } from '../../control-plane/json-node.js';
-import type { Disk } from '../../disk/disk.js';
+import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { bestEffort, replaceFile } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
-import { isInvalidInput, orNull } from '../../errors.js';
-import { creatorOf, type FoundEntry } from './quarantine-manifest.js';
+import { isExpected, isInvalidInput, isStorageError, orNull } from '../../errors.js';
+import { withoutShard } from '../copies/log-root.js';
+import { creatorOf, readManifest, type FoundEntry } from './quarantine-manifest.js';
 import { isKeptPieceName, namePart } from './quarantine-name.js';
 import { RUN_FILE_LIMIT_BYTES, parseRunRecord, runDocument, type RunRecord } from './run-record.js';
 
@@ -63,14 +64,38 @@ export function recordUndo(
 }
 
 /**
+ * Where an entry was undone, as seen from the log directory that is being restored. A rehearsal on a clone leaves
+ * its record in the original's entry, and is `elsewhere`. An undo before the volume moved or was cloned is `here`.
+ */
+export function placeOfUndo(
+  disk: Disk,
+  entry: string,
+  logRoot: string,
+): 'here' | 'elsewhere' | 'nowhere' {
+  const ownRoots = [logRoot, withoutShard(readManifest(disk, entry).logRoot)];
+  const isHere = ({ name }: DirectoryEntry): boolean => {
+    // A record that does not say where, or cannot be read, must not prevent a restore.
+    const record = orNull(() => readUndoRecord(disk, join(entry, name)), isStorageError);
+    return ownRoots.includes(record?.logRoot ?? logRoot);
+  };
+
+  const files = disk.readDirectory(entry).filter(({ name }) => isUndoFileName(name));
+  if (files.length === 0) return 'nowhere';
+  return files.some(isHere) ? 'here' : 'elsewhere';
+}
+
+/**
  * Whether an undo was killed before it wrote the record of this entry. Its rerun must write that record: after a
  * put-back, the copy matches the entry again, and only the record shows that the change is no longer in effect.
  *
- * @param entry its copy is already restored.
+ * @param entry its copy in `logRoot` is already restored.
  */
-export function lacksUndoRecord(disk: Disk, entry: string): boolean {
-  const names = disk.readDirectory(entry).map(({ name }) => name);
-  return names.some(isKeptPieceName) && !names.some(isUndoFileName);
+export function lacksUndoRecord(disk: Disk, entry: string, logRoot: string): boolean {
+  const lacksRecord = (): boolean =>
+    disk.readDirectory(entry).some(({ name }) => isKeptPieceName(name)) &&
+    placeOfUndo(disk, entry, logRoot) !== 'here';
+  // The entry may be another volume's, and unreadable.
+  return orNull(lacksRecord, isExpected) === true;
 }
 
 /** Returns `null` if the record is invalid, which must never prevent a restore. */

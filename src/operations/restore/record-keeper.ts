@@ -83,7 +83,11 @@ export class RecordKeeper {
 
   /** Precedes the first change. By default, it also tries a backup that should not fit, because the write decides. */
   keepAhead(disk: Disk, removal: Removal): void {
-    if (this.#fitOf(removal) === 'in_turn') return;
+    if (this.#fitOf(removal) === 'in_turn') {
+      // This backup must wait for space, but a missing permission can stop the undo now.
+      this.predict(disk, removal);
+      return;
+    }
 
     const budget = this.#budgetOf(removal);
     if (this.#mayDiscard) this.keep(disk, removal);

@@ -29,6 +29,7 @@ import type { RunRecord } from '../../engine/quarantine/run-record.js';
 import {
   hasUndoRecord,
   lacksUndoRecord,
+  placeOfUndo,
   recordUndo,
   undoneChangeOf,
 } from '../../engine/quarantine/undo-record.js';
@@ -78,7 +79,8 @@ export async function restoreCopy(
   const { options, errors } = undo;
   const { apply, record } = options;
   const first = itemAt(entries, 0);
-  const mustSearch = entries.length > 1 || isLeftByPlanUndo(disk, first.entry);
+  const logRoot = logRootOfCopy(first.manifest.directory);
+  const mustSearch = entries.length > 1 || isLeftByPlanUndo(disk, first.entry, logRoot);
   const order = new UndoOrder(entries, ({ manifest }) => recordedStates(manifest));
   const simulation = apply || !mustSearch ? null : new RestoredView(disk, first.manifest.directory);
   const view = simulation?.disk ?? disk;
@@ -92,20 +94,19 @@ export async function restoreCopy(
     const { entry, manifest } = backup;
     order.remove(backup);
     // An earlier run undid this entry, and the copy has since been taken further back.
-    if (!match && results.length > 0 && hasUndoRecord(disk, entry)) {
+    if (!match && results.length > 0 && placeOfUndo(disk, entry, logRoot) === 'here') {
       // That run may have been killed before it printed the put-back.
       if (hasKeptPieces(disk, entry)) results.push(alreadyUndone(backup));
       continue;
     }
-    if (!match && isLeftByPlanUndo(disk, entry)) continue;
+    if (!match && isLeftByPlanUndo(disk, entry, logRoot)) continue;
 
     const restoration = orProblem(entry, errors, () => restoreOne(view, backup, undo));
     if (!restoration) continue;
     results.push(restoration);
     const names = new Set(restoration.files.map(({ name }) => name));
     if (apply) {
-      const logRoot = logRootOfCopy(manifest.directory);
-      if (record && (names.size > 0 || lacksUndoRecord(disk, entry))) {
+      if (record && (names.size > 0 || lacksUndoRecord(disk, entry, logRoot))) {
         recordUndo(disk, entry, record, [undoneChangeOf(backup)], logRoot);
       }
       continue;
@@ -152,8 +153,11 @@ export function isUndonePlan(disk: Disk, directory: string): boolean {
 }
 
 /** Such an entry remains only for its removed records, so it is no error if its copy has changed since. */
-function isLeftByPlanUndo(disk: Disk, entry: string): boolean {
-  const isLeft = () => isUndonePlan(disk, dirname(resolve(entry))) && hasKeptPieces(disk, entry);
+function isLeftByPlanUndo(disk: Disk, entry: string, logRoot: string): boolean {
+  const isLeft = () =>
+    isUndonePlan(disk, dirname(resolve(entry))) &&
+    hasKeptPieces(disk, entry) &&
+    placeOfUndo(disk, entry, logRoot) !== 'elsewhere';
   return orNull(isLeft, isStorageError) === true;
 }
 

@@ -171,9 +171,13 @@ test('a newer plan still counts if its undo was killed', () => {
   succeed(site, 'restore plan.json v --apply');
 });
 
-test.each(['plan.json v', 'v --run RUN'])(
-  'a plan is no obstacle after restore %s has completed its killed undo',
-  (operands) => {
+test.each([
+  ['plan.json v', 'no'],
+  ['v --run RUN', 'no'],
+  ['plan.json v', 'a'],
+])(
+  'a plan is no obstacle after restore %s has completed its killed undo, after %s rehearsal',
+  (operands, rehearsal) => {
     const site = damagedSite('default', 'overrun');
     const corrupt = Buffer.from(frames(0, 5)).fill('X', 20, 22);
     for (const host of site.hosts) site.write(logPath(host, SEALED), corrupt);
@@ -184,9 +188,17 @@ test.each(['plan.json v', 'v --run RUN'])(
     site.run('diagnose v --donor donor --plan-out plan.json');
     const plan = runOf('apply plan.json v --apply');
 
-    // The undo is killed after it has restored a copy, and before it records that in the entry.
+    if (rehearsal === 'a') {
+      copyVolume(site.at('v'), site.at('clone'));
+      succeed(site, 'restore plan.json clone --apply');
+    }
+
+    // The undo is killed after it has restored the copies, and before it records that in the entries.
+    const earlier = filesIn(site, ...entriesOf(site));
     succeed(site, 'restore plan.json v --apply');
-    const records = filesIn(site, ...entriesOf(site)).filter((path) => path.includes('/restored.'));
+    const records = filesIn(site, ...entriesOf(site)).filter(
+      (path) => path.includes('/restored.') && !earlier.includes(path),
+    );
     expect(records).toHaveLength(3);
     for (const record of records) site.remove(record);
 
@@ -195,6 +207,22 @@ test.each(['plan.json v', 'v --run RUN'])(
     succeed(site, `restore v --run ${older} --run ${putBack} --apply`);
 
     expect(site.read(LOG)).toEqual(Buffer.concat([corrupt, Buffer.alloc(500)]));
+  },
+);
+
+test.each(['restore plan.json clone', 'restore clone --run RUN'])(
+  'an entry that no longer fits its copy is still reported after %s',
+  (rehearsal) => {
+    const site = damagedSite('default', 'overrun');
+    const plan = change(site, 'plan', 'v');
+    copyVolume(site.at('v'), site.at('clone'));
+    succeed(site, `${rehearsal.replace('RUN', plan)} --apply`);
+    site.write(LOG, Buffer.from(frames(0, 5)).fill('X', 20, 22));
+    succeed(site, 'repair v --apply');
+
+    const { status, stderr } = site.run(`restore ${QUARANTINE} --apply`);
+
+    expect([status, stderr]).toEqual([4, expect.stringContaining('the copy has changed')]);
   },
 );
 
