@@ -106,7 +106,10 @@ export async function restoreCopy(
     results.push(restoration);
     const names = new Set(restoration.files.map(({ name }) => name));
     if (apply) {
-      if (record && (names.size > 0 || lacksUndoRecord(disk, entry, logRoot))) {
+      // A bare mount point lacks a refilled copy too, although its volume still has it.
+      const wasUndoneEarlier = (): boolean =>
+        lacksUndoRecord(disk, entry, logRoot) && isMountedOnce(disk, logRoot, undo.mountedRoots);
+      if (record && (names.size > 0 || wasUndoneEarlier())) {
         recordUndo(disk, entry, record, [undoneChangeOf(backup)], logRoot);
       }
       continue;

@@ -1,0 +1,49 @@
+/* The undo of a repair deletes the copies that it created. A volume that is not mounted lacks them too. */
+import { mkdirSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { treeState } from '../../helpers/disk/tree-state.js';
+import { copyVolume } from '../../helpers/disk/volumes.js';
+import { filesIn } from '../../helpers/gate/backups.js';
+import { damagedSite, LOG, SEALED } from '../../helpers/gate/hazards.js';
+import { frames } from '../../helpers/gate/metadata.js';
+import { copyPath, outputOf, QUARANTINE, type Site } from '../../helpers/gate/site.js';
+
+function succeed(site: Site, line: string) {
+  const result = site.run(line);
+  expect(result.status, outputOf(result)).toBe(0);
+  return result;
+}
+
+describe('an empty log directory', () => {
+  function refilled() {
+    const site = damagedSite('default', 'overrun');
+    site.write(LOG, frames(0, 5));
+    site.remove(copyPath('n3', SEALED));
+    succeed(site, 'repair v --apply');
+    return site;
+  }
+
+  test('is not recorded as undone, because it may be a mount point', () => {
+    const site = refilled();
+    site.interrupt(`restore ${QUARANTINE} --apply`, 'RESTORING');
+    site.move('v/n3/log', 'unmounted');
+    mkdirSync(site.at('v/n3/log'));
+    const before = treeState(site.at(QUARANTINE));
+
+    site.run(`restore ${QUARANTINE} --apply`);
+
+    expect(filesIn(site, QUARANTINE).join()).toMatch(/\.log\.0\d+-/);
+    expect(treeState(site.at(QUARANTINE))).toEqual(before);
+  });
+
+  test('gets its put-back if a killed undo has emptied it on a copied volume', () => {
+    const site = refilled();
+    site.move('v/n3', 'original');
+    copyVolume(site.at('original'), site.at('v/n3'));
+    succeed(site, `restore ${QUARANTINE} --apply`);
+    const records = filesIn(site, QUARANTINE).filter((path) => path.includes('/restored.'));
+    for (const path of [...records, ...filesIn(site, 'v/n3/log')]) site.remove(path);
+
+    expect(succeed(site, `restore ${QUARANTINE} --apply`).stdout).toContain('--donor');
+  });
+});
