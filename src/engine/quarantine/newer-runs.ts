@@ -101,8 +101,8 @@ export class StoredChanges {
 }
 
 /**
- * The record in a plan's directory precedes the undo, and so proves nothing about an entry. It must do for
- * releases up to 0.13.0, which wrote no other record and no log directory.
+ * The record in a plan's directory precedes the undo, and so proves nothing about an entry. It counts only
+ * for releases up to 0.13.0, which wrote no other record and no log directory.
  */
 function keysOf({ entry, logRoot, undid }: StoredUndo): readonly string[] {
   if (entry !== null) return [entry];

@@ -33,6 +33,7 @@ import {
   recordUndo,
   undoneChangeOf,
 } from '../../engine/quarantine/undo-record.js';
+import { logStampOf } from '../../engine/quarantine/volume-marks.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import { RefusedError, isStorageError, orNull } from '../../errors.js';
@@ -43,6 +44,7 @@ import {
   INTENT_MARKERS,
   parseCopyFileName,
 } from '../../format/layout/names.js';
+import { isOriginal } from '../../policy/changes/backup-owner.js';
 import { UndoOrder } from '../../policy/changes/undo-order.js';
 import { RestoredView } from './restored-view.js';
 
@@ -106,9 +108,8 @@ export async function restoreCopy(
     results.push(restoration);
     const names = new Set(restoration.files.map(({ name }) => name));
     if (apply) {
-      // A bare mount point lacks a refilled copy too, although its volume still has it.
       const wasUndoneEarlier = (): boolean =>
-        lacksUndoRecord(disk, entry, logRoot) && isMountedOnce(disk, logRoot, undo.mountedRoots);
+        lacksUndoRecord(disk, entry, logRoot) && isVolumePresent(disk, manifest, undo);
       if (record && (names.size > 0 || wasUndoneEarlier())) {
         recordUndo(disk, entry, record, [undoneChangeOf(backup)], logRoot);
       }
@@ -238,6 +239,18 @@ function requireCopy(disk: Disk, manifest: Manifest, mountedRoots: Set<string>):
     'ENOCOPY',
     `${directory}: refused, not a segment directory: it contains neither a log file nor ${FENCE_MARKER}`,
   );
+}
+
+/**
+ * A missing copy proves an undo only on its volume, because a bare mount point lacks it too. An undo that deletes
+ * the only copy also leaves an empty log directory, but that one still has the stamp in the manifest.
+ */
+function isVolumePresent(disk: Disk, manifest: Manifest, { mountedRoots }: Undo): boolean {
+  const root = logRootOfCopy(manifest.directory);
+  if (isMountedOnce(disk, root, mountedRoots)) return true;
+
+  const stamps = { copyStamp: null, logStamp: logStampOf(disk, root) };
+  return manifest.volume !== undefined && isOriginal(manifest, stamps);
 }
 
 function isMountedOnce(disk: Disk, root: string, mountedRoots: Set<string>): boolean {

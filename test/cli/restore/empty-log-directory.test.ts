@@ -1,5 +1,5 @@
 /* The undo of a repair deletes the copies that it created. A volume that is not mounted lacks them too. */
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, readdirSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { treeState } from '../../helpers/disk/tree-state.js';
 import { copyVolume } from '../../helpers/disk/volumes.js';
@@ -34,6 +34,20 @@ describe('an empty log directory', () => {
 
     expect(filesIn(site, QUARANTINE).join()).toMatch(/\.log\.0\d+-/);
     expect(treeState(site.at(QUARANTINE))).toEqual(before);
+  });
+
+  test('is recorded as undone if a killed undo has emptied it', () => {
+    const site = refilled();
+    const records = () => filesIn(site, QUARANTINE).filter((path) => path.includes('/restored.'));
+    succeed(site, `restore ${QUARANTINE} --apply`);
+    const count = records().length;
+    for (const path of records()) site.remove(path);
+    for (const name of readdirSync(site.at('v/n3/log'))) site.remove(`v/n3/log/${name}`);
+
+    succeed(site, `restore ${QUARANTINE} --apply`);
+
+    expect(count).toBeGreaterThan(0);
+    expect(records()).toHaveLength(count);
   });
 
   test('gets its put-back if a killed undo has emptied it on a copied volume', () => {
