@@ -1,5 +1,5 @@
 name: Check Malachi segments
-description: Runs the test cases in a directory tree with malachi check. Requires Node 20.15 or newer on the runner.
+description: Runs the test cases in a directory tree with malachi check. Requires Node 26 or newer on the runner.
 inputs:
   cases:
     description: Directory that contains the test cases.

@@ -1,6 +1,5 @@
 import { defineConfig, type Plugin } from 'vitest/config';
 import { htmlReport } from './scripts/html-report.mjs';
-import { V8_FLAGS } from './test/helpers/machine/v8-flags.js';
 import { DefaultReporter, type Reporter, type TestModule } from 'vitest/node';
 
 const SOURCE = `${import.meta.dirname}/src/`;
@@ -75,7 +74,6 @@ export default defineConfig({
     // Import dependencies as Node does. The default wraps each one in a proxy.
     deps: { interopDefault: false },
     pool: 'forks',
-    execArgv: V8_FLAGS,
     // Use every core. The default leaves one idle, and tests often wait for child processes.
     maxWorkers: '100%',
     reporters: [new FailuresReporter(), closingLine],

@@ -8,8 +8,6 @@
 //   .tar      0.1 s    < 0.01 s   85 MiB
 //   .tar.gz   2.6 s    4.9 s     106 MiB
 //   .tar.zst  1.6 s    0.6 s     112 MiB
-//
-// Without the zstd program, a JavaScript decoder takes about three times as long.
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 // Compares batched with unbatched files, and `dump` of compressed batches with raw decompression.
-// From Node 22.15, also compares the two zstd decoders.
+// Also compares the two zstd decoders.
 //
 // `npm run bench -- ratios batches` scans batches of 100 records that compress to a third. GB/s counts
 // uncompressed bytes. On the EPYC machine, uncompressed batches of 1 KiB values are scanned at 5.5 GB/s
@@ -81,7 +81,7 @@ function nativeOverBundled(frameBytes) {
 }
 
 export function* batching() {
-  for (const kib of zlib.zstdDecompressSync ? [1, 16, 128, 1024] : []) {
+  for (const kib of [1, 16, 128, 1024]) {
     yield {
       name: `zstd decoders, frames of ${kib} KiB: rate of Node's over that of the bundled one`,
       measure: () => nativeOverBundled(kib * 1024),

@@ -3,11 +3,10 @@
 
 // Old versions of Node must reach the check below, and some do not know the prefix "node:".
 const BUNDLE = require('path').join(__dirname, '../dist/bundle/main.js');
-const [major, minor] = process.versions.node.split('.').map(Number);
 
-if (major < 20 || (major === 20 && minor < 15)) {
+if (parseInt(process.versions.node, 10) < 26) {
   process.stderr.write(
-    `malachi: Node 20.15 or newer is required, but ${process.execPath} is version ${process.versions.node}.\n`,
+    `malachi: Node 26 or newer is required, but ${process.execPath} is version ${process.versions.node}.\n`,
   );
   // A crash would exit with 1, which scripts take for findings.
   process.exitCode = 3;

@@ -8,9 +8,6 @@ import { isBuildFresh, stamp, STAMP } from './build-stamp.mjs';
 import { hasDependencies, installDependencies } from './dependencies.mjs';
 import { root } from './source.mjs';
 
-/** A larger young generation saves a fifth of the bundler's time. */
-const BUNDLER_FLAGS = ['--min-semi-space-size=64', '--max-semi-space-size=128'];
-
 const needsBuild = !process.argv.includes('--if-stale') || !isBuildFresh();
 if ((needsBuild || process.argv.includes('--with-tools')) && !hasDependencies()) install();
 if (needsBuild) build();
@@ -28,8 +25,8 @@ function build() {
   console.error('Building malachi...');
   rmSync(`${root}dist`, { recursive: true, force: true });
   try {
-    node('node_modules/typescript-native/bin/tsc', '-p', 'tsconfig.build.json');
-    node(...BUNDLER_FLAGS, 'scripts/bundle.mjs');
+    node('node_modules/typescript/bin/tsc', '-p', 'tsconfig.build.json');
+    node('scripts/bundle.mjs');
   } catch {
     fail(
       'The build failed. If you did not change the source, node_modules may be\n' +

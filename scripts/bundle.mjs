@@ -1,15 +1,15 @@
 // Bundles the CLI into dist/bundle, so that a run loads a few files instead of a hundred. Worker
 // threads get their own bundle. `build.mjs` runs this script after the compiler.
-import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
-import { build, transformWithEsbuild } from 'vite';
+import { build } from 'vite';
 import { htmlReport } from './html-report.mjs';
-import { quickSpreads } from './quick-spreads.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const output = `${root}dist/bundle`;
-const source = (path) => `${root}src/${path}.ts`;
+/** Throws if the file is missing, so that a moved module cannot silently drop out of its chunk. */
+const source = (path) => realpathSync(`${root}src/${path}.ts`);
 
 /** Modules that every command loads first. */
 const MAIN = ['cli/run'].map(source);
@@ -72,39 +72,10 @@ const DIAGNOSIS_TEXT = ['output/diagnosis/diagnosis-page'].map(source);
 /** Modules that a worker thread needs for `inspect`. */
 const JOB = ['worker', 'engine/reading/inspect-file'].map(source);
 
-/** Returns the given modules and their transitive imports. */
-function closure(ids, getModuleInfo, found = new Set()) {
-  for (const id of ids) {
-    if (found.has(id)) continue;
-    found.add(id);
-    const module = getModuleInfo(id);
-    if (!module) throw new Error(`${id} is assigned to a chunk but is not in the bundle`);
-    closure(module.importedIds, getModuleInfo, found);
-  }
-  return found;
-}
-
-/** Assigns each module to the first chunk that needs it. Rollup groups the remaining modules. */
+/** Assigns each module to the first chunk that lists or imports it. The bundler groups the remaining modules. */
 function chunks(wanted) {
-  const needed = new Map();
-  return (id, { getModuleInfo }) => {
-    for (const [name, modules] of Object.entries(wanted)) {
-      if (!needed.has(name)) needed.set(name, closure(modules, getModuleInfo));
-      if (needed.get(name).has(id)) return name;
-    }
-    return undefined;
-  };
+  return Object.entries(wanted).map(([name, ids]) => ({ name, test: (id) => ids.includes(id) }));
 }
-
-/**
- * Drops chalk's colour detection, which makes the import throw if FORCE_COLOR is negative.
- * `output/style.ts` sets the level.
- */
-const withoutColourDetection = {
-  name: 'without-colour-detection',
-  load: (id) =>
-    id.endsWith('chalk/source/vendor/supports-color/index.js') ? 'export default {};' : undefined,
-};
 
 /** Points the lazy require of cli-table3 at its own bundle, which --json runs never load. */
 const lazyTables = {
@@ -131,56 +102,42 @@ const lazyLibzstd = {
 };
 
 /**
- * Minifies local names only, so that stack traces stay readable. Emits ASCII, because a single
+ * Shortens local names only, so that stack traces stay readable. Emits ASCII, because a single
  * non-ASCII character makes V8 store and scan the entire file at two bytes per character.
  */
-const minified = {
-  name: 'minified',
-  async generateBundle(_, bundle) {
-    const options = { minify: true, charset: 'ascii', target: 'node20', sourcemap: false };
-    for (const chunk of Object.values(bundle).filter(({ type }) => type === 'chunk')) {
-      chunk.code = (await transformWithEsbuild(chunk.code, chunk.fileName, options)).code;
-    }
-  },
+const MINIFY = {
+  compress: false,
+  mangle: { toplevel: false },
+  codegen: { removeWhitespace: true, asciiOnly: true },
 };
 
 /** Emits CommonJS, which starts faster: Node skips module linking and builtin export tables. */
-function bundle(name, entry, manualChunks) {
+function bundle(name, entry, groups = []) {
   return build({
     root,
     configFile: false,
     logLevel: 'error',
-    plugins: [
-      htmlReport(),
-      withoutColourDetection,
-      lazyTables,
-      lazyLibzstd,
-      minified,
-      quickSpreads,
-    ],
+    plugins: [htmlReport(), lazyTables, lazyLibzstd],
     json: { stringify: true, namedExports: false },
     ssr: { noExternal: true },
     build: {
       ssr: true,
-      // The minifier sets the real target. Any other value here would add a pass over each chunk.
-      target: 'esnext',
+      target: 'node26',
       outDir: output,
       emptyOutDir: false,
-      // A module that is wrapped in a function is parsed twice.
-      commonjsOptions: { strictRequires: 'auto' },
-      minify: false,
       license: { fileName: `${name}-licenses.md` },
-      rollupOptions: {
+      rolldownOptions: {
         input: { [name]: entry },
-        // Rollup 4.68 treats a parameter as constant if all static calls pass the same value, even
-        // if the function is also called through a dynamic import. That silently removes branches.
-        treeshake: false,
+        external: ['./cli-table3.js', './libzstd.js'],
+        makeAbsoluteExternalsRelative: false,
         output: {
           format: 'cjs',
+          // The source is written as ES modules, which are always strict.
+          strict: true,
           entryFileNames: '[name].js',
           chunkFileNames: `${name}-[name].js`,
-          manualChunks,
-          hoistTransitiveImports: false,
+          codeSplitting: { groups },
+          minify: MINIFY,
         },
       },
     },

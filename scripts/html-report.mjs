@@ -28,7 +28,7 @@ async function bundle() {
       modulePreload: false,
       cssCodeSplit: false,
       license: { fileName: LICENSES },
-      rollupOptions: { input: `${source}app/main.tsx`, output: { format: 'iife' } },
+      rolldownOptions: { input: `${source}app/main.tsx`, output: { format: 'iife' } },
     },
   });
   const [script] = output.filter(({ type }) => type === 'chunk');

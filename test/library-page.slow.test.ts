@@ -1,32 +1,27 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { compile } from '../scripts/released/compile.mjs';
-import { runProgram } from '../scripts/released/run-program.mjs';
 import { segmentFiles, SegmentStore } from '../src/index.js';
 import { malachi } from './helpers/cli/cli.js';
 import { generateExceededSeal } from './helpers/clusters/exceeded-seal.js';
 import { fixtures } from './helpers/clusters/golden.js';
+import { runProgram, typeErrors } from './helpers/library-program.js';
 
 const manual = readFileSync(join(fixtures, '../docs/library.md'), 'utf8');
 const examples = [...manual.matchAll(/```ts\n(.*?)```/gs)].map(([, code = '']) => code);
 
 test("the manual's examples compile against the package and print the documented output", () => {
   expect(examples).toHaveLength(7);
-  const { problems, emitted } = compile(
-    Object.fromEntries(examples.map((code, at) => [`${at}.ts`, code])),
-  );
-  expect(Object.values(problems).flat()).toEqual([]);
+  expect(typeErrors(examples)).toBe('');
   const makeDemo = (cwd: string) => malachi(['fixture', '--example', '--out', 'demo'], { cwd });
-  for (const [at, code] of examples.entries()) {
+  for (const code of examples) {
     const documented = code.match(/(?<=console\.log.*; \/\/ ).*\n/g)?.join('');
-    expect(runProgram(emitted[`${at}.ts`] ?? '', undefined, makeDemo)).toBe(documented);
+    expect(runProgram(code, makeDemo)).toBe(documented);
   }
 });
 
 test("the manual's first example reports the refusal if every replica exceeds a seal", () => {
-  const { emitted } = compile({ 'first.ts': examples[0] ?? '' });
-  const printed = runProgram(emitted['first.ts'] ?? '', undefined, generateExceededSeal);
+  const printed = runProgram(examples[0] ?? '', generateExceededSeal);
   expect(printed).toContain('add --trust-metadata orders-r0-s0');
   expect(printed).toMatch(/^false$/m);
 });
@@ -35,7 +30,7 @@ test.each(['sealed', 'damaged_tail'])(
   "the manual's store example fails if the append is refused with %s",
   (reason) => {
     const example = examples.find((code) => code.includes('.append(')) ?? '';
-    const printed = runProgram(example, undefined, (cwd) => {
+    const printed = runProgram(example, (cwd) => {
       const files = segmentFiles(join(cwd, 'events-r0-s0'), 0n);
       mkdirSync(files.directory);
       const store = SegmentStore.open(files);

@@ -1,13 +1,13 @@
 import { cpSync, existsSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { runProgram } from '../scripts/released/run-program.mjs';
 import { compare, diagnose, repair, type RepairOptions } from '../src/index.js';
 import { malachi, parseResult } from './helpers/cli/cli.js';
 import { readReport } from './helpers/cli/report-file.js';
 import { fixtures } from './helpers/clusters/golden.js';
 import { snapshotTree } from './helpers/clusters/log-files.js';
 import { tempDirectory } from './helpers/disk/temp.js';
+import { runProgram } from './helpers/library-program.js';
 
 function threeNodes() {
   const home = tempDirectory();

@@ -1,5 +1,5 @@
 // Runs before every test file. Its imports are evaluated once per process.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import './helpers/records/equal-bytes.js';
 import { FIRST_SEED } from './helpers/seeds.js';
 

@@ -24,27 +24,21 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: .ci/run lint
 
   quick:
-    name: quick (Node ${{ matrix.node }})
     runs-on: ubuntu-24.04
     timeout-minutes: 20
-    strategy:
-      fail-fast: false
-      matrix:
-        node: [20, 22, 24, 26]
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
           cache: npm
       - run: .ci/run quick
-      - if: matrix.node == 24
-        run: TEST_PLATFORM=darwin npm test
+      - run: TEST_PLATFORM=darwin npm test
 
   debian:
     name: ${{ matrix.name }}
@@ -52,7 +46,7 @@ jobs:
     timeout-minutes: ${{ github.event_name == 'schedule' && 180 || 90 }}
     # These stages install Debian packages, mount file systems and create namespaces.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init --shm-size 4g
     strategy:
       fail-fast: false

@@ -3,8 +3,8 @@
 #
 #   docker build -f deploy/container/Dockerfile -t malachi-repair .
 
-# Any image with Node 20.15 or newer, Perl and coreutils.
-ARG BASE=node:24-bookworm-slim
+# Any image with Node 26 or newer, Perl and coreutils.
+ARG BASE=node:26-bookworm-slim
 FROM ${BASE}
 
 COPY package.json LICENSE /opt/malachi/

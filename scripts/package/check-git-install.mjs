@@ -4,12 +4,11 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { manifest, root } from '../source.mjs';
-import { PACKED_NODE, nodeBinary } from './node-binary.mjs';
 
 const HOOK_FILES = ['prepare', 'build-stamp', 'dependencies', 'source'].map(
   (name) => `scripts/${name}.mjs`,
 );
-const NPM_VERSIONS = ['10.9.11', '11.21.3', '12.2.3'];
+const NPM_VERSIONS = ['11.21.3', '12.2.3'];
 
 /** @param work an empty directory. */
 export function checkGitInstall(work) {
@@ -19,18 +18,13 @@ export function checkGitInstall(work) {
 
 function checkWith(version, url, work) {
   execFileSync('npm', ['install', '--silent', '--no-audit', '--prefix', work, `npm@${version}`]);
-  // npm 12 does not run on Node 20.
-  const programs = [
-    join(work, 'node_modules/.bin'),
-    dirname(nodeBinary(PACKED_NODE, process.arch)),
-  ];
   const install = (prefix, script) => {
     const { status, stderr } = spawnSync('sh', ['-ec', script], {
       cwd: work,
       encoding: 'utf8',
       env: {
         ...process.env,
-        PATH: [...programs, process.env.PATH].join(':'),
+        PATH: [join(work, 'node_modules/.bin'), process.env.PATH].join(':'),
         GIT_URL: url,
         npm_config_prefix: join(work, prefix),
         npm_config_cache: join(work, 'cache'),
@@ -43,7 +37,7 @@ function checkWith(version, url, work) {
     const { stdout } = spawnSync(join(work, prefix, 'bin/malachi'), { encoding: 'utf8' });
     return { status, stderr, works: stdout === 'built\n' };
   };
-  const fromUrl = documentedCommand(/^(npm uninstall .*\nnpm install .*"\$GIT_URL")$/m);
+  const fromUrl = documentedCommand(/^(npm install .*"\$GIT_URL")$/m);
   const documented = {
     // The second run is an upgrade.
     url: `${fromUrl}\n${fromUrl}`,
@@ -70,7 +64,7 @@ function documentedCommand(pattern) {
 function createRepository(directory) {
   const { name, version, type, bin, files, scripts } = manifest;
   const build = `mkdir -p dist && echo "console.log('built')" > dist/cli.js`;
-  const devDependencies = { 'typescript-native': 'file:tool', vite: 'file:tool' };
+  const devDependencies = { typescript: 'file:tool', vite: 'file:tool' };
   const standIn = {
     name,
     version,

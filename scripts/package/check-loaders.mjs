@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { manifest } from '../source.mjs';
 
-const LOADERS = ['jest@29.7.0', 'tsx@4.20.6'];
+const LOADERS = ['jest@30.5.2', 'tsx@4.23.18'];
 const IMPORTS = `import * as kit from '${manifest.name}';\nimport useLibrary from './use-library.cjs';\n`;
 
 /** @param cwd an empty directory. */

@@ -1,4 +1,4 @@
-// Packs the npm package, checks its contents, and runs it on every supported Node version.
+// Packs the npm package, checks its contents, and runs it on each Node version in TRIED_NODES.
 // Also checks installation from a git URL.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -20,7 +20,7 @@ if (typeof kit.SegmentStore !== 'function') throw new Error('no SegmentStore');
 `;
 
 /** Fetched on demand, because as a dependency it would make up a tenth of every installation. */
-const TYPE_CHECKER = '@arethetypeswrong/cli@0.18.5';
+const TYPE_CHECKER = '@arethetypeswrong/cli@0.18.6';
 
 const work = mkdtempSync(`${tmpdir()}/malachi-npm-`);
 try {
@@ -52,7 +52,7 @@ function pack() {
   return `${work}/${filename}`;
 }
 
-/** Checks that the types resolve for every import style. `require` needs Node 20.19 or newer. */
+/** Checks that the types resolve for every import style. */
 function checkTypes(tarball) {
   const check = ['attw', '--quiet', '--ignore-rules', 'cjs-resolves-to-esm', '--', tarball];
   execFileSync('npm', ['exec', '--yes', `--package=${TYPE_CHECKER}`, '--', ...check], {

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Builds and checks the packages for this architecture and for npm. Requires a build and root.
 # It lints and installs the packages, runs the executable in an empty root file system, and runs the npm
-# package on Node 20, 22 and 24.
+# package on the oldest supported Node and on the packed one.
 #
-# To try the arm64 executable under emulation, install Debian's qemu-user-static and libstdc++6-arm64-cross:
+# To try the arm64 executable under emulation, install Debian's qemu-user-static, libatomic1-arm64-cross and
+# libstdc++6-arm64-cross:
 #   qemu-aarch64-static -L /usr/aarch64-linux-gnu malachi-VERSION-linux-arm64/bin/malachi inspect fixtures/golden
 set -euo pipefail
 cd "$(dirname "$0")/../.."

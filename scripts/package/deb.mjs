@@ -8,7 +8,7 @@ import { licenses, put, settleTree, write } from './tree.mjs';
 
 const MAINTAINER = 'The malachi-kit authors <malachi-kit@localhost.localdomain>';
 /** The shared libraries that Node needs, with their minimum versions. */
-const DEPENDS = 'libc6 (>= 2.28), libgcc-s1 (>= 3.0), libstdc++6 (>= 8)';
+const DEPENDS = 'libatomic1 (>= 4.8), libc6 (>= 2.28), libgcc-s1 (>= 4.3), libstdc++6 (>= 8)';
 
 /** @param work contains the `usr` tree to install, without the Debian documentation. */
 export async function makeDeb(path, architecture, work, isQuick) {

@@ -44,7 +44,7 @@ async function buildAll(native, packages) {
     for (const architecture of new Set([native, ...packages.map((one) => one.architecture)])) {
       const place = `${work}/${architecture}`;
       mkdirSync(place);
-      await makeExecutable(`${place}/malachi`, architecture, place);
+      makeExecutable(`${place}/malachi`, architecture, place);
       const own = packages.filter((one) => one.architecture === architecture);
       await Promise.all(
         own.map(({ kind }) => (kind === 'archive' ? buildArchive : buildDeb)(architecture, place)),

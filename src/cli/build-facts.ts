@@ -1,6 +1,6 @@
 import type { Disk } from '../disk/disk.js';
 import { isExecutable } from '../executable.js';
-import { addonCrc32, hasNativeCrc32 } from '../format/frame/crc32.js';
+import { addonCrc32 } from '../format/frame/crc32.js';
 import { WINDOW_BYTES } from '../format/kernel/frame-kernel.js';
 import { createWasmKernel } from '../format/kernel/wasm-kernel.js';
 import { buildCommit, packageVersion } from '../disk/package-files.js';
@@ -9,7 +9,7 @@ import { buildCommit, packageVersion } from '../disk/package-files.js';
 export function buildFacts(disk: Disk): string {
   const form = isExecutable ? 'single executable' : 'from files';
   const kernel = createWasmKernel(WINDOW_BYTES) ? 'WebAssembly' : 'JavaScript';
-  const long = addonCrc32() ? '@node-rs/crc32' : hasNativeCrc32 ? 'zlib' : 'JavaScript';
+  const long = addonCrc32() ? '@node-rs/crc32' : 'zlib';
   const { version, versions, platform, arch } = process;
   return [
     `malachi    ${packageVersion(disk)}`,

@@ -1,6 +1,3 @@
-import { createRequire } from 'node:module';
-import type * as V8 from 'node:v8';
-
 /**
  * How far the heap may grow beyond its live size. By default V8 allows several times the live size,
  * so a run over 100,000 segments would take memory from a node on the same host.
@@ -24,6 +21,6 @@ export function boundHeap(documentBytes: number): void {
 }
 
 function setGrowth(): void {
-  const v8 = createRequire(import.meta.url)('node:v8') as typeof V8;
+  const v8 = process.getBuiltinModule('node:v8');
   v8.setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`);
 }

@@ -1,6 +1,6 @@
 /*
  * Writes that survive a power failure. `write-file-atomic` 8 is not used: it does not sync the directory, so a power
- * failure can lose the rename. It also bypasses fault injection, and requires Node 22.22.
+ * failure can lose the rename. It also bypasses fault injection.
  */
 import { dirname } from 'node:path';
 import { StorageError, isStorageError, orNull, unlessMissing } from '../errors.js';

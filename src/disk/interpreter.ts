@@ -1,6 +1,5 @@
 import type * as ChildProcess from 'node:child_process';
 import * as fs from 'node:fs';
-import { createRequire } from 'node:module';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { HeldBy } from './disk.js';
@@ -61,7 +60,7 @@ export function forgetInterpreterFailures(): void {
 
 /** Loaded lazily, because worker threads and library calls rarely start a process. */
 export function childProcess(): typeof ChildProcess {
-  return createRequire(import.meta.url)('node:child_process') as typeof ChildProcess;
+  return process.getBuiltinModule('node:child_process');
 }
 
 /** Numbers of getxattr, lsetxattr and lremovexattr, for which Perl has no names. */

@@ -1,5 +1,3 @@
-import type * as Crypto from 'node:crypto';
-import { createRequire } from 'node:module';
 import { hostname } from 'node:os';
 import { isError } from '../basics/realms.js';
 import { hasCode, orNull } from '../errors.js';
@@ -34,7 +32,7 @@ export function currentProcess(disk: Disk): ProcessIdentity {
 export function abbreviate(identity: ProcessIdentity): ProcessIdentity {
   const { bootId, pidNamespace, host } = identity;
   // Loaded on demand, because reading commands import this module and rarely meet a lock.
-  const { createHash } = createRequire(import.meta.url)('node:crypto') as typeof Crypto;
+  const { createHash } = process.getBuiltinModule('node:crypto');
   const digest = (text: string, length: number): string =>
     createHash('sha256').update(text).digest('base64url').slice(0, length);
   return {

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { runProgram } from '../../scripts/released/run-program.mjs';
 import { schemaViolations } from '../helpers/cli/schema.js';
 import { createStyle } from '../../src/output/style.js';
 import { malachi, malachiInNewProcess, parseResult } from '../helpers/cli/cli.js';
 import { clusterRoot, metadataPath } from '../helpers/clusters/cluster.js';
 import { shell } from '../helpers/cli/shell.js';
+import { runProgram } from '../helpers/library-program.js';
 
 test('reports a deleted working directory in one line', () => {
   const { status, stderr } = shell(

@@ -4,9 +4,10 @@ import { bin } from '../helpers/cli/cli.js';
 
 test.each([
   ['18.20.4', 3],
-  ['20.14.0', 3],
-  ['20.15.0', 0],
-  ['22.0.0', 0],
+  ['24.24.0', 3],
+  ['25.9.0', 3],
+  ['26.0.0', 0],
+  ['27.0.0', 0],
 ])('Node %s gives exit code %i', (version, expected) => {
   const imitation = `data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '${version}' })`;
   const { status, stderr } = spawnSync(
@@ -15,7 +16,5 @@ test.each([
     { encoding: 'utf8' },
   );
   expect(status).toBe(expected);
-  expect(stderr).toMatch(
-    expected === 0 ? /^$/ : /^malachi: Node 20\.15 or newer is required, .*\n$/,
-  );
+  expect(stderr).toMatch(expected === 0 ? /^$/ : /^malachi: Node 26 or newer is required, .*\n$/);
 });

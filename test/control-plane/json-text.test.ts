@@ -1,14 +1,14 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { LosslessNumber } from 'lossless-json';
 import { expect, test } from 'vitest';
 import { JsonNode, parseJson } from '../../src/control-plane/json-node.js';
 import { parseJsonText, parsePlainJson } from '../../src/control-plane/json-text.js';
 import { InvalidInputError } from '../../src/errors.js';
 
-test('parses 64-bit integers exactly, regardless of whitespace', () => {
+test('parses 64-bit integers exactly, regardless of whitespace', async () => {
   const u64 = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n });
   const space = fc.constantFrom('', ' ', '\n\t');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(u64, { minLength: 1 }), space, (values, gap) => {
       const text = `{"a":${gap}[${values.map((value) => gap + String(value)).join(',')}]}`;
       const { a } = parseJsonText('x.json', text) as { a: (number | bigint)[] };

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { InvalidInputError } from '../../src/errors.js';
 import { topicsOf } from '../../src/control-plane/topic-texts.js';
@@ -9,8 +9,8 @@ const topics = (text: string): { value: unknown; place: string }[] =>
 const value = fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 3 }));
 const indent = fc.constantFrom(undefined, 2, '\t');
 
-test('incremental and full parsing yield the same values and locations', () => {
-  fc.assert(
+test('incremental and full parsing yield the same values and locations', async () => {
+  await fc.assert(
     fc.property(fc.array(value, { minLength: 1 }), indent, (list, space) => {
       // An extra key disables incremental parsing.
       const whole = topics(JSON.stringify({ topics: list, schema: 1 }));
@@ -21,12 +21,12 @@ test('incremental and full parsing yield the same values and locations', () => {
   );
 });
 
-test('parses concatenated responses like separate files', () => {
+test('parses concatenated responses like separate files', async () => {
   const gap = fc.constantFrom('', '\n', '\r\n', ' \n\n', '\ufeff', '\0\n');
   const response = fc.record({ ranges: fc.array(fc.string(), { maxLength: 3 }) });
   const few = fc.array(response, { maxLength: 3 });
   const document = fc.oneof(response, few, fc.record({ topics: few }));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(document, { minLength: 1, maxLength: 4 }),
       gap,

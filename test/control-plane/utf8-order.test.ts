@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { compareUtf8 } from '../../src/control-plane/utf8-order.js';
 
-test('sorts strings by their UTF-8 bytes', () => {
+test('sorts strings by their UTF-8 bytes', async () => {
   const text = fc.string({ unit: 'binary' });
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (a, b) => {
       const bytes = Buffer.compare(Buffer.from(a), Buffer.from(b));
       expect(Math.sign(compareUtf8(a, b))).toBe(bytes);

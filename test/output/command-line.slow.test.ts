@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   applyCommandLine,
@@ -20,8 +20,8 @@ const word = fc
   .string({ unit: 'binary', minLength: 1, maxLength: 12 })
   .filter((text) => !text.includes('\0'));
 
-test('quotes arbitrary arguments into one printable line that bash parses back', () => {
-  fc.assert(
+test('quotes arbitrary arguments into one printable line that bash parses back', async () => {
+  await fc.assert(
     fc.property(fc.array(word, { maxLength: 4 }), word, (operands, value) => {
       const options = [{ flag: '--partial' }, { flag: '--quarantine', value }];
       const line = renderCommand({ name: 'recover', operands, options });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parse } from 'lossless-json';
 import { expect, test } from 'vitest';
 import { memorySource } from '../../src/format/scan/byte-source.js';
@@ -41,8 +41,8 @@ function decode({ encoding, data, bytes }: FieldJson): Uint8Array {
   return new Uint8Array(decoded);
 }
 
-test('round-trips a record through one JSON line', () => {
-  fc.assert(
+test('round-trips a record through one JSON line', async () => {
+  await fc.assert(
     fc.property(anyRecord, fc.constantFrom('auto', 'hex', 'base64'), (record, form) => {
       const json = render(record, form);
       expect(json).not.toContain('\n');

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import { BLOCK_BYTES } from '../../src/policy/plan/plan.js';
@@ -13,10 +13,10 @@ const nearBlockEdge = fc
   .tuple(fc.nat(4), fc.integer({ min: -1, max: 1 }))
   .map(([block, shift]) => Math.max(0, block * BLOCK_BYTES + shift));
 
-test('computes the plain SHA-256 that stored plans contain, wherever a file has zeros', () => {
+test('computes the plain SHA-256 that stored plans contain, wherever a file has zeros', async () => {
   const directory = tempDirectory();
   const name = logName(0);
-  fc.assert(
+  await fc.assert(
     fc.property(nearBlockEdge, fc.array(nearBlockEdge, { maxLength: 2 }), (bytes, nonzero) => {
       const contents = Buffer.alloc(bytes);
       for (const position of nonzero) if (position < bytes) contents[position] = 1;

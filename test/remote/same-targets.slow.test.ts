@@ -9,7 +9,7 @@ import {
   truncateSync,
 } from 'node:fs';
 import { basename, join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isExpected } from '../../src/errors.js';
 import { autoRunner } from '../../src/engine/runtime/auto-runner.js';
@@ -119,7 +119,7 @@ const layouts = fc.record({
 });
 const numRuns = seedCount(80);
 
-test.each(withEitherPair(fc.sample(layouts, { seed: FIRST_SEED, numRuns })))(
+test.each(withEitherPair(await fc.sample(layouts, { seed: FIRST_SEED, numRuns })))(
   '%j with %s',
   async ({ cluster, form, changes }, _, pair) => {
     const root = CLUSTERS[cluster]();

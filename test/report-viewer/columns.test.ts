@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ColumnBlock, Group } from '../../src/report-viewer/data/columns.js';
 import type { SegmentRow } from '../../src/report-viewer/data/model.js';
@@ -29,8 +29,8 @@ const row: fc.Arbitrary<SegmentRow> = fc.record({
   ),
 });
 
-test('round-trips arbitrary rows at any block size', () => {
-  fc.assert(
+test('round-trips arbitrary rows at any block size', async () => {
+  await fc.assert(
     fc.property(fc.array(row, { maxLength: 30 }), fc.integer({ min: 1, max: 30 }), (rows, size) => {
       const writer = new ColumnWriter();
       const blocks: ColumnBlock[] = [];

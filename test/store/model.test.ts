@@ -1,5 +1,5 @@
 import { existsSync, openSync, closeSync, ftruncateSync, statSync, writeSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { SegmentRecord } from '../../src/format/frame/frame.js';
 import { segmentFiles } from '../../src/store/segment-files.js';
@@ -51,8 +51,8 @@ const plain = ({ offset, timestamp, key, value, headers }: SegmentRecord) => ({
   ),
 });
 
-test('preserves synced records through any sequence of appends, seals and crashes', () => {
-  fc.assert(
+test('preserves synced records through any sequence of appends, seals and crashes', async () => {
+  await fc.assert(
     fc.property(
       fc.array(step, { maxLength: 25 }),
       fc.constantFrom(0, 512),

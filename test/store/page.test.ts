@@ -1,6 +1,6 @@
 import { existsSync, unlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { memorySource } from '../../src/format/scan/byte-source.js';
 import { encodeFrame } from '../../src/format/frame/frame.js';
@@ -42,8 +42,8 @@ const sidecar = fc
     return bytes.subarray(0, Math.max(0, bytes.length - cut));
   });
 
-test('returns the correct records for any index contents', () => {
-  fc.assert(
+test('returns the correct records for any index contents', async () => {
+  await fc.assert(
     fc.property(
       sidecar,
       fc.bigInt({ min: BASE - 2n, max: BASE + 42n }),
@@ -88,8 +88,8 @@ test('detects an index entry that points to an embedded frame', () => {
   expect(values(records)).toEqual(['true']);
 });
 
-test('finds the last entry at or below an offset', () => {
-  fc.assert(
+test('finds the last entry at or below an offset', async () => {
+  await fc.assert(
     fc.property(fc.uniqueArray(anyU64, { maxLength: 40 }), anyU64, (raw, wanted) => {
       const sorted = raw.sort((a, b) => (a < b ? -1 : 1));
       const index = memorySource(Buffer.concat(sorted.map((n) => encodeEntry([n, n]))));

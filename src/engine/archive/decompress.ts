@@ -1,10 +1,6 @@
 /* Streaming decompression. Memory use depends on neither the size nor the compression ratio. */
-import { Readable, pipeline } from 'node:stream';
-import { isNativeError } from 'node:util/types';
-import { Script, createContext } from 'node:vm';
-import { createInflateRaw } from 'node:zlib';
-import { Decompress } from 'fzstd';
-import { runFilter } from '../../disk/filter.js';
+import { Readable, pipeline, type Transform } from 'node:stream';
+import { createInflateRaw, createZstdDecompress } from 'node:zlib';
 import { crc32 } from '../../format/frame/crc32.js';
 import { isExpected } from '../../errors.js';
 import {
@@ -21,11 +17,9 @@ const HAS_CHECKSUM = 4;
 const BLOCK_HEADER_BYTES = 3;
 /** The default limit of the zstd program. */
 const MAX_WINDOW_BYTES = 128 * MIB;
-/** A block takes about a millisecond, but some corrupt blocks make fzstd loop forever. */
-const BLOCK_TIMEOUT_MS = 5000;
 
 function corruptData(format: string, cause: unknown): ArchiveError {
-  const reason = isNativeError(cause) ? cause.message : String(cause);
+  const reason = Error.isError(cause) ? cause.message : String(cause);
   return new ArchiveError(`the ${format} data is corrupt (${reason}). Use another backup`);
 }
 
@@ -63,6 +57,23 @@ async function takeFrom(input: ByteStream, format: string, bytes: number): Promi
   const data = await readExactly(input, bytes);
   if (data) return data;
   throw truncatedArchive(`in its ${format} data`);
+}
+
+/** Passes each chunk to the decoder in a write of its own, and yields the output. */
+async function* decode(
+  format: string,
+  chunks: AsyncIterable<Buffer>,
+  decoder: Transform,
+): AsyncGenerator<Buffer, void> {
+  // Every error of the pipeline also ends the iteration.
+  pipeline(Readable.from(chunks), decoder, () => undefined);
+  try {
+    yield* decoder as AsyncIterable<Buffer>;
+  } catch (error) {
+    if (isExpected(error)) throw error;
+    const isTruncated = (error as NodeJS.ErrnoException).code === 'Z_BUF_ERROR';
+    throw isTruncated ? truncatedArchive(`in its ${format} data`) : corruptData(format, error);
+  }
 }
 
 const GZIP_MAGIC = 0x1f8b08;
@@ -107,19 +118,11 @@ async function* inflate(
     for (let chunk; (chunk = await input.read(CHUNK_BYTES)).length > 0;) yield chunk;
   }
   const decoder = createInflateRaw({ chunkSize: CHUNK_BYTES });
-  // Every error of the pipeline also ends the iteration.
-  pipeline(Readable.from(chunks(), { objectMode: false }), decoder, () => undefined);
   let [checksum, size] = [0, 0];
-  try {
-    for await (const chunk of decoder as AsyncIterable<Buffer>) {
-      checksum = crc32(chunk, checksum);
-      size += chunk.length;
-      yield chunk;
-    }
-  } catch (error) {
-    if (isExpected(error)) throw error;
-    const isTruncated = (error as NodeJS.ErrnoException).code === 'Z_BUF_ERROR';
-    throw isTruncated ? truncatedArchive('in its gzip data') : corruptData('gzip', error);
+  for await (const chunk of decode('gzip', chunks(), decoder)) {
+    checksum = crc32(chunk, checksum);
+    size += chunk.length;
+    yield chunk;
   }
   const trailer = Buffer.alloc(8);
   trailer.writeUInt32LE(checksum);
@@ -127,56 +130,22 @@ async function* inflate(
   return { storedBytes: decoder.bytesWritten, trailer };
 }
 
-/**
- * Uses the `zstd` program if it is installed, as `tar` does. The fallback is several times slower
- * and does not verify the checksums of frames.
- */
-export async function* unzstd(
+/** Reads every frame of a zstd file (RFC 8878), and verifies the checksums that the frames have. */
+export function unzstd(
   input: ByteStream,
   onText: OnText = () => undefined,
 ): AsyncGenerator<Buffer, void> {
-  async function* frames(): AsyncGenerator<Buffer, void> {
-    for await (const { bytes } of zstdBlocks(input, onText)) yield bytes;
-  }
-  const output = runFilter(['zstd', '-dcq'], frames());
-  if (output === null) return yield* decodeBlocks(zstdBlocks(input, onText));
-  const { code, signal, stderr } = yield* output;
-  if (signal !== null) throw new ArchiveError(`the zstd program was terminated by ${signal}`);
-  if (code !== 0) throw corruptData('zstd', stderr.slice(stderr.lastIndexOf(':') + 1).trim());
-}
-
-/** A frame header or a block, followed by the next block header or the frame's checksum. */
-interface ZstdBlock {
-  readonly bytes: Buffer;
-  readonly endsFrame: boolean;
+  const decoder = createZstdDecompress({ chunkSize: CHUNK_BYTES });
+  return decode('zstd', zstdBlocks(input, onText), decoder);
 }
 
 /**
- * Feeds fzstd one block at a time, because it decodes all of its input at once, and four bytes can
- * expand to 128 KiB. It also retains any input that ends exactly at the end of a block.
+ * Yields each frame header and each block with the next block header or the frame's checksum. Drops padding and
+ * skippable frames, and rejects truncated and unsupported frames.
+ *
+ * No chunk may span two frames: the decoder of Node 26.0 silently drops the rest of a write after the end of a frame.
  */
-async function* decodeBlocks(blocks: AsyncIterable<ZstdBlock>): AsyncGenerator<Buffer, void> {
-  const output: Buffer[] = [];
-  let decoder: Decompress | null = null;
-  // Node can apply a timeout to synchronous code only through `vm`.
-  const [script, context] = [new Script('decode()'), createContext()];
-  for await (const { bytes, endsFrame } of blocks) {
-    decoder ??= new Decompress(({ buffer, byteOffset, length }) => {
-      output.push(Buffer.from(buffer, byteOffset, length));
-    });
-    try {
-      context['decode'] = decoder.push.bind(decoder, bytes, endsFrame);
-      script.runInContext(context, { timeout: BLOCK_TIMEOUT_MS });
-    } catch (error) {
-      throw corruptData('zstd', error);
-    }
-    if (endsFrame) decoder = null;
-    yield* output.splice(0);
-  }
-}
-
-/** Drops padding and skippable frames, and rejects truncated and unsupported frames. */
-async function* zstdBlocks(input: ByteStream, onText: OnText): AsyncGenerator<ZstdBlock, void> {
+async function* zstdBlocks(input: ByteStream, onText: OnText): AsyncGenerator<Buffer, void> {
   const take = (bytes: number): Promise<Buffer> => takeFrom(input, 'zstd', bytes);
   const isMagic = (bytes: Buffer): boolean =>
     bytes.readUInt32LE() === ZSTD_MAGIC || isSkippableFrame(bytes.readUInt32LE());
@@ -190,19 +159,19 @@ async function* zstdBlocks(input: ByteStream, onText: OnText): AsyncGenerator<Zs
 async function* blocksOfFrame(
   magic: Buffer,
   take: (bytes: number) => Promise<Buffer>,
-): AsyncGenerator<ZstdBlock, void> {
+): AsyncGenerator<Buffer, void> {
   const descriptor = await take(1);
   const flags = descriptor.readUInt8();
   const fields = await readFrameFields(flags, take);
   let bytes: Buffer = Buffer.concat([magic, descriptor, fields, await take(BLOCK_HEADER_BYTES)]);
   for (let isLast = false; !isLast;) {
     const header = bytes.readUIntLE(bytes.length - BLOCK_HEADER_BYTES, BLOCK_HEADER_BYTES);
-    yield { bytes, endsFrame: false };
+    yield bytes;
     isLast = (header & 1) === 1;
     const size = ((header >> 1) & 3) === RLE_BLOCK ? 1 : header >> 3;
     bytes = await take(size + (isLast ? flags & HAS_CHECKSUM : BLOCK_HEADER_BYTES));
   }
-  yield { bytes, endsFrame: true };
+  yield bytes;
 }
 
 /** Reads the window size, dictionary ID and content size of a frame header. */

@@ -1,5 +1,4 @@
-import * as zlib from 'node:zlib';
-import { Decompress } from 'fzstd';
+import { zstdDecompressSync } from 'node:zlib';
 import { itemAt } from '../../basics/lists.js';
 import { libzstdCompress, libzstdDecompress } from './libzstd.js';
 
@@ -8,13 +7,8 @@ const BLOCK_BYTES = 128 * 1024;
 export const SINGLE_SEGMENT = 0x20;
 export const RLE_BLOCK = 1;
 
-/** Available since Node 22.15. */
-const native = (
-  zlib as { zstdDecompressSync?: (bytes: Uint8Array, options: zlib.ZlibOptions) => Buffer }
-).zstdDecompressSync;
-
 /**
- * Returns one zstd frame that declares its size. Uses the pinned libzstd even if Node has its own,
+ * Returns one zstd frame that declares its size. Uses the pinned libzstd instead of Node's,
  * so that every host writes the same bytes. Without WebAssembly the frame is not compressed.
  */
 export function compress(bytes: Buffer): Buffer {
@@ -42,32 +36,18 @@ export function inflate(payload: Buffer, bytes: number): Buffer | null {
 }
 
 /**
- * Prefers libzstd, which nodes use. Node's build decodes faster than the bundled one, but it creates
- * a stream for each call, which costs more than decoding a small frame. fzstd is the last resort: it
- * is slower, and some invalid frames make it hang.
+ * Both decoders are libzstd, which nodes use. Node's build decodes faster than the bundled one, but it
+ * creates a stream for each call, which costs more than decoding a small frame.
  *
  * Node's decoder also doubles the peak memory of a scan of small batches, so it gets only the frames
- * of more than 128 KiB. bench/batches.mjs has the rates of both decoders.
+ * of more than 128 KiB, unless WebAssembly is unavailable. bench/batches.mjs has the rates of both decoders.
  */
 function decodeFrame(frame: Buffer, maxBytes: number): Buffer | null {
-  if (!native || maxBytes <= BLOCK_BYTES) {
+  if (maxBytes <= BLOCK_BYTES) {
     const result = libzstdDecompress(frame, maxBytes);
     if (result !== 'unavailable') return result === 'failed' ? null : result;
   }
-  return unlessInvalid(() =>
-    native ? native(frame, { maxOutputLength: maxBytes + 1 }) : decodeWithFzstd(frame, maxBytes),
-  );
-}
-
-function decodeWithFzstd(frame: Buffer, maxBytes: number): Buffer {
-  const pieces: Uint8Array[] = [];
-  const decoder = new Decompress((piece) => {
-    maxBytes -= piece.length;
-    if (maxBytes < 0) throw new RangeError('zstd output exceeds the declared size');
-    pieces.push(piece);
-  });
-  decoder.push(frame, true);
-  return Buffer.concat(pieces);
+  return unlessInvalid(() => zstdDecompressSync(frame, { maxOutputLength: maxBytes + 1 }));
 }
 
 /** Invalid input makes the decoders throw, as does reading past the end of the payload. */

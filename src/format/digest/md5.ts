@@ -1,5 +1,5 @@
 import { createHash, type Hash } from 'node:crypto';
-import { MD5 as PortableMd5 } from '@noble/hashes/legacy';
+import { _MD5 as PortableMd5 } from '@noble/hashes/legacy.js';
 
 /** An MD5 digest that also works on FIPS hosts, where OpenSSL rejects the algorithm. */
 export class Md5 {

@@ -1,21 +1,7 @@
 import { createRequire } from 'node:module';
-import * as zlib from 'node:zlib';
+import { crc32 as zlibCrc32 } from 'node:zlib';
 
 type Crc32 = (bytes: Uint8Array, seed?: number) => number;
-
-/**
- * Pure JavaScript CRC-32, the reference for the faster implementations.
- * @param seed checksum of the preceding bytes.
- */
-export const referenceCrc32: Crc32 = (bytes, seed = 0) => reference().buf(bytes, seed) >>> 0;
-
-/** `zlib.crc32` exists since Node 20.15 and 22.2, but not in Node 21. */
-export const hasNativeCrc32 = typeof (zlib as Partial<typeof zlib>).crc32 === 'function';
-
-/** Always available, and has the lowest call overhead for short inputs. */
-const plainCrc32: Crc32 = hasNativeCrc32
-  ? (bytes, seed = 0) => zlib.crc32(bytes, seed)
-  : referenceCrc32;
 
 /** Input size from which the native addon outweighs its call overhead. */
 const LONG_BYTES = 2048;
@@ -26,7 +12,7 @@ const LONG_BYTES = 2048;
  * @param seed checksum of the preceding bytes.
  */
 export const crc32: Crc32 = (bytes, seed = 0) =>
-  (bytes.length < LONG_BYTES ? plainCrc32 : (addonCrc32() ?? plainCrc32))(bytes, seed);
+  (bytes.length < LONG_BYTES ? zlibCrc32 : (addonCrc32() ?? zlibCrc32))(bytes, seed);
 
 let addon: Crc32 | null | undefined;
 
@@ -54,19 +40,6 @@ function passesSelfTest(candidate: Crc32): boolean {
   return (
     candidate(digits) === 0xcbf43926 &&
     candidate(digits.subarray(4), candidate(digits.subarray(0, 4))) === 0xcbf43926 &&
-    candidate(long, 1) === plainCrc32(long, 1)
+    candidate(long, 1) === zlibCrc32(long, 1)
   );
-}
-
-interface Crc32Library {
-  /** Returns a signed integer. */
-  buf(bytes: Uint8Array, seed: number): number;
-}
-
-let library: Crc32Library | null = null;
-
-/** Loaded lazily: the library is not needed when zlib provides CRC-32. */
-function reference(): Crc32Library {
-  library ??= createRequire(import.meta.url)('crc-32') as Crc32Library;
-  return library;
 }

@@ -1,8 +1,8 @@
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { archiveKindOf } from '../../../src/engine/archive/archive-kind.js';
 import { chunkStream } from '../../../src/engine/archive/byte-stream.js';
@@ -119,7 +119,6 @@ test('reads an uncompressed sparse archive', async () => {
 });
 
 test('decodes highly compressed zstd data only as it is consumed', async () => {
-  hideZstdProgram();
   let blocks = 0;
   async function* endless(): AsyncGenerator<Buffer, void> {
     yield await Promise.resolve(Buffer.from('28b52ffd0038', 'hex'));
@@ -139,19 +138,11 @@ test.each([
   await expect(read(Buffer.from(hex, 'hex'))).rejects.toThrow(message);
 });
 
-test.each(['gnu.tar.zst', 'bsdtar.tar.zst'])('reads %s without the zstd program', async (name) => {
-  const files = await read(fixture(name));
-  hideZstdProgram();
-  expect(await read(fixture(name))).toEqual(files);
-  await expect(read(fixture(name).subarray(0, 600))).rejects.toThrow('is truncated');
+test('reports a corrupt zstd block', async () => {
+  await expect(read(ENDLESS_ZSTD_FRAME)).rejects.toThrow('the zstd data is corrupt');
 });
 
-test('reports corrupt zstd data on which the JavaScript decoder never returns', async () => {
-  hideZstdProgram();
-  await expect(read(ENDLESS_ZSTD_FRAME)).rejects.toThrow(/zstd data is corrupt .*timed out/);
-});
-
-test.skipIf(spawnSync('zstd', ['--version']).error)('reports a wrong zstd checksum', async () => {
+test('reports a wrong zstd checksum', async () => {
   const archive = fixture('gnu.tar.zst');
   archive.fill(0, archive.length - 4);
   await expect(read(archive, false)).rejects.toThrow(/zstd data is corrupt .*checksum/);
@@ -166,8 +157,3 @@ test('stops decoding zstd data when the reader stops', async () => {
   expect((await output.read(3)).toString()).toBe('xxx');
   expect(await output.close()).toMatchObject({ done: true });
 });
-
-function hideZstdProgram(): void {
-  vi.stubEnv('PATH', '/nonexistent');
-  onTestFinished(() => void vi.unstubAllEnvs());
-}

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { mkdirSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { expect, test } from 'vitest';
@@ -12,10 +12,10 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const byBytes = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));
 
-test('merges consecutive, interleaved and duplicate sources in byte order', () => {
+test('merges consecutive, interleaved and duplicate sources in byte order', async () => {
   const name = fc.string({ unit: 'binary', maxLength: 4 });
   const source = fc.record({ lowerBound: name, rest: fc.array(name, { maxLength: 6 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(source, { maxLength: 6 }), (sources) => {
       const lists = sources.map(({ lowerBound, rest }) => ({
         lowerBound,

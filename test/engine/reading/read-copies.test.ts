@@ -1,6 +1,6 @@
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
@@ -90,10 +90,10 @@ test('ranks corruption in a later file above a bad index', () => {
   expect(facts(directory).status).toBe('torn');
 });
 
-test('matches an independent reading for random files', () => {
+test('matches an independent reading for random files', async () => {
   const root = tempDirectory();
   let copies = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(damagedFile, { maxLength: 3 }), (files) => {
       const directory = join(root, String(copies++));
       files.forEach((bytes, n) => writeLog(directory, n, bytes));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -191,8 +191,8 @@ describe('progress reaches the announced total', () => {
   });
 });
 
-test('ignores positions that move backwards or past the end', () => {
-  fc.assert(
+test('ignores positions that move backwards or past the end', async () => {
+  await fc.assert(
     fc.property(fc.nat(1000), fc.array(fc.nat(2000)), (size, positions) => {
       const steps: number[] = [];
       const reach = forwardOnly(size, (bytes) => steps.push(bytes));

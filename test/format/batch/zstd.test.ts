@@ -43,7 +43,7 @@ test.each([1, 255, 256, 65_791, 65_792, 9_000_000])('compresses %i bytes reversi
   expect(inflate(compress(bytes), size)?.equals(bytes)).toBe(true);
 });
 
-// From Node 22.15, a frame of more than 128 KiB goes to another decoder.
+// A frame of more than 128 KiB goes to another decoder.
 test.each([131_072, 131_073])('reads an intact frame of %i bytes, and no damaged one', (size) => {
   const bytes = Buffer.alloc(size, orderFrames(0, 50));
   const frame = compress(bytes);

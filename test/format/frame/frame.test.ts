@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { FRAME_HEADER_BYTES, decodePayload, encodeFrame } from '../../../src/format/frame/frame.js';
 import { PayloadParser, payloadParses } from '../../../src/format/frame/payload-parser.js';
@@ -7,8 +7,8 @@ import { anyRecord } from '../../helpers/records/arbitraries.js';
 const plain = { offset: 0n, timestamp: 0n, key: null, value: new Uint8Array(0), headers: [] };
 
 describe('frames', () => {
-  test('round-trips any record', () => {
-    fc.assert(
+  test('round-trips any record', async () => {
+    await fc.assert(
       fc.property(anyRecord, (record) => {
         const decoded = decodePayload(encodeFrame(record).subarray(FRAME_HEADER_BYTES));
         expect(decoded && normal(decoded)).toEqual(normal(record));
@@ -27,8 +27,8 @@ describe('frames', () => {
     },
   );
 
-  test('rejects a payload truncated at any byte', () => {
-    fc.assert(
+  test('rejects a payload truncated at any byte', async () => {
+    await fc.assert(
       fc.property(anyRecord, fc.nat(), (record, cut) => {
         const payload = encodeFrame(record).subarray(FRAME_HEADER_BYTES);
         const short = payload.subarray(0, cut % payload.length);
@@ -39,7 +39,7 @@ describe('frames', () => {
 });
 
 describe('PayloadParser', () => {
-  test('agrees with decodePayload at any chunk size', () => {
+  test('agrees with decodePayload at any chunk size', async () => {
     const damaged = fc
       .tuple(anyRecord, fc.nat(), fc.nat(255), fc.nat(3))
       .map(([record, at, value, extra]) => {
@@ -47,7 +47,7 @@ describe('PayloadParser', () => {
         payload.writeUInt8(value, 17 + (at % (payload.length - 17)));
         return Buffer.concat([payload, Buffer.alloc(extra)]);
       });
-    fc.assert(
+    await fc.assert(
       fc.property(damaged, fc.integer({ min: 1, max: 50 }), (payload, size) => {
         const parser = new PayloadParser(payload.length);
         for (let at = 0; at < payload.length; at += size)

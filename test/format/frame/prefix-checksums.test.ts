@@ -1,17 +1,17 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
 import { crc32OfSuffix } from '../../../src/format/frame/crc32-combine.js';
-import { referenceCrc32 } from '../../../src/format/frame/crc32.js';
 import { PAGE_BYTES, PageCache } from '../../../src/format/scan/page-cache.js';
 import { PrefixChecksums } from '../../../src/format/frame/prefix-checksums.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { randomBytes, randomFrom } from '../../helpers/records/random.js';
+import { referenceCrc32 } from '../../helpers/records/reference-crc32.js';
 
 const bytes = randomBytes(randomFrom(1), 70_001);
 
-test('derives a suffix checksum from the total and prefix checksums', () => {
-  fc.assert(
+test('derives a suffix checksum from the total and prefix checksums', async () => {
+  await fc.assert(
     fc.property(fc.nat(70_001), fc.nat(70_001), (a, b) => {
       const [cut, end] = a < b ? [a, b] : [b, a];
       const suffix = bytes.subarray(cut, end);

@@ -1,6 +1,5 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { referenceCrc32 } from '../../../src/format/frame/crc32.js';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
 import {
   healFrame,
@@ -11,6 +10,7 @@ import { memorySource } from '../../../src/format/scan/byte-source.js';
 import { anyRecord } from '../../helpers/records/arbitraries.js';
 import { forceChecksum, frameWithChecksum } from '../../helpers/records/forced-checksum.js';
 import { randomBytes, randomFrom } from '../../helpers/records/random.js';
+import { referenceCrc32 } from '../../helpers/records/reference-crc32.js';
 
 const HUGE = 2n ** 53n + 1n;
 
@@ -80,10 +80,10 @@ describe('one flipped bit', () => {
     }
   });
 
-  test('is corrected in any payload of up to 4096 bytes', () => {
+  test('is corrected in any payload of up to 4096 bytes', async () => {
     const offset = fc.bigInt({ min: 1n, max: 2n ** 64n - 2n });
     const value = fc.uint8Array({ maxLength: 4064, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(anyRecord, offset, value, fc.nat(), (record, offset, value, n) => {
         const frame = Buffer.from(
           encodeFrame({ ...record, offset, value, key: null, headers: [] }),

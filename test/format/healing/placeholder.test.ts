@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodePayload, encodeFrame } from '../../../src/format/frame/frame.js';
 import {
@@ -45,8 +45,8 @@ describe('a placeholder', () => {
     expect(() => filled(0n, 38)).toThrow(RangeError);
   });
 
-  test('is distinguishable from ordinary records', () => {
-    fc.assert(
+  test('is distinguishable from ordinary records', async () => {
+    await fc.assert(
       fc.property(anyRecord, (record) => {
         const isBlank = record.key === null && Buffer.from(record.value).toString().trim() === '';
         fc.pre(!isBlank);

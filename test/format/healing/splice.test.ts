@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { referenceCrc32 } from '../../../src/format/frame/crc32.js';
 import { encodeFrame, type SegmentRecord } from '../../../src/format/frame/frame.js';
 import { spliceFrame, type SpliceResult } from '../../../src/format/healing/splice.js';
 import { frameWithChecksum } from '../../helpers/records/forced-checksum.js';
 import { randomBytes, randomFrom } from '../../helpers/records/random.js';
+import { referenceCrc32 } from '../../helpers/records/reference-crc32.js';
 
 const OFFSET = 2n ** 53n + 1n;
 
@@ -116,10 +116,10 @@ describe('splicing copies that are corrupt at different bytes', () => {
     expect(fromBlocks(splice(versions), versions)).toEqual(zero);
   });
 
-  test('never returns a wrong frame, and succeeds if every byte has an intact majority', () => {
+  test('never returns a wrong frame, and succeeds if every byte has an intact majority', async () => {
     const damage = fc.array(fc.tuple(fc.nat(), fc.integer({ min: 1, max: 600 })), { maxLength: 3 });
     const damages = fc.array(damage, { minLength: 2, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat(5000),
         fc.nat(100),

@@ -6,7 +6,6 @@ import { goldenCases } from '../../helpers/clusters/golden.js';
 
 afterEach(() => {
   vi.unstubAllGlobals();
-  vi.doUnmock('node:zlib');
   vi.doUnmock('node:module');
 });
 
@@ -14,7 +13,7 @@ afterEach(() => {
 async function scans() {
   vi.resetModules();
   const { memorySource } = await import('../../../src/format/scan/byte-source.js');
-  const { hasNativeCrc32, crc32 } = await import('../../../src/format/frame/crc32.js');
+  const { crc32 } = await import('../../../src/format/frame/crc32.js');
   const { createKernel } = await import('../../../src/format/kernel/create-kernel.js');
   const { createWasmKernel } = await import('../../../src/format/kernel/wasm-kernel.js');
   const { runToEnd, walkSteps } = await import('../../../src/format/scan/walk.js');
@@ -28,7 +27,6 @@ async function scans() {
   });
   return {
     results,
-    hasNativeCrc32,
     hasWasm: createWasmKernel(64) !== null,
     digits: crc32(Buffer.from('6789'), crc32(Buffer.from('12345'))),
   };
@@ -40,21 +38,17 @@ const expected = goldenCases.map(({ expected: { recover } }) => ({
   records: recover.records,
 }));
 
-test.each([
-  { wasm: true, zlib: true },
-  { wasm: false, zlib: true },
-  { wasm: true, zlib: false },
-  { wasm: false, zlib: false },
-])("matches the server's results with %o", async ({ wasm, zlib }) => {
-  if (!wasm) vi.stubGlobal('WebAssembly', undefined);
-  if (!zlib) vi.doMock('node:zlib', () => ({ crc32: undefined }));
-  expect(await scans()).toEqual({
-    results: expected,
-    hasNativeCrc32: zlib,
-    hasWasm: wasm,
-    digits: 0xcbf43926,
-  });
-});
+test.each([{ wasm: true }, { wasm: false }])(
+  "matches the server's results with %o",
+  async ({ wasm }) => {
+    if (!wasm) vi.stubGlobal('WebAssembly', undefined);
+    expect(await scans()).toEqual({
+      results: expected,
+      hasWasm: wasm,
+      digits: 0xcbf43926,
+    });
+  },
+);
 
 describe('the native CRC addon', () => {
   const digits = Buffer.from('123456789');

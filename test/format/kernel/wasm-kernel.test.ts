@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
-import { crc32, referenceCrc32 } from '../../../src/format/frame/crc32.js';
+import { crc32 } from '../../../src/format/frame/crc32.js';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
 import type { FrameKernel } from '../../../src/format/kernel/frame-kernel.js';
 import { createKernel } from '../../../src/format/kernel/create-kernel.js';
@@ -11,6 +11,7 @@ import { runToEnd, walkSteps, type WalkOptions } from '../../../src/format/scan/
 import { createWasmKernel } from '../../../src/format/kernel/wasm-kernel.js';
 import { goldenCases } from '../../helpers/clusters/golden.js';
 import { damage, randomBytes, randomFrom, randomSegment } from '../../helpers/records/random.js';
+import { referenceCrc32 } from '../../helpers/records/reference-crc32.js';
 
 // A 150-byte window fits one or two frames, so the next frame straddles its end.
 const READ_SIZES = [1, 7, 150, 4096, 4 * 1024 * 1024];

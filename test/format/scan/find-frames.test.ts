@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { memorySource, type ByteSource } from '../../../src/format/scan/byte-source.js';
 import { crc32 } from '../../../src/format/frame/crc32.js';
@@ -52,8 +52,8 @@ function frame(offset: bigint, valueBytes: number): Uint8Array {
 }
 
 describe('findFrames', () => {
-  test('matches a naive search on corrupt files', () => {
-    fc.assert(
+  test('matches a naive search on corrupt files', async () => {
+    await fc.assert(
       fc.property(damagedFile, fc.nat(50), (file, from) => {
         const frames = found(memorySource(file), from).map(({ position, bytes }) => ({
           position,

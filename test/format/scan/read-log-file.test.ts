@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { createKernel } from '../../../src/format/kernel/create-kernel.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
@@ -10,9 +10,9 @@ import { damagedFile } from '../../helpers/records/arbitraries.js';
 
 const KERNELS = [64, 4096].map((bytes) => createKernel(bytes));
 
-test('one pass matches separate scans to the sealed end and to the last valid frame', () => {
+test('one pass matches separate scans to the sealed end and to the last valid frame', async () => {
   const anyEnd = fc.option(fc.bigInt({ min: -2n, max: 12n }));
-  fc.assert(
+  await fc.assert(
     fc.property(damagedFile, anyEnd, fc.constantFrom(...KERNELS), (file, end, kernel) => {
       const source = memorySource(file);
       const baseOffset = 5n;

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
 import {
@@ -23,8 +23,8 @@ function walk(file: Uint8Array, kernel = KERNELS[3], recordLimit = Infinity) {
 }
 
 describe('walkSteps', () => {
-  test('returns the same result at every read size', () => {
-    fc.assert(
+  test('returns the same result at every read size', async () => {
+    await fc.assert(
       fc.property(damagedFile, (file) => {
         const [first, ...others] = KERNELS.map((kernel) => walk(file, kernel));
         for (const other of others) expect(other).toEqual(first);
@@ -49,8 +49,8 @@ describe('walkSteps', () => {
     }
   });
 
-  test('passes exactly the valid frames to onValidBytes', () => {
-    fc.assert(
+  test('passes exactly the valid frames to onValidBytes', async () => {
+    await fc.assert(
       fc.property(damagedFile, fc.constantFrom(...KERNELS), (file, kernel) => {
         const seen: Buffer[] = [];
         const onValidBytes = (bytes: Uint8Array): void => void seen.push(Buffer.from(bytes));

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
 import { createKernel } from '../../../src/format/kernel/create-kernel.js';
@@ -91,27 +91,31 @@ test('accepts an empty index for an empty file', () => {
   expect(assess(Buffer.alloc(0), Buffer.alloc(0))).toEqual({ status: 'ok', entries: 0 });
 });
 
-test('accepts a subset of valid entries only if some interval produces it', () => {
-  fc.assert(
-    fc.property(fc.integer({ min: 1, max: 12 }), fc.infiniteStream(fc.boolean()), (n, keep) => {
-      const bytes = frames(0, n);
-      const all = indexOf(bytes, 1).bytes();
-      const chosen = Buffer.concat(
-        Array.from({ length: n }, (_, at) =>
-          keep.next().value ? all.subarray(at * 16, at * 16 + 16) : Buffer.alloc(0),
-        ),
-      );
-      const isMade = Array.from({ length: bytes.length + 1 }, (_, k) =>
-        chosen.equals(indexOf(bytes, k + 1).bytes()),
-      ).includes(true);
-      expect(assess(chosen, bytes).status).toBe(isMade ? 'ok' : 'stale');
-    }),
+test('accepts a subset of valid entries only if some interval produces it', async () => {
+  await fc.assert(
+    fc.property(
+      fc.integer({ min: 1, max: 12 }),
+      fc.iterator(fc.boolean(), { minLength: 12 }),
+      (n, keep) => {
+        const bytes = frames(0, n);
+        const all = indexOf(bytes, 1).bytes();
+        const chosen = Buffer.concat(
+          Array.from({ length: n }, (_, at) =>
+            keep.next().value ? all.subarray(at * 16, at * 16 + 16) : Buffer.alloc(0),
+          ),
+        );
+        const isMade = Array.from({ length: bytes.length + 1 }, (_, k) =>
+          chosen.equals(indexOf(bytes, k + 1).bytes()),
+        ).includes(true);
+        expect(assess(chosen, bytes).status).toBe(isMade ? 'ok' : 'stale');
+      },
+    ),
     { numRuns: 300 },
   );
 });
 
-test('accepts an index built with any interval', () => {
-  fc.assert(
+test('accepts an index built with any interval', async () => {
+  await fc.assert(
     fc.property(fc.nat(60), fc.integer({ min: 1, max: 9000 }), (n, interval) => {
       const bytes = frames(0, n);
       expect(assess(indexOf(bytes, interval).bytes(), bytes).status).toBe('ok');

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { createPlainKernel } from '../../../src/format/kernel/plain-kernel.js';
@@ -28,7 +28,7 @@ test('gives an empty file no manifest', () => {
   expect(buildManifest(new Uint8Array(0))).toBeNull();
 });
 
-test('combines frame checksums into the checksum of the concatenated payloads', () => {
+test('combines frame checksums into the checksum of the concatenated payloads', async () => {
   const values = fc.array(fc.uint8Array({ maxLength: 700 }), { maxLength: 12 });
   const check = fc.property(values, (bytes) => {
     const frames = bytes.map((value, offset) => {
@@ -38,5 +38,5 @@ test('combines frame checksums into the checksum of the concatenated payloads', 
     const file = Buffer.concat(frames);
     expect(buildManifest(file)).toEqual(frames.length > 0 ? manifestOf(frames, file.length) : null);
   });
-  fc.assert(check, { seed: 26, numRuns: 100 });
+  await fc.assert(check, { seed: 26, numRuns: 100 });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { memorySource, type ByteSource } from '../../../src/format/scan/byte-source.js';
 import { seekByIndex } from '../../../src/format/sidecar/index-seek.js';
@@ -87,7 +87,7 @@ test.each<[string, FrameIndexEntry[]]>([
   expect(seek(entries, 2000)).toBe(0);
 });
 
-test('seeks to a real frame at or before the record for any index', () => {
+test('seeks to a real frame at or before the record for any index', async () => {
   const anyPosition = fc.oneof(
     fc.nat(file.length + 100),
     fc.constantFrom(...positions.keys()),
@@ -111,7 +111,7 @@ test('seeks to a real frame at or before the record for any index', () => {
       .tuple(fc.nat(validEntries.length - 1), anyEntry)
       .map(([at, badEntry]) => validEntries.with(at, badEntry)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(anyIndex, fc.integer({ min: 0, max: 3100 }), (entries, target) => {
       const offset = positions.get(seek(entries, target));
       expect(offset).toBeDefined();

@@ -3,7 +3,6 @@ import { mkdtempSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { V8_FLAGS } from '../machine/v8-flags.js';
 
 const program = fileURLToPath(new URL('standby.cjs', import.meta.url));
 
@@ -22,7 +21,7 @@ export class Standby {
     const place = mkdtempSync(join(tmpdir(), 'malachi-standby-'));
     const pipes = ['requests', 'responses'].map((name) => join(place, name));
     execFileSync('mkfifo', pipes);
-    const child = spawn(process.execPath, [...V8_FLAGS, program, ...pipes], {
+    const child = spawn(process.execPath, [program, ...pipes], {
       env,
       stdio: ['ignore', 'pipe', 'inherit'],
     });

@@ -48,7 +48,7 @@ export function flipBit(bytes: Buffer, at: number, bit = 0): Buffer {
   return Buffer.from(bytes).fill(bytes.readUInt8(at) ^ (1 << bit), at, at + 1);
 }
 
-/** A corrupt zstd frame that declares 97 bytes, on which fzstd loops forever. */
+/** A corrupt zstd frame that declares 97 bytes, on which a decoder without libzstd's checks loops forever. */
 export const ENDLESS_ZSTD_FRAME = Buffer.from(
   '28b52ffd2061ed000042420508f03bffc728934c328b902197912ed67d2c83e003010094049e',
   'hex',

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeFrame, type SegmentRecord } from '../../../src/format/frame/frame.js';
 
 const MAX_U64 = 0xffff_ffff_ffff_ffffn;

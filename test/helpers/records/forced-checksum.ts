@@ -1,5 +1,5 @@
-import { referenceCrc32 } from '../../../src/format/frame/crc32.js';
 import { encodeFrame, type SegmentRecord } from '../../../src/format/frame/frame.js';
+import { referenceCrc32 } from './reference-crc32.js';
 
 const POLYNOMIAL = 0xedb88320;
 

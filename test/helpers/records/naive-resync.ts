@@ -1,5 +1,5 @@
-import { referenceCrc32 } from '../../../src/format/frame/crc32.js';
 import { decodePayload } from '../../../src/format/frame/frame.js';
+import { referenceCrc32 } from './reference-crc32.js';
 
 /** A slow reference implementation of `findFrames` that tries every byte position. */
 export function naiveFrames(file: Buffer, from: number): { position: number; bytes: number }[] {

@@ -1,5 +1,5 @@
-import { referenceCrc32 } from '../../../src/format/frame/crc32.js';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
+import { referenceCrc32 } from './reference-crc32.js';
 
 /** A seeded pseudorandom generator of integers in [0, below). */
 export type Random = (below: number) => number;

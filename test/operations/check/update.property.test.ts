@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { stringify } from 'lossless-json';
 import { expect, test } from 'vitest';
 import { commandTable } from '../../../src/cli/command-table.js';
@@ -106,7 +106,7 @@ test('an update leaves a passing case that asserts no less, or says why it chang
   for (const [at, line] of LINES.entries()) {
     const runs = recordings.flatMap((recording) => recording[at] ?? []);
     const output = parseResult(String(runs[0]?.stdout));
-    const property = fc.asyncProperty(fc.gen(), async (generate) => {
+    const property = fc.property(fc.gen(), async (generate) => {
       const json = outdated(output, (sides) => generate(fc.nat, sides - 1));
       const before = String(stringify({ args: line.split(' ').slice(0, 1), exit: 4, json }));
       writeFileSync(path, before);
@@ -123,7 +123,7 @@ test('an update leaves a passing case that asserts no less, or says why it chang
       const kept = new Set(pointersOf(parseResult(after)));
       expect(pointersOf(json, '/json').filter((pointer) => !kept.has(pointer))).toEqual([]);
     });
-    await fc.assert(property, { numRuns: 12, unbiased: true });
+    await fc.assert(property, { numRuns: 12, plugins: [fc.unbiased()] });
   }
   expect(outcomes).toEqual(new Set(['updated', 'changes between runs', 'has no']));
 });

@@ -8,7 +8,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
@@ -150,7 +150,7 @@ test('never throws, opens for writing or changes a randomly corrupted file', asy
     },
   };
   await fc.assert(
-    fc.asyncProperty(damagedFile, async (bytes) => {
+    fc.property(damagedFile, async (bytes) => {
       writeFileSync(path, bytes);
       const before = statSync(path, { bigint: true });
       const { files, errors } = await inspect(readOnly, [path], {

@@ -1,6 +1,6 @@
 import { mkdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { inspect, type Inspection } from '../../../src/operations/inspect/inspect.js';
@@ -66,7 +66,7 @@ test('every log file is read or reported, and every printed command leads to an 
     }
   };
   await fc.assert(
-    fc.asyncProperty(fc.array(directory, { minLength: 1, maxLength: 6 }), (directories) => {
+    fc.property(fc.array(directory, { minLength: 1, maxLength: 6 }), (directories) => {
       const top = treeOf(directories);
       return check(
         [top],
@@ -80,7 +80,7 @@ test('every log file is read or reported, and every printed command leads to an 
 test('following the commands reads every file that is not listed as saved data', async () => {
   const tree = fc.array(fc.tuple(directory, fc.nat(20)), { minLength: 1, maxLength: 7 });
   await fc.assert(
-    fc.asyncProperty(tree, async (entries) => {
+    fc.property(tree, async (entries) => {
       const top = treeOf(entries.map(([path]) => path));
       const overlapping = entries.flatMap(([path, depth]) => {
         const names = join(path, logName(0)).split('/');

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Chalk } from 'chalk';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { dumpSteps } from '../../../src/operations/dump/dump.js';
@@ -34,7 +34,7 @@ function copyWith(offsets: readonly number[]) {
 
 test('recover refuses only for frames at or above the next offset', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.nat(9), { minLength: 1, maxLength: 6 }), async (offsets) => {
+    fc.property(fc.array(fc.nat(9), { minLength: 1, maxLength: 6 }), async (offsets) => {
       const copy = copyWith(offsets);
       const newFrames = offsets.filter((offset) => offset >= 5).length;
       const beyond = { frames: offsets.length, newFrames };

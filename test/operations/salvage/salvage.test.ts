@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
@@ -202,7 +202,7 @@ describe('stale frames', () => {
 test('outputs a clean log of input frames with ascending offsets', async () => {
   const kernel = createPlainKernel(4096);
   await fc.assert(
-    fc.asyncProperty(damagedFile, async (file) => {
+    fc.property(damagedFile, async (file) => {
       const { log, frames, findings } = await salvage(file);
       const walk = runToEnd(walkSteps(memorySource(log), kernel, { baseOffset: 0n, parse: true }));
       expect(walk).toMatchObject({ halt: 'eof', validBytes: log.length });
@@ -219,7 +219,7 @@ test('outputs a clean log of input frames with ascending offsets', async () => {
 test('keeps or reports every valid frame before the first corruption', async () => {
   const kernel = createPlainKernel(4096);
   await fc.assert(
-    fc.asyncProperty(damagedFile, async (file) => {
+    fc.property(damagedFile, async (file) => {
       const walk = runToEnd(walkSteps(memorySource(file), kernel, { baseOffset: 0n, parse: true }));
       const all = await salvage(file, true);
       expect(all.log.subarray(0, walk.validBytes)).toEqual(file.subarray(0, walk.validBytes));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { frameAt, framesOf, recordAt } from '../../helpers/clusters/log-files.js';
@@ -131,7 +131,7 @@ describe('an exported range with inclusive bounds', () => {
 test('keeps or reports every frame and outputs ascending offsets for any input order', async () => {
   const offsets = fc.array(fc.integer({ min: 0, max: 12 }), { minLength: 1, maxLength: 12 });
   await fc.assert(
-    fc.asyncProperty(offsets, fc.constantFrom(0n, null), async (order, base) => {
+    fc.property(offsets, fc.constantFrom(0n, null), async (order, base) => {
       const salvaged = await salvage(log(...order), false, base);
       expect(salvaged.offsets).toEqual([...new Set(salvaged.offsets)].sort((a, b) => a - b));
       const all = [...salvaged.offsets, ...leftOut(salvaged).map(([offset]) => offset)];

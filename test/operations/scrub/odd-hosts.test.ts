@@ -118,7 +118,7 @@ describe('a journal with a flipped bit', () => {
       if (at === lastBreak) return 101;
       return at < lastBreak ? 103 : 102;
     };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(journal.length - 1), fc.nat(7), (at, bit) => {
         const damaged = Buffer.from(journal);
         damaged[at] = (damaged[at] ?? 0) ^ (1 << bit);

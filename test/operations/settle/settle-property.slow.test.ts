@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
@@ -108,9 +108,9 @@ function filesOf({ directory }: MadeCopy): Map<string, string> {
   );
 }
 
-test('the dry run, the real run and the files agree on every count and change', () => {
+test('the dry run, the real run and the files agree on every count and change', async () => {
   const root = tempDirectory();
-  fc.assert(
+  await fc.assert(
     fc.property(spec, fc.boolean(), (made, dropRot) => {
       rmSync(root, { recursive: true, force: true });
       const copy = makeCopy(root, made);
@@ -141,9 +141,9 @@ test('the dry run, the real run and the files agree on every count and change', 
   );
 });
 
-test('preserves records below the seal and is idempotent and reversible for any copy', () => {
+test('preserves records below the seal and is idempotent and reversible for any copy', async () => {
   const root = tempDirectory();
-  fc.assert(
+  await fc.assert(
     fc.property(spec, (made) => {
       rmSync(root, { recursive: true, force: true });
       const copy = makeCopy(root, made);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { orderChanges, type FileChange } from '../../../src/policy/changes/copy-change.js';
 import { logName } from '../../helpers/clusters/log-files.js';
@@ -37,9 +37,9 @@ test.each<[string, FileChange[]]>([
     'removes a stale SETTLED before any other change',
     [remove('SETTLED'), write(logName(10, '.idx')), truncate(logName(10)), FENCE],
   ],
-])('%s, whatever the order of the input', (_, ordered) => {
+])('%s, whatever the order of the input', async (_, ordered) => {
   expect(orderChanges(ordered.toReversed())).toEqual(ordered);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.shuffledSubarray(ordered, { minLength: ordered.length }), (shuffled) => {
       expect(orderChanges(shuffled)).toEqual(ordered);
     }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseJson } from '../../../src/control-plane/json-node.js';
 import { missingFrom } from '../../../src/policy/common/json-containment.js';
@@ -32,8 +32,8 @@ test.each([
   expect(pointers(expected, found)).toEqual(where);
 });
 
-test('matches any document with itself, ignoring extra keys but not changed elements', () => {
-  fc.assert(
+test('matches any document with itself, ignoring extra keys but not changed elements', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), fc.jsonValue(), (value, other) => {
       const text = JSON.stringify(value);
       expect(pointers(text, text)).toEqual([]);

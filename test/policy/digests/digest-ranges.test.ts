@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { StorageError } from '../../../src/errors.js';
@@ -40,10 +40,10 @@ function rangesOf(directory: string, rule: RangeRule) {
   return inventoryOneCopy(directory, nodeDisk, rule).log.ranges;
 }
 
-test('splits ranges by offset and size, regardless of file boundaries', () => {
+test('splits ranges by offset and size, regardless of file boundaries', async () => {
   const directory = tempDirectory();
   let copies = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.integer({ min: 0, max: 300 }), { minLength: 1, maxLength: 60 }),
       fc.integer({ min: 0, max: 40 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   extentOf,
@@ -96,13 +96,13 @@ describe('attributes as many offsets to a corrupt region as could fit in it', ()
   });
 });
 
-test('reports exactly the offsets in no file as missing and in several as overlapping', () => {
+test('reports exactly the offsets in no file as missing and in several as overlapping', async () => {
   const layout = fc.uniqueArray(fc.tuple(fc.nat(30), fc.integer({ min: 1, max: 12 })), {
     selector: ([base]) => base,
     minLength: 1,
     maxLength: 6,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(layout, (files) => {
       const sorted = files.toSorted(([a], [b]) => a - b);
       const gaps = gapsOf(sorted.map(([base, records]) => file(base, records)));

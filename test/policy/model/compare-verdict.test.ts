@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ComparisonTally, type CompareSummary } from '../../../src/policy/model/compare-summary.js';
 import {
@@ -130,9 +130,9 @@ describe('segment verdicts in order of precedence', () => {
   });
 });
 
-test('lists the nodes outside the largest group, or all nodes on a tie', () => {
+test('lists the nodes outside the largest group, or all nodes on a tie', async () => {
   const counts = fc.array(fc.nat(3), { minLength: 2, maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(counts, (records) => {
       const [verdict, nodes] = verdictOf(
         active,

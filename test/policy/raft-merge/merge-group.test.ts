@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
 import { SALVAGE } from '../../../src/policy/raft-merge/histories.js';
@@ -62,10 +62,10 @@ test.each<[string, Spec[], string]>([
   expect([textOf(merged), merged.lastIndex]).toEqual([log, log.length]);
 });
 
-test('restores the original log or refuses, whichever entries are corrupt', () => {
+test('restores the original log or refuses, whichever entries are corrupt', async () => {
   const LOG = 'AaaBCcDdd';
   const damage = fc.subarray([...LOG].map((_, at) => at));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(damage, { minLength: 1, maxLength: 3 }), (lost) => {
       const logs = lost.map((own) =>
         LOG.replace(/./g, (x, at: number) => (own.includes(at) ? '.' : x)),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { nodesToKeepUp } from '../../../src/policy/runbook/keep-up.js';
 import { activeJson, sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
@@ -19,13 +19,13 @@ test('lists nodes that share a sealed, active or foreign segment with a stopped 
   expect(nodesToKeepUp(snapshot, new Set())).toEqual([]);
 });
 
-test('lists exactly the nodes whose shutdown would take a second replica offline', () => {
+test('lists exactly the nodes whose shutdown would take a second replica offline', async () => {
   const names = ['a', 'b', 'c', 'd', 'e', 'f'];
   const replicaSets = fc.array(fc.subarray(names, { minLength: 1, maxLength: 3 }), {
     minLength: 1,
     maxLength: 8,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(replicaSets, fc.subarray(names), (sets, down) => {
       const segments = sets.map((nodes, at) =>
         sealedJson(at, { start_offset: at * 3, ...on(...nodes) }),

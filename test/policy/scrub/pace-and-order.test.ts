@@ -4,10 +4,10 @@ import { NameList } from '../../../src/policy/scrub/name-list.js';
 import { surelyDue, FileQueue, type QueuedFile } from '../../../src/policy/scrub/order.js';
 import { LEAST_RATE, MAX_READ_BYTES, RateLimiter } from '../../../src/policy/scrub/rate-limiter.js';
 
-test('stays within 5% of the rate limit, with reads of at most 1 MiB', () => {
+test('stays within 5% of the rate limit, with reads of at most 1 MiB', async () => {
   const rates = fc.integer({ min: LEAST_RATE, max: 2 ** 31 });
   const gaps = fc.array(fc.double({ min: 0, max: 60, noNaN: true }), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(rates, gaps, (rate, lateness) => {
       const pace = new RateLimiter(rate);
       expect(pace.pieceBytes).toBeLessThanOrEqual(MAX_READ_BYTES);
@@ -51,8 +51,8 @@ function comesFirst(a: QueuedFile, b: QueuedFile): number {
   return difference.find((part) => part !== 0) ?? (a.baseOffset < b.baseOffset ? -1 : 1);
 }
 
-test('orders files as suspect, never checked, then least recently checked', () => {
-  fc.assert(
+test('orders files as suspect, never checked, then least recently checked', async () => {
+  await fc.assert(
     fc.property(files, fc.array(fc.boolean()), (all, takes) => {
       const waiting = new FileQueue();
       const expected: QueuedFile[] = [];
@@ -74,8 +74,8 @@ test('orders files as suspect, never checked, then least recently checked', () =
   );
 });
 
-test('surelyDue includes every file at the front of the queue', () => {
-  fc.assert(
+test('surelyDue includes every file at the front of the queue', async () => {
+  await fc.assert(
     fc.property(files, fc.integer({ min: 1, max: 20 }), (all, count) => {
       const isDue = surelyDue(
         Float64Array.from(all, ({ turn }) => turn),
@@ -86,8 +86,8 @@ test('surelyDue includes every file at the front of the queue', () => {
   );
 });
 
-test('NameList returns each name by its ID', () => {
-  fc.assert(
+test('NameList returns each name by its ID', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.string({ unit: 'binary', maxLength: 300 })), (names) => {
       const list = new NameList();
       const long = 'x'.repeat(60_000);

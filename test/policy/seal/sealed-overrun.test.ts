@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   compareCopyKeys,
@@ -121,8 +121,8 @@ describe('with arbitrary metadata', () => {
   const unsettled = fc.array(copy, { maxLength: 60 });
   const batch = fc.integer({ min: 1, max: 9 });
 
-  test('returns a bounded, sorted batch of sealed segments', () => {
-    fc.assert(
+  test('returns a bounded, sorted batch of sealed segments', async () => {
+    await fc.assert(
       fc.property(metadata, unsettled, batch, (known, copies, batchSize) => {
         const actions = plan(known, copies, batchSize);
         expect(actions.length).toBe(Math.min(batchSize, dueKeys(known, copies).size));
@@ -135,14 +135,14 @@ describe('with arbitrary metadata', () => {
     );
   });
 
-  test('ignores input order and duplicates', () => {
+  test('ignores input order and duplicates', async () => {
     const shuffled = unsettled.chain((copies) =>
       fc.tuple(
         fc.constant(copies),
         fc.shuffledSubarray([...copies, ...copies], { minLength: copies.length * 2 }),
       ),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(metadata, shuffled, batch, copy, (known, [copies, others], batchSize, after) => {
         expect(plan(known, others, batchSize, after)).toEqual(
           plan(known, copies, batchSize, after),
@@ -151,8 +151,8 @@ describe('with arbitrary metadata', () => {
     );
   });
 
-  test('paging visits every copy before repeating any', () => {
-    fc.assert(
+  test('paging visits every copy before repeating any', async () => {
+    await fc.assert(
       fc.property(metadata, unsettled, batch, copy, (known, copies, batchSize, first) => {
         const due = dueKeys(known, copies);
         const visited: string[] = [];

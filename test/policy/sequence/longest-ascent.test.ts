@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { longestAscent } from '../../../src/policy/sequence/longest-ascent.js';
 
@@ -124,8 +124,8 @@ test.each([
   ['crowded', runOf(12, 6)],
   ['scattered', runOf(60, 4)],
   ['single', runOf(15, 1)],
-])('matches the naive algorithm on %s runs', (_, run) => {
-  fc.assert(
+])('matches the naive algorithm on %s runs', async (_, run) => {
+  await fc.assert(
     fc.property(
       fc.array(run, { maxLength: 14 }),
       fc.option(fc.integer({ min: 0, max: 20 }), { nil: null }),

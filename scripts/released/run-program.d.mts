@@ -1,5 +1,0 @@
-export declare function runProgram(
-  text: string,
-  checkout?: string,
-  prepare?: (directory: string) => void,
-): string;
