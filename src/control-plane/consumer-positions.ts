@@ -1,4 +1,3 @@
-import { groupBy } from '../basics/lists.js';
 import { rangeKey, segmentName } from '../format/layout/names.js';
 import type { JsonNode } from './json-node.js';
 import type { ListedSegment, RangeId } from './listed-segment.js';
@@ -68,7 +67,7 @@ export function positionsBySegment(
   segments: readonly ListedSegment[],
   emptyRanges: readonly RangeId[],
 ): Map<string, PlacedPosition[]> {
-  const byRange = groupBy(positions, rangeKey);
+  const byRange = Map.groupBy(positions, rangeKey);
   const result = new Map<string, PlacedPosition[]>();
   const lastSegments = new Map(segments.map((entry) => [rangeKey(entry), entry.name]));
   for (const [range, name] of lastSegments) {
@@ -88,7 +87,7 @@ export function positionsBySegment(
 }
 
 function furthestByGroup(positions: readonly PlacedPosition[]): PlacedPosition[] {
-  return [...groupBy(positions, ({ group }) => group).values()].map((rivals) =>
+  return [...Map.groupBy(positions, ({ group }) => group).values()].map((rivals) =>
     rivals.reduce((a, b) => (b.offset > a.offset ? b : a)),
   );
 }

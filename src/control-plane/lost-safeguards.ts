@@ -3,7 +3,6 @@
  * `authorize` and `refuseTruncation` decide what is refused.
  */
 import { namesText } from '../basics/counting.js';
-import { groupBy } from '../basics/lists.js';
 import { similarNames } from '../basics/nearest.js';
 import type { JsonNode } from './json-node.js';
 
@@ -42,7 +41,7 @@ const EXCEEDED_TEXT = {
 };
 
 export function sealWarnings(findings: SealFindings): string[] {
-  const groups = groupBy([...evidenceBySegment(findings)], ([, evidence]) => evidence);
+  const groups = Map.groupBy([...evidenceBySegment(findings)], ([, evidence]) => evidence);
   return [...groups].map(([evidence, entries]) =>
     EXCEEDED_TEXT[evidence](namesText(entries.map(([segment]) => segment))),
   );

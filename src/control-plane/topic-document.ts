@@ -1,4 +1,3 @@
-import { groupBy } from '../basics/lists.js';
 import type { ListedSegment } from './listed-segment.js';
 
 /** The fields of a `/topic` response that `readSnapshot` needs, with camelCase keys. */
@@ -19,11 +18,11 @@ export function topicDocuments(
   nodes: Iterable<string>,
 ): TopicDocument[] {
   const knownNodes = [...nodes];
-  return [...groupBy(entries, ({ topic }) => topic)].map(([name, segments]) => ({
+  return [...Map.groupBy(entries, ({ topic }) => topic)].map(([name, segments]) => ({
     name,
     knownNodes,
     ...(segments.some(({ legalHold }) => legalHold) && { legalHold: true }),
-    ranges: [...groupBy(segments, ({ range }) => range)].map(([seq, group]) => ({
+    ranges: [...Map.groupBy(segments, ({ range }) => range)].map(([seq, group]) => ({
       seq,
       segments: group.map(segmentDocument),
     })),

@@ -1,5 +1,5 @@
 /* Chooses the errors that the text output of the core commands prints. */
-import { groupBy, itemAt } from '../basics/lists.js';
+import { itemAt } from '../basics/lists.js';
 import { count } from '../basics/counting.js';
 import { adviceOf, type Problem } from '../engine/runtime/problem.js';
 import type { CopyResult } from '../operations/settle/copy-result.js';
@@ -25,7 +25,7 @@ export function errorsByCause(
     error ? { replica, segment, error } : [],
   );
   // The cause follows the directory of the copy, if the message has one.
-  const causes = groupBy(
+  const causes = Map.groupBy(
     failures,
     ({ replica, segment, error }) => `${replica} ${error.message.split(`/${segment}: `).at(-1)}`,
   );

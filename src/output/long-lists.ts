@@ -1,5 +1,4 @@
 /* Shortens the lists of text output, so that they do not bury the result. JSON output is complete. */
-import { groupBy } from '../basics/lists.js';
 import { number } from '../basics/counting.js';
 
 /** The most items of one list, which is about one screen. */
@@ -23,7 +22,7 @@ export function shortened<T>(
   kindOf: (item: T) => string = () => '',
 ): Shortened<T> {
   if (items.length <= SHOWN_ITEMS) return { shown: items, rest: [] };
-  const kinds = groupBy([...items.entries()], ([, item]) => kindOf(item));
+  const kinds = Map.groupBy([...items.entries()], ([, item]) => kindOf(item));
   const shown = [...kinds.values()]
     .flatMap((kind) =>
       kind.slice(0, SHOWN_ITEMS).map(([position, item], turn) => ({ position, item, turn })),

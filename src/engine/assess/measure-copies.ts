@@ -1,5 +1,4 @@
 /* Loads the metadata and measures the size of each copy, for `plan-overrun` and `settle`. Writes nothing. */
-import { groupBy } from '../../basics/lists.js';
 import {
   readInventory,
   type MeasuredCopy,
@@ -171,7 +170,7 @@ function selectSegments(
   if (segments.length === 0) return { selectedMetadata: metadata, skippedExpired: [], errors: [] };
 
   // Retention can delete a segment between the operator's last command and this one.
-  const byDeletion = groupBy([...new Set(segments)], (name) => {
+  const byDeletion = Map.groupBy([...new Set(segments)], (name) => {
     const isVouchedFor = metadata.byName.has(name) && isTrusted(name, trustMetadata, metadata);
     return isVouchedFor ? null : deletionOfNamed(name, state);
   });

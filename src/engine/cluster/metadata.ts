@@ -8,7 +8,6 @@ import { topicJson } from '../../control-plane/raft/topic-json.js';
 import { isRaftDirectory } from '../raft/raft-sources.js';
 import { isComplete, isMinority, lastRaftChangeOf, type RaftState } from '../raft/read-raft.js';
 import { RaftReplays } from '../raft/raft-replays.js';
-import { groupBy } from '../../basics/lists.js';
 
 const NO_TEXT_FILE = new Set(['EISDIR', 'ENOTREG', 'EFBIG']);
 
@@ -114,7 +113,7 @@ function snapshotFrom(files: readonly UnreadFile[], raft: RaftState | null): Sna
     isCurrent: isComplete(raft),
     ...(isMinority(raft) && { isFromMinority: true }),
     changedAt: lastRaftChangeOf(raft),
-    deleted: groupBy(raft.deleted, ({ name }) => name),
+    deleted: Map.groupBy(raft.deleted, ({ name }) => name),
   };
 }
 

@@ -3,7 +3,7 @@
  * system must have room for the peak of its part of that sequence.
  */
 import { join } from 'node:path';
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
@@ -130,7 +130,7 @@ export function occupied(bytes: number): number {
 /** @param needs in the order in which they arise. Their paths need not exist. */
 export function measureSpace(disk: Disk, needs: readonly SpaceNeed[]): FileSystemSpace[] {
   const located = needs.map((need) => ({ ...need, path: existingAncestor(disk, need.path) }));
-  const byDevice = groupBy(located, ({ path }) => deviceOf(disk, path));
+  const byDevice = Map.groupBy(located, ({ path }) => deviceOf(disk, path));
   return [...byDevice].map(([device, own]) => {
     const { path } = itemAt(own, 0);
     const withoutBackups = peakOf(own.filter(({ isBackup }) => isBackup !== true));

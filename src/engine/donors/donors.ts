@@ -1,5 +1,4 @@
 import { basename, dirname, join, resolve } from 'node:path';
-import { groupBy } from '../../basics/lists.js';
 import type { Disk, DirectoryEntry } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { InvalidInputError, isMissing, isStorageError, orNull } from '../../errors.js';
@@ -178,14 +177,15 @@ export function listDonorFiles(disk: Disk, name: string): (FileToRead & { segmen
 
 /** Makes each copy in a backup a separate donor, so that copies that differ cause a conflict. */
 export function donorsOfCopies(backup: string, copies: readonly BackupCopy[]): Donor[] {
-  return [...groupBy(copies, ({ directory }) => basename(directory))].flatMap(([segment, group]) =>
-    group.map(({ directory, version = 1, ...copy }): Donor => {
-      const name =
-        group.length > 1
-          ? `${backup}:${dirname(directory)}${version > 1 ? `@${version}` : ''}`
-          : backup;
-      return { ...copy, name, segment, mayBeEmpty: true };
-    }),
+  return [...Map.groupBy(copies, ({ directory }) => basename(directory))].flatMap(
+    ([segment, group]) =>
+      group.map(({ directory, version = 1, ...copy }): Donor => {
+        const name =
+          group.length > 1
+            ? `${backup}:${dirname(directory)}${version > 1 ? `@${version}` : ''}`
+            : backup;
+        return { ...copy, name, segment, mayBeEmpty: true };
+      }),
   );
 }
 

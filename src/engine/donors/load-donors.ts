@@ -1,7 +1,7 @@
 /* Resolves `--donor` paths, including archives, and checks their cluster and format. */
 import { basename, dirname, join } from 'node:path';
 import { smaller } from '../../basics/bigints.js';
-import { addTo, groupBy, itemAt } from '../../basics/lists.js';
+import { addTo, itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { InvalidInputError, isStorageError, orNull } from '../../errors.js';
@@ -214,7 +214,7 @@ function requireOneHistory(prefer: string, name: string, donors: readonly Donor[
 
 /** Finds every version of the nearest marker above each segment directory. */
 function markersOf({ request, files, parents }: Extraction, marker: string) {
-  const versions = groupBy(files, ({ member }) => member);
+  const versions = Map.groupBy(files, ({ member }) => member);
   return [...parents].flatMap((parent) => {
     for (let at = parent; ; at = dirname(at)) {
       const root = at === '.' ? request.path : `${request.path}:${at}`;
@@ -228,7 +228,7 @@ function markersOf({ request, files, parents }: Extraction, marker: string) {
 /** An archive that was appended to or joined can store a file several times. Each version is a donor. */
 function donorsIn({ request, files }: Extraction): Donor[] {
   const logs = [
-    ...groupBy(
+    ...Map.groupBy(
       files.filter(({ member }) => !isMarker(member)),
       ({ member }) => member,
     ),
@@ -242,7 +242,7 @@ function donorsIn({ request, files }: Extraction): Donor[] {
       })),
     );
   const copies = [
-    ...groupBy(logs, ({ directory, version }) => `${version} ${directory}`).values(),
+    ...Map.groupBy(logs, ({ directory, version }) => `${version} ${directory}`).values(),
   ].map((group) => {
     const { directory, version } = itemAt(group, 0);
     return { directory, version, files: group.map(({ file }) => file) };

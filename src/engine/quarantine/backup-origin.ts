@@ -4,7 +4,6 @@
  * can move or be copied, but removes only the backups that were made at this path on this volume.
  */
 import { dirname, join, relative } from 'node:path';
-import { groupBy } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { isExpected, orNull, unlessMissing } from '../../errors.js';
@@ -59,7 +58,7 @@ export class PlanBackups {
   #list(): Map<string | null, string[]> {
     if (!this.#namesByCopy) {
       const children = unlessMissing(() => this.#disk.readDirectory(this.#directory)) ?? [];
-      this.#namesByCopy = groupBy(
+      this.#namesByCopy = Map.groupBy(
         children.map(({ name }) => name),
         copyOfEntry,
       );

@@ -1,6 +1,5 @@
 /* The log directories that a command allows on one host, and the nodes for which it gives them. */
 import { dirname, resolve } from 'node:path';
-import { groupBy } from '../../basics/lists.js';
 import { containsPath } from '../../basics/paths.js';
 import type { Disk } from '../../disk/disk.js';
 import type { Candidate } from '../../policy/changes/backup-place.js';
@@ -36,7 +35,7 @@ export class GivenRoots {
   ) {
     this.#given = given;
     this.#recordedPathsOnly = recordedPathsOnly || given === undefined;
-    this.#pathsByRoot = groupBy(given?.roots ?? [], (root) => realLogRoot(disk, root));
+    this.#pathsByRoot = Map.groupBy(given?.roots ?? [], (root) => realLogRoot(disk, root));
     this.#nodes = nodes.map((node) => ({ ...node, realRoot: realLogRoot(disk, node.root) }));
   }
 

@@ -1,6 +1,6 @@
 /* Derives the cluster metadata from the members of each Raft group, wherever they were read. */
 import { dirname } from 'node:path';
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import { commitmentOf, compareLogs } from '../../control-plane/raft/commitment.js';
 import type { RaftFault, RaftNode } from '../../control-plane/raft/node-state.js';
 import type { ReplayResult } from '../../control-plane/raft/replay.js';
@@ -72,7 +72,7 @@ export function combineMembers(
 ): RaftState {
   const members = readings.flatMap((reading) => reading.members);
   const nodes = readings.map(({ state }) => state);
-  for (const [first, second] of groupBy(
+  for (const [first, second] of Map.groupBy(
     members,
     ({ group, node }) => `${group} ${node}`,
   ).values()) {
@@ -81,7 +81,7 @@ export function combineMembers(
         `${dirname(second.directory)}: expected one Raft directory for ${first.node}, found another at ${dirname(first.directory)}`,
       );
   }
-  const byGroup = groupBy(members.sort(compareLogs), ({ group }) => group);
+  const byGroup = Map.groupBy(members.sort(compareLogs), ({ group }) => group);
   const uncertainties: RaftUncertainty[] = [];
   const { conflicts } = compareGroups(nodes);
   const results = [...replay([...byGroup.values()])].map(([member, result]) =>
@@ -97,7 +97,7 @@ export function combineMembers(
     const message = 'no member is intact, so the topics of this group are missing';
     if (!candidates.some(isIntact)) uncertainties.push({ kind: 'outdated', group, message });
   }
-  const claims = groupBy(
+  const claims = Map.groupBy(
     results.flatMap(({ topics }) => topics),
     ({ name }) => name,
   );
@@ -108,7 +108,7 @@ export function combineMembers(
     uncertainties,
     // The members of a node share the faults of its WAL.
     faults: [
-      ...groupBy(
+      ...Map.groupBy(
         [...readings, ...members].flatMap(({ faults }) => faults),
         ({ message }) => message,
       ).values(),

@@ -1,6 +1,5 @@
 /* Reads one `ra/<node>` directory, and predicts what `ra` does when it boots from it. */
 import { basename, join } from 'node:path';
-import { groupBy } from '../../basics/lists.js';
 import {
   faultAt,
   type MemberState,
@@ -171,7 +170,7 @@ class NodeReader {
       .filter((home) => tables.groups.has(basename(home)) || pathsIn(disk, home).length > 0)
       .sort();
     const checks = homes.flatMap((home) => this.#open(home) ?? []);
-    const groups = [...groupBy(checks, ({ member }) => member.group).values()];
+    const groups = [...Map.groupBy(checks, ({ member }) => member.group).values()];
     // Terms and indexes restart in each directory, so only the time of the last entry orders them.
     for (const rivals of groups.filter(({ length }) => length > 1))
       for (const check of rivals.filter(holdsTopics)) check.needsTime = true;

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { groupBy, sumOf } from '../../basics/lists.js';
+import { sumOf } from '../../basics/lists.js';
 import { faultAt } from '../../control-plane/raft/node-state.js';
 import { Replay, type ReplayResult } from '../../control-plane/raft/replay.js';
 import type { Disk } from '../../disk/disk.js';
@@ -22,7 +22,9 @@ export function replayGroups(
       .flatMap((members) => members.find(isIntact) ?? [])
       .filter((member) => !finished.has(member));
     if (pending.length === 0) return finished;
-    for (const [directory, members] of groupBy(pending, (member) => dirname(member.directory))) {
+    for (const [directory, members] of Map.groupBy(pending, (member) =>
+      dirname(member.directory),
+    )) {
       const replays = new Map(members.map((member) => [member, startReplay(disk, member)]));
       scanMembers(disk, directory, replays, false);
       for (const [member, replay] of replays) {

@@ -1,4 +1,3 @@
-import { groupBy } from '../../basics/lists.js';
 import type { ByteSource } from '../scan/byte-source.js';
 import type { BitFlip } from './heal-bits.js';
 
@@ -16,7 +15,7 @@ export class HealedSource implements ByteSource {
   constructor(source: ByteSource, flips: readonly Flip[]) {
     this.size = source.size;
     this.#source = source;
-    this.#flips = groupBy(flips, ({ position }) => blockAt(position));
+    this.#flips = Map.groupBy(flips, ({ position }) => blockAt(position));
   }
 
   readInto(target: Uint8Array, position: number): void {

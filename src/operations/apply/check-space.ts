@@ -1,4 +1,4 @@
-import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
+import { itemAt, sumOf } from '../../basics/lists.js';
 import { shortagesOf, type FileSystemSpace } from '../../engine/commit/space.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 
@@ -29,9 +29,9 @@ export function checkSpace(nodes: readonly NodeSpace[]): Problem[] {
   const movable = nodes.some(({ hasBegun }) => hasBegun) ? 'neededBytes' : 'withoutBackups';
   const uses = nodes.flatMap(({ node, via, space }) => space.map((one) => ({ ...one, node, via })));
   const kept = nodes.flatMap(({ via, keeps }) => (keeps ? { ...keeps, via } : []));
-  const keptByFileSystem = groupBy(kept, fileSystemOf);
+  const keptByFileSystem = Map.groupBy(kept, fileSystemOf);
 
-  return [...groupBy(uses, fileSystemOf)].flatMap(([fileSystem, shared]) => {
+  return [...Map.groupBy(uses, fileSystemOf)].flatMap(([fileSystem, shared]) => {
     const first = itemAt(shared, 0);
     const changeBytes = sumOf(shared, ({ neededBytes }) => neededBytes);
     // If only the backups of an undo may not fit, their write decides.

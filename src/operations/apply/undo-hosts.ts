@@ -1,6 +1,6 @@
 /* Undoes a plan on its checked hosts, and accounts for the records that this removes. */
 import { count } from '../../basics/counting.js';
-import { groupBy, sumOf } from '../../basics/lists.js';
+import { sumOf } from '../../basics/lists.js';
 import { NO_BACKUP, noBackup } from '../../engine/quarantine/removal-backups.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import { countChanges } from '../../policy/plan/copy-files.js';
@@ -49,7 +49,7 @@ export async function prepareUndo(
   const isBackedUp = (one: PlanRemoval): boolean =>
     discardRecoverable ? one.kept : needsBackup(one);
 
-  const byNode = groupBy(forecast.removals.filter(isBackedUp), ({ node }) => node);
+  const byNode = Map.groupBy(forecast.removals.filter(isBackedUp), ({ node }) => node);
   const pending = hosts.flatMap((host) => {
     const removals = byNode.get(host.body.plan.node);
     const space = found.find(({ node }) => node === host.body.plan.node);

@@ -3,7 +3,7 @@
  * to the start offset. reverse.ts implements reading backwards.
  */
 import { dirname } from 'node:path';
-import { groupBy, sumOf } from '../../basics/lists.js';
+import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { sizeOf, type FileTarget } from '../../engine/copies/file-targets.js';
 import type { StoredRecord } from '../../format/frame/stored-record.js';
@@ -42,7 +42,7 @@ export function* dumpSteps(
   options: DumpOptions,
 ): Generator<number | DumpedRecords, DumpEnd> {
   const disk = withPaddedBackups(ownDisk);
-  const copies = [...groupBy(files, ({ path }) => dirname(path)).values()].map((copyFiles) =>
+  const copies = [...Map.groupBy(files, ({ path }) => dirname(path)).values()].map((copyFiles) =>
     filesInOrder(copyFiles, options),
   );
   if (options.reverse) copies.reverse();

@@ -1,6 +1,6 @@
 import { basename, dirname, relative, resolve } from 'node:path';
 import { compareBigints } from '../../basics/bigints.js';
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
 import type { FileTarget, TargetOptions } from '../../engine/copies/file-targets.js';
@@ -40,7 +40,7 @@ interface Copy {
 export function selectFiles(disk: Disk, path: string, options: SelectionOptions): FileSelection {
   const { topics } = options;
   const { files, problems, isLogDirectory, ignored = [] } = resolvePath(disk, path, options);
-  const allCopies = [...groupBy(files, (file) => dirname(file.path))].map(
+  const allCopies = [...Map.groupBy(files, (file) => dirname(file.path))].map(
     ([directory, files]): Copy => {
       const name = itemAt(files, 0).segment;
       return { directory, name, id: parseSegmentName(name), files };

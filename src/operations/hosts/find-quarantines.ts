@@ -1,7 +1,7 @@
 /* Finds the quarantines of a command's targets and nodes, and the volumes that their entries may be used on. */
 import { dirname, isAbsolute, resolve } from 'node:path';
 import * as v from 'valibot';
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { realDirectory } from '../../disk/durable.js';
 import { requireMountedHere } from '../../disk/mounts.js';
@@ -222,7 +222,9 @@ export async function findQuarantines(
     const targets = given?.roots ?? [];
     return quarantines.map((quarantine) => ({ ...quarantine, host, machine, given, targets }));
   });
-  const distinct = [...groupBy(seen, (one) => pathOn(one.host, one.path)).values()].map(mergeViews);
+  const distinct = [...Map.groupBy(seen, (one) => pathOn(one.host, one.path)).values()].map(
+    mergeViews,
+  );
 
   const shares = divideEntries(distinct, {
     // A relative location is on each host's own volume.
@@ -272,7 +274,7 @@ function mergeViews<T extends Quarantine & { readonly targets: readonly string[]
 ): T {
   const last = itemAt(views, views.length - 1);
   const isOnTarget = ({ logRoot }: SeenEntry): boolean => last.targets.includes(logRoot);
-  const byEntry = groupBy(
+  const byEntry = Map.groupBy(
     views.flatMap(({ entries }) => entries),
     ({ entry }) => entry,
   );

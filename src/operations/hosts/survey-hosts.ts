@@ -1,7 +1,6 @@
 /* Collects what a diagnosis needs from every host, in one round trip each. */
 import { join } from 'node:path';
 import { sentenceList } from '../../basics/counting.js';
-import { groupBy } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { writeFully } from '../../disk/durable.js';
 import { InvalidInputError, MultipleErrors } from '../../errors.js';
@@ -202,7 +201,7 @@ function noteOtherHostNames({ note }: Controller, hosts: readonly SurveyedHost[]
 
 /** One directory counted twice would hide a replica that was never checked. */
 export function requireSeparateVolumes(hosts: readonly SurveyedHost[]): void {
-  for (const [first, second] of groupBy(hosts, ({ identity }) => identity).values()) {
+  for (const [first, second] of Map.groupBy(hosts, ({ identity }) => identity).values()) {
     if (first && second)
       throw new InvalidInputError(
         `${second.host.target.node}: expected a separate log directory, found the directory of ${first.host.target.node} on the same host. Correct the cluster file`,

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { larger } from '../../basics/bigints.js';
 import type { Interruptible } from '../../basics/interruptible.js';
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import { quoted } from '../../basics/safe-text.js';
 import type { Disk } from '../../disk/disk.js';
 import { writeFully } from '../../disk/durable.js';
@@ -159,7 +159,7 @@ function summarize(spans: readonly DiscardedSpan[]): SegmentDiscards {
   const parts = spans.flatMap(({ versions, ...bounds }) =>
     versions.flatMap(({ nodes }) => nodes.map((node) => ({ node, ...bounds }))),
   );
-  const byNode = [...groupBy(parts, ({ node }) => node)].map(
+  const byNode = [...Map.groupBy(parts, ({ node }) => node)].map(
     ([node, group]) => [node, offsetsOf(group)] as const,
   );
   return { records, byNode: new Map(byNode) };

@@ -1,5 +1,5 @@
 import { MAX_U64 } from '../../basics/bigints.js';
-import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
+import { itemAt, sumOf } from '../../basics/lists.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
@@ -207,7 +207,7 @@ export class Effects {
     const isDonor = ({ from }: Taken): boolean =>
       !previews.has(from) && result.copies.every(({ replica }) => replica !== from);
     const donations = copies.flatMap(({ taken }) => taken.filter(isDonor));
-    for (const [from, parts] of groupBy(donations, (part) => part.from))
+    for (const [from, parts] of Map.groupBy(donations, (part) => part.from))
       this.donated.push({ segment, nodes: [from], offsets: mergeRanges(parts) });
     return copies.length;
   }
@@ -232,7 +232,7 @@ function byNodes<T extends NodeOffsets>(
 ): T[] {
   const keyOf = (entry: T): string =>
     [entry.segment, detailOf?.(entry), ...entry.offsets.flatMap(edgesOf)].join();
-  return [...groupBy(entries, keyOf).values()].map((group) => ({
+  return [...Map.groupBy(entries, keyOf).values()].map((group) => ({
     ...itemAt(group, 0),
     nodes: [...new Set(group.flatMap(({ nodes }) => nodes))],
   }));

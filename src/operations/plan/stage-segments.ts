@@ -4,7 +4,7 @@
  */
 import { basename, join } from 'node:path';
 import { RETRY_IF_CHANGED } from '../../basics/stop-advice.js';
-import { addTo, groupBy, sumOf } from '../../basics/lists.js';
+import { addTo, sumOf } from '../../basics/lists.js';
 import { requireFreeSpace } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { removeTree } from '../../disk/tree.js';
@@ -280,7 +280,7 @@ async function findKeepingChoices(
   segments: readonly string[],
   effects: Effects,
 ): Promise<KeepingChoice[]> {
-  const dropped = groupBy(effects.dropped, ({ segment }) => segment);
+  const dropped = Map.groupBy(effects.dropped, ({ segment }) => segment);
   const lossy = segments.filter((segment) => dropped.has(segment));
   if (lossy.length === 0) return [];
   const choices: KeepingChoice[] = [];

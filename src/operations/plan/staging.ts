@@ -5,7 +5,7 @@
  */
 import { basename, dirname, join } from 'node:path';
 import { RETRY_IF_CHANGED } from '../../basics/stop-advice.js';
-import { addTo, groupBy, itemAt, sumOf } from '../../basics/lists.js';
+import { addTo, itemAt, sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import {
   createFile,
@@ -213,7 +213,7 @@ export class Staging {
     store: (sha256: string, bytes: Uint8Array) => void,
   ): Promise<void> {
     const { progress } = this.#controller;
-    const files = [...groupBy(blocks, ({ path, name }) => join(path, name)).values()].flatMap(
+    const files = [...Map.groupBy(blocks, ({ path, name }) => join(path, name)).values()].flatMap(
       (group) => {
         const { path, name, holes } = itemAt(group, 0);
         const ranges = group.flatMap((block) => readableParts(block, holes));

@@ -1,6 +1,6 @@
 /* Compares dry runs of `repair` on staged copies, to show what an option changes or would change. */
 import { jsonLine } from '../../basics/json-output.js';
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import {
   intersectRanges,
   mergeRanges,
@@ -82,7 +82,7 @@ export async function keepingChoices(
       break;
     }
   }
-  return [...groupBy(candidates, ({ outcome }) => outcome).values()].map((group) => ({
+  return [...Map.groupBy(candidates, ({ outcome }) => outcome).values()].map((group) => ({
     segment,
     nodes: group.flatMap(({ nodes }) => nodes),
     offsets: mergeRanges(group.flatMap(({ offsets }) => offsets)),

@@ -1,4 +1,4 @@
-import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
+import { itemAt, sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import {
   readHistory,
@@ -49,7 +49,7 @@ export async function listRuns(
     .filter(({ entry }) => assigned?.has(entry) ?? true)
     .flatMap((entry) => runsOf(entry).map((run) => ({ run, entry })))
     .filter(({ run }) => selection.runs.length === 0 || selection.runs.includes(run.id));
-  const runs = [...groupBy(uses, ({ run }) => run.id).values()].map((group): ListedRun => {
+  const runs = [...Map.groupBy(uses, ({ run }) => run.id).values()].map((group): ListedRun => {
     const { run, entry: first } = itemAt(group, 0);
     const entries = group.map(({ entry }) => entry);
     return {
@@ -69,7 +69,7 @@ export async function listRuns(
 }
 
 function listUndos(undos: readonly StoredUndo[]): ListedRun[] {
-  return [...groupBy(undos, ({ run }) => run.id).values()].map((group) => {
+  return [...Map.groupBy(undos, ({ run }) => run.id).values()].map((group) => {
     const { run, plan } = itemAt(group, 0);
     const all = (key: 'undid' | 'segments'): string[] =>
       [...new Set(group.flatMap((undo) => undo[key]))].sort();

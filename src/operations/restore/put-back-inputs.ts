@@ -1,6 +1,6 @@
 /* Chooses the nodes, the metadata and the quarantine for the put-back after a restore of entries. */
 import { basename, dirname } from 'node:path';
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { readMetadata } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
@@ -66,7 +66,7 @@ export function putBackAfterRestore(
 
   const commands: string[] = [];
   let lacksPeers = false;
-  for (const copies of groupBy(kept, clusterOf).values()) {
+  for (const copies of Map.groupBy(kept, clusterOf).values()) {
     const volumes = namesVolumes(given) ? given : withRemainingVolumes(disk, given, copies);
     const diagnosisOf = (group: readonly KeptCopy[]) =>
       withOptions(volumes, optionsOf('--metadata', snapshotsOfRuns(disk, group)));
@@ -94,8 +94,8 @@ export function putBackAfterRestore(
  * Runs that changed the same segment stay together, because the segment may need all its entries at once.
  */
 function groupByMetadata(copies: readonly KeptCopy[]): KeptCopy[][] {
-  const byMetadata = groupBy(copies, metadataKey);
-  const bySegment = groupBy(copies, ({ segment }) => segment);
+  const byMetadata = Map.groupBy(copies, metadataKey);
+  const bySegment = Map.groupBy(copies, ({ segment }) => segment);
 
   const groups: KeptCopy[][] = [];
   for (const first of [...byMetadata.keys()]) {
@@ -122,7 +122,7 @@ function metadataKey(copy: KeptCopy): string {
 /** The `--metadata` for the runs of these copies. Empty if one of them used the Raft state, which has every topic. */
 function snapshotsOfRuns(disk: Disk, copies: readonly KeptCopy[]): string[] {
   const newestFirst = copies.toSorted((a, b) => b.runId.localeCompare(a.runId));
-  const runs = [...groupBy(newestFirst, metadataKey).values()].map((group) => itemAt(group, 0));
+  const runs = [...Map.groupBy(newestFirst, metadataKey).values()].map((group) => itemAt(group, 0));
   const byRun = runs.map((copy) => snapshotsToPutBack(disk, copy));
 
   const usesRaftState = runs.some(

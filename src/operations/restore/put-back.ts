@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import { shellWord } from '../../basics/safe-text.js';
 import type { Disk } from '../../disk/disk.js';
 import { requireWritable } from '../../engine/commit/writable.js';
@@ -127,7 +127,7 @@ export function putBackWithPlan(
   const planFile = join(scratch ?? '.', PLAN_FILE);
 
   const remote = kept.filter(({ host }) => host?.isRemote);
-  const byDirectory = groupBy(remote, ({ host, entry }) => `${host?.name}:${dirname(entry)}`);
+  const byDirectory = Map.groupBy(remote, ({ host, entry }) => `${host?.name}:${dirname(entry)}`);
   const fetches = [...byDirectory.values()].map((group) => fetchCommand(itemAt(group, 0), fetched));
 
   const newDirectories = [...(scratch ? [scratch] : []), ...(remote.length > 0 ? [fetched] : [])];

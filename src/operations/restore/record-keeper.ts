@@ -1,5 +1,5 @@
 /* Backs up the records that the entries of one `restore` remove, and shares the free space among them. */
-import { groupBy, sumOf } from '../../basics/lists.js';
+import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import {
   deviceOf,
@@ -62,7 +62,7 @@ export class RecordKeeper {
     this.#mayDiscard = mayDiscard;
     this.#undos = new Map(undos.map((undo) => [undo.entry, undo]));
 
-    const undosByDevice = groupBy(undos, ({ device }) => device);
+    const undosByDevice = Map.groupBy(undos, ({ device }) => device);
     for (const { entry } of backups.filter(mayRemoveRecords)) {
       orNull(() => {
         const device = deviceOf(disk, entry);

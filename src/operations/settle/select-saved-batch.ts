@@ -1,5 +1,4 @@
 /* Selects the copies of `settle --plan`, from a batch that `plan-overrun` has saved. Writes nothing. */
-import { groupBy } from '../../basics/lists.js';
 import { evidenceBySegment } from '../../control-plane/lost-safeguards.js';
 import {
   parseOverrunPlan,
@@ -136,7 +135,7 @@ function copiesOf({ actions, refused }: SavedOverrunPlan): CopyName[] {
 }
 
 function copiesElsewhere(batch: SavedOverrunPlan, accessByNode: AccessByNode): CopiesOfNode[] {
-  return [...groupBy(copiesOf(batch), ({ replica }) => replica)]
+  return [...Map.groupBy(copiesOf(batch), ({ replica }) => replica)]
     .filter(([replica]) => !accessByNode.has(replica))
     .map(([replica, copies]) => ({ replica, copies: copies.length }))
     .sort((a, b) => compareUtf8(a.replica, b.replica));

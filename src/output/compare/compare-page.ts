@@ -1,6 +1,6 @@
 import { DATA_LOSS } from '../../basics/next-command.js';
 import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
-import { itemAt, groupBy, sumOf } from '../../basics/lists.js';
+import { itemAt, sumOf } from '../../basics/lists.js';
 import type { ComparisonEnd, PlacedPiece } from '../../operations/compare/compare.js';
 import { damagedVerdict, missingCopy } from '../../policy/findings/copies.js';
 import { legendOf, type Legend } from '../../policy/findings/finding.js';
@@ -247,9 +247,9 @@ function renderExportSteps(
   call: CommandCall,
   style: Style,
 ): string {
-  const byNode = [...groupBy(pieces, (piece) => piece.for)];
+  const byNode = [...Map.groupBy(pieces, (piece) => piece.for)];
   const shownExports = byNode.flatMap(([, group]) => group.slice(0, SHOWN_EXPORTS));
-  const exports = [...groupBy(shownExports, (piece) => piece.from)].map(([from, group]) => ({
+  const exports = [...Map.groupBy(shownExports, (piece) => piece.from)].map(([from, group]) => ({
     text: `On ${from}, export the records that other replicas need:`,
     lines: salvageCommands({ pieces: group, run }).map(renderCommand),
   }));
@@ -277,7 +277,7 @@ function repairSteps(
     ? `${node} has conflicting versions of some records. repair lists the conflicts. ` +
       `${DATA_LOSS}--prefer keeps the version of one node or donor, and discards the others. `
     : '';
-  const repairs = [...groupBy(shownExports, (piece) => piece.segment)].map(([segment, group]) =>
+  const repairs = [...Map.groupBy(shownExports, (piece) => piece.segment)].map(([segment, group]) =>
     renderCommand(remoteRepairCall({ node, root, segment, pieces: group, run }, metadata)),
   );
   const purpose = `To repair ${node}, copy ${count(records, 'record')} (${count(bytes, 'byte')}) from other hosts.${more}`;

@@ -1,4 +1,4 @@
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { shownState, type ShownState } from '../../policy/assess/copy-state.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
@@ -68,7 +68,10 @@ export function renderCopies(
   if (copies.length === 0) return '';
   const isShort = showAll || copies.length <= SHOWN_COPIES;
   const bySegment = isShort ? copies.map((one) => [one]) : groupedBySegment(copies, diagnosis);
-  const byNode = groupBy(copies, ({ state, action, copy }) => `${action} ${state} ${copy.node}`);
+  const byNode = Map.groupBy(
+    copies,
+    ({ state, action, copy }) => `${action} ${state} ${copy.node}`,
+  );
   const isListed = isShort || (!isLive && bySegment.length <= SHOWN_ROWS && byNode.size > 1);
   const rows = [...(isListed ? bySegment : byNode.values())].map((group) =>
     rowOf(group, showAll, style),
@@ -80,7 +83,7 @@ function groupedBySegment(copies: readonly AffectedCopy[], { segments }: Diagnos
   const totals = new Map(segments.map(({ segment, copies }) => [segment, copies.length]));
   const keyOf = ({ records, state, action }: AffectedCopy): string =>
     `${records} ${state} ${action}`;
-  return [...groupBy(copies, ({ segment }) => segment)].flatMap(([segment, group]) =>
+  return [...Map.groupBy(copies, ({ segment }) => segment)].flatMap(([segment, group]) =>
     group.length === totals.get(segment) && new Set(group.map(keyOf)).size === 1
       ? [group]
       : group.map((one) => [one]),

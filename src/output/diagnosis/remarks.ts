@@ -1,6 +1,5 @@
 import { diagnosedSealSentences } from '../../control-plane/lost-safeguards.js';
 import { count, offsetRangesText, MAX_LISTED_RANGES, number } from '../../basics/counting.js';
-import { groupBy } from '../../basics/lists.js';
 import { rfc3339 } from '../../basics/timestamp.js';
 import { isHeldLock } from '../../engine/copies/held-locks.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
@@ -152,7 +151,7 @@ export function possibleExpiryRemarks({ segments }: Diagnosis): string[] {
 const BACKFILL_HINT_THRESHOLD = 20;
 
 function backfillRemarks({ segments }: Diagnosis): string[] {
-  return [...groupBy(segments.flatMap(fetchableCopies), ({ node }) => node)]
+  return [...Map.groupBy(segments.flatMap(fetchableCopies), ({ node }) => node)]
     .filter(([, { length }]) => length > BACKFILL_HINT_THRESHOLD)
     .map(
       ([node, { length }]) =>

@@ -5,7 +5,6 @@ import type { Step } from '../../policy/runbook/step.js';
 import type { StepTexts } from './step-phrases.js';
 import { nodesIn, strandedNodes, type StartDecision } from '../../policy/start/decide-start.js';
 import { count, firstOf, sentenceList, shortList } from '../words.js';
-import { groupBy } from '../../basics/lists.js';
 import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 import { BACKUP_LACKS } from '../../policy/common/old-raft-state.js';
 
@@ -211,7 +210,7 @@ const UNWRITABLE = {
 };
 
 function unwritableSentences({ unwritable = [] }: StartDecision): string[] {
-  return [...groupBy(unwritable, ({ cause }) => cause)].map(
+  return [...Map.groupBy(unwritable, ({ cause }) => cause)].map(
     ([cause, volumes]) =>
       `The volume of ${namesOf(volumes.map(({ node }) => node))} ${UNWRITABLE[cause]}`,
   );

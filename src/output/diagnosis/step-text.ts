@@ -15,7 +15,6 @@ import {
   commandArgv,
   hostOf,
 } from '../../policy/common/command-call.js';
-import { groupBy } from '../../basics/lists.js';
 import { count, offsetsText, sentenceList, firstOf, lowerFirst } from '../words.js';
 import { suspectSentence } from '../../policy/findings/segments.js';
 import { METADATA_TEXT, UNREPAIRABLE } from './metadata-text.js';
@@ -215,9 +214,9 @@ function abbreviatedList(texts: readonly string[]): string {
 /** Warns about the records that starting the nodes discards, counting each offset once. */
 function startLossSentences({ loses = [] }: StartRisks): string[] {
   if (loses.length === 0) return [];
-  const bySegment = [...groupBy(loses, ({ segment }) => segment).values()];
+  const bySegment = [...Map.groupBy(loses, ({ segment }) => segment).values()];
   const records = countOffsets(bySegment.flatMap((ranges) => mergeRanges(ranges)));
-  const groups = groupBy(loses, (loss) => `${offsetsText(loss)} of ${loss.segment}`);
+  const groups = Map.groupBy(loses, (loss) => `${offsetsText(loss)} of ${loss.segment}`);
   const losses = [...groups].map(
     ([what, on]) => `${what} on ${sentenceList(on.map((one) => one.node))}`,
   );

@@ -21,7 +21,6 @@ import { steps } from './steps.js';
 import { halts, tails } from './tails.js';
 import { usingMalachi } from './using-malachi.js';
 import { jsonValuesOf } from '../labels.js';
-import { groupBy } from '../../basics/lists.js';
 
 const inFiles = Object.values<Explanation>({ ...FILE_FINDINGS, ...LOG_FINDINGS });
 
@@ -117,7 +116,7 @@ const SCHEMAS = import.meta.glob<Schema>(
  */
 function keyMeanings(): Map<string, string> {
   const meanings = new Map<string, string>();
-  for (const [key, places] of groupBy(propertiesIn(SCHEMAS), ([name]) => name)) {
+  for (const [key, places] of Map.groupBy(propertiesIn(SCHEMAS), ([name]) => name)) {
     const titles = places.flatMap(([, { title }]) => title ?? []);
     const descriptions = places.flatMap(([, { description }]) => description ?? []);
     const texts = new Set(titles.length > 0 ? titles : descriptions);

@@ -1,6 +1,6 @@
 /* Counts the records that `settle` removes from a majority, and says how to replay them. */
 import { namesText } from '../../basics/counting.js';
-import { groupBy, sumOf } from '../../basics/lists.js';
+import { sumOf } from '../../basics/lists.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { CopyResult } from '../../operations/settle/copy-result.js';
@@ -31,7 +31,9 @@ export function confirmedLossText(result: SettleResult, view: RunView & HostsVie
   const loss = `${DATA_LOSS}${verb} ${count(total, 'record')} of ${segments} that may have been acknowledged.`;
   if (!result.applied) return paragraph(loss, style);
 
-  const byHost = groupBy(longest, ({ replica }) => (remoteNodes?.has(replica) ? replica : null));
+  const byHost = Map.groupBy(longest, ({ replica }) =>
+    remoteNodes?.has(replica) ? replica : null,
+  );
   const exports = [...byHost].map(([node, copies]) => {
     const lines = copies.flatMap((copy) => exportLine(copy) ?? []);
     const place = node === null ? '' : `, on the host of ${safeText(node)}`;
@@ -49,7 +51,7 @@ function longestOverruns({ results, exceededSeals }: SettleResult): TruncatedCop
   const truncated = results.filter(
     (copy): copy is TruncatedCopy => exceeded.has(copy.segment) && Boolean(copy.droppedRecords),
   );
-  return [...groupBy(truncated, ({ segment }) => segment).values()].map((copies) =>
+  return [...Map.groupBy(truncated, ({ segment }) => segment).values()].map((copies) =>
     copies.reduce((most, copy) => (copy.droppedRecords > most.droppedRecords ? copy : most)),
   );
 }

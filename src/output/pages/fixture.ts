@@ -1,4 +1,4 @@
-import { groupBy, sumOf } from '../../basics/lists.js';
+import { sumOf } from '../../basics/lists.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { MadeFile } from '../../operations/fixture/fixture.js';
 import type { RunView } from '../page.js';
@@ -28,7 +28,7 @@ function renderFiles({ files }: Fixture, { style }: RunView): string {
 
 /** One row for each entry of the output directory, which in a cluster is a node. */
 function renderTotals({ files }: Fixture, { style }: RunView): string {
-  const rows = [...groupBy(files, ({ path }) => path.replace(/\/.*/s, '/'))].map(
+  const rows = [...Map.groupBy(files, ({ path }) => path.replace(/\/.*/s, '/'))].map(
     ([path, group]) => [path, number(group.length), number(sumOf(group, ({ bytes }) => bytes))],
   );
   const columns: Column[] = [

@@ -1,5 +1,5 @@
 import { DATA_LOSS } from '../../basics/next-command.js';
-import { groupBy, sumOf } from '../../basics/lists.js';
+import { sumOf } from '../../basics/lists.js';
 import type { ListedRun, RunList } from '../../operations/quarantine/list-runs.js';
 import type { PruneResult } from '../../operations/quarantine/prune.js';
 import type { RunView } from '../page.js';
@@ -79,10 +79,10 @@ export function renderPruning(result: PruneResult, runView: RunView): string {
   const { applied, pruned, partlyPruned, unfinished, errors } = result;
   const view = { ...runView, applied };
   const bytesOf = (entries: typeof pruned): number => sumOf(entries, ({ bytes }) => bytes);
-  const rows = [...groupBy(pruned, ({ runId }) => runId)]
+  const rows = [...Map.groupBy(pruned, ({ runId }) => runId)]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([id, entries]) =>
-      [...groupBy(entries, ({ segment }) => segment)].map(([segment, group]) => [
+      [...Map.groupBy(entries, ({ segment }) => segment)].map(([segment, group]) => [
         id,
         segment,
         number(group.length),

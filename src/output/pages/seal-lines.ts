@@ -1,5 +1,4 @@
 import { namesText } from '../../basics/counting.js';
-import { groupBy } from '../../basics/lists.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
 import { shellWord } from '../../basics/safe-text.js';
 import type { OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
@@ -189,7 +188,7 @@ export function skippedSentences(
   call: CommandCall,
 ): string[] {
   const expired = new Set(leftovers);
-  const groups = groupBy(
+  const groups = Map.groupBy(
     skipped.filter((skip) => !expired.has(skip.segment) && !isSavedDirectory(skip)),
     ({ reason }) => reason,
   );

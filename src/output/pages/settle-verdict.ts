@@ -1,5 +1,5 @@
 /* The verdict of `settle`: what the batch changes, and what remains. */
-import { groupBy, sumOf } from '../../basics/lists.js';
+import { sumOf } from '../../basics/lists.js';
 import type { CopyResult } from '../../operations/settle/copy-result.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
 import type { SettleResult } from '../../operations/settle/settle.js';
@@ -56,7 +56,7 @@ export function settleVerdict(result: SettleResult, view: ChangeView): string {
 
 /** Returns `null` if no copy is settled. */
 function changesClause({ results }: SettleResult, { applied }: ChangeView): string | null {
-  const { trimmed = [], fenced = [] } = Object.fromEntries(groupBy(results, shownOutcome));
+  const { trimmed = [], fenced = [] } = Object.fromEntries(Map.groupBy(results, shownOutcome));
   const [truncate, fence] = applied ? ['truncated', 'fenced'] : ['truncate', 'fence'];
 
   const changes: string[] = [];

@@ -1,7 +1,7 @@
 /* Describes a plan for review: the data that it gives up first, then the changes on each node. */
 import { join } from 'node:path';
 import { count, number, offsetRangesText, sentenceList } from '../../basics/counting.js';
-import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
+import { itemAt, sumOf } from '../../basics/lists.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
 import { safeText } from '../../basics/safe-text.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
@@ -183,7 +183,7 @@ function recordLocationSentences(
 
 /** The unproven records that the plan does not already list as overruns. */
 function listedUnproven({ unproven = [], overruns = [] }: ClusterPlan): SegmentUnproven[] {
-  const bySegment = groupBy(overruns, ({ segment }) => segment);
+  const bySegment = Map.groupBy(overruns, ({ segment }) => segment);
   return unproven.flatMap((entry) =>
     outsideOverrun(
       entry,
@@ -203,7 +203,7 @@ export function renderPlanUnproven(plan: ClusterPlan, { style, copies }: ReviewV
 
 /** Recalls what the review listed, once the plan is applied. */
 export function unprovenSentences(plan: ClusterPlan): string[] {
-  return [...groupBy(listedUnproven(plan), ({ kept }) => kept)].map(([kept, entries]) => {
+  return [...Map.groupBy(listedUnproven(plan), ({ kept }) => kept)].map(([kept, entries]) => {
     const places = entries.map(
       ({ segment, offsets }) => `${offsetRangesText(offsets)} of ${segment}`,
     );
@@ -248,7 +248,7 @@ function renderChanges(
   );
   const rest = sumOf(nodes, (plan) => changedCopies(plan).length) - rows.length;
   // A change that is the same on every node needs only one row.
-  const merged = [...groupBy(rows, (row) => row.toSpliced(1, 1).join()).values()].flatMap(
+  const merged = [...Map.groupBy(rows, (row) => row.toSpliced(1, 1).join()).values()].flatMap(
     (group) =>
       group.length === nodes.length && group.length > 2
         ? [itemAt(group, 0).with(1, `all ${group.length}`)]
@@ -329,7 +329,7 @@ const UNRESOLVED: Readonly<Record<UnresolvedSegment['reason'], (segment: string)
 };
 
 export function unresolvedSentences({ unresolved }: ClusterPlan): string[] {
-  return [...groupBy(unresolved, ({ reason }) => reason)].map(([reason, group]) => {
+  return [...Map.groupBy(unresolved, ({ reason }) => reason)].map(([reason, group]) => {
     const names = group.map(({ segment }) => segment);
     const example = names.length === 1 ? names.join() : 'SEGMENT';
     return `Not resolved: ${listOf(names)}. ${UNRESOLVED[reason](example)}`;

@@ -1,5 +1,4 @@
 /* The sentences for what the check of a salvage has corrected or could not keep. */
-import { groupBy } from '../../basics/lists.js';
 import type { GroupSalvage, SalvageFinding } from '../../policy/plan/plan.js';
 import { listOf } from './name-list.js';
 
@@ -33,7 +32,7 @@ const TEXT: Readonly<Record<SalvageFinding['kind'], (names: string) => string>> 
 export function findingSentences({ findings = [] }: GroupSalvage): string[] {
   const nameOf = ({ kind, topic, subject }: SalvageFinding): string =>
     kind === 'rewound' ? `${subject} (${topic})` : subject;
-  return [...groupBy(findings, ({ kind }) => kind)].map(([kind, list]) =>
+  return [...Map.groupBy(findings, ({ kind }) => kind)].map(([kind, list]) =>
     TEXT[kind](listOf(list.map(nameOf))),
   );
 }

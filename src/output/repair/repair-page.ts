@@ -1,5 +1,5 @@
 import { sentenceList } from '../../basics/counting.js';
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
 import { safeText } from '../../basics/safe-text.js';
 import { copyName } from '../../control-plane/copy-key.js';
@@ -182,7 +182,7 @@ function reasonLines(copies: readonly RepairedCopy[], isApplied: boolean): strin
   const explained = copies.filter(
     ({ outcome, reason }) => reason !== null && outcome !== 'unsettled',
   );
-  const groups = groupBy(explained, ({ outcome, reason }) => `${outcome} ${reason}`);
+  const groups = Map.groupBy(explained, ({ outcome, reason }) => `${outcome} ${reason}`);
   return [...groups.values()].map((group) => {
     const { outcome, reason, reasonCode } = itemAt(group, 0);
     const names = sentenceList(group.map(nameOf));

@@ -15,7 +15,7 @@ import {
 } from '../../policy/common/command-call.js';
 import { carriedDonors } from '../../policy/common/carried-inputs.js';
 import { countBlockingProblems } from '../../engine/runtime/problem.js';
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import { surplus } from '../../policy/findings/copies.js';
 import { legendOf, type Legend } from '../../policy/findings/finding.js';
 import { filledRecords } from '../../policy/findings/placeholders.js';
@@ -127,7 +127,7 @@ function applyingLines(
   { preferences, conflicts }: RepairTally,
 ): string[] {
   const isGiven = hasOption(call, '--prefer');
-  const byNode = groupBy(isGiven ? [] : preferences, ({ node }) => node);
+  const byNode = Map.groupBy(isGiven ? [] : preferences, ({ node }) => node);
   if (byNode.size <= 1 && conflicts.size === 0)
     return [applyCommandLine(call, [...limit, ...optionsOf('--prefer', byNode.keys())])];
   const preferring = [...byNode].map(([node, group]) => {

@@ -1,5 +1,5 @@
 /* States the cost of each way to resolve a conflict. */
-import { addTo, groupBy, itemAt } from '../../basics/lists.js';
+import { addTo, itemAt } from '../../basics/lists.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import {
   countOffsets,
@@ -55,7 +55,7 @@ export function resolutionsOf<V extends VersionOutline>(
       return [];
     return { node, lostRecords, byVersion: discardedOf(versions, knownSpans) };
   });
-  const groups = groupBy(results, ({ node, lostRecords, byVersion }) =>
+  const groups = Map.groupBy(results, ({ node, lostRecords, byVersion }) =>
     [node === null, lostRecords, ...byVersion.map((ranges) => ranges.flatMap(edgesOf))].join(';'),
   );
   return [...groups.values()].map((group) => {

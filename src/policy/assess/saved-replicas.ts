@@ -4,7 +4,7 @@
  * Example: s0.corrupt is the only copy, and record 3 of 20 has a flipped bit. As a donor, it restores 3 records.
  */
 import { compareBigints } from '../../basics/bigints.js';
-import { groupBy, sumOf } from '../../basics/lists.js';
+import { sumOf } from '../../basics/lists.js';
 import { fitsDeletedSegment, predates } from '../membership/reused-names.js';
 import type { SegmentTarget } from '../model/assessment-request.js';
 import { hasIntactLogs, intactEndOf, isCorrupt, type CopyHolding } from '../model/copy-holding.js';
@@ -70,7 +70,7 @@ export function savedReplicasOf(
     .toSorted((a, b) => compareBigints(endOffsetOf(b), endOffsetOf(a)) || sizeOf(b) - sizeOf(a))
     .map((copy) => ({ ...copy, role: roleOfSavedCopy(copy, replicas, target) }));
 
-  return [...groupBy(candidates, ({ node }) => node)].flatMap(([node, copies]) => {
+  return [...Map.groupBy(candidates, ({ node }) => node)].flatMap(([node, copies]) => {
     const chosen = copies.find(({ role }) => role !== 'donor');
     if (!chosen) return [];
     const live = replicas.find((one) => one.node === node && one.holding.status !== 'missing');

@@ -1,5 +1,5 @@
 /* Decides whether a repair may use unproven records, and lists what it does with them. */
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import {
   containsOffset,
   mergeRanges,
@@ -99,7 +99,7 @@ export function listUnproven<V extends VersionOutline>(
     ...new Set(runs.map((run) => ownerOf(outline, run).name)),
   ];
   const ownersOf = ({ version }: KnownSpan<V>) => namesOf(version.holders.map(({ run }) => run));
-  const kept = [...groupBy(used, (span) => ownersOf(span).join()).values()].map((group) => ({
+  const kept = [...Map.groupBy(used, (span) => ownersOf(span).join()).values()].map((group) => ({
     nodes: ownersOf(itemAt(group, 0)),
     offsets: offsetsOf(group),
     kept: true,
@@ -107,17 +107,19 @@ export function listUnproven<V extends VersionOutline>(
   const proven = mergeRanges(
     outline.runs.filter((run) => !outline.unproven?.has(run)).map(rangeOfRun),
   );
-  const bySource = [...groupBy(outline.unverified ?? [], (run) => ownerOf(outline, run).name)]
+  const bySource = [...Map.groupBy(outline.unverified ?? [], (run) => ownerOf(outline, run).name)]
     .map(([node, runs]) => ({
       node,
       offsets: subtractRanges(mergeRanges(runs.map(rangeOfRun)), proven),
     }))
     .filter(({ offsets }) => offsets.length > 0);
-  const dropped = [...groupBy(bySource, ({ offsets }) => keyOf(offsets)).values()].map((group) => ({
-    nodes: group.map(({ node }) => node),
-    offsets: itemAt(group, 0).offsets,
-    kept: false,
-  }));
+  const dropped = [...Map.groupBy(bySource, ({ offsets }) => keyOf(offsets)).values()].map(
+    (group) => ({
+      nodes: group.map(({ node }) => node),
+      offsets: itemAt(group, 0).offsets,
+      kept: false,
+    }),
+  );
   // Each range may have another origin, so each gets an entry of its own.
   return [...kept, ...dropped].flatMap((entry) =>
     entry.offsets.map((range) => ({ ...entry, offsets: [range] })),

@@ -7,7 +7,6 @@
  * `decideOwnership` compares a backup with one volume. `assignBackup` chooses among the hosts that
  * share a quarantine.
  */
-import { groupBy } from '../../basics/lists.js';
 import { isFullNodeName } from '../naming/host-names.js';
 
 /**
@@ -173,7 +172,7 @@ export function namesOfBackup(backup: BackupSource): readonly string[] {
 /** Oldest first. */
 function byRun(renames: readonly Rename[]): Rename[][] {
   const inOrder = renames.toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at));
-  return [...groupBy(inOrder, ({ at }) => at).values()];
+  return [...Map.groupBy(inOrder, ({ at }) => at).values()];
 }
 
 /** The names under `ra/` come first. A label such as `n3` is no name. */

@@ -6,7 +6,6 @@
  *
  * Clocks can be wrong, so a later time never suffices: the digests must also show that both changes are in effect.
  */
-import { groupBy } from '../../basics/lists.js';
 
 /** What the quarantine alone records about an entry. */
 export interface ListedChange {
@@ -54,7 +53,7 @@ export interface OrderConflict {
 
 /** Selects the segments whose copies must be read. There are none for the undo of the newest run. */
 export function segmentsToCompare(changes: readonly ListedChange[]): string[] {
-  return [...groupBy(changes, ({ segment }) => segment)].flatMap(([segment, ofSegment]) => {
+  return [...Map.groupBy(changes, ({ segment }) => segment)].flatMap(([segment, ofSegment]) => {
     const oldest = oldestOf(ofSegment.filter(({ isSelected }) => isSelected));
     const isNewer = (change: ListedChange): boolean =>
       oldest !== undefined && remainsApplied(change) && change.startedMs > oldest.startedMs;
@@ -65,8 +64,8 @@ export function segmentsToCompare(changes: readonly ListedChange[]): string[] {
 /** Returns one conflict for each run that must be undone first, newest run first. */
 export function findOrderConflicts(changes: readonly Change[]): OrderConflict[] {
   const byRun = new Map<string, OrderConflict>();
-  for (const ofSegment of groupBy(changes, ({ segment }) => segment).values()) {
-    const inEffect = [...groupBy(ofSegment, copyOf).values()].flatMap(changesInEffect);
+  for (const ofSegment of Map.groupBy(changes, ({ segment }) => segment).values()) {
+    const inEffect = [...Map.groupBy(ofSegment, copyOf).values()].flatMap(changesInEffect);
     const selected = oldestOfEachCopy(inEffect.filter(({ isSelected }) => isSelected));
 
     for (const newer of inEffect.filter(remainsApplied)) {
@@ -118,7 +117,10 @@ function conflictBetween(older: Change, newer: Change): OrderConflict | null {
 
 /** Keeps the search linear, however many entries a copy has. */
 function oldestOfEachCopy(changes: readonly Change[]): Change[] {
-  const byOrigin = groupBy(changes, (change) => `${copyOf(change)}\0${change.recorded.directory}`);
+  const byOrigin = Map.groupBy(
+    changes,
+    (change) => `${copyOf(change)}\0${change.recorded.directory}`,
+  );
   return [...byOrigin.values()].flatMap((ofCopy) => oldestOf(ofCopy) ?? []);
 }
 

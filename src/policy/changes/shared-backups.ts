@@ -2,7 +2,7 @@
  * Divides the entries of a quarantine that several hosts see, so that each entry is handled once, on the
  * host of its own volume. Each host reports what it sees, and the controller assigns the entries.
  */
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import { assignBackup, type Claim, type Ownership } from './backup-owner.js';
 
 /** An entry as one host sees it. */
@@ -67,7 +67,7 @@ export function divideEntries(
   { hasUnreadHost, separatesCopies }: Division,
 ): (Share | undefined)[] {
   const claimsByQuarantine = quarantines.map(claimsIn);
-  const claimsByKey = [...groupBy(claimsByQuarantine.flat(), ({ key }) => key).values()];
+  const claimsByKey = [...Map.groupBy(claimsByQuarantine.flat(), ({ key }) => key).values()];
   const claimsByEntry = separatesCopies ? claimsByKey.flatMap(splitCopies) : claimsByKey;
 
   const roles = new Map(claimsByEntry.flatMap((claims) => rolesOf(claims, hasUnreadHost)));
@@ -92,7 +92,7 @@ function claimsIn({ machine, targets, entries }: SeenQuarantine): HostClaim[] {
 /** Hosts that see the same directory report the same birth time, unless one of them knows none. */
 function splitCopies(claims: HostClaim[]): HostClaim[][] {
   if (claims.some(({ bornAt }) => bornAt === 0)) return [claims];
-  return [...groupBy(claims, ({ bornAt }) => bornAt).values()];
+  return [...Map.groupBy(claims, ({ bornAt }) => bornAt).values()];
 }
 
 /** @param claims those of all hosts to one entry. */

@@ -1,4 +1,4 @@
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import type { NotKnown } from '../findings/segment-facts.js';
 import { minorityOf } from '../common/minority.js';
 import type { Seal } from '../seal/seal-decision.js';
@@ -57,7 +57,7 @@ export function compareDigests(
       minorityOf(
         new Map([...range.digests].filter(([name]) => group.some(({ node }) => node === name))),
       );
-    for (const peers of groupBy(holders, ({ offsets }) => keyOf(offsets)).values()) {
+    for (const peers of Map.groupBy(holders, ({ offsets }) => keyOf(offsets)).values()) {
       if (dissenters(peers).length === 0) continue;
       const parts = intersectRanges(itemAt(peers, 0).offsets, range);
       // Differences in an overrun do not matter.
@@ -65,7 +65,7 @@ export function compareDigests(
       if (!isDue || peers.some(({ chain }) => subtractRanges(parts, chain).length > 0))
         (range.first === range.last ? singles : uncertainties).push(...parts);
       const parties = isDue ? peers.filter(({ suspects }) => keyOf(suspects) === '') : [];
-      for (const rivals of groupBy(parties, ({ filled }) => keyOf(filled)).values()) {
+      for (const rivals of Map.groupBy(parties, ({ filled }) => keyOf(filled)).values()) {
         const nodes = dissenters(rivals);
         // On a tie, use the first copy as the source.
         const { node: from } =
@@ -82,7 +82,7 @@ export function compareDigests(
       : offsets;
     return dueOffsets.map((range) => ({ what, ...range }));
   };
-  const pairs = [...groupBy(disputes, ({ node, from }) => `${node} ${from}`).values()];
+  const pairs = [...Map.groupBy(disputes, ({ node, from }) => `${node} ${from}`).values()];
   return {
     disputes: pairs.flatMap((pair) =>
       mergeRanges(pair).map((part) => ({ ...itemAt(pair, 0), ...part })),

@@ -1,5 +1,5 @@
 import { smaller } from '../../basics/bigints.js';
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import type { NotKnown } from '../findings/segment-facts.js';
 import { sweepRuns, type Span, type VersionOutline } from '../model/choice.js';
 import { coversTail } from '../model/copy-holding.js';
@@ -87,7 +87,7 @@ export function digestEvidence(
         const ranks = runs.map((run) => rankOf(run, bounds.first));
         const rank = Math.min(...ranks);
         const holders = runs.flatMap((run, at) => (ranks[at] === rank ? { run } : []));
-        const sides = groupBy(holders, ({ run }) =>
+        const sides = Map.groupBy(holders, ({ run }) =>
           disputes.find(
             (one) => one.node === ownerOf(outline, run).name && containsOffset([one], bounds.first),
           ),

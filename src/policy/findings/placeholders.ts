@@ -1,4 +1,3 @@
-import { groupBy } from '../../basics/lists.js';
 import type { CopyHolding } from '../model/copy-holding.js';
 import { mergeRanges, countOffsets, type OffsetRange } from '../common/offset-ranges.js';
 import { count, offsetsText, sentenceList } from '../../basics/counting.js';
@@ -37,8 +36,8 @@ const SHOWN = 10;
 
 /** Summarizes the placeholders in at most one line, counting each offset once. */
 export function placeholderLines(placeholders: readonly PlaceholderRange[]): string[] {
-  const parts = [...groupBy(placeholders, ({ segment }) => segment)].flatMap(([segment, ranges]) =>
-    mergeRanges(ranges).map((range) => ({ segment, ...range })),
+  const parts = [...Map.groupBy(placeholders, ({ segment }) => segment)].flatMap(
+    ([segment, ranges]) => mergeRanges(ranges).map((range) => ({ segment, ...range })),
   );
   if (parts.length === 0) return [];
   const places = parts.slice(0, SHOWN).map((place) => `${offsetsText(place)} of ${place.segment}`);

@@ -7,7 +7,6 @@ import {
   count,
   MAX_LISTED_RANGES,
 } from '../../basics/counting.js';
-import { groupBy } from '../../basics/lists.js';
 import { rfc3339 } from '../../basics/timestamp.js';
 import { FETCH_COMMAND } from '../common/command-call.js';
 import {
@@ -195,7 +194,7 @@ export const truncatedCorruption: SegmentFinding = {
   next: 'Back up the copy first, as "malachi diagnose" describes. See backup and heal.',
   describe: (segments) =>
     segments.flatMap(({ segment, copies }) =>
-      [...groupBy(copies.filter(truncatesCorruption), ({ reason }) => reason)].map(
+      [...Map.groupBy(copies.filter(truncatesCorruption), ({ reason }) => reason)].map(
         ([reason, group]) =>
           `${segment} on ${sentenceList(group.map(({ node }) => node))}: ${reason}.`,
       ),
@@ -290,7 +289,7 @@ export function notKnownOf(segment: string, { notKnown }: SegmentLosses): Segmen
 
 /** A sentence for each open question, with the command that answers it. */
 export function notKnownSentences(questions: readonly SegmentNotKnown[] = []): string[] {
-  return [...groupBy(questions, ({ what }) => what)].map(([what, group]) => {
+  return [...Map.groupBy(questions, ({ what }) => what)].map(([what, group]) => {
     const names = [...new Set(group.map(({ segment }) => segment))];
     const which =
       names.length > MAX_LISTED_RANGES ? count(names.length, 'segment') : sentenceList(names);

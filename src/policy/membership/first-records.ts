@@ -1,5 +1,4 @@
 /* Copies of a segment name belong to one history if they start with the same record. */
-import { groupBy } from '../../basics/lists.js';
 
 /** The intact record at the start of a log file. */
 export interface FirstRecord {
@@ -16,7 +15,7 @@ export function groupByHistory<Copy extends { readonly first: FirstRecord | null
   copies: readonly Copy[],
 ): Copy[][] {
   const known = copies.filter(({ first }) => first !== null);
-  const groups = groupBy(known, ({ first }) => `${first?.offset} ${first?.identity}`);
+  const groups = Map.groupBy(known, ({ first }) => `${first?.offset} ${first?.identity}`);
   return [...groups.values()].sort((a, b) => b.length - a.length);
 }
 

@@ -5,7 +5,7 @@
  * offsets. Runs are placed in order of evidence: proven runs first, then the longest. A run that
  * does not fit between its placed neighbours is misplaced.
  */
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import { partitionPoint } from '../../basics/search.js';
 import { MIN_FRAME_BYTES, TIMESTAMP_AT, FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { readU64 } from '../../format/frame/frame-header.js';
@@ -50,7 +50,7 @@ function misplacedRuns(
 ): Run[] {
   const { files } = scan;
   const rank = (run: Run): number => Number(startsFile(files, run)) + Number(proven.has(run));
-  return [...groupBy(scan.runs, ({ file }) => file)].flatMap(([number, runs]) => {
+  return [...Map.groupBy(scan.runs, ({ file }) => file)].flatMap(([number, runs]) => {
     if (runs.every((run) => proven.has(run))) return [];
     const [file, next] = [itemAt(files, number), files[number + 1]];
     const limit = next?.source === file.source && next.records > 0 ? next.baseOffset : null;
@@ -119,7 +119,7 @@ export function embeddedRuns(
   bytesOf: FileBytes,
 ): Run[] {
   const witnesses = runs.filter((run) => proven.has(run));
-  return [...groupBy(runs, ({ file }) => file)].flatMap(([number, ownRuns]) => {
+  return [...Map.groupBy(runs, ({ file }) => file)].flatMap(([number, ownRuns]) => {
     const { baseOffset, format } = itemAt(files, number);
     // The record view of a batch file never exposes the frames in a value.
     if (format === 'batch') return [];

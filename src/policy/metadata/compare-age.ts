@@ -1,5 +1,5 @@
 import { compareBigints } from '../../basics/bigints.js';
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import { isSameSegment, type Snapshot } from '../../control-plane/snapshot.js';
 import { rangeKey } from '../../format/layout/names.js';
@@ -21,7 +21,7 @@ export function newerSource(
   });
   if (isSubset && (file.isExcerpt || file.segments.length === raft.segments.length))
     return 'neither';
-  const rangesOf = ({ segments }: Snapshot) => groupBy(segments, rangeKey);
+  const rangesOf = ({ segments }: Snapshot) => Map.groupBy(segments, rangeKey);
   const raftRanges = rangesOf(raft);
   const votes = new Set<NewerSource>();
   for (const [range, saved] of rangesOf(file)) {

@@ -3,7 +3,6 @@
  * Example: last week's snapshot lists s0, and retention has deleted it since. Calling s0 lost would keep a healthy
  * cluster stopped, a backup would bring expired records back, and placeholders would fill a deleted segment.
  */
-import { groupBy } from '../../basics/lists.js';
 import {
   endOffset,
   isDeletionCommitted,
@@ -185,7 +184,7 @@ export class ExpiryCheck {
   #isOldest(entry: ListedSegment, { segments, isCurrent, isExcerpt }: Snapshot): boolean {
     if (isCurrent || isExcerpt || !hasSealedRecords(entry) || !isMostlyMissing(entry, this.#files))
       return false;
-    this.#stored ??= groupBy(
+    this.#stored ??= Map.groupBy(
       segments.filter(hasSealedRecords).filter((other) => !isMostlyMissing(other, this.#files)),
       rangeKey,
     );

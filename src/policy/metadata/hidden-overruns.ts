@@ -6,7 +6,7 @@
  */
 import { compareBigints, larger, smaller } from '../../basics/bigints.js';
 import type { Interruptible } from '../../basics/interruptible.js';
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import { isMajority } from '../../basics/majority.js';
 import { partitionPoint } from '../../basics/search.js';
 import type { NodeCopies } from '../../control-plane/inventory.js';
@@ -83,7 +83,7 @@ class NewerSegments {
 
   constructor(names: readonly string[], files: ClusterFiles) {
     const sorted = names.flatMap(withId).sort((a, b) => compareBigints(a.segment, b.segment));
-    this.#all = groupBy(sorted, rangeKey);
+    this.#all = Map.groupBy(sorted, rangeKey);
     this.#files = files;
   }
 

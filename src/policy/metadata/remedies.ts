@@ -1,6 +1,5 @@
 /* Chooses the remedy for metadata that is in doubt. One cause gets one remedy, which remedy-text.ts words. */
 import type { ClusterFiles } from './cluster-files.js';
-import { groupBy } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { MetadataCheck } from './check-metadata.js';
 import type { NewerSource } from './compare-age.js';
@@ -210,7 +209,7 @@ function nodesToAsk(segment: string, snapshot: Snapshot | null): string[] {
 /** Groups the refusals that one remedy resolves. If any needs `refresh`, that replaces `own_state`, `overrule` and `upgrade`. */
 export function groupByRemedy(refusals: readonly RefusalAdvice[]): Map<WayOut, RefusalAdvice[]> {
   const needsSnapshot = refusals.some(({ wayOut }) => wayOut === 'refresh');
-  return groupBy(refusals, ({ wayOut }) => {
+  return Map.groupBy(refusals, ({ wayOut }) => {
     const remedy = wayOut === 'overrule' ? 'own_state' : wayOut;
     return needsSnapshot && (remedy === 'own_state' || remedy === 'upgrade') ? 'refresh' : remedy;
   });

@@ -14,7 +14,6 @@ import {
   type SegmentReading,
 } from '../assess/running-copies.js';
 import { smaller } from '../../basics/bigints.js';
-import { groupBy } from '../../basics/lists.js';
 import { compareSegmentIds } from '../../control-plane/copy-key.js';
 import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';
 
@@ -143,7 +142,7 @@ class RangeHeads {
     this.#snapshot = snapshot;
     const heads = new Map<string, ListedSegment>();
     for (const entry of snapshot.segments) heads.set(rangeKey(entry), entry);
-    this.#byTopic = groupBy([...heads.values()], ({ topic }) => topic);
+    this.#byTopic = Map.groupBy([...heads.values()], ({ topic }) => topic);
   }
 
   /** Whether an unlisted segment is newer than the listed segments of its range or topic. */

@@ -8,7 +8,7 @@
  * metadata was saved. Calling that s0 a leftover would advise a start that deletes 15 live records.
  */
 import { larger } from '../../basics/bigints.js';
-import { addTo, groupBy } from '../../basics/lists.js';
+import { addTo } from '../../basics/lists.js';
 import {
   endOffset,
   type DeletedSegment,
@@ -52,7 +52,7 @@ export class UnlistedSegments {
     this.#snapshot = snapshot;
     this.#files = files;
     this.#isFuture = futureNames(snapshot);
-    this.#ranges = groupBy(segments, rangeKey);
+    this.#ranges = Map.groupBy(segments, rangeKey);
     for (const range of emptyRanges.map(rangeKey))
       if (!this.#ranges.has(range)) this.#ranges.set(range, []);
     for (const { topic, range } of [...segments, ...emptyRanges])

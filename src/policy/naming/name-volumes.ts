@@ -1,6 +1,5 @@
 /* Decides which node each volume belongs to. The rules are the same for local and remote targets. */
 import { basename } from 'node:path';
-import { groupBy } from '../../basics/lists.js';
 import { InvalidInputError } from '../../errors.js';
 import { namesakes, shortName } from './host-names.js';
 import { extendsName, isSameSeries } from './directory-names.js';
@@ -92,7 +91,7 @@ export function nameVolumes<Volume extends TargetVolume>(
     if (node === null && !volume.isNested) throw unnamed(volume, facts.known);
     return node === null ? [] : { ...volume, node };
   });
-  for (const [node, [first, second]] of groupBy(named, (one) => one.node))
+  for (const [node, [first, second]] of Map.groupBy(named, (one) => one.node))
     if (first && second)
       throw new InvalidInputError(
         `expected one volume of ${node}, found ${first.owner && second.owner ? 'its Raft directory on' : 'the volumes'} ${shown(first)} and ${shown(second)}. Give only the volumes that the nodes will use, or move the other one elsewhere`,
@@ -142,7 +141,7 @@ function matchNames(
     const renamed = new Map(
       renames.flatMap(({ from, to }) => (nodes.includes(from) ? [[to, from]] : [])),
     );
-    const matches = groupBy(open(), (volume) => {
+    const matches = Map.groupBy(open(), (volume) => {
       const label = labelsOf(volume, volumes)[round];
       const newName = namesakeOf(label, [...renamed.keys()]);
       return namesakeOf(label, nodes) ?? (newName && renamed.get(newName));

@@ -1,6 +1,6 @@
 /* Combines the open decisions of a plan, so that one more plan can resolve every segment. */
 import { count, firstOf, listOrCount } from '../../basics/counting.js';
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import type { Remedy } from '../common/remedy.js';
 import type { Decision, DecisionChoice } from '../plan/plan-steps.js';
 
@@ -22,7 +22,7 @@ export function combineDecisions(decisions: readonly Decision[]): Remedy[] {
   const keepers = [null, ...versions.map(({ nodes }) => nodes[0])];
   const selections = [...keepers.map((node) => select(losses, node)), select(doubts, undefined)];
   const remedies = selections.filter(({ length }) => length > 0).map(remedyOf);
-  const distinct = groupBy(remedies, ({ options }) => JSON.stringify(options)).values();
+  const distinct = Map.groupBy(remedies, ({ options }) => JSON.stringify(options)).values();
   return [...distinct].map((same) => itemAt(same, 0));
 }
 

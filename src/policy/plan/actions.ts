@@ -18,7 +18,7 @@ import { APPLY } from '../runbook/step-inputs.js';
 import type { Choice, KeptRecords, Step } from '../runbook/step.js';
 import type { PlanChoices, SegmentOption } from './plan.js';
 import { repairOptions } from './segment-options.js';
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 
 export type StagedAction =
   /** Runs `repair` or `settle` on these segments only. */
@@ -114,7 +114,7 @@ export interface HistoryOption extends Choice {
 
 /** The choices of a `decide` step, each with its commands for all hosts. */
 export function historyOptions({ choices = [] }: Step): HistoryOption[] {
-  return [...groupBy(choices, ({ history }) => history)].flatMap(([history, entries]) => {
+  return [...Map.groupBy(choices, ({ history }) => history)].flatMap(([history, entries]) => {
     const commands = entries.flatMap((entry) => entry.commands);
     return history ? { ...itemAt(entries, 0), history, commands } : [];
   });

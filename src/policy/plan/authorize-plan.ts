@@ -1,5 +1,5 @@
 /* A plan only claims to know the seals. It may have been made before `ra/` was mounted, or on other volumes. */
-import { groupBy, sumOf } from '../../basics/lists.js';
+import { sumOf } from '../../basics/lists.js';
 import { parseLogName } from '../../format/layout/names.js';
 import { authorize, evidenceOf, type KnownState, type Verdict } from '../metadata/authorize.js';
 import type { ClusterFiles } from '../metadata/cluster-files.js';
@@ -18,14 +18,14 @@ export function authorizePlan(
   files: ClusterFiles,
   pending: readonly CopyPlan[],
 ): Verdict[] {
-  const planned = groupBy(
+  const planned = Map.groupBy(
     nodes.flatMap(({ copies }) => copies),
     segmentOf,
   );
   const owners = new Map(nodes.flatMap(({ node, copies }) => copies.map((copy) => [copy, node])));
   const overrunSegments = overruns && new Set(overruns.map(({ segment }) => segment));
   const evidence = evidenceOf(state, files, options.trustMetadata);
-  return [...groupBy(pending, segmentOf)].map(([segment, copies]) => {
+  return [...Map.groupBy(pending, segmentOf)].map(([segment, copies]) => {
     const agree = options.prefer.every((choice) => choice.segment !== segment);
     const verdict = authorize(evidence, {
       segment,

@@ -2,7 +2,7 @@
  * Decides which records the undo of a plan backs up before it removes them. The undo deletes the plan's
  * backups, so it keeps nothing that it has just read on another replica. Only the controller sees every host.
  */
-import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
+import { itemAt, sumOf } from '../../basics/lists.js';
 import { KeepingBudget } from '../changes/keeping-budget.js';
 import { segmentOf } from './copy-files.js';
 import type { ClusterPlan, SegmentOffsets } from './plan.js';
@@ -117,7 +117,7 @@ export function decideRemovals(
   const withoutSource = segmentsWithoutSource(sources, hosts);
 
   const removals: PlanRemoval[] = [];
-  for (const sharing of groupBy(hosts, ({ fileSystem }) => fileSystem).values()) {
+  for (const sharing of Map.groupBy(hosts, ({ fileSystem }) => fileSystem).values()) {
     const { freeBytes, reservedBytes } = itemAt(sharing, 0);
     const budget = new KeepingBudget(freeBytes, reservedBytes);
     const takeSpace = ({ keptBytes, backupBytes }: PendingRemoval): boolean => {

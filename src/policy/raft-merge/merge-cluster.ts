@@ -11,7 +11,7 @@
  *    if another member is lost. Otherwise the operator must accept the log.
  */
 import { sentenceList } from '../../basics/counting.js';
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import { InvalidInputError } from '../../errors.js';
 import { hasCompleteLog } from '../common/log-end.js';
 import type { PlannedGroup } from '../plan/plan.js';
@@ -82,7 +82,7 @@ export function chooseHistories({ choices, ...request }: MergeRequest): ChosenGr
     throw new InvalidInputError(
       `--raft-history ${typo}: expected NODE or NODE/UID of a Raft member`,
     );
-  const groups = [...groupBy(members, ({ group }) => group)]
+  const groups = [...Map.groupBy(members, ({ group }) => group)]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([group, own]) => ({ group, histories: historiesOf(own) }))
     .map((group) => ({ ...group, chosen: chooseRaftHistory(group.histories, choices) }));

@@ -9,7 +9,6 @@
  * of its new members.
  */
 import { sentenceList } from '../../basics/counting.js';
-import { groupBy } from '../../basics/lists.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
 import { InvalidInputError, RefusedError } from '../../errors.js';
 import { renameInConfig } from '../../format/raft/config.js';
@@ -58,7 +57,7 @@ export function checkRenames(
   groups: readonly Pick<MergedGroup, 'group' | 'voters' | 'snapshot' | 'pieces'>[],
 ): NodeRename[] {
   const members = [...new Set(groups.flatMap(({ voters }) => voters))].sort();
-  for (const [from, list] of groupBy(renames, (one) => one.from)) {
+  for (const [from, list] of Map.groupBy(renames, (one) => one.from)) {
     if (!members.includes(from))
       throw new InvalidInputError(
         `--rename-node ${from}: expected the current name of a node, which is one of ${members.join(', ')}`,
@@ -66,7 +65,7 @@ export function checkRenames(
     if (new Set(list.map(({ to }) => to)).size > 1)
       throw new InvalidInputError(`--rename-node ${from}: expected one new name, found several`);
   }
-  for (const [name, nodes] of groupBy(members, (node) => newNameOf(renames, node)))
+  for (const [name, nodes] of Map.groupBy(members, (node) => newNameOf(renames, node)))
     if (nodes.length > 1)
       throw new InvalidInputError(
         `--rename-node: ${sentenceList(nodes)} would share the name ${name}. Give each node its own name`,

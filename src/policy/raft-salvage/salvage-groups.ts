@@ -1,6 +1,6 @@
 /* Decides which Raft groups a salvaged cluster has, and turns each group's survivors into a complete log. */
 import { sentenceList } from '../../basics/counting.js';
-import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
+import { itemAt, sumOf } from '../../basics/lists.js';
 import { COMMANDS } from '../../control-plane/raft/commands.js';
 import { GENERATIONS_VERSION } from '../../control-plane/raft/replay.js';
 import { orNull } from '../../errors.js';
@@ -350,7 +350,7 @@ function describeEdits({
   commits,
   findings,
 }: InferredMetadata) {
-  const consumers = groupBy(
+  const consumers = Map.groupBy(
     [...ambiguousCommits],
     ({ group, topic }) => `${topic}/${group}`,
   ).values();

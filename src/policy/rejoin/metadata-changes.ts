@@ -1,5 +1,4 @@
 /* What the metadata of a serving cluster means for its stopped nodes, and how it changes during a diagnosis. */
-import { groupBy } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { ComparedFacts } from '../assess/copy-state.js';
 import { canSeal } from '../common/failover.js';
@@ -73,7 +72,7 @@ export function metadataChanges(
     gone = [],
     rolled = [],
     outdated = [],
-  } = Object.fromEntries(groupBy([...names], changeOf));
+  } = Object.fromEntries(Map.groupBy([...names], changeOf));
   return { gone, rolled, outdated };
 }
 

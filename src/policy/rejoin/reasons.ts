@@ -1,6 +1,5 @@
 /* Says why a stopped node cannot start yet, or why every node must stop. */
 import { listOrCount, sentenceList } from '../../basics/counting.js';
-import { groupBy } from '../../basics/lists.js';
 import type { Cause, Obstacle } from './verdicts.js';
 import type { OfflineReason, StopReason } from './situation.js';
 import { isMisnamed } from '../../format/layout/names.js';
@@ -57,7 +56,7 @@ const REASONS: Readonly<Record<Cause | 'misnamed', (nodes: string, segments: str
 export function reasonsFor(obstacles: readonly Obstacle[]): string[] {
   const reasonOf = ({ cause, segment }: Obstacle) =>
     cause === 'unlisted' && segment !== null && isMisnamed(segment) ? 'misnamed' : cause;
-  return [...groupBy(obstacles, reasonOf)].map(([cause, group]) => {
+  return [...Map.groupBy(obstacles, reasonOf)].map(([cause, group]) => {
     const nodes = [...new Set(group.map(({ node }) => node))];
     const segments = group.some(({ segment }) => segment === null)
       ? []

@@ -7,7 +7,7 @@
  * WebAssembly is unavailable (`node --jitless`), so that new batches are stored uncompressed.
  */
 import { compareBigints } from '../../basics/bigints.js';
-import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
+import { itemAt, sumOf } from '../../basics/lists.js';
 import { LOG_SUFFIX, fileStem } from '../../format/layout/names.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { filesInRange, type CopyRange } from '../assess/copy-range.js';
@@ -167,7 +167,7 @@ function mainSupplier(
   { source }: CopyRange,
   parts: readonly Part[],
 ): number | null {
-  const shares = [...groupBy(parts, ({ holder }) => holder && sourceOf(catalogue, holder.run))]
+  const shares = [...Map.groupBy(parts, ({ holder }) => holder && sourceOf(catalogue, holder.run))]
     .filter(([giver]) => giver !== null && giver !== source)
     .map(([giver, share]) => ({
       giver,

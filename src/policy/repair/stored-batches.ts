@@ -1,6 +1,6 @@
 import { compareBigints, smaller } from '../../basics/bigints.js';
 import type { Interruptible } from '../../basics/interruptible.js';
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import { readBatchHead } from '../../format/batch/batch-head.js';
 import { plausibleHead } from '../../format/healing/corrupt-batches.js';
 import { healBatch, healBatchOffset } from '../../format/healing/heal-batch.js';
@@ -74,7 +74,7 @@ function regionsWith(
   { files, runs, sources }: Catalogue,
   bytesOf: FileBytes,
 ): Cursor[] {
-  const runsByFile = groupBy(runs, ({ file }) => file);
+  const runsByFile = Map.groupBy(runs, ({ file }) => file);
   const regions = files.flatMap((outline, file) => {
     if (outline.format === 'record') return [];
     const owner = itemAt(sources, outline.source);

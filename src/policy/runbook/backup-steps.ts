@@ -1,5 +1,4 @@
 import { basename, dirname, join, relative } from 'node:path';
-import { groupBy } from '../../basics/lists.js';
 import { type Command, optionsOf } from '../common/command-call.js';
 import { BACKUP_DIRECTORY, copyAsideCommands, exportRecordsCommand } from './backups.js';
 import { RECONSTRUCT_OPTIONS } from './repair-commands.js';
@@ -47,7 +46,7 @@ const REUSED_NAME =
 
 /** Offers to restore or replay records that a restart truncated and a backup still contains. */
 export function addReplaySteps(steps: StepList, inputs: StepInputs): void {
-  for (const [segment, segmentBackups] of groupBy(
+  for (const [segment, segmentBackups] of Map.groupBy(
     inputs.kept.filter(({ isCut }) => isCut),
     (one) => one.segment,
   )) {

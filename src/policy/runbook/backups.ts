@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 import type { Command, CommandCall } from '../common/command-call.js';
-import { groupBy } from '../../basics/lists.js';
 import { truncatesCorruption } from '../findings/segments.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
 import { hasLogFile } from '../assess/copy-state.js';
@@ -93,7 +92,7 @@ export function copyAsideCommands(
     directory === null ? [] : { node, directory },
   );
   if (places.length === 0) return [];
-  const byNode = groupBy(places, ({ node }) => node);
+  const byNode = Map.groupBy(places, ({ node }) => node);
   const placeOf = (node: string): string => backupDirectoryOf(node, location);
   return [
     ['mkdir', '-p', ...[...byNode.keys()].map(placeOf)],

@@ -1,6 +1,5 @@
 /* The steps that correct a volume or finish an interrupted command. A new diagnosis must follow them. */
 import { join } from 'node:path';
-import { groupBy } from '../../basics/lists.js';
 import type { Command, GivenOption } from '../common/command-call.js';
 import { UNKNOWN_ROOT, metadataToCopy, stagingDirectoryOf } from '../digests/export-commands.js';
 import {
@@ -25,17 +24,19 @@ export function addCorrections(steps: StepList, inputs: StepInputs): void {
 
 /** Adds the steps that move copies into their shards. */
 export function addMoves(steps: StepList, inputs: StepInputs): void {
-  for (const [node, copies] of groupBy(inputs.misplaced, (copy) => copy.node)) {
+  for (const [node, copies] of Map.groupBy(inputs.misplaced, (copy) => copy.node)) {
     const root = rootOf(node, inputs) ?? UNKNOWN_ROOT;
     steps.add({
       action: 'move_copies',
       host: inputs.isRemote ? node : null,
       nodes: [node],
       segments: copies.map(({ segment }) => segment),
-      commands: [...groupBy(copies, ({ shard }) => join(root, shard))].flatMap(([shard, group]) => [
-        ['mkdir', '-p', shard],
-        ...group.map(({ segment }) => ({ sources: [join(root, segment)], destination: shard })),
-      ]),
+      commands: [...Map.groupBy(copies, ({ shard }) => join(root, shard))].flatMap(
+        ([shard, group]) => [
+          ['mkdir', '-p', shard],
+          ...group.map(({ segment }) => ({ sources: [join(root, segment)], destination: shard })),
+        ],
+      ),
     });
   }
 }
@@ -47,7 +48,7 @@ export function addResumeSteps(
   inputs: StepInputs,
 ): void {
   const { restoring } = inputs;
-  for (const [host, group] of groupBy(copies, (one) => hostToResumeOn(one, inputs))) {
+  for (const [host, group] of Map.groupBy(copies, (one) => hostToResumeOn(one, inputs))) {
     if (host !== null) {
       const commands = [['mkdir', '-p', stagingDirectoryOf(rootOf(host, inputs))]];
       steps.addFor(group, {

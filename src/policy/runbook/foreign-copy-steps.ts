@@ -1,6 +1,5 @@
 /* Removes the copies that a node could serve in place of live records. See `ForeignCopy` and `dangerousLeftovers`. */
 import { join } from 'node:path';
-import { groupBy } from '../../basics/lists.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { foreignKindOf } from '../assess/repair-preview.js';
 import { SET_ASIDE, copyAsideCommands } from './backups.js';
@@ -25,7 +24,10 @@ export function addForeignCopySteps(
   targets: readonly TargetCopy[],
   inputs: StepInputs,
 ): void {
-  for (const [isExpired, group] of groupBy(targets, (one) => kindOf(one, inputs) === 'expired')) {
+  for (const [isExpired, group] of Map.groupBy(
+    targets,
+    (one) => kindOf(one, inputs) === 'expired',
+  )) {
     for (const [host, copies] of byHost(group, inputs)) {
       const location = { ...backupLocationOn(host, inputs), run: join(SET_ASIDE, inputs.run) };
       const lostRecords = copies.map(({ copy }) => countRecords(copy)).reduce((a, b) => a + b, 0n);

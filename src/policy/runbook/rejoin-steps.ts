@@ -1,6 +1,5 @@
 /* The steps that bring stopped nodes back while their peers keep serving. No step changes a running node. */
 import { basename, dirname, join } from 'node:path';
-import { groupBy } from '../../basics/lists.js';
 import { obstaclesWith, type Rejoin } from '../rejoin/decide-rejoin.js';
 import { reasonsFor } from '../rejoin/reasons.js';
 import type { Cause, Obstacle } from '../rejoin/verdicts.js';
@@ -89,7 +88,7 @@ function addClarifications(steps: StepList, rejoin: Rejoin, inputs: StepInputs):
   addResumeSteps(steps, copiesWith(having('interrupted'), rejoin), inputs);
   if (having('stray_files').length > 0) addStrayFileReview(steps, inputs);
   const unlisted = copiesWith(having('unlisted'), rejoin);
-  const choices = [...groupBy(unlisted, ({ copy }) => copy.node)].flatMap(
+  const choices = [...Map.groupBy(unlisted, ({ copy }) => copy.node)].flatMap(
     ([node, copies]): Choice[] => {
       const { move, reverse } = settingAside(node, copies, inputs);
       const when = `Only if the cluster no longer needs the records on ${node}, set them aside`;
@@ -107,10 +106,12 @@ function settingAside(node: string, copies: readonly TargetCopy[], inputs: StepI
   const host = inputs.isRemote ? node : null;
   const location = { ...backupLocationOn(node, inputs), run: join(SET_ASIDE, inputs.run) };
   const directories = copies.flatMap(({ copy }) => copy.directory ?? []);
-  const commands = [...groupBy(directories, (path) => dirname(path))].map(([parent, paths]) => ({
-    sources: paths.map((path) => join(backupDirectoryOf(node, location), basename(path))),
-    destination: `${parent}/`,
-  }));
+  const commands = [...Map.groupBy(directories, (path) => dirname(path))].map(
+    ([parent, paths]) => ({
+      sources: paths.map((path) => join(backupDirectoryOf(node, location), basename(path))),
+      destination: `${parent}/`,
+    }),
+  );
   return {
     move: { host, commands: copyAsideCommands(copies, location, 'move') },
     reverse: { host, commands, when: `To undo the move, before ${node} starts` },
@@ -118,7 +119,10 @@ function settingAside(node: string, copies: readonly TargetCopy[], inputs: StepI
 }
 
 function addSetAsideSteps(steps: StepList, rejoin: Rejoin, inputs: StepInputs): void {
-  for (const [node, obstacles] of groupBy(obstaclesWith('set_aside', rejoin), (one) => one.node)) {
+  for (const [node, obstacles] of Map.groupBy(
+    obstaclesWith('set_aside', rejoin),
+    (one) => one.node,
+  )) {
     const copies = copiesWith(obstacles, rejoin);
     const { move, reverse } = settingAside(node, copies, inputs);
     const lostRecords = obstacles
@@ -146,7 +150,7 @@ function startingSteps(rejoin: Rejoin, inputs: StepInputs): Step[] {
   const bare = inputs.bareNodes.map(({ node }) => node).filter((node) => stopped.includes(node));
   const emptyNodes = inputs.emptyNodes.filter((node) => bare.includes(node));
   addMountCheck(steps, { emptyNodes, mostlyDamagedNodes: [] });
-  for (const [node, copies] of groupBy(rejoin.toReindex, (one) => one.node)) {
+  for (const [node, copies] of Map.groupBy(rejoin.toReindex, (one) => one.node)) {
     addReindexStep(steps, node, copiesWith(copies, rejoin), inputs);
   }
   addStartSteps(

@@ -1,5 +1,4 @@
 import { optionsOf, type GivenOption } from '../common/command-call.js';
-import { groupBy } from '../../basics/lists.js';
 import { remoteRepairCall, shardOptions } from '../digests/export-commands.js';
 import { ALWAYS_ALLOWED } from '../repair/repair-limit.js';
 import { needsFullCopies, stagingDirectory, exportedRangesFor } from './transfer-steps.js';
@@ -73,7 +72,7 @@ function localRepairOptions(
   inputs: StepInputs,
 ): GivenOption[][] {
   const ownOptions = ({ segment }: TargetCopy) => repairPreviewFor(segment, inputs).options;
-  const groups = [...groupBy(copies, (target) => JSON.stringify(ownOptions(target))).values()];
+  const groups = [...Map.groupBy(copies, (target) => JSON.stringify(ownOptions(target))).values()];
   return groups.map((targets) => {
     const extras = targets.slice(0, 1).flatMap(ownOptions);
     return [
@@ -96,7 +95,7 @@ function limitFor(
 ): GivenOption[] {
   // An earlier step offers to move unlisted segments aside, which can empty a log directory.
   const mayBeEmptied = unlisted.size > 0 && targets.some(({ copy }) => copy.status === 'missing');
-  const counts = [...groupBy(targets, ({ copy }) => copy.node)].flatMap(([node, { length }]) =>
+  const counts = [...Map.groupBy(targets, ({ copy }) => copy.node)].flatMap(([node, { length }]) =>
     length > ALWAYS_ALLOWED || emptyNodes.includes(node) || mayBeEmptied ? length : [],
   );
   if (counts.length + overLimit.length === 0) return [];

@@ -1,5 +1,4 @@
 import { type Command, type GivenOption } from '../common/command-call.js';
-import { groupBy } from '../../basics/lists.js';
 import { truncatesCorruption } from '../findings/segments.js';
 import { countOffsets, subtractFromRange, type OffsetRange } from '../common/offset-ranges.js';
 import { addTransferSteps, needsFullCopies } from './transfer-steps.js';
@@ -145,7 +144,7 @@ function addPlaceholderSteps(
   inputs: StepInputs,
 ): void {
   // A segment with no files may be on unmounted volumes, so the operator must confirm the loss.
-  for (const [isGone, group] of groupBy(segments, ({ copies }) => !copies.some(hasLogFile))) {
+  for (const [isGone, group] of Map.groupBy(segments, ({ copies }) => !copies.some(hasLogFile))) {
     for (const step of repairCommands(
       replicasOf(group),
       group,
@@ -235,7 +234,7 @@ export function settleCommands(
   const rottenNames = new Set(
     copies.flatMap(({ segment, copy }) => (copy.keepsRot ? segment : [])),
   );
-  return [...groupBy(copies, ({ segment }) => rottenNames.has(segment))].map(
+  return [...Map.groupBy(copies, ({ segment }) => rottenNames.has(segment))].map(
     ([dropsRot, targets]) => {
       const options = [
         ...withoutNodes(optionsOn(host, inputs), inputs.nonReplicaNodes),

@@ -1,7 +1,7 @@
 /* Turns the start decision into steps: back up the Raft state, then start in order or not at all. */
 import { dirname, join } from 'node:path';
 import { count } from '../../basics/counting.js';
-import { groupBy, sumOf } from '../../basics/lists.js';
+import { sumOf } from '../../basics/lists.js';
 import { optionsOf, type Move } from '../common/command-call.js';
 import { isRaftHealthy, nodesIn, strandedNodes } from '../start/decide-start.js';
 import type { RaftConflict } from '../start/raft-groups.js';
@@ -64,7 +64,7 @@ export function addFirstBootStep(steps: StepList, inputs: StepInputs): void {
   const places = inputs.raftRemains.directories.map(({ node, directory }) =>
     locate(node, directory),
   );
-  const choices = [...groupBy(places, ({ host }) => host)].map(([host, group]): Choice => ({
+  const choices = [...Map.groupBy(places, ({ host }) => host)].map(([host, group]): Choice => ({
     when: 'Only if the cluster has never stored a record, move the Raft state aside',
     loss: 'certain',
     host,
@@ -94,7 +94,7 @@ function addBackups(steps: StepList, inputs: StepInputs): void {
   // A saved file outlives a start that deletes the WAL. Replaced members would save an empty one.
   const savesMetadata =
     inputs.usesRaftState && order.kind === 'forbidden' && order.conflicts.length === 0;
-  for (const [host, group] of groupBy(places, (place) => place.host)) {
+  for (const [host, group] of Map.groupBy(places, (place) => place.host)) {
     const backup = join(
       backupLocationOn(host, inputs).outside,
       BACKUP_DIRECTORY,
@@ -141,7 +141,7 @@ function addCleanup(steps: StepList, inputs: StepInputs): void {
 function conflictChoices(conflicts: readonly RaftConflict[], inputs: StepInputs): Choice[] {
   // Beside a stopped node with a conflict, the running nodes have the live state.
   const stopped = conflicts.filter(({ node }) => !inputs.running.includes(node));
-  const groups = groupBy(
+  const groups = Map.groupBy(
     stopped.length > 0 ? stopped : conflicts,
     ({ kind, node }) => `${kind} ${node}`,
   ).values();

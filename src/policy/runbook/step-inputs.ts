@@ -1,6 +1,5 @@
 import type { ClusterFiles } from '../metadata/cluster-files.js';
 import { join } from 'node:path';
-import { groupBy } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { CopyDiagnosis } from '../assess/diagnose-segment.js';
 import { EMPTY_REPAIR_PREVIEW, type RepairPreview } from '../assess/repair-preview.js';
@@ -139,7 +138,7 @@ export function byHost(
   copies: readonly TargetCopy[],
   { isRemote }: StepInputs,
 ): Map<string | null, TargetCopy[]> {
-  return groupBy(copies, ({ copy }) => (isRemote ? copy.node : null));
+  return Map.groupBy(copies, ({ copy }) => (isRemote ? copy.node : null));
 }
 
 export function repairPreviewFor(segment: string, { repairPreviews }: StepInputs): RepairPreview {

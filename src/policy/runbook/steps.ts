@@ -1,4 +1,3 @@
-import { groupBy } from '../../basics/lists.js';
 import {
   addAbsentNodeSteps,
   addInventories,
@@ -298,7 +297,7 @@ function addMetadataSteps(
 ): void {
   const commands = fetchMetadataCommands(inputs);
   if (inputs.metadata.length === 0) steps.add({ action: 'fetch_metadata', commands });
-  for (const [isUnowned, group] of groupBy(segments, ({ unowned }) => unowned.length > 0)) {
+  for (const [isUnowned, group] of Map.groupBy(segments, ({ unowned }) => unowned.length > 0)) {
     steps.addFor(copiesThatNeed(group, 'retake'), {
       action: 'refresh_metadata',
       commands,
@@ -329,7 +328,7 @@ function addMetadataSteps(
   const doubtOf = ({ segment }: SegmentDiagnosis) =>
     inputs.staleness.get(segment) ??
     (mayBeEmptied && inputs.expiries.has(segment) ? 'expired' : null);
-  for (const [doubt, group] of groupBy(unquestioned, doubtOf)) {
+  for (const [doubt, group] of Map.groupBy(unquestioned, doubtOf)) {
     if (!doubt || !mayBeRefreshed(doubt)) continue;
     steps.addFor(replicasOf(group), {
       action: 'refresh_metadata',

@@ -1,6 +1,5 @@
 /* Restores the stray files that may have records. No log file is ever overwritten with one. */
 import { basename, dirname, join, relative } from 'node:path';
-import { groupBy } from '../../basics/lists.js';
 import { shellWord } from '../../basics/safe-text.js';
 import { logNameIn, shardOf } from '../../format/layout/names.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
@@ -48,7 +47,7 @@ export function addStrayFileSteps(steps: StepList, inputs: StepInputs): void {
   // The next diagnosis shows which files are still needed as donors.
   if (savedReplicas.length > 0) return;
   const listed = strayFiles.filter(({ segment }) => snapshot?.byName.has(segment));
-  for (const [host, files] of groupBy(listed, ({ node }) => (isRemote ? node : null))) {
+  for (const [host, files] of Map.groupBy(listed, ({ node }) => (isRemote ? node : null))) {
     const donors = files.map((file) => donorOf(file, host, inputs));
     const scope = { host, ...subjectsOf(files) };
     const commands = donors.flatMap((donor) => donor.commands);

@@ -1,5 +1,4 @@
 import { basename, dirname, join } from 'node:path';
-import { groupBy } from '../../basics/lists.js';
 import { truncatesCorruption } from '../findings/segments.js';
 import {
   safeNodeName,
@@ -83,7 +82,7 @@ export function addTransferSteps(
   const placeOn = (host: string, name = ''): string =>
     join(stagingDirectoryOf(rootOf(host, inputs)), name);
 
-  for (const [host, transfers] of groupBy([...pieces, ...archives], ({ from }) => from)) {
+  for (const [host, transfers] of Map.groupBy([...pieces, ...archives], ({ from }) => from)) {
     const directories = new Map(
       archives.filter(({ from }) => from === host).map(({ name, directory }) => [name, directory]),
     );
@@ -110,7 +109,7 @@ export function addTransferSteps(
     others,
     ({ state, need }) => need === 'settle' || state === 'good_after_settle',
   );
-  for (const [host, copies] of groupBy(
+  for (const [host, copies] of Map.groupBy(
     [...recipients, ...replicasOf(fullCopySegments), ...overruns],
     ({ copy }) => copy.node,
   )) {
@@ -135,7 +134,7 @@ export function addTransferSteps(
 }
 
 function addUnpackSteps(steps: StepList, archives: readonly Archive[], inputs: StepInputs): void {
-  for (const [host, arrivals] of groupBy(archives, (archive) => archive.for)) {
+  for (const [host, arrivals] of Map.groupBy(archives, (archive) => archive.for)) {
     const nodes = [...new Set(arrivals.map(({ from }) => from))];
     steps.add({
       action: 'unpack',

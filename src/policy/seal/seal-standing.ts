@@ -1,4 +1,3 @@
-import { groupBy } from '../../basics/lists.js';
 import { FORMATS } from '../../format/frame-format.js';
 import type { SettledClaim } from '../../format/layout/markers.js';
 import { isDamage } from '../../format/scan/tail.js';
@@ -184,7 +183,7 @@ export function unreachedSegment(
  * Each copy is still reported as a size mismatch.
  */
 function agreeOnLargerSize(copies: readonly CopyAtSeal[], { byteSize }: Seal): boolean {
-  return [...groupBy(copies, ({ bytes }) => bytes)].some(
+  return [...Map.groupBy(copies, ({ bytes }) => bytes)].some(
     ([bytes, { length }]) =>
       bytes !== null && bytes > byteSize && isMajority(length, copies.length),
   );

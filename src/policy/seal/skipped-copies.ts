@@ -4,7 +4,6 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { isForeignName, originalSegmentOf, parseSegmentName } from '../../format/layout/names.js';
 import { probeIntegrity, type ProbeSkip, type ProbeSkipReason } from './integrity-probe.js';
-import { groupBy } from '../../basics/lists.js';
 
 /**
  * - `foreign_id`: the segment ID cannot be mapped to a directory
@@ -30,7 +29,7 @@ export function isSavedDirectory({ segment, reason }: SkippedCopy): boolean {
 export type SkipCounts = Readonly<Partial<Record<SkipReason, number>>>;
 
 export function countSkips(skipped: readonly SkippedCopy[]): SkipCounts {
-  const groups = groupBy(skipped, ({ reason }) => reason);
+  const groups = Map.groupBy(skipped, ({ reason }) => reason);
   return Object.fromEntries([...groups].map(([reason, { length }]) => [reason, length]));
 }
 

@@ -3,7 +3,7 @@
  * to its first fault, so it cannot always tell whether the logs merge.
  */
 import { basename } from 'node:path';
-import { groupBy, itemAt } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import type { MemberState, RaftNode } from '../../control-plane/raft/node-state.js';
 import { RING_GROUP, areGroupsSharded, storesTopics } from '../../format/raft/groups.js';
 import { hasCompleteLog } from '../common/log-end.js';
@@ -146,7 +146,7 @@ function hidesMembers({ faults }: RaftNode): boolean {
 }
 
 function groupsOf(directories: readonly RaftNode[]): Group[] {
-  const present = groupBy(
+  const present = Map.groupBy(
     directories.flatMap(({ members }) => members),
     ({ group }) => group,
   );

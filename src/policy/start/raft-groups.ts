@@ -1,7 +1,6 @@
 /* Compares the members of each Raft group across nodes. */
 import { basename, join } from 'node:path';
 import { count } from '../../basics/counting.js';
-import { groupBy } from '../../basics/lists.js';
 import { compareLogs } from '../../control-plane/raft/commitment.js';
 import { MemberLog } from '../../control-plane/raft/member-log.js';
 import {
@@ -63,7 +62,7 @@ export function compareGroups(nodes: readonly RaftNode[]): GroupComparison {
   const groups: GroupState[] = [];
   const conflicts: RaftConflict[] = [];
   const newGroups: string[] = [];
-  for (const [name, members] of groupBy(peers, ({ group }) => group)) {
+  for (const [name, members] of Map.groupBy(peers, ({ group }) => group)) {
     const registered = members.filter(({ isRegistered }) => isRegistered);
     const misconfigured = configFaults(registered);
     const trusted = registered.filter((one) => !misconfigured.has(one));
@@ -220,7 +219,7 @@ export function nodesBehind(earlier: readonly RaftNode[], later: readonly RaftNo
   const isComparable = ({ isRegistered, home }: Peer): boolean =>
     isRegistered && home.faults.length === 0;
   const groupsOn = (nodes: readonly RaftNode[]) =>
-    groupBy(membersOn(nodes).filter(isComparable), ({ group }) => group);
+    Map.groupBy(membersOn(nodes).filter(isComparable), ({ group }) => group);
   const earlierGroups = groupsOn(earlier);
   const behind = [...groupsOn(later)].flatMap(([name, members]) => {
     const { voters } = newest(members);

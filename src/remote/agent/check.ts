@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
 import { basename, dirname, join } from 'node:path';
-import { groupBy } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { hasUndoRecord } from '../../engine/quarantine/undo-record.js';
@@ -168,7 +167,7 @@ function checkOwnChanges(disk: Disk, { quarantine, copies }: PlannedRoot): boole
   if (done.length === 0) return false;
   let lacksBackups = false;
   const entries = entriesIn(disk, dirname(quarantine));
-  const byCopy = groupBy(entries, (entry) => copyOfEntry(basename(entry)));
+  const byCopy = Map.groupBy(entries, (entry) => copyOfEntry(basename(entry)));
   for (const copy of done) {
     const backups = byCopy.get(entryPrefix(copy)) ?? [];
     if (backups.some((entry) => dirname(entry) === quarantine)) continue;

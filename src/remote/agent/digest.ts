@@ -1,7 +1,6 @@
 /* Hashes copies, and the starts of their log files, to prove that one copy is a prefix of another. */
 import { createHash } from 'node:crypto';
 import { join, relative } from 'node:path';
-import { groupBy } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
@@ -62,7 +61,7 @@ async function digestCopy(agent: Agent, directory: string, query: SourceQuery | 
     .readDirectory(directory)
     .flatMap(({ name }) => (isCopyFileName(name) ? name : []));
   const lastLog = names.findLast((name) => parseLogName(name) !== null);
-  const prefixesByName = groupBy(query?.prefixes ?? [], ({ name }) => name);
+  const prefixesByName = Map.groupBy(query?.prefixes ?? [], ({ name }) => name);
   const files: DigestedFile[] = [];
   const derived: FileContents[] = [];
   for (const name of names) {

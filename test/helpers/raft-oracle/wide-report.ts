@@ -1,5 +1,4 @@
 /* Prints the history of one trial, and the counts of a batch. */
-import { groupBy } from '../../../src/basics/lists.js';
 import { replay, unservedRecords } from './contract.js';
 import type { Disks } from './files.js';
 import type { Term } from './terms.js';
@@ -70,7 +69,7 @@ export function describeTrial({ seed, clockError, outages }: Trial): string {
     const { kind, outcome, violations, originalDisks } = outage;
     const isRefused = outcome.kind === 'refused';
     const findings = isRefused ? [] : (outcome.review?.findings ?? []);
-    const details = groupBy(violations, ({ invariant }) => invariant);
+    const details = Map.groupBy(violations, ({ invariant }) => invariant);
     return [
       `Seed ${seed}, outage ${at + 1}: ${kind}. The producers' clocks are ${clockError} ms ahead.`,
       ...showLog(outage),

@@ -1,5 +1,5 @@
 /* Outlines of copies that may belong to different segments of one name. */
-import { groupBy, itemAt } from '../../../src/basics/lists.js';
+import { itemAt } from '../../../src/basics/lists.js';
 import {
   NO_MARKERS,
   type AssessmentRequest,
@@ -56,7 +56,7 @@ function spansOf(
 ): Span<VersionOutline>[] {
   return Array.from({ length: 10 }, (_, offset) => {
     const first = BigInt(offset);
-    const sides = groupBy(
+    const sides = Map.groupBy(
       runs.filter((run) => runContains(run, first)),
       historyOf,
     );
