@@ -77,6 +77,13 @@ function chunks(wanted) {
   return Object.entries(wanted).map(([name, ids]) => ({ name, test: (id) => ids.includes(id) }));
 }
 
+/** Drops chalk's colour detection, whose imports slow every start. `output/style.ts` sets the level. */
+const withoutColourDetection = {
+  name: 'without-colour-detection',
+  load: (id) =>
+    id.endsWith('chalk/source/vendor/supports-color/index.js') ? 'export default {};' : undefined,
+};
+
 /** Points the lazy require of cli-table3 at its own bundle, which --json runs never load. */
 const lazyTables = {
   name: 'lazy-tables',
@@ -97,7 +104,7 @@ const lazyLibzstd = {
   enforce: 'pre',
   load: (id) =>
     id === source('format/batch/libzstd-binary')
-      ? "export const libzstdBinary = () => Buffer.from(require('./libzstd.js'), 'base64');"
+      ? "export const libzstdBinary = () => Buffer.from(require('./libzstd-wasm.js'), 'base64');"
       : undefined,
 };
 
@@ -117,7 +124,7 @@ function bundle(name, entry, groups = []) {
     root,
     configFile: false,
     logLevel: 'error',
-    plugins: [htmlReport(), lazyTables, lazyLibzstd],
+    plugins: [htmlReport(), withoutColourDetection, lazyTables, lazyLibzstd],
     json: { stringify: true, namedExports: false },
     ssr: { noExternal: true },
     build: {
@@ -128,7 +135,8 @@ function bundle(name, entry, groups = []) {
       license: { fileName: `${name}-licenses.md` },
       rolldownOptions: {
         input: { [name]: entry },
-        external: ['./cli-table3.js', './libzstd.js'],
+        // These names must differ from every relative import in the source.
+        external: ['./cli-table3.js', './libzstd-wasm.js'],
         makeAbsoluteExternalsRelative: false,
         output: {
           format: 'cjs',
@@ -164,7 +172,10 @@ const tableLicenses = `${output}/cli-table3-licenses.md`;
 appendFileSync(`${output}/main-licenses.md`, readFileSync(tableLicenses));
 rmSync(tableLicenses);
 const libzstd = new URL('zstd.wasm', import.meta.resolve('@bokuweb/zstd-wasm'));
-writeFileSync(`${output}/libzstd.js`, `module.exports = '${readFileSync(libzstd, 'base64')}';\n`);
+writeFileSync(
+  `${output}/libzstd-wasm.js`,
+  `module.exports = '${readFileSync(libzstd, 'base64')}';\n`,
+);
 const libzstdLicense = readFileSync(`${root}scripts/libzstd-license.md`, 'utf8');
 appendFileSync(`${output}/main-licenses.md`, `\n${libzstdLicense}`);
 await bundle('worker', source('worker'), chunks({ worker: JOB }));

@@ -31,15 +31,18 @@ function loadedBy(...args: string[]): { files: string[]; builtins: string[] } {
 
 const damaged = join(goldenRoot, 'rot-length-up');
 
+/** The entry point, and the bundler's helpers, which always get a file of their own. */
+const MAIN = ['main.js', 'main-rolldown-runtime.js'];
+
 test.each([
-  [['--version'], ['main.js']],
+  [['--version'], MAIN],
   [
     ['inspect', '--json', damaged],
-    ['main.js', 'main-run.js'],
+    [...MAIN, 'main-run.js'],
   ],
   [
     ['inspect', damaged],
-    ['main.js', 'main-run.js', 'main-text.js', 'cli-table3.js'],
+    [...MAIN, 'main-run.js', 'main-text.js', 'cli-table3.js'],
   ],
 ])('%j loads only the modules it needs', (args, files) => {
   const loaded = loadedBy(...args);
@@ -48,6 +51,11 @@ test.each([
   for (const builtin of ['crypto', 'perf_hooks', 'worker_threads']) {
     expect(loaded.builtins).not.toContain(builtin);
   }
+});
+
+test('loads libzstd for a compressed batch', () => {
+  const { files } = loadedBy('dump', '--json', join(fixtures, 'golden-batch/one-zstd-batch'));
+  expect(files).toContain('libzstd-wasm.js');
 });
 
 const cluster = join(fixtures, 'three-nodes');
