@@ -19,7 +19,8 @@ node scripts/package/package.mjs --quick "$(dpkg --print-architecture)"
 TERM=dumb FORCE_COLOR=-1 "$MALACHI_OUT/malachi" --version >/dev/null
 tarball=$(echo "$MALACHI_OUT"/*.tar.gz)
 # Checking the tarball is enough: the Debian package is smaller unless built with --quick.
-[ "$(stat -c %s "$tarball")" -lt 40000000 ] || { echo "$tarball: expected less than 40 MB" >&2; exit 1; }
+# The stripped Node binary alone compresses to 41 MB.
+[ "$(stat -c %s "$tarball")" -lt 43000000 ] || { echo "$tarball: expected less than 43 MB" >&2; exit 1; }
 bash scripts/package/check-deb.sh "$MALACHI_OUT"/*.deb &
 deb=$!
 bash scripts/package/check-executable.sh "$tarball"
