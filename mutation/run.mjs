@@ -31,11 +31,14 @@ function mutate(name) {
   return new Stryker({
     mutate: values.only ?? [source],
     plugins: [import.meta.resolve('@stryker-mutator/mocha-runner')],
-    buildCommand: `node mutation/bundle.mjs tests.mjs ${[tests].flat().join(' ')}`,
+    // Runs in .stryker-tmp/SANDBOX. The sandbox's own copy of the script would not find esbuild.
+    buildCommand: `node ../../mutation/bundle.mjs tests.mjs ${[tests].flat().join(' ')}`,
     testRunner: 'mocha',
     mochaOptions: { spec: ['tests.mjs'] },
     ignorePatterns: ['/dist', '/out', '/docs', '/bench', '/deploy', '/fixtures'],
     disableTypeChecks: false,
+    // Stryker would parse this file with an API that TypeScript 7 lacks. It has no paths to rewrite.
+    tsconfigFile: '',
     concurrency: Number(values.workers),
     reporters: [],
     logLevel: 'error',
