@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { getDefaultHighWaterMark } from 'node:stream';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
@@ -127,8 +128,10 @@ test('decodes highly compressed zstd data only as it is consumed', async () => {
   }
   const output = chunkStream(unzstd(chunkStream(endless())));
   expect((await output.read(MIB)).equals(Buffer.alloc(MIB / 8, 'x'))).toBe(true);
-  // fzstd waits for the 18 bytes of the longest frame header.
-  expect(blocks).toBe(3);
+  expect(await output.skip(64 * MIB)).toBe(true);
+  // The decoder queues one buffer of input, and requests more only when it has decoded all of that.
+  expect(blocks * 4).toBeLessThanOrEqual(getDefaultHighWaterMark(false));
+  await output.close();
 });
 
 test.each([
