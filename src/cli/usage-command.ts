@@ -8,11 +8,13 @@ import { maskCredentials } from '../basics/urls.js';
 const OPTION_WITH_VALUE = /^error: unknown option '(--[\w-]*(?![\w-])|-(?==)|-[^-]).+'/s;
 
 /**
- * A command whose usage errors omit the value of an unknown option: it may be a password passed to a misspelled
- * flag. The error itself is changed, because it is printed and also written to the JUnit report of `check`.
+ * A command whose usage errors omit excess arguments and the value of an unknown option: either may be a password,
+ * as in `--user kit PASSWORD`. The error itself is changed, because it is printed and also written to the JUnit report of `check`.
  */
 export class UsageCommand extends Command {
   override error(message: string, options?: ErrorOptions): never {
+    if (options?.code === 'commander.excessArguments')
+      return super.error(message.replace(`: ${this.args.join(', ')}.`, '.'), options);
     const [quoted, flag] = OPTION_WITH_VALUE.exec(message) ?? [];
     if (quoted === undefined || flag === undefined)
       return super.error(maskQuoted(message), options);
