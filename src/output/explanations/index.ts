@@ -105,7 +105,7 @@ interface Schema {
 const SCHEMAS = import.meta.glob<Schema>(
   [
     '../../../schemas/*.schema.json',
-    '!**/(case|cluster|fixture-spec|snapshot|quarantine|raft-backup).schema.json',
+    '!**/{case,cluster,fixture-spec,snapshot,quarantine,raft-backup}.schema.json',
   ],
   { eager: true, import: 'default' },
 );

@@ -98,6 +98,12 @@ test('explains how to start nodes whose Raft state was not checked', () => {
   expect(text).toMatch(/start none.* --salvage-raft.* keep --metadata.* must be named log/);
 });
 
+test('takes no definition from the schema of an input', () => {
+  // Only a fixture's specification has `seed`, and it gives `offset` a default.
+  expect(malachi(['explain', 'seed']).status).toBe(2);
+  expect(malachi(['explain', 'offset']).stdout).not.toContain('Default');
+});
+
 test('exits 2 for an unknown term and suggests a close match', () => {
   const near = malachi(['explain', 'quarantin']);
   expect(near).toMatchObject({ status: 2, stdout: '' });
