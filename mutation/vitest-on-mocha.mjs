@@ -1,14 +1,9 @@
 // The part of vitest's API that the direct tests use. Stryker's vitest runner starts a thread and
 // loads every module again for each mutant, which takes many times longer than these tests.
 import { format } from 'node:util';
-import { JestAsymmetricMatchers, JestChaiExpect, JestExtend, chai, setState } from '@vitest/expect';
 
-for (const plugin of [JestExtend, JestChaiExpect, JestAsymmetricMatchers]) chai.use(plugin);
-export const { expect } = chai;
-expect.getState = () => ({});
-// The testers of test/setup.ts only make comparisons faster.
-expect.addEqualityTesters = () => undefined;
-setState({}, expect);
+// The bundler would replace a plain import of vitest with this file.
+export const { expect } = await import(import.meta.resolve('vitest'));
 
 let count = 0;
 const cleanups = [];
