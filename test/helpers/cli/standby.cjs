@@ -3,7 +3,7 @@
 // for each. Reads JSON requests from the first pipe and writes JSON responses to the second, one
 // per line.
 const { closeSync, openSync, readSync, writeSync } = require('node:fs');
-const { Writable } = require('node:stream');
+const { PassThrough, Writable } = require('node:stream');
 
 const requests = openSync(process.argv[2], 'r');
 const responses = openSync(process.argv[3], 'w');
@@ -35,6 +35,8 @@ async function handle({ args, cwd }) {
   process.chdir(cwd);
   process.argv = [process.execPath, bin, ...args];
   const [stdout, stderr] = [collect('stdout'), collect('stderr')];
+  // A command may destroy its input. For the real stream, that closes descriptor 0, and Node later aborts.
+  Object.defineProperty(process, 'stdin', { value: new PassThrough().end(), configurable: true });
   const status = await run(args);
   for (const signal of SIGNALS) process.removeAllListeners(signal);
   return { status, stdout: stdout.text, stderr: stderr.text };
