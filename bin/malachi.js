@@ -6,7 +6,7 @@ const BUNDLE = require('path').join(__dirname, '../dist/bundle/main.js');
 
 if (parseInt(process.versions.node, 10) < 26) {
   process.stderr.write(
-    `malachi: Node 26 or newer is required, but ${process.execPath} is version ${process.versions.node}.\n`,
+    `malachi: Node 26 or newer is required, but ${process.execPath} is version ${process.versions.node}. Install a newer Node, and put it first on PATH.\n`,
   );
   // A crash would exit with 1, which scripts take for findings.
   process.exitCode = 3;

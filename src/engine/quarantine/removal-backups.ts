@@ -34,7 +34,8 @@ export function noBackupOnFullVolume(failure: BackupFailure): StorageError {
 
 function failureText({ path, records, cause }: BackupFailure): string {
   const advice =
-    SPACE_ADVICE[cause] ?? 'make the quarantine writable, or run the command as its owner';
+    SPACE_ADVICE[cause] ??
+    'make the quarantine and its entries writable, or run the command as its owner';
   return `${path}: refused, the undo cannot back up ${count(records, 'record')} that it would remove (${cause}). To proceed, ${advice}`;
 }
 
