@@ -99,7 +99,7 @@ export const nodeDisk: Disk =
   confinement === undefined ? systemDisk : confinedDisk(systemDisk, confinement);
 
 /**
- * statfs counts free space in fragments, but Node.js only exposes the block size. The two are equal
+ * statfs counts free space in fragments, but Node 26.0 only exposes the block size. The two are equal
  * on local file systems. On virtiofs and FUSE a block can be hundreds of times larger.
  */
 function freeBytes(path: string, user?: 'self' | 'any'): number {

@@ -125,6 +125,9 @@ const REASONS: Readonly<Record<string, string>> = {
   EAI_AGAIN: 'temporary DNS failure',
   EHOSTUNREACH: 'no route to host',
   ENETUNREACH: 'network is unreachable',
+  // Node's code for every failure of a certificate check that it has no name for.
+  UNSPECIFIED:
+    'the TLS certificate was rejected: check its chain for a weak key, such as RSA below 2048 bits',
 };
 
 /** Describes a network failure without quoting the request, which may contain credentials. */

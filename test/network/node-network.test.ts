@@ -1,5 +1,5 @@
-import { connect, createServer, type AddressInfo } from 'node:net';
-import { expect, onTestFinished, test } from 'vitest';
+import { Socket, connect, createServer, type AddressInfo } from 'node:net';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { nodeNetwork } from '../../src/network/node-network.js';
 import { startFakeNode, send } from '../helpers/network/played-node.js';
 
@@ -89,4 +89,16 @@ test('explains refused connections and protocol mismatches', async () => {
   await expect(
     network.send({ ...plain, url: node.url.replace('http:', 'https:') }),
   ).rejects.toThrow(/protocol error: check whether the URL should use http or https/);
+});
+
+test('explains the unnamed error that Node reports for a weak certificate', async () => {
+  const node = await startFakeNode();
+  const weak = Object.assign(new Error('CA certificate key too weak'), { code: 'UNSPECIFIED' });
+  const refusal = vi.spyOn(Socket.prototype, 'connect').mockImplementation(function (this: Socket) {
+    return this.destroy(weak);
+  });
+  onTestFinished(() => refusal.mockRestore());
+  await expect(network.send({ ...plain, url: node.url })).rejects.toThrow(
+    /the TLS certificate was rejected: .* 2048 bits/,
+  );
 });
