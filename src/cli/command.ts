@@ -10,6 +10,7 @@ import {
   type OptionTable,
   type ValuesOf,
 } from './options/kinds.js';
+import { boundHeap } from './heap.js';
 import { resolveInputs } from './resolve-inputs.js';
 import { UsageCommand } from './usage-command.js';
 import type { PlanContents } from '../policy/plan/plan.js';
@@ -112,6 +113,7 @@ export class MalachiCommand extends UsageCommand implements ClusterCommand {
     this.addHelpOption(new Option('-h, --help', 'print help').helpGroup(GROUPS.output));
     this.addHelpText('after', () => guideText(spec, this.createHelp()));
     this.action(async (operand: unknown) => {
+      boundHeap();
       const { cluster, values } = await resolveInputs(context, this);
       const options = {
         ...readOptions(spec.options, values),

@@ -1,14 +1,12 @@
 /* Resolves a command's targets, options and cluster file into a `Cluster`. */
-import { sumOf } from '../basics/lists.js';
 import type { NodeRoot } from '../engine/cluster/nodes.js';
 import { InvalidInputError } from '../errors.js';
 import { clusterInputs, namedCluster, type Cluster } from '../operations/cluster/cluster.js';
 import { metadataSearch, type MetadataSearch } from '../operations/cluster/metadata-search.js';
 import { remoteTargetOf } from '../operations/cluster/remote-target.js';
 import { readClusterOptions, type ClusterCommand } from './cluster-file.js';
-import { statOf, type Context } from './context.js';
+import type { Context } from './context.js';
 import { documentsOf, namePipedInputs } from './documents.js';
-import { boundHeap } from './heap.js';
 import { requireLocalOptions } from './local-options.js';
 import { PROGRESS_OPTIONS } from './options/common.js';
 import { HOST_OPTIONS } from './options/hosts.js';
@@ -43,8 +41,6 @@ export async function resolveInputs(context: Context, command: ClusterCommand) {
   const file = await readClusterOptions(context, command);
   const values: InputValues = { ...command.opts(), ...file?.values };
   if (file) context.call = { ...context.call, options: file.options };
-  const documents = documentsOf(context.call).flatMap((path) => statOf(context.disk, path) ?? []);
-  boundHeap(sumOf(documents, ({ size }) => size));
   context.originalCall = { ...context.call, operands: command.args };
   nameDocuments(context, values);
   const { node: nodes = [], metadata = [] } = values;

@@ -1,10 +1,8 @@
 import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { goldenRoot, fixtures } from '../helpers/clusters/golden.js';
-import { tempDirectory } from '../helpers/disk/temp.js';
 
 const bundle = fileURLToPath(new URL('../../dist/bundle/main.js', import.meta.url));
 
@@ -71,10 +69,7 @@ test('diagnose loads few files', () => {
   expect(files.length).toBeLessThanOrEqual(20);
 });
 
-test('limits the heap for a large document but not for --version', () => {
-  const metadata = join(tempDirectory(), 'metadata.json');
-  writeFileSync(metadata, readFileSync(join(cluster, 'metadata.json'), 'utf8').padEnd(300_000));
-  const node = `malachi@n1=${join(cluster, 'n1')}`;
-  expect(loadedBy('plan-overrun', '--node', node, '--metadata', metadata).builtins).toContain('v8');
+test('limits the heap of even the shortest command, but not for --version', () => {
+  expect(loadedBy('inspect', damaged).builtins).toContain('v8');
   expect(loadedBy('--version').builtins).not.toContain('v8');
 });
