@@ -5,9 +5,9 @@
 // times beyond that of a repair from a directory. Medians of 3 runs on the EPYC machine, for 1 GiB:
 //
 //   Archive   Reading  tar -t    Peak memory
-//   .tar      0.1 s    < 0.01 s   85 MiB
-//   .tar.gz   2.6 s    4.9 s     106 MiB
-//   .tar.zst  1.6 s    0.6 s     112 MiB
+//   .tar      0.1 s    < 0.01 s  103 MiB
+//   .tar.gz   2.9 s    4.9 s     134 MiB
+//   .tar.zst  2.4 s    0.7 s     131 MiB
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -5,13 +5,13 @@
 // uncompressed bytes. On the EPYC machine, uncompressed batches of 1 KiB values are scanned at 5.5 GB/s
 // (median of 7 runs). The rate for zstd batches, in docs/performance.md, is bounded by decompression.
 //
-// `npm run bench -- ratios zstd decoders`, medians of 7 runs on that machine with Node 24:
+// `npm run bench -- ratios zstd decoders`, medians of 7 runs on that machine with Node 26:
 //
 //   Uncompressed frame  Node's, GB/s  Bundled, GB/s
-//   1 KiB               0.06          0.11
-//   16 KiB              0.40          0.34
-//   128 KiB             0.60          0.47
-//   1 MiB               0.54          0.40
+//   1 KiB               0.11          0.12
+//   16 KiB              0.40          0.36
+//   128 KiB             0.63          0.48
+//   1 MiB               0.58          0.47
 import { writeFileSync } from 'node:fs';
 import * as zlib from 'node:zlib';
 import { libzstdDecompress } from '../dist/format/batch/libzstd.js';

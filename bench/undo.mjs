@@ -20,14 +20,14 @@
 // the CPU time by these factors:
 //
 //   Case      Undo  quarantine list  Put-back
-//   settle    5.4    3.7
-//   repair    7.6    4.9             7.8
-//   plan      5.5    3.1
-//   hosts     5.6    2.8
-//   one-copy  9.9
-//   inflated  9.6   15.5
+//   settle     6.4   3.6
+//   repair     8.2   3.7             7.1
+//   plan       7.2   4.8
+//   hosts      6.4   2.5
+//   one-copy  10.0
+//   inflated  10.7  13.3
 //
-// Each step that adds to a quarantine adds ten times as much. The largest peak is 199 MiB, for the inflated undo.
+// Each step that adds to a quarantine adds ten times as much. The put-back has the largest peak.
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
