@@ -125,23 +125,25 @@ const REASONS: Readonly<Record<string, string>> = {
   EAI_AGAIN: 'temporary DNS failure',
   EHOSTUNREACH: 'no route to host',
   ENETUNREACH: 'network is unreachable',
-  // Node's code for every failure of a certificate check that it has no name for.
-  UNSPECIFIED:
-    'the TLS certificate was rejected: check its chain for a weak key, such as RSA below 2048 bits',
 };
 
 /** Describes a network failure without quoting the request, which may contain credentials. */
 function networkError(url: string, error: unknown): StorageError {
   const code = codeOf(error);
   if (code === null) throw error;
-  const isCertificate = /CERT|SIGNATURE|ISSUER/.test(code);
-  const reason = isCertificate
-    ? 'the TLS certificate is not trusted: set NODE_EXTRA_CA_CERTS to the CA certificate file'
-    : code.startsWith('HPE_') || code.includes('SSL') || code === 'EPROTO'
-      ? 'protocol error: check whether the URL should use http or https'
-      : REASONS[code];
+  const reason = reasonFor(code, error as Error);
   const text = reason === undefined ? code : `${reason} (${code})`;
   return new StorageError(code === 'EPIPE' ? 'ECONNRESET' : code, url, `${url}: ${text}`);
+}
+
+function reasonFor(code: string, { message }: Error): string | undefined {
+  // Node uses this code for every failed certificate check that it has no name for, such as a weak key.
+  if (code === 'UNSPECIFIED') return `the TLS certificate must be replaced: ${message}`;
+  if (/CERT|SIGNATURE|ISSUER/.test(code))
+    return 'the TLS certificate is not trusted: set NODE_EXTRA_CA_CERTS to the CA certificate file';
+  if (code.startsWith('HPE_') || code.includes('SSL') || code === 'EPROTO')
+    return 'protocol error: check whether the URL should use http or https';
+  return REASONS[code];
 }
 
 function codeOf(error: unknown): string | null {

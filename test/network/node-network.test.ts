@@ -99,6 +99,6 @@ test('explains the unnamed error that Node reports for a weak certificate', asyn
   });
   onTestFinished(() => refusal.mockRestore());
   await expect(network.send({ ...plain, url: node.url })).rejects.toThrow(
-    /the TLS certificate was rejected: .* 2048 bits/,
+    'the TLS certificate must be replaced: CA certificate key too weak',
   );
 });
