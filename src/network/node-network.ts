@@ -137,7 +137,8 @@ function networkError(url: string, error: unknown): StorageError {
 }
 
 function reasonFor(code: string, { message }: Error): string | undefined {
-  // Node uses this code for every failed certificate check that it has no name for, such as a weak key.
+  // Node reports several certificate errors as UNSPECIFIED, such as a weak key or a SHA-1 signature.
+  // Only the message identifies the cause.
   if (code === 'UNSPECIFIED') return `the TLS certificate must be replaced: ${message}`;
   if (/CERT|SIGNATURE|ISSUER/.test(code))
     return 'the TLS certificate is not trusted: set NODE_EXTRA_CA_CERTS to the CA certificate file';
