@@ -1,7 +1,8 @@
 import { sleep } from '../../basics/timer.js';
 import { InvalidInputError, MalachiError } from '../../errors.js';
 import type { Credentials } from '../../operations/metadata/access.js';
-import type { MetadataResult } from '../../operations/metadata/save-metadata.js';
+import { LoginLimiter } from '../../operations/metadata/login-limiter.js';
+import type { MetadataResult, SaveRequest } from '../../operations/metadata/save-metadata.js';
 import { monotonicMs } from '../../engine/runtime/monotonic.js';
 import {
   readCredentials,
@@ -67,6 +68,8 @@ export const metadataCommand: CommandSpec<typeof OPTIONS> = {
       'malachi prompts for one on a terminal. The viewer role is sufficient.',
     'With --url, the file is replaced only if every topic was fetched. Nodes with several ' +
       'data shards (MALACHI_DATA_SHARDS) report only the topics of the first shard.',
+    'With --every, a failed refresh is logged and retried. A rejected password ends the command ' +
+      'only if it has never worked and was rejected for 10 minutes.',
   ],
   examples: [
     '$ malachi metadata --ra-dir /mnt/n1/ra --ra-dir /mnt/n2/ra --out metadata.json',
@@ -79,7 +82,7 @@ export const metadataCommand: CommandSpec<typeof OPTIONS> = {
   exitCodes: {
     0: 'every topic is in the file',
     1: 'a topic could not be fetched, or there are no topics; the file is unchanged. With --ra-dir: an entry is uncertain, a member is corrupt or was replaced, logs are unrelated, or no majority was read',
-    2: 'invalid input, a rejected login (not retried), or the URL is not a Malachi dashboard',
+    2: 'invalid input, a rejected login, or the URL is not a Malachi dashboard',
     3: 'the node is unreachable or not ready, or the file cannot be written',
     4: '--out is inside a log directory',
   },
@@ -94,14 +97,15 @@ async function runMetadata(context: Context, options: Options): Promise<void> {
   if (options.url === null) return readFromRaft(context, options);
   const url = checkedUrl(options.url);
   const access = await readCredentials(context, options);
-  if (options.every !== null)
-    return refreshPeriodically(context, options, url, access, options.every);
+  const request = await createRequest(context, options, url, access);
+  if (options.every !== null) return refreshPeriodically(context, options, request, options.every);
   try {
-    await printSummary(context, options, await fetchAndSave(context, options, url, access));
+    await printSummary(context, options, await fetchAndSave(context, options, request));
   } catch (error) {
     const login = isLoginRequired(error, access) ? await promptForLogin(context) : null;
     if (login === null) throw error;
-    await printSummary(context, options, await fetchAndSave(context, options, url, login));
+    const result = await fetchAndSave(context, options, { ...request, access: login });
+    await printSummary(context, options, result);
   }
 }
 
@@ -119,21 +123,27 @@ async function readFromRaft(context: Context, options: Options): Promise<void> {
   reportProblems(context, result.errors);
 }
 
+async function createRequest(
+  { onInterrupt }: Context,
+  { topics, nodeName, out, timeout }: Options,
+  url: string,
+  access: Credentials,
+): Promise<SaveRequest> {
+  const { nodeNetwork } = await import('../../network/node-network.js');
+  const idleMs = timeout * 1000;
+  const network = nodeNetwork({ idleMs, totalMs: Math.max(idleMs, RESPONSE_TIMEOUT_MS) });
+  const loginLimiter = new LoginLimiter({ monotonicMs, sleep });
+  const connection = { url, access, network, loginLimiter, sleep, now: Date.now };
+  return { ...connection, topics, nodeName, out, onInterrupt };
+}
+
 /** Fetches the metadata and replaces the output file if every topic was fetched. */
 async function fetchAndSave(
   context: Context,
   options: Options,
-  url: string,
-  access: Credentials,
+  request: SaveRequest,
 ): Promise<MetadataResult> {
-  const { topics, nodeName, out, timeout } = options;
   const { saveMetadata } = await import('../../operations/metadata/save-metadata.js');
-  const { nodeNetwork } = await import('../../network/node-network.js');
-  const idleMs = timeout * 1000;
-  const network = nodeNetwork({ idleMs, totalMs: Math.max(idleMs, RESPONSE_TIMEOUT_MS) });
-  const { onInterrupt } = context;
-  const connection = { url, access, network, sleep, now: Date.now };
-  const request = { ...connection, topics, nodeName, out, onInterrupt };
   return saveMetadata(context.disk, request, context.progress(options));
 }
 
@@ -147,36 +157,28 @@ async function printSummary(
   reportProblems(context, result.errors);
 }
 
-/** Errors that a retry cannot fix. Retrying a rejected login would also lock the user out. */
-const FATAL_CODES = ['ELOGIN', 'EROLE', 'EINSIDE', 'EEXIST'];
-
-/**
- * Refreshes the metadata periodically. Every failure is logged and leaves the file unchanged. To
- * keep the log short, consecutive successes are logged only once.
- */
+/** Logs every failure. To keep the log short, consecutive successes are logged only once. */
 async function refreshPeriodically(
   context: Context,
   options: Options,
-  url: string,
-  access: Credentials,
+  request: SaveRequest,
   everySeconds: number,
-): Promise<never> {
+): Promise<void> {
   if (options.json) {
     throw new InvalidInputError('--json: cannot be combined with --every');
   }
-  for (let lastSucceeded = false; ;) {
-    const startedMs = monotonicMs();
-    try {
-      const result = await fetchAndSave(context, options, url, access);
-      const { written, keptAside } = result;
-      if (!lastSucceeded || !written || keptAside !== null)
-        await printSummary(context, options, result);
-      lastSucceeded = written;
-    } catch (error) {
-      if (!(error instanceof MalachiError) || FATAL_CODES.includes(error.code)) throw error;
-      context.output.error(error.message);
+  const { refreshMetadata } = await import('../../operations/metadata/refresh-metadata.js');
+  const schedule = { ...request, monotonicMs, everyMs: everySeconds * 1000 };
+  let lastSucceeded = false;
+  for await (const refresh of refreshMetadata(context.disk, schedule, context.progress(options))) {
+    if (refresh instanceof MalachiError) {
+      context.output.error(refresh.message);
       lastSucceeded = false;
+      continue;
     }
-    await sleep(Math.max(0, startedMs + everySeconds * 1000 - monotonicMs()));
+    const { written, keptAside } = refresh;
+    if (!lastSucceeded || !written || keptAside !== null)
+      await printSummary(context, options, refresh);
+    lastSucceeded = written;
   }
 }

@@ -4,7 +4,7 @@ import { parseJsonText } from '../json-text.js';
 /**
  * Why a node rejected a request.
  *
- * - `login`: wrong credentials, or too many failed attempts; never retry
+ * - `login`: wrong credentials, or the node cannot read its user store
  * - `token`: a valid token is required
  * - `role`: the user lacks permission
  * - `not_found`: the topic does not exist, or this release lacks the route

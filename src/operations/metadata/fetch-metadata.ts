@@ -23,6 +23,8 @@ export interface MetadataRequest extends LoginOptions {
   readonly nodeName: string | null;
   /** Returns epoch milliseconds. */
   readonly now: () => number;
+  /** A session that the caller closes. By default, the fetch has its own. */
+  readonly session?: Session;
 }
 
 export interface FetchedMetadata {
@@ -46,14 +48,18 @@ export async function fetchMetadata(
   request: MetadataRequest,
   progress?: Progress,
 ): Promise<FetchedMetadata> {
-  const endpoints = endpointsOf(request.url);
-  const session = new Session(endpoints.dashboard, request);
+  const session = request.session ?? createSession(request);
   try {
-    const { source, names } = await sourceOf(endpoints, session, request);
+    const { source, names } = await sourceOf(endpointsOf(request.url), session, request);
     return await new TopicFetcher(source, request, progress).fetchAll(names);
   } finally {
-    await session.close();
+    if (!request.session) await session.close();
   }
+}
+
+/** Sends nothing: the session logs in when it first needs a token. */
+export function createSession(request: MetadataRequest): Session {
+  return new Session(endpointsOf(request.url).dashboard, request);
 }
 
 interface Endpoints {

@@ -2,10 +2,12 @@ import { apiRefusalOf, type ApiRefusal } from '../../control-plane/node-api/refu
 import { MalachiError, StorageError, InvalidInputError } from '../../errors.js';
 import { RETRYABLE_CODES, type HttpResponse, type Network } from '../../network/network.js';
 import type { Credentials } from './access.js';
+import type { LoginLimiter } from './login-limiter.js';
 
 export interface LoginOptions {
   readonly network: Network;
   readonly access: Credentials;
+  readonly loginLimiter: LoginLimiter;
   /** Injectable so that tests do not wait. */
   readonly sleep: (ms: number) => Promise<void>;
 }
@@ -115,7 +117,7 @@ export class Session {
     return response;
   }
 
-  /** A failed login is cached and rethrown, because five wrong passwords lock the account. */
+  /** A failed login is cached and rethrown, so that the fallback to the console does not repeat it. */
   async #logIn(): Promise<void> {
     const { access } = this.#options;
     if (access.kind !== 'login') return;
@@ -131,6 +133,7 @@ export class Session {
 
   async #newToken(url: string, body: string): Promise<string> {
     for (let tries = 1; ; tries++) {
+      await this.#options.loginLimiter.admit();
       const response = await this.#send(url, { 'Content-Type': 'application/json' }, body);
       if (response.status === 200) return tokenIn(url, response.body);
       const refusal = apiRefusalOf(response, true);
@@ -162,7 +165,7 @@ function refusedError(url: string, refusal: ApiRefusal, access: Credentials): Ma
   switch (refusal.kind) {
     case 'login':
       return new InvalidInputError(
-        `${url}: the login was refused and was not retried. Check the user name and password; repeated failures lock the account for several minutes`,
+        `${url}: the login was refused. Check the user name and password. If they are right, the node may be unable to read its user store: retry later or use another node`,
         'ELOGIN',
       );
     case 'token':

@@ -20,9 +20,9 @@ export const metadataTerms: ExplanationGroup = {
     code(
       'ELOGIN',
       'a node rejected the login or token',
-      'The user name or password is wrong, or the user is locked out for a few minutes after ' +
-        'five failed attempts. A token is valid for one hour, only on the node that issued it ' +
-        'and from the host that logged in.',
+      'The user name or password is wrong, or the node cannot read its user store. The reply is ' +
+        'the same, so if the password is right, retry later or use another node. A token is valid ' +
+        'for one hour, only on the node that issued it and from the host that logged in.',
     ),
     code(
       'EROLE',

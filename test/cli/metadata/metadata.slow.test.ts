@@ -98,7 +98,7 @@ test('rejects a wrong password, output in a log directory and invalid options', 
   );
   expect([refused.status, refused.stdout]).toEqual([2, '']);
   expect(refused.stderr).toMatch(
-    /^malachi: \S+\/login: the login was refused and was not retried\. [^\n]*\n$/,
+    /^malachi: \S+\/login: the login was refused\. Check the user name and password\. [^\n]*\n$/,
   );
   expect(refused.stderr).not.toContain('Mandarin');
   expect(node.requests).toEqual(['GET /ready', 'POST /login']);
@@ -151,7 +151,7 @@ test('warns about a world-readable password file', async () => {
   ]);
 });
 
-test('--every retries after a transient error and exits on a rejected login', async () => {
+test('--every retries after a rejected first login and after a transient error', async () => {
   const cwd = tempDirectory();
   writeFileSync(join(cwd, 'password'), PASSWORD, { mode: 0o600 });
   const node = await startFakeNode([events]);
@@ -159,6 +159,11 @@ test('--every retries after a transient error and exits on a rejected login', as
   const args = ['metadata', '--url', node.url, ...login, '--out', 'm.json', '--every', '1s'];
   const until = async (condition: () => boolean): Promise<void> => {
     while (!condition()) await new Promise((resolve) => setTimeout(resolve, 20));
+  };
+  node.interfere = (path, answer) => {
+    if (path !== '/login' || node.count('POST /login') > 1) return false;
+    node.refuse(answer, 401, 'auth.invalid_credentials');
+    return true;
   };
   const running = start(args, { cwd });
   await until(() => existsSync(join(cwd, 'm.json')));
@@ -176,14 +181,6 @@ test('--every retries after a transient error and exits on a rejected login', as
   const ended = await running.ended;
   expect(ended.status).toBe(143);
   expect(ended.stderr).toMatch(
-    /^malachi: \S+\/metrics: expected a node's dashboard, found status 418/,
+    /^malachi: \S+\/login: the login was refused.*\nmalachi: \S+\/metrics: expected a node's dashboard, found status 418/,
   );
-  node.interfere = (path, answer) => {
-    if (path !== '/login') return false;
-    node.refuse(answer, 401, 'auth.invalid_credentials');
-    return true;
-  };
-  const logins = node.count('POST /login');
-  expect((await malachiAsync(args, { cwd })).status).toBe(2);
-  expect(node.count('POST /login')).toBe(logins + 1);
 });

@@ -1,5 +1,6 @@
 import type { Credentials } from '../../../src/operations/metadata/access.js';
 import type { MetadataRequest } from '../../../src/operations/metadata/fetch-metadata.js';
+import { LoginLimiter } from '../../../src/operations/metadata/login-limiter.js';
 import { nodeNetwork } from '../../../src/network/node-network.js';
 import { PASSWORD, USER, type FakeNode } from './played-node.js';
 
@@ -11,6 +12,10 @@ export function requestOf(
   changes: Partial<MetadataRequest> = {},
 ): MetadataRequest & { readonly waits: number[] } {
   const waits: number[] = [];
+  const sleep = (ms: number): Promise<void> => {
+    waits.push(ms);
+    return Promise.resolve();
+  };
   return {
     url: node.url,
     access: login,
@@ -18,10 +23,8 @@ export function requestOf(
     nodeName: null,
     network: nodeNetwork({ idleMs: 300, totalMs: 5000 }),
     now: () => 1_790_000_000_000,
-    sleep: (ms) => {
-      waits.push(ms);
-      return Promise.resolve();
-    },
+    sleep,
+    loginLimiter: new LoginLimiter({ sleep, monotonicMs: () => 0 }),
     ...changes,
     waits,
   };

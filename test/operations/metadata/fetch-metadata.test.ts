@@ -47,7 +47,7 @@ describe.each<Release>(['new', 'old'])('a node whose release is %s', (release) =
     expect(taken.topics[0]?.text).toContain('{"taken_at":1790000000000,"name":"bills"');
   });
 
-  test('never retries a rejected login', async () => {
+  test('fails at once on a rejected login', async () => {
     const node = await startFakeNode([bills]);
     node.release = release;
     const access = { kind: 'login', user: 'kit', password: 'Tangerine-wrong' } as const;
