@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { shellWord } from '../../basics/safe-text.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError, isStorageError, orNull, isInvalidInput } from '../../errors.js';
@@ -25,6 +26,23 @@ const UNSUPPORTED = {
 export class ArchiveError extends InvalidInputError {
   constructor(cause: string) {
     super(cause, 'EARCHIVE');
+  }
+}
+
+/** The error for an intact archive that only the `zstd` program can read. */
+export class ZstdOptionsError extends ArchiveError {
+  readonly #options: string;
+
+  /** @param options what `zstd -d` needs for this archive. */
+  constructor(cause: string, options: string) {
+    super(cause);
+    this.#options = options;
+  }
+
+  /** Redirects the input, because zstd skips a path that is a symbolic link. */
+  adviceFor(path: string): string {
+    const command = `zstd -d ${this.#options} -o decompressed.tar <${shellWord(path)}`;
+    return `Decompress the archive, and pass the result instead: ${command}`;
   }
 }
 

@@ -9,7 +9,7 @@ import {
   ZSTD_MAGIC,
   isSkippableFrame,
 } from '../../format/batch/zstd.js';
-import { ArchiveError, truncatedArchive } from './archive-kind.js';
+import { ArchiveError, ZstdOptionsError, truncatedArchive } from './archive-kind.js';
 import { CHUNK_BYTES, readExactly, type ByteStream, type FileStream } from './byte-stream.js';
 
 const MIB = 2 ** 20;
@@ -17,6 +17,8 @@ const HAS_CHECKSUM = 4;
 const BLOCK_HEADER_BYTES = 3;
 /** The default limit of the zstd program. */
 const MAX_WINDOW_BYTES = 128 * MIB;
+/** Allows the largest window, because a later frame may need more than the one that was refused. */
+const ANY_WINDOW = '--long=31';
 
 function corruptData(format: string, cause: unknown): ArchiveError {
   const reason = Error.isError(cause) ? cause.message : String(cause);
@@ -186,12 +188,15 @@ async function readFrameFields(
   const windowBytes = isSingle
     ? size.reduceRight((sum, byte) => sum * 256 + byte, 0)
     : 2 ** (10 + (window.readUInt8() >> 3)) * (1 + (window.readUInt8() & 7) / 8);
-  const advice = 'Decompress the archive with zstd first';
   if (dictionary.some((byte) => byte !== 0))
-    throw new ArchiveError(`the zstd data requires a dictionary. ${advice}`);
+    throw new ZstdOptionsError(
+      'the zstd data requires a dictionary',
+      `${ANY_WINDOW} -D DICTIONARY`,
+    );
   if (windowBytes > MAX_WINDOW_BYTES)
-    throw new ArchiveError(
-      `expected a zstd window of at most ${MAX_WINDOW_BYTES / MIB} MiB, found ${Math.ceil(windowBytes / MIB)} MiB. ${advice}`,
+    throw new ZstdOptionsError(
+      `expected a zstd window of at most ${MAX_WINDOW_BYTES / MIB} MiB, found ${Math.ceil(windowBytes / MIB)} MiB`,
+      ANY_WINDOW,
     );
   return Buffer.concat([window, dictionary, size]);
 }

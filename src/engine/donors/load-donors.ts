@@ -11,7 +11,12 @@ import {
   isSegmentName,
   parseLogName,
 } from '../../format/layout/names.js';
-import { ArchiveError, archiveKindOf, type ArchiveKind } from '../archive/archive-kind.js';
+import {
+  ArchiveError,
+  ZstdOptionsError,
+  archiveKindOf,
+  type ArchiveKind,
+} from '../archive/archive-kind.js';
 import { clusterInputAt, requireOneCluster, type ClusterInput } from '../cluster/one-cluster.js';
 import { checkFormat, enclosingLogRoot, readFormat } from '../copies/log-root.js';
 import { REMOVED_RECORDS_SUFFIX } from '../quarantine/quarantine-name.js';
@@ -179,9 +184,9 @@ function donorKindOf(disk: Disk, name: string): ArchiveKind | null {
 }
 
 function asDonorError(name: string, error: unknown): unknown {
-  return error instanceof ArchiveError
-    ? new InvalidInputError(`--donor ${name}: ${error.message}`, error.code)
-    : error;
+  if (!(error instanceof ArchiveError)) return error;
+  const advice = error instanceof ZstdOptionsError ? `. ${error.adviceFor(name)}` : '';
+  return new InvalidInputError(`--donor ${name}: ${error.message}${advice}`, error.code);
 }
 
 /** @throws RefusedError `EFORMAT` if the donor is in a log directory with an unsupported format. */

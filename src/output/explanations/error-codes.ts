@@ -87,8 +87,8 @@ export const errorCodes: ExplanationGroup = {
       'EARCHIVE',
       'a donor archive cannot be used',
       'The archive is truncated, corrupt or unsupported, or has none of the segments. Nothing ' +
-        'was changed. Use another backup, or extract what tar can read and pass that directory ' +
-        'as --donor.',
+        'was changed. If the error gives a zstd command, run it and pass the result as --donor. ' +
+        'Otherwise use another backup, or extract what tar can read and pass that directory.',
     ),
     code(
       'EFORMAT',
