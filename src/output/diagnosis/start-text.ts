@@ -7,6 +7,7 @@ import { nodesIn, strandedNodes, type StartDecision } from '../../policy/start/d
 import { count, firstOf, sentenceList, shortList } from '../words.js';
 import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 import { BACKUP_LACKS } from '../../policy/common/old-raft-state.js';
+import { RECREATE_CONTAINER } from '../../policy/common/server-settings.js';
 
 const SHOWN = 3;
 const SHOWN_FAULTS = 5;
@@ -39,6 +40,7 @@ function startConditions(step: Step<'start'>): string[] {
     ...(reportOnlySweep
       ? [
           `Set ${SWEEP} on each ${keepRunning ? 'stopped ' : ''}node until the cluster is verified, so that none deletes a segment.`,
+          RECREATE_CONTAINER,
         ]
       : []),
     ...(assumesRaftState ? [assumption(assumesRaftState, step.nodes)] : []),
@@ -65,7 +67,7 @@ export const START_TEXT = {
     (waitFor.every((node) => keepRunning.includes(node))
       ? 'Start '
       : `Wait until ${sentenceList(waitFor)} ${waitFor.length === 1 ? 'is' : 'are'} ready. Then start `) +
-    `${sentenceList(nodes)} once with ${ADOPT}=true and ${SWEEP}. It copies the Raft state from its peers.`,
+    `${sentenceList(nodes)} once with ${ADOPT}=true and ${SWEEP}. It copies the Raft state from its peers. ${RECREATE_CONTAINER}`,
   grant_access: ({ nodes }) =>
     `Run malachi as root or as the node's user (over SSH, use --sudo): the Raft directory of ${namesOf(nodes)} cannot be read, so it is not known whether a start is safe.`,
   back_up_raft: ({ nodes }) =>

@@ -1,5 +1,6 @@
 import { DATA_LOSS } from '../../basics/next-command.js';
 import type { ExplanationGroup } from './explanation.js';
+import { RECREATE_CONTAINER } from '../../policy/common/server-settings.js';
 
 /** The steps of `diagnose` that are not named after a command or a need. */
 export const steps: ExplanationGroup = {
@@ -138,7 +139,8 @@ export const steps: ExplanationGroup = {
         'starting the next.\n' +
         'If a minority has lost it, set MALACHI_RETENTION_ORPHAN_SWEEP=report on every node until ' +
         'the cluster is verified. Start the other nodes together and wait until they are ready. ' +
-        'Then start each remaining node once with MALACHI_ADOPT_ORPHANED_LOG_DIR=true.\n' +
+        'Then start each remaining node once with MALACHI_ADOPT_ORPHANED_LOG_DIR=true. ' +
+        `${RECREATE_CONTAINER}\n` +
         'If all nodes have lost it, or the only node has, start none. Plan with --salvage-raft, and ' +
         'keep --metadata if you have a recent snapshot. Each log directory must be named log, as on a volume.',
     },

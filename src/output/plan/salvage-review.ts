@@ -25,6 +25,7 @@ import type { Style } from '../style.js';
 import { firstOf } from '../words.js';
 import { MAX_NAMES, listOf } from './name-list.js';
 import { findingSentences } from './salvage-findings.js';
+import { RECREATE_CONTAINER } from '../../policy/common/server-settings.js';
 
 const FEATURE_NAMES: Readonly<Record<Feature, string>> = {
   bindings: 'policy bindings',
@@ -86,7 +87,7 @@ export function salvageInstructions(
   return [
     {
       text:
-        "Until the cluster is verified, set the following on every node, so that none deletes a segment. The names come from Malachi's source code: check them against your release." +
+        `Until the cluster is verified, set the following on every node, so that none deletes a segment. ${RECREATE_CONTAINER} The names come from Malachi's source code: check them against your release.` +
         (pausesExpiry
           ? ' Expiry is suspended for 23 days. Never set a retention limit to 0: that expires every sealed segment.'
           : ''),
