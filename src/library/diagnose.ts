@@ -90,6 +90,7 @@ const INTERNAL_KEYS = [
   'templates',
   'inventoryRoots',
   'rejoin',
+  'hazards',
   'situation',
   'privileges',
   'sudoCheck',

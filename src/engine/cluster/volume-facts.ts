@@ -9,8 +9,6 @@ import {
   isCopyName,
   isShardName,
   parseCopyFileName,
-  parseSegmentName,
-  rangeKey,
 } from '../../format/layout/names.js';
 import {
   ROOT_USER,
@@ -18,7 +16,10 @@ import {
   type Owner,
   type VolumeFacts,
 } from '../../policy/start/assess-volumes.js';
-import { hasLogName, namesIn, findVolumes } from '../copies/find-volumes.js';
+import type { Listing } from '../../policy/naming/classify-directory.js';
+import { newestCopies, shardsIn } from '../../policy/naming/outside-files.js';
+import { hasLogName, listingOf, namesIn, findVolumes } from '../copies/find-volumes.js';
+import { findUnreadLogs } from '../copies/unread-logs.js';
 import { holdsCopy } from '../copies/root-listing.js';
 import { ownRaftDirectories } from '../raft/raft-sources.js';
 import type { NodeRoot } from './nodes.js';
@@ -36,7 +37,8 @@ export function volumeFacts(
   onHost?: { readonly elsewhere: readonly string[] | undefined },
 ): VolumeFacts {
   const [{ root }, elsewhere] = [entry, onHost?.elsewhere];
-  const names = namesIn(disk, root) ?? [];
+  const listing = listingOf(disk, root);
+  const names = listing.entries.map(({ name }) => name);
   const [raftDirectory = null] = elsewhere ?? ownRaftDirectories(disk, entry);
   const hasParent = RAFT_DIRECTORY_NAMES.some((name) => mayExist(disk, join(root, '..', name)));
   const has = (name: string): boolean => mayExist(disk, join(root, name));
@@ -52,9 +54,11 @@ export function volumeFacts(
     raftDirectory === null &&
     !entry.raftDirectories?.length &&
     RAFT_DIRECTORY_NAMES.some((name) => names.includes(name) && has(join(name, entry.node)));
+  const unreadLogs = findUnreadLogs(disk, listing);
   return {
     root,
     ...(other && { otherLog: other.path }),
+    ...(unreadLogs.length > 0 && { unreadLogs }),
     ...(containsRaft && { containsRaft }),
     rootName: basename(resolve(root)),
     log: lacksLog(disk, root) ? 'absent' : isUsed ? 'used' : 'blank',
@@ -65,7 +69,7 @@ export function volumeFacts(
     hasSegments,
     user,
     logOwner: firstUser(disk, [root]),
-    logModes: needsModes ? modesOf(disk, [...writtenLogPaths(disk, root)]) : [],
+    logModes: needsModes ? modesOf(disk, [...writtenLogPaths(listing)]) : [],
     raftModes: raftDirectory && user ? modesOf(disk, writtenRaftPaths(disk, raftDirectory)) : [],
     raftDirectory,
     ...visibilityOf(disk, { root, raftDirectories: elsewhere ?? entry.raftDirectories }),
@@ -140,22 +144,11 @@ function writtenRaftPaths(disk: Disk, directory: string): string[] {
  * Yields every directory, and the files of the newest segment of each range, which may be active.
  * Unrelated entries, such as `lost+found`, are ignored.
  */
-function* writtenLogPaths(disk: Disk, directory: string): Generator<string> {
-  yield directory;
-  const isShard = isShardName(basename(directory));
-  const newest = new Map<string, { readonly segment: bigint; readonly path: string }>();
-  for (const name of namesIn(disk, directory) ?? []) {
-    const path = join(directory, name);
-    if (isCopyName(name)) yield path;
-    else if (!isShard && isShardName(name)) yield* writtenLogPaths(disk, path);
-    const id = parseSegmentName(name);
-    if (!id) continue;
-    const range = rangeKey(id);
-    const previous = newest.get(range);
-    if (!previous || id.segment > previous.segment)
-      newest.set(range, { segment: id.segment, path });
+function* writtenLogPaths(root: Listing): Generator<string> {
+  for (const { path, entries } of [root, ...shardsIn(root)]) {
+    yield path;
+    for (const { name } of entries) if (isCopyName(name)) yield join(path, name);
   }
-  for (const { path } of newest.values())
-    for (const name of namesIn(disk, path) ?? [])
-      if (parseCopyFileName(name)) yield join(path, name);
+  for (const { path, entries } of newestCopies(root))
+    for (const { name } of entries) if (parseCopyFileName(name)) yield join(path, name);
 }

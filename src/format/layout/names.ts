@@ -164,9 +164,12 @@ export function mayHoldCopies(name: string): boolean {
   return isShardName(name) || isCopyName(name);
 }
 
+/** Where fsck puts the files and directories that have lost their names. */
+export const LOST_AND_FOUND = 'lost+found';
+
 /** Whether a directory is unrelated to Malachi at any depth: lost+found or a hidden directory. */
 export function isForeignDirectory(name: string): boolean {
-  return (name === 'lost+found' || name.startsWith('.')) && !mayHoldCopies(name);
+  return (name === LOST_AND_FOUND || name.startsWith('.')) && !mayHoldCopies(name);
 }
 
 /** Whether a name is exactly one Erlang external term in unpadded URL-safe Base64. */

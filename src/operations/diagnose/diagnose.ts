@@ -30,8 +30,7 @@ import { consumerGaps } from '../../policy/metadata/consumer-gaps.js';
 import { withoutPurged } from '../../policy/metadata/purges.js';
 import type { RangeGap } from '../../policy/metadata/range-gaps.js';
 import { mayBeRefreshed } from '../../policy/metadata/staleness.js';
-import { foldersToWarnAbout, type UnlistedFolder } from '../../policy/metadata/unlisted-folders.js';
-import { UnlistedSegments } from '../../policy/metadata/unlisted.js';
+import type { UnlistedFolder } from '../../policy/metadata/unlisted-folders.js';
 import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
 import { neededStrayFiles, type LocatedStrayFile } from '../../policy/model/stray-file.js';
 import type { Templates } from '../../policy/next/templates.js';
@@ -59,7 +58,8 @@ import { awaitingMetadata } from './metadata-review.js';
 import type { FilelessSegment } from './observations.js';
 import { shouldOmitMetadata } from './own-state-findings.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
-import { movedLogFindings } from '../../policy/start/assess-volumes.js';
+import type { StartHazard } from '../../policy/start/start-hazards.js';
+import { hazardsIn, sweptFolders } from './hazard-findings.js';
 import { hiddenByPrivileges, situationOf } from '../../policy/rejoin/situation.js';
 import { rejoinSteps } from '../../policy/runbook/rejoin-steps.js';
 import { badMarkersIn, segmentFindings, withSoleFaults } from './segment-findings.js';
@@ -114,6 +114,8 @@ export interface Diagnosis extends ClusterNotices, ExpiryFindings, SealFindings,
   readonly reusableLeftovers?: readonly string[];
   /** Folders with segment names, which the nodes delete with their contents; absent if there are none. */
   readonly unlistedFolders?: readonly UnlistedFolder[];
+  /** Why a node would lose data or fail on its volume, whatever its copies contain; absent if there is no reason. */
+  readonly hazards?: readonly StartHazard[];
   /** The nodes that were not given, and may have such leftovers. */
   readonly unreadHolders?: readonly string[];
   /** The metadata must be corrected before any loss is decided. */
@@ -189,7 +191,8 @@ export function conclude(
   const { assumedRunning, newerThanMetadata, backupRecords, earlierBackups } = examination;
   const { staleness } = examination.review;
   const { comparison, repairPreviews, running } = cluster;
-  const findings = segmentFindings(request, examination);
+  const hazards = hazardsIn(examination);
+  const findings = segmentFindings(request, examination, hazards);
   const { segments, leftovers, reusableLeftovers, wrongSizes, rejoin } = findings;
   const fileless = [...cluster.placement.fileless, ...examination.hidden.fileless];
   const errors = errorsOf(request, examination);
@@ -197,13 +200,22 @@ export function conclude(
   const sizeOnly = request.unread?.sizeOnly ?? null;
   const ends = { previews: repairPreviews, onDisk: cluster.placement.onDisk, staleness };
   const consumerGroups = consumerGaps(snapshot, ends, request.segments);
-  const known = stepInputs(disk, request, examination, { segments, errors, consumerGroups });
+  const known = stepInputs(disk, request, examination, {
+    segments,
+    errors,
+    consumerGroups,
+    hazards,
+  });
   const inputs = withFaults(known, segments, examination);
   const steps = rejoin ? rejoinSteps(rejoin, inputs) : recoverySteps(segments, inputs);
   const start =
     examination.start && offeredBan(steps) ? forbidStart(examination.start) : examination.start;
   const reported = asReported(segments, inputs, examination, rejoin !== null);
   const reportedNames = new Set(segments.map(({ segment }) => segment));
+  const unlistedFolders = sweptFolders(examination, reportedNames).map(({ node, path }) => ({
+    node,
+    path,
+  }));
   return unlessLocked({
     nodes: [...cluster.nodes.keys()],
     directory: disk.realPath('.'),
@@ -225,7 +237,8 @@ export function conclude(
     ...leftoverFields(leftovers, inputs),
     ...expiryFindings([...inputs.expiries]),
     ...(reusableLeftovers.length > 0 && { reusableLeftovers }),
-    ...unlistedFoldersField(examination, reportedNames),
+    ...(unlistedFolders.length > 0 && { unlistedFolders }),
+    ...(hazards.length > 0 && { hazards }),
     ...(isMetadataOutdated(inputs) && { hasOutdatedMetadata: true }),
     ...(earlierBackups.length > 0 && { earlierBackups }),
     ...clusterNotices(segments, snapshot, cluster.rangeGaps, start, request.segments),
@@ -300,18 +313,6 @@ function sealFindings({ review: { majorities } }: Examination): SealFindings {
   };
 }
 
-function unlistedFoldersField(
-  { snapshot, cluster, review, opened }: Examination,
-  findings: ReadonlySet<string>,
-): Pick<Diagnosis, 'unlistedFolders'> {
-  const found = cluster.comparison.unlistedFolders.filter(({ segment }) => !opened.has(segment));
-  if (!snapshot || found.length === 0) return {};
-
-  const listing = new UnlistedSegments(snapshot, review.files);
-  const unlistedFolders = foldersToWarnAbout(found, (name) => listing.classify(name), findings);
-  return unlistedFolders.length > 0 ? { unlistedFolders } : {};
-}
-
 function leftoverFields(
   leftovers: readonly string[],
   { snapshot, nodes, absent, without, isPartial }: StepInputs,
@@ -347,7 +348,8 @@ function stepInputs(
     segments,
     errors,
     consumerGroups,
-  }: Required<Pick<Diagnosis, 'segments' | 'errors' | 'consumerGroups'>>,
+    hazards,
+  }: Required<Pick<Diagnosis, 'segments' | 'errors' | 'consumerGroups' | 'hazards'>>,
 ): StepInputs {
   const { metadata, hosts, without = [], backfill = false } = request;
   const { boot, fixes, snapshot, outside, backups, cluster, backupRecords, start } = examination;
@@ -366,8 +368,8 @@ function stepInputs(
       ...(countSegments(request, comparison) === 0 && !hasAllExpired ? [NOTHING_CHECKED] : []),
       ...comparison.skipped.map(({ segment }) => `${segment} could not be checked`),
       ...errors.map(({ message }) => message),
-      ...movedLogFindings(examination.raftRemains.volumes),
     ],
+    hazards,
     hasAgents: hosts !== undefined,
     hasOutdatedAgent: hosts?.failures.some(({ hasOtherBuild }) => hasOtherBuild) === true,
     failedHosts: hosts?.failures.map(({ name }) => name) ?? [],

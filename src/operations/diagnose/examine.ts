@@ -61,6 +61,7 @@ export interface Examination extends RunningState, ClusterState {
   readonly situationFacts: SituationFacts;
   /** `null` unless some nodes are stopped while their peers serve. */
   readonly live: LiveFindings | null;
+  readonly volumes: readonly NodeVolume[];
   readonly fixes: readonly VolumeFix[];
   readonly boot: BootFindings;
   readonly hidden: HiddenFindings;
@@ -137,6 +138,7 @@ export async function examine(
   }
   return {
     nodes,
+    volumes,
     fixes,
     ...state,
     boot,
@@ -165,8 +167,7 @@ async function readCopies(
     volumes,
     state,
     progress,
-  }: Pick<Examination, 'nodes'> & {
-    readonly volumes: readonly NodeVolume[];
+  }: Pick<Examination, 'nodes' | 'volumes'> & {
     readonly state: ClusterState;
     readonly progress: Progress | undefined;
   },

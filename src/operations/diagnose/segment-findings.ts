@@ -14,7 +14,7 @@ import { diagnoseLiveSegment } from '../../policy/rejoin/live-diagnosis.js';
 import type { SoleFault } from '../../policy/rejoin/sole-fault.js';
 import { judgedByLength, replicasWithOtherSize } from '../../policy/rejoin/wrong-size.js';
 import { withBackfills } from '../../policy/runbook/backfills.js';
-import { movedLogFindings } from '../../policy/start/assess-volumes.js';
+import type { StartHazard } from '../../policy/start/start-hazards.js';
 import { strandedNodes } from '../../policy/start/decide-start.js';
 import type { Examination } from './examine.js';
 import { readingsOf } from './survey-updates.js';
@@ -38,9 +38,10 @@ export interface SegmentFindings {
 export function segmentFindings(
   request: DiagnoseRequest,
   examination: Examination,
+  hazards: readonly StartHazard[],
 ): SegmentFindings {
   const { cluster, unhealthy, catchingUp, soleFaults, review, snapshot } = examination;
-  const rejoin = rejoinOf(examination);
+  const rejoin = rejoinOf(examination, hazards);
   const { expired, reusable } = splitDangerous(examination);
   const readings = readingsOf({ ...cluster, unhealthy });
   const wrongSizes = readings
@@ -129,20 +130,15 @@ function splitDangerous({ cluster, dangerous, boot }: Examination) {
   return { expired, reusable };
 }
 
-function rejoinOf({
-  live,
-  start,
-  cluster,
-  review,
-  fixes,
-  raftRemains,
-}: Examination): Rejoin | null {
+function rejoinOf(
+  { live, start, cluster, review, fixes }: Examination,
+  hazards: readonly StartHazard[],
+): Rejoin | null {
   if (!live || !start || start.order.kind === 'forbidden') return null;
   const { volumes, shards } = cluster.placement;
   const isStopped = ({ node }: { readonly node: string }): boolean => live.stopped.includes(node);
   const volumeFaults = [
-    ...[...fixes, ...volumes.swapped(), ...shards.misplaced()].filter(isStopped),
-    ...movedLogFindings(raftRemains.volumes.filter(isStopped)),
+    ...[...fixes, ...hazards, ...volumes.swapped(), ...shards.misplaced()].filter(isStopped),
     ...badMarkersIn(cluster),
     ...cluster.comparison.skipped,
   ];

@@ -3,7 +3,7 @@ import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { count, number } from '../../basics/counting.js';
 import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
 import { scopeOfLoss } from '../../policy/findings/segments.js';
-import { nodesOnFullVolumes, raftVerdict, startWarning } from './start-text.js';
+import { hazardClause, raftVerdict, startWarning } from './start-text.js';
 import { shortList, upperFirst } from '../words.js';
 import { does, correctsLayout } from '../../policy/runbook/step.js';
 import { neededStrayFiles } from '../../policy/model/stray-file.js';
@@ -94,6 +94,8 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
       tone: 'bad',
       verdict: `No corruption in ${total}, but a ${fix.action === 'chown_raft' ? 'Raft' : 'log'} directory needs attention`,
     };
+  const hazard = hazardClause(diagnosis);
+  if (hazard !== null) return { tone: 'bad', verdict: `No corruption in ${total}, but ${hazard}` };
   if (notKnown?.some(({ what }) => what !== 'keeps_up'))
     return inconclusive(`No corruption in ${total}; whether all copies agree is not known`);
   if (summary.isHealthy) return healthyHeadline(diagnosis, total);
@@ -120,11 +122,6 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
 function healthyHeadline(diagnosis: Diagnosis, total: string): Headline {
   const { summary, notKnown, activeWithoutFiles } = diagnosis;
 
-  const full = nodesOnFullVolumes(diagnosis).length;
-  if (full > 0)
-    return inconclusive(
-      `Nothing to repair in ${total}, but ${count(full, 'volume is', 'volumes are')} full`,
-    );
   if (activeWithoutFiles)
     return inconclusive(
       `No corruption in ${total}, but ${count(activeWithoutFiles.length, 'active segment has', 'active segments have')} no files`,

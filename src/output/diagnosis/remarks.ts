@@ -14,6 +14,7 @@ import { notKnownSentences, truncatedCorruption } from '../../policy/findings/se
 import { ignoredPaths, neededStrayFiles } from '../../policy/model/stray-file.js';
 import { fetchableCopies } from '../../policy/runbook/backfills.js';
 import type { Step } from '../../policy/runbook/step.js';
+import { awaitsMovedLog } from '../../policy/start/start-hazards.js';
 import {
   firstOf,
   sentenceList,
@@ -178,15 +179,17 @@ function filelessRemarks({
   activeWithoutFiles = [],
   consumerGroups = [],
   strayFiles = [],
+  hazards = [],
   hasOutdatedMetadata,
   running,
 }: Diagnosis): string[] {
   // Such a segment may have expired since.
   if (hasOutdatedMetadata) return [];
-  // A committed offset proves that the segment had records, which is reported as a loss. A stray file has its own step.
+  // A committed offset proves that the segment had records, which is reported as a loss. A stray or moved file has its own step.
   const reported = [...consumerGroups.filter(provesRecords), ...neededStrayFiles({ strayFiles })];
-  const unproven = activeWithoutFiles.filter(({ segment }) =>
-    reported.every((one) => one.segment !== segment),
+  const unproven = activeWithoutFiles.filter(
+    ({ segment }) =>
+      reported.every((one) => one.segment !== segment) && !awaitsMovedLog(segment, hazards),
   );
   if (unproven.length === 0) return [];
   const names = unproven.map(({ segment, openedAt }) =>

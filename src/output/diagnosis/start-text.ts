@@ -148,8 +148,27 @@ function banOf({ nodes }: StartDecision): string {
 }
 
 /** Extends a headline about segments, because a forbidden start matters more than they do. */
-export function startWarning({ start }: Diagnosis): string {
-  return start?.order.kind === 'forbidden' ? `, and ${banOf(start)}` : '';
+export function startWarning(diagnosis: Diagnosis): string {
+  const { start } = diagnosis;
+  const warning = start?.order.kind === 'forbidden' ? banOf(start) : hazardClause(diagnosis);
+  return warning === null ? '' : `, and ${warning}`;
+}
+
+/** The worst hazard as a clause; `null` if there is none. */
+export function hazardClause({ hazards = [] }: Diagnosis): string | null {
+  const [worst] = hazards;
+  switch (worst?.kind) {
+    case undefined:
+      return null;
+    case 'moved_log_directory':
+      return 'a log directory is empty and may have lost records';
+    case 'moved_log':
+      return 'records may have been moved out of an active segment';
+    case 'swept_folder':
+      return 'the server would delete other files';
+    case 'full_volume':
+      return `${count(hazards.length, 'volume is', 'volumes are')} full`;
+  }
 }
 
 /** Notes on the Raft state, which apply whether or not the steps include a start. */
@@ -218,11 +237,6 @@ function unwritableSentences({ unwritable = [] }: StartDecision): string[] {
   );
 }
 
-/** The nodes that cannot start until space is freed. */
-export function nodesOnFullVolumes({ start }: Pick<Diagnosis, 'start'>): string[] {
-  return (start?.unwritable ?? []).flatMap(({ node, cause }) => (cause === 'full' ? node : []));
-}
-
 function suppliedDirectory({ nodes }: StartDecision, [first]: readonly string[]): string {
   return nodes.find(({ node }) => node === first)?.directory ?? 'ra/NAME';
 }
@@ -252,13 +266,6 @@ export function healthyStartSentences({
   const whose = unchecked.length === nodes.length ? '' : ` of ${namesOf(unchecked)}`;
   const doubt = unchecked.length > 0 ? [`The Raft state${whose} was not checked.`] : [];
   if (running.length > 0) return doubt;
-
-  const full = nodesOnFullVolumes({ start });
-  if (full.length > 0)
-    return [
-      ...doubt,
-      `Free space for ${namesOf(full)}, and diagnose again before you start a node.`,
-    ];
 
   const only = without.length > 0 ? `only ${sentenceList(nodes)}` : null;
   const [isSingle, isSure] = [nodes.length === 1, unchecked.length === 0];

@@ -55,6 +55,7 @@ const TEXT_OF: StepTexts = {
   wait: ({ obstacles }) =>
     `${abbreviatedList(obstacles)}. ${WAIT_FOR_LOCK} Then refresh any saved inventory, and diagnose again.`,
   fix_markers: ({ obstacles }) => `Correct the marker files. ${abbreviatedList(obstacles)}.`,
+  remove_hazards: ({ obstacles }) => `${obstacleSentences(obstacles)}.`,
   use_stray_files: (_, { segments, nodes }) =>
     `Use the stray files of ${segments} on ${nodes} as donors: they may have records that the replicas lack. ` +
     'Do not replace a log file with one. Until then, no step that discards these records is offered.',
@@ -204,6 +205,10 @@ export function choiceText({ when, loss }: Choice): string {
 
 function obstacleText(obstacles: readonly string[]): string {
   return obstacles.length === 0 ? '' : `: ${abbreviatedList(obstacles)}`;
+}
+
+function obstacleSentences(obstacles: readonly string[]): string {
+  return firstOf(obstacles, SHOWN, (rest) => `And ${rest} more: see --json`).join('. ');
 }
 
 /** Lists the first few items and counts the rest. */

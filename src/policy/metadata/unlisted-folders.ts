@@ -27,7 +27,7 @@ export function foldersToWarnAbout(
   found: readonly FoundFolder[],
   classify: (segment: string) => Unlisted | null,
   reported: ReadonlySet<string>,
-): UnlistedFolder[] {
+): FoundFolder[] {
   const needsWarning = ({ segment, hasOtherContents }: FoundFolder): boolean => {
     const kind = classify(segment);
     if (kind === null) return false;
@@ -35,5 +35,5 @@ export function foldersToWarnAbout(
     const hasExpired = kind === 'leftover' || kind === 'older';
     return hasOtherContents || !(hasExpired || reported.has(segment));
   };
-  return found.filter(needsWarning).map(({ node, path }) => ({ node, path }));
+  return found.filter(needsWarning);
 }

@@ -10,7 +10,7 @@ import {
   type Listing,
 } from './classify-directory.js';
 
-const OWN_OUTPUT = /malachi-(quarantine|kept|pieces|report|staging|new|old)/;
+export const OWN_OUTPUT = /malachi-(quarantine|kept|pieces|report|staging|new|old)/;
 
 /** A target such as /tmp or /mnt can contain large unrelated trees. The limit only affects a remark. */
 const MAX_SEARCHED_DIRECTORIES = 200;

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import type { Command, GivenOption } from '../common/command-call.js';
 import { UNKNOWN_ROOT, metadataToCopy, stagingDirectoryOf } from '../digests/export-commands.js';
+import { describeHazard } from '../start/start-hazards.js';
 import {
   rootOf,
   optionsOn,
@@ -15,10 +16,15 @@ import type { TargetCopy } from './target-copies.js';
 import { addVolumeFixes } from './volume-steps.js';
 
 export function addCorrections(steps: StepList, inputs: StepInputs): void {
-  const { swapped, badMarkers } = inputs;
+  const { swapped, badMarkers, hazards } = inputs;
   if (swapped.length > 0)
     steps.add({ action: 'check_swapped', nodes: swapped.map(({ node }) => node), swapped });
   if (badMarkers.length > 0) steps.add({ action: 'fix_markers', obstacles: badMarkers });
+  // Like every `look` step, this one withholds the start, but no repair.
+  if (hazards.length > 0) {
+    const nodes = [...new Set(hazards.map(({ node }) => node))];
+    steps.add({ action: 'remove_hazards', nodes, obstacles: hazards.map(describeHazard) });
+  }
   addVolumeFixes(steps, inputs.volumeFixes, inputs.hasAgents);
 }
 

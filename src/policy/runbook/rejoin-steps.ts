@@ -75,7 +75,9 @@ function addClarifications(steps: StepList, rejoin: Rejoin, inputs: StepInputs):
   const having = (cause: Cause) => rejoin.obstacles.filter((one) => one.cause === cause);
   if (having('stale_metadata').length > 0)
     addRaftMetadataStep(steps, { ...inputs, prefersOwnState: true });
-  addCorrections(steps, inputs);
+  // A full volume gets the step `make_writable`.
+  const hazards = inputs.hazards.filter(({ kind }) => kind !== 'full_volume');
+  addCorrections(steps, { ...inputs, hazards });
   const misplaced = inputs.misplaced.filter(({ node }) => rejoin.stopped.includes(node));
   addMoves(steps, { ...inputs, misplaced });
   if (having('volume').length > 0 && steps.all.length === 0)
@@ -160,8 +162,8 @@ function startingSteps(rejoin: Rejoin, inputs: StepInputs): Step[] {
   );
   addReplaySteps(steps, inputs);
   addRewindStep(steps, inputs);
-  const hasFindings =
-    segments.length + inputs.otherFindings.length + inputs.situation.down.length > 0;
+  const findings = [segments, inputs.otherFindings, inputs.hazards, inputs.situation.down];
+  const hasFindings = findings.some(({ length }) => length > 0);
   if (!hasFindings && isRaftHealthy(inputs.start) && steps.all.every(does('start'))) return [];
   steps.add({ action: 'check', ...diagnoseStep(steps, ['--running'], inputs) });
   return steps.all.map((step) =>

@@ -17,6 +17,7 @@ import type { VolumeFix } from '../start/assess-volumes.js';
 import type { BootFindings } from '../start/booted-state.js';
 import type { StartDecision } from '../start/decide-start.js';
 import type { RaftRemains } from '../start/offer-rebuild.js';
+import type { StartHazard } from '../start/start-hazards.js';
 import type { BackupLocation, BackupRecords } from './backups.js';
 import type { MisplacedCopy, SwappedVolume } from './placement.js';
 import type { TargetCopy } from './target-copies.js';
@@ -62,6 +63,7 @@ export interface StepInputs extends BackupLocation {
   readonly plannedRaft: 'rebuild' | 'salvage' | null;
   /** Why the cluster is not healthy, even if no copy needs attention. */
   readonly otherFindings: readonly string[];
+  readonly hazards: readonly StartHazard[];
   readonly consumerGroups: readonly ConsumerGap[];
   readonly volumeFixes: readonly VolumeFix[];
   readonly nodes: ReadonlyMap<string, SuppliedNode>;

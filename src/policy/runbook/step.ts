@@ -21,6 +21,7 @@ export const ACTIONS_OF = {
     'confirm_stopped',
     'fix_errors',
     'fix_markers',
+    'remove_hazards',
     'review_unlisted',
     'review_stray_files',
     'use_stray_files',
@@ -180,6 +181,7 @@ interface Details {
   readonly wait: Obstacles;
   readonly fix_errors: Obstacles;
   readonly fix_markers: Obstacles;
+  readonly remove_hazards: Obstacles;
   readonly rename_saved_copy: { readonly savedCopy: string };
   readonly use_stray_files: {
     /** Each donor on the step's host, and the path on the local host at which a plan reads it. */

@@ -28,7 +28,8 @@ import { isFirstBootFailure, offerRebuild, offeredBan } from './rebuild-offer.js
 import { addMountCheck } from './volume-steps.js';
 import { smaller } from '../../basics/bigints.js';
 import { addCorrections, addMoves, addResumeSteps } from './correction-steps.js';
-import { lacksLogDirectory, movedLogFindings } from '../start/assess-volumes.js';
+import { lacksLogDirectory } from '../start/assess-volumes.js';
+import { awaitsMovedLog } from '../start/start-hazards.js';
 import { addStrayFileSteps, awaitsStrayFile, addStrayFileReview } from './stray-file-steps.js';
 
 /**
@@ -119,13 +120,6 @@ function addRecovery(
   savesRaftState: boolean,
 ): Step[] {
   const { steps, inputs, diagnoses } = runbook;
-  // With no copy to repair, the mount check would be the only step before a start on the empty log directory.
-  const movedLogs = movedLogFindings(inputs.raftRemains.volumes);
-  const isStartNext = diagnoses.length === 0 && inputs.running.length === 0;
-  if (movedLogs.length > 0 && isStartNext) {
-    steps.add({ action: 'fix_errors', obstacles: movedLogs });
-    return addDiagnosis(runbook, 'diagnose');
-  }
   if (!isForbidden(inputs)) addMountCheck(steps, inputs);
   if (inputs.running.length > 0) addStrayFileReview(steps, inputs);
   else if (!savesRaftState) addStrayFileSteps(steps, inputs);
@@ -157,7 +151,9 @@ function addRecovery(
       commands: backupCommands(targets, host, inputs),
     });
   }
-  const repairable = segments.filter((one) => !awaitsStrayFile(one, inputs));
+  const repairable = segments.filter(
+    (one) => !awaitsStrayFile(one, inputs) && !awaitsMovedLog(one.segment, inputs.hazards),
+  );
   addForeignCopySteps(steps, foreignCopies, inputs);
   addRepairSteps(steps, repairable, inputs);
 

@@ -1,8 +1,8 @@
 /* Compares the volumes of a cluster. Each is described on its own host, so local and remote ones get the same findings. */
 import { join } from 'node:path';
-import { DATA_LOSS } from '../../basics/next-command.js';
 import { InvalidInputError } from '../../errors.js';
 import type { LogFacts } from './boot-checks.js';
+import type { UnreadLog } from './start-hazards.js';
 import { isLogDirectoryName } from '../../format/layout/volume-names.js';
 
 export interface Owner {
@@ -22,6 +22,8 @@ export interface VolumeFacts extends LogFacts {
   readonly log: 'used' | 'blank' | 'absent';
   /** If the log directory is not `used`, another one on the volume, such as `log.old`. */
   readonly otherLog?: string;
+  /** The log files with records that are outside the node's copies; absent if there are none. */
+  readonly unreadLogs?: readonly UnreadLog[];
   /** The node's only Raft directory is inside `root`, and the operator has not named it. */
   readonly containsRaft?: boolean;
   /** `empty`: there is a Raft directory, but no state of this node in it. */
@@ -64,20 +66,6 @@ const WRITE_BITS = { owner: 0o200, group: 0o020, others: 0o002 };
 
 export function lacksLogDirectory({ problem }: VolumeFix): boolean {
   return problem === 'no_log_directory';
-}
-
-/**
- * A segment without any copy looks like one that was never written. After `mv log log.old`, a node
- * whose segments are all active therefore has no other finding, and would reuse their offsets.
- */
-export function movedLogFindings(
-  volumes: readonly Pick<NodeVolume, 'node' | 'otherLog'>[],
-): string[] {
-  return volumes.flatMap(({ node, otherLog }) =>
-    otherLog === undefined
-      ? []
-      : `${node} would start on an empty log directory, although ${otherLog} has copies. Move the copies back into the log directory. ${DATA_LOSS}only if they are obsolete, move ${otherLog} off the volume instead`,
-  );
 }
 
 /**

@@ -1,0 +1,44 @@
+/* Collects the facts from which `startHazards` decides. */
+import { foldersToWarnAbout, type FoundFolder } from '../../policy/metadata/unlisted-folders.js';
+import { UnlistedSegments } from '../../policy/metadata/unlisted.js';
+import {
+  rangeEndsOf,
+  startHazards,
+  type RangeEnd,
+  type StartHazard,
+} from '../../policy/start/start-hazards.js';
+import type { Examination } from './examine.js';
+
+export function hazardsIn(examination: Examination): StartHazard[] {
+  const { volumes, start } = examination;
+  // A diagnosis of selected segments clears no start, and says nothing about the rest of a volume.
+  if (start === null) return [];
+
+  const hasUnreadLogs = volumes.some(({ unreadLogs }) => unreadLogs);
+  return startHazards({
+    volumes,
+    rangeEnds: hasUnreadLogs ? rangeEndsIn(examination) : [],
+    folders: sweptFolders(examination, new Set()),
+  });
+}
+
+function rangeEndsIn({ snapshot, cluster: { placement } }: Examination): RangeEnd[] {
+  const fileless = placement.fileless.map(({ segment }) => [segment, null] as const);
+  return snapshot ? rangeEndsOf(snapshot, new Map([...fileless, ...placement.onDisk])) : [];
+}
+
+/**
+ * The directories without log files that the orphan sweep deletes.
+ *
+ * @param reported the segments that the diagnosis reports in another way.
+ */
+export function sweptFolders(
+  { snapshot, cluster, review, opened }: Examination,
+  reported: ReadonlySet<string>,
+): FoundFolder[] {
+  const found = cluster.comparison.unlistedFolders.filter(({ segment }) => !opened.has(segment));
+  if (!snapshot || found.length === 0) return [];
+
+  const listing = new UnlistedSegments(snapshot, review.files);
+  return foldersToWarnAbout(found, (name) => listing.classify(name), reported);
+}
