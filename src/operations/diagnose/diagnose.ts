@@ -133,7 +133,7 @@ export interface Diagnosis extends ClusterNotices, ExpiryFindings, SealFindings,
     /** The nodes whose volumes show the interruption. */
     readonly nodes: readonly string[];
   };
-  /** The segments of a serving cluster whose seal has the right length, but a wrong size; absent if there are none. */
+  /** The segments whose seal has the right length, but a wrong size; absent if there are none. */
   readonly wrongSealedSizes?: readonly string[];
   /** Recovery steps, in execution order. */
   readonly steps: readonly Step[];

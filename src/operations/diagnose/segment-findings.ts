@@ -12,7 +12,11 @@ import { decideRejoin, type Rejoin } from '../../policy/rejoin/decide-rejoin.js'
 import { NO_FINDINGS } from '../../policy/rejoin/judge-segment.js';
 import { diagnoseLiveSegment } from '../../policy/rejoin/live-diagnosis.js';
 import type { SoleFault } from '../../policy/rejoin/sole-fault.js';
-import { judgedByLength, replicasWithOtherSize } from '../../policy/rejoin/wrong-size.js';
+import {
+  hasOnlyWrongSize,
+  judgedByLength,
+  replicasWithOtherSize,
+} from '../../policy/rejoin/wrong-size.js';
 import { withBackfills } from '../../policy/runbook/backfills.js';
 import type { StartHazard } from '../../policy/start/start-hazards.js';
 import { strandedNodes } from '../../policy/start/decide-start.js';
@@ -44,10 +48,15 @@ export function segmentFindings(
   const rejoin = rejoinOf(examination, hazards);
   const { expired, reusable } = splitDangerous(examination);
   const readings = readingsOf({ ...cluster, unhealthy });
-  const wrongSizes = readings
-    .filter((reading) => snapshot && replicasWithOtherSize(reading, snapshot).length > 0)
-    .map(({ facts }) => facts.segment)
-    .filter((segment) => rejoin !== null || catchingUp.has(segment) || soleFaults.has(segment));
+  const hasWrongSize = (reading: SegmentReading): boolean => {
+    const { segment } = reading.facts;
+    if (!snapshot) return false;
+    const isServed = rejoin !== null || catchingUp.has(segment) || soleFaults.has(segment);
+    return isServed
+      ? replicasWithOtherSize(reading, snapshot).length > 0
+      : hasOnlyWrongSize(reading, snapshot);
+  };
+  const wrongSizes = readings.filter(hasWrongSize).map(({ facts }) => facts.segment);
 
   if (rejoin) {
     const leftovers = new Set([...review.leftovers, ...rejoin.leftovers]);

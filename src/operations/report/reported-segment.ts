@@ -30,6 +30,7 @@ export interface ReportedCopy {
   readonly node: string;
   readonly state: CopyState;
   readonly diverged?: true;
+  readonly mismatch?: true;
   readonly toRemove?: true;
   readonly records: bigint | null;
   readonly bytes: bigint | null;
@@ -95,6 +96,7 @@ export function unhealthySegment(
         node,
         state,
         ...(copy.diverged && { diverged: true }),
+        ...(copy.mismatch && { mismatch: true }),
         ...(copy.toRemove && { toRemove: true }),
         records,
         bytes: toBigInt(bytes),

@@ -26,6 +26,8 @@ export interface CopyResult {
   readonly outcome: SealOutcome;
   /** Set with `failed` if the host did not report its changes, so the copy may be settled. */
   readonly outcomeUnknown?: true;
+  /** Set with `damaged` if the records may be intact, and the sealed length or size wrong. */
+  readonly sizeMismatch?: true;
   readonly heldRecords: number | null;
   readonly droppedRecords: number | null;
   readonly droppedBytes: number | null;
@@ -53,6 +55,7 @@ export function resultOf(
   return {
     ...headOf(copy),
     outcome: decision.outcome,
+    ...(decision.sizeMismatch && { sizeMismatch: true }),
     heldRecords: decision.heldRecords,
     droppedRecords: decision.droppedRecords + unreachableRecords,
     droppedBytes: Math.max(0, pending.storedBytes - keptBytes),

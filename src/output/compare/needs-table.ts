@@ -1,5 +1,5 @@
 import { itemAt } from '../../basics/lists.js';
-import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
+import { mismatchedNodes, type ComparedSegment } from '../../policy/model/compare-verdict.js';
 import { NEEDS, needAtSeal, type Need } from '../../policy/model/need.js';
 import type { SegmentStanding } from '../../policy/seal/seal-standing.js';
 import { NEED_TEXT, paintNeed } from '../diagnosis/needs.js';
@@ -30,17 +30,22 @@ export class NeedsTable {
   }
 
   /** @param isUncertain the Raft state does not prove the seal, so no command acts on it. */
-  add({ segment, seal, control, copies }: ComparedSegment, isUncertain: boolean): void {
+  add(compared: ComparedSegment, isUncertain: boolean): void {
+    const { segment, seal, control, copies } = compared;
     const length = control?.length ?? null;
     if (!seal || length === null || seal.good.length === seal.copies.size) return;
+    const mismatched = mismatchedNodes(compared);
     for (const [node, copy] of seal.copies) {
       const isInDoubt =
         isUncertain && (copy.standing === 'good_after_settle' || copy.standing === 'short');
-      const need = isInDoubt ? 'retake' : needAtSeal(copy.standing, seal.reached);
+      const isMismatch = mismatched.includes(node);
+      const need = isInDoubt || isMismatch ? 'retake' : needAtSeal(copy.standing, seal.reached);
       this.#needs.add(need);
-      const text = `${isInDoubt ? 'possibly ' : ''}${labelOf(copy.standing)}`;
+      const label = isMismatch ? 'mismatch' : labelOf(copy.standing);
+      const text = `${isInDoubt ? 'possibly ' : ''}${label}`;
       const standing = { text, paint: paintNeed(need, this.#style) };
-      const stored = copy.standing === 'good_after_settle' ? copies.get(node)?.records : null;
+      const isCounted = copy.standing === 'good_after_settle' || isMismatch;
+      const stored = isCounted ? copies.get(node)?.records : null;
       const records = recordsOfSeal(
         typeof stored === 'number' ? BigInt(stored) : copy.records,
         length,

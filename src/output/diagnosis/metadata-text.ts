@@ -13,6 +13,8 @@ const DIAGNOSE_AGAIN =
 export const UNREPAIRABLE =
   'No repair can fix this, and diagnose will continue to report it. A node treats a copy that is smaller ' +
   'than the sealed size as corrupt and may delete it, so keep a backup of the copies.';
+const CHECK_SEAL =
+  'If the snapshot was written by hand, check length and byte_size: length counts records.';
 const NO_NODE =
   'If the Raft directories are stored elsewhere, pass them with --ra-dir instead. If the snapshot was written by hand, correct it.';
 
@@ -83,10 +85,14 @@ function refreshText(segments: string, step: Step<'refresh_metadata'>): string {
       `${MORE_METADATA}: the Raft state that was read does not list ${segments}. ` +
       'Until then, only the listed segments can be repaired.'
     );
-  return causeText(segments, cause);
+  return causeText(segments, cause, !raftState);
 }
 
-function causeText(segments: string, cause: Step<'refresh_metadata'>['cause']): string {
+function causeText(
+  segments: string,
+  cause: Step<'refresh_metadata'>['cause'],
+  isSnapshot: boolean,
+): string {
   switch (cause) {
     case 'running':
       return 'If a node is running, fetch the metadata before you stop it.';
@@ -102,6 +108,7 @@ function causeText(segments: string, cause: Step<'refresh_metadata'>['cause']): 
     case undefined:
       return (
         `${REFRESH}: the copies of ${segments} agree with each other but not with the metadata. ` +
+        (isSnapshot ? `${CHECK_SEAL} ` : '') +
         `${DIAGNOSE_AGAIN} Otherwise continue. ${UNREPAIRABLE}`
       );
   }

@@ -94,9 +94,9 @@ export const copies: ExplanationGroup = {
       term: 'size mismatch',
       summary: 'outcome of settle: the records do not add up to the sealed size',
       what:
-        'The byte_size in the snapshot may be mistyped, especially if every replica is reported. ' +
+        'The length or byte_size in the snapshot may be mistyped, especially if every replica is reported. ' +
         'Otherwise the copy has different records. The copy was not changed.',
-      next: 'Correct byte_size or refresh the snapshot. If it is right, run "malachi diagnose".',
+      next: 'Correct or refresh the snapshot. If it is right, run "malachi diagnose".',
     },
     {
       term: 'finished',

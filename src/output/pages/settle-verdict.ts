@@ -25,17 +25,7 @@ export function shownOutcome(copy: CopyResult): string {
   if (copy.outcomeUnknown) return 'unknown';
   if (isSettled(copy))
     return copy.changedFiles === 0 ? 'unchanged' : copy.cut ? 'trimmed' : 'fenced';
-  return copy.outcome === 'damaged' && isSizeMismatch(copy) ? 'size mismatch' : copy.outcome;
-}
-
-/** The records may be intact, and the sealed size wrong. */
-function isSizeMismatch({
-  heldRecords,
-  startOffset,
-  endOffset,
-  changedFiles,
-}: CopyResult): boolean {
-  return changedFiles === 0 && heldRecords !== null && heldRecords >= endOffset - startOffset;
+  return copy.sizeMismatch ? 'size mismatch' : copy.outcome;
 }
 
 /** Counts everything that makes the exit code non-zero, and any fenced followers. */

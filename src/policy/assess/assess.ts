@@ -90,6 +90,8 @@ export function* assess<
   const reason = describeStartMismatch(evidence.outline, question);
   if (reason !== null) return refuseAll(copies, reason, evidence.outline, question);
   const history = yield* chooseRecords(evidence, copies, question);
+  const misfit = describeLengthMismatch(history, question);
+  if (misfit !== null) return refuseAll(copies, misfit, evidence.outline, question);
   const result = { ...compareCopies(history, copies, question), foreignCopies };
   if (result.spans.every(({ kind }) => kind !== 'conflict')) return { ...result, resolutions: [] };
   const names = [
@@ -305,6 +307,28 @@ function describeStartMismatch(
   return first < start
     ? `the records start at offset ${first}, but the metadata says ${start}: refresh the metadata`
     : null;
+}
+
+/**
+ * Returns an error if the sealed size leaves no room for the records that seem to be missing at the end, which are
+ * then no loss. Otherwise returns `null`. Example: a segment has offsets 18 to 27 in 850 bytes. A snapshot gives it
+ * those 850 bytes, but its end offset 28 as the length, so offsets 28 to 45 would seem lost.
+ */
+function describeLengthMismatch<V extends VersionOutline>(
+  { evidence, spans }: ChosenRecords<V>,
+  { seal }: AssessmentRequest,
+): string | null {
+  const end = spans.findLastIndex(({ kind }) => kind !== 'missing') + 1;
+  const [stored, [firstMissing]] = [spans.slice(0, end), spans.slice(end)];
+  if (!seal || !firstMissing || end === 0) return null;
+  if (!stored.every((span) => span.kind === 'known')) return null;
+  if (evidence.sizeOf(stored).least < seal.byteSize) return null;
+
+  const [found, length] = [
+    firstMissing.first - seal.startOffset,
+    seal.endOffset - seal.startOffset,
+  ];
+  return `the sealed length is ${length}, but the first ${found} records already fill the sealed size of ${seal.byteSize} bytes: refresh the metadata`;
 }
 
 function boundsOf(ranges: readonly (CopyRange | null)[]): SpanBounds | null {

@@ -7,8 +7,8 @@ import type { OffsetRange } from '../common/offset-ranges.js';
 import { UNKNOWN_COPY } from '../seal/seal-standing.js';
 
 export type ShownState = keyof typeof COPY_FINDINGS;
-/** Programs see a diverged copy as `damaged`, with a flag. */
-export type CopyState = Exclude<ShownState, 'diverged'>;
+/** Programs see a diverged or mismatched copy as `damaged`, with a flag. */
+export type CopyState = Exclude<ShownState, 'diverged' | 'mismatch'>;
 /** Most severe first. */
 export const COPY_STATES = Object.keys(COPY_FINDINGS) as ShownState[];
 /** The state of a copy that belongs to the replica set. */
@@ -24,7 +24,9 @@ export interface ComparedFacts extends ComparedSegment {
   readonly unowned: OffsetRange | null;
 }
 
-const REPLICA_STATES = COPY_STATES.filter((state) => state !== 'stray' && state !== 'diverged');
+const REPLICA_STATES = COPY_STATES.filter(
+  (state) => state !== 'stray' && state !== 'diverged' && state !== 'mismatch',
+);
 
 /** Returns the most severe state that applies to a node's copy. */
 export function stateOf(segment: ComparedFacts, node: string): ReplicaState {
@@ -57,9 +59,12 @@ export function hasAllRecords({ state }: { readonly state: CopyState }): boolean
 export function shownState({
   state,
   diverged,
+  mismatch,
 }: {
   readonly state: CopyState;
   readonly diverged?: true;
+  readonly mismatch?: true;
 }): ShownState {
-  return diverged ? 'diverged' : state;
+  if (diverged) return 'diverged';
+  return mismatch ? 'mismatch' : state;
 }

@@ -1,3 +1,4 @@
+import { smaller } from '../../basics/bigints.js';
 import {
   containsOffset,
   mergeRanges,
@@ -9,6 +10,7 @@ import type { CopyNeed, SegmentFacts } from '../findings/segment-facts.js';
 import { offsetsMissingOn, lacksPrimary, recordsAmong } from '../findings/segments.js';
 import type { CompareVerdict } from '../model/compare-verdict.js';
 import {
+  isIntactCopy,
   readableRangesOf,
   isMeasured,
   type CopyHolding,
@@ -41,6 +43,8 @@ export interface CopyDiagnosis extends CopyNeed {
   readonly state: CopyState;
   /** The copy is `damaged` only because another replica has different records. */
   readonly diverged?: true;
+  /** The copy is `damaged` only because its intact records do not fit the metadata. */
+  readonly mismatch?: true;
   /** The node will delete this copy once started, because the metadata does not list it there. */
   readonly swept: boolean;
   /** The copy must leave the log directory. A plan quarantines it, so it needs no other backup. */
@@ -122,6 +126,7 @@ export function diagnoseSegment(compared: ComparedFacts, preview: RepairPreview)
       unfinished,
       orphanedFence: isOrphanedFence(facts, node),
       ...(standing && { records: standing.records, keepsRot: standing.keepsRot }),
+      ...(usual === 'retake' && state === 'damaged' && !isDiverged && mismatchOf(facts, node)),
       ...(copyPreview && {
         from: copyPreview.from,
         directory: copyPreview.directory,
@@ -250,6 +255,15 @@ export function intactOffsetsIn(copies: readonly CopyDiagnosis[]): OffsetRange[]
   return mergeRanges(
     copies.flatMap(({ readable, behindDamage }) => [...readable, ...behindDamage]),
   );
+}
+
+/** Counts the records of an intact copy, because the count shows what is wrong with the metadata. */
+function mismatchOf(facts: ComparedFacts, node: string) {
+  const copy = facts.copies.get(node);
+  if (!copy || !isIntactCopy(copy)) return {};
+  const stored = BigInt(copy.records);
+  const records = smaller(stored, facts.control?.length ?? stored);
+  return { mismatch: true as const, records, ...overrunOf(facts, node) };
 }
 
 function overrunOf({ copies, control }: ComparedFacts, node: string) {

@@ -61,6 +61,20 @@ export const divergedCopy: CopyFinding = {
   appliesToCopy: () => false,
 };
 
+export const mismatchedCopy: CopyFinding = {
+  term: 'mismatch',
+  summary: 'an intact copy that does not fit the metadata',
+  what:
+    'The copies agree with each other, but not with the start_offset, length or byte_size of the segment. ' +
+    'length counts records, and is not the end offset. In JSON, the copy is "damaged" with "mismatch".',
+  next: 'Refresh the snapshot, or correct it if it was written by hand. Then run "malachi diagnose" again.',
+  tone: 'unknown',
+  meaning: 'The copy is intact, but the metadata gives it another start, length or size.',
+  describeCopy: (records) => `intact, ${records}, which the metadata contradicts`,
+  // Only the assessment of all copies shows this.
+  appliesToCopy: () => false,
+};
+
 export const missingCopy: CopyFinding = {
   term: 'missing',
   summary: 'a node has no directory for the segment',
@@ -112,6 +126,11 @@ function shortfallOf({ file, end }: SealedFacts): Flaw[] {
   const lack = end.kind === 'seal' ? shortfallAgainstSeal(file, end) : null;
   if (isDamage(classification) || nextOffset >= end.endOffset) {
     return lack === null ? [] : [{ position: null, offset: null, detail: lack }];
+  }
+  // The missing records would not fit, so the length is wrong.
+  if (end.kind === 'seal' && BigInt(end.bytesBefore + validBytes) >= end.seal.byteSize) {
+    const detail = `the copy is intact and fills the sealed size, but ends at offset ${nextOffset} instead of ${end.endOffset}: check the length in the metadata`;
+    return [{ position: null, offset: null, detail }];
   }
   const bound = `${end.kind === 'seal' ? 'it is sealed' : 'the next segment begins'} at ${end.endOffset}`;
   const detail = `offsets ${nextOffset} to ${end.endOffset - 1n} are missing at its end: ${lack ?? bound}`;

@@ -3,6 +3,7 @@ import {
   damagedCopy,
   goodAfterSettleCopy,
   goodCopy,
+  mismatchedCopy,
   missingCopy,
   orphanedFenceCopy,
   shortCopy,
@@ -69,6 +70,7 @@ export const LOG_FINDINGS = {
 export const COPY_FINDINGS = {
   damaged: damagedCopy,
   diverged: divergedCopy,
+  mismatch: mismatchedCopy,
   missing: missingCopy,
   short: shortCopy,
   orphaned_fence: orphanedFenceCopy,

@@ -1,6 +1,7 @@
 import {
   failsVerification,
   hasInvalidFrames,
+  isIntactCopy,
   isMeasured,
   type CopyHolding,
   type ComparedFile,
@@ -129,6 +130,14 @@ export function holdsOffsets(
   if (records === null) return length === 0n;
   if (BigInt(records) !== length || gaps.length > 0) return false;
   return length === 0n || (firstOffset === startOffset && nextOffset === startOffset + length);
+}
+
+/** The nodes whose intact copies contradict a seal that no copy confirms, so that the seal is in doubt. */
+export function mismatchedNodes({ seal, copies }: ComparedSegment): string[] {
+  if (!seal || seal.reached) return [];
+  return [...copies]
+    .filter(([node, copy]) => seal.copies.get(node)?.standing === 'damaged' && isIntactCopy(copy))
+    .map(([node]) => node);
 }
 
 /** A comparison key that covers a copy's records and their offsets. */

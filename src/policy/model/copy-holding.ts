@@ -39,6 +39,11 @@ export function isCorrupt({ status, unfinishedWrite, gaps, files }: CopyHolding)
   return isDamaged || gaps.length > 0 || files.some(hasInvalidFrames);
 }
 
+/** Whether the copy was read, and its log files have no defect of their own. */
+export function isIntactCopy(copy: CopyHolding): copy is MeasuredHolding {
+  return isMeasured(copy) && hasIntactLogs(copy) && !isCorrupt(copy);
+}
+
 /** Whether verification rejected one of the copy's sidecar indexes. */
 export function hasBadIndex({ status }: Pick<CopyHolding, 'status'>): boolean {
   return status === 'bad_index';

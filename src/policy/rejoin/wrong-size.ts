@@ -1,20 +1,15 @@
 /*
  * The server can record a wrong size for a seal, and no repair changes that entry. Example: n2 seals a
  * preallocated file without trimming it, and the failover records 16,384 bytes for 12 records in 1,242.
- * Consumers still get every record, so a stop would gain nothing. While the cluster serves, the sealed length
- * therefore decides. No command that writes uses this rule: there, the size ties a seal to its records.
+ * Consumers still get every record, so a stop would gain nothing. While the cluster serves, or if every replica has
+ * the sealed records, the sealed length therefore decides.
+ * No command that writes uses this rule: there, the size ties a seal to its records.
  */
 import { hasMajority } from '../../basics/majority.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { SegmentReading } from '../assess/running-copies.js';
 import { holdsOffsets } from '../model/compare-verdict.js';
-import {
-  closedSizeOf,
-  hasIntactLogs,
-  isCorrupt,
-  isMeasured,
-  type MeasuredHolding,
-} from '../model/copy-holding.js';
+import { closedSizeOf, isIntactCopy, type MeasuredHolding } from '../model/copy-holding.js';
 import { standingOfSegment } from '../seal/seal-standing.js';
 
 /** The replicas that are sound although their size differs from the seal's. Empty unless that size is provably wrong. */
@@ -40,6 +35,13 @@ export function replicasWithOtherSize(reading: SegmentReading, snapshot: Snapsho
   return isPadded || (hasSource && hasMajority(nodes, entry.replicaSet)) ? nodes : [];
 }
 
+/** Whether every copy is sound apart from a wrong size, so that no repair is needed, whichever nodes run. */
+export function hasOnlyWrongSize(reading: SegmentReading, snapshot: Snapshot): boolean {
+  const { copies, notSupplied, strays } = reading.facts;
+  const sound = replicasWithOtherSize(reading, snapshot);
+  return sound.length > 0 && sound.length === copies.size + notSupplied.length + strays.size;
+}
+
 /** Returns the reading as if the seal had the size of the replicas that `replicasWithOtherSize` lists. */
 export function judgedByLength(reading: SegmentReading, snapshot: Snapshot): SegmentReading {
   const { facts } = reading;
@@ -62,9 +64,8 @@ function withSealedRecords({ facts, preview }: SegmentReading): Map<string, Meas
   if (control?.state !== 'sealed') return complete;
 
   for (const [node, copy] of copies) {
-    if (!isMeasured(copy) || unfinished.has(node) || preview.leftovers.includes(node)) continue;
-    if (hasIntactLogs(copy) && !isCorrupt(copy) && holdsOffsets(copy, control))
-      complete.set(node, copy);
+    if (unfinished.has(node) || preview.leftovers.includes(node)) continue;
+    if (isIntactCopy(copy) && holdsOffsets(copy, control)) complete.set(node, copy);
   }
   return complete;
 }

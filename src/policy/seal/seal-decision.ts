@@ -67,6 +67,8 @@ export interface SealDecision {
   /** The other log files, for the result. `listFileChanges` derives the deletions from `keep`, with the sidecars. */
   readonly remove: readonly ScannedLogFile[];
   readonly fence: boolean;
+  /** Set with `damaged` if the records may be intact, and the sealed length or size wrong. */
+  readonly sizeMismatch?: true;
   /** For the operator: why the copy cannot be settled. */
   readonly reason: string | null;
 }
@@ -150,7 +152,7 @@ function decideAtEnd(
   // n1 take 2,000, the seal may be that of an earlier segment of this name, and offset 30 a live record.
   if (BigInt(keptBytes) !== seal.byteSize) {
     const reason = `the records up to the sealed end total ${keptBytes} bytes, but the sealed size is ${seal.byteSize}`;
-    return { ...untouched('damaged', files, reason), heldRecords, keptBytes };
+    return { ...untouched('damaged', files, reason), heldRecords, keptBytes, sizeMismatch: true };
   }
   const droppedRecords = heldRecords - keptRecords;
   const decisionFor = (
@@ -181,7 +183,7 @@ function decideShort(files: readonly ScannedLogFile[], seal: Seal): SealDecision
   const length = seal.endOffset - seal.startOffset;
   if (BigInt(keptBytes) >= seal.byteSize) {
     const reason = `the copy has ${heldRecords} records in ${keptBytes} bytes, but the seal has ${length} records in ${seal.byteSize} bytes`;
-    return { ...untouched('damaged', files, reason), heldRecords, keptBytes };
+    return { ...untouched('damaged', files, reason), heldRecords, keptBytes, sizeMismatch: true };
   }
 
   // A torn tail is removed unless it may be a record. Example: the last sealed record has a flipped bit before

@@ -69,6 +69,11 @@ const COPY_SCENARIOS: Record<Exclude<ShownState, 'good'>, Scenario> = {
     },
   },
   diverged: { ...holding(['n1'], 0, recordsOf(0, 10, 'new')), others: 'diverged' },
+  mismatch: {
+    others: 'mismatch',
+    segment: 0,
+    damage: (cluster) => cluster.writeMetadata({ byte_size: 10 * RECORD_BYTES - 1 }),
+  },
   bad_index: beside(0, logName(0, '.idx'), 'cut'),
   good_after_settle: holding(['n1'], 0, recordsOf(0, 12)),
 };
@@ -82,7 +87,7 @@ test.each(Object.entries(COPY_SCENARIOS))(
     const copies = segment?.copies.toSorted((a, b) => a.node.localeCompare(b.node));
     const { others = 'good' } = scenario;
     const inJson = (one: string) =>
-      one === 'diverged' ? { state: 'damaged', diverged: true } : { state: one };
+      ['diverged', 'mismatch'].includes(one) ? { state: 'damaged', [one]: true } : { state: one };
     expect(copies).toMatchObject([state, others, others].map(inJson));
     expect(cluster.text(`explain ${name}`, options)).toMatch(
       new RegExp(`malachi@n1: ${kind.describeCopy('[^.]*records')}`),
