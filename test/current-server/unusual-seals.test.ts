@@ -118,8 +118,23 @@ describe('a seal with a wrong size', () => {
     expect([status, stdout.includes(WRONG_SIZE)]).toEqual([1, false]);
   });
 
-  test('is still reported as corruption if every node is stopped', () => {
-    expect(running('seals/low-passes', []).diagnose([]).text).toContain('?/12 corrupt');
+  test.each(['seals/low-passes', 'seals/pad-fresh'])(
+    'needs no repair in %s if every node is stopped',
+    (name) => {
+      const { status, text } = running(name, []).diagnose([]);
+      expect([status, text.includes(WRONG_SIZE)]).toEqual([0, true]);
+    },
+  );
+
+  test('hides no corrupt copy if every node is stopped', () => {
+    const cluster = running('seals/low-passes', []);
+    editFrames(cluster, 'n3', ([, , , frame = Buffer.alloc(0)]) => {
+      frame.write('#', frame.indexOf('.....'));
+    });
+    const { status, text } = cluster.diagnose([]);
+    expect(status).toBe(1);
+    expect(text).toMatch(/malachi3 \S+ corrupt/);
+    expect(text).toMatch(/malachi1 12\/12 mismatch/);
   });
 
   test.each(['settle v --all', 'repair v'])('lets "%s" change nothing', (line) => {

@@ -17,9 +17,9 @@ test('does not call full volumes healthy, or advise a start that would fail', as
 
   const diagnosis = await cluster.diagnose('log directories');
   const text = renderDiagnosis(diagnosis, { copies: false }, style).replace(/\s+/g, ' ');
-  expect(diagnosis.summary.isHealthy).toBe(true);
-  expect(text).toMatch(/^Nothing to repair in 3 segments, but 3 volumes are full\. /);
-  expect(text).toMatch(/ Free space for .*, and diagnose again before you start a node\. $/);
+  expect(diagnosis.summary.isHealthy).toBe(false);
+  expect(text).toMatch(/^No corruption in 3 segments, but 3 volumes are full\. /);
+  expect(text).toMatch(/ 1\. Free space or inodes .* diagnose again before starting any node/);
   expect(text).not.toContain('together');
 });
 

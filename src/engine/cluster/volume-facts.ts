@@ -9,6 +9,8 @@ import {
   isCopyName,
   isShardName,
   parseCopyFileName,
+  parseSegmentName,
+  rangeKey,
 } from '../../format/layout/names.js';
 import {
   ROOT_USER,
@@ -16,8 +18,6 @@ import {
   type Owner,
   type VolumeFacts,
 } from '../../policy/start/assess-volumes.js';
-import type { Listing } from '../../policy/naming/classify-directory.js';
-import { newestCopies, shardsIn } from '../../policy/naming/outside-files.js';
 import { hasLogName, listingOf, namesIn, findVolumes } from '../copies/find-volumes.js';
 import { findUnreadLogs } from '../copies/unread-logs.js';
 import { holdsCopy } from '../copies/root-listing.js';
@@ -69,7 +69,7 @@ export function volumeFacts(
     hasSegments,
     user,
     logOwner: firstUser(disk, [root]),
-    logModes: needsModes ? modesOf(disk, [...writtenLogPaths(listing)]) : [],
+    logModes: needsModes ? modesOf(disk, [...writtenLogPaths(disk, root)]) : [],
     raftModes: raftDirectory && user ? modesOf(disk, writtenRaftPaths(disk, raftDirectory)) : [],
     raftDirectory,
     ...visibilityOf(disk, { root, raftDirectories: elsewhere ?? entry.raftDirectories }),
@@ -144,11 +144,22 @@ function writtenRaftPaths(disk: Disk, directory: string): string[] {
  * Yields every directory, and the files of the newest segment of each range, which may be active.
  * Unrelated entries, such as `lost+found`, are ignored.
  */
-function* writtenLogPaths(root: Listing): Generator<string> {
-  for (const { path, entries } of [root, ...shardsIn(root)]) {
-    yield path;
-    for (const { name } of entries) if (isCopyName(name)) yield join(path, name);
+function* writtenLogPaths(disk: Disk, directory: string): Generator<string> {
+  yield directory;
+  const isShard = isShardName(basename(directory));
+  const newest = new Map<string, { readonly segment: bigint; readonly path: string }>();
+  for (const name of namesIn(disk, directory) ?? []) {
+    const path = join(directory, name);
+    if (isCopyName(name)) yield path;
+    else if (!isShard && isShardName(name)) yield* writtenLogPaths(disk, path);
+    const id = parseSegmentName(name);
+    if (!id) continue;
+    const range = rangeKey(id);
+    const previous = newest.get(range);
+    if (!previous || id.segment > previous.segment)
+      newest.set(range, { segment: id.segment, path });
   }
-  for (const { path, entries } of newestCopies(root))
-    for (const { name } of entries) if (parseCopyFileName(name)) yield join(path, name);
+  for (const { path } of newest.values())
+    for (const name of namesIn(disk, path) ?? [])
+      if (parseCopyFileName(name)) yield join(path, name);
 }

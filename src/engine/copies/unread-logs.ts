@@ -1,5 +1,5 @@
 /* Finds the log files on a volume that its node would not read, because fsck or an operator has moved them. */
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { isStorageError, orNull } from '../../errors.js';
@@ -8,7 +8,11 @@ import { readFrameHead } from '../../format/frame/frame-header.js';
 import { LOST_AND_FOUND, parseLogName } from '../../format/layout/names.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import type { Listing } from '../../policy/naming/classify-directory.js';
-import { filesOutsideCopies, liveCopies } from '../../policy/naming/outside-files.js';
+import {
+  filesNestedIn,
+  filesOutsideCopies,
+  liveCopies,
+} from '../../policy/naming/outside-files.js';
 import type { UnreadLog } from '../../policy/start/start-hazards.js';
 import { hasLogName, listingOf } from './find-volumes.js';
 
@@ -29,6 +33,13 @@ export function findUnreadLogs(disk: Disk, root: Listing): UnreadLog[] {
     return baseOffset === undefined || isBlank(disk, file.path) ? [] : { ...file, baseOffset };
   });
   return withoutBackups(disk, logs, root);
+}
+
+/** Returns the log files with records in the subdirectories of a copy, relative to the copy. */
+export function findNestedLogs(disk: Disk, copy: string): string[] {
+  return filesNestedIn(listingOf(disk, copy))
+    .filter(({ path }) => !isBlank(disk, path))
+    .map(({ path }) => relative(copy, path));
 }
 
 /** `lost+found` is at the top of the file system, which can be any directory above the volume. */

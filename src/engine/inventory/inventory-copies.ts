@@ -56,6 +56,7 @@ export interface InventoriedCopy extends Measured {
   readonly refusal?: string;
   readonly strayFiles?: readonly StrayFile[];
   readonly hasOtherContents?: true;
+  readonly nestedLogs?: readonly string[];
   readonly differsFromLive?: true;
   readonly extendsLive?: true;
   readonly log: InventoriedLog;
@@ -134,6 +135,7 @@ export function* inventoryCopiesSteps(
         ...(refusal !== null && { refusal }),
         ...(reading.strayFiles && { strayFiles: reading.strayFiles }),
         ...(reading.hasOtherContents && { hasOtherContents: true }),
+        ...(reading.nestedLogs && { nestedLogs: reading.nestedLogs }),
         ...(reading.differsFromLive && { differsFromLive: true }),
         ...(reading.extendsLive && { extendsLive: true }),
         log,

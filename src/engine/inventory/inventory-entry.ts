@@ -105,6 +105,7 @@ function readInventoryEntry(
       ...readSettledClaim(copy),
       ...(copy.has('stray_files') && { strayFiles: readStrayFiles(copy.field('stray_files')) }),
       ...(copy.has('has_other_contents') && { hasOtherContents: true }),
+      ...(copy.has('nested_logs') && { nestedLogs: readPaths(copy.field('nested_logs')) }),
       ...(copy.has('differs_from_live') && { differsFromLive: true }),
       ...(copy.has('extends_live') && { extendsLive: true }),
       ...(copy.has('unfinished') && { unfinished: copy.field('unfinished').text('a command') }),
@@ -291,6 +292,10 @@ function scannedFiles(
  */
 function nearestTo(bytes: number, { least, most }: SizeBounds): number {
   return Math.min(Math.max(bytes, least), most);
+}
+
+function readPaths(list: JsonNode): string[] {
+  return [...list.elements('an array')].map((path) => path.text('a path'));
 }
 
 function readStrayFiles(list: JsonNode): StrayFile[] {

@@ -14,6 +14,8 @@ export interface CopyReading extends SettledClaim {
   readonly strayFiles?: readonly StrayFile[];
   /** See `CopyFiles`. */
   readonly hasOtherContents?: true;
+  /** For a copy without log files: those in its subdirectories, relative to the copy. Absent if there are none. */
+  readonly nestedLogs?: readonly string[];
   /** Only for a saved copy. See `compareWithLiveCopy`. */
   readonly differsFromLive?: true;
   /** Only for a corrupt saved copy: the live copy beside it is a prefix that lacks records. */

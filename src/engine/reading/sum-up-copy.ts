@@ -29,6 +29,7 @@ import { OpenFiles } from './open-files.js';
 import { flawsOf, type ReadCopy } from './read-copies.js';
 import type { ReadFile } from './read-in-lockstep.js';
 import { isBadSector } from '../runtime/bad-sectors.js';
+import { findNestedLogs } from '../copies/unread-logs.js';
 import { checkStrayFiles } from '../copies/stray-files.js';
 import { compareWithLiveCopy, cutOfLiveCopy, startsWithLiveCopy } from '../copies/saved-copies.js';
 
@@ -79,8 +80,11 @@ export function sumUpCopy(disk: Disk, copy: ReadCopy, substitute?: string): Copy
       : {};
   if (!corruption) return unreadable(problems);
   const strayFiles = saved?.otherFiles ?? checkStrayFiles(disk, listing.strayPaths);
+  const nestedLogs =
+    listing.hasOtherContents && listing.hasFolders ? findNestedLogs(disk, path) : [];
   return {
     holding,
+    ...(nestedLogs.length > 0 && { nestedLogs }),
     ...(strayFiles.length > 0 && { strayFiles }),
     ...(listing.hasOtherContents && { hasOtherContents: true as const }),
     ...(saved?.differs && { differsFromLive: true as const }),

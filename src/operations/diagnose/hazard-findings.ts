@@ -10,7 +10,7 @@ import {
 import type { Examination } from './examine.js';
 
 export function hazardsIn(examination: Examination): StartHazard[] {
-  const { volumes, start } = examination;
+  const { volumes, start, cluster } = examination;
   // A diagnosis of selected segments clears no start, and says nothing about the rest of a volume.
   if (start === null) return [];
 
@@ -18,6 +18,7 @@ export function hazardsIn(examination: Examination): StartHazard[] {
   return startHazards({
     volumes,
     rangeEnds: hasUnreadLogs ? rangeEndsIn(examination) : [],
+    nestedLogs: cluster.placement.nestedLogs,
     folders: sweptFolders(examination, new Set()),
   });
 }

@@ -7,8 +7,6 @@ import {
   originalSegmentOf,
   parseCopyFileName,
   parseLogName,
-  parseSegmentName,
-  rangeKey,
 } from '../../format/layout/names.js';
 import type { Listing } from './classify-directory.js';
 import { dataIn, OWN_OUTPUT, segmentsIn } from './other-data.js';
@@ -58,14 +56,18 @@ export function filesOutsideCopies({ root, volume, recovered }: Places): Outside
   const lostAndFound = [...tops.map((top) => top.child(LOST_AND_FOUND)), ...recovered];
 
   const places = [...lostAndFound, ...besideLog, ...inLog];
-  const inCopies = newestCopies(root).flatMap((copy) =>
-    foldersIn(copy).flatMap((folder) => filesBelow(folder, originOf(copy, UNKNOWN))),
-  );
   return [
     ...places.flatMap((place) => filesBelow(place, UNKNOWN)),
     ...[...tops, ...shardsIn(root)].flatMap((directory) => filesIn(directory, UNKNOWN)),
-    ...inCopies,
   ].filter(followsLiveCopy);
+}
+
+/** The log files in the subdirectories of a copy. */
+export function filesNestedIn(copy: Listing): OutsideFile[] {
+  const origin = originOf(copy, UNKNOWN);
+  return foldersIn(copy)
+    .flatMap((folder) => filesBelow(folder, origin))
+    .filter(({ segment, baseOffset }) => segment === origin.segment && baseOffset !== null);
 }
 
 function filesBelow(directory: Listing, outer: Origin): OutsideFile[] {
@@ -80,27 +82,12 @@ function otherDataIn(directory: Listing, ...except: readonly string[]): Listing[
   return dataIn(directory, skipped);
 }
 
-/** The newest segment directory of each range, which is the one that may be active. */
-export function newestCopies(root: Listing): Listing[] {
-  return [root, ...shardsIn(root)].flatMap((directory) => {
-    const newest = new Map<string, { readonly segment: bigint; readonly name: string }>();
-    for (const { name } of directory.entries) {
-      const id = parseSegmentName(name);
-      if (!id) continue;
-      const previous = newest.get(rangeKey(id));
-      if (!previous || id.segment > previous.segment)
-        newest.set(rangeKey(id), { segment: id.segment, name });
-    }
-    return [...newest.values()].map(({ name }) => directory.child(name));
-  });
-}
-
 /** The segment directories of a log directory and its shards. */
 export function liveCopies(root: Listing): Listing[] {
   return [root, ...shardsIn(root)].flatMap(segmentsIn).filter(({ name }) => !isShardName(name));
 }
 
-export function shardsIn(root: Listing): Listing[] {
+function shardsIn(root: Listing): Listing[] {
   return root.entries.filter(({ name }) => isShardName(name)).map(({ name }) => root.child(name));
 }
 

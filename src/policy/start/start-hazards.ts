@@ -1,5 +1,5 @@
 /* Why a node would lose data or fail on its volume, although no copy shows a fault. Each hazard withholds the start. */
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { containsPath } from '../../basics/paths.js';
 import { listOrCount } from '../../basics/counting.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
@@ -16,6 +16,15 @@ export interface UnreadLog {
   /** The segment after which its directory is named, if any. */
   readonly segment: string | null;
   readonly baseOffset: bigint;
+}
+
+/** A log file in a subdirectory of an active segment's copy, while no replica has one in its place. */
+export interface NestedLog {
+  readonly node: string;
+  readonly segment: string;
+  readonly copy: string;
+  /** Relative to `copy`. */
+  readonly file: string;
 }
 
 /** Where a range continues after a start. */
@@ -49,18 +58,21 @@ type Volume = Pick<
 export interface HazardFacts {
   readonly volumes: readonly Volume[];
   readonly rangeEnds: readonly RangeEnd[];
+  readonly nestedLogs: readonly NestedLog[];
   /** The directories that the orphan sweep deletes. */
   readonly folders: readonly FoundFolder[];
 }
 
 /** Lists the hazards, worst first. A read-only volume is none, because operators mount volumes that way for a diagnosis. */
-export function startHazards({ volumes, rangeEnds, folders }: HazardFacts): StartHazard[] {
+export function startHazards(facts: HazardFacts): StartHazard[] {
+  const { volumes, rangeEnds, nestedLogs, folders } = facts;
   const full = volumes.filter(({ capacity }) => capacity === 'full');
   // Markers and sidecars have no records, so the sweep may take them.
   const swept = folders.filter(({ hasOtherContents }) => hasOtherContents);
   return [
     ...volumes.flatMap(movedLogDirectory),
     ...volumes.flatMap((volume) => movedLogs(volume, rangeEnds)),
+    ...nestedLogs.map(nestedLog),
     ...swept.map(({ node, path }): StartHazard => ({ kind: 'swept_folder', node, path })),
     ...full.map(({ node }): StartHazard => ({ kind: 'full_volume', node })),
   ];
@@ -100,6 +112,11 @@ function movedLogs(volume: Volume, rangeEnds: readonly RangeEnd[]): StartHazard[
   });
 }
 
+function nestedLog({ node, segment, copy, file }: NestedLog): StartHazard {
+  const [path, destination] = [join(copy, file), join(copy, basename(file))];
+  return { kind: 'moved_log', node, path, segments: [segment], destination };
+}
+
 /** Placeholders or a truncation would give up records that the moved file may have. */
 export function awaitsMovedLog(segment: string, hazards: readonly StartHazard[]): boolean {
   return hazards.some((hazard) => hazard.kind === 'moved_log' && hazard.segments.includes(segment));
@@ -110,7 +127,7 @@ export function describeHazard(hazard: StartHazard): string {
   const { node } = hazard;
   switch (hazard.kind) {
     case 'moved_log_directory':
-      return `The log directory of ${node} is empty, although ${hazard.path} has copies. Move the copies back. ${DATA_LOSS}only if they are obsolete, move ${hazard.path} off the volume instead`;
+      return `The log directory of ${node} is empty, although ${hazard.path} has copies. Move the copies back into the log directory. ${DATA_LOSS}only if they are obsolete, move ${hazard.path} off the volume instead`;
     case 'moved_log':
       return `On ${node}, ${hazard.path} may have records of ${oneOf(hazard.segments)}, whose offsets would be reused. Check them with malachi dump. With the node stopped, move the file to ${hazard.destination}. ${DATA_LOSS}only if they are obsolete, move the file off the volume instead`;
     case 'swept_folder':

@@ -13,6 +13,7 @@ interface Result {
   readonly status: number;
   readonly next: readonly { readonly command: string }[];
   readonly steps: readonly {
+    readonly kind: string;
     readonly commands: readonly string[];
     readonly choices?: readonly { readonly commands: readonly string[] }[];
   }[];
@@ -103,16 +104,16 @@ describe.each(['local', 'remote'])('with %s volumes', (access) => {
   });
 
   test.each([[[]], [['n1', 'n3']], [HOSTS]])(
-    'warns about folders with segment names while %j run',
+    'reports folders with segment names while %j run',
     (running: string[]) => {
       const { change, diagnose, json, start } = cluster('healthy', access);
       change('n2', 'mkdir notes-r0-s0 saved-r0-s0 && echo text >notes-r0-s0/notes.txt');
       change('n2', 'cp -a orders-r0-s0 saved-r0-s0/');
       if (running.length > 0) start(running);
 
-      const { status, unlisted_folders: folders } = json();
-      // A stopped node beside serving peers is a finding of its own.
-      expect(status).toBe(running.length === 2 ? 1 : 0);
+      const { status, steps, unlisted_folders: folders } = json();
+      expect(status).toBe(1);
+      expect(steps.map(({ kind }) => kind)).toEqual(['look', 'diagnose']);
       expect(folders).toEqual(
         ['notes-r0-s0', 'saved-r0-s0'].map((name) => ({
           node: 'malachi@malachi2',
@@ -122,6 +123,9 @@ describe.each(['local', 'remote'])('with %s volumes', (access) => {
       expect(diagnose().text).toMatch(
         /^(?!Healthy).*sweep will delete \S*notes-r0-s0 .*saved-r0-s0/,
       );
+
+      change('n2', 'mv notes-r0-s0 saved-r0-s0 ..');
+      expect(diagnose().text).toMatch(running.length === 2 ? /^Wait: .* failover/ : /^Healthy/);
     },
   );
 

@@ -20,6 +20,6 @@ test.each<[contents: string, kind: Unlisted | null, isReported: boolean, warns: 
   (contents, kind, isReported, warns) => {
     const found = { ...FOLDER, segment: 't-r0-s0', hasOtherContents: contents === 'other files' };
     const reported = new Set(isReported ? [found.segment] : []);
-    expect(foldersToWarnAbout([found], () => kind, reported)).toEqual(warns ? [FOLDER] : []);
+    expect(foldersToWarnAbout([found], () => kind, reported)).toEqual(warns ? [found] : []);
   },
 );
