@@ -13,7 +13,7 @@ import {
   filesOutsideCopies,
   liveCopies,
 } from '../../policy/naming/outside-files.js';
-import type { UnreadLog } from '../../policy/start/start-hazards.js';
+import type { UnreadLog } from '../../policy/start/assess-volumes.js';
 import { hasLogName, listingOf } from './find-volumes.js';
 
 interface FirstFrame {

@@ -59,7 +59,7 @@ import type { FilelessSegment } from './observations.js';
 import { shouldOmitMetadata } from './own-state-findings.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import type { StartHazard } from '../../policy/start/start-hazards.js';
-import { hazardsIn, sweptFolders } from './hazard-findings.js';
+import { hazardFields, hazardsIn } from './hazard-findings.js';
 import { hiddenByPrivileges, situationOf } from '../../policy/rejoin/situation.js';
 import { rejoinSteps } from '../../policy/runbook/rejoin-steps.js';
 import { badMarkersIn, segmentFindings, withSoleFaults } from './segment-findings.js';
@@ -187,35 +187,25 @@ export function conclude(
   examination: Examination,
 ): Diagnosis {
   const { without = [] } = request;
-  const { snapshot, cluster, lagging, failingOver, notKnown } = examination;
+  const { snapshot, cluster, lagging, failingOver, notKnown, review } = examination;
   const { assumedRunning, newerThanMetadata, backupRecords, earlierBackups } = examination;
-  const { staleness } = examination.review;
-  const { comparison, repairPreviews, running } = cluster;
+  const { comparison, repairPreviews: previews, placement, running } = cluster;
   const hazards = hazardsIn(examination);
   const findings = segmentFindings(request, examination, hazards);
   const { segments, leftovers, reusableLeftovers, wrongSizes, rejoin } = findings;
-  const fileless = [...cluster.placement.fileless, ...examination.hidden.fileless];
+  const fileless = [...placement.fileless, ...examination.hidden.fileless];
   const errors = errorsOf(request, examination);
   const total = countSegments(request, comparison);
   const sizeOnly = request.unread?.sizeOnly ?? null;
-  const ends = { previews: repairPreviews, onDisk: cluster.placement.onDisk, staleness };
+  const ends = { previews, onDisk: placement.onDisk, staleness: review.staleness };
   const consumerGroups = consumerGaps(snapshot, ends, request.segments);
-  const known = stepInputs(disk, request, examination, {
-    segments,
-    errors,
-    consumerGroups,
-    hazards,
-  });
-  const inputs = withFaults(known, segments, examination);
+  const found = { segments, errors, consumerGroups, hazards };
+  const inputs = withFaults(stepInputs(disk, request, examination, found), segments, examination);
   const steps = rejoin ? rejoinSteps(rejoin, inputs) : recoverySteps(segments, inputs);
   const start =
     examination.start && offeredBan(steps) ? forbidStart(examination.start) : examination.start;
   const reported = asReported(segments, inputs, examination, rejoin !== null);
   const reportedNames = new Set(segments.map(({ segment }) => segment));
-  const unlistedFolders = sweptFolders(examination, reportedNames).map(({ node, path }) => ({
-    node,
-    path,
-  }));
   return unlessLocked({
     nodes: [...cluster.nodes.keys()],
     directory: disk.realPath('.'),
@@ -237,8 +227,7 @@ export function conclude(
     ...leftoverFields(leftovers, inputs),
     ...expiryFindings([...inputs.expiries]),
     ...(reusableLeftovers.length > 0 && { reusableLeftovers }),
-    ...(unlistedFolders.length > 0 && { unlistedFolders }),
-    ...(hazards.length > 0 && { hazards }),
+    ...hazardFields(examination, hazards, reportedNames),
     ...(isMetadataOutdated(inputs) && { hasOutdatedMetadata: true }),
     ...(earlierBackups.length > 0 && { earlierBackups }),
     ...clusterNotices(segments, snapshot, cluster.rangeGaps, start, request.segments),

@@ -28,12 +28,21 @@ function rangeEndsIn({ snapshot, cluster: { placement } }: Examination): RangeEn
   return snapshot ? rangeEndsOf(snapshot, new Map([...fileless, ...placement.onDisk])) : [];
 }
 
-/**
- * The directories without log files that the orphan sweep deletes.
- *
- * @param reported the segments that the diagnosis reports in another way.
- */
-export function sweptFolders(
+/** @param reported the segments that the diagnosis reports in another way. */
+export function hazardFields(
+  examination: Examination,
+  hazards: readonly StartHazard[],
+  reported: ReadonlySet<string>,
+) {
+  const folders = sweptFolders(examination, reported).map(({ node, path }) => ({ node, path }));
+  return {
+    ...(folders.length > 0 && { unlistedFolders: folders }),
+    ...(hazards.length > 0 && { hazards }),
+  };
+}
+
+/** The directories without log files that the orphan sweep deletes. */
+function sweptFolders(
   { snapshot, cluster, review, opened }: Examination,
   reported: ReadonlySet<string>,
 ): FoundFolder[] {

@@ -2,7 +2,6 @@
 import { join } from 'node:path';
 import { InvalidInputError } from '../../errors.js';
 import type { LogFacts } from './boot-checks.js';
-import type { UnreadLog } from './start-hazards.js';
 import { isLogDirectoryName } from '../../format/layout/volume-names.js';
 
 export interface Owner {
@@ -12,6 +11,14 @@ export interface Owner {
 
 export interface Mode extends Owner {
   readonly permissions: number;
+}
+
+/** A log file with records that is stored outside the node's copies. */
+export interface UnreadLog {
+  readonly path: string;
+  /** The segment after which its directory is named, if any. */
+  readonly segment: string | null;
+  readonly baseOffset: bigint;
 }
 
 export interface VolumeFacts extends LogFacts {

@@ -8,15 +8,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { fileStem, LOG_SUFFIX, rangeKey } from '../../format/layout/names.js';
 import { successorOf } from '../metadata/check-seal.js';
 import type { FoundFolder } from '../metadata/unlisted-folders.js';
-import type { NodeVolume } from './assess-volumes.js';
-
-/** A log file with records that is stored outside the node's copies. */
-export interface UnreadLog {
-  readonly path: string;
-  /** The segment after which its directory is named, if any. */
-  readonly segment: string | null;
-  readonly baseOffset: bigint;
-}
+import type { NodeVolume, UnreadLog } from './assess-volumes.js';
 
 /** A log file in a subdirectory of an active segment's copy, while no replica has one in its place. */
 export interface NestedLog {

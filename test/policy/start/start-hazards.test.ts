@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import type { ListedSegment } from '../../../src/control-plane/listed-segment.js';
 import { rangeKey } from '../../../src/format/layout/names.js';
+import type { UnreadLog } from '../../../src/policy/start/assess-volumes.js';
 import {
   rangeEndsOf,
   startHazards,
   type HazardFacts,
   type RangeEnd,
-  type UnreadLog,
 } from '../../../src/policy/start/start-hazards.js';
 
 const VOLUME = { node: 'n1', root: 'log', hasShards: false, capacity: 'writable' } as const;
