@@ -37,12 +37,22 @@ function renderSuite(cases: readonly TestCase[], suite: string): string {
 
 function caseElement(report: TestCase): string {
   const start = `    <testcase classname="malachi" name="${escapeXml(report.name)}" time="${seconds(report.elapsedMs)}"`;
-  if (report.status === 'passed' || report.status === 'updated') return `${start}/>\n`;
+  const children = [...failureElements(report), ...warningElements(report)];
+  if (children.length === 0) return `${start}/>\n`;
+  return `${start}>\n${children.map((child) => `      ${child}\n`).join('')}    </testcase>\n`;
+}
+
+function failureElements(report: TestCase): string[] {
+  if (report.status === 'passed' || report.status === 'updated') return [];
   const lines = [...(report.error ? [report.error.message] : []), ...failureLines(report)];
   const element = report.status === 'failed' ? 'failure' : 'error';
   const message = escapeXml(itemAt(lines, 0));
   const text = escapeXml(lines.join('\n'));
-  return `${start}>\n      <${element} message="${message}">${text}</${element}>\n    </testcase>\n`;
+  return [`<${element} message="${message}">${text}</${element}>`];
+}
+
+function warningElements({ warning }: TestCase): string[] {
+  return warning === undefined ? [] : [`<system-err>warning: ${escapeXml(warning)}</system-err>`];
 }
 
 function seconds(milliseconds: number): string {

@@ -61,7 +61,7 @@ export const checkCommand: CommandSpec<typeof OPTIONS> = {
   exitCodes: {
     0: 'every case passed or was updated',
     1: 'a case failed',
-    2: 'a case is invalid, a link is broken, or a directory or filter has no case',
+    2: 'a case is invalid or has a Git LFS pointer, a link is broken, or a directory or filter has no case',
     3: 'a case could not be run, or crashed',
     4: 'the --junit path is taken by another file',
   },

@@ -1,9 +1,11 @@
 /* Examines the files that a case reads. */
-import { basename, isAbsolute, join, resolve, sep } from 'node:path';
+import { basename, dirname, isAbsolute, join, resolve, sep } from 'node:path';
+import { parseJson } from '../../control-plane/json-node.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists, realDirectory } from '../../disk/durable.js';
 import { isLockName } from '../../disk/lock.js';
-import { isStorageError, orNull } from '../../errors.js';
+import { readText } from '../../engine/cluster/metadata.js';
+import { isExpected, isStorageError, orNull } from '../../errors.js';
 import {
   FORMAT_MARKER,
   isSegmentName,
@@ -24,13 +26,54 @@ export function isFileOfCase(disk: Disk, directory: string, path: string): boole
 }
 
 /**
+ * The paths that a case may read: its directory, the paths that it names, and those in its cluster file.
+ *
+ * @param clusterFile the caller's `MALACHI_CLUSTER`.
+ */
+export function inputPaths(
+  disk: Disk,
+  directory: string,
+  { args, copy }: CheckCase,
+  clusterFile = '',
+): string[] {
+  const words = args.flatMap((word) => word.split('='));
+  const clusterFiles = [
+    ...words.filter((_, index) => words[index - 1] === '--cluster'),
+    ...(isFileOfCase(disk, directory, clusterFile) ? [clusterFile] : []),
+  ].map((path) => resolve(directory, path));
+
+  return [
+    resolve(directory),
+    ...pathsAmong([...args.slice(1), ...copy], directory),
+    ...clusterFiles.flatMap((path) => pathsAmong(stringsOfFile(disk, path), dirname(path))),
+  ];
+}
+
+/** Any word may be a path, and so may each part of `--node NAME=DIR`. */
+function pathsAmong(words: readonly string[], directory: string): string[] {
+  const parts = words.flatMap((word) => word.split('=')).filter((part) => part !== '');
+  return parts.map((part) => resolve(directory, part));
+}
+
+/** The string values of a JSON file. The command of the case reports an invalid file. */
+function stringsOfFile(disk: Disk, path: string): string[] {
+  const stringsIn = (value: unknown): string[] => {
+    if (typeof value === 'string') return [value];
+    return typeof value === 'object' && value !== null
+      ? Object.values(value).flatMap(stringsIn)
+      : [];
+  };
+  const read = () => parseJson(path, readText(disk, path)).value;
+  return stringsIn(orNull(read, isExpected));
+}
+
+/**
  * Whether a case has log directories, but no log file in its own directory or in any path that it
  * names. A case without log directories may read inventories or other hosts.
  */
 export function lacksLogFiles(disk: Disk, directory: string, { args, copy }: CheckCase): boolean {
   if (COMMANDS_WITHOUT_LOGS.some((command) => command === args[0])) return false;
-  const words = [...args.slice(1).flatMap((word) => word.split('=')), ...copy];
-  const named = words.filter((word) => word !== '').map((word) => resolve(directory, word));
+  const named = pathsAmong([...args.slice(1), ...copy], directory);
   const isDirectory = (path: string): boolean =>
     orNull(() => realDirectory(disk, path), isStorageError) !== null;
   const data = [

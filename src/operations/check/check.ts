@@ -17,8 +17,9 @@ import { monotonicMs } from '../../engine/runtime/monotonic.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import { withProgress, type Progress } from '../../engine/runtime/progress.js';
 import { parseCase, readCase, type CheckCase } from './case-file.js';
-import { lacksLogFiles } from './case-inputs.js';
+import { inputPaths, lacksLogFiles } from './case-inputs.js';
 import { CASE_FILE, findCases, type FoundCase } from './find-cases.js';
+import { rejectLfsPointers } from './lfs-pointers.js';
 import { UnfinishedRunError, runCase, type CaseRun, type CheckTools } from './run-case.js';
 
 export interface CaseReport extends Partial<CaseRun> {
@@ -109,7 +110,7 @@ async function runOne(tools: CheckTools, place: FoundCase, update: boolean): Pro
   const startMs = monotonicMs();
   const elapsedMs = (): number => Math.round(monotonicMs() - startMs);
   try {
-    const checkCase = readCase(tools.disk, join(directory, CASE_FILE), tools.writesOf);
+    const checkCase = readFetchedCase(tools, directory);
     const lacksLogs = lacksLogFiles(tools.disk, directory, checkCase);
     const run = await runCase(tools, place, checkCase);
     const report = {
@@ -132,6 +133,18 @@ async function runOne(tools: CheckTools, place: FoundCase, update: boolean): Pro
       ...(error instanceof UnfinishedRunError && { stderr: error.stderr }),
     };
   }
+}
+
+/** @throws InvalidInputError if the case is invalid, or if it or one of its inputs is a Git LFS pointer. */
+function readFetchedCase(
+  { disk, writesOf, clusterFile }: CheckTools,
+  directory: string,
+): CheckCase {
+  const path = join(directory, CASE_FILE);
+  rejectLfsPointers(disk, [path]);
+  const checkCase = readCase(disk, path, writesOf);
+  rejectLfsPointers(disk, inputPaths(disk, directory, checkCase, clusterFile));
+  return checkCase;
 }
 
 /** Some times in the output have whole seconds, and must differ between the two runs. */

@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { malachi } from '../../helpers/cli/cli.js';
@@ -33,4 +33,13 @@ test('keeps the value of an unknown option out of the JUnit report', () => {
   expect(malachi(['check', '.', '--junit', report, '--pasword=secret']).status).toBe(2);
   expect(readFileSync(report, 'utf8')).toContain('--pasword');
   expect(readFileSync(report, 'utf8')).not.toContain('secret');
+});
+
+test('warns in the JUnit report about a case without log files', () => {
+  const directory = tempDirectory();
+  mkdirSync(join(directory, 'orders-r0-s0'));
+  writeFileSync(join(directory, 'case.json'), JSON.stringify({ args: ['--version'], exit: 0 }));
+  const report = join(tempDirectory(), 'junit.xml');
+  expect(malachi(['check', directory, '--junit', report]).status).toBe(0);
+  expect(readFileSync(report, 'utf8')).toContain('<system-err>warning: the case has no log file');
 });
