@@ -64,6 +64,14 @@ export class Context {
     for (const code of codes) if (code > this.#exitCode) this.#exitCode = code;
   }
 
+  /**
+   * Ends a scan whose reader has closed the pipe. The rest was not examined, so exit code 0 would be a false all-clear.
+   * A finding keeps its exit code.
+   */
+  markUnfinished(): void {
+    if (this.#exitCode === 0) this.raise(3);
+  }
+
   get exitCode(): ExitCode {
     return this.#exitCode;
   }

@@ -56,6 +56,7 @@ interface StreamLayout<Item, End> {
   readonly list: string;
   readonly page: (view: RunView) => Promise<Page<Item, End>>;
   readonly isShown?: (item: Item) => boolean;
+  /** Raised at once, so that a finding counts even if the reader closes the pipe before the summary. */
   readonly exitCodes?: (item: Item) => readonly ExitCode[];
 }
 
@@ -97,7 +98,9 @@ export async function printResult<End>(
   sink: ResultSink = context.output,
 ): Promise<End | null> {
   const form = options.json ? context.call.name : await viewOf(context, options, process.stdout);
-  return result({ sink, form, raise: (codes) => context.raise(...codes) });
+  const end = await result({ sink, form, raise: (codes) => context.raise(...codes) });
+  if (end === null) context.markUnfinished();
+  return end;
 }
 
 export async function viewOf(

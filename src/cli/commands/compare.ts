@@ -108,6 +108,7 @@ async function printComparison(
     },
     isShown: (segment) =>
       !onlyFindings || segment.notSupplied.length + segment.stray.length > 0 || !isSound(segment),
+    exitCodes: (segment) => [isSound(segment) && segment.notSupplied.length === 0 ? 0 : 1],
   });
   const end = await printResult(context, options, result);
   if (!end) return;

@@ -148,7 +148,7 @@ async function writeRecords(context: Context, options: Options, sink: ResultSink
       reportProblems(context, part.copy.errors);
     }
     if (part.kind === 'node_end') reportProblems(context, part.errors);
-    if (sink.readerGone) return;
+    if (sink.readerGone) return context.markUnfinished();
   }
   await writer.write(page.end());
   await writer.flush();

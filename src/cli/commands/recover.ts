@@ -65,7 +65,7 @@ export const recoverCommand: CommandSpec<typeof OPTIONS> = {
 };
 
 async function runRecover(context: Context, options: Options, paths: string[]): Promise<void> {
-  const { recoverStream } = await import('../../operations/recover/recover.js');
+  const { isDue, recoverStream } = await import('../../operations/recover/recover.js');
   const { RecoveryPage } = await import('../../output/pages/recover.js');
   const currentRun = startRun(context, options.cluster, { paths });
   const request = {
@@ -97,6 +97,10 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
             ),
           isShown: ({ outcome, begun }) =>
             !options.onlyFindings || outcome !== 'none' || begun !== null,
+          exitCodes: (file) => [
+            file.outcome === 'refused' ? 4 : 0,
+            file.outcome === 'preserved' || (!isApplied && isDue(file)) ? 1 : 0,
+          ],
         },
       ),
     changes: ({ summary }) => summary.due,
@@ -105,9 +109,6 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
         records > 0 ? `DATA LOSS: ${count(records, 'intact record')} will be discarded.\n` : '';
       return `${ONLY_STOPPED_NODES}\n${loss}Recover ${count(files, 'file')} (${describeBackup(options)})?`;
     },
-    exitCodes: ({ summary }) => [
-      summary.refused > 0 ? 4 : 0,
-      summary.preserved + summary.gaps > 0 ? 1 : 0,
-    ],
+    exitCodes: ({ summary }) => [summary.gaps > 0 ? 1 : 0],
   });
 }

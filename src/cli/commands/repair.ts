@@ -1,7 +1,12 @@
 import { ONLY_STOPPED_NODES } from '../../basics/stop-advice.js';
 import type { DonorArchives } from '../../engine/donors/donor-archives.js';
 import { InvalidInputError } from '../../errors.js';
-import { countCopies, exitCodesOf, countRepaired } from '../../operations/repair/repair-result.js';
+import {
+  countCopies,
+  exitCodesOf,
+  countRepaired,
+  hasRepairs,
+} from '../../operations/repair/repair-result.js';
 import { count } from '../../output/words.js';
 import { streamedResult } from '../print-result.js';
 import { listenerFor } from '../change-warnings.js';
@@ -180,7 +185,10 @@ async function repairWith(
         head: { applied: writes(apply) },
         list: 'segments',
         page: (view) => Promise.resolve(new RepairPage({ ...view, applied: writes(apply) })),
-        exitCodes: exitCodesOf,
+        exitCodes: (segment) => [
+          ...exitCodesOf(segment),
+          !writes(apply) && hasRepairs(segment) ? 1 : 0,
+        ],
       }),
     changes: ({ summary }) => countRepaired(summary),
     question: (copies, { summary }) => {

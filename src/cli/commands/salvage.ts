@@ -86,10 +86,10 @@ async function runSalvage(context: Context, options: Options, path: string): Pro
   const toStdout = out === '-';
   checkOptions(options);
   const result = await writeRecords(context, options, resolveSalvageInput(disk, path, options));
-  if (!result) return;
   if (hasSalvageFinding(result, options) || (result.gaps.length > 0 && options.to === null)) {
     context.raise(1);
   }
+  if (output.readerGone) return context.markUnfinished();
 
   if (toStdout) {
     const style = await context.style({ color: false });
@@ -120,12 +120,11 @@ function checkOptions({ out, json, format, from, to }: Options): void {
   }
 }
 
-/** @returns `null` if the reader closed the pipe early. */
 async function writeRecords(
   context: Context,
   options: Options,
   input: SalvageInput,
-): Promise<Salvage | null> {
+): Promise<Salvage> {
   const { checkOutputPlace, logRootsAbove } =
     await import('../../engine/output-files/output-place.js');
   const { salvage } = await import('../../operations/salvage/salvage.js');

@@ -144,7 +144,8 @@ function addToSummary(
   if (isDue(report)) summary.due++;
 }
 
-function isDue({ outcome, begun }: RecoveredFileReport): boolean {
+/** Whether the file needs a change, or the removal of an obsolete intent marker. */
+export function isDue({ outcome, begun }: RecoveredFileReport): boolean {
   return outcome === 'discarded' || outcome === 'extended' || begun !== null;
 }
 

@@ -93,6 +93,11 @@ export function countRepaired({ mended, healed, spliced, filled }: RepairEnd['su
   return mended + healed + spliced + filled;
 }
 
+export function hasRepairs({ copies }: RepairedSegment): boolean {
+  const outcomes = copies.map(({ outcome }) => outcome);
+  return countRepaired(countsOf(REPAIR_OUTCOMES, outcomes)) > 0;
+}
+
 export function countCopies(summary: RepairEnd['summary']): number {
   return Object.values(summary).reduce((sum, copies) => sum + copies, 0);
 }

@@ -57,8 +57,8 @@ export interface Salvage extends SalvageFindings {
 
 /**
  * Writes the intact records of a log to a sink.
+ * If the sink closes early, the findings are still complete, but the counts of written records are not.
  *
- * @returns `null` if the sink closed early.
  * @throws StorageError if the only input file is unreadable, or `ECHANGED` on a concurrent write.
  */
 export async function salvage(
@@ -67,7 +67,7 @@ export async function salvage(
   { range, includeOutOfSequence, healBits, progress }: SalvageRequest,
   writer: SpanWriter,
   sink: SalvageSink,
-): Promise<Salvage | null> {
+): Promise<Salvage> {
   const view = withPaddedBackups(disk);
   const total = sumOf(inputs, (file) => sizeOf(view, file));
   const files = inputs.map((file) => new SalvagedFile(view, file));
@@ -101,10 +101,9 @@ export async function salvage(
     const selection = keptFrames(runs, base);
     const choice = { runs, kept: selection, range, keepAll: includeOutOfSequence };
     const share = fileBytes / Math.max(1, runs.bytes());
-    const isWritten = await writeFrames(files, choice, ledger, writer, sink, (passedBytes) => {
+    await writeFrames(files, choice, ledger, writer, sink, (passedBytes) => {
       reach((fileBytes + passedBytes * share) / 2);
     });
-    if (!isWritten) return null;
     reach(total);
     const findings = ledger.findings(includeOutOfSequence);
     const { firstOffset } = findings;
@@ -235,7 +234,7 @@ function* healBatches(
 /** The output destination. `write` applies backpressure. */
 interface SalvageSink {
   write(bytes: Uint8Array): void | Promise<void>;
-  /** The reader has closed, so the salvage can stop. */
+  /** The reader has closed, so nothing more is written. */
   readonly isGone: boolean;
 }
 
@@ -254,7 +253,6 @@ const READ_AHEAD_BYTES = 1024 * 1024;
  * Writes the selected frames in file order, and records written and skipped frames in the ledger.
  *
  * @param reach receives the number of bytes processed.
- * @returns false if the sink closed early.
  */
 async function writeFrames(
   files: readonly SalvagedFile[],
@@ -263,21 +261,21 @@ async function writeFrames(
   writer: SpanWriter,
   sink: SalvageSink,
   reach: (position: number) => void,
-): Promise<boolean> {
+): Promise<void> {
   const parts = partsOf(choice);
   let next = parts.next();
   for (const [at, file] of files.entries()) {
     if (next.done === true) break;
     if (next.value.run.file !== at) continue;
-    const isWritten = await file.read(async (view) => {
+    await file.read(async (view) => {
       const source = new BufferedSource(view, READ_AHEAD_BYTES);
       for (; next.done !== true && next.value.run.file === at; next = parts.next()) {
         const { run, part, bytesBefore } = next.value;
         recordInLedger(source, run, part, files.length > 1 ? file.path : null, ledger);
-        if (part.reason !== null && !choice.keepAll) continue;
+        if (sink.isGone || (part.reason !== null && !choice.keepAll)) continue;
         for (const { source: memory, span } of spansOf(source, run, part)) {
           const bytes = await writeSpan(writer(memory, span, view, file.format.name), sink);
-          if (bytes === null) return false;
+          if (bytes === null) break;
           ledger.addWritten(
             span.first,
             span.last,
@@ -286,11 +284,8 @@ async function writeFrames(
           reach(bytesBefore + span.end - run.position);
         }
       }
-      return true;
     });
-    if (!isWritten) return false;
   }
-  return true;
 }
 
 interface Step {

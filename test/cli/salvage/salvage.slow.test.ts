@@ -237,11 +237,11 @@ describe('piped output', () => {
     expect(Number(stdout)).toBe((RECORDS - 1) * frameAt(0, 'v'.repeat(100)).length);
   });
 
-  test('exits quietly when the reader closes the pipe', () => {
+  test('keeps its finding, and is quiet, when the reader closes the pipe', () => {
     const script =
       '"$0" "$1" salvage "$2" --out - --format ndjson | head -n 1; echo "${PIPESTATUS[0]}"';
     const { stdout, stderr } = shell(script, large());
-    expect(stdout).toMatch(/^\{"offset":0,.*\}\n0\n$/);
+    expect(stdout).toMatch(/^\{"offset":0,.*\}\n1\n$/);
     expect(stderr).toBe('');
   });
 

@@ -46,7 +46,6 @@ export async function salvage(
     },
     { write: (piece) => void written.push(piece), isGone: false },
   );
-  if (findings === null) throw new Error('the sink had enough');
   const offsets = frames.map(({ offset }) => Number(offset));
   return { offsets, frames, log: Buffer.concat(written), findings };
 }
