@@ -71,3 +71,14 @@ export function copyName({
 }: Readonly<Record<'segment' | 'replica', string>>): string {
   return `${segment}/${replica}`;
 }
+
+type NamedCopy = Parameters<typeof copyName>[0];
+
+/** The copies that are not among `others`. */
+export function exceptCopies<T extends NamedCopy>(
+  copies: readonly T[],
+  others: readonly NamedCopy[],
+): T[] {
+  const names = new Set(others.map(copyName));
+  return copies.filter((copy) => !names.has(copyName(copy)));
+}

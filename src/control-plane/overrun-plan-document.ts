@@ -59,6 +59,28 @@ export interface SealContext {
   readonly replicaSet?: readonly string[];
 }
 
+type SavedCopy = Pick<PlannedAction, 'replica' | 'segment'>;
+
+/** A copy or, without a replica, a segment that was not compared with a seal. */
+export interface SavedSkip {
+  readonly segment: string;
+  readonly replica: string | null;
+  readonly reason: string;
+}
+
+/** A segment for which no copy that was read has the sealed size. */
+interface SavedUnreached {
+  readonly segment: string;
+  readonly length: bigint;
+  readonly byteSize: bigint;
+  readonly best: {
+    readonly replica: string;
+    readonly records: bigint | null;
+    readonly bytes: bigint | null;
+  } | null;
+  readonly unknown: readonly string[];
+}
+
 /** The parts of a saved plan that `settle` needs. */
 export interface SavedOverrunPlan {
   readonly batchSize: bigint;
@@ -72,17 +94,34 @@ export interface SavedOverrunPlan {
   /** The nodes of the metadata. Empty in plans from earlier releases. */
   readonly nodes: readonly string[];
   readonly refused: readonly SavedRefusal[];
-  readonly fencedFollowers: readonly Pick<PlannedAction, 'replica' | 'segment'>[];
+  readonly fencedFollowers: readonly SavedCopy[];
   readonly exceededSeals: readonly string[];
   readonly undecidedSeals: readonly UndecidedSeal[];
-  readonly unverifiedCopies: readonly Pick<PlannedAction, 'replica' | 'segment'>[];
-  readonly hiddenOverruns?: readonly Pick<PlannedAction, 'replica' | 'segment'>[];
+  readonly unverifiedCopies: readonly SavedCopy[];
+  readonly hiddenOverruns?: readonly SavedCopy[];
   /** Every unsettled copy, including this batch. Absent in plans from earlier releases. */
   readonly overruns?: readonly SavedOverrun[];
   /** Total number of unsettled copies, including this batch. */
   readonly unsettled: bigint;
   /** Number of unsettled copies outside this batch. */
   readonly remaining: bigint;
+  /** Number of copies compared with their seal. */
+  readonly measured: number | null;
+  readonly skipped: readonly SavedSkip[];
+  readonly leftovers: readonly string[];
+  /** Number of overruns that no batch covers. */
+  readonly skippedOverruns: number;
+  /** Those overruns. Absent if there are none, and in batches from before 0.14.0. */
+  readonly skippedOverrunCopies?: readonly SavedOverrun[];
+  /** The segments of `--segment`. Absent without that option, and in batches from before 0.14.0. */
+  readonly selectedSegments?: readonly string[];
+  /** The segments that the metadata lists as active, although a later segment is on disk. */
+  readonly rolledSegments: readonly string[];
+  readonly missingNodes: readonly string[];
+  readonly short: readonly (SavedCopy & Pick<PlannedAction, 'recordedBytes'>)[];
+  readonly orphanedFences: readonly SavedCopy[];
+  readonly unreached: readonly SavedUnreached[];
+  readonly errors: readonly Readonly<Record<'path' | 'code' | 'message', string>>[];
 }
 
 /**
@@ -106,6 +145,8 @@ export function parseOverrunPlan({ name, text }: SourceText): SavedOverrunPlan {
     root.has(key) ? [...root.field(key).elements('an array')] : [];
   const copies = (key: string) =>
     list(key).map((node) => readCopy(node.object('a copy, an object')));
+  const segments = (key: string) => list(key).map((node) => node.text("a segment's name"));
+  const amount = (key: string) => Number(root.field(key).u64());
   const remaining = root.field('remaining').u64();
   return {
     batchSize: batchSize.u64(),
@@ -121,12 +162,61 @@ export function parseOverrunPlan({ name, text }: SourceText): SavedOverrunPlan {
     isLast: root.field('is_last').value === true || remaining === 0n,
     nodes: list('nodes').map((node) => node.text('the name of a node')),
     refused: list('refused').map(readRefusal),
-    exceededSeals: list('exceeded_seals').map((node) => node.text("a segment's name")),
+    exceededSeals: segments('exceeded_seals'),
     undecidedSeals: list('undecided_seals').map(readUndecidedSeal),
     unverifiedCopies: copies('unverified_copies'),
     fencedFollowers: copies('fenced_followers'),
     ...(root.has('hidden_overruns') && { hiddenOverruns: copies('hidden_overruns') }),
     ...(root.has('overruns') && { overruns: list('overruns').map(readOverrun) }),
+    measured: root.has('measured') ? amount('measured') : null,
+    skipped: list('skipped').map(readSkip),
+    leftovers: segments('leftovers'),
+    skippedOverruns: root.has('skipped_overruns') ? amount('skipped_overruns') : 0,
+    ...(root.has('skipped_overrun_copies') && {
+      skippedOverrunCopies: list('skipped_overrun_copies').map(readOverrun),
+    }),
+    ...(root.has('selected_segments') && { selectedSegments: segments('selected_segments') }),
+    rolledSegments: segments('rolled_segments'),
+    missingNodes: list('missing_nodes').map((node) => node.text('the name of a node')),
+    short: list('short').map(readShortCopy),
+    orphanedFences: copies('orphaned_fences'),
+    unreached: list('unreached').map(readUnreached),
+    errors: list('errors').map(readError),
+  };
+}
+
+function readSkip(node: JsonNode): SavedSkip {
+  return {
+    segment: node.object('a skipped copy, an object').field('segment').text("a segment's name"),
+    replica: node.field('replica').nullable((name) => name.text('the name of a node')),
+    reason: node.field('reason').text('a reason'),
+  };
+}
+
+function readShortCopy(node: JsonNode): SavedOverrunPlan['short'][number] {
+  const copy = readCopy(node.object('a short copy, an object'));
+  return { ...copy, recordedBytes: node.field('recorded_bytes').u64() };
+}
+
+function readUnreached(node: JsonNode): SavedUnreached {
+  return {
+    segment: node.object('a segment, an object').field('segment').text("a segment's name"),
+    length: node.field('length').u64(),
+    byteSize: node.field('byte_size').u64(),
+    best: node.field('best').nullable((best) => ({
+      replica: best.object('a copy, an object').field('replica').text('the name of a node'),
+      records: best.field('records').nullable((records) => records.u64()),
+      bytes: best.field('bytes').nullable((bytes) => bytes.u64()),
+    })),
+    unknown: readNodes(node.field('unknown')),
+  };
+}
+
+function readError(node: JsonNode): SavedOverrunPlan['errors'][number] {
+  return {
+    path: node.object('an error, an object').field('path').text('a path'),
+    code: node.field('code').text('an error code'),
+    message: node.field('message').text('a message'),
   };
 }
 
@@ -186,7 +276,7 @@ function readActions(list: JsonNode): PlannedAction[] {
   return actions;
 }
 
-function readCopy(element: JsonNode): Pick<PlannedAction, 'replica' | 'segment'> {
+function readCopy(element: JsonNode): SavedCopy {
   const replica = element.field('replica').text('the name of a node');
   const segment = element.field('segment').text("a segment's name");
   if (!isNodeName(replica)) throw element.field('replica').error('a name without a slash');

@@ -220,8 +220,8 @@ describe('following a saved batch', () => {
       waiting: 0,
     });
     expect(result.sizeFindings).toEqual({
-      shortCopies: null,
-      orphanedFences: null,
+      shortCopies: 0,
+      orphanedFences: 0,
       skipped: [],
       skippedByReason: {},
       skippedOverruns: 0,

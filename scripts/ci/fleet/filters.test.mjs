@@ -54,6 +54,10 @@ test('describes the overruns that remain after settling', () => {
     problems({ measured: 0, skipped_by_reason: { replica_not_supplied: 1 } }),
     /were skipped/,
   );
+  for (const plan of [{ measured: 0 }, { unverified_copies: [COPY] }])
+    assert.match(problems(plan), /have no seal/);
+  const saved = { segment: 't-r0-s0.bak', reason: 'not_in_metadata' };
+  assert.equal(problems({ measured: 0, skipped: [{ ...COPY, reason: 'active' }, saved] }), '');
   for (const outcome of ['short', 'damaged'])
     assert.match(problems({}, outcome), /s1\/n1 was not settled/);
 });

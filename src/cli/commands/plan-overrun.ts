@@ -42,7 +42,7 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
     '$ malachi plan-overrun … --down malachi@n4  # also list nodes to keep up',
   ],
   exitCodes: {
-    0: 'every compared copy matches its sealed size, and no overrun waits for another replica',
+    0: 'every compared copy matches its sealed size, apart from blank space on running peers, and no overrun waits for another replica',
     1: 'overruns (even if skipped because a replica was not read), short copies, orphaned fences, fenced followers, copies for which a Raft minority has no seal, or no copy could be compared',
     2: 'invalid input',
     3: 'a copy could not be measured, or a host could not be reached',
@@ -63,7 +63,7 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
     context.progress(options),
   );
   const planned = await suggestingSnapshot(context.disk, options.cluster, planning);
-  const { result, exitCodes, running, skippedOverrunCopies } = planned;
+  const { result, exitCodes, running } = planned;
   const { errors, keepUp } = result;
   context.raise(...new Set(exitCodes));
 
@@ -76,7 +76,6 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
       peers,
       isLive: running.areAll(),
       isRunning: running.has,
-      skippedOverrunCopies,
     }),
   );
   await printResult(context, options, printable);

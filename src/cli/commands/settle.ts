@@ -62,7 +62,7 @@ export const settleCommand: CommandSpec<typeof OPTIONS> = {
     '$ malachi settle --plan batch.json --node malachi@n1=/mnt/n1 --apply',
   ],
   exitCodes: {
-    0: 'no listed segment is overrun on the given nodes',
+    0: 'no listed segment is overrun on the given nodes, apart from blank space on running peers',
     1: 'short or corrupt copies, orphaned fences, copies still to settle, skipped overruns, copies for which a Raft minority has no seal, or no copy could be compared',
     2: 'invalid input',
     3: 'I/O or system error, or a host could not be reached',

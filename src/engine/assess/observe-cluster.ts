@@ -2,6 +2,7 @@
 import type { NodeCopies } from '../../control-plane/inventory.js';
 import type { Disk } from '../../disk/disk.js';
 import { evidenceOf, type SealEvidence } from '../../policy/metadata/authorize.js';
+import { isOwnMetadata } from '../../policy/metadata/contradictions.js';
 import { situationOf, type Situation } from '../../policy/rejoin/situation.js';
 import { withLocalFiles } from '../cluster/cluster-files.js';
 import type { ClusterState } from '../cluster/cluster-state.js';
@@ -39,6 +40,23 @@ export function observeSituation(
 
   // The given nodes can serve without the others, as they do after the loss of a host.
   return situationOf({ ...situationFacts(state, activities), replicas: [] });
+}
+
+/**
+ * Returns the running nodes, whose normal work can look like a fault until a second reading. They are `peers` while a
+ * node is stopped and a majority serves. If the metadata is a snapshot, returns only such peers.
+ */
+export function runningAndPeers(
+  disk: Disk,
+  inputs: OverrunInputs,
+  state: ClusterState,
+): Record<'running' | 'peers', readonly string[]> {
+  const isOwn = isOwnMetadata(state);
+  if (!isOwn && state.own.kind !== 'majority') return { running: [], peers: [] };
+
+  const { kind, running } = observeSituation(disk, inputs, state);
+  const peers = kind === 'serving' ? running : [];
+  return { running: isOwn ? running : peers, peers };
 }
 
 /** Which of the measured nodes are seen running. An inventory file does not show that. */

@@ -7,6 +7,7 @@
  *    A seal that a majority exceeds is only reported, because the actions are the server's plan.
  * 4. `reviewBatch` adds the findings that settling cannot fix.
  */
+import { exceptCopies } from '../../control-plane/copy-key.js';
 import type {
   PlannedAction,
   SavedOverrun,
@@ -41,8 +42,9 @@ import { advisedProblem, hiddenFindingProblems } from '../cluster/cluster-files.
 import type { ClusterState } from '../cluster/cluster-state.js';
 import type { Problem } from '../runtime/problem.js';
 import type { Progress } from '../runtime/progress.js';
+import { blankTailsOfPeers } from './blank-tails.js';
 import { measureCopies, type Measurement } from './measure-copies.js';
-import { withEvidence } from './observe-cluster.js';
+import { runningAndPeers, withEvidence } from './observe-cluster.js';
 import { failedCopiesOf, type OverrunInputs } from './overrun-inputs.js';
 import { refusalProblem, reviewBatch } from './review-batch.js';
 
@@ -54,6 +56,14 @@ export interface RefusedCopy extends CopyName, Partial<Omit<PlannedAction, keyof
 export interface OverrunPlanResult extends OverrunPlan, BatchFindings {
   /** Every unsettled copy, so that `settle --plan` can check which of them remain. */
   readonly overruns?: readonly SavedOverrun[];
+  /** The copies that `skippedOverruns` counts. Absent if there are none. */
+  readonly skippedOverrunCopies?: readonly SavedOverrun[];
+  /** The overruns on serving peers that are only blank space, which `settle` skips. Absent if there are none. */
+  readonly blankTails?: readonly CopyName[];
+  /** The active segments after which a later one is on disk. Only `settle` reports them. Absent if there are none. */
+  readonly rolledSegments?: readonly string[];
+  /** The segments of `--segment`, which limit the verdict of `settle --plan` too. Absent without that option. */
+  readonly selectedSegments?: readonly string[];
   /** One entry per segment with an action. */
   readonly seals?: readonly SealContext[];
   /** The nodes of the metadata, by which `settle` names the same targets. */
@@ -68,14 +78,13 @@ export interface CheckedPlan extends Measurement {
   readonly result: OverrunPlanResult;
   /** The overruns that were skipped because a replica was not read. */
   readonly waitingOverruns: number;
-  /** Every overrun that was skipped, for any reason. */
-  readonly skippedOverrunCopies: readonly CopyName[];
 }
 
 /**
  * A newer segment on disk, without any sign of an overrun, is no finding of `plan-overrun`. Example: the snapshot
  * lists s3 as active, and the nodes have since rolled to s4. `plan-overrun` exits 0, as scripts expect. `settle`
  * reports s3 and exits 1, even in a dry run, because its exit code 0 promises that no listed segment is overrun.
+ * The batch lists s3 in `rolledSegments`, so that `settle --plan` does the same.
  */
 const UNREPORTED_DOUBTS: readonly StalenessReason[] = ['rolled'];
 
@@ -91,14 +100,19 @@ export async function planCheckedBatch(
 ): Promise<CheckedPlan> {
   const measurement = await measureCopies(disk, inputs, progress);
   const { metadata } = measurement;
+  const { segments = [] } = inputs;
 
   const overruns: SavedOverrun[] = [];
-  const skippedOverruns: CopyName[] = [];
+  const allSkipped: SavedOverrun[] = [];
   const batch = planUncheckedBatch(measurement, {
     ...inputs,
     onUnsettled: (copy) => overruns.push(copy),
-    onSkippedOverrun: (copy) => skippedOverruns.push(copy),
+    onSkippedOverrun: (copy) => allSkipped.push(copy),
   });
+
+  // The actions keep the blank tails of serving peers, because they are the server's plan.
+  const blankTails = await findBlankTails(disk, inputs, measurement, [...overruns, ...allSkipped]);
+  const skippedOverruns = exceptCopies(allSkipped, blankTails);
 
   const reviewOptions = { failed: failedCopiesOf(inputs), ignores: UNREPORTED_DOUBTS };
   const compareWithVolumes = async (evidence: SealEvidence) => {
@@ -108,6 +122,7 @@ export async function planCheckedBatch(
   };
   const checked = await withEvidence(disk, inputs, measurement, compareWithVolumes);
   const { refusals, seals, sealFindings, review } = checked;
+  const rolledSegments = review.unreportedSegments;
 
   const { actions, refused } = separateRefused(batch.actions, refusals);
   const refusalErrors = [...refusals].map(([segment, refusal]) => refusalProblem(segment, refusal));
@@ -117,6 +132,11 @@ export async function planCheckedBatch(
     errors: [...batch.errors, ...refusalErrors, ...review.staleMetadataErrors],
     seals,
     overruns,
+    skippedOverruns: skippedOverruns.length,
+    ...(skippedOverruns.length > 0 && { skippedOverrunCopies: skippedOverruns }),
+    ...(blankTails.length > 0 && { blankTails }),
+    ...(rolledSegments.length > 0 && { rolledSegments }),
+    ...(segments.length > 0 && { selectedSegments: segments }),
     nodes: [...metadata.nodes].sort(compareUtf8),
     ...(refused.length > 0 && { refused }),
     ...sealFindings,
@@ -124,7 +144,25 @@ export async function planCheckedBatch(
   };
 
   const waitingOverruns = countWaitingOverruns(skippedOverruns, batch.skipped);
-  return { ...measurement, result, waitingOverruns, skippedOverrunCopies: skippedOverruns };
+  return { ...measurement, result, waitingOverruns };
+}
+
+/** Observing the nodes searches all processes, so it is done only if a copy is overrun. */
+async function findBlankTails(
+  disk: Disk,
+  inputs: OverrunInputs,
+  measurement: Measurement,
+  overruns: readonly SavedOverrun[],
+): Promise<CopyName[]> {
+  if (overruns.length === 0) return [];
+  const { peers } = runningAndPeers(disk, inputs, measurement.state);
+  return blankTailsOfPeers(disk, inputs, measurement, peers, overruns);
+}
+
+/** The number of overruns in all batches that `settle` would select. */
+export function countToSettle(batch: OverrunPlanResult): number {
+  const { unsettled, overruns = [], blankTails } = batch;
+  return blankTails ? exceptCopies(overruns, blankTails).length : unsettled;
 }
 
 type SelectionOptions = Pick<
@@ -235,6 +273,7 @@ export function needsAttention({ result, waitingOverruns }: CheckedPlan): boolea
 
   return isWorkLeft({
     ...result,
+    unsettled: countToSettle(result),
     skippedOverruns: waitingOverruns,
     shortCopies: result.short.length,
     orphanedFences: result.orphanedFences.length,

@@ -25,6 +25,8 @@ export interface BatchReview {
   readonly findings: BatchFindings;
   /** One for each segment that may have been sealed since the metadata was saved. */
   readonly staleMetadataErrors: readonly Problem[];
+  /** The active segments whose only doubt is one that the command ignores. */
+  readonly unreportedSegments: readonly string[];
 }
 
 interface ReviewOptions {
@@ -67,9 +69,15 @@ export async function reviewBatch(
   const reported = new Set(segmentsOf(hidden));
   const active = segmentsOf(skipped.filter(({ reason }) => reason === 'active'));
   const unreported = active.filter((segment) => !reported.has(segment));
-  const activeErrors = stalenessProblems(evidence, unreported, [...ignores, ...REPORTED_ELSEWHERE]);
+  const doubted = pathsOf(stalenessProblems(evidence, unreported, REPORTED_ELSEWHERE));
+  const activeErrors = stalenessProblems(evidence, doubted, [...ignores, ...REPORTED_ELSEWHERE]);
+  const unreportedSegments = [...new Set(doubted).difference(new Set(pathsOf(activeErrors)))];
 
-  return { findings, staleMetadataErrors: [...hiddenErrors, ...activeErrors] };
+  return { findings, staleMetadataErrors: [...hiddenErrors, ...activeErrors], unreportedSegments };
+}
+
+function pathsOf(problems: readonly Problem[]): string[] {
+  return problems.map(({ path }) => path);
 }
 
 /** The sizes that need no second read, by node. */

@@ -12,7 +12,6 @@ import type { Progress } from '../../engine/runtime/progress.js';
 import { InvalidInputError, type ExitCode } from '../../errors.js';
 import { unmatchedOptions } from '../../policy/metadata/unmatched-options.js';
 import { nodesToKeepUp } from '../../policy/runbook/keep-up.js';
-import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import { unknownNodeText } from '../../policy/seal/overrun-plan.js';
 import { isRemote, type Cluster } from '../cluster/cluster.js';
 import type { Resolver } from '../cluster/resolve-cluster.js';
@@ -27,8 +26,6 @@ export interface PlannedBatch {
   readonly result: BatchResult;
   readonly exitCodes: readonly ExitCode[];
   readonly running: RunningNodes;
-  /** The copies that the result only counts, as `skippedOverruns`. */
-  readonly skippedOverrunCopies: readonly CopyName[];
 }
 
 /**
@@ -58,7 +55,6 @@ export async function planLocalOrRemote(
     result,
     exitCodes: [needsAttention(planned) ? 1 : 0, ...result.errors.map(({ exitCode }) => exitCode)],
     running: runningNodesOf(disk, inputs, supplied),
-    skippedOverrunCopies: planned.skippedOverrunCopies,
   };
 }
 

@@ -106,7 +106,7 @@ async function reviewOf(
   evidence: SealEvidence,
   source: BatchSource,
   inputs: OverrunInputs,
-): Promise<BatchReview> {
+): Promise<Pick<BatchReview, 'findings' | 'staleMetadataErrors'>> {
   if (source.kind === 'saved') return { findings: source.findings, staleMetadataErrors: [] };
 
   const options = { failed: failedCopiesOf(inputs), ignores: [] };

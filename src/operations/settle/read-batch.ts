@@ -136,8 +136,8 @@ function withoutCopies(
   const { shortCopies, orphanedFences, skippedOverruns } = findings;
   const recounted = {
     ...findings,
-    shortCopies: shortCopies === null ? null : shortCopies - countOf('short'),
-    orphanedFences: orphanedFences === null ? null : orphanedFences - countOf('orphaned_fence'),
+    shortCopies: shortCopies - countOf('short'),
+    orphanedFences: orphanedFences - countOf('orphaned_fence'),
     skippedOverruns: skippedOverruns - countOf('overrun'),
   };
 

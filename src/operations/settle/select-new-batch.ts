@@ -2,21 +2,19 @@
 import { copyName } from '../../control-plane/copy-key.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
+import { blankTailsOfPeers } from '../../engine/assess/blank-tails.js';
 import { measureCopies } from '../../engine/assess/measure-copies.js';
-import { observeSituation } from '../../engine/assess/observe-cluster.js';
+import { runningAndPeers } from '../../engine/assess/observe-cluster.js';
 import { failedCopiesOf, type OverrunInputs } from '../../engine/assess/overrun-inputs.js';
 import { planUncheckedBatch, type OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
-import type { ClusterState } from '../../engine/cluster/cluster-state.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import { InvalidInputError } from '../../errors.js';
 import { segmentsOf } from '../../policy/metadata/batch-findings.js';
-import { isOwnMetadata } from '../../policy/metadata/contradictions.js';
 import { unmatchedOptions } from '../../policy/metadata/unmatched-options.js';
-import type { BatchReading } from '../../policy/seal/batch-alarms.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
+import { listOverruns } from '../../policy/seal/overrun-plan.js';
 import { interruptedCopies, plannedCopy } from '../../policy/seal/select-copies.js';
 import { unresolvedCopies } from '../../policy/seal/unresolved-copies.js';
-import { blankTailsOfPeers } from './blank-tails.js';
 import type { AccessByNode, BatchCounts, SelectedBatch, SizeFindings } from './selected-batch.js';
 
 export interface BatchOptions {
@@ -45,11 +43,13 @@ export async function selectNewBatch(
 
   // An interrupted settle to the same seal is resumed, whatever the size of its copy, the batch size and the cursor.
   const accessible = supplied.filter(({ node }) => accessByNode.get(node) === true);
-  const interrupted = interruptedCopies(selectedMetadata, accessible, failedCopiesOf(inputs));
+  const failed = failedCopiesOf(inputs);
+  const interrupted = interruptedCopies(selectedMetadata, accessible, failed);
 
   // Preallocated space on a serving peer is normal, and cannot be truncated while that peer runs.
-  const { running, peers } = runningNodes(disk, inputs, state);
-  const blankTails = await blankTailsOfPeers(disk, inputs, measurement, peers);
+  const { running, peers } = runningAndPeers(disk, inputs, state);
+  const candidates = peers.length > 0 ? listOverruns(selectedMetadata, supplied, failed) : [];
+  const blankTails = await blankTailsOfPeers(disk, inputs, measurement, peers, candidates);
 
   const isGiven = ({ replica }: CopyName): boolean => accessByNode.has(replica);
   const excluded = new Set([...interrupted, ...blankTails].map(copyName));
@@ -90,23 +90,6 @@ function checkOptions(metadata: Snapshot, inputs: OverrunInputs, note: BatchOpti
   }
 }
 
-/**
- * Returns the running nodes, whose normal work can look like a fault until a second reading.
- * If the metadata is a snapshot, returns them only while a node is stopped and a majority serves.
- */
-function runningNodes(
-  disk: Disk,
-  inputs: OverrunInputs,
-  state: ClusterState,
-): Pick<BatchReading, 'running' | 'peers'> {
-  const isOwn = isOwnMetadata(state);
-  if (!isOwn && state.own.kind !== 'majority') return { running: [], peers: [] };
-
-  const { kind, running } = observeSituation(disk, inputs, state);
-  const peers = kind === 'serving' ? running : [];
-  return { running: isOwn ? running : peers, peers };
-}
-
 function batchCountsOf(plan: OverrunPlanResult, { partial }: OverrunInputs): BatchCounts {
   const { nextAfter, isLast, remaining, measured, skipped } = plan;
 
@@ -133,7 +116,7 @@ function sizeFindingsOf(plan: OverrunPlanResult, others: OtherCopies): SizeFindi
     ...(confirmed.length > 0 && { confirmedCopies: confirmed.length }),
     skipped,
     skippedByReason,
-    skippedOverruns: plan.skippedOverruns + blankTails.length,
+    skippedOverruns: plan.skippedOverruns,
     ...(blankTails.length > 0 && { blankTails }),
     ...unresolvedCopies(unresolved, interrupted),
     elsewhere: [],

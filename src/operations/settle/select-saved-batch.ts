@@ -1,4 +1,5 @@
 /* Selects the copies of `settle --plan`, from a batch that `plan-overrun` has saved. Writes nothing. */
+import { exceptCopies } from '../../control-plane/copy-key.js';
 import { evidenceBySegment } from '../../control-plane/lost-safeguards.js';
 import {
   parseOverrunPlan,
@@ -7,7 +8,9 @@ import {
 } from '../../control-plane/overrun-plan-document.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
+import { blankTailsOfPeers } from '../../engine/assess/blank-tails.js';
 import { measureLocalNodes } from '../../engine/assess/measure-copies.js';
+import { runningAndPeers } from '../../engine/assess/observe-cluster.js';
 import type { OverrunInputs } from '../../engine/assess/overrun-inputs.js';
 import { readClusterState } from '../../engine/cluster/cluster-state.js';
 import { readText } from '../../engine/cluster/metadata.js';
@@ -15,9 +18,15 @@ import type { Problem } from '../../engine/runtime/problem.js';
 import { InvalidInputError } from '../../errors.js';
 import { savedFindings } from '../../policy/metadata/batch-findings.js';
 import { isTrusted } from '../../policy/metadata/staleness.js';
+import { standingFindings } from '../../policy/metadata/standing-findings.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
-import { selectSaved, type SavedSelection } from '../../policy/seal/select-copies.js';
+import {
+  selectSaved,
+  withoutCopies,
+  type SavedSelection,
+} from '../../policy/seal/select-copies.js';
 import { unresolvedCopies } from '../../policy/seal/unresolved-copies.js';
+import { planningProblems } from './planning-problems.js';
 import type {
   AccessByNode,
   Blocker,
@@ -46,32 +55,47 @@ export async function selectSavedBatch(
   const state = readClusterState(disk, inputs, inputs.nodes);
   const local = await measureLocalNodes(disk, inputs);
   const nodes = [...(inputs.remoteMeasurement?.nodes ?? []), ...local.nodes];
+  const standing = standingFindings(batch, nodes, state);
+
+  // As without a batch, the blank space of serving peers is neither selected nor counted.
+  const overruns = [...(batch.overruns ?? batch.actions), ...standing.skippedOverruns];
+  const { peers } = runningAndPeers(disk, inputs, state);
+  const cluster = { state, listings: local.listings, supplied: nodes };
+  const blankTails = await blankTailsOfPeers(disk, inputs, cluster, peers, overruns);
+  const work = withoutCopies(batch, blankTails);
+
   const { trustMetadata = [] } = inputs;
   const trusts = (segment: string) => isTrusted(segment, trustMetadata, state.snapshot);
-  const { copies, withoutSeal, remaining } = selectSaved(batch, nodes, state.snapshot, trusts);
+  const { copies, withoutSeal, remaining } = selectSaved(work, nodes, state.snapshot, trusts);
   requireWithinLimit(path, copies, limit);
 
   const findings = savedFindings(batch, ({ replica }) => accessByNode.has(replica));
   const hostErrors = inputs.remoteMeasurement?.errors ?? [];
   const { nextAfter, isLast } = batch;
+  const { short, orphanedFences, unreached, unnamedOverruns } = standing;
+  const skipped = [...withoutSeal, ...exceptCopies(standing.skippedOverruns, blankTails)];
+  const unresolved = { short, orphaned_fence: orphanedFences, overrun: skipped };
   return {
-    source: { kind: 'saved', findings },
-    state,
-    listings: local.listings,
-    supplied: nodes,
+    source: { kind: 'saved', findings, unreached },
+    ...cluster,
     copies: withSavedSeals(copies, batch, accessByNode),
     counts: { nextAfter, isLast, remaining, measured: null, waiting: 0 },
     sizeFindings: {
-      shortCopies: null,
-      orphanedFences: null,
+      shortCopies: short.length,
+      orphanedFences: orphanedFences.length,
       skipped: [],
       skippedByReason: {},
-      skippedOverruns: withoutSeal.length,
-      ...unresolvedCopies({ overrun: withoutSeal }),
+      skippedOverruns: skipped.length + unnamedOverruns,
+      ...(blankTails.length > 0 && { blankTails }),
+      ...unresolvedCopies(unresolved),
       elsewhere: copiesElsewhere(batch, accessByNode),
     },
     reading: { running: [], peers: [], overruns: [], unreached: [] },
-    errors: [...hostErrors, ...withoutSeal.map(missingSealProblem)],
+    errors: [
+      ...hostErrors,
+      ...withoutSeal.map(missingSealProblem),
+      ...planningProblems(path, batch, nodes),
+    ],
   };
 }
 

@@ -6,6 +6,7 @@ import type { SavedSeal } from '../../policy/metadata/authorize.js';
 import type { BatchFindings } from '../../policy/metadata/batch-findings.js';
 import type { BatchReading } from '../../policy/seal/batch-alarms.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
+import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
 import type { PendingCopy } from '../../policy/seal/select-copies.js';
 import type { SkipCounts, SkippedCopy } from '../../policy/seal/skipped-copies.js';
 import type { UnresolvedCopy } from '../../policy/seal/unresolved-copies.js';
@@ -24,7 +25,11 @@ export interface SelectedBatch extends Pick<Measurement, 'state' | 'listings' | 
 /** A new batch is reviewed against the volumes. A saved batch has the findings of its review by `plan-overrun`. */
 export type BatchSource =
   | { readonly kind: 'new'; readonly measurement: Measurement; readonly plan: OverrunPlanResult }
-  | { readonly kind: 'saved'; readonly findings: BatchFindings };
+  | {
+      readonly kind: 'saved';
+      readonly findings: BatchFindings;
+      readonly unreached: readonly UnreachedSegment[];
+    };
 
 export interface SelectedCopy {
   readonly copy: PendingCopy;
@@ -54,9 +59,9 @@ export interface BatchCounts {
 
 /** What the sizes show about the copies that this run does not change. */
 export interface SizeFindings {
-  /** Counts of short copies and of fences without a recorded seal; `null` with a saved plan. */
-  readonly shortCopies: number | null;
-  readonly orphanedFences: number | null;
+  /** Counts of short copies and of fences without a recorded seal. */
+  readonly shortCopies: number;
+  readonly orphanedFences: number;
   /** Copies that were confirmed before this run, and keep bytes after their seal. Absent if there are none. */
   readonly confirmedCopies?: number;
   /** The copies and segments that were not compared with a seal. Empty with a saved plan. */
@@ -64,9 +69,9 @@ export interface SizeFindings {
   readonly skippedByReason: SkipCounts;
   /** Overrun copies on the given nodes that no batch covers. */
   readonly skippedOverruns: number;
-  /** Those of them that are on serving nodes, and exceed the seal only by blank space. Absent if there are none. */
+  /** The copies on serving peers that exceed the seal only by blank space. They are no remaining work. Absent if there are none. */
   readonly blankTails?: readonly CopyName[];
-  /** The short copies, orphaned fences and other skipped overruns. Absent if there are none. */
+  /** The short copies, orphaned fences and skipped overruns. Absent if there are none. */
   readonly unresolvedCopies?: readonly UnresolvedCopy[];
   /** Per-node counts of a saved plan's copies on nodes that were not given. */
   readonly elsewhere: readonly CopiesOfNode[];

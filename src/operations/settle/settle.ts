@@ -50,8 +50,8 @@ export interface SettleResult extends SizeFindings, BatchCounts, BatchFindings, 
   readonly results: readonly CopyResult[];
   /** Gaps in the metadata: offsets that follow a sealed segment and belong to no other segment. */
   readonly unowned: readonly UnownedOffsets[];
-  /** Segments in which no copy reaches the sealed length; `null` with a saved plan. */
-  readonly unreached: readonly UnreachedSegment[] | null;
+  /** Segments in which no copy reaches the sealed length. */
+  readonly unreached: readonly UnreachedSegment[];
   /** For a dry run: the running nodes whose copies would change. Absent if there are none. */
   readonly runningNodes?: readonly string[];
   readonly summary: Readonly<Record<SealOutcome, number>>;
@@ -171,9 +171,8 @@ function permitOrRefuse(
 function lastingUnreached(
   { source, transientUnreached }: SteadyBatch,
   results: readonly CopyResult[],
-): UnreachedSegment[] | null {
+): UnreachedSegment[] {
   const unreached = unreachedAfter(source, results);
-  if (unreached === null) return null;
   return unreached.filter(({ segment }) => !transientUnreached.includes(segment));
 }
 

@@ -15,14 +15,13 @@ import type { BatchSource } from './selected-batch.js';
 /**
  * A copy with a result is judged by its records, and any other copy by its size. Example: two copies are short, and
  * the third is large enough. Its result shows corruption before the seal, so no copy has all the records.
- *
- * @returns `null` for a saved batch, whose other replicas were not measured.
+ * A saved batch keeps the findings of its planning, because the other replicas may not be given.
  */
 export function unreachedAfter(
   source: BatchSource,
   results: readonly CopyResult[],
-): UnreachedSegment[] | null {
-  if (source.kind === 'saved') return null;
+): readonly UnreachedSegment[] {
+  if (source.kind === 'saved') return source.unreached;
 
   const { selectedMetadata, supplied, state } = source.measurement;
   const nodes = new Map(supplied.map((copies) => [copies.node, copies]));

@@ -26,7 +26,10 @@ import { count, sentenceList } from '../words.js';
 import { expiredSentences } from '../expiry-text.js';
 
 export type BatchView = RunView & { readonly peers?: GuessedTargets | undefined };
-type Findings = BatchFindings & { readonly skipped: readonly SkippedCopy[] };
+type Findings = BatchFindings & {
+  readonly skipped: readonly SkippedCopy[];
+  readonly skippedOverruns: number;
+};
 
 /** The part of the verdict that limits what it claims. */
 export function unverifiedClauses({ unverifiedCopies, hiddenOverruns }: BatchFindings): string[] {
@@ -118,12 +121,11 @@ export function awaitsNodes(findings: Findings, call: CommandCall): boolean {
 
 /** The step that completes the result. Empty if it needs no further input. */
 export function missingInputText(findings: Findings, view: BatchView): string {
-  const { missingNodes = [], unverifiedCopies, fencedFollowers = [] } = findings;
+  const { missingNodes = [], fencedFollowers = [] } = findings;
   const { style } = view;
   const call = freshDryRun(view.call);
 
-  if (hasOption(call, '--plan'))
-    return (unverifiedCopies ?? findings.hiddenOverruns) ? paragraphs([PLAN_AGAIN], style) : '';
+  if (hasOption(call, '--plan')) return paragraphs(planAgainSentences(findings), style);
   if (needsPeers(findings)) return missingSealsText(call, missingNodes, view);
 
   if (findings.fencesUnconfirmed) {
@@ -138,7 +140,15 @@ function needsPeers({ unverifiedCopies, missingNodes }: BatchFindings): boolean 
   return unverifiedCopies !== undefined && missingNodes !== undefined;
 }
 
-const PLAN_AGAIN = 'Run plan-overrun again, with all nodes or with a current snapshot.';
+function planAgainSentences(findings: Findings): string[] {
+  if (findings.unverifiedCopies ?? findings.hiddenOverruns)
+    return ['Run plan-overrun again, with all nodes or with a current snapshot.'];
+  if (findings.skippedOverruns === 0) return [];
+  return [
+    'The batch does not cover the skipped overruns. Run plan-overrun again, with all nodes or with --partial.',
+  ];
+}
+
 const PARTIAL = { flag: '--partial' };
 
 /** Asks for the replicas of the skipped segments. If their targets cannot be guessed, goes on without them. */

@@ -4,7 +4,11 @@ import { namesText } from '../../basics/counting.js';
 import { compareCopyKeys, copyName, parseCopyKey } from '../../control-plane/copy-key.js';
 import { evidenceBySegment } from '../../control-plane/lost-safeguards.js';
 import type { PlannedAction } from '../../control-plane/overrun-plan-document.js';
-import { doubtsMetadata, type OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
+import {
+  countToSettle,
+  doubtsMetadata,
+  type OverrunPlanResult,
+} from '../../engine/assess/plan-overrun.js';
 import { valuesOf } from '../../policy/common/command-call.js';
 import { TRUST_FLAG } from '../../policy/metadata/staleness.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
@@ -65,8 +69,6 @@ interface PlanView extends BatchView {
   /** Every node that was read is running, so sizes alone cannot tell a fault from normal work. */
   readonly isLive?: boolean;
   readonly isRunning?: (node: string) => boolean;
-  /** The copies that `skippedOverruns` counts. */
-  readonly skippedOverrunCopies?: readonly CopyName[];
 }
 
 export function renderOverrunPlan(batch: OverrunPlanResult, view: PlanView): string {
@@ -74,7 +76,7 @@ export function renderOverrunPlan(batch: OverrunPlanResult, view: PlanView): str
   const verdict = verdictOf(batch, style);
   const rows = joinSections([
     renderBatch(batch, style) + paragraphs(otherBatchSentences(batch), style),
-    renderOthers(batch, view),
+    renderOthers(batch, style),
   ]);
   const exceptions =
     paragraphs(possiblyExpiredSentences(batch), style) +
@@ -125,13 +127,15 @@ function comparisonClauses(batch: OverrunPlanResult, style: Style): string[] {
 
   let comparison = `${copies(measured)} compared with the sealed size`;
   if (findings.length > 0) comparison += `: ${sentenceList(findings)}`;
-  else if (rulesOutOverruns(batch)) comparison += ': none overrun';
+  else if (rulesOutOverruns(batch))
+    comparison += batch.blankTails ? ': nothing to settle' : ': none overrun';
   return [comparison, ...skippedOverrunClauses(skippedOverruns)];
 }
 
 /** Counts each kind of finding, as in "2 overrun". */
 function findingCounts(batch: OverrunPlanResult, { chalk }: Style): string[] {
-  const { unsettled, short, orphanedFences, fencedFollowers } = batch;
+  const { short, orphanedFences, fencedFollowers } = batch;
+  const unsettled = countToSettle(batch);
   const counts: string[] = [];
   if (unsettled > 0) counts.push(chalk.yellow(`${number(unsettled)} overrun`));
   if (short.length > 0) counts.push(chalk.red(`${number(short.length)} short`));
@@ -151,10 +155,14 @@ function rulesOutOverruns(batch: OverrunPlanResult): boolean {
 /** A refused copy may lack offsets and sizes. */
 type ListedCopy = CopyName & Partial<PlannedAction>;
 
-function renderBatch({ actions, refused = [] }: OverrunPlanResult, style: Style): string {
+function renderBatch(batch: OverrunPlanResult, style: Style): string {
+  const { actions, refused = [], blankTails = [] } = batch;
   const { yellow, red } = style.chalk;
+  const blank = new Set(blankTails.map(copyName));
+  const stateOf = (copy: CopyName) =>
+    blank.has(copyName(copy)) ? 'blank' : { text: 'overrun', paint: yellow };
   const rows = [
-    ...actions.map((copy) => rowOf(copy, { text: 'overrun', paint: yellow })),
+    ...actions.map((copy) => rowOf(copy, stateOf(copy))),
     ...refused.map((copy) => rowOf(copy, { text: 'refused', paint: red })),
   ];
   if (rows.length === 0) return '';
@@ -182,14 +190,14 @@ function otherBatchSentences(batch: OverrunPlanResult): string[] {
   const { unsettled, remaining, isLast, nextAfter } = batch;
   if (remaining === 0) return [];
 
-  const size = `This batch has ${number(unsettled - remaining)} of ${count(unsettled, 'overrun')}.`;
+  const total = batch.blankTails ? copies(unsettled) : count(unsettled, 'overrun');
+  const size = `This batch has ${number(unsettled - remaining)} of ${total}.`;
   if (isLast) return [`${size} ${LAST_BATCH}`];
   return nextAfter === null ? [size] : [size, cursorSentence(nextAfter)];
 }
 
-function renderOthers(batch: OverrunPlanResult, view: PlanView): string {
-  const { style, skippedOverrunCopies = [] } = view;
-  const { short, orphanedFences, fencedFollowers = [] } = batch;
+function renderOthers(batch: OverrunPlanResult, style: Style): string {
+  const { short, orphanedFences, fencedFollowers = [], skippedOverrunCopies = [] } = batch;
   const others = [
     ...hiddenOverrunRows(batch),
     ...skippedOverrunCopies.map((copy) => ({ ...copy, state: SKIPPED_OVERRUN })),
@@ -215,6 +223,7 @@ function exceptionsOf(batch: OverrunPlanResult, view: PlanView): string[] {
   const sentences = [
     ...nothingMeasuredSentences(batch),
     ...interruptedSentences(batch),
+    ...blankTailSentences(batch),
     ...wrapAroundSentences(batch),
     ...shortCopySentences(batch, view),
   ];
@@ -227,6 +236,13 @@ function exceptionsOf(batch: OverrunPlanResult, view: PlanView): string[] {
   );
   if (batch.confirmed.length > 0) sentences.push(DROP_ROT_OFFER);
   return sentences;
+}
+
+function blankTailSentences({ blankTails }: OverrunPlanResult): string[] {
+  if (!blankTails) return [];
+  return [
+    `settle skips the blank space of ${copies(blankTails.length)} on running nodes, which is harmless.`,
+  ];
 }
 
 /** Explains why the batch has copies that already have their sealed size. */
@@ -267,7 +283,7 @@ function hasRepairableCopies({ short, unreached }: OverrunPlanResult, view: Plan
 
 /** Whether only short copies are left to act on, and the inputs suffice to plan their repair. */
 function isRepairNext(batch: OverrunPlanResult, view: BatchView): boolean {
-  const hasOnlyShortCopies = batch.short.length > 0 && batch.unsettled === 0;
+  const hasOnlyShortCopies = batch.short.length > 0 && countToSettle(batch) === 0;
   const hasAllInputs = !batch.missingNodes && missingInputText(batch, view) === '';
   const canPlan = !endsWithRemedy(batch.errors) && planCommandLine(view.call) !== null;
   return hasOnlyShortCopies && hasAllInputs && canPlan;
@@ -284,7 +300,8 @@ function nextText(batch: OverrunPlanResult, view: PlanView): string {
   }
   if (isRepairNext(batch, view)) return beforeStartText(view);
 
-  const canSettle = batch.actions.length > 0 && !awaitsNodes(batch, view.call);
+  const hasWork = batch.actions.length > 0 && countToSettle(batch) > 0;
+  const canSettle = hasWork && !awaitsNodes(batch, view.call);
   if (canSettle) return confirmingText(batch, view) ?? settlingText(view);
 
   const missingInput = missingInputText(batch, view);

@@ -30,13 +30,13 @@ export function shownOutcome(copy: CopyResult): string {
 
 /** Counts everything that makes the exit code non-zero, and any fenced followers. */
 export function settleVerdict(result: SettleResult, view: ChangeView): string {
-  const { errors, fencedFollowers, skippedOverruns, blankTails = [] } = result;
+  const { errors, fencedFollowers, skippedOverruns } = result;
   const clauses = [
     changesClause(result, view) ?? unchangedClause(result, view),
     ...failureClauses(result),
     ...remainingClauses(result, view),
     ...unfixableClauses(result),
-    ...skippedOverrunClauses(skippedOverruns - blankTails.length),
+    ...skippedOverrunClauses(skippedOverruns),
     ...unverifiedClauses(result),
   ];
   if (fencedFollowers) clauses.push(`found ${count(fencedFollowers.length, 'fenced follower')}`);
@@ -74,7 +74,7 @@ function unchangedClause(result: SettleResult, { applied, call }: ChangeView): s
 
   // Copies in inventories are measured, but their overruns are not part of the result.
   if (hasOption(call, '--inventory')) return 'Nothing to settle on the given nodes';
-  if (!result.measured || result.confirmedCopies) return 'Nothing to settle';
+  if (!result.measured || result.confirmedCopies || result.blankTails) return 'Nothing to settle';
   return `Nothing to settle: ${copies(result.measured)} compared with the sealed size, none overrun`;
 }
 

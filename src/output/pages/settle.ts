@@ -120,7 +120,7 @@ function exceptionsText(result: SettleResult, view: SettleView): string {
   const { style, call, quarantineDisabled } = view;
   const losses =
     paragraphs(possiblyExpiredSentences(result), style) +
-    unreachedText(result.unreached ?? [], style) +
+    unreachedText(result.unreached, style) +
     unownedText(result, style);
 
   const isUnprotected = quarantineDisabled && result.results.some(({ cut }) => cut);

@@ -62,7 +62,7 @@ export interface OverrunPlanOptions extends ProbeOptions {
   /** Receives every unsettled copy, in this batch or not. */
   readonly onUnsettled?: (copy: SavedOverrun) => void;
   /** Receives the copies that `skippedOverruns` counts. */
-  readonly onSkippedOverrun?: (copy: CopyName) => void;
+  readonly onSkippedOverrun?: (copy: SavedOverrun) => void;
 }
 
 /**
@@ -94,7 +94,7 @@ export function planBySize(
   const last = batch.at(-1);
 
   const skipped = listSkipped(snapshot, nodeCopies, probe.skipped);
-  const skippedOverruns = findSkippedOverruns(snapshot, nodes, probe, options).filter(selects);
+  const skippedOverruns = findSkippedOverruns(snapshot, nodeCopies, probe, options).filter(selects);
   for (const copy of skippedOverruns) options.onSkippedOverrun?.(copy);
 
   return {
@@ -122,17 +122,29 @@ export function planBySize(
  */
 function findSkippedOverruns(
   snapshot: Snapshot,
-  nodes: ReadonlyMap<string, NodeCopies>,
+  nodeCopies: readonly NodeCopies[],
   { skipped, unsettled }: ProbeAnswer,
   { failed }: ProbeOptions,
-): CopyName[] {
+): SavedOverrun[] {
   if (skipped.every(({ reason }) => reason === 'active')) return [];
 
-  // Probe again without any reason to skip a segment, and keep what is new.
+  const covered = new Set(unsettled.map(({ segment }) => segment.name));
+  return listOverruns(snapshot, nodeCopies, failed).filter(({ segment }) => !covered.has(segment));
+}
+
+/**
+ * Lists every unsettled copy on these nodes, whether or not a batch would skip its segment.
+ *
+ * @param failed the `SEGMENT/NODE` keys of copies to ignore.
+ */
+export function listOverruns(
+  snapshot: Snapshot,
+  nodeCopies: readonly NodeCopies[],
+  failed: ReadonlySet<string> = new Set(),
+): SavedOverrun[] {
+  const nodes = new Map(nodeCopies.map((copies) => [copies.node, copies]));
   const unrestricted = { replicationFactor: null, partial: true, failed };
-  const allOverruns = probeIntegrity(snapshot, nodes, unrestricted).unsettled;
-  const covered = new Set(unsettled.map(({ segment }) => segment));
-  return allOverruns.filter(({ segment }) => !covered.has(segment)).map(nameOf);
+  return probeIntegrity(snapshot, nodes, unrestricted).unsettled.map(savedOverrunOf);
 }
 
 function nameOf({ replica, segment }: MeasuredAgainstSeal): CopyName {

@@ -1,4 +1,5 @@
 /* The one decision on whether work remains, for which `plan-overrun` and `settle` exit 1. */
+import type { SavedSkip } from '../../control-plane/overrun-plan-document.js';
 import type { CopyName } from './orphaned-fence.js';
 import type { UnreachedSegment } from './seal-standing.js';
 import { isSavedDirectory, type SkippedCopy } from './skipped-copies.js';
@@ -6,20 +7,19 @@ import { isSavedDirectory, type SkippedCopy } from './skipped-copies.js';
 export interface Coverage {
   /** The number of copies compared with their seal; `null` with a saved batch. */
   readonly measured: number | null;
-  readonly skipped: readonly SkippedCopy[];
+  readonly skipped: readonly SavedSkip[];
   /** The skipped segments that have expired or were deleted. */
   readonly leftovers?: readonly string[];
 }
 
-/** A run of a saved batch has `null` for the findings that it does not look for. */
 export interface SharedFindings extends Coverage {
   /** The copies that are still to be settled, in this batch or in another. */
   readonly unsettled: number;
   /** The overruns that no batch covers. */
   readonly skippedOverruns: number;
-  readonly shortCopies: number | null;
-  readonly orphanedFences: number | null;
-  readonly unreached: readonly UnreachedSegment[] | null;
+  readonly shortCopies: number;
+  readonly orphanedFences: number;
+  readonly unreached: readonly UnreachedSegment[];
   readonly unverifiedCopies?: readonly CopyName[];
   readonly hiddenOverruns?: readonly CopyName[];
 }
@@ -30,7 +30,7 @@ export function isWorkLeft(findings: SharedFindings): boolean {
     findings.skippedOverruns,
     findings.shortCopies,
     findings.orphanedFences,
-    findings.unreached?.length,
+    findings.unreached.length,
     findings.unverifiedCopies?.length,
     findings.hiddenOverruns?.length,
   ];
@@ -42,7 +42,7 @@ export function isWorkLeft(findings: SharedFindings): boolean {
  * sealed segments were not supplied, or the metadata lists none of the copies.
  */
 export function measuredNothing({ measured, skipped, leftovers = [] }: Coverage): boolean {
-  const hasNoSeal = ({ segment, reason }: SkippedCopy): boolean =>
+  const hasNoSeal = ({ segment, reason }: SavedSkip): boolean =>
     reason === 'active' || reason === 'not_a_replica' || leftovers.includes(segment);
   return measured === 0 && !skipped.every((skip) => hasNoSeal(skip) || isSavedDirectory(skip));
 }

@@ -1,5 +1,5 @@
 /* Selects the copies that `settle` reads. A saved batch says what to change, and the volumes say what remains. */
-import { copyName } from '../../control-plane/copy-key.js';
+import { copyName, exceptCopies } from '../../control-plane/copy-key.js';
 import type { NodeCopies } from '../../control-plane/inventory.js';
 import type {
   PlannedAction,
@@ -25,7 +25,7 @@ export interface SettlingCopy {
   readonly endOffset: bigint | null;
 }
 
-function savedSeal({ startOffset, endOffset, recordedBytes }: SavedOverrun): Seal {
+export function savedSeal({ startOffset, endOffset, recordedBytes }: SavedOverrun): Seal {
   return { startOffset, endOffset, byteSize: recordedBytes };
 }
 
@@ -61,7 +61,7 @@ export function interruptedCopies(
 }
 
 /** A copy that cannot be measured, or whose node was not given, is presumed to be unchanged. */
-function isStillOverrun(
+export function isStillOverrun(
   { replica, segment }: CopyName,
   seal: Seal,
   nodes: readonly NodeCopies[],
@@ -81,6 +81,20 @@ export interface SavedSelection {
   readonly withoutSeal: readonly SavedRefusal[];
   /** The overruns that neither an action nor a refusal covers. A reviewer may have removed either. */
   readonly remaining: number;
+}
+
+/** Removes copies from the work of a batch, as if they had not been overrun. */
+export function withoutCopies<T extends Batch>(batch: T, copies: readonly CopyName[]): T {
+  const actions = exceptCopies(batch.actions, copies);
+  const refused = exceptCopies(batch.refused, copies);
+  const removed = batch.actions.length + batch.refused.length - actions.length - refused.length;
+  return {
+    ...batch,
+    actions,
+    refused,
+    unsettled: batch.unsettled - BigInt(removed),
+    ...(batch.overruns && { overruns: exceptCopies(batch.overruns, copies) }),
+  };
 }
 
 /** @param nodes the given nodes, as they are now. */

@@ -1,5 +1,6 @@
 import { compareSegmentNames, type NamedSegment } from '../../control-plane/copy-key.js';
 import type { NodeCopies } from '../../control-plane/inventory.js';
+import type { SavedSkip } from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { isForeignName, originalSegmentOf, parseSegmentName } from '../../format/layout/names.js';
@@ -21,7 +22,7 @@ export interface SkippedCopy {
 }
 
 /** Whether the directory is a backup such as `orders-r0-s0.bak`. No metadata lists it, and no seal applies to it. */
-export function isSavedDirectory({ segment, reason }: SkippedCopy): boolean {
+export function isSavedDirectory({ segment, reason }: SavedSkip): boolean {
   return reason === 'not_in_metadata' && originalSegmentOf(segment) !== null;
 }
 

@@ -49,14 +49,16 @@ test.each(['local', 'remote'])('the steps lead from one %s volume to a diagnosis
   ]);
 });
 
-test('plan-overrun of one volume names its overrun copies, but only in the text', () => {
+test('plan-overrun of one volume lists its overrun copies', () => {
   const site = overrunSite();
   const line = `plan-overrun v/n2 ${METADATA}`;
   expect(site.run(line).stdout.match(/^\S+(?= +overrun, skipped$)/gm)).toEqual([
     'orders-r0-s0/malachi@n2',
     'orders-r0-s1/malachi@n2',
   ]);
-  expect(site.run(`${line} --json`).stdout).not.toContain('skipped_overrun_copies');
+  expect(JSON.parse(site.run(`${line} --json`).stdout)).toMatchObject({
+    skipped_overrun_copies: [{ segment: 'orders-r0-s0' }, { segment: 'orders-r0-s1' }],
+  });
 });
 
 test('settle does not mention the dry run if there is nothing to settle', () => {

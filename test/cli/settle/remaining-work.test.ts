@@ -82,7 +82,7 @@ describe('a saved plan', () => {
     });
     const { answer } = settle(...run);
     expect(answer.elsewhere).toEqual(elsewhere);
-    expect(answer).toMatchObject({ short_copies: null, orphaned_fences: null });
+    expect(answer).toMatchObject({ short_copies: 3, orphaned_fences: 0 });
     const expected = `${countOf('malachi@n1')} on malachi@n1 and ${countOf('malachi@n3')} on malachi@n3`;
     const { stdout } = malachi(['settle', ...run], { cwd: tempDirectory() });
     expect(stdout.replaceAll('\n', ' ')).toContain(expected);

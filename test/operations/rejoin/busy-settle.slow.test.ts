@@ -90,7 +90,7 @@ describe.each(ACCESSES)('through %s', (access) => {
       const fault = { segment: nameOf(SEALED), replica: 'malachi@n2', outcome: 'refused' };
       // The faulty peer and n3 are a majority with records beyond the seal.
       expect(alarms, moment).toMatchObject(hasFault ? [fault, nameOf(SEALED)] : []);
-      expect(result.exitCode, moment).toBe(hasFault ? 4 : result.blankTails ? 1 : 0);
+      expect(result.exitCode, moment).toBe(hasFault ? 4 : result.shortCopies > 0 ? 1 : 0);
       expect(result.log, moment).toEqual(frames(10, 20));
     }
     expect(results.size).toBeGreaterThan(IS_FULL ? 20 : 10);

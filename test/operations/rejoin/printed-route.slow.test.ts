@@ -120,9 +120,10 @@ describe.each(PLACES)('with %s volumes', (place) => {
     const settle = () => json(cluster, `settle ${targets(cluster)} --all --apply`);
     expect(settle()).toMatchObject({
       status: 1,
+      short_copies: 1,
       results: [{ replica: 'malachi@n3', outcome: 'trimmed' }],
       blank_tails: [{ segment: 'orders-r0-s2', replica: 'malachi@n2' }],
-      skipped_overruns: 1,
+      skipped_overruns: 0,
     });
     for (const excess of [frames(10, 11), frames(10, 11).subarray(0, 20)]) {
       cluster.store(['n1'], OLDEST, frames(0, 10), excess);

@@ -49,6 +49,7 @@ describe.each(ACCESSES)('through %s', (access) => {
       },
     });
     expect(await settleServing(cluster, access)).toMatchObject({
+      exitCode: 0,
       results: [TRUNCATED],
       blankTails: [{ segment: nameOf(OLDEST), replica: 'malachi@n2' }],
     });

@@ -45,11 +45,7 @@ test.each<[string, boolean, Partial<SharedFindings>]>([
     false,
     { measured: 0, skipped: [{ ...COPY, segment: `${segment}.bak`, reason: 'not_in_metadata' }] },
   ],
-  [
-    'a finished saved batch',
-    false,
-    { measured: null, shortCopies: null, orphanedFences: null, unreached: null },
-  ],
+  ['a finished saved batch', false, { measured: null }],
 ])('with %s, work is left: %s', (_, expected, findings) => {
   expect(isWorkLeft({ ...NOTHING, ...findings })).toBe(expected);
 });

@@ -1,5 +1,6 @@
 """Jinja filters over the JSON output of malachi."""
 
+import re
 from posixpath import basename, dirname
 
 
@@ -126,13 +127,24 @@ def settle_problems(plan, settlements):
     problems += ["{segment}/{replica} was not settled ({outcome}). Run repair.yml".format(**one) for one in left]
     if plan["skipped_overruns"] or (not plan["measured"] and "replica_not_supplied" in plan["skipped_by_reason"]):
         problems.append("Copies that may be overrun were skipped. Check that every replica's host is reachable and in the malachi group")
+    elif plan.get("unverified_copies") or measured_nothing(plan):
+        problems.append("Copies that may be overrun have no seal in the metadata. Check that the metadata is current and belongs to this cluster")
     return problems
+
+
+def measured_nothing(plan):
+    """Whether no copy was compared with a seal although some should have been, for which `settle` exits 1."""
+    # A saved copy, such as orders-r0-s0.bak, is no segment.
+    is_saved = lambda one: one["reason"] == "not_in_metadata" and not re.search(r"-r\d+-s\d+$", one["segment"])
+    has_no_seal = lambda one: one["reason"] in ("active", "not_a_replica") or one["segment"] in plan.get("leftovers", [])
+    return not plan["measured"] and not all(has_no_seal(one) or is_saved(one) for one in plan["skipped"])
 
 
 def plan_warnings(plan, is_compared):
     """Describes the findings of a plan that a roll, a backfill or retention can also cause."""
     keys = ["orphaned_fences", "fenced_followers", "unverified_copies"] + ([] if is_compared else ["short"])
     warnings = ["{segment}/{replica}: {0}".format(key, **copy) for key in keys for copy in plan.get(key, [])]
+    warnings += ["%s: rolled_segments" % segment for segment in plan.get("rolled_segments", [])]
     return warnings + (["No copy was compared with a seal"] if plan.get("measured") == 0 else [])
 
 

@@ -54,7 +54,8 @@ malachi_losses: >-
 
 malachi_actions: >-
   {{ malachi_plan.answer.actions | selectattr('replica', 'eq', malachi_node) | rejectattr('segment', 'in', malachi_withheld) }}
-malachi_own_batch: "{{ malachi_plan.answer | combine({'actions': malachi_actions}) }}"
+# The last play reports the errors and the rolled segments of the plan, so no host repeats them.
+malachi_own_batch: "{{ malachi_plan.answer | combine({'actions': malachi_actions, 'errors': [], 'rolled_segments': []}) }}"
 malachi_settle_options:
   plan: plan.json
   node: '{{ malachi_node }}={{ malachi_log_root }}'
