@@ -1,9 +1,12 @@
 /* Compares our replay with the state that the server's own metadata machine reported. */
-import { describe, expect, test } from 'vitest';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
 import { currentVolumesIn } from '../helpers/advice/current-volumes.js';
+import { contentState } from '../helpers/disk/tree-state.js';
 import { CurrentCluster, type TopicState } from '../helpers/raft/current-cluster.js';
 
-const SPECIAL = /killed-busy|start-race|sharded|version-/;
+const SPECIAL = /killed-busy|start-race|sharded|version-13/;
 
 test.each(currentVolumesIn('raft').filter((name) => !SPECIAL.test(name)))(
   'reads the state of %s',
@@ -69,23 +72,21 @@ test('marks every segment as uncertain after an unknown command', () => {
     expect(segment).toHaveProperty('uncertain');
 });
 
-describe('at machine version 0, where a command that the server refused can be replayed', () => {
-  test('a refused registration makes the state invalid', () => {
-    expect(new CurrentCluster('raft/version-0-register').saveMetadata()).toMatchObject({
-      status: 2,
-      text: expect.stringContaining('where the active segment orders-r0-s2 starts') as string,
-    });
-  });
-
-  test('a refused split takes effect, and makes its topic uncertain', () => {
-    const cluster = new CurrentCluster('raft/version-0-split');
-    expect(cluster.saveMetadata()).toMatchObject({
-      status: 1,
-      text: expect.stringContaining('topic orders depends on rules that differ') as string,
+test.each(['raft/version-0-register', 'raft/version-0-split'])(
+  'keeps every copy of %s through a diagnosis and a salvage',
+  (name) => {
+    const cluster = new CurrentCluster(name);
+    const logs = () =>
+      ['n1', 'n2'].map((node) => contentState(join(cluster.cwd, 'v', node, 'log')));
+    const before = logs();
+    expect(JSON.parse(cluster.run('diagnose', 'v', '--json').stdout)).toMatchObject({
+      segments: [],
     });
 
-    const [{ audit, orders }, { expected }] = [cluster.savedState(), cluster];
-    expect(audit).toEqual(expected['audit']);
-    expect([orders?.ranges.length, expected['orders']?.ranges.length]).toEqual([3, 1]);
-  });
-});
+    for (const directory of ['log', 'ra'])
+      mkdirSync(join(cluster.cwd, 'v/n3', directory), { recursive: true });
+    cluster.repair('--salvage-raft');
+    expect(cluster.state()).toEqual(cluster.expected);
+    expect(logs()).toEqual(before);
+  },
+);

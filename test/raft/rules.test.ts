@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { readRaftMetadata } from '../../src/library/raft-metadata.js';
 import {
   TIME,
@@ -25,10 +25,10 @@ import {
 } from '../helpers/raft/volumes.js';
 
 /** Replays commands after the creation of a topic with one sealed segment of 10 records. */
-function replay(version: number, commands: Buffer[], uncommitted = 0) {
+function replay(version: number, commands: Buffer[], uncommitted = 0, hasFlagsGroup = false) {
   const entries = numbered([noop(version), CREATE, register(0, 0), seal(0, 10), ...commands]);
   const result = readRaftMetadata(
-    writeMember('n1', entries, { applied: entries.length - uncommitted }),
+    writeMember('n1', entries, { applied: entries.length - uncommitted, hasFlagsGroup }),
   );
   expect(result.faults).toEqual([]);
   return result;
@@ -198,6 +198,46 @@ test.each(
   const { topics, uncertainties } = replay(0, [...commands, noop(11), move()]);
   expect(topics).toEqual(replay(11, [...commands, move()]).topics);
   expect(uncertainties).toEqual([]);
+});
+
+describe('at machine version 0, a node with the flags group', () => {
+  const CHILD = command('register_segment', range(1), tuple(range(1), 0), replicas(), 0);
+  const withFlags = (commands: Buffer[]) => replay(0, commands, 0, true);
+
+  test.each(
+    Object.entries({
+      'a split with an active segment': [OPEN, SPLIT],
+      'a split that a seal follows': [OPEN, SPLIT, seal(1, 5)],
+      'a split of a range that goes on': [OPEN, SPLIT, seal(1, 5), register(2, 15)],
+      'a second active segment': [OPEN, register(2, 10)],
+      'a registration that is repeated': [
+        OPEN,
+        register(2, 10),
+        seal(1, 5),
+        register(2, 15),
+        seal(2, 1),
+      ],
+      'a segment after a gap': [register(1, 11)],
+      'a second seal': [seal(0, 5)],
+    }),
+  )('refuses %s', (_, commands) => {
+    const { topics, uncertainties } = withFlags(commands);
+    expect(topics).toEqual(replay(11, commands).topics);
+    expect(topics).not.toEqual(replay(0, commands).topics);
+    expect(uncertainties).toEqual([]);
+  });
+
+  test.each(
+    Object.entries({
+      'writes to the child of an early split': [OPEN, SPLIT, seal(1, 5), CHILD],
+      'seals a second active segment': [OPEN, register(2, 15), seal(1, 5), seal(2, 5)],
+      'seals a segment after a gap': [register(1, 11), seal(1, 5)],
+    }),
+  )('keeps the rules of a salvaged 0.7.8 if the log %s', (_, commands) => {
+    const { topics } = withFlags(commands);
+    expect(topics).toEqual(replay(0, commands).topics);
+    expect(topics).not.toEqual(replay(11, commands).topics);
+  });
 });
 
 test('refuses a whole purge if an earlier purge of one range is past its sealed end', () => {

@@ -1,7 +1,7 @@
 /*
  * The commands of the server's metadata state machine. The log also contains commands that the
  * server refused, so each handler checks the same preconditions and changes nothing if one fails.
- * The looser rules of release 0.7.8 apply only to a log that never leaves machine version 0.
+ * `release-rules.ts` decides whether the looser rules of release 0.7.8 apply.
  */
 import { larger, smaller } from '../../basics/bigints.js';
 import { isTopicName } from '../../format/layout/names.js';
@@ -206,8 +206,10 @@ function registerSegment(
   if (!range) {
     // The server had a range that the replay did not create or closed early, so it followed other rules.
     const topic = findTopic(state, elementsOf(rangeId)[0]);
-    if (topic && (topic.usedEarlyRules || !topic.ranges.has(keyOf(rangeId))))
-      topic.isDisputed = true;
+    if (!topic) return;
+    const isUnknown = !topic.ranges.has(keyOf(rangeId));
+    topic.isDisputed ||= isUnknown || topic.usedEarlyRules;
+    state.contradictsStrictRules ||= isUnknown;
     return;
   }
   const key = keyOf(id);
@@ -223,6 +225,8 @@ function registerSegment(
   }
   const startOffset = asUnsigned(start);
   const isNext = range.activeSegments === 0 && (range.sealedEnd ?? startOffset) === startOffset;
+  if (isNext) state.earlySegments.delete(key);
+  else state.earlySegments.add(key);
   if (!passesLaterRule(isNext, range.topic, allowsEarlyRule)) return;
   recordBeginning(range, { offset: startOffset, index });
   state.putSegment({
@@ -242,7 +246,11 @@ function registerSegment(
 function sealSegment({ state, index, allowsEarlyRule }: CommandContext, args: Arguments): void {
   const [id, length, bytes] = args;
   const segment = writableSegment(state, id);
-  if (!segment) return;
+  if (!segment) {
+    // A broker seals only a segment that it could register.
+    state.contradictsStrictRules ||= state.earlySegments.has(keyOf(id));
+    return;
+  }
   if (segment.seal) {
     const isRepeated = segment.seal.length === length && segment.seal.byteSize === bytes;
     if (isRepeated || !allowsEarlyRule()) return;

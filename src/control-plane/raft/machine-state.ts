@@ -108,6 +108,10 @@ export class MachineState {
   readonly consumers = new Map<string, Map<string, GroupState>>();
   readonly replicaSets = new Map<string, readonly string[]>();
   readonly deleted: Deletion[] = [];
+  /** The keys of the segments whose last registration only the earliest releases accept. */
+  readonly earlySegments = new Set<string>();
+  /** A command uses a range or a segment that the strict rules did not create. */
+  contradictsStrictRules = false;
 
   /** Returns a deep copy. Every field must therefore be public, plain data. */
   clone(): MachineState {

@@ -12,6 +12,7 @@ import { COMMANDS, IGNORED_COMMANDS, type Arguments, type Handler } from './comm
 import { commitOffsets, loadPositions, nameOf, openGroup, positionsIn } from './consumer-groups.js';
 import { MachineState, type Deletion } from './machine-state.js';
 import type { MemberLog } from './member-log.js';
+import { followsStrictRules } from './release-rules.js';
 import { replayedTopic, type ReplayedTopic } from './topics.js';
 import { CommitReader } from './commit-reader.js';
 
@@ -52,8 +53,11 @@ export class Replay implements EntrySink {
     return this.#unknownEntry === null ? null : `entry ${this.#unknownEntry} is an unknown command`;
   }
 
-  result(): ReplayResult {
-    const { state, voters, version, unknownRules, lastChange, changedAt } = this;
+  /** @param hasFlagsGroup whether the member's node has the group of the cluster flags. */
+  result(hasFlagsGroup: boolean): ReplayResult {
+    const { voters, version, unknownRules, lastChange, changedAt } = this;
+    const strict = this.#strictState;
+    const state = strict && followsStrictRules(hasFlagsGroup, strict) ? strict : this.state;
     const topics = [...state.topics.values()].map((topic) =>
       replayedTopic(topic, state.migrating.has(topic.name), positionsIn(state, topic)),
     );

@@ -31,6 +31,8 @@ export interface Member extends MemberConfig, MemberProgress {
   isGuess: boolean;
   /** Its segments have corrupt entries that later entries replace. */
   hasTornEntries: boolean;
+  /** Its node has the group of the cluster flags, which affects the rules of the replay. */
+  hasFlagsGroup: boolean;
 }
 
 export const isIntact = ({ faults }: Member): boolean => faults.length === 0;

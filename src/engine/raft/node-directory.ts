@@ -8,6 +8,7 @@ import {
 } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
 import { METADATA_MACHINE, isMisspelling } from '../../format/raft/config.js';
+import { FLAGS_GROUP } from '../../format/raft/groups.js';
 import {
   findSnapshot,
   isAccessFault,
@@ -171,6 +172,8 @@ class NodeReader {
       .sort();
     const checks = homes.flatMap((home) => this.#open(home) ?? []);
     const groups = [...Map.groupBy(checks, ({ member }) => member.group).values()];
+    const groupNames = [...tables.groups.values(), ...checks.map(({ member }) => member.group)];
+    for (const { member } of checks) member.hasFlagsGroup = groupNames.includes(FLAGS_GROUP);
     // Terms and indexes restart in each directory, so only the time of the last entry orders them.
     for (const rivals of groups.filter(({ length }) => length > 1))
       for (const check of rivals.filter(holdsTopics)) check.needsTime = true;
@@ -227,7 +230,7 @@ class NodeReader {
     const saved = this.#tables.progress.get(uid);
     const applied = Math.max(snapshot.applied, Number(saved?.applied ?? log.base));
     const progress = { log, applied, term: saved?.term ?? null };
-    const flags = { isGuess: false, hasTornEntries: false };
+    const flags = { isGuess: false, hasTornEntries: false, hasFlagsGroup: false };
     // A copy of a peer's member must not count as that peer.
     const owner = basename(this.#directory);
     const node = config.voters.includes(owner) ? owner : config.node;

@@ -32,7 +32,7 @@ export function replayGroups(
           member.faults.push(
             faultAt(member.directory, replay.fault ?? 'the log changed while it was being read'),
           );
-        if (isIntact(member)) finished.set(member, replay.result());
+        if (isIntact(member)) finished.set(member, replay.result(member.hasFlagsGroup));
       }
     }
   }

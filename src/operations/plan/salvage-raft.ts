@@ -10,7 +10,7 @@ import { readPieces } from '../../engine/raft/read-pieces.js';
 import { readCopyEvidence } from '../../engine/reading/copy-evidence.js';
 import { runCooperatively } from '../../engine/runtime/event-loop.js';
 import { RefusedError } from '../../errors.js';
-import { storesTopics } from '../../format/raft/groups.js';
+import { FLAGS_GROUP, storesTopics } from '../../format/raft/groups.js';
 import type { MergeRequest, RebuiltGroup } from '../../policy/raft-merge/merge-cluster.js';
 import type { Piece } from '../../policy/raft-merge/merge-group.js';
 import {
@@ -52,6 +52,7 @@ interface Sources {
   readonly hosts: readonly ListedHost[];
   readonly snapshot: Snapshot | null;
   readonly request: PlanInvocation;
+  readonly hasFlagsGroup: boolean;
 }
 
 /**
@@ -78,6 +79,7 @@ export async function salvageRaft(
     groupName: request.choices.raftGroup ?? null,
     hasDataShards: hosts.some(({ hasShards }) => hasShards),
   });
+  const hasFlagsGroup = cluster.groups.some(({ group }) => group === FLAGS_GROUP);
   const groups: GroupOutcome[] = [];
   let deferred: Error | null = null;
   for (const remains of cluster.groups) {
@@ -86,7 +88,7 @@ export async function salvageRaft(
     const outcome =
       obstacle ??
       (storesTopics(group)
-        ? await infer(controller, remains, { hosts, snapshot, request }, now)
+        ? await infer(controller, remains, { hosts, snapshot, request, hasFlagsGroup }, now)
         : null);
     if (outcome instanceof Error) {
       // Without its own log to fall back on, or with a doubtful one, the group cannot be written.
@@ -171,7 +173,7 @@ async function readDonors(
 async function infer(
   controller: Controller,
   remains: Remains,
-  { hosts, snapshot, request }: Sources,
+  { hosts, snapshot, request, hasFlagsGroup }: Sources,
   now: bigint,
 ): Promise<InferredMetadata | Error> {
   try {
@@ -208,6 +210,7 @@ async function infer(
       ...salvageMetadata({
         ...remains,
         versions,
+        hasFlagsGroup,
         commands,
         consumers,
         traces,

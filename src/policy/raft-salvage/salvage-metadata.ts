@@ -33,6 +33,7 @@
  * The cost of these rules is that expired and unacknowledged records can be served.
  */
 import { itemAt } from '../../basics/lists.js';
+import { followsStrictRules } from '../../control-plane/raft/release-rules.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { pairsOf, unsignedOf } from '../../format/raft/term-access.js';
 import { UnlistedSegments } from '../metadata/unlisted.js';
@@ -70,6 +71,8 @@ export interface SalvageInputs extends Losses, Pick<Sources, 'versions'> {
   readonly consumers: readonly Consumer[];
   readonly traces: Traces;
   readonly evidence: ByNode<CopyEvidence>;
+  /** The salvaged nodes have the group of the cluster flags. */
+  readonly hasFlagsGroup: boolean;
   /** The saved metadata, if any. */
   readonly snapshot?: Snapshot | null;
   readonly prefer?: readonly HistoryChoice[];
@@ -146,21 +149,21 @@ function withFindings(findings: readonly SalvageFinding[], edits: MetadataEdits)
  * The indexes of the splits and merges before the first gap that the server refused. Example: a split is refused
  * while s1 is active, and s1 later expires. Accepting that split would seal s1 empty, and void a purge of its records.
  */
-function refusedChanges({ commands, gaps, versions, lastSure, now }: SalvageInputs): Set<number> {
+function refusedChanges(inputs: SalvageInputs): Set<number> {
+  const { commands, gaps, versions, lastSure, hasFlagsGroup, now } = inputs;
   const refused = new Set<number>();
-  // Release 0.7.8 retires a range that has an active segment.
-  if (versions.length === 0) return refused;
-  const lastCertain = Math.min(itemAt(gaps, 0), lastSure);
   const log = new DraftLog(now);
-  for (const command of commands.filter(({ index }) => index <= lastCertain)) {
+  for (const command of commands.filter(({ index }) => index <= itemAt(gaps, 0))) {
     const { name, index } = command;
     const rangesBefore = log.state.ranges.size;
     log.index = index;
     log.version = versions.findLast((since) => since.index <= index)?.version ?? log.version;
     log.apply(command);
-    if (RANGE_COMMANDS.includes(name) && log.state.ranges.size === rangesBefore) refused.add(index);
+    const isRefused = RANGE_COMMANDS.includes(name) && log.state.ranges.size === rangesBefore;
+    if (isRefused && index <= lastSure) refused.add(index);
   }
-  return refused;
+  // Release 0.7.8 retires a range that has an active segment.
+  return versions.length > 0 || followsStrictRules(hasFlagsGroup, log.state) ? refused : new Set();
 }
 
 interface TopicPlan extends Pick<RangeHistory, 'isUnambiguous'> {

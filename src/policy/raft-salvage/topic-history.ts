@@ -64,7 +64,7 @@ function prevents(
   { index }: RaftCommand,
   { gaps, versions, copies }: Sources,
 ): boolean {
-  // Release 0.7.8 retires a range that has an active segment.
+  // Release 0.7.8 retires a range that has an active segment. After a gap, only the files can rule that out.
   if (versions.length === 0) return false;
   const [registration] = commandsOf(last, 'register_segment');
   // The records may date from a lost registration, which the surviving one only repeats.

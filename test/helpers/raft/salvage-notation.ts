@@ -170,7 +170,7 @@ export function segmentIn(traces: Traces, segment: string) {
 }
 
 export type Circumstances = Partial<
-  Pick<SalvageInputs, 'lastSure' | 'isTailLost' | 'versions' | 'prefer'>
+  Pick<SalvageInputs, 'lastSure' | 'isTailLost' | 'versions' | 'hasFlagsGroup' | 'prefer'>
 > & {
   readonly saved?: string;
 };
@@ -212,6 +212,7 @@ export function inputsOf(log: string, copies = '', circumstances: Circumstances 
     lastSure: Infinity,
     isTailLost: false,
     versions: [{ index: 0, version: 12 }],
+    hasFlagsGroup: false,
     now: NOW,
     ...circumstances,
   };

@@ -38,7 +38,7 @@ export const memberWal = (entries: readonly Entry[]): Buffer =>
 export function writeMember(
   volume: string,
   entries: readonly Entry[],
-  { applied = entries.length, term = 1, group = 'log' } = {},
+  { applied = entries.length, term = 1, group = 'log', hasFlagsGroup = false } = {},
 ): string {
   const directory = join(tempDirectory(), nodeName(volume));
   const id = (name: string): string => `{${group},'${nodeName(name)}'}`;
@@ -49,7 +49,8 @@ export function writeMember(
        machine => {module,'Elixir.Malachi.Cluster.MetadataMachine',#{}},
        cluster_name => ${group}, uid => <<"UID">>, log_init_args => #{uid => <<"UID">>}}.`,
   );
-  writeFileSync(join(directory, 'names.dets'), detsFile(tuple(atom(group), 'UID')));
+  const others = hasFlagsGroup ? [tuple(atom('Elixir.Malachi.LogClusterFlags'), 'FLAGS')] : [];
+  writeFileSync(join(directory, 'names.dets'), detsFile(tuple(atom(group), 'UID'), ...others));
   writeFileSync(
     join(directory, 'meta.dets'),
     detsFile(tuple('UID', term, atom('undefined'), applied)),

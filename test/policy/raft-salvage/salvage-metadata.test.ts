@@ -15,6 +15,7 @@ const SEALED = `${OPEN}, seal s0 5`;
 /** Range 3 has keys of both halves, so ranges 1 and 2 were merged. */
 const MERGED = 'r3s0 0-5 keys=0-255';
 const EARLY_RELEASE = { versions: [] };
+const FLAGS_AT_VERSION_0 = { versions: [], hasFlagsGroup: true };
 
 function testCases(cases: SalvageCase[]): void {
   test.each(cases)('%s', (...[, log, copies, more]) => {
@@ -139,6 +140,24 @@ describe('a surviving split', () => {
       `${OPEN}, +seal s0 5, split r0, register r1s0 0`,
       `${ONE}, ${CHILD}`,
       EARLY_RELEASE,
+    ],
+    [
+      'retires an active segment on a salvaged 0.7.8',
+      `${OPEN}, +seal s0 5, split r0, register r1s0 0`,
+      `${ONE}, ${CHILD}`,
+      FLAGS_AT_VERSION_0,
+    ],
+    [
+      'retires an active segment on a salvaged 0.7.8 if only uncommitted entries show that',
+      `${OPEN}, +seal s0 5, split r0, register r1s0 0`,
+      `${ONE}, ${CHILD}`,
+      { ...FLAGS_AT_VERSION_0, lastSure: 3 },
+    ],
+    [
+      'is refused by a current node at machine version 0',
+      `${OPEN}, !split r0, seal s0 5`,
+      ONE,
+      FLAGS_AT_VERSION_0,
     ],
     ['counts as refused if nothing needs the seal', `${OPEN}, gap, !split r0`, ONE],
     [
