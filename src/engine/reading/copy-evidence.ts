@@ -35,6 +35,7 @@ import { withLogFile } from './scan-log-file.js';
 
 const KEY_AT = FRAME_HEADER_BYTES + KEY_LENGTH_AT + 4;
 const FLAGS_AT = FRAME_HEADER_BYTES + KEY_LENGTH_AT - 1;
+const CHECKSUM_AT = FRAME_HEADER_BYTES - 4;
 const RECORDS_PER_STEP = 4096;
 
 /**
@@ -160,8 +161,10 @@ function* walkRun(view: ByteSource, run: Run, before: number, tally: Tally): Int
       // The smallest placeholder has no marker.
       else if (bytes > MIN_FRAME_BYTES && !isPlaceholderFrame(front)) tally.addKey(null);
     }
+    const offset = run.firstOffset + BigInt(n);
+    if (tally.needsChecksum(offset)) tally.addChecksum(offset, readU32(front, CHECKSUM_AT));
     position += bytes;
-    tally.add(run.firstOffset + BigInt(n), 1, before + position);
+    tally.add(offset, 1, before + position);
     if (n % RECORDS_PER_STEP === 0) yield position;
   }
 }
@@ -177,6 +180,7 @@ class Tally {
   readonly #probes: bigint[];
   readonly #offsets: { first: bigint; last: bigint }[] = [];
   readonly #extents: Extent[] = [];
+  readonly #checksums: { offset: bigint; checksum: number }[] = [];
   #end: bigint;
   #bytes = 0;
   #isBatch = false;
@@ -195,6 +199,10 @@ class Tally {
     return this.#query.keyBits !== null;
   }
 
+  needsChecksum(offset: bigint): boolean {
+    return this.#query.checksumsAt?.includes(offset) === true;
+  }
+
   startsAt(offset: bigint): boolean {
     return offset === this.#start;
   }
@@ -202,6 +210,7 @@ class Tally {
   needsEachRecord(first: bigint, end: bigint): boolean {
     return (
       this.needsKeys ||
+      this.#query.checksumsAt !== undefined ||
       first < this.#end ||
       (!this.#isBatch && this.#probes.some((probe) => first < probe && probe < end))
     );
@@ -240,6 +249,10 @@ class Tally {
     this.#highest = Math.max(this.#highest, position);
   }
 
+  addChecksum(offset: bigint, checksum: number): void {
+    this.#checksums.push({ offset, checksum });
+  }
+
   evidence(): CopyEvidence {
     this.#markExtent();
     return {
@@ -252,6 +265,7 @@ class Tally {
       earliest: this.#earliest,
       firstTimestamp: this.firstTimestamp,
       keys: this.#highest < 0 ? null : { lowest: this.#lowest, highest: this.#highest },
+      ...(this.#query.checksumsAt && { checksums: this.#checksums }),
     };
   }
 

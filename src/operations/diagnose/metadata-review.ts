@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
@@ -57,6 +58,9 @@ export class MetadataReview {
   /** Only the segments that a check can ask about are stored. */
   readonly #segments = new Map<string, Pick<ExaminedSegment, 'copies' | 'readings'>>();
   readonly #populatedNodes = new Set<string>();
+  /** The first timestamps that the inventories give. Those of local copies are read on demand. */
+  readonly #startTimes = new Map<string, bigint>();
+  #roots: DiagnoseRequest['nodes'] = [];
   #unread: ReadonlySet<string> = new Set();
   #without: readonly string[] = [];
 
@@ -64,6 +68,7 @@ export class MetadataReview {
   observe(request: DiagnoseRequest, { own }: ClusterState): DiagnoseRequest {
     let wasHealthy = true;
     let hasListedCopy = false;
+    this.#roots = request.nodes;
     if (request.unread) this.#unread = request.unread.names;
     if (request.without) this.#without = request.without;
     return {
@@ -85,6 +90,9 @@ export class MetadataReview {
           this.#segments.set(segment, { copies, readings });
         wasHealthy = healthy && !isUnknownToNodes;
         for (const copy of copies) if (exists(copy)) this.#populatedNodes.add(copy.node);
+        for (const { firstTimestamp } of readings.values())
+          if (firstTimestamp !== undefined && !this.#startTimes.has(segment))
+            this.#startTimes.set(segment, firstTimestamp);
         request.onCompared?.(examined, healthy);
       },
     };
@@ -145,6 +153,13 @@ export class MetadataReview {
     return findings;
   }
 
+  #startTimeOf(disk: Disk, segment: string): bigint | null {
+    const localTimes = this.#roots.flatMap(
+      ({ node, root }) => probeCopy(disk, node, join(root, segment)).firstIntactTimestamp() ?? [],
+    );
+    return localTimes[0] ?? this.#startTimes.get(segment) ?? null;
+  }
+
   #files(disk: Disk, snapshot: Snapshot, nodes: readonly string[]): ClusterFiles {
     const locationsOf = (segment: string) => this.#segments.get(segment)?.copies ?? [];
     const unreadOn = (segment: string): readonly string[] =>
@@ -164,6 +179,7 @@ export class MetadataReview {
           .map((copy) => probeOf(segment, copy)),
         ...unreadOn(segment).map((node) => probeCopy(disk, node, null)),
       ],
+      startTimeOf: (segment) => this.#startTimeOf(disk, segment),
       emptyNodes: nodes.filter((node) => !this.#populatedNodes.has(node)),
       missingOn: (segment) =>
         locationsOf(segment).flatMap(({ node, place }) =>

@@ -9,16 +9,24 @@ import { stampOf } from '../../engine/quarantine/quarantine-name.js';
 import { readPieces } from '../../engine/raft/read-pieces.js';
 import { readCopyEvidence } from '../../engine/reading/copy-evidence.js';
 import { runCooperatively } from '../../engine/runtime/event-loop.js';
-import { RefusedError } from '../../errors.js';
+import { RefusedError, orNull } from '../../errors.js';
 import { FLAGS_GROUP, storesTopics } from '../../format/raft/groups.js';
 import type { MergeRequest, RebuiltGroup } from '../../policy/raft-merge/merge-cluster.js';
 import type { Piece } from '../../policy/raft-merge/merge-group.js';
 import {
+  checksumQueries,
+  confirmedCopies,
+  suspectedTopics,
+  type SuspectedTopic,
+} from '../../policy/raft-salvage/copied-topics.js';
+import {
   DONOR,
+  type ByNode,
   type CopyEvidence,
   type CopyQuery,
   type SegmentDirectory,
 } from '../../policy/raft-salvage/evidence.js';
+import { requireNamedNodes } from '../../policy/raft-salvage/omitted-nodes.js';
 import { ObstacleRefusal, isRaftRefusal } from '../../policy/raft-salvage/refusal.js';
 import {
   groupObstacle,
@@ -80,16 +88,16 @@ export async function salvageRaft(
     hasDataShards: hosts.some(({ hasShards }) => hasShards),
   });
   const hasFlagsGroup = cluster.groups.some(({ group }) => group === FLAGS_GROUP);
+  const sources = { hosts, snapshot, request, hasFlagsGroup };
   const groups: GroupOutcome[] = [];
   let deferred: Error | null = null;
   for (const remains of cluster.groups) {
     const { group, merged, versions } = remains;
     const obstacle = cluster.obstacle ?? groupObstacle(remains);
+    if (!obstacle && storesTopics(group) && remains.report.assumed.includes('members'))
+      checkAssumedMembers(controller.disk, remains, sources);
     const outcome =
-      obstacle ??
-      (storesTopics(group)
-        ? await infer(controller, remains, { hosts, snapshot, request, hasFlagsGroup }, now)
-        : null);
+      obstacle ?? (storesTopics(group) ? await infer(controller, remains, sources, now) : null);
     if (outcome instanceof Error) {
       // Without its own log to fall back on, or with a doubtful one, the group cannot be written.
       if (!merged || (!obstacle && remains.isMinority)) throw outcome;
@@ -128,6 +136,55 @@ export function readCommands(disk: Disk, pieces: readonly Piece[]): Survivors {
   const survivors = new Survivors();
   readPieces(disk, pieces, { add: (index, _, bytes) => survivors.add(index, bytes) });
   return survivors;
+}
+
+function listingsOf(hosts: readonly ListedHost[]): ByNode<SegmentDirectory> {
+  return new Map(hosts.map(({ host, copies }) => [host.target.node, copies]));
+}
+
+/** @throws RefusedError `ERAFT` if the cluster has more nodes than were given. */
+function checkAssumedMembers(
+  disk: Disk,
+  { pieces }: Remains,
+  { hosts, snapshot, request }: Sources,
+): void {
+  requireNamedNodes({
+    // `infer` reports why the commands cannot be read.
+    commands: orNull(() => readCommands(disk, pieces), isRaftRefusal)?.commands ?? [],
+    saved: snapshot?.segments ?? [],
+    listings: listingsOf(hosts),
+    without: request.without ?? [],
+  });
+}
+
+/** Has each host answer the queries about its own copies. */
+async function readEvidence(
+  controller: Controller,
+  hosts: readonly ListedHost[],
+  queries: ReadonlyMap<string, CopyQuery>,
+): Promise<ByNode<CopyEvidence>> {
+  const answers = await onEveryHost(
+    controller,
+    { label: 'Reading the segments of' },
+    hosts,
+    async ({ host, copies }) => {
+      const own = copies.flatMap(({ segment }) => queries.get(segment) ?? []);
+      return [host.target.node, await host.call(evidenceProcedure, { queries: own })] as const;
+    },
+  );
+  return new Map(answers);
+}
+
+async function findManualCopies(
+  controller: Controller,
+  hosts: readonly ListedHost[],
+  suspects: readonly SuspectedTopic[],
+): Promise<string[]> {
+  if (suspects.length === 0) return [];
+  return confirmedCopies(
+    suspects,
+    await readEvidence(controller, hosts, checksumQueries(suspects)),
+  );
 }
 
 /** Answers each query from the longest copy among the donors. The plan later checks their cluster. */
@@ -183,23 +240,17 @@ async function infer(
       request.donors ?? [],
       controller.progress,
     );
-    const listings = hosts.map(({ host, copies }) => [host.target.node, copies] as const);
     const traces = new Traces(
       commands,
-      new Map<string, readonly SegmentDirectory[]>([...listings, [DONOR, donated]]),
+      new Map<string, readonly SegmentDirectory[]>([...listingsOf(hosts), [DONOR, donated]]),
       snapshot?.segments,
     );
     const queries = copyQueries(traces, itemAt(remains.gaps, 0));
-    const answers = await onEveryHost(
-      controller,
-      { label: 'Reading the segments of' },
-      hosts,
-      async ({ host, copies }) => {
-        const own = copies.flatMap(({ segment }) => queries.get(segment) ?? []);
-        return [host.target.node, await host.call(evidenceProcedure, { queries: own })] as const;
-      },
-    );
-    const written = answers.flatMap(([, copies]) => copies.filter(({ start, end }) => end > start));
+    const evidence = await readEvidence(controller, hosts, queries);
+    const named = [commands, consumers, snapshot?.segments ?? [], snapshot?.emptyRanges ?? []];
+    const knownTopics = new Set(named.flat().map(({ topic }) => topic));
+    const suspects = suspectedTopics(traces, evidence, knownTopics);
+    const written = [...evidence.values()].flat().filter(({ start, end }) => end > start);
     const onNodes = new Set(written.map(({ segment }) => segment));
     const inDonors = new Set(donated.map(({ segment }) => segment));
     const unheld = [...queries.values()].filter(
@@ -215,8 +266,9 @@ async function infer(
         consumers,
         traces,
         snapshot,
+        manualCopies: await findManualCopies(controller, hosts, suspects),
         prefer: request.choices.prefer,
-        evidence: new Map([...answers, [DONOR, await readDonors(controller, request, unheld)]]),
+        evidence: new Map([...evidence, [DONOR, await readDonors(controller, request, unheld)]]),
         now,
       }),
       commits,

@@ -38,9 +38,13 @@ export function canFetch({ commands, isFetchNext }: Step): boolean {
   return commands.length > 0 || isFetchNext === true;
 }
 
-function ownStateText(segments: string, { isOnlyOnMinority }: Step): string {
-  if (isOnlyOnMinority)
-    return `Review ${segments}. The Raft state does not list the files, and only a minority of the nodes has them. If the cluster needs the records, back up the files first: a running node deletes them within minutes. Then, with all nodes stopped, restore a newer backup of ra/ or plan a salvage. ${BACKUP_LACKS}.`;
+function ownStateText(segments: string, { manualCopySign }: Step): string {
+  const evidence =
+    manualCopySign === 'minority'
+      ? 'only a minority of the nodes has them'
+      : 'they look like copies of listed segments';
+  if (manualCopySign)
+    return `Review ${segments}. The Raft state does not list the files, and ${evidence}. If the cluster needs the records, back up the files first: a running node deletes them within minutes. Then, with all nodes stopped, restore a newer backup of ra/ or plan a salvage. ${BACKUP_LACKS}.`;
 
   return (
     `Correct the Raft state: it does not match the files of ${segments}, and a refresh cannot help. ` +

@@ -124,8 +124,8 @@ function awaitsTrim({ segments, start, situation }: Diagnosis): boolean {
   return isServingStop(situation) && hasOnlyOverruns(segments, start);
 }
 
-function doubtsMetadata({ kind, isOnlyOnMinority }: Step): boolean {
-  return (kind === 'retake' || kind === 'metadata') && !isOnlyOnMinority;
+function doubtsMetadata({ kind, manualCopySign }: Step): boolean {
+  return (kind === 'retake' || kind === 'metadata') && !manualCopySign;
 }
 
 /** What must be known before any advice on the nodes. */

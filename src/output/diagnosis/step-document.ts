@@ -93,7 +93,7 @@ interface FlatChoice<Line> extends Pick<Choice, 'when' | 'host' | 'rebuildsRaft'
 
 export interface FlatStep<Line>
   extends
-    Omit<StepBase, 'commands' | 'choices' | 'isFetchNext' | 'isOnlyOnMinority'>,
+    Omit<StepBase, 'commands' | 'choices' | 'isFetchNext' | 'manualCopySign'>,
     StepFlags,
     AnyDetails {
   /** Empty for a manual step. */
@@ -110,7 +110,7 @@ export function flatStep<Line>(step: Step, lineOf: (command: Command) => Line): 
     commands,
     choices,
     doubt,
-    isOnlyOnMinority: _,
+    manualCopySign: _,
     needsConfirmation: _needsConfirmation,
     ...rest
   } = { doubt: undefined, needsConfirmation: undefined, ...step };

@@ -7,7 +7,7 @@ const TEXT: Readonly<Record<SalvageFinding['kind'], (names: string) => string>> 
     `The files contradict the surviving commands for ${names}, so the stored records are kept. ` +
     'They can include expired and unacknowledged records.',
   unlisted: (names) =>
-    `Left unlisted, because they seem to have expired or every copy is lost: ${names}.`,
+    `Left unlisted, because they seem to have expired, are manual copies, or every copy is lost: ${names}.`,
   saved: (names) =>
     `The files contradict the saved metadata of ${names}, so it is ignored for the whole range.`,
   donor: (names) =>

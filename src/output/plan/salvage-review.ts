@@ -1,6 +1,7 @@
 /* Says what a salvage of the Raft state puts at stake. It names groups and counts entries, but never shows one. */
 import { count, number, sentenceList } from '../../basics/counting.js';
 import { safeText } from '../../basics/safe-text.js';
+import { parseSegmentName } from '../../format/layout/names.js';
 import {
   ACLS_GROUP,
   FLAGS_GROUP,
@@ -190,13 +191,19 @@ function orderSentences({ inserted }: Salvaged): string[] {
   ];
 }
 
-/** A replica that was down keeps expired segments, so the offsets after them look lost. */
+/**
+ * A replica that was down keeps expired segments, so the offsets after them look lost. But a lower number does not make
+ * a segment older: after a complete expiry, a restarted node begins at s0, and its peers can continue with s5.
+ */
 function expirySentences({ unresolved = [] }: RaftPart): string[] {
   const segments = unresolved.flatMap(({ segment, reason }) => (reason === 'lost' ? segment : []));
   if (segments.length === 0) return [];
+  const followsFirst = segments.some((segment) => parseSegmentName(segment)?.segment === 1n);
   return [
     `The missing records of ${listOf(segments)} may have expired, because a deletion can be among the lost entries.`,
-    'If they are older than your retention, move their segments and the older ones of the same range out of every log directory, and plan again.',
+    followsFirst
+      ? 'Keep the segments before them, which can be live: a range that has expired completely begins again at s0.'
+      : 'Only if the stored records before them are older than your retention too, move the segments up to the missing ones out of every log directory, and plan again.',
   ];
 }
 

@@ -3,6 +3,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, rangeKey } from '../../format/layout/names.js';
 import type { ClusterFiles, CopyProbe } from './cluster-files.js';
 import { UnlistedSegments, type Unlisted } from './unlisted.js';
+import { duplicatesListedSegment } from './manual-copies.js';
 import { isMajority } from '../../basics/majority.js';
 
 /** Relates saved metadata to the segments on disk. */
@@ -37,7 +38,10 @@ export class MetadataCheck {
     this.#lacksTopic ??=
       this.#snapshot.isCurrent === true &&
       this.#files.segments.some(
-        (name) => this.classify(name) === 'topic' && !this.#unlisted.isOnMinority(name),
+        (name) =>
+          this.classify(name) === 'topic' &&
+          !this.#unlisted.isOnMinority(name) &&
+          !duplicatesListedSegment(name, this.#snapshot, this.#files),
       );
     return this.#lacksTopic || this.#findAdvanced().size > 0;
   }
@@ -59,6 +63,16 @@ export class MetadataCheck {
   mayLackAcknowledgedSegment(): boolean {
     return this.#files.segments.some(
       (name) => this.classify(name) === 'newer' && this.#unlisted.mayBeOnMajority(name),
+    );
+  }
+
+  /** Whether a write quorum may have a new segment under a name that the metadata records as deleted. */
+  lacksReusedName(): boolean {
+    return this.#files.segments.some(
+      (name) =>
+        this.#snapshot.deleted?.has(name) === true &&
+        this.classify(name) === 'newer' &&
+        this.#unlisted.mayBeOnMajority(name),
     );
   }
 

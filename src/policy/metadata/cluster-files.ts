@@ -69,6 +69,8 @@ export interface ClusterFiles {
   readonly missingOn: (segment: string) => readonly string[];
   /** Nodes that have no segment at all. */
   readonly emptyNodes: readonly string[];
+  /** The time of a listed segment's first intact record. Unlike `copiesOf`, it covers the healthy segments too. */
+  readonly startTimeOf?: (segment: string) => bigint | null;
 }
 
 export const NO_FILES: ClusterFiles = {

@@ -22,7 +22,7 @@ import { preventsPlanning, rebuildsRaft, type PlanCommands } from '../plan/plan-
 import { offeredBan } from '../runbook/rebuild-offer.js';
 import {
   does,
-  movesMinority,
+  movesManualCopy,
   takesInventory,
   type Choice,
   type Step,
@@ -162,7 +162,7 @@ function waysOn(facts: NextFacts): Candidate[] {
   const offers = offersOf(steps);
   const discards = choicesOf(steps.filter(offersToDiscard));
   const candidates = [
-    ...discarding(discards.filter(movesMinority), facts),
+    ...discarding(discards.filter(movesManualCopy), facts),
     ...offers.map((offer) => afterCorrections(candidateOf(offer), facts)),
     ...corrections(facts),
     ...omittingMetadata(facts),
@@ -363,7 +363,7 @@ function discarding(choices: readonly Choice[], facts: NextFacts): Candidate[] {
   return choices.map((choice) => ({
     commands: [...runnable(choice, facts), facts.commands.diagnose([])],
     dataLoss: choice.loss !== undefined,
-    reason: movesMinority(choice)
+    reason: movesManualCopy(choice)
       ? `${choice.when}. The files are kept, but no node will serve their records.`
       : `${choice.when}. This moves the files aside, and plans again.`,
   }));

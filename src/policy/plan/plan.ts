@@ -154,7 +154,7 @@ export interface GroupSalvage {
 
 /**
  * - `reused`: the files contradict the commands of the range, or the deletion of the segment, so these are omitted
- * - `unlisted`: the segment seems to have expired, or has no copy. The plan saves any records, and removes the copies
+ * - `unlisted`: the segment seems to have expired, is a manual copy, or has no copy. The plan saves any records, and removes the copies
  * - `saved`, `donor`: the saved metadata or a donor's copy of the segment was not used
  * - `rewound`: the consumer group was moved back
  * - `hold`, `purge`, `binding`: such a surviving command of the topic is not in effect

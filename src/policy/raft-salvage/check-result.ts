@@ -11,7 +11,7 @@ import type { SalvageFinding } from '../plan/plan.js';
 import type { Copies } from './copies.js';
 import type { DraftLog } from './draft.js';
 import { refuseSegment } from './refusal.js';
-import { FIRST_OFFSET } from './segments.js';
+import { FIRST_OFFSET, type Losses } from './segments.js';
 import {
   BINDINGS,
   seqOf,
@@ -21,6 +21,7 @@ import {
 } from './survivors.js';
 import {
   deletionsOf,
+  hasGapBetween,
   hasSealBefore,
   rangeTraceOf,
   segmentTraceOf,
@@ -32,7 +33,7 @@ import {
 } from './traces.js';
 import { isMajority } from '../../basics/majority.js';
 
-export interface SalvageResult {
+export interface SalvageResult extends Pick<Losses, 'gaps'> {
   readonly draft: DraftLog;
   readonly traces: Traces;
   readonly copies: Copies;
@@ -98,9 +99,7 @@ function checkUnlisted(result: SalvageResult, segment: SegmentTrace): SalvageFin
   const { copies, deleted, lastCertain } = result;
   const { name, range, holders, isStray } = segment;
   const isGone = copies.isMostlyGone(segment) || !copies.hasRecords(segment);
-  const isContinued = () =>
-    laterStored(result, segment).some((later) => later.holders.length >= holders.length);
-  if (!isStray && !(deleted.has(segment) && (isGone || isContinued())))
+  if (!isStray && !(deleted.has(segment) && (isGone || wentOnWithout(result, segment))))
     throw refuseSegment(name, 'cannot be listed');
   // After a gap, the server may have refused the deletion under a hold whose entry is lost.
   const isConfirmed =
@@ -110,6 +109,26 @@ function checkUnlisted(result: SalvageResult, segment: SegmentTrace): SalvageFin
         (index <= lastCertain && hasSealBefore(segment, index)) || holders.length === 0,
     );
   return isConfirmed ? [] : [{ kind: 'unlisted', topic: range.topic.name, subject: name }];
+}
+
+/**
+ * Whether the range has gone on without a deleted segment that most replicas still have. A later segment shows that only
+ * if no entries are lost between the deletions and its registration. Example: an old log ends with the deletion of s0 to
+ * s4. A restarted node then wrote a new s0, and a node that had kept its counter continued with s5.
+ */
+function wentOnWithout(result: SalvageResult, segment: SegmentTrace): boolean {
+  const { copies, gaps } = result;
+  // A write quorum would have left copies that agree.
+  const isUnacknowledged =
+    copies.lostVolumes === 0 && copies.mayDiverge(segment) && copies.sharedStart(segment) === null;
+  const lastDeletion = segment.range.proven
+    .flatMap(deletionsOf)
+    .reduce((last, { index }) => Math.max(last, index), 0);
+  return laterStored(result, segment).some(
+    ({ holders, commands }) =>
+      holders.length >= segment.holders.length &&
+      (isUnacknowledged || commands.some(({ index }) => !hasGapBetween(gaps, lastDeletion, index))),
+  );
 }
 
 /**

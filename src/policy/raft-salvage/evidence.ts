@@ -28,6 +28,8 @@ export interface CopyQuery {
   readonly keyBits: number | null;
   /** The only seal in question. A copy of exactly this size is taken to match it, and only its first record is read. */
   readonly seal: Extent | null;
+  /** The offsets of the records whose checksums are needed. */
+  readonly checksumsAt?: readonly bigint[];
 }
 
 /** Covers the records after corruption too, and counts a corrupt record whose header is intact. */
@@ -45,6 +47,8 @@ export interface CopyEvidence extends SegmentDirectory {
   readonly firstTimestamp: bigint | null;
   /** The bounds of the key positions, without placeholders; `null` if there are none or they were not requested. */
   readonly keys: { readonly lowest: number; readonly highest: number } | null;
+  /** Of the requested records that are intact. Absent if none were requested. */
+  readonly checksums?: readonly { readonly offset: bigint; readonly checksum: number }[];
 }
 
 /** By node. */

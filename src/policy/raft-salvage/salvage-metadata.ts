@@ -4,6 +4,7 @@
  *
  * - `chain.ts` finds the surviving entries and the gaps.
  * - `traces.ts` and `reconcile.ts` collect the evidence, and resolve its contradictions.
+ * - `omitted-nodes.ts` and `copied-topics.ts` keep the result from lacking a node, or gaining a topic.
  * - `range-history.ts` chooses each topic's history of splits and merges.
  * - `segments.ts` infers lost registrations, seals and deletions.
  * - `check-result.ts` checks the result, and corrects replica sets, consumer positions and purges.
@@ -75,6 +76,8 @@ export interface SalvageInputs extends Losses, Pick<Sources, 'versions'> {
   readonly hasFlagsGroup: boolean;
   /** The saved metadata, if any. */
   readonly snapshot?: Snapshot | null;
+  /** The directories that only duplicate a listed segment. */
+  readonly manualCopies?: readonly string[];
   readonly prefer?: readonly HistoryChoice[];
   /** The time of the insertions at the end, in epoch milliseconds. */
   readonly now: bigint;
@@ -129,12 +132,14 @@ export function salvageMetadata(inputs: SalvageInputs): MetadataEdits {
   }
 }
 
-/** The directories that the saved metadata shows to have expired. */
-function leftoversOf({ snapshot, traces }: SalvageInputs, copies: Copies): SalvageFinding[] {
-  if (!snapshot) return [];
-  const unlisted = new UnlistedSegments(snapshot, copies.asFiles());
+/** The manual copies, and the directories that the saved metadata shows to have expired. */
+function leftoversOf(
+  { snapshot, traces, manualCopies = [] }: SalvageInputs,
+  copies: Copies,
+): SalvageFinding[] {
+  const unlisted = snapshot && new UnlistedSegments(snapshot, copies.asFiles());
   return [...traces.stored.values()]
-    .filter(({ name }) => unlisted.classify(name) === 'leftover')
+    .filter(({ name }) => manualCopies.includes(name) || unlisted?.classify(name) === 'leftover')
     .map(({ name, range }) => ({ kind: 'unlisted', topic: range.topic.name, subject: name }));
 }
 
@@ -225,6 +230,7 @@ class MetadataSalvage {
       copies: this.#copies,
       commands,
       consumers,
+      gaps,
       lastCertain: Math.min(this.#firstGap, lastSure),
       deleted: this.#segments.deleted,
       isAmbiguous: (range, source) => this.#isAmbiguous(range, source),

@@ -4,6 +4,7 @@
  * placeholders would fill segments that no longer exist. So no loss is decided until the metadata is corrected.
  */
 import { MetadataCheck } from '../metadata/check-metadata.js';
+import { duplicatesListedSegment, type ManualCopySign } from '../metadata/manual-copies.js';
 import { UnlistedSegments, type Unlisted } from '../metadata/unlisted.js';
 import type { StepInputs } from './step-inputs.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
@@ -53,19 +54,22 @@ export function mayShowDeletions({
   // Incomplete Raft state is no evidence, even after it was saved to a file. A file without topics cannot
   // record that it is incomplete.
   if (!(snapshot.isCurrent ?? snapshot.segments.length > 0)) return false;
+  const check = new MetadataCheck(snapshot, files);
   // The state that the nodes boot from cannot be refreshed, and a sharded one cannot be salvaged either.
-  if (usesRaftState && !start.offVolume?.length) return true;
-  return !new MetadataCheck(snapshot, files).mayLackAcknowledgedSegment();
+  // But a live s0 must not pass for the earlier one, which was indeed deleted on purpose.
+  if (usesRaftState && !start.offVolume?.length) return !check.lacksReusedName();
+  return !check.mayLackAcknowledgedSegment();
 }
 
 /**
- * Whether the unlisted segments look like directories that an operator has left, and nothing suggests old metadata.
+ * Why the unlisted segments look like directories that an operator has left; `null` if they do not, or if anything
+ * suggests old metadata.
  *
- * Example: after `cp -a orders-r0-s0 old-orders-r0-s0` on one node of three, a salvage would invent the topic
- * `old-orders`, so the move comes first. If any other segment shows that the metadata is old, a copy on one node may
- * instead be the last that the sweep has left of a live segment.
+ * Example: after `cp -a orders-r0-s0 old-orders-r0-s0`, the Raft state needs no salvage, so the move comes first. On a
+ * single node or a majority, the files must match the original. If any other segment shows that the metadata is old, a
+ * copy on one node may instead be the last that the sweep has left of a live segment.
  */
-export function isUnlistedOnlyOnMinority({
+export function manualCopySignOf({
   snapshot,
   files,
   unlisted,
@@ -75,16 +79,21 @@ export function isUnlistedOnlyOnMinority({
 }: Pick<
   StepInputs,
   'snapshot' | 'files' | 'unlisted' | 'boot' | 'staleness' | 'expiries'
->): boolean {
+>): ManualCopySign | null {
   const segments = [...unlisted, ...boot.unlisted].flatMap(([segment, kind]) =>
     kind === 'older' ? [] : segment,
   );
   const isDoubted =
     [...staleness.values()].some(doubtsSeal) || [...expiries.values()].includes('outdated');
-  if (!snapshot || segments.length === 0 || isDoubted) return false;
+  if (!snapshot || segments.length === 0 || isDoubted) return null;
 
   const listing = new UnlistedSegments(snapshot, files);
-  return segments.every((segment) => unlisted.has(segment) && !listing.mayBeLive(segment));
+  const isDuplicate = (segment: string): boolean =>
+    unlisted.get(segment) === 'topic' && duplicatesListedSegment(segment, snapshot, files);
+  if (!segments.every((segment) => unlisted.has(segment))) return null;
+  const mayBeLive = segments.filter((segment) => listing.mayBeLive(segment));
+  if (mayBeLive.length === 0) return 'minority';
+  return mayBeLive.every(isDuplicate) ? 'duplicate' : null;
 }
 
 /** The segments that wait for better metadata, or for a copy that could complete a majority. All others can be repaired now. */

@@ -12,7 +12,7 @@ import {
   type SalvageReason,
 } from '../start/offer-rebuild.js';
 import type { StepInputs } from './step-inputs.js';
-import { does, movesMinority, type Choice, type Step } from './step.js';
+import { does, movesManualCopy, type Choice, type Step } from './step.js';
 import { carriedInputs } from '../common/carried-inputs.js';
 import { BACKUP_LACKS } from '../common/old-raft-state.js';
 
@@ -28,7 +28,7 @@ const REASONS: Readonly<Record<SalvageReason, string>> = {
   doubted_seal: 'the files do not match a seal in the Raft state',
 };
 
-/** Each offer is a choice of the first step that it replaces. Only a move of what a minority has precedes it. */
+/** Each offer is a choice of the first step that it replaces. Only a move of manual copies precedes it. */
 export function offerRebuild(steps: readonly Step[], inputs: StepInputs): Step[] {
   const first =
     steps.find(does('back_up_raft', 'keep_stopped', 'create_log_directory')) ??
@@ -57,7 +57,7 @@ export function offerRebuild(steps: readonly Step[], inputs: StepInputs): Step[]
   if (offers.length === 0) return [...steps];
 
   const { choices: own = [] } = first;
-  const ordered = own.some(movesMinority) ? [...own, ...offers] : [...offers, ...own];
+  const ordered = own.some(movesManualCopy) ? [...own, ...offers] : [...offers, ...own];
   return steps.map((step) => (step === first ? { ...step, choices: ordered } : step));
 }
 
@@ -166,10 +166,15 @@ function salvageOpening(reason: SalvageReason, { nodes, without }: StepInputs): 
     : 'Once every volume of the cluster is given, plan a salvage';
 }
 
-/** A manual copy such as `old-orders-r0-s0` on a single node, or on every node, looks like a topic that the state has lost. */
+/** A manual copy that no longer matches its original looks like a topic that the state has lost. */
 function unlistedAdvice({ choices = [] }: Step, inputs: StepInputs): string {
-  if (choices.some(movesMinority)) {
-    return `Only a minority of the nodes has the files. If the cluster needs their records, restore a newer backup of ra/ or plan a salvage. ${BACKUP_LACKS}.`;
+  const sign = choices.find(movesManualCopy)?.manualCopySign;
+  if (sign) {
+    const condition =
+      sign === 'minority'
+        ? 'Only a minority of the nodes has the files. If the cluster needs their records'
+        : 'The files look like copies of listed segments. If they belong to a lost topic instead';
+    return `${condition}, restore a newer backup of ra/ or plan a salvage. ${BACKUP_LACKS}.`;
   }
 
   const restore = `If a newer backup of ra/ exists, restore it. ${BACKUP_LACKS}.`;

@@ -4,6 +4,7 @@ import type { RefreshableReason } from '../metadata/staleness.js';
 import type { ConflictCause } from '../model/choice.js';
 import type { ConsumerGap } from '../model/consumer-gap.js';
 import type { StartLoss } from '../start/start-losses.js';
+import type { ManualCopySign } from '../metadata/manual-copies.js';
 import type { SwappedVolume } from './placement.js';
 
 /** The actions of each kind of step. The kinds are in execution order, and each has an entry in `malachi explain`. */
@@ -74,8 +75,8 @@ export interface StepBase {
   readonly commands: readonly Command[];
   /** The step has a fetch command, but the screen shows it among the next commands. */
   readonly isFetchNext?: true;
-  /** Only a minority has the step's unlisted directories, and newer metadata cannot explain them. */
-  readonly isOnlyOnMinority?: true;
+  /** The step's unlisted directories are probably manual copies, and newer metadata cannot explain them. */
+  readonly manualCopySign?: ManualCopySign;
   readonly choices?: readonly Choice[];
   readonly nodes: readonly string[];
   readonly segments: readonly string[];
@@ -270,15 +271,16 @@ export interface Choice extends Pick<StepBase, 'host' | 'commands'> {
   readonly loss?: 'certain' | 'possible';
   /** The choice resolves a conflict. If it spans hosts, it has one entry per host, and they share this value. */
   readonly history?: KeptRecords;
-  /** The commands move unlisted directories that only a minority has. The choice precedes any offer of a salvage. */
-  readonly isOnMinority?: true;
+  /** The commands move unlisted directories that are probably manual copies. The choice precedes any offer of a salvage. */
+  readonly manualCopySign?: ManualCopySign;
   /** The commands plan a rebuild of the Raft state, which replaces all steps. */
   readonly rebuildsRaft?: true;
   /** With `rebuildsRaft`: why the steps are not the way on. The text shows it in their place. */
   readonly finding?: string;
 }
 
-export const movesMinority = ({ isOnMinority }: Choice): boolean => isOnMinority === true;
+export const movesManualCopy = ({ manualCopySign }: Choice): boolean =>
+  manualCopySign !== undefined;
 
 /** The records that a choice keeps. */
 export interface KeptRecords {

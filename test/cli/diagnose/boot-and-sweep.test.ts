@@ -161,9 +161,18 @@ test.each(['SEALED', '00000000000000000000.idx', '00000000000000000000.log'])(
 test.each([
   ['every node', 'healthy', HOSTS, COPY],
   ['the only node', 'single', ['n1'], 'cp -a t-r0-s0 old-t-r0-s0'],
-])('prints no move for a copy on %s, but says that it may be manual', (_, name, hosts, line) => {
+])('advises the move of a copy on %s before a salvage', (_, name, hosts, line) => {
   const { change, diagnose } = cluster(name);
   for (const host of hosts) change(host, line);
+
+  const { status, text } = diagnose();
+  expect(status).toBe(1);
+  expect(text).toMatch(/look like copies of listed segments.* mv .*--salvage-raft/);
+});
+
+test('prints no move for a directory that matches no listed segment, but says that it may be a manual copy', () => {
+  const { change, diagnose } = cluster('single');
+  change('n1', 'cp -a t-r0-s1 old-t-r0-s0');
 
   const { status, text } = diagnose();
   expect(status).toBe(1);

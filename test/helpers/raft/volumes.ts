@@ -34,18 +34,24 @@ export function flip(path: string, position: number): void {
 export const memberWal = (entries: readonly Entry[]): Buffer =>
   walFile('UID', [[0, 0, atom('undefined')], ...entries]);
 
-/** Writes a node directory with one member of a three-node group, and returns its path. */
+/** Writes a node directory with one member, by default of a three-node group, and returns its path. */
 export function writeMember(
   volume: string,
   entries: readonly Entry[],
-  { applied = entries.length, term = 1, group = 'log', hasFlagsGroup = false } = {},
+  {
+    applied = entries.length,
+    term = 1,
+    group = 'log',
+    hasFlagsGroup = false,
+    voters = VOLUMES,
+  } = {},
 ): string {
   const directory = join(tempDirectory(), nodeName(volume));
   const id = (name: string): string => `{${group},'${nodeName(name)}'}`;
   mkdirSync(join(directory, 'UID'), { recursive: true });
   writeFileSync(
     join(directory, 'UID/config'),
-    `#{id => ${id(volume)}, initial_members => [${VOLUMES.map(id).join()}],
+    `#{id => ${id(volume)}, initial_members => [${voters.map(id).join()}],
        machine => {module,'Elixir.Malachi.Cluster.MetadataMachine',#{}},
        cluster_name => ${group}, uid => <<"UID">>, log_init_args => #{uid => <<"UID">>}}.`,
   );

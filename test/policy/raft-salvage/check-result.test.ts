@@ -177,6 +177,12 @@ describe('a directory', () => {
       ['unlisted orders-r0-s0'],
     ],
     [
+      'is listed if its range may have begun again before a later number followed',
+      'create, -register s0 0, -seal s0 5, -register s1 5, -seal s1 1, -delete s0, -delete s1, +register s0 0, +seal s0 5, +register s2 5',
+      's0 0-5, s2 5-7',
+      ['reused orders-r0'],
+    ],
+    [
       'is listed if it was copied back',
       'create, +register s0 0, +seal s0 5, register s1 5',
       's0 0-5, s1 5-8',

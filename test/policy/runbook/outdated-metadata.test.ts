@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Unlisted } from '../../../src/policy/metadata/unlisted.js';
 import {
   isMetadataOutdated,
-  isUnlistedOnlyOnMinority,
+  manualCopySignOf,
   mayShowDeletions,
 } from '../../../src/policy/runbook/outdated-metadata.js';
 import { NO_BOOT_FINDINGS } from '../../../src/policy/start/booted-state.js';
@@ -93,7 +93,7 @@ test.each<[string, Partial<Evidence>, boolean]>([
   expect(mayShowDeletions({ ...usual, ...nextOn(0), ...facts })).toBe(expected);
 });
 
-type MinorityFacts = Parameters<typeof isUnlistedOnlyOnMinority>[0];
+type MinorityFacts = Parameters<typeof manualCopySignOf>[0];
 
 /** The first `count` nodes have each segment. All of `nodes` were read, and have the listed one. */
 function unlistedOn(
@@ -130,5 +130,5 @@ test.each<[string, Partial<MinorityFacts>, boolean]>([
   ['there is no metadata', { snapshot: null }, false],
 ])('whether only a minority has the unlisted segments if %s', (_, facts, expected) => {
   const usual = { ...CURRENT, snapshot: SNAPSHOT, staleness: new Map(), ...unlistedOn([COPY]) };
-  expect(isUnlistedOnlyOnMinority({ ...usual, ...facts })).toBe(expected);
+  expect(manualCopySignOf({ ...usual, ...facts })).toBe(expected ? 'minority' : null);
 });

@@ -1,0 +1,56 @@
+/*
+ * After `cp -a orders-r0-s0 old-orders-r0-s0`, the copy looks like a segment of a topic that the metadata has lost.
+ * The name only selects the segments to compare: a real topic can be called `old-orders` too.
+ */
+import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import { parseSegmentName } from '../../format/layout/names.js';
+import type { ClusterFiles, CopyProbe } from './cluster-files.js';
+
+/**
+ * Why unlisted directories are probably manual copies:
+ *
+ * - `minority`: too few nodes have them for a write to have been acknowledged
+ * - `duplicate`: those that more nodes have match the listed segments that they are named after
+ */
+export type ManualCopySign = 'minority' | 'duplicate';
+
+/** Whether the name is that of the original, with an addition to its topic, as in `old-t-r0-s0` and `t.bak-r0-s0`. */
+export function isNamedAfter(name: string, original: string): boolean {
+  const [id, originalId] = [parseSegmentName(name), parseSegmentName(original)];
+  if (!id || !originalId || id.topic === originalId.topic) return false;
+  return (
+    id.range === originalId.range &&
+    id.segment === originalId.segment &&
+    id.topic.includes(originalId.topic)
+  );
+}
+
+/**
+ * Whether an unlisted segment has the offsets, the size and the first timestamp of the listed one that it is named
+ * after. The result only orders the advice. A salvage compares records (`raft-salvage/copied-topics.ts`).
+ */
+export function duplicatesListedSegment(
+  segment: string,
+  snapshot: Snapshot,
+  files: ClusterFiles,
+): boolean {
+  const copies = files.copiesOf(segment);
+  const matches = (entry: ListedSegment): boolean => {
+    const startTime = files.startTimeOf?.(entry.name) ?? null;
+    const isCopy = (copy: CopyProbe): boolean =>
+      copy.baseOffset() === entry.startOffset &&
+      copy.firstIntactTimestamp() === startTime &&
+      endsLike(copy, entry, files);
+    return startTime !== null && copies.length > 0 && copies.every(isCopy);
+  };
+  return snapshot.segments.some((entry) => isNamedAfter(segment, entry.name) && matches(entry));
+}
+
+function endsLike(copy: CopyProbe, entry: ListedSegment, files: ClusterFiles): boolean {
+  const hasExtent = (end: bigint | null, bytes: bigint | null): boolean =>
+    end !== null && copy.endOffset() === end && copy.recordBytes() === bytes;
+  return entry.state === 'sealed'
+    ? hasExtent(endOffset(entry), entry.byteSize)
+    : files.copiesOf(entry.name).some((own) => hasExtent(own.endOffset(), own.recordBytes()));
+}

@@ -1,0 +1,103 @@
+/*
+ * Finds the topics that consist only of manual copies, such as `old-orders` after `cp -a orders-r0-s0 old-orders-r0-s0`.
+ * A salvage must not create them: their records would outlive the purges of the original.
+ *
+ * The names only select what to compare. A copy must also start like its original, and its last record must be the
+ * original's record at that offset. So a copy may be short or have rot, but a lost topic with one record of its own is
+ * salvaged. Without a command or a saved entry for the original, nothing shows which of two equal topics is real.
+ */
+import { isNamedAfter } from '../metadata/manual-copies.js';
+import { DONOR, type ByNode, type CopyEvidence, type CopyQuery } from './evidence.js';
+import type { SegmentTrace, Traces } from './traces.js';
+
+export interface SuspectedCopy {
+  readonly segment: string;
+  /** The listed segments of which it may be a copy. */
+  readonly originals: readonly string[];
+  /** The offset of the last record on each node. */
+  readonly lastOffsets: readonly bigint[];
+}
+
+/** The segments of one topic. */
+export type SuspectedTopic = readonly SuspectedCopy[];
+
+/** @param knownTopics those that a surviving command or the saved metadata names. */
+export function suspectedTopics(
+  traces: Traces,
+  evidence: ByNode<CopyEvidence>,
+  knownTopics: ReadonlySet<string | null>,
+): SuspectedTopic[] {
+  const copies = bySegment(evidence);
+  const stored = [...traces.stored.values()];
+  const listed = stored.filter(({ commands, saved }) => commands.length > 0 || saved !== null);
+  const listedByNumbers = Map.groupBy(listed, numbersOf);
+  const suspect = (segment: SegmentTrace): SuspectedCopy => {
+    const own = copies.get(segment.name) ?? [];
+    const startsLike = ({ name }: SegmentTrace): boolean =>
+      own.every((copy) => copies.get(name)?.some((other) => haveSameStart(copy, other)));
+    const originals = (listedByNumbers.get(numbersOf(segment)) ?? [])
+      .filter((original) => isNamedAfter(segment.name, original.name) && startsLike(original))
+      .map(({ name }) => name);
+    return { segment: segment.name, originals, lastOffsets: own.map(({ end }) => end - 1n) };
+  };
+  const unknown = stored.filter(({ range }) => !knownTopics.has(range.topic.name));
+  return [...Map.groupBy(unknown, ({ range }) => range.topic).values()]
+    .map((segments) => segments.map(suspect))
+    .filter((topic) => topic.every(({ originals }) => originals.length > 0))
+    .filter((topic) => topic.some(({ lastOffsets }) => lastOffsets.length > 0));
+}
+
+/** Asks for the last record of each suspected copy, and for the same offsets of its originals. */
+export function checksumQueries(topics: readonly SuspectedTopic[]): Map<string, CopyQuery> {
+  const queries = new Map<string, CopyQuery>();
+  for (const { segment: suspect, originals, lastOffsets } of topics.flat())
+    for (const segment of [suspect, ...originals]) {
+      const checksumsAt = [...(queries.get(segment)?.checksumsAt ?? []), ...lastOffsets];
+      queries.set(segment, { segment, probes: [], keyBits: null, seal: null, checksumsAt });
+    }
+  return queries;
+}
+
+/**
+ * Returns the segments of the topics that are confirmed to be manual copies.
+ *
+ * @param evidence the responses to `checksumQueries`.
+ */
+export function confirmedCopies(
+  topics: readonly SuspectedTopic[],
+  evidence: ByNode<CopyEvidence>,
+): string[] {
+  const copies = bySegment(evidence);
+  const isConfirmed = ({ segment, originals }: SuspectedCopy): boolean => {
+    const others = originals.flatMap((name) => copies.get(name) ?? []);
+    return (copies.get(segment) ?? []).every((copy) =>
+      others.some((other) => hasLastRecordOf(other, copy)),
+    );
+  };
+  return topics
+    .filter((topic) => topic.every(isConfirmed))
+    .flatMap((topic) => topic.map(({ segment }) => segment));
+}
+
+const numbersOf = ({ range, seq }: SegmentTrace): string => `${range.seq} ${seq}`;
+
+/** The nodes' copies that have records. */
+function bySegment(evidence: ByNode<CopyEvidence>): Map<string, CopyEvidence[]> {
+  const copies = [...evidence].flatMap(([node, own]) => (node === DONOR ? [] : own));
+  return Map.groupBy(
+    copies.filter(({ start, end }) => end > start),
+    ({ segment }) => segment,
+  );
+}
+
+/** A corrupt first record rules nothing out. */
+function haveSameStart(a: CopyEvidence, b: CopyEvidence): boolean {
+  const times = [a.firstTimestamp, b.firstTimestamp];
+  return a.start === b.start && (times.includes(null) || times[0] === times[1]);
+}
+
+function hasLastRecordOf(original: CopyEvidence, copy: CopyEvidence): boolean {
+  const checksumIn = ({ checksums }: CopyEvidence): number | undefined =>
+    checksums?.find(({ offset }) => offset === copy.end - 1n)?.checksum;
+  return checksumIn(copy) !== undefined && checksumIn(copy) === checksumIn(original);
+}
