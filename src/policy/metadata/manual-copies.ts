@@ -15,15 +15,9 @@ import type { ClusterFiles, CopyProbe } from './cluster-files.js';
  */
 export type ManualCopySign = 'minority' | 'duplicate';
 
-/** Whether the name is that of the original, with an addition to its topic, as in `old-t-r0-s0` and `t.bak-r0-s0`. */
-export function isNamedAfter(name: string, original: string): boolean {
-  const [id, originalId] = [parseSegmentName(name), parseSegmentName(original)];
-  if (!id || !originalId || id.topic === originalId.topic) return false;
-  return (
-    id.range === originalId.range &&
-    id.segment === originalId.segment &&
-    id.topic.includes(originalId.topic)
-  );
+/** Whether a topic's name adds something to that of the original, as `old-t` and `t.bak` do to `t`. */
+export function isNamedAfter(topic: string, original: string): boolean {
+  return topic !== original && topic.includes(original);
 }
 
 /**
@@ -35,6 +29,8 @@ export function duplicatesListedSegment(
   snapshot: Snapshot,
   files: ClusterFiles,
 ): boolean {
+  const id = parseSegmentName(segment);
+  if (!id) return false;
   const copies = files.copiesOf(segment);
   const matches = (entry: ListedSegment): boolean => {
     const startTime = files.startTimeOf?.(entry.name) ?? null;
@@ -44,7 +40,13 @@ export function duplicatesListedSegment(
       endsLike(copy, entry, files);
     return startTime !== null && copies.length > 0 && copies.every(isCopy);
   };
-  return snapshot.segments.some((entry) => isNamedAfter(segment, entry.name) && matches(entry));
+  return snapshot.segments.some(
+    (entry) =>
+      entry.segment === id.segment &&
+      entry.range === id.range &&
+      isNamedAfter(id.topic, entry.topic) &&
+      matches(entry),
+  );
 }
 
 function endsLike(copy: CopyProbe, entry: ListedSegment, files: ClusterFiles): boolean {

@@ -36,7 +36,8 @@ export function suspectedTopics(
     const startsLike = ({ name }: SegmentTrace): boolean =>
       own.every((copy) => copies.get(name)?.some((other) => haveSameStart(copy, other)));
     const originals = (listedByNumbers.get(numbersOf(segment)) ?? [])
-      .filter((original) => isNamedAfter(segment.name, original.name) && startsLike(original))
+      .filter(({ range }) => isNamedAfter(segment.range.topic.name, range.topic.name))
+      .filter(startsLike)
       .map(({ name }) => name);
     return { segment: segment.name, originals, lastOffsets: own.map(({ end }) => end - 1n) };
   };
