@@ -191,15 +191,18 @@ function endOf(disk: Disk, lastFile: LogFile | undefined): LogEnd | null {
   return lastFile ? withFile(disk, lastFile.path, (file) => readLogEnd(file, lastFile)) : null;
 }
 
+type NamedLog = Pick<LogFile, 'path' | 'baseOffset'>;
+
 function withRecords<T>(
   disk: Disk,
-  { path, baseOffset }: LogFile,
+  { path, baseOffset }: NamedLog,
   read: (records: ByteSource) => T,
 ): T {
   return withFile(disk, path, (file) => read(formatOf(file).view(file, baseOffset)));
 }
 
-function timestampAfterCorruption(disk: Disk, files: readonly LogFile[]): bigint | null {
+/** The time of the first intact record, even if it follows corruption. */
+export function timestampAfterCorruption(disk: Disk, files: readonly NamedLog[]): bigint | null {
   for (const file of files) {
     const timestamp = withRecords(disk, file, (records) => {
       // The corruption may be in an earlier file.

@@ -54,11 +54,10 @@ export function volumeFacts(
     raftDirectory === null &&
     !entry.raftDirectories?.length &&
     RAFT_DIRECTORY_NAMES.some((name) => names.includes(name) && has(join(name, entry.node)));
-  const unreadLogs = findUnreadLogs(disk, listing);
   return {
     root,
     ...(other && { otherLog: other.path }),
-    ...(unreadLogs.length > 0 && { unreadLogs }),
+    ...findUnreadLogs(disk, listing),
     ...(containsRaft && { containsRaft }),
     rootName: basename(resolve(root)),
     log: lacksLog(disk, root) ? 'absent' : isUsed ? 'used' : 'blank',

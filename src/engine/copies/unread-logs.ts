@@ -6,14 +6,15 @@ import { isStorageError, orNull } from '../../errors.js';
 import { readBatchHead } from '../../format/batch/batch-head.js';
 import { readFrameHead } from '../../format/frame/frame-header.js';
 import { LOST_AND_FOUND, parseLogName } from '../../format/layout/names.js';
-import { writtenEnd } from '../../format/scan/written-end.js';
 import type { Listing } from '../../policy/naming/classify-directory.js';
 import {
   filesNestedIn,
   filesOutsideCopies,
   liveCopies,
+  type OutsideFile,
 } from '../../policy/naming/outside-files.js';
-import type { UnreadLog } from '../../policy/start/assess-volumes.js';
+import type { UnreadLog, VolumeFacts } from '../../policy/start/assess-volumes.js';
+import { timestampAfterCorruption } from '../cluster/probe-copy.js';
 import { hasLogName, listingOf } from './find-volumes.js';
 
 interface FirstFrame {
@@ -21,24 +22,31 @@ interface FirstFrame {
   readonly checksum: number;
 }
 
-/** Directories that cannot be listed are skipped: only root may read `lost+found`, and nearly every volume has one. */
-export function findUnreadLogs(disk: Disk, root: Listing): UnreadLog[] {
+export function findUnreadLogs(
+  disk: Disk,
+  root: Listing,
+): Pick<VolumeFacts, 'unreadLogs' | 'closedLostAndFound'> {
   const volume = hasLogName(root.path) ? listingOf(disk, join(root.path, '..')) : null;
-  const recovered = ancestorsOf((volume ?? root).realPath()).map((directory) =>
-    listingOf(disk, join(directory, LOST_AND_FOUND)),
-  );
+  const above = ancestorsOf((volume ?? root).realPath()).map((path) => listingOf(disk, path));
+  const lostAndFound = [
+    ...[root, ...(volume ? [volume] : [])].map((directory) => directory.child(LOST_AND_FOUND)),
+    ...above.map(({ path }) => listingOf(disk, join(path, LOST_AND_FOUND))),
+  ];
 
-  const logs = filesOutsideCopies({ root, volume, recovered }).flatMap((file) => {
-    const baseOffset = file.baseOffset ?? firstFrameOf(disk, file.path)?.offset;
-    return baseOffset === undefined || isBlank(disk, file.path) ? [] : { ...file, baseOffset };
-  });
-  return withoutBackups(disk, logs, root);
+  const files = filesOutsideCopies({ root, volume, lostAndFound });
+  const logs = files.flatMap((file) => readUnreadLog(disk, file) ?? []);
+  const unreadLogs = withoutBackups(disk, logs, root);
+  const closed = lostAndFound.find((one) => !one.isListed && hasSubdirectories(disk, one.path));
+  return {
+    ...(unreadLogs.length > 0 && { unreadLogs }),
+    ...(closed && { closedLostAndFound: closed.path }),
+  };
 }
 
 /** Returns the log files with records in the subdirectories of a copy, relative to the copy. */
 export function findNestedLogs(disk: Disk, copy: string): string[] {
   return filesNestedIn(listingOf(disk, copy))
-    .filter(({ path }) => !isBlank(disk, path))
+    .filter((file) => file.baseOffset !== null && readUnreadLog(disk, file) !== null)
     .map(({ path }) => relative(copy, path));
 }
 
@@ -46,6 +54,29 @@ export function findNestedLogs(disk: Disk, copy: string): string[] {
 function ancestorsOf(path: string): string[] {
   const parent = dirname(path);
   return parent === path ? [] : [parent, ...ancestorsOf(parent)];
+}
+
+/** Only root may list `lost+found`, but its link count shows to anyone whether fsck has put a directory there. */
+function hasSubdirectories(disk: Disk, path: string): boolean {
+  const stat = orNull(() => disk.stat(path), isStorageError);
+  return stat?.kind === 'directory' && stat.linkCount > 2;
+}
+
+/** Returns `null` for a file without an intact record. An unreadable file may have one if it is named like a log file. */
+function readUnreadLog(disk: Disk, file: OutsideFile): UnreadLog | null {
+  const { path } = file;
+  const read = (): { readonly log: UnreadLog | null } => {
+    const frame = firstFrameOf(disk, path);
+    if (!frame) return { log: null };
+    const baseOffset = file.baseOffset ?? frame.offset;
+    const firstTimestamp = timestampAfterCorruption(disk, [{ path, baseOffset }]);
+    return { log: firstTimestamp === null ? null : { ...file, baseOffset, firstTimestamp } };
+  };
+
+  const result = orNull(read, isStorageError);
+  if (result) return result.log;
+  const { baseOffset } = file;
+  return baseOffset === null ? null : { ...file, baseOffset, firstTimestamp: null };
 }
 
 /**
@@ -57,7 +88,7 @@ function withoutBackups(disk: Disk, logs: readonly UnreadLog[], root: Listing): 
   if (offsets.size === 0) return [...logs];
 
   const keyOf = (path: string): string | null => {
-    const frame = firstFrameOf(disk, path);
+    const frame = orNull(() => firstFrameOf(disk, path), isStorageError);
     return frame && `${frame.offset} ${frame.checksum}`;
   };
   const liveKeys = new Set<string | null>();
@@ -72,13 +103,5 @@ function withoutBackups(disk: Disk, logs: readonly UnreadLog[], root: Listing): 
 }
 
 function firstFrameOf(disk: Disk, path: string): FirstFrame | null {
-  const read = () =>
-    withFile(disk, path, (file) => readFrameHead(file, 0) ?? readBatchHead(file, 0));
-  return orNull(read, isStorageError);
-}
-
-/** An unreadable file may have records. */
-function isBlank(disk: Disk, path: string): boolean {
-  const read = () => withFile(disk, path, (file) => writtenEnd(file, 0));
-  return orNull(read, isStorageError) === 0;
+  return withFile(disk, path, (file) => readFrameHead(file, 0) ?? readBatchHead(file, 0));
 }

@@ -14,7 +14,7 @@ export interface CopyReading extends SettledClaim {
   readonly strayFiles?: readonly StrayFile[];
   /** See `CopyFiles`. */
   readonly hasOtherContents?: true;
-  /** For a copy without log files: those in its subdirectories, relative to the copy. Absent if there are none. */
+  /** The log files with records in the copy's subdirectories, relative to the copy. Absent if there are none. */
   readonly nestedLogs?: readonly string[];
   /** Only for a saved copy. See `compareWithLiveCopy`. */
   readonly differsFromLive?: true;

@@ -80,8 +80,7 @@ export function sumUpCopy(disk: Disk, copy: ReadCopy, substitute?: string): Copy
       : {};
   if (!corruption) return unreadable(problems);
   const strayFiles = saved?.otherFiles ?? checkStrayFiles(disk, listing.strayPaths);
-  const nestedLogs =
-    listing.hasOtherContents && listing.hasFolders ? findNestedLogs(disk, path) : [];
+  const nestedLogs = listing.hasFolders ? findNestedLogs(disk, path) : [];
   return {
     holding,
     ...(nestedLogs.length > 0 && { nestedLogs }),

@@ -1,12 +1,8 @@
 /* Collects the facts from which `startHazards` decides. */
 import { foldersToWarnAbout, type FoundFolder } from '../../policy/metadata/unlisted-folders.js';
 import { UnlistedSegments } from '../../policy/metadata/unlisted.js';
-import {
-  rangeEndsOf,
-  startHazards,
-  type RangeEnd,
-  type StartHazard,
-} from '../../policy/start/start-hazards.js';
+import { rangeEndsOf, type DamagedSegment, type RangeEnd } from '../../policy/start/moved-logs.js';
+import { startHazards, type StartHazard } from '../../policy/start/start-hazards.js';
 import type { Examination } from './examine.js';
 
 export function hazardsIn(examination: Examination): StartHazard[] {
@@ -14,11 +10,14 @@ export function hazardsIn(examination: Examination): StartHazard[] {
   // A diagnosis of selected segments clears no start, and says nothing about the rest of a volume.
   if (start === null) return [];
 
-  const hasUnreadLogs = volumes.some(({ unreadLogs }) => unreadLogs);
+  const { nestedLogs } = cluster.placement;
+  const hasOtherFiles =
+    nestedLogs.length > 0 || volumes.some((one) => one.unreadLogs ?? one.closedLostAndFound);
   return startHazards({
     volumes,
-    rangeEnds: hasUnreadLogs ? rangeEndsIn(examination) : [],
-    nestedLogs: cluster.placement.nestedLogs,
+    rangeEnds: hasOtherFiles ? rangeEndsIn(examination) : [],
+    damaged: hasOtherFiles ? damagedIn(examination) : [],
+    nestedLogs,
     folders: sweptFolders(examination, new Set()),
   });
 }
@@ -26,6 +25,13 @@ export function hazardsIn(examination: Examination): StartHazard[] {
 function rangeEndsIn({ snapshot, cluster: { placement } }: Examination): RangeEnd[] {
   const fileless = placement.fileless.map(({ segment }) => [segment, null] as const);
   return snapshot ? rangeEndsOf(snapshot, new Map([...fileless, ...placement.onDisk])) : [];
+}
+
+function damagedIn({ snapshot, unhealthy, review: { files } }: Examination): DamagedSegment[] {
+  return unhealthy.flatMap(({ segment }) => {
+    const entry = snapshot?.byName.get(segment);
+    return entry ? { ...entry, startTime: () => files.startTimeOf?.(segment) ?? null } : [];
+  });
 }
 
 /** @param reported the segments that the diagnosis reports in another way. */

@@ -14,7 +14,7 @@ import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
 import { intactEndOf } from '../../policy/model/copy-holding.js';
 import { ShardLayout, VolumeOwners } from '../../policy/runbook/placement.js';
 import { standingOfSegment } from '../../policy/seal/seal-standing.js';
-import type { NestedLog } from '../../policy/start/start-hazards.js';
+import { nestedLog, type LocatedLog } from '../../policy/start/moved-logs.js';
 import type { ExaminedSegment } from '../compare/compare.js';
 import { pathOfCopy } from '../compare/copy-location.js';
 
@@ -70,8 +70,8 @@ export class Placement {
   readonly volumes = new VolumeOwners();
   readonly shards = new ShardLayout();
   readonly fileless: FilelessSegment[] = [];
-  /** The log files in subdirectories of those segments' copies. */
-  readonly nestedLogs: NestedLog[] = [];
+  /** The log files in subdirectories of copies. */
+  readonly nestedLogs: LocatedLog[] = [];
   /** The listed segments for which at least one node has a log file, with the end of each active one. */
   readonly onDisk = new Map<string, bigint | null>();
 
@@ -87,15 +87,15 @@ export class Placement {
     const { name, state } = entry;
     const isOnDisk = [...readings.values()].some(({ holding }) => hasLogFile(holding));
     if (isOnDisk) this.onDisk.set(name, state === 'active' ? endOf(facts) : null);
-    if (isOnDisk || state !== 'active' || facts.notSupplied.length > 0) return;
+    else if (state === 'active' && facts.notSupplied.length === 0)
+      this.fileless.push(asFileless(entry));
 
-    this.fileless.push(asFileless(entry));
     for (const location of copies) {
       const reading = readings.get(location.node);
       if (!reading?.nestedLogs) continue;
       const copy = pathOfCopy(name, location, reading);
       for (const file of reading.nestedLogs)
-        this.nestedLogs.push({ node: location.node, segment: name, copy, file });
+        this.nestedLogs.push(...nestedLog(location.node, copy, file));
     }
   }
 }

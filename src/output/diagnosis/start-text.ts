@@ -163,6 +163,7 @@ export function hazardClause({ hazards = [] }: Diagnosis): string | null {
     case 'moved_log_directory':
       return 'a log directory is empty and may have lost records';
     case 'moved_log':
+    case 'closed_lost_and_found':
       return 'records may have been moved out of an active segment';
     case 'swept_folder':
       return 'the server would delete other files';

@@ -1,6 +1,7 @@
 import { larger, smaller } from '../../basics/bigints.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { itemAt } from '../../basics/lists.js';
+import { isDamage } from '../../format/scan/tail.js';
 import { classifyRuns } from '../membership/classify-runs.js';
 import { chooseHistory } from '../membership/histories.js';
 import {
@@ -323,6 +324,9 @@ function describeLengthMismatch<V extends VersionOutline>(
   if (!seal || !firstMissing || end === 0) return null;
   if (!stored.every((span) => span.kind === 'known')) return null;
   if (evidence.sizeOf(stored).least < seal.byteSize) return null;
+  // Corrupt bytes on every copy may be the missing records.
+  const copies = Map.groupBy(evidence.outline.files, ({ source }) => source).values();
+  if (copies.every((files) => files.some(({ verdict }) => isDamage(verdict)))) return null;
 
   const [found, length] = [
     firstMissing.first - seal.startOffset,

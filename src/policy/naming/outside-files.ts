@@ -3,12 +3,16 @@ import { childPath } from '../../basics/paths.js';
 import {
   isSegmentName,
   isShardName,
+  logNameIn,
   LOST_AND_FOUND,
   originalSegmentOf,
   parseCopyFileName,
   parseLogName,
+  parseSegmentName,
+  rangeKey,
+  type SegmentId,
 } from '../../format/layout/names.js';
-import type { Listing } from './classify-directory.js';
+import { BEFORE_RESTORE, type Listing } from './classify-directory.js';
 import { dataIn, OWN_OUTPUT, segmentsIn } from './other-data.js';
 
 export interface OutsideFile {
@@ -24,8 +28,8 @@ interface Places {
   readonly root: Listing;
   /** `null` if the log directory is not known to be part of a volume. */
   readonly volume: Listing | null;
-  /** The `lost+found` directories above both. They do not have to exist. */
-  readonly recovered: readonly Listing[];
+  /** The directories of fsck. They do not have to exist. */
+  readonly lostAndFound: readonly Listing[];
 }
 
 /** What the directories above a file say about it. */
@@ -36,55 +40,81 @@ interface Origin {
 
 const UNKNOWN: Origin = { segment: null, isRecovered: false };
 
-/**
- * Omits the backups of live files: in a directory that is named after a segment, only the files after the live copy's
- * last one count. Also omits saved copies such as `log/orders-r0-s0.bak`, which are compared with the replicas.
- */
-export function filesOutsideCopies({ root, volume, recovered }: Places): OutsideFile[] {
+/** Omits saved copies such as `log/orders-r0-s0.bak`, which are compared with the replicas. */
+export function filesOutsideCopies({ root, volume, lostAndFound }: Places): OutsideFile[] {
   const logDirectories = [root, ...shardsIn(root)];
-  const followsLiveCopy = ({ segment, baseOffset }: OutsideFile): boolean =>
-    segment === null ||
-    logDirectories
-      .flatMap((directory) => baseOffsetsIn(directory.child(segment)))
-      .every((liveOffset) => baseOffset === null || baseOffset > liveOffset);
-
   const besideLog = volume ? [...segmentsIn(volume), ...otherDataIn(volume, root.name)] : [];
   const inLog = logDirectories
     .flatMap((directory) => otherDataIn(directory))
     .filter(({ name }) => originalSegmentOf(name) === null);
-  const tops = volume ? [volume, root] : [root];
-  const lostAndFound = [...tops.map((top) => top.child(LOST_AND_FOUND)), ...recovered];
 
-  const places = [...lostAndFound, ...besideLog, ...inLog];
-  return [
-    ...places.flatMap((place) => filesBelow(place, UNKNOWN)),
-    ...[...tops, ...shardsIn(root)].flatMap((directory) => filesIn(directory, UNKNOWN)),
-  ].filter(followsLiveCopy);
+  const places = [...lostAndFound, ...besideLog, ...inLog].filter(({ isListed }) => isListed);
+  const live = places.length > 0 ? logDirectories.flatMap(({ entries }) => entries) : [];
+  const inPlaces = filesBelow(places, UNKNOWN, newestNumbers(live));
+
+  const tops = volume ? [volume, ...logDirectories] : logDirectories;
+  return [...inPlaces, ...tops.flatMap((directory) => filesIn(directory, UNKNOWN))];
 }
 
 /** The log files in the subdirectories of a copy. */
 export function filesNestedIn(copy: Listing): OutsideFile[] {
-  const origin = originOf(copy, UNKNOWN);
-  return foldersIn(copy)
-    .flatMap((folder) => filesBelow(folder, origin))
-    .filter(({ segment, baseOffset }) => segment === origin.segment && baseOffset !== null);
-}
-
-function filesBelow(directory: Listing, outer: Origin): OutsideFile[] {
-  const origin = originOf(directory, outer);
-  const nested = foldersIn(directory).flatMap((folder) => filesBelow(folder, origin));
-  return [...filesIn(directory, origin), ...nested];
-}
-
-/** Leaves out `lost+found`, which is searched completely. */
-function otherDataIn(directory: Listing, ...except: readonly string[]): Listing[] {
-  const skipped = [LOST_AND_FOUND, ...except].map((name) => directory.child(name));
-  return dataIn(directory, skipped);
+  return filesBelow(foldersIn(copy), originOf(copy, UNKNOWN), new Map());
 }
 
 /** The segment directories of a log directory and its shards. */
 export function liveCopies(root: Listing): Listing[] {
   return [root, ...shardsIn(root)].flatMap(segmentsIn).filter(({ name }) => !isShardName(name));
+}
+
+/** The segment after which a directory is named, with or without a suffix. */
+export function segmentNamedBy(name: string): string | null {
+  return isSegmentName(name) ? name : originalSegmentOf(name);
+}
+
+/** The offset in the name of a log file, which may have got a suffix such as `.bak`. */
+export function baseOffsetNamedBy(name: string): bigint | null {
+  const isSidecar = (parseCopyFileName(name)?.kind ?? 'log') !== 'log';
+  const log = isSidecar ? null : logNameIn(name);
+  return log === null ? null : parseLogName(log);
+}
+
+/** By range, the highest segment number among some directories. */
+type NewestNumbers = ReadonlyMap<string, bigint>;
+
+function newestNumbers(directories: readonly { readonly name: string }[]): NewestNumbers {
+  const newest = new Map<string, bigint>();
+  for (const id of directories.flatMap(({ name }) => parseSegmentName(name) ?? []))
+    if (!isSuperseded(id, newest)) newest.set(rangeKey(id), id.segment);
+  return newest;
+}
+
+function isSuperseded(id: SegmentId, newest: NewestNumbers): boolean {
+  const number = newest.get(rangeKey(id));
+  return number !== undefined && number > id.segment;
+}
+
+/** Only the newest segment of a range can be active, so most directories of a large backup are never listed. */
+function filesBelow(
+  folders: readonly Listing[],
+  outer: Origin,
+  live: NewestNumbers,
+): OutsideFile[] {
+  const siblings = newestNumbers(folders);
+  const mayBeActive = ({ name }: Listing): boolean => {
+    const id = parseSegmentName(name);
+    return !id || !(isSuperseded(id, live) || isSuperseded(id, siblings));
+  };
+
+  return folders.filter(mayBeActive).flatMap((folder) => {
+    const origin = originOf(folder, outer);
+    return [...filesIn(folder, origin), ...filesBelow(foldersIn(folder), origin, live)];
+  });
+}
+
+/** `lost+found` is searched completely instead. A restore from a backup has set its old files aside on purpose. */
+function otherDataIn(directory: Listing, ...except: readonly string[]): Listing[] {
+  const skipped = [LOST_AND_FOUND, BEFORE_RESTORE, ...except].map((name) => directory.child(name));
+  return dataIn(directory, skipped);
 }
 
 function shardsIn(root: Listing): Listing[] {
@@ -93,7 +123,7 @@ function shardsIn(root: Listing): Listing[] {
 
 function originOf({ name }: Listing, outer: Origin): Origin {
   return {
-    segment: isSegmentName(name) ? name : (originalSegmentOf(name) ?? outer.segment),
+    segment: segmentNamedBy(name) ?? outer.segment,
     isRecovered: outer.isRecovered || name === LOST_AND_FOUND,
   };
 }
@@ -108,13 +138,9 @@ function foldersIn(directory: Listing): Listing[] {
 function filesIn({ path, entries }: Listing, { segment, isRecovered }: Origin): OutsideFile[] {
   return entries.flatMap(({ name, kind, utf8 }) => {
     if (kind !== 'file' || !utf8) return [];
-    const baseOffset = parseLogName(name);
+    const baseOffset = baseOffsetNamedBy(name);
     // fsck names a file after its inode if the directory is destroyed.
     const mayBeLog = baseOffset !== null || (isRecovered && parseCopyFileName(name) === null);
     return mayBeLog ? { path: childPath(path, name), segment, baseOffset } : [];
   });
-}
-
-function baseOffsetsIn({ entries }: Listing): bigint[] {
-  return entries.flatMap(({ name }) => parseLogName(name) ?? []);
 }

@@ -19,6 +19,8 @@ export interface UnreadLog {
   /** The segment after which its directory is named, if any. */
   readonly segment: string | null;
   readonly baseOffset: bigint;
+  /** In epoch milliseconds; `null` if unknown. */
+  readonly firstTimestamp: bigint | null;
 }
 
 export interface VolumeFacts extends LogFacts {
@@ -31,6 +33,8 @@ export interface VolumeFacts extends LogFacts {
   readonly otherLog?: string;
   /** The log files with records that are outside the node's copies; absent if there are none. */
   readonly unreadLogs?: readonly UnreadLog[];
+  /** A `lost+found` that has directories, and that this user may not list. */
+  readonly closedLostAndFound?: string;
   /** The node's only Raft directory is inside `root`, and the operator has not named it. */
   readonly containsRaft?: boolean;
   /** `empty`: there is a Raft directory, but no state of this node in it. */

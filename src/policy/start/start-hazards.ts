@@ -1,42 +1,26 @@
 /* Why a node would lose data or fail on its volume, although no copy shows a fault. Each hazard withholds the start. */
-import { basename, join } from 'node:path';
-import { containsPath } from '../../basics/paths.js';
+import { join } from 'node:path';
 import { listOrCount } from '../../basics/counting.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
-import { endOffset } from '../../control-plane/listed-segment.js';
-import type { Snapshot } from '../../control-plane/snapshot.js';
-import { fileStem, LOG_SUFFIX, rangeKey } from '../../format/layout/names.js';
-import { successorOf } from '../metadata/check-seal.js';
+import { containsPath } from '../../basics/paths.js';
+import { fileStem, LOG_SUFFIX } from '../../format/layout/names.js';
 import type { FoundFolder } from '../metadata/unlisted-folders.js';
-import type { NodeVolume, UnreadLog } from './assess-volumes.js';
-
-/** A log file in a subdirectory of an active segment's copy, while no replica has one in its place. */
-export interface NestedLog {
-  readonly node: string;
-  readonly segment: string;
-  readonly copy: string;
-  /** Relative to `copy`. */
-  readonly file: string;
-}
-
-/** Where a range continues after a start. */
-export interface RangeEnd {
-  /** The active segment, or the one that the next write opens. */
-  readonly segment: string;
-  readonly isListed: boolean;
-  /** The offset that the next record gets. */
-  readonly nextOffset: bigint;
-  readonly replicaSet: readonly string[];
-}
+import type { NodeVolume } from './assess-volumes.js';
+import {
+  findMovedLogs,
+  type DamagedSegment,
+  type LocatedLog,
+  type MovedLog,
+  type RangeEnd,
+} from './moved-logs.js';
 
 export type StartHazard = { readonly node: string } & (
   | { readonly kind: 'moved_log_directory'; readonly path: string }
+  | ({ readonly kind: 'moved_log' } & MovedLog)
   | {
-      readonly kind: 'moved_log';
+      readonly kind: 'closed_lost_and_found';
       readonly path: string;
-      /** The segments that the file can continue. */
-      readonly segments: readonly string[];
-      readonly destination: string;
+      readonly continued: readonly string[];
     }
   | { readonly kind: 'swept_folder'; readonly path: string }
   | { readonly kind: 'full_volume' }
@@ -44,27 +28,39 @@ export type StartHazard = { readonly node: string } & (
 
 type Volume = Pick<
   NodeVolume,
-  'node' | 'root' | 'hasShards' | 'otherLog' | 'unreadLogs' | 'capacity'
+  | 'node'
+  | 'isRemote'
+  | 'root'
+  | 'hasShards'
+  | 'otherLog'
+  | 'unreadLogs'
+  | 'closedLostAndFound'
+  | 'capacity'
 >;
 
 export interface HazardFacts {
   readonly volumes: readonly Volume[];
   readonly rangeEnds: readonly RangeEnd[];
-  readonly nestedLogs: readonly NestedLog[];
+  readonly damaged: readonly DamagedSegment[];
+  /** The log files in subdirectories of copies. */
+  readonly nestedLogs: readonly LocatedLog[];
   /** The directories that the orphan sweep deletes. */
   readonly folders: readonly FoundFolder[];
 }
 
+/** Stands for the directory of the topic's shard, which only the node knows. */
+const ANY_SHARD = 'SHARD';
+
 /** Lists the hazards, worst first. A read-only volume is none, because operators mount volumes that way for a diagnosis. */
 export function startHazards(facts: HazardFacts): StartHazard[] {
-  const { volumes, rangeEnds, nestedLogs, folders } = facts;
+  const { volumes, rangeEnds, folders } = facts;
   const full = volumes.filter(({ capacity }) => capacity === 'full');
   // Markers and sidecars have no records, so the sweep may take them.
   const swept = folders.filter(({ hasOtherContents }) => hasOtherContents);
   return [
     ...volumes.flatMap(movedLogDirectory),
-    ...volumes.flatMap((volume) => movedLogs(volume, rangeEnds)),
-    ...nestedLogs.map(nestedLog),
+    ...movedLogs(facts),
+    ...volumes.flatMap((volume) => closedLostAndFound(volume, rangeEnds)),
     ...swept.map(({ node, path }): StartHazard => ({ kind: 'swept_folder', node, path })),
     ...full.map(({ node }): StartHazard => ({ kind: 'full_volume', node })),
   ];
@@ -75,43 +71,37 @@ function movedLogDirectory({ node, otherLog }: Volume): StartHazard[] {
   return otherLog === undefined ? [] : [{ kind: 'moved_log_directory', node, path: otherLog }];
 }
 
-/**
- * An active segment that has lost its files looks unwritten, so its node would give their offsets to new records.
- * Example: t-r0-s1 starts at offset 20 and has no file, and fsck has left `lost+found/#1234/00000000000000000020.log`.
- */
-function movedLogs(volume: Volume, rangeEnds: readonly RangeEnd[]): StartHazard[] {
-  const { node, root, hasShards, otherLog, unreadLogs = [] } = volume;
-  // An operator who has moved an unlisted segment out of the log directory has already decided on its records.
-  const listed = rangeEnds.filter(({ isListed }) => isListed);
-  const bySegment = Map.groupBy(listed, ({ segment }) => segment);
-  const ownEnds = rangeEnds.filter(({ replicaSet }) => replicaSet.includes(node));
-  const byOffset = Map.groupBy(ownEnds, ({ nextOffset }) => nextOffset);
-  const continuedBy = ({ segment, baseOffset }: UnreadLog): RangeEnd[] =>
-    segment === null
-      ? (byOffset.get(baseOffset) ?? [])
-      : (bySegment.get(segment) ?? []).filter(({ nextOffset }) => baseOffset >= nextOffset);
-
-  return unreadLogs.flatMap((log): StartHazard[] => {
-    const { path, baseOffset } = log;
-    const segments = continuedBy(log).map(({ segment }) => segment);
+function movedLogs({ volumes, nestedLogs, rangeEnds, damaged }: HazardFacts): StartHazard[] {
+  const outside = volumes.flatMap(({ node, root, hasShards, otherLog, unreadLogs = [] }) => {
+    const parent = hasShards ? join(root, ANY_SHARD) : root;
     // A moved log directory is reported once, instead of each file in it.
-    if (segments.length === 0 || (otherLog && containsPath(otherLog, path))) return [];
-
-    const copy = segments.length === 1 ? segments.join() : 'SEGMENT';
-    const name = fileStem(baseOffset) + LOG_SUFFIX;
-    const destination = join(root, hasShards ? 'shard_N' : '', copy, name);
-    return [{ kind: 'moved_log', node, path, segments, destination }];
+    const logs = unreadLogs.filter(({ path }) => !otherLog || !containsPath(otherLog, path));
+    return logs.map((log) => ({ ...log, node, parent }));
   });
+  const moved = findMovedLogs([...outside, ...nestedLogs], rangeEnds, damaged);
+
+  // Local volumes on one file system share its lost+found.
+  const local = new Set(volumes.flatMap(({ node, isRemote }) => (isRemote ? [] : node)));
+  const files = Map.groupBy(moved, ({ node, path }) =>
+    local.has(node) ? path : `${node}:${path}`,
+  );
+  return [...files.values()].flatMap(([log]) => (log ? { kind: 'moved_log', ...log } : []));
 }
 
-function nestedLog({ node, segment, copy, file }: NestedLog): StartHazard {
-  const [path, destination] = [join(copy, file), join(copy, basename(file))];
-  return { kind: 'moved_log', node, path, segments: [segment], destination };
+/** Recovered directories that cannot be read matter only if a segment of the node looks unwritten. */
+function closedLostAndFound(volume: Volume, rangeEnds: readonly RangeEnd[]): StartHazard[] {
+  const { node, closedLostAndFound: path } = volume;
+  if (path === undefined) return [];
+
+  const continued = rangeEnds
+    .filter(({ isEmpty, replicaSet }) => isEmpty && replicaSet.includes(node))
+    .map(({ segment }) => segment);
+  return continued.length > 0 ? [{ kind: 'closed_lost_and_found', node, path, continued }] : [];
 }
 
-/** Placeholders or a truncation would give up records that the moved file may have. */
+/** Placeholders or a truncation would give up records that a moved file may have. */
 export function awaitsMovedLog(segment: string, hazards: readonly StartHazard[]): boolean {
-  return hazards.some((hazard) => hazard.kind === 'moved_log' && hazard.segments.includes(segment));
+  return hazards.some((hazard) => 'continued' in hazard && hazard.continued.includes(segment));
 }
 
 /** The finding and its remedy, as sentences without the last period. */
@@ -121,7 +111,9 @@ export function describeHazard(hazard: StartHazard): string {
     case 'moved_log_directory':
       return `The log directory of ${node} is empty, although ${hazard.path} has copies. Move the copies back into the log directory. ${DATA_LOSS}only if they are obsolete, move ${hazard.path} off the volume instead`;
     case 'moved_log':
-      return `On ${node}, ${hazard.path} may have records of ${oneOf(hazard.segments)}, whose offsets would be reused. Check them with malachi dump. With the node stopped, move the file to ${hazard.destination}. ${DATA_LOSS}only if they are obsolete, move the file off the volume instead`;
+      return describeMovedLog(hazard);
+    case 'closed_lost_and_found':
+      return `On ${node}, ${hazard.path} cannot be read, and its directories may have records of ${oneOf(hazard.continued)}. Diagnose again as root (over SSH, with --sudo)`;
     case 'swept_folder':
       return `Move ${hazard.path} out of the log directory of ${node}, or delete it if you do not need it`;
     case 'full_volume':
@@ -129,32 +121,20 @@ export function describeHazard(hazard: StartHazard): string {
   }
 }
 
-function oneOf(segments: readonly string[]): string {
-  return segments.length === 1 ? segments.join() : `one of ${listOrCount(segments, 'segment')}`;
+function describeMovedLog({ node, path, parent, baseOffset, continued }: MovedLog): string {
+  const copy = continued.length === 1 ? continued.join() : 'SEGMENT';
+  const destination = join(parent, copy, fileStem(baseOffset) + LOG_SUFFIX);
+  const shard = parent.endsWith(ANY_SHARD)
+    ? ` ${ANY_SHARD} is the directory of the topic's other segments.`
+    : '';
+  return (
+    `On ${node}, ${path} may have records of ${oneOf(continued)}, whose offsets would be reused. ` +
+    `Only if malachi dump shows that segment's records, move the file to ${destination} while the node is stopped. ` +
+    `Create any missing directory as the node's user.${shard} ` +
+    `${DATA_LOSS}to start without the records, move the file off the volume`
+  );
 }
 
-/**
- * A range whose last segment is sealed continues too. Example: fsck has taken both the active s1 and the Raft state,
- * so a salvage lists only s0, and the next write would open s1 again.
- *
- * @param examined by active segment, the end of its records on the replicas; `null` if they have none. It lacks a
- *   segment whose files may be on a node that was not given.
- */
-export function rangeEndsOf(
-  { segments, retiredRanges }: Pick<Snapshot, 'segments' | 'retiredRanges'>,
-  examined: ReadonlyMap<string, bigint | null>,
-): RangeEnd[] {
-  const lastOfRange = new Map(segments.map((entry) => [rangeKey(entry), entry]));
-  return [...lastOfRange].flatMap(([range, entry]): RangeEnd[] => {
-    const { name, replicaSet } = entry;
-    if (entry.state === 'active') {
-      if (!examined.has(name)) return [];
-      const nextOffset = examined.get(name) ?? entry.startOffset;
-      return [{ segment: name, isListed: true, nextOffset, replicaSet }];
-    }
-    if (retiredRanges?.has(range)) return [];
-    return [
-      { segment: successorOf(name), isListed: false, nextOffset: endOffset(entry), replicaSet },
-    ];
-  });
+function oneOf(segments: readonly string[]): string {
+  return segments.length === 1 ? segments.join() : `one of ${listOrCount(segments, 'segment')}`;
 }

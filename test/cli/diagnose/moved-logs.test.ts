@@ -9,7 +9,7 @@ import { runInOneProcess } from '../../helpers/gate/site.js';
 
 const FILE = '00000000000000000012.log';
 const TO_LOST_AND_FOUND = "mkdir lost+found && mv log/t-r0-s1 'lost+found/#1234'";
-const MOVE = /On \S+, (\S+) may have records of t-r0-s1,.*? move the file to (\S+)\. /;
+const MOVE = /On \S+, (\S+) may have records of t-r0-s1,.*? move the file to (\S+) while/;
 
 const shell = new Console();
 beforeAll(() => shell.open());
@@ -53,6 +53,13 @@ describe('withholds the start until the printed move is made', () => {
       'mkdir ../lost+found && mv log/t-r0-s1 ../lost+found/9',
     ],
     ['in log/lost+found', 'local', 'mkdir log/lost+found && mv log/t-r0-s1 log/lost+found/9'],
+    [
+      'beside a blank file of its name',
+      'local',
+      `cp -a log/t-r0-s1 . && : >log/t-r0-s1/${FILE} && rm -f log/t-r0-s1/*.idx`,
+    ],
+    ['in another copy', 'local', 'mv log/t-r0-s1 log/t-r0-s0'],
+    ['with a suffix', 'local', `mv log/t-r0-s1/${FILE} ${FILE}.bak && rm -r log/t-r0-s1`],
     ['beside the log directory', 'local', 'mv log/t-r0-s1 .'],
     ['in a subfolder', 'local', 'cd log/t-r0-s1 && mkdir .old && mv * .old'],
     ['in a subfolder', 'remote', 'cd log/t-r0-s1 && mkdir .old && mv * .old'],
@@ -71,6 +78,14 @@ describe('withholds the start until the printed move is made', () => {
 
 test.each([
   ['a backup of another segment', 'rm -r log/t-r0-s1 && mkdir backup && cp -a log/t-r0-s0 backup/'],
+  [
+    'the files that a restore has replaced',
+    'mkdir before-restore && cp -a log before-restore && rm -r log/t-r0-s1',
+  ],
+  [
+    'a backup of a torn first write',
+    `truncate -s 50 log/t-r0-s1/${FILE} && rm -f log/t-r0-s1/*.idx && cp -a log log.bak`,
+  ],
   ['a backup of the log directory', 'cp -a log log.bak'],
   [
     'a blank file',
@@ -96,10 +111,26 @@ test('withholds the start beside another finding, and after the plan that fixes 
   expect(run('diagnose').status).toBe(0);
 });
 
-test('withholds the start after a salvage that knows nothing of the segment', () => {
-  const { run } = singleNode(`${TO_LOST_AND_FOUND} && rm -r ra/*/*`);
-  run('diagnose --plan-out plan.json --salvage-raft');
+test.each([TO_LOST_AND_FOUND, 'mv log/t-r0-s1 .'])(
+  'withholds the start after %s and a salvage',
+  (move) => {
+    const { run } = singleNode(`${move} && rm -r ra/*/*`);
+    run('diagnose --plan-out plan.json --salvage-raft');
 
-  const applied = run('apply plan.json --apply --yes');
-  expect(applied).toMatchObject({ status: 1, text: expect.stringMatching(MOVE) as string });
-});
+    const applied = run('apply plan.json --apply --yes');
+    expect(applied).toMatchObject({ status: 1, text: expect.stringMatching(MOVE) as string });
+  },
+);
+
+test.each(['local', 'remote'])(
+  'does not attribute a sealed copy in lost+found to a range that ends at its offset, on %s volumes',
+  (access) => {
+    const cwd = unpackCurrent('boot/healthy');
+    const move = "cd v/n3 && mkdir lost+found && mv log/orders-r0-s1 'lost+found/#12'";
+    expect(shell.runAny(move, cwd).status).toBe(0);
+
+    const hosts = ['n1', 'n2', 'n3'].map((host) => `${host}:${join(cwd, 'v', host)}`);
+    const { stdout } = runInOneProcess(['diagnose', ...(access === 'local' ? ['v'] : hosts)], cwd);
+    expect(stdout).toMatch(/^1 of 12 segments needs attention\.\n/);
+  },
+);

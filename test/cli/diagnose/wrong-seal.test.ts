@@ -32,7 +32,8 @@ function cluster(seal: object, ends: readonly number[] = [28, 28, 28]) {
     const { status, stdout } = runInOneProcess(words, small.cwd);
     return { status, text: stdout.replace(/\s+/g, ' ') };
   };
-  return { run, inventories: () => small.inventories() };
+  const write = (node: string, bytes: Buffer) => small.write(node, 0, bytes, 18);
+  return { run, write, inventories: () => small.inventories() };
 }
 
 test.each<[string, object, number[], string]>([
@@ -52,6 +53,12 @@ test.each<[string, object, number[], string]>([
 test('diagnose still reports a record that the sealed size has room for', () => {
   const { text } = cluster({}, [27, 27, 27]).run('diagnose --steps');
   expect(text).toMatch(/1 record is not intact on any replica.*--fill-lost/);
+});
+
+test('diagnose still reports a corrupt last record that a too low size omits', () => {
+  const { run, write } = cluster({ byte_size: SEALED_BYTES - RECORD_BYTES });
+  for (const node of NODES) write(node, recordsOf(18, 28).fill('x', SEALED_BYTES - 20));
+  expect(run('diagnose').text).toContain('1 record is not intact on any replica');
 });
 
 describe('with the end offset as the length', () => {

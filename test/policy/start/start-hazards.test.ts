@@ -2,51 +2,87 @@ import { describe, expect, test } from 'vitest';
 import type { ListedSegment } from '../../../src/control-plane/listed-segment.js';
 import { rangeKey } from '../../../src/format/layout/names.js';
 import type { UnreadLog } from '../../../src/policy/start/assess-volumes.js';
-import {
-  rangeEndsOf,
-  startHazards,
-  type HazardFacts,
-  type RangeEnd,
-} from '../../../src/policy/start/start-hazards.js';
+import { nestedLog, rangeEndsOf, type RangeEnd } from '../../../src/policy/start/moved-logs.js';
+import { startHazards, type HazardFacts } from '../../../src/policy/start/start-hazards.js';
 
-const VOLUME = { node: 'n1', root: 'log', hasShards: false, capacity: 'writable' } as const;
-const END: RangeEnd = { segment: 't-r0-s1', isListed: true, nextOffset: 20n, replicaSet: ['n1'] };
-const NOTHING: HazardFacts = { volumes: [VOLUME], rangeEnds: [END], nestedLogs: [], folders: [] };
+const VOLUME = {
+  node: 'n1',
+  isRemote: false,
+  root: 'log',
+  hasShards: false,
+  capacity: 'writable',
+} as const;
+const END: RangeEnd = { segment: 't-r0-s1', nextOffset: 20n, isEmpty: true, replicaSet: ['n1'] };
+const LOG: UnreadLog = { path: 'x', segment: null, baseOffset: 20n, firstTimestamp: 5n };
+const NOTHING: HazardFacts = {
+  volumes: [VOLUME],
+  rangeEnds: [END],
+  damaged: [],
+  nestedLogs: [],
+  folders: [],
+};
 
 const kindsOf = (facts: Partial<HazardFacts>) =>
   startHazards({ ...NOTHING, ...facts }).map(({ kind }) => kind);
 
 describe('a log file outside the copies', () => {
-  test.each<[string, Omit<UnreadLog, 'path'>, Partial<RangeEnd>, boolean]>([
-    ['without a segment, at the end', { segment: null, baseOffset: 20n }, {}, true],
-    ['without a segment, before the end', { segment: null, baseOffset: 19n }, {}, false],
-    ['without a segment, after the end', { segment: null, baseOffset: 21n }, {}, false],
-    ['on a node that is no replica', { segment: null, baseOffset: 20n }, { replicaSet: [] }, false],
-    ['after the last seal', { segment: null, baseOffset: 20n }, { isListed: false }, true],
-    ['of the segment, at the end', { segment: 't-r0-s1', baseOffset: 20n }, {}, true],
-    ['of the segment, after the end', { segment: 't-r0-s1', baseOffset: 30n }, {}, true],
-    ['of the segment, before the end', { segment: 't-r0-s1', baseOffset: 10n }, {}, false],
-    ['of another segment', { segment: 'u-r0-s1', baseOffset: 20n }, {}, false],
-    ['of an unlisted segment', { segment: 't-r0-s1', baseOffset: 20n }, { isListed: false }, false],
+  const OWN = { segment: 't-r0-s1' };
+
+  test.each<[string, Partial<UnreadLog>, Partial<RangeEnd>, boolean]>([
+    ['without a segment, at the end', {}, {}, true],
+    ['without a segment, before the end', { baseOffset: 19n }, {}, false],
+    ['without a segment, after the end', { baseOffset: 21n }, {}, false],
+    ['on a node that is no replica', {}, { replicaSet: [] }, false],
+    ['of the segment, at the end', OWN, { isEmpty: false }, true],
+    ['of an empty segment, after the end', { ...OWN, baseOffset: 30n }, {}, true],
+    ['of a written segment, after the end', { ...OWN, baseOffset: 30n }, { isEmpty: false }, false],
+    ['of the segment, before the end', { ...OWN, baseOffset: 10n }, {}, false],
+    ['of another segment', { segment: 'u-r0-s1' }, {}, false],
   ])('%s', (_, log, end, isHazard) => {
-    const volumes = [{ ...VOLUME, unreadLogs: [{ path: 'x', ...log }] }];
+    const volumes = [{ ...VOLUME, unreadLogs: [{ ...LOG, ...log }] }];
     const rangeEnds = [{ ...END, ...end }];
     expect(kindsOf({ volumes, rangeEnds })).toEqual(isHazard ? ['moved_log'] : []);
   });
 
-  test('is one hazard, even if it fits several segments', () => {
-    const volumes = [{ ...VOLUME, unreadLogs: [{ path: 'x', segment: null, baseOffset: 20n }] }];
-    const rangeEnds = [END, { ...END, segment: 'u-r0-s1' }];
+  test.each([
+    [5n, []],
+    [6n, ['moved_log']],
+    [null, ['moved_log']],
+  ])('beside a damaged segment that starts at time %s', (time, kinds) => {
+    const damaged = [{ startOffset: 20n, replicaSet: ['n1'], startTime: () => time }];
+    expect(kindsOf({ volumes: [{ ...VOLUME, unreadLogs: [LOG] }], damaged })).toEqual(kinds);
+  });
+
+  test('is one hazard, even if it fits several segments and local nodes', () => {
+    const volumes = ['n1', 'n2'].map((node) => ({ ...VOLUME, node, unreadLogs: [LOG] }));
+    const rangeEnds = [END, { ...END, segment: 'u-r0-s1', replicaSet: ['n1', 'n2'] }];
     expect(startHazards({ ...NOTHING, volumes, rangeEnds })).toMatchObject([
-      { segments: ['t-r0-s1', 'u-r0-s1'], destination: 'log/SEGMENT/00000000000000000020.log' },
+      { continued: ['t-r0-s1', 'u-r0-s1'] },
     ]);
   });
 
   test('is covered by its moved log directory', () => {
-    const unreadLogs = [{ path: 'log.old/t-r0-s1/x', segment: 't-r0-s1', baseOffset: 20n }];
+    const unreadLogs = [{ ...LOG, ...OWN, path: 'log.old/t-r0-s1/x' }];
     const volumes = [{ ...VOLUME, otherLog: 'log.old', unreadLogs }];
     expect(kindsOf({ volumes })).toEqual(['moved_log_directory']);
   });
+
+  test.each([
+    ['log/t-r0-s1', 'old', ['moved_log']],
+    ['log/t-r0-s0', 't-r0-s1', ['moved_log']],
+    ['log/t-r0-s1', 'u-r0-s1', []],
+  ])('in %s/%s', (copy, folder, kinds) => {
+    const nestedLogs = nestedLog('n1', copy, `${folder}/00000000000000000020.log`);
+    expect(kindsOf({ nestedLogs })).toEqual(kinds);
+  });
+});
+
+test.each([
+  [true, ['closed_lost_and_found']],
+  [false, []],
+])('a closed lost+found beside a segment with isEmpty=%s', (isEmpty, kinds) => {
+  const volumes = [{ ...VOLUME, closedLostAndFound: 'lost+found' }];
+  expect(kindsOf({ volumes, rangeEnds: [{ ...END, isEmpty }] })).toEqual(kinds);
 });
 
 test.each([
@@ -86,9 +122,14 @@ describe('the end of a range', () => {
 
   test.each<[string, ListedSegment[], [string, bigint | null][], RangeEnd[]]>([
     ['an unwritten segment', [sealed, active], [['t-r0-s1', null]], [END]],
-    ['a written segment', [sealed, active], [['t-r0-s1', 25n]], [{ ...END, nextOffset: 25n }]],
+    [
+      'a written segment',
+      [sealed, active],
+      [['t-r0-s1', 25n]],
+      [{ ...END, nextOffset: 25n, isEmpty: false }],
+    ],
     ['a segment that was not examined', [sealed, active], [], []],
-    ['a seal', [sealed], [], [{ ...END, isListed: false }]],
+    ['a seal', [sealed], [], [{ ...END, isEmpty: false }]],
   ])('with %s', (_, segments, examined, ends) => {
     expect(rangeEndsOf({ segments }, new Map(examined))).toEqual(ends);
   });
