@@ -40,7 +40,7 @@ function refuseOverlap({ entry: previous }: PlacedExtent, next: PlacedExtent): v
   }
   const end = endOffset(previous);
   if (startOffset < end) {
-    throw error(`an offset of at least ${end}, where ${previous.name} ends`);
+    throw error(`an offset of at least ${end}, where ${previous.name} ends if its length is right`);
   }
 }
 

@@ -178,12 +178,12 @@ test.each<[string, Record<string, unknown>[], string]>([
   [
     'two sealed',
     [sealedJson(0), sealedJson(1, { start_offset: 2 })],
-    '/1/start_offset: expected an offset of at least 3, where events-r0-s0 ends, found 2',
+    '/1/start_offset: expected an offset of at least 3, where events-r0-s0 ends if its length is right, found 2',
   ],
   [
     'listed in reverse order',
     [sealedJson(1, { start_offset: 2 }), sealedJson(0)],
-    '/0/start_offset: expected an offset of at least 3, where events-r0-s0 ends, found 2',
+    '/0/start_offset: expected an offset of at least 3, where events-r0-s0 ends if its length is right, found 2',
   ],
   [
     'active below sealed',
@@ -193,7 +193,7 @@ test.each<[string, Record<string, unknown>[], string]>([
   [
     'active inside sealed',
     [sealedJson(0), activeJson(1, { start_offset: 1 })],
-    '/1/start_offset: expected an offset of at least 3, where events-r0-s0 ends, found 1',
+    '/1/start_offset: expected an offset of at least 3, where events-r0-s0 ends if its length is right, found 1',
   ],
 ])('rejects overlapping offset ranges: %s', (_, segments, message) => {
   expectRejected(jsonText(topicJson('events', segments)), `/ranges/0/segments${message}`);

@@ -311,7 +311,8 @@ function foldersAmong(
     const hasEntries = hasOtherContents || settledByNode || !isMissingOrEmpty(reading);
     if (holding.status !== 'empty' || !hasEntries) return [];
 
-    return { node: copy.node, segment, path: pathOfCopy(segment, copy, reading), hasOtherContents };
+    const path = pathOfCopy(segment, copy, reading);
+    return { node: copy.node, segment, path, hasOtherContents, nestedLogs: reading.nestedLogs };
   });
 }
 

@@ -1,7 +1,12 @@
 /* Collects the facts from which `startHazards` decides. */
 import { foldersToWarnAbout, type FoundFolder } from '../../policy/metadata/unlisted-folders.js';
 import { UnlistedSegments } from '../../policy/metadata/unlisted.js';
-import { rangeEndsOf, type DamagedSegment, type RangeEnd } from '../../policy/start/moved-logs.js';
+import {
+  nestedLog,
+  rangeEndsOf,
+  type DamagedSegment,
+  type RangeEnd,
+} from '../../policy/start/moved-logs.js';
 import { startHazards, type StartHazard } from '../../policy/start/start-hazards.js';
 import type { Examination } from './examine.js';
 
@@ -10,7 +15,11 @@ export function hazardsIn(examination: Examination): StartHazard[] {
   // A diagnosis of selected segments clears no start, and says nothing about the rest of a volume.
   if (start === null) return [];
 
-  const { nestedLogs } = cluster.placement;
+  const folders = sweptFolders(examination, new Set());
+  const inFolders = folders.flatMap(({ node, path, nestedLogs = [] }) =>
+    nestedLogs.flatMap((file) => nestedLog(node, path, file)),
+  );
+  const nestedLogs = [...cluster.placement.nestedLogs, ...inFolders];
   const hasOtherFiles =
     nestedLogs.length > 0 || volumes.some((one) => one.unreadLogs ?? one.closedLostAndFound);
   return startHazards({
@@ -18,7 +27,7 @@ export function hazardsIn(examination: Examination): StartHazard[] {
     rangeEnds: hasOtherFiles ? rangeEndsIn(examination) : [],
     damaged: hasOtherFiles ? damagedIn(examination) : [],
     nestedLogs,
-    folders: sweptFolders(examination, new Set()),
+    folders,
   });
 }
 

@@ -197,7 +197,7 @@ function filelessRemarks({
   );
   return [
     `No replica has a log file for ${sentenceList(firstOf(names, MAX_LISTED_RANGES, (rest) => `${rest} more (see --json)`))}. ` +
-      `This is normal before the first write. If such a segment had records, restore them with --donor before ${running.length > 0 ? 'the next write' : 'the start'}, or the nodes will reuse their offsets.`,
+      `This is normal before the first write. If such a segment had records, restore them with --donor before ${running.length > 0 ? 'the next write' : 'the start'}, or the nodes will reuse their offsets. After fsck, diagnose as root, which also searches lost+found.`,
   ];
 }
 

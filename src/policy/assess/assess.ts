@@ -319,9 +319,10 @@ function describeLengthMismatch<V extends VersionOutline>(
   { evidence, spans }: ChosenRecords<V>,
   { seal }: AssessmentRequest,
 ): string | null {
-  const end = spans.findLastIndex(({ kind }) => kind !== 'missing') + 1;
-  const [stored, [firstMissing]] = [spans.slice(0, end), spans.slice(end)];
-  if (!seal || !firstMissing || end === 0) return null;
+  // Corruption in an overrun can split the missing offsets, so only the records before the first of them count.
+  const end = spans.findIndex(({ kind }) => kind === 'missing');
+  if (!seal || end < 1 || spans.at(-1)?.kind !== 'missing') return null;
+  const [stored, firstMissing] = [spans.slice(0, end), itemAt(spans, end)];
   if (!stored.every((span) => span.kind === 'known')) return null;
   if (evidence.sizeOf(stored).least < seal.byteSize) return null;
   // Corrupt bytes on every copy may be the missing records.

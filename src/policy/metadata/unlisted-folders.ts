@@ -14,6 +14,8 @@ export interface FoundFolder extends UnlistedFolder {
   readonly segment: string;
   /** It has more than the markers and sidecars of a copy. */
   readonly hasOtherContents: boolean;
+  /** The log files with records in its subdirectories, relative to it. */
+  readonly nestedLogs?: readonly string[] | undefined;
 }
 
 /**

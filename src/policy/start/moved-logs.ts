@@ -95,14 +95,17 @@ export function findMovedLogs(
 
   const continuedBy = (log: LocatedLog): RangeEnd[] => {
     const { node, segment, baseOffset } = log;
-    if (segment !== null) {
-      return (bySegment.get(segment) ?? []).filter(
+    const named = segment === null ? undefined : bySegment.get(segment);
+    if (named) {
+      return named.filter(
         ({ nextOffset, isEmpty }) =>
           baseOffset === nextOffset || (isEmpty && baseOffset > nextOffset),
       );
     }
 
     const ends = (byOffset.get(baseOffset) ?? []).filter((end) => end.replicaSet.includes(node));
+    // `mv t-r0-s1 old-t-r0-s1` gives a valid segment name too.
+    if (segment !== null) return ends.filter((end) => segment.endsWith(end.segment));
     return ends.length === 0 || startsAnother(log) ? [] : ends;
   };
 

@@ -115,7 +115,7 @@ export function describeHazard(hazard: StartHazard): string {
     case 'closed_lost_and_found':
       return `On ${node}, ${hazard.path} cannot be read, and its directories may have records of ${oneOf(hazard.continued)}. Diagnose again as root (over SSH, with --sudo)`;
     case 'swept_folder':
-      return `Move ${hazard.path} out of the log directory of ${node}, or delete it if you do not need it`;
+      return `Move ${hazard.path} out of the log directory of ${node}`;
     case 'full_volume':
       return `Free space or inodes on the volume of ${node}`;
   }

@@ -97,6 +97,11 @@ test.each([
   expect(singleNode(change).run('diagnose').status).toBe(0);
 });
 
+test('names the only records of a segment inside a folder that the sweep deletes', () => {
+  const { run } = singleNode('mkdir log/backup-r0-s0 && mv log/t-r0-s1 log/backup-r0-s0');
+  expect(run('diagnose').text).toMatch(MOVE);
+});
+
 test('withholds the start beside another finding, and after the plan that fixes it', () => {
   const overrun = 'echo garbage >>log/t-r0-s0/00000000000000000000.log';
   const { run, stepKinds, followAdvice } = singleNode(`${TO_LOST_AND_FOUND} && ${overrun}`);

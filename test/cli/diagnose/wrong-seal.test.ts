@@ -61,6 +61,14 @@ test('diagnose still reports a corrupt last record that a too low size omits', (
   expect(run('diagnose').text).toContain('1 record is not intact on any replica');
 });
 
+test('diagnose doubts the length although one overrun is corrupt', () => {
+  const { run, write } = cluster({ length: 28 });
+  write('n3', recordsOf(18, 33).fill('x', SEALED_BYTES + 20, SEALED_BYTES + 30));
+  const { text } = run('diagnose --steps');
+  expect(text).toContain('malachi@n1 10/28 mismatch');
+  expect(text).not.toMatch(/not intact|--fill-lost/);
+});
+
 describe('with the end offset as the length', () => {
   test('inventories give the same diagnosis', () => {
     const { run, inventories } = cluster({ length: 28 });

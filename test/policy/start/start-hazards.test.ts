@@ -37,6 +37,7 @@ describe('a log file outside the copies', () => {
     ['of an empty segment, after the end', { ...OWN, baseOffset: 30n }, {}, true],
     ['of a written segment, after the end', { ...OWN, baseOffset: 30n }, { isEmpty: false }, false],
     ['of the segment, before the end', { ...OWN, baseOffset: 10n }, {}, false],
+    ['of the segment under a prefixed name', { segment: 'old-t-r0-s1' }, {}, true],
     ['of another segment', { segment: 'u-r0-s1' }, {}, false],
   ])('%s', (_, log, end, isHazard) => {
     const volumes = [{ ...VOLUME, unreadLogs: [{ ...LOG, ...log }] }];
