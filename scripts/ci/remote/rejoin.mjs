@@ -219,8 +219,8 @@ async function settleOverruns(outage, line) {
   const page = await outage.paste(1, line);
   assert.match(page, /^malachi@n3 cannot start yet\./);
   assert.equal(printed('settle', page), next[0].command);
-  // The exit code reports the skipped blank tail on n2.
-  const settled = await outage.paste(1, printed('settle', page));
+  // The blank tail on the running n2 is no remaining work.
+  const settled = await outage.paste(0, printed('settle', page));
   assert.match(await outage.paste(1, printed('diagnose', settled)), /^malachi@n3 can start\./);
   for (const [segment, size] of Object.entries(OVERRUNS))
     assert.equal(fs.statSync(outage.log('n3', segment)).size, size);
@@ -319,10 +319,10 @@ async function adviceToStop(outage, line, headline) {
 }
 
 /** Follows the advice for n3's corrupt copy and overruns, and returns the printed final check. */
-async function setAsideAndSettle(outage, line, settleExitCode) {
+async function setAsideAndSettle(outage, line) {
   const { next } = await outage.diagnose(1, line, 'set_aside');
   assert.equal(next[0].data_loss, false);
-  const settled = await outage.paste(settleExitCode, next[0].command);
+  const settled = await outage.paste(0, next[0].command);
   const page = await outage.paste(1, printed('diagnose', settled));
   assert.match(page, /^malachi@n3 can start\./);
   const check = printed('diagnose', page);
@@ -366,8 +366,7 @@ export function describeRestart(cluster, { locate }) {
       // Without lag, only the stop itself can fail the final check.
       await outage.idle();
       await outage.stopReturningNode();
-      // The exit code reports the skipped blank tail on n2.
-      check = await setAsideAndSettle(outage, afterStop, 1);
+      check = await setAsideAndSettle(outage, afterStop);
     });
 
     test('fails the final check while the node is down, even with intact copies', async () => {
@@ -431,7 +430,7 @@ export function describeUnobserved(cluster, { locate, targets }) {
 
     test('needs --sudo if it sees no node, and keeps it up to the final check', async () => {
       const withSudo = await adviceToUseSudo(outage, lineFor(HOSTS), HOSTS);
-      check = await setAsideAndSettle(outage, withSudo, 0);
+      check = await setAsideAndSettle(outage, withSudo);
       assert.match(check, / --sudo\b/);
     });
 

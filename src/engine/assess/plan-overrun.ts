@@ -7,7 +7,7 @@
  *    A seal that a majority exceeds is only reported, because the actions are the server's plan.
  * 4. `reviewBatch` adds the findings that settling cannot fix.
  */
-import { exceptCopies } from '../../control-plane/copy-key.js';
+import { copyName } from '../../control-plane/copy-key.js';
 import type {
   PlannedAction,
   SavedOverrun,
@@ -58,7 +58,7 @@ export interface OverrunPlanResult extends OverrunPlan, BatchFindings {
   readonly overruns?: readonly SavedOverrun[];
   /** The copies that `skippedOverruns` counts. Absent if there are none. */
   readonly skippedOverrunCopies?: readonly SavedOverrun[];
-  /** The overruns on serving peers that are only blank space, which `settle` skips. Absent if there are none. */
+  /** The overruns on serving peers that are only blank space, and are in no batch. Absent if there are none. */
   readonly blankTails?: readonly CopyName[];
   /** The active segments after which a later one is on disk. Only `settle` reports them. Absent if there are none. */
   readonly rolledSegments?: readonly string[];
@@ -102,17 +102,12 @@ export async function planCheckedBatch(
   const { metadata } = measurement;
   const { segments = [] } = inputs;
 
-  const overruns: SavedOverrun[] = [];
-  const allSkipped: SavedOverrun[] = [];
-  const batch = planUncheckedBatch(measurement, {
-    ...inputs,
-    onUnsettled: (copy) => overruns.push(copy),
-    onSkippedOverrun: (copy) => allSkipped.push(copy),
-  });
-
-  // The actions keep the blank tails of serving peers, because they are the server's plan.
-  const blankTails = await findBlankTails(disk, inputs, measurement, [...overruns, ...allSkipped]);
-  const skippedOverruns = exceptCopies(allSkipped, blankTails);
+  // The server measures an open copy by its records, so its plan omits the blank tails of serving peers too.
+  const bySize = planWithLists(measurement, inputs, []);
+  const candidates = [...bySize.overruns, ...bySize.skippedOverruns];
+  const blankTails = await findBlankTails(disk, inputs, measurement, candidates);
+  const { batch, overruns, skippedOverruns } =
+    blankTails.length > 0 ? planWithLists(measurement, inputs, blankTails) : bySize;
 
   const reviewOptions = { failed: failedCopiesOf(inputs), ignores: UNREPORTED_DOUBTS };
   const compareWithVolumes = async (evidence: SealEvidence) => {
@@ -132,7 +127,6 @@ export async function planCheckedBatch(
     errors: [...batch.errors, ...refusalErrors, ...review.staleMetadataErrors],
     seals,
     overruns,
-    skippedOverruns: skippedOverruns.length,
     ...(skippedOverruns.length > 0 && { skippedOverrunCopies: skippedOverruns }),
     ...(blankTails.length > 0 && { blankTails }),
     ...(rolledSegments.length > 0 && { rolledSegments }),
@@ -147,6 +141,27 @@ export async function planCheckedBatch(
   return { ...measurement, result, waitingOverruns };
 }
 
+/** Also lists the overruns of all batches, and those that no batch covers. */
+function planWithLists(
+  measurement: Measurement,
+  inputs: OverrunInputs,
+  omitted: readonly CopyName[],
+) {
+  const names = new Set(omitted.map(copyName));
+  const selects = (copy: CopyName): boolean => names.size === 0 || !names.has(copyName(copy));
+  const overruns: SavedOverrun[] = [];
+  const skippedOverruns: SavedOverrun[] = [];
+  const batch = planUncheckedBatch(measurement, {
+    ...inputs,
+    selects,
+    onUnsettled: (copy) => {
+      if (selects(copy)) overruns.push(copy);
+    },
+    onSkippedOverrun: (copy) => skippedOverruns.push(copy),
+  });
+  return { batch: { ...batch, unsettled: overruns.length }, overruns, skippedOverruns };
+}
+
 /** Observing the nodes searches all processes, so it is done only if a copy is overrun. */
 async function findBlankTails(
   disk: Disk,
@@ -157,12 +172,6 @@ async function findBlankTails(
   if (overruns.length === 0) return [];
   const { peers } = runningAndPeers(disk, inputs, measurement.state);
   return blankTailsOfPeers(disk, inputs, measurement, peers, overruns);
-}
-
-/** The number of overruns in all batches that `settle` would select. */
-export function countToSettle(batch: OverrunPlanResult): number {
-  const { unsettled, overruns = [], blankTails } = batch;
-  return blankTails ? exceptCopies(overruns, blankTails).length : unsettled;
 }
 
 type SelectionOptions = Pick<
@@ -273,7 +282,6 @@ export function needsAttention({ result, waitingOverruns }: CheckedPlan): boolea
 
   return isWorkLeft({
     ...result,
-    unsettled: countToSettle(result),
     skippedOverruns: waitingOverruns,
     shortCopies: result.short.length,
     orphanedFences: result.orphanedFences.length,

@@ -66,9 +66,8 @@ function hasSubdirectories(disk: Disk, path: string): boolean {
 function readUnreadLog(disk: Disk, file: OutsideFile): UnreadLog | null {
   const { path } = file;
   const read = (): { readonly log: UnreadLog | null } => {
-    const frame = firstFrameOf(disk, path);
-    if (!frame) return { log: null };
-    const baseOffset = file.baseOffset ?? frame.offset;
+    const baseOffset = file.baseOffset ?? firstFrameOf(disk, path)?.offset;
+    if (baseOffset === undefined) return { log: null };
     const firstTimestamp = timestampAfterCorruption(disk, [{ path, baseOffset }]);
     return { log: firstTimestamp === null ? null : { ...file, baseOffset, firstTimestamp } };
   };

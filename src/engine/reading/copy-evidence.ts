@@ -31,6 +31,7 @@ import type { Run } from '../../policy/runs/catalogue.js';
 import { scanRuns } from '../../policy/runs/scan-runs.js';
 import type { CopyEvidence, CopyQuery, Extent } from '../../policy/raft-salvage/evidence.js';
 import type { LogFile } from '../copies/copy-files.js';
+import { RecordDigests } from './record-digests.js';
 import { withLogFile } from './scan-log-file.js';
 
 const KEY_AT = FRAME_HEADER_BYTES + KEY_LENGTH_AT + 4;
@@ -162,7 +163,7 @@ function* walkRun(view: ByteSource, run: Run, before: number, tally: Tally): Int
       else if (bytes > MIN_FRAME_BYTES && !isPlaceholderFrame(front)) tally.addKey(null);
     }
     const offset = run.firstOffset + BigInt(n);
-    if (tally.needsChecksum(offset)) tally.addChecksum(offset, readU32(front, CHECKSUM_AT));
+    tally.digests?.add(offset, front.subarray(CHECKSUM_AT, FRAME_HEADER_BYTES));
     position += bytes;
     tally.add(offset, 1, before + position);
     if (n % RECORDS_PER_STEP === 0) yield position;
@@ -174,13 +175,13 @@ class Tally {
   /** The size of the corruption after the last record of the previous file. */
   unassignedBytes = 0;
   firstTimestamp: bigint | null = null;
+  readonly digests: RecordDigests | null;
   readonly #query: CopyQuery;
   readonly #start: bigint;
   /** The probes that no record has reached, the lowest last. */
   readonly #probes: bigint[];
   readonly #offsets: { first: bigint; last: bigint }[] = [];
   readonly #extents: Extent[] = [];
-  readonly #checksums: { offset: bigint; checksum: number }[] = [];
   #end: bigint;
   #bytes = 0;
   #isBatch = false;
@@ -190,6 +191,7 @@ class Tally {
 
   constructor(query: CopyQuery, start: bigint) {
     this.#query = query;
+    this.digests = query.digestsOf ? new RecordDigests(query.digestsOf) : null;
     this.#start = start;
     this.#end = start;
     this.#probes = query.probes.toSorted((a, b) => Number(b - a));
@@ -199,10 +201,6 @@ class Tally {
     return this.#query.keyBits !== null;
   }
 
-  needsChecksum(offset: bigint): boolean {
-    return this.#query.checksumsAt?.includes(offset) === true;
-  }
-
   startsAt(offset: bigint): boolean {
     return offset === this.#start;
   }
@@ -210,7 +208,7 @@ class Tally {
   needsEachRecord(first: bigint, end: bigint): boolean {
     return (
       this.needsKeys ||
-      this.#query.checksumsAt !== undefined ||
+      this.digests !== null ||
       first < this.#end ||
       (!this.#isBatch && this.#probes.some((probe) => first < probe && probe < end))
     );
@@ -249,10 +247,6 @@ class Tally {
     this.#highest = Math.max(this.#highest, position);
   }
 
-  addChecksum(offset: bigint, checksum: number): void {
-    this.#checksums.push({ offset, checksum });
-  }
-
   evidence(): CopyEvidence {
     this.#markExtent();
     return {
@@ -265,7 +259,7 @@ class Tally {
       earliest: this.#earliest,
       firstTimestamp: this.firstTimestamp,
       keys: this.#highest < 0 ? null : { lowest: this.#lowest, highest: this.#highest },
-      ...(this.#query.checksumsAt && { checksums: this.#checksums }),
+      ...this.digests?.result(),
     };
   }
 

@@ -14,8 +14,9 @@ import { FLAGS_GROUP, storesTopics } from '../../format/raft/groups.js';
 import type { MergeRequest, RebuiltGroup } from '../../policy/raft-merge/merge-cluster.js';
 import type { Piece } from '../../policy/raft-merge/merge-group.js';
 import {
-  checksumQueries,
   confirmedCopies,
+  digestQueries,
+  intactQueries,
   suspectedTopics,
   type SuspectedTopic,
 } from '../../policy/raft-salvage/copied-topics.js';
@@ -181,10 +182,9 @@ async function findManualCopies(
   suspects: readonly SuspectedTopic[],
 ): Promise<string[]> {
   if (suspects.length === 0) return [];
-  return confirmedCopies(
-    suspects,
-    await readEvidence(controller, hosts, checksumQueries(suspects)),
-  );
+  const intact = await readEvidence(controller, hosts, intactQueries(suspects));
+  const digests = await readEvidence(controller, hosts, digestQueries(suspects, intact));
+  return confirmedCopies(suspects, digests);
 }
 
 /** Answers each query from the longest copy among the donors. The plan later checks their cluster. */

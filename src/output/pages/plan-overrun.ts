@@ -4,11 +4,7 @@ import { namesText } from '../../basics/counting.js';
 import { compareCopyKeys, copyName, parseCopyKey } from '../../control-plane/copy-key.js';
 import { evidenceBySegment } from '../../control-plane/lost-safeguards.js';
 import type { PlannedAction } from '../../control-plane/overrun-plan-document.js';
-import {
-  countToSettle,
-  doubtsMetadata,
-  type OverrunPlanResult,
-} from '../../engine/assess/plan-overrun.js';
+import { doubtsMetadata, type OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
 import { valuesOf } from '../../policy/common/command-call.js';
 import { TRUST_FLAG } from '../../policy/metadata/staleness.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
@@ -134,8 +130,7 @@ function comparisonClauses(batch: OverrunPlanResult, style: Style): string[] {
 
 /** Counts each kind of finding, as in "2 overrun". */
 function findingCounts(batch: OverrunPlanResult, { chalk }: Style): string[] {
-  const { short, orphanedFences, fencedFollowers } = batch;
-  const unsettled = countToSettle(batch);
+  const { unsettled, short, orphanedFences, fencedFollowers } = batch;
   const counts: string[] = [];
   if (unsettled > 0) counts.push(chalk.yellow(`${number(unsettled)} overrun`));
   if (short.length > 0) counts.push(chalk.red(`${number(short.length)} short`));
@@ -155,14 +150,10 @@ function rulesOutOverruns(batch: OverrunPlanResult): boolean {
 /** A refused copy may lack offsets and sizes. */
 type ListedCopy = CopyName & Partial<PlannedAction>;
 
-function renderBatch(batch: OverrunPlanResult, style: Style): string {
-  const { actions, refused = [], blankTails = [] } = batch;
+function renderBatch({ actions, refused = [] }: OverrunPlanResult, style: Style): string {
   const { yellow, red } = style.chalk;
-  const blank = new Set(blankTails.map(copyName));
-  const stateOf = (copy: CopyName) =>
-    blank.has(copyName(copy)) ? 'blank' : { text: 'overrun', paint: yellow };
   const rows = [
-    ...actions.map((copy) => rowOf(copy, stateOf(copy))),
+    ...actions.map((copy) => rowOf(copy, { text: 'overrun', paint: yellow })),
     ...refused.map((copy) => rowOf(copy, { text: 'refused', paint: red })),
   ];
   if (rows.length === 0) return '';
@@ -190,8 +181,7 @@ function otherBatchSentences(batch: OverrunPlanResult): string[] {
   const { unsettled, remaining, isLast, nextAfter } = batch;
   if (remaining === 0) return [];
 
-  const total = batch.blankTails ? copies(unsettled) : count(unsettled, 'overrun');
-  const size = `This batch has ${number(unsettled - remaining)} of ${total}.`;
+  const size = `This batch has ${number(unsettled - remaining)} of ${count(unsettled, 'overrun')}.`;
   if (isLast) return [`${size} ${LAST_BATCH}`];
   return nextAfter === null ? [size] : [size, cursorSentence(nextAfter)];
 }
@@ -283,7 +273,7 @@ function hasRepairableCopies({ short, unreached }: OverrunPlanResult, view: Plan
 
 /** Whether only short copies are left to act on, and the inputs suffice to plan their repair. */
 function isRepairNext(batch: OverrunPlanResult, view: BatchView): boolean {
-  const hasOnlyShortCopies = batch.short.length > 0 && countToSettle(batch) === 0;
+  const hasOnlyShortCopies = batch.short.length > 0 && batch.unsettled === 0;
   const hasAllInputs = !batch.missingNodes && missingInputText(batch, view) === '';
   const canPlan = !endsWithRemedy(batch.errors) && planCommandLine(view.call) !== null;
   return hasOnlyShortCopies && hasAllInputs && canPlan;
@@ -300,8 +290,7 @@ function nextText(batch: OverrunPlanResult, view: PlanView): string {
   }
   if (isRepairNext(batch, view)) return beforeStartText(view);
 
-  const hasWork = batch.actions.length > 0 && countToSettle(batch) > 0;
-  const canSettle = hasWork && !awaitsNodes(batch, view.call);
+  const canSettle = batch.actions.length > 0 && !awaitsNodes(batch, view.call);
   if (canSettle) return confirmingText(batch, view) ?? settlingText(view);
 
   const missingInput = missingInputText(batch, view);

@@ -50,9 +50,15 @@ export function duplicatesListedSegment(
 }
 
 function endsLike(copy: CopyProbe, entry: ListedSegment, files: ClusterFiles): boolean {
-  const hasExtent = (end: bigint | null, bytes: bigint | null): boolean =>
-    end !== null && copy.endOffset() === end && copy.recordBytes() === bytes;
-  return entry.state === 'sealed'
-    ? hasExtent(endOffset(entry), entry.byteSize)
-    : files.copiesOf(entry.name).some((own) => hasExtent(own.endOffset(), own.recordBytes()));
+  const end = copy.endOffset();
+  if (end === null) return false;
+  if (entry.state === 'sealed')
+    return end === endOffset(entry) && copy.recordBytes() === entry.byteSize;
+
+  // An active segment may have grown since it was copied.
+  return files.copiesOf(entry.name).some((own) => {
+    const ownEnd = own.endOffset();
+    if (ownEnd === end) return own.recordBytes() === copy.recordBytes();
+    return ownEnd !== null && ownEnd > end;
+  });
 }

@@ -8,11 +8,9 @@ import {
   originalSegmentOf,
   parseCopyFileName,
   parseLogName,
-  parseSegmentName,
-  rangeKey,
-  type SegmentId,
 } from '../../format/layout/names.js';
-import { BEFORE_RESTORE, type Listing } from './classify-directory.js';
+import { successorOf } from '../metadata/check-seal.js';
+import { BEFORE_RESTORE, segmentNames, type Listing } from './classify-directory.js';
 import { dataIn, OWN_OUTPUT, segmentsIn } from './other-data.js';
 
 export interface OutsideFile {
@@ -49,8 +47,8 @@ export function filesOutsideCopies({ root, volume, lostAndFound }: Places): Outs
     .filter(({ name }) => originalSegmentOf(name) === null);
 
   const places = [...lostAndFound, ...besideLog, ...inLog].filter(({ isListed }) => isListed);
-  const live = places.length > 0 ? logDirectories.flatMap(({ entries }) => entries) : [];
-  const inPlaces = filesBelow(places, UNKNOWN, newestNumbers(live));
+  const live = places.length > 0 ? logDirectories.flatMap(segmentNames) : [];
+  const inPlaces = filesBelow(places, UNKNOWN, new Set(live));
 
   const tops = volume ? [volume, ...logDirectories] : logDirectories;
   return [...inPlaces, ...tops.flatMap((directory) => filesIn(directory, UNKNOWN))];
@@ -58,7 +56,7 @@ export function filesOutsideCopies({ root, volume, lostAndFound }: Places): Outs
 
 /** The log files in the subdirectories of a copy. */
 export function filesNestedIn(copy: Listing): OutsideFile[] {
-  return filesBelow(foldersIn(copy), originOf(copy, UNKNOWN), new Map());
+  return filesBelow(foldersIn(copy), originOf(copy, UNKNOWN), new Set());
 }
 
 /** The segment directories of a log directory and its shards. */
@@ -78,32 +76,19 @@ export function baseOffsetNamedBy(name: string): bigint | null {
   return log === null ? null : parseLogName(log);
 }
 
-/** By range, the highest segment number among some directories. */
-type NewestNumbers = ReadonlyMap<string, bigint>;
-
-function newestNumbers(directories: readonly { readonly name: string }[]): NewestNumbers {
-  const newest = new Map<string, bigint>();
-  for (const id of directories.flatMap(({ name }) => parseSegmentName(name) ?? []))
-    if (!isSuperseded(id, newest)) newest.set(rangeKey(id), id.segment);
-  return newest;
-}
-
-function isSuperseded(id: SegmentId, newest: NewestNumbers): boolean {
-  const number = newest.get(rangeKey(id));
-  return number !== undefined && number > id.segment;
-}
-
-/** Only the newest segment of a range can be active, so most directories of a large backup are never listed. */
+/**
+ * Skips the backup of a segment that is in the log directory with its successor, and so is sealed. That spares listing
+ * most of a large backup. A higher number alone shows nothing: a leftover s5 can be older than the active s0.
+ *
+ * @param live the names in the log directory.
+ */
 function filesBelow(
   folders: readonly Listing[],
   outer: Origin,
-  live: NewestNumbers,
+  live: ReadonlySet<string>,
 ): OutsideFile[] {
-  const siblings = newestNumbers(folders);
-  const mayBeActive = ({ name }: Listing): boolean => {
-    const id = parseSegmentName(name);
-    return !id || !(isSuperseded(id, live) || isSuperseded(id, siblings));
-  };
+  const mayBeActive = ({ name }: Listing): boolean =>
+    !live.has(name) || !live.has(successorOf(name));
 
   return folders.filter(mayBeActive).flatMap((folder) => {
     const origin = originOf(folder, outer);

@@ -2,10 +2,11 @@
  * Finds the topics that consist only of manual copies, such as `old-orders` after `cp -a orders-r0-s0 old-orders-r0-s0`.
  * A salvage must not create them: their records would outlive the purges of the original.
  *
- * The names only select what to compare. A copy must also start like its original, and its last record must be the
- * original's record at that offset. So a copy may be short or have rot, but a lost topic with one record of its own is
+ * The names only select what to compare. A copy must also start like its original, and each of its intact records must
+ * be the original's record at that offset. So a copy may be short or have rot, but a lost topic with one record of its own is
  * salvaged. Without a command or a saved entry for the original, nothing shows which of two equal topics is real.
  */
+import type { OffsetRange } from '../common/offset-ranges.js';
 import { isNamedAfter } from '../metadata/manual-copies.js';
 import { DONOR, type ByNode, type CopyEvidence, type CopyQuery } from './evidence.js';
 import type { SegmentTrace, Traces } from './traces.js';
@@ -14,8 +15,7 @@ export interface SuspectedCopy {
   readonly segment: string;
   /** The listed segments of which it may be a copy. */
   readonly originals: readonly string[];
-  /** The offset of the last record on each node. */
-  readonly lastOffsets: readonly bigint[];
+  readonly hasRecords: boolean;
 }
 
 /** The segments of one topic. */
@@ -39,30 +39,49 @@ export function suspectedTopics(
       .filter(({ range }) => isNamedAfter(segment.range.topic.name, range.topic.name))
       .filter(startsLike)
       .map(({ name }) => name);
-    return { segment: segment.name, originals, lastOffsets: own.map(({ end }) => end - 1n) };
+    return { segment: segment.name, originals, hasRecords: own.length > 0 };
   };
   const unknown = stored.filter(({ range }) => !knownTopics.has(range.topic.name));
   return [...Map.groupBy(unknown, ({ range }) => range.topic).values()]
     .map((segments) => segments.map(suspect))
     .filter((topic) => topic.every(({ originals }) => originals.length > 0))
-    .filter((topic) => topic.some(({ lastOffsets }) => lastOffsets.length > 0));
+    .filter((topic) => topic.some(({ hasRecords }) => hasRecords));
 }
 
-/** Asks for the last record of each suspected copy, and for the same offsets of its originals. */
-export function checksumQueries(topics: readonly SuspectedTopic[]): Map<string, CopyQuery> {
+/** Asks which records of each suspected copy are intact. */
+export function intactQueries(topics: readonly SuspectedTopic[]): Map<string, CopyQuery> {
+  return new Map(topics.flat().map(({ segment }) => [segment, digestQuery(segment, [])]));
+}
+
+/**
+ * Asks for the digests of those records, and of the same offsets of the originals.
+ *
+ * @param evidence the responses to `intactQueries`.
+ */
+export function digestQueries(
+  topics: readonly SuspectedTopic[],
+  evidence: ByNode<CopyEvidence>,
+): Map<string, CopyQuery> {
+  const copies = bySegment(evidence);
   const queries = new Map<string, CopyQuery>();
-  for (const { segment: suspect, originals, lastOffsets } of topics.flat())
+  for (const { segment: suspect, originals } of topics.flat()) {
+    const ranges = (copies.get(suspect) ?? []).flatMap(({ intact = [] }) => intact);
     for (const segment of [suspect, ...originals]) {
-      const checksumsAt = [...(queries.get(segment)?.checksumsAt ?? []), ...lastOffsets];
-      queries.set(segment, { segment, probes: [], keyBits: null, seal: null, checksumsAt });
+      const earlier = queries.get(segment)?.digestsOf ?? [];
+      queries.set(segment, digestQuery(segment, [...earlier, ...ranges]));
     }
+  }
   return queries;
+}
+
+function digestQuery(segment: string, digestsOf: readonly OffsetRange[]): CopyQuery {
+  return { segment, probes: [], keyBits: null, seal: null, digestsOf };
 }
 
 /**
  * Returns the segments of the topics that are confirmed to be manual copies.
  *
- * @param evidence the responses to `checksumQueries`.
+ * @param evidence the responses to `digestQueries`.
  */
 export function confirmedCopies(
   topics: readonly SuspectedTopic[],
@@ -71,9 +90,7 @@ export function confirmedCopies(
   const copies = bySegment(evidence);
   const isConfirmed = ({ segment, originals }: SuspectedCopy): boolean => {
     const others = originals.flatMap((name) => copies.get(name) ?? []);
-    return (copies.get(segment) ?? []).every((copy) =>
-      others.some((other) => hasLastRecordOf(other, copy)),
-    );
+    return (copies.get(segment) ?? []).every((copy) => hasOnlyRecordsOf(others, copy));
   };
   return topics
     .filter((topic) => topic.every(isConfirmed))
@@ -97,8 +114,15 @@ function haveSameStart(a: CopyEvidence, b: CopyEvidence): boolean {
   return a.start === b.start && (times.includes(null) || times[0] === times[1]);
 }
 
-function hasLastRecordOf(original: CopyEvidence, copy: CopyEvidence): boolean {
-  const checksumIn = ({ checksums }: CopyEvidence): number | undefined =>
-    checksums?.find(({ offset }) => offset === copy.end - 1n)?.checksum;
-  return checksumIn(copy) !== undefined && checksumIn(copy) === checksumIn(original);
+function hasOnlyRecordsOf(originals: readonly CopyEvidence[], copy: CopyEvidence): boolean {
+  const { intact = [] } = copy;
+  const isInOriginal = (range: OffsetRange): boolean => {
+    const digest = digestOf(copy, range);
+    return digest !== undefined && originals.some((other) => digestOf(other, range) === digest);
+  };
+  return intact.length > 0 && intact.every(isInOriginal);
+}
+
+function digestOf({ digests }: CopyEvidence, range: OffsetRange): number | undefined {
+  return digests?.find(({ first, last }) => first === range.first && last === range.last)?.digest;
 }

@@ -28,8 +28,8 @@ export interface CopyQuery {
   readonly keyBits: number | null;
   /** The only seal in question. A copy of exactly this size is taken to match it, and only its first record is read. */
   readonly seal: Extent | null;
-  /** The offsets of the records whose checksums are needed. */
-  readonly checksumsAt?: readonly bigint[];
+  /** The ranges for which to digest the records. */
+  readonly digestsOf?: readonly OffsetRange[];
 }
 
 /** Covers the records after corruption too, and counts a corrupt record whose header is intact. */
@@ -47,8 +47,10 @@ export interface CopyEvidence extends SegmentDirectory {
   readonly firstTimestamp: bigint | null;
   /** The bounds of the key positions, without placeholders; `null` if there are none or they were not requested. */
   readonly keys: { readonly lowest: number; readonly highest: number } | null;
-  /** Of the requested records that are intact. Absent if none were requested. */
-  readonly checksums?: readonly { readonly offset: bigint; readonly checksum: number }[];
+  /** Only if `digestsOf` is given: the ranges of the intact records. */
+  readonly intact?: readonly OffsetRange[];
+  /** For each range of `digestsOf`, the CRC-32 of the checksums of its intact records. */
+  readonly digests?: readonly (OffsetRange & { readonly digest: number })[];
 }
 
 /** By node. */

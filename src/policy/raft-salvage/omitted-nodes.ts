@@ -31,8 +31,24 @@ export function requireNamedNodes(facts: NamedNodes): void {
   const absent = [...new Set([...inLog, ...omittedNodes(facts.saved, facts)])].sort();
   if (absent.length === 0) return;
   const source = inLog.length > 0 ? 'the surviving Raft entries' : 'the saved metadata';
+  const finding = `the replica sets in ${source} name ${sentenceList(absent)}, which the new cluster would omit`;
+
+  // An empty volume has only a guessed name. Declaring its node lost would add that guess as a further member.
+  const named = new Set(
+    [...assignmentsIn(facts.commands), ...facts.saved].flatMap(({ replicaSet }) => replicaSet),
+  );
+  const guessed = [...facts.listings].flatMap(([node, { length }]) =>
+    length === 0 && !named.has(node) ? node : [],
+  );
+  if (guessed.length > 0) {
+    throw refuseSalvage(
+      `${finding}, and none names ${sentenceList(guessed)}`,
+      `If that empty volume is the missing node's, name every node with --node NAME=LOG_DIR. Otherwise give the missing volume too. ${DATA_LOSS}only if it is another disk and permanently lost, add --without NODE`,
+    );
+  }
+
   const { message } = refuseSalvage(
-    `the replica sets in ${source} name ${sentenceList(absent)}, which the new cluster would omit`,
+    finding,
     `Give the volume of every node, even if it is empty. ${DATA_LOSS}only if a disk is permanently lost, add --without NODE`,
   );
   throw new RebuildRefusal(message, { absent });

@@ -58,6 +58,7 @@ describe('withholds the start until the printed move is made', () => {
       'local',
       `cp -a log/t-r0-s1 . && : >log/t-r0-s1/${FILE} && rm -f log/t-r0-s1/*.idx`,
     ],
+    ['beside a leftover with a higher number', 'local', 'mv log/t-r0-s1 . && mkdir log/t-r0-s5'],
     ['in another copy', 'local', 'mv log/t-r0-s1 log/t-r0-s0'],
     ['with a suffix', 'local', `mv log/t-r0-s1/${FILE} ${FILE}.bak && rm -r log/t-r0-s1`],
     ['beside the log directory', 'local', 'mv log/t-r0-s1 .'],
@@ -95,6 +96,11 @@ test.each([
   ['notes in an unwritten segment', 'rm log/t-r0-s1/* && mkdir log/t-r0-s1/notes'],
 ])('raises no alarm for %s', (_, change) => {
   expect(singleNode(change).run('diagnose').status).toBe(0);
+});
+
+test('finds a moved file whose first frame is corrupt', () => {
+  const corrupt = `printf '\\0' | dd of=t-r0-s1/${FILE} conv=notrunc`;
+  expect(singleNode(`mv log/t-r0-s1 . && ${corrupt}`).run('diagnose').text).toMatch(MOVE);
 });
 
 test('names the only records of a segment inside a folder that the sweep deletes', () => {

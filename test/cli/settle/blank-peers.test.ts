@@ -20,7 +20,7 @@ function outage(): ServingCluster {
 function json(cluster: ServingCluster, line: string) {
   const { status, stdout } = cluster.run(`${line} --json`);
   expect(schemaViolations(stdout)).toEqual([]);
-  return { ...(JSON.parse(stdout) as { next_after: string }), status, stdout };
+  return { ...(JSON.parse(stdout) as object), status, stdout };
 }
 
 test('plan-overrun advises settle only while it would select a copy', () => {
@@ -30,26 +30,21 @@ test('plan-overrun advises settle only while it would select a copy', () => {
 
   const { status, stdout } = cluster.run('plan-overrun v');
   expect(status).toBe(0);
-  expect(stdout).toMatch(/nothing to settle[^]*malachi@n2 +blank/);
+  expect(stdout).toMatch(/nothing to settle[^]*blank space of 1 copy/);
   expect(stdout).not.toMatch(/^ +malachi settle /m);
   expect(json(cluster, 'plan-overrun v')).toMatchObject({
-    actions: [BLANK_TAIL],
+    actions: [],
+    unsettled: 0,
     blank_tails: [BLANK_TAIL],
   });
 });
 
-test('a loop over saved batches passes the blank tail, and ends with exit code 0', () => {
+test('a blank tail takes no place in a batch, so a loop over saved batches ends', () => {
   const cluster = outage();
-  const settleNext = (cursor: string) => {
-    cluster.write('batch.json', json(cluster, `plan-overrun v --batch-size 1${cursor}`).stdout);
-    return json(cluster, 'settle v --plan batch.json --apply');
-  };
-  const first = settleNext('');
-  expect(first).toMatchObject({ status: 1, results: [], remaining: 1, is_last: false });
-  expect(settleNext(` --after ${first.next_after}`)).toMatchObject({
+  cluster.write('batch.json', json(cluster, 'plan-overrun v --batch-size 1').stdout);
+  expect(json(cluster, 'settle v --plan batch.json --apply')).toMatchObject({
     status: 0,
     results: [{ replica: 'malachi@n3', outcome: 'trimmed' }],
-    blank_tails: [BLANK_TAIL],
     is_last: true,
   });
 });

@@ -20,6 +20,7 @@ test.each<[string, string, (typeof SEALED)[], boolean]>([
   ['a prefix', 'old-t-r0-s0', [SEALED, SEALED], true],
   ['a suffix', 't.bak-r0-s0', [SEALED], true],
   ['the records of the active segment', 'old-t-r0-s1', [ACTIVE], true],
+  ['the first records of the active segment', 'old-t-r0-s1', [{ ...ACTIVE, end: 4n }], true],
   ['more records than the active segment', 'old-t-r0-s1', [{ ...ACTIVE, end: 6n }], false],
   ['an unrelated name', 'u-r0-s0', [SEALED], false],
   ['another range', 'old-t-r1-s0', [SEALED], false],

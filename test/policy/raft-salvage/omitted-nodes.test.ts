@@ -35,6 +35,7 @@ test.each<[string, Situation, string]>([
   ['the snapshot', { saved: 'n1+n2+n3', holders: 'n1' }, 'saved metadata name n2 and n3,'],
   ['either source', { log: LOG, saved: 'n1+n2+n4', holders: 'n1+n2' }, 'name n3 and n4,'],
   ['a set, beside an idle node', { log: LOG, holders: 'n1+n2', empty: 'n4' }, 'name n3,'],
+  ['a set, beside a guessed name', { log: LOG, holders: 'n1+n2', empty: 'n4' }, 'with --node'],
   ['a set, beside a lost node', { log: LOG, holders: 'n1', without: 'n2' }, 'name n3,'],
   ['a set, after a renaming', { log: LOG, holders: 'n7+n8' }, 'name n1, n2 and n3,'],
 ])('refuses to omit a node of %s', (_, situation, cause) => {

@@ -63,14 +63,12 @@ describe('on a single node', () => {
   const copyActive = (log: string): void =>
     cpSync(join(log, 't-r0-s1'), join(log, 'old-t-r0-s1'), { recursive: true });
 
-  /** Keeps the offsets, the sizes and the timestamps. */
-  function changeValues(log: string): void {
+  /** Changes only the second record, and keeps its offset, its size and its timestamp. */
+  function changeValue(log: string): void {
     const bytes = readFileSync(firstLog(log));
-    for (let at = 0; at < bytes.length; at += 106) {
-      const frame = bytes.subarray(at, at + 106);
-      frame.write('x', 100);
-      frame.writeUInt32BE(crc32(frame.subarray(10)), 6);
-    }
+    const frame = bytes.subarray(106, 212);
+    frame.write('x', 70);
+    frame.writeUInt32BE(crc32(frame.subarray(10)), 6);
     writeLog(join(log, COPY), 0, bytes);
   }
 
@@ -93,7 +91,7 @@ describe('on a single node', () => {
     ['copies', copyActive, 'n1:v/n1', false],
     ['a short copy', (log) => truncateSync(firstLog(log), 5 * 106), 'v', false],
     ['a copy with rot', (log) => flip(firstLog(log), 100), 'v', false],
-    ['other values of the same size', changeValues, 'v', true],
+    ['one other value of the same size', changeValue, 'v', true],
     ['a segment of its own', addOwnSegment, 'v', true],
   ])('a salvage decides by the records of a topic with %s', (_, change, targets, isTopic) => {
     const { cwd, hasCopy } = withCopy(change);
