@@ -240,7 +240,10 @@ test('an interrupted append resumes with the bytes that it asks for', async (con
   const { status, stderr } = malachi(apply);
   expect(status, stderr).toBe(3);
   free(Number(/Free (\d+) more bytes/.exec(stderr)?.[1]));
-  expect(malachi(`${apply} ${APPLY}`)).toMatchObject({ status: 0 });
+  const resumed = malachi(`${apply} ${APPLY}`);
+  // Those bytes are enough for the plan, but not for a start.
+  expect(resumed.status).toBe(1);
+  expect(resumed.stdout).toMatch(/^Applied plan[^]*No corruption .* full\./);
 });
 
 test('lets root use the reserve of an ext4 volume that is full for the node', async (context) => {

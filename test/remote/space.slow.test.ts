@@ -34,7 +34,7 @@ test('needs space for the end of a truncated file, but for all of a replaced one
   const cluster = outage({ valueBytes: 300_000 });
   cpSync(cluster.copy(2, 3), cluster.copy(1, 3), { recursive: true });
   const hosts = hostsOf(cluster);
-  hosts.disks.set(NODES[0], withFree(1_000_000));
+  hosts.disks.set(NODES[0], withFree(1_100_000));
   await hosts.plan();
   expect((await hosts.run('apply')).errors).toMatchObject([{ code: 'ENOSPC' }]);
   rmSync(hosts.planPath);

@@ -144,6 +144,12 @@ export function segmentName(id: SegmentId): string {
   return `${id.topic}-r${id.range}-s${id.segment}`;
 }
 
+/** The next segment of the range. A library call can name a directory that is no segment's. The result then matches no copy. */
+export function successorOf(segment: string): string {
+  const id = parseSegmentName(segment);
+  return id ? segmentName({ ...id, segment: id.segment + 1n }) : `${segment}-next`;
+}
+
 /** Identifies a range, for use as a map key. */
 export function rangeKey({ topic, range }: Pick<SegmentId, 'topic' | 'range'>): string {
   return `${topic}/${range}`;

@@ -6,7 +6,7 @@ import {
 } from '../../control-plane/listed-segment.js';
 import type { SealContext } from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { parseSegmentName, segmentName } from '../../format/layout/names.js';
+import { successorOf } from '../../format/layout/names.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
 import { sealOf, type Seal } from '../seal/seal-decision.js';
 import { recordSizesOf, type CopyProbe } from './cluster-files.js';
@@ -373,10 +373,4 @@ function timeText(epochMs: bigint | null): string {
 
 function exceeds(value: bigint | null, limit: bigint): boolean {
   return value !== null && value > limit;
-}
-
-/** A library call can name a directory that is no segment's. The result then matches no copy. */
-export function successorOf(segment: string): string {
-  const id = parseSegmentName(segment);
-  return id ? segmentName({ ...id, segment: id.segment + 1n }) : `${segment}-next`;
 }

@@ -8,8 +8,8 @@ import {
   originalSegmentOf,
   parseCopyFileName,
   parseLogName,
+  successorOf,
 } from '../../format/layout/names.js';
-import { successorOf } from '../metadata/check-seal.js';
 import { BEFORE_RESTORE, segmentNames, type Listing } from './classify-directory.js';
 import { dataIn, OWN_OUTPUT, segmentsIn } from './other-data.js';
 

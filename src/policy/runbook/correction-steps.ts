@@ -16,10 +16,15 @@ import type { TargetCopy } from './target-copies.js';
 import { addVolumeFixes } from './volume-steps.js';
 
 export function addCorrections(steps: StepList, inputs: StepInputs): void {
-  const { swapped, badMarkers, hazards } = inputs;
+  const { swapped, badMarkers, situation } = inputs;
   if (swapped.length > 0)
     steps.add({ action: 'check_swapped', nodes: swapped.map(({ node }) => node), swapped });
   if (badMarkers.length > 0) steps.add({ action: 'fix_markers', obstacles: badMarkers });
+  // That situation has its own step for a full volume.
+  const unwritable = situation.kind === 'unwritable' ? situation.nodes : [];
+  const hazards = inputs.hazards.filter(
+    ({ kind, node }) => kind !== 'full_volume' || !unwritable.includes(node),
+  );
   // Like every `look` step, this one withholds the start, but no repair.
   if (hazards.length > 0) {
     const nodes = [...new Set(hazards.map(({ node }) => node))];

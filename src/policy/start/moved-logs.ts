@@ -6,8 +6,7 @@
 import { basename, dirname, join } from 'node:path';
 import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { rangeKey } from '../../format/layout/names.js';
-import { successorOf } from '../metadata/check-seal.js';
+import { rangeKey, successorOf } from '../../format/layout/names.js';
 import { baseOffsetNamedBy, segmentNamedBy } from '../naming/outside-files.js';
 import type { UnreadLog } from './assess-volumes.js';
 

@@ -174,10 +174,12 @@ test.each([
       },
     },
   ],
-])('the advice to start says that a volume %s', async (text, calls) => {
+])('the diagnosis says that a volume %s', async (text, calls) => {
   const volumes = intactVolumes('short');
   const { exitCode, stdout } = await runInProcess(['diagnose', volumes], overlay(nodeDisk, calls));
-  expect([exitCode, stdout]).toEqual([0, expect.stringContaining(text)]);
+  // A volume can be mounted read-only just for the diagnosis.
+  expect(exitCode).toBe(text === 'is full' ? 1 : 0);
+  expect(stdout).toContain(text);
   expect((await runInProcess(['diagnose', volumes])).stdout).not.toContain(text);
 });
 

@@ -66,7 +66,8 @@ describe('on a single node', () => {
   /** Changes only the second record, and keeps its offset, its size and its timestamp. */
   function changeValue(log: string): void {
     const bytes = readFileSync(firstLog(log));
-    const frame = bytes.subarray(106, 212);
+    const endOf = (start: number): number => start + 10 + bytes.readUInt32BE(start + 2);
+    const frame = bytes.subarray(endOf(0), endOf(endOf(0)));
     frame.write('x', 70);
     frame.writeUInt32BE(crc32(frame.subarray(10)), 6);
     writeLog(join(log, COPY), 0, bytes);
