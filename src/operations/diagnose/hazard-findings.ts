@@ -1,14 +1,11 @@
 /* Collects the facts from which `startHazards` decides. */
 import { foldersToWarnAbout, type FoundFolder } from '../../policy/metadata/unlisted-folders.js';
 import { UnlistedSegments } from '../../policy/metadata/unlisted.js';
-import {
-  nestedLog,
-  rangeEndsOf,
-  type DamagedSegment,
-  type RangeEnd,
-} from '../../policy/start/moved-logs.js';
+import { nestedLog, rangeEndsOf, type KnownSegments } from '../../policy/start/moved-logs.js';
 import { startHazards, type StartHazard } from '../../policy/start/start-hazards.js';
 import type { Examination } from './examine.js';
+
+const NO_SEGMENTS: KnownSegments = { rangeEnds: [], damaged: [], topics: new Set() };
 
 export function hazardsIn(examination: Examination): StartHazard[] {
   const { volumes, start, cluster } = examination;
@@ -22,25 +19,25 @@ export function hazardsIn(examination: Examination): StartHazard[] {
   const nestedLogs = [...cluster.placement.nestedLogs, ...inFolders];
   const hasOtherFiles =
     nestedLogs.length > 0 || volumes.some((one) => one.unreadLogs ?? one.closedLostAndFound);
-  return startHazards({
-    volumes,
-    rangeEnds: hasOtherFiles ? rangeEndsIn(examination) : [],
-    damaged: hasOtherFiles ? damagedIn(examination) : [],
-    nestedLogs,
-    folders,
-  });
+  const known = hasOtherFiles ? knownSegmentsIn(examination) : NO_SEGMENTS;
+  return startHazards({ ...known, volumes, nestedLogs, folders });
 }
 
-function rangeEndsIn({ snapshot, cluster: { placement } }: Examination): RangeEnd[] {
+function knownSegmentsIn({ snapshot, cluster, unhealthy, review }: Examination): KnownSegments {
+  if (!snapshot) return NO_SEGMENTS;
+
+  const { placement } = cluster;
   const fileless = placement.fileless.map(({ segment }) => [segment, null] as const);
-  return snapshot ? rangeEndsOf(snapshot, new Map([...fileless, ...placement.onDisk])) : [];
-}
-
-function damagedIn({ snapshot, unhealthy, review: { files } }: Examination): DamagedSegment[] {
-  return unhealthy.flatMap(({ segment }) => {
-    const entry = snapshot?.byName.get(segment);
-    return entry ? { ...entry, startTime: () => files.startTimeOf?.(segment) ?? null } : [];
+  const damaged = unhealthy.flatMap(({ segment }) => {
+    const entry = snapshot.byName.get(segment);
+    return entry ? { ...entry, startTime: () => review.files.startTimeOf?.(segment) ?? null } : [];
   });
+  const ranges = [...snapshot.segments, ...(snapshot.emptyRanges ?? [])];
+  return {
+    rangeEnds: rangeEndsOf(snapshot, new Map([...fileless, ...placement.onDisk])),
+    damaged,
+    topics: new Set(ranges.map(({ topic }) => topic)),
+  };
 }
 
 /** @param reported the segments that the diagnosis reports in another way. */

@@ -319,21 +319,20 @@ function describeLengthMismatch<V extends VersionOutline>(
   { evidence, spans }: ChosenRecords<V>,
   { seal }: AssessmentRequest,
 ): string | null {
-  // Corruption in an overrun can split the missing offsets, so only the records before the first of them count.
-  const end = spans.findIndex(({ kind }) => kind === 'missing');
-  if (!seal || end < 1 || spans.at(-1)?.kind !== 'missing') return null;
-  const [stored, firstMissing] = [spans.slice(0, end), itemAt(spans, end)];
-  if (!stored.every((span) => span.kind === 'known')) return null;
-  if (evidence.sizeOf(stored).least < seal.byteSize) return null;
-  // Corrupt bytes on every copy may be the missing records.
-  const copies = Map.groupBy(evidence.outline.files, ({ source }) => source).values();
-  if (copies.every((files) => files.some(({ verdict }) => isDamage(verdict)))) return null;
+  if (!seal || spans.at(-1)?.kind !== 'missing') return null;
 
-  const [found, length] = [
-    firstMissing.first - seal.startOffset,
-    seal.endOffset - seal.startOffset,
-  ];
-  return `the sealed length is ${length}, but the first ${found} records already fill the sealed size of ${seal.byteSize} bytes: refresh the metadata`;
+  // Only a copy without corruption counts: corrupt bytes may be the missing records.
+  const intactEnd = [...Map.groupBy(evidence.outline.files, ({ source }) => source).values()]
+    .filter((files) => files.every(({ verdict }) => !isDamage(verdict)))
+    .flat()
+    .flatMap(({ baseOffset, records }) => (baseOffset === null ? [] : baseOffset + BigInt(records)))
+    .reduce(larger, seal.startOffset);
+  const stored = spans.filter(({ first }) => first < intactEnd);
+  if (stored.length === 0 || !stored.every((span) => span.kind === 'known')) return null;
+  if (evidence.sizeOf(stored).least < seal.byteSize) return null;
+
+  const found = itemAt(stored, stored.length - 1).end - seal.startOffset;
+  return `the sealed length is ${seal.endOffset - seal.startOffset}, but the first ${found} records already fill the sealed size of ${seal.byteSize} bytes: refresh the metadata`;
 }
 
 function boundsOf(ranges: readonly (CopyRange | null)[]): SpanBounds | null {

@@ -6,7 +6,9 @@
  * be the original's record at that offset. So a copy may be short or have rot, but a lost topic with one record of its own is
  * salvaged. Without a command or a saved entry for the original, nothing shows which of two equal topics is real.
  */
-import type { OffsetRange } from '../common/offset-ranges.js';
+import { compareBigints } from '../../basics/bigints.js';
+import { itemAt } from '../../basics/lists.js';
+import { containsOffset, type OffsetRange } from '../common/offset-ranges.js';
 import { isNamedAfter } from '../metadata/manual-copies.js';
 import { DONOR, type ByNode, type CopyEvidence, type CopyQuery } from './evidence.js';
 import type { SegmentTrace, Traces } from './traces.js';
@@ -48,9 +50,10 @@ export function suspectedTopics(
     .filter((topic) => topic.some(({ hasRecords }) => hasRecords));
 }
 
-/** Asks which records of each suspected copy are intact. */
+/** Asks which records of each suspected copy and of its originals are intact. */
 export function intactQueries(topics: readonly SuspectedTopic[]): Map<string, CopyQuery> {
-  return new Map(topics.flat().map(({ segment }) => [segment, digestQuery(segment, [])]));
+  const segments = topics.flat().flatMap(({ segment, originals }) => [segment, ...originals]);
+  return new Map(segments.map((segment) => [segment, digestQuery(segment, [])]));
 }
 
 /**
@@ -65,13 +68,24 @@ export function digestQueries(
   const copies = bySegment(evidence);
   const queries = new Map<string, CopyQuery>();
   for (const { segment: suspect, originals } of topics.flat()) {
-    const ranges = (copies.get(suspect) ?? []).flatMap(({ intact = [] }) => intact);
-    for (const segment of [suspect, ...originals]) {
+    const segments = [suspect, ...originals];
+    const ranges = disjointPieces(
+      segments.flatMap((name) => copies.get(name) ?? []).flatMap(({ intact = [] }) => intact),
+    );
+    for (const segment of segments) {
       const earlier = queries.get(segment)?.digestsOf ?? [];
       queries.set(segment, digestQuery(segment, [...earlier, ...ranges]));
     }
   }
   return queries;
+}
+
+/** Splits at every boundary, so that each piece can be matched by another replica if all have some rot. */
+function disjointPieces(ranges: readonly OffsetRange[]): OffsetRange[] {
+  const cuts = [...new Set(ranges.flatMap(({ first, last }) => [first, last + 1n]))].sort(
+    compareBigints,
+  );
+  return cuts.slice(1).map((end, at) => ({ first: itemAt(cuts, at), last: end - 1n }));
 }
 
 function digestQuery(segment: string, digestsOf: readonly OffsetRange[]): CopyQuery {
@@ -115,12 +129,12 @@ function haveSameStart(a: CopyEvidence, b: CopyEvidence): boolean {
 }
 
 function hasOnlyRecordsOf(originals: readonly CopyEvidence[], copy: CopyEvidence): boolean {
-  const { intact = [] } = copy;
-  const isInOriginal = (range: OffsetRange): boolean => {
-    const digest = digestOf(copy, range);
-    return digest !== undefined && originals.some((other) => digestOf(other, range) === digest);
-  };
-  return intact.length > 0 && intact.every(isInOriginal);
+  const { intact = [], digests = [] } = copy;
+  const pieces = digests.filter(({ first }) => containsOffset(intact, first));
+  return (
+    pieces.length > 0 &&
+    pieces.every((piece) => originals.some((other) => digestOf(other, piece) === piece.digest))
+  );
 }
 
 function digestOf({ digests }: CopyEvidence, range: OffsetRange): number | undefined {

@@ -6,7 +6,7 @@
 import { basename, dirname, join } from 'node:path';
 import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { rangeKey, successorOf } from '../../format/layout/names.js';
+import { parseSegmentName, rangeKey, successorOf } from '../../format/layout/names.js';
 import { baseOffsetNamedBy, segmentNamedBy } from '../naming/outside-files.js';
 import type { UnreadLog } from './assess-volumes.js';
 
@@ -25,6 +25,13 @@ export interface RangeEnd {
 export interface DamagedSegment extends Pick<ListedSegment, 'startOffset' | 'replicaSet'> {
   /** The time of its first record on any replica; `null` if unknown. */
   readonly startTime: () => bigint | null;
+}
+
+export interface KnownSegments {
+  readonly rangeEnds: readonly RangeEnd[];
+  readonly damaged: readonly DamagedSegment[];
+  /** The topics of the metadata. */
+  readonly topics: ReadonlySet<string>;
 }
 
 export interface LocatedLog extends UnreadLog {
@@ -46,7 +53,7 @@ export interface MovedLog extends LocatedLog {
  *   segment whose files may be on a node that was not given.
  */
 export function rangeEndsOf(
-  { segments, retiredRanges }: Pick<Snapshot, 'segments' | 'retiredRanges'>,
+  { segments, retiredRanges, deleted }: Pick<Snapshot, 'segments' | 'retiredRanges' | 'deleted'>,
   examined: ReadonlyMap<string, bigint | null>,
 ): RangeEnd[] {
   const lastOfRange = new Map(segments.map((entry) => [rangeKey(entry), entry]));
@@ -58,9 +65,11 @@ export function rangeEndsOf(
       return [{ segment: name, nextOffset, isEmpty: nextOffset === startOffset, replicaSet }];
     }
 
-    if (retiredRanges?.has(range)) return [];
-    const nextOffset = endOffset(entry);
-    return [{ segment: successorOf(name), nextOffset, isEmpty: false, replicaSet }];
+    const [segment, nextOffset] = [successorOf(name), endOffset(entry)];
+    // A range that has expired and begun again can repeat both. A backup then has the deleted segment.
+    const wasDeleted = deleted?.get(segment)?.some((one) => one.startOffset === nextOffset);
+    if (retiredRanges?.has(range) || wasDeleted) return [];
+    return [{ segment, nextOffset, isEmpty: false, replicaSet }];
   });
 }
 
@@ -77,8 +86,7 @@ export function nestedLog(node: string, copy: string, file: string): LocatedLog[
 
 export function findMovedLogs(
   logs: readonly LocatedLog[],
-  rangeEnds: readonly RangeEnd[],
-  damaged: readonly DamagedSegment[],
+  { rangeEnds, damaged, topics }: KnownSegments,
 ): MovedLog[] {
   const bySegment = Map.groupBy(rangeEnds, ({ segment }) => segment);
   const byOffset = Map.groupBy(rangeEnds, ({ nextOffset }) => nextOffset);
@@ -103,8 +111,11 @@ export function findMovedLogs(
     }
 
     const ends = (byOffset.get(baseOffset) ?? []).filter((end) => end.replicaSet.includes(node));
-    // `mv t-r0-s1 old-t-r0-s1` gives a valid segment name too.
-    if (segment !== null) return ends.filter((end) => segment.endsWith(end.segment));
+    // `mv t-r0-s1 old-t-r0-s1` gives a valid segment name too, but of no known topic.
+    if (segment !== null) {
+      const id = parseSegmentName(segment);
+      return id && !topics.has(id.topic) ? ends.filter((end) => segment.endsWith(end.segment)) : [];
+    }
     return ends.length === 0 || startsAnother(log) ? [] : ends;
   };
 

@@ -8,7 +8,7 @@ import type { FoundFolder } from '../metadata/unlisted-folders.js';
 import type { NodeVolume } from './assess-volumes.js';
 import {
   findMovedLogs,
-  type DamagedSegment,
+  type KnownSegments,
   type LocatedLog,
   type MovedLog,
   type RangeEnd,
@@ -38,10 +38,8 @@ type Volume = Pick<
   | 'capacity'
 >;
 
-export interface HazardFacts {
+export interface HazardFacts extends KnownSegments {
   readonly volumes: readonly Volume[];
-  readonly rangeEnds: readonly RangeEnd[];
-  readonly damaged: readonly DamagedSegment[];
   /** The log files in subdirectories of copies. */
   readonly nestedLogs: readonly LocatedLog[];
   /** The directories that the orphan sweep deletes. */
@@ -71,14 +69,15 @@ function movedLogDirectory({ node, otherLog }: Volume): StartHazard[] {
   return otherLog === undefined ? [] : [{ kind: 'moved_log_directory', node, path: otherLog }];
 }
 
-function movedLogs({ volumes, nestedLogs, rangeEnds, damaged }: HazardFacts): StartHazard[] {
+function movedLogs(facts: HazardFacts): StartHazard[] {
+  const { volumes, nestedLogs } = facts;
   const outside = volumes.flatMap(({ node, root, hasShards, otherLog, unreadLogs = [] }) => {
     const parent = hasShards ? join(root, ANY_SHARD) : root;
     // A moved log directory is reported once, instead of each file in it.
     const logs = unreadLogs.filter(({ path }) => !otherLog || !containsPath(otherLog, path));
     return logs.map((log) => ({ ...log, node, parent }));
   });
-  const moved = findMovedLogs([...outside, ...nestedLogs], rangeEnds, damaged);
+  const moved = findMovedLogs([...outside, ...nestedLogs], facts);
 
   // Local volumes on one file system share its lost+found.
   const local = new Set(volumes.flatMap(({ node, isRemote }) => (isRemote ? [] : node)));

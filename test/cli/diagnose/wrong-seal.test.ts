@@ -57,7 +57,8 @@ test('diagnose still reports a record that the sealed size has room for', () => 
 
 test('diagnose still reports a corrupt last record that a too low size omits', () => {
   const { run, write } = cluster({ byte_size: SEALED_BYTES - RECORD_BYTES });
-  for (const node of NODES) write(node, recordsOf(18, 28).fill('x', SEALED_BYTES - 20));
+  for (const node of ['n1', 'n2']) write(node, recordsOf(18, 28).fill('x', SEALED_BYTES - 20));
+  write('n3', recordsOf(18, 22));
   expect(run('diagnose').text).toContain('1 record is not intact on any replica');
 });
 

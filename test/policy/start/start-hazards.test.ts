@@ -18,6 +18,7 @@ const NOTHING: HazardFacts = {
   volumes: [VOLUME],
   rangeEnds: [END],
   damaged: [],
+  topics: new Set(['t', 'dlq-t']),
   nestedLogs: [],
   folders: [],
 };
@@ -38,6 +39,7 @@ describe('a log file outside the copies', () => {
     ['of a written segment, after the end', { ...OWN, baseOffset: 30n }, { isEmpty: false }, false],
     ['of the segment, before the end', { ...OWN, baseOffset: 10n }, {}, false],
     ['of the segment under a prefixed name', { segment: 'old-t-r0-s1' }, {}, true],
+    ['of a topic with such a name', { segment: 'dlq-t-r0-s1' }, {}, false],
     ['of another segment', { segment: 'u-r0-s1' }, {}, false],
   ])('%s', (_, log, end, isHazard) => {
     const volumes = [{ ...VOLUME, unreadLogs: [{ ...LOG, ...log }] }];
@@ -133,6 +135,12 @@ describe('the end of a range', () => {
     ['a seal', [sealed], [], [{ ...END, isEmpty: false }]],
   ])('with %s', (_, segments, examined, ends) => {
     expect(rangeEndsOf({ segments }, new Map(examined))).toEqual(ends);
+  });
+
+  test('does not exist where a deleted segment of the next name began', () => {
+    const earlier = { name: 't-r0-s1', startOffset: 20n, replicaSet: ['n1'], byteSize: null };
+    const snapshot = { segments: [sealed], deleted: new Map([['t-r0-s1', [earlier]]]) };
+    expect(rangeEndsOf(snapshot, new Map())).toEqual([]);
   });
 
   test('does not exist after a split', () => {
