@@ -1,6 +1,6 @@
 import { larger, smaller } from '../../basics/bigints.js';
 import type { Interruptible } from '../../basics/interruptible.js';
-import { itemAt } from '../../basics/lists.js';
+import { itemAt, sumOf } from '../../basics/lists.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { classifyRuns } from '../membership/classify-runs.js';
 import { chooseHistory } from '../membership/histories.js';
@@ -25,7 +25,7 @@ import {
 } from '../model/choice.js';
 import { paddedEnd } from '../model/consumer-gap.js';
 import { remainderOf, type Evidence } from '../model/evidence.js';
-import { ownerOf, sourceOf, type Outline } from '../model/outline.js';
+import { ownerOf, sourceOf, type FileOutline, type Outline } from '../model/outline.js';
 import { NO_RECONSTRUCTION, type ReconstructionOptions } from '../model/reconstructed-record.js';
 import type { UnprovenRecords } from '../model/unproven.js';
 import { assessCopy, type CopyOutcome } from './assess-copy.js';
@@ -311,9 +311,10 @@ function describeStartMismatch(
 }
 
 /**
- * Returns an error if the sealed size leaves no room for the records that seem to be missing at the end, which are
- * then no loss. Otherwise returns `null`. Example: a segment has offsets 18 to 27 in 850 bytes. A snapshot gives it
- * those 850 bytes, but its end offset 28 as the length, so offsets 28 to 45 would seem lost.
+ * Returns an error if a copy without corruption has exactly the sealed size, but ends before the seal. The records that
+ * seem to be missing are then no loss. Otherwise returns `null`. Example: a segment has offsets 18 to 27 in 850 bytes.
+ * A snapshot gives it those 850 bytes, but its end offset 28 as the length, so offsets 28 to 45 would seem lost.
+ * A larger size shows nothing, because a former primary can have large records of its own.
  */
 function describeLengthMismatch<V extends VersionOutline>(
   { evidence, spans }: ChosenRecords<V>,
@@ -321,18 +322,19 @@ function describeLengthMismatch<V extends VersionOutline>(
 ): string | null {
   if (!seal || spans.at(-1)?.kind !== 'missing') return null;
 
-  // Only a copy without corruption counts: corrupt bytes may be the missing records.
-  const intactEnd = [...Map.groupBy(evidence.outline.files, ({ source }) => source).values()]
-    .filter((files) => files.every(({ verdict }) => !isDamage(verdict)))
-    .flat()
-    .flatMap(({ baseOffset, records }) => (baseOffset === null ? [] : baseOffset + BigInt(records)))
-    .reduce(larger, seal.startOffset);
-  const stored = spans.filter(({ first }) => first < intactEnd);
-  if (stored.length === 0 || !stored.every((span) => span.kind === 'known')) return null;
-  if (evidence.sizeOf(stored).least < seal.byteSize) return null;
+  const fillsSeal = (files: readonly FileOutline[]): boolean =>
+    files[0]?.baseOffset === seal.startOffset &&
+    files.every(({ verdict }) => !isDamage(verdict)) &&
+    BigInt(sumOf(files, ({ validBytes }) => validBytes)) === seal.byteSize;
+  const copies = Map.groupBy(evidence.outline.files, ({ source }) => source);
+  const files = copies.values().find(fillsSeal);
+  if (!files) return null;
 
-  const found = itemAt(stored, stored.length - 1).end - seal.startOffset;
-  return `the sealed length is ${seal.endOffset - seal.startOffset}, but the first ${found} records already fill the sealed size of ${seal.byteSize} bytes: refresh the metadata`;
+  const found = BigInt(sumOf(files, ({ records }) => records));
+  const length = seal.endOffset - seal.startOffset;
+  return found > 0n && found < length
+    ? `the sealed length is ${length}, but the first ${found} records already fill the sealed size of ${seal.byteSize} bytes: refresh the metadata`
+    : null;
 }
 
 function boundsOf(ranges: readonly (CopyRange | null)[]): SpanBounds | null {

@@ -59,9 +59,6 @@ function addUp(
     const front = bytesUpTo.get(range.first);
     if (front === undefined) continue;
     bytesUpTo.set(range.last + 1n, front + range.bytes);
-    // Even ranges that stop before the seal give a lower bound.
-    if (range.last < endOffset && size.most === Infinity)
-      size = { ...size, least: Math.max(size.least, front + range.bytes) };
     if (range.first >= endOffset || range.last < endOffset) continue;
     const { least, most } = sizeWithin([range], startOffset, endOffset);
     size = { least: front + least, most: front + most, measuredEnd: range.first };

@@ -133,6 +133,8 @@ function hasOnlyRecordsOf(originals: readonly CopyEvidence[], copy: CopyEvidence
   const pieces = digests.filter(({ first }) => containsOffset(intact, first));
   return (
     pieces.length > 0 &&
+    // Even a corrupt record after the original's end may be the last trace of that record.
+    originals.some(({ end }) => end >= copy.end) &&
     pieces.every((piece) => originals.some((other) => digestOf(other, piece) === piece.digest))
   );
 }

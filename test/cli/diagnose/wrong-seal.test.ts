@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { threeNodes } from '../../helpers/cli/diagnosing.js';
 import { NODES, RECORD_BYTES, recordsOf, SmallCluster } from '../../helpers/cli/small-cluster.js';
 import { runInOneProcess } from '../../helpers/gate/site.js';
@@ -60,6 +61,14 @@ test('diagnose still reports a corrupt last record that a too low size omits', (
   for (const node of ['n1', 'n2']) write(node, recordsOf(18, 28).fill('x', SEALED_BYTES - 20));
   write('n3', recordsOf(18, 22));
   expect(run('diagnose').text).toContain('1 record is not intact on any replica');
+});
+
+test('diagnose still reports a loss beside a replica with larger records of its own', () => {
+  const { run, write } = cluster({}, [25, 25, 25]);
+  const large = { offset: 25n, timestamp: 1_700_000_000_000n, key: null, headers: [] };
+  const own = encodeFrame({ ...large, value: Buffer.alloc(SEALED_BYTES, 'x') });
+  write('n1', Buffer.concat([recordsOf(18, 25), own]));
+  expect(run('diagnose').text).toContain('2 records are not intact on any replica');
 });
 
 test('diagnose doubts the length although one overrun is corrupt', () => {
