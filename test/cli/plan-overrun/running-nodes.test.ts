@@ -20,7 +20,10 @@ describe.each(['local', 'remote'])(
         'actions' | 'unreached',
         unknown[]
       >;
-      expect([status, actions.length, unreached.length]).toEqual([1, 2, 1]);
+      // While n3 is down, the blank tail of the serving n2 is in no batch.
+      const planned = running === PEERS ? ['malachi@n3'] : ['malachi@n2', 'malachi@n3'];
+      expect([status, unreached.length]).toEqual([1, 1]);
+      expect(actions).toMatchObject(planned.map((replica) => ({ replica })));
       return { stdout, commands: stdout.match(/(?<=^ +malachi )\S+/gm) };
     }
 
