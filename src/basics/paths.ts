@@ -1,4 +1,4 @@
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 
 /** An empty segment, `.` or `..`. */
 const REDUNDANT = /\/\/|(?:^|\/)\.\.?(?:\/|$)/;
@@ -18,6 +18,12 @@ export function absolutePath(path: string): string {
 /** Whether `path` is `directory` or is below it. Compares whole components, so `n1` does not contain `n10`. */
 export function containsPath(directory: string, path: string): boolean {
   return join(path, '/').startsWith(join(directory, '/'));
+}
+
+/** Returns a directory and its ancestors, nearest first. */
+export function ancestors(path: string): string[] {
+  const parent = dirname(path);
+  return parent === path ? [path] : [path, ...ancestors(parent)];
 }
 
 export const STDIN_PATHS: readonly string[] = ['/dev/stdin', '/dev/fd/0', '/proc/self/fd/0'];

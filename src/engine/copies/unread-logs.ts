@@ -1,5 +1,6 @@
 /* Finds the log files on a volume that its node would not read, because fsck or an operator has moved them. */
-import { dirname, join, relative } from 'node:path';
+import { join, relative } from 'node:path';
+import { ancestors } from '../../basics/paths.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { isStorageError, orNull } from '../../errors.js';
@@ -27,10 +28,11 @@ export function findUnreadLogs(
   root: Listing,
 ): Pick<VolumeFacts, 'unreadLogs' | 'closedLostAndFound'> {
   const volume = hasLogName(root.path) ? listingOf(disk, join(root.path, '..')) : null;
-  const above = ancestorsOf((volume ?? root).realPath()).map((path) => listingOf(disk, path));
+  // `lost+found` is at the top of the file system, which can be any directory above the volume.
+  const above = ancestors((volume ?? root).realPath()).slice(1);
   const lostAndFound = [
     ...[root, ...(volume ? [volume] : [])].map((directory) => directory.child(LOST_AND_FOUND)),
-    ...above.map(({ path }) => listingOf(disk, join(path, LOST_AND_FOUND))),
+    ...above.map((path) => listingOf(disk, join(path, LOST_AND_FOUND))),
   ];
 
   const files = filesOutsideCopies({ root, volume, lostAndFound });
@@ -50,12 +52,6 @@ export function findNestedLogs(disk: Disk, copy: string): string[] {
     .map(({ path }) => relative(copy, path));
 }
 
-/** `lost+found` is at the top of the file system, which can be any directory above the volume. */
-function ancestorsOf(path: string): string[] {
-  const parent = dirname(path);
-  return parent === path ? [] : [parent, ...ancestorsOf(parent)];
-}
-
 /** Only root may list `lost+found`, but its link count shows to anyone whether fsck has put a directory there. */
 function hasSubdirectories(disk: Disk, path: string): boolean {
   const stat = orNull(() => disk.stat(path), isStorageError);
@@ -64,18 +60,16 @@ function hasSubdirectories(disk: Disk, path: string): boolean {
 
 /** Returns `null` for a file without an intact record. An unreadable file may have one if it is named like a log file. */
 function readUnreadLog(disk: Disk, file: OutsideFile): UnreadLog | null {
-  const { path } = file;
-  const read = (): { readonly log: UnreadLog | null } => {
-    const baseOffset = file.baseOffset ?? firstFrameOf(disk, path)?.offset;
-    if (baseOffset === undefined) return { log: null };
+  const { path, baseOffset: namedOffset } = file;
+  try {
+    const baseOffset = namedOffset ?? firstFrameOf(disk, path)?.offset;
+    if (baseOffset === undefined) return null;
     const firstTimestamp = timestampAfterCorruption(disk, [{ path, baseOffset }]);
-    return { log: firstTimestamp === null ? null : { ...file, baseOffset, firstTimestamp } };
-  };
-
-  const result = orNull(read, isStorageError);
-  if (result) return result.log;
-  const { baseOffset } = file;
-  return baseOffset === null ? null : { ...file, baseOffset, firstTimestamp: null };
+    return firstTimestamp === null ? null : { ...file, baseOffset, firstTimestamp };
+  } catch (error) {
+    if (!isStorageError(error)) throw error;
+    return namedOffset === null ? null : { ...file, baseOffset: namedOffset, firstTimestamp: null };
+  }
 }
 
 /**

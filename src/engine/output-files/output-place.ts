@@ -1,5 +1,6 @@
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
+import { ancestors } from '../../basics/paths.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists, realDirectory } from '../../disk/durable.js';
 import { InvalidInputError, RefusedError, StorageError } from '../../errors.js';
@@ -65,12 +66,6 @@ export function checkOutputPlace(
     );
   }
   return { path, makesDirectory, replaces };
-}
-
-/** Returns a directory and its ancestors, nearest first. */
-function ancestors(path: string): string[] {
-  const parent = dirname(path);
-  return parent === path ? [path] : [path, ...ancestors(parent)];
 }
 
 /** Whether a directory has a fence marker, or has a segment's name and a log file. */

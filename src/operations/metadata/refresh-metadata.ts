@@ -43,7 +43,7 @@ export async function* refreshMetadata(
     const startedMs = monotonicMs();
     const refresh = await saveMetadata(disk, { ...request, session }, progress).catch(asFailure);
     const hasFailed = refresh instanceof MalachiError;
-    // With a login for each refresh, a short interval would keep waiting for the limiter.
+    // Short intervals reuse the session, because one login per refresh would hit the rate limit.
     if (hasFailed || everyMs >= LOGIN_WINDOW_MS) {
       await session.close();
       session = createSession(request);

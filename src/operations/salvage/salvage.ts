@@ -57,7 +57,7 @@ export interface Salvage extends SalvageFindings {
 
 /**
  * Writes the intact records of a log to a sink.
- * If the sink closes early, the findings are still complete, but the counts of written records are not.
+ * If the sink closes early, the findings are complete, but the output counts are not.
  *
  * @throws StorageError if the only input file is unreadable, or `ECHANGED` on a concurrent write.
  */

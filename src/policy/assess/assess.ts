@@ -312,9 +312,9 @@ function describeStartMismatch(
 
 /**
  * Returns an error if a copy without corruption has exactly the sealed size, but ends before the seal. The records that
- * seem to be missing are then no loss. Otherwise returns `null`. Example: a segment has offsets 18 to 27 in 850 bytes.
- * A snapshot gives it those 850 bytes, but its end offset 28 as the length, so offsets 28 to 45 would seem lost.
- * A larger size shows nothing, because a former primary can have large records of its own.
+ * seem to be missing are then no loss. Otherwise returns `null`. Example: offsets 18 to 27 take 850 bytes.
+ * A snapshot has the correct byte_size, but the end offset 28 as its length, so offsets 28 to 45 would seem lost.
+ * A copy that exceeds the sealed size is no evidence, because a former primary can have large divergent records.
  */
 function describeLengthMismatch<V extends VersionOutline>(
   { evidence, spans }: ChosenRecords<V>,

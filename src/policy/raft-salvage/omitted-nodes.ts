@@ -27,16 +27,15 @@ export interface NamedNodes {
 /** @throws RefusedError `ERAFT` if a replica set names a node that was neither given nor declared lost. */
 export function requireNamedNodes(facts: NamedNodes): void {
   // The nodes may have been renamed since the metadata was saved, so each source is judged by itself.
-  const inLog = omittedNodes(assignmentsIn(facts.commands), facts);
+  const logged = assignmentsIn(facts.commands);
+  const inLog = omittedNodes(logged, facts);
   const absent = [...new Set([...inLog, ...omittedNodes(facts.saved, facts)])].sort();
   if (absent.length === 0) return;
   const source = inLog.length > 0 ? 'the surviving Raft entries' : 'the saved metadata';
   const finding = `the replica sets in ${source} name ${sentenceList(absent)}, which the new cluster would omit`;
 
   // An empty volume has only a guessed name. Declaring its node lost would add that guess as a further member.
-  const named = new Set(
-    [...assignmentsIn(facts.commands), ...facts.saved].flatMap(({ replicaSet }) => replicaSet),
-  );
+  const named = new Set([...logged, ...facts.saved].flatMap(({ replicaSet }) => replicaSet));
   const guessed = [...facts.listings].flatMap(([node, { length }]) =>
     length === 0 && !named.has(node) ? node : [],
   );
