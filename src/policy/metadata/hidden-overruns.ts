@@ -13,6 +13,7 @@ import type { NodeCopies } from '../../control-plane/inventory.js';
 import { parseSegmentName, rangeKey, type SegmentId } from '../../format/layout/names.js';
 import type { CopyName } from '../seal/orphaned-fence.js';
 import type { SealEvidence } from './authorize.js';
+import { MetadataCheck } from './check-metadata.js';
 import { CLOCK_SKEW_MS, mayExceed } from './check-seal.js';
 import { mayEndAt, type ClusterFiles, type CopyProbe } from './cluster-files.js';
 
@@ -36,8 +37,12 @@ export function* findHiddenOverruns(
   unsealed: readonly string[],
   measured: MeasuredSizes = new Map(),
 ): Interruptible<HiddenOverrun[]> {
-  // A Raft majority has the seals themselves, which `hiddenBySnapshot` compares.
-  if (own.kind === 'majority' || !check?.isOutdated()) return [];
+  if (!check?.isOutdated()) return [];
+
+  // A Raft majority has the seals themselves, which `hiddenBySnapshot` compares. But it can be as old as a snapshot,
+  // for example if every ra/ was restored from last week's backup.
+  const raft = own.kind === 'majority' ? own.snapshot : null;
+  if (raft && raft !== snapshot && !new MetadataCheck(raft, files).isOutdated()) return [];
 
   // The kind `topic` means that the whole topic is unlisted. An excerpt omits topics on purpose, but any other
   // outdated snapshot may predate the topic.
@@ -52,6 +57,7 @@ export function* findHiddenOverruns(
   const isListed = (name: string): boolean => check.classify(name) === null;
   const candidates = unsealed
     .filter((name) => !trusted.includes(name))
+    .filter((name) => raft?.byName.get(name)?.state !== 'sealed')
     .filter((name) => newerNames.has(name) || isListed(name))
     .flatMap(withId)
     .filter((id) => newer.hasAnyAfter(id));

@@ -10,7 +10,7 @@ import {
   hiddenOverrunText,
 } from '../../../src/policy/metadata/hidden-overruns.js';
 import { probedFiles, type ProbedCopy } from '../../helpers/clusters/probes.js';
-import { activeJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
+import { activeJson, sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
 
 const [S0, S1, S2] = ['t-r0-s0', 't-r0-s1', 't-r0-s2'];
 const snapshot = snapshotOf(topicJson('t', [activeJson(0)]));
@@ -93,9 +93,24 @@ test.each<[string, ProbedCopy[][]]>([
   expect(found(copies)).toEqual([]);
 });
 
-test('only a Raft majority or --trust-metadata replaces the check', () => {
-  expect(found([OVERRUN, NEXT], { kind: 'minority', snapshot })).toHaveLength(1);
-  expect(found([OVERRUN, NEXT], { kind: 'majority', snapshot })).toEqual([]);
+const SEALED_S0 = sealedJson(0, { length: 10 });
+const CURRENT = snapshotOf(topicJson('t', [SEALED_S0, activeJson(1, { start_offset: 10 })]));
+
+test.each<[string, number, OwnState]>([
+  ['a minority', 1, { kind: 'minority', snapshot: CURRENT }],
+  ['a majority that lists every segment', 0, { kind: 'majority', snapshot: CURRENT }],
+  ['a majority that is itself the old metadata', 1, { kind: 'majority', snapshot }],
+  ['a majority that is as old as the snapshot', 1, { kind: 'majority', snapshot: { ...snapshot } }],
+  [
+    'an old majority that has the seal',
+    0,
+    { kind: 'majority', snapshot: snapshotOf(topicJson('t', [SEALED_S0])) },
+  ],
+])('with the Raft state of %s, the search finds %i', (_, expected, own) => {
+  expect(found([OVERRUN, NEXT], own)).toHaveLength(expected);
+});
+
+test('--trust-metadata replaces the check', () => {
   expect(found([OVERRUN, NEXT], undefined, [S0])).toEqual([]);
 });
 
