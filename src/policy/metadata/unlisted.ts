@@ -9,15 +9,12 @@
  */
 import { larger } from '../../basics/bigints.js';
 import { addTo } from '../../basics/lists.js';
-import {
-  endOffset,
-  type DeletedSegment,
-  type ListedSegment,
-} from '../../control-plane/listed-segment.js';
+import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, rangeKey, type SegmentId } from '../../format/layout/names.js';
-import { mayEndAt, NO_FILES, type ClusterFiles, type CopyProbe } from './cluster-files.js';
+import { mayEndAt, NO_FILES, type ClusterFiles } from './cluster-files.js';
 import { isMajority } from '../../basics/majority.js';
+import { countOtherExtents, startsWithin } from './deleted-copies.js';
 import { futureNames } from './future-names.js';
 
 /**
@@ -172,31 +169,15 @@ export class UnlistedSegments {
     const deletions = this.#snapshot.deleted?.get(segment);
     if (!deletions || this.#isWrittenLater(segment)) return false;
     const copies = this.#files.copiesOf(segment);
-    const entriesOf = (copy: CopyProbe): readonly DeletedSegment[] => {
-      const start = copy.baseOffset();
-      return deletions.filter(
-        (entry) =>
-          (start ?? entry.startOffset) === entry.startOffset || isPartlyDeleted(copy, entry),
-      );
-    };
-    const hasOtherSize = (copy: CopyProbe): boolean => {
-      const size = copy.recordBytes();
-      // Without replication one copy is a majority, so the end must identify the rest of a deleted copy.
-      const isRest = (entry: DeletedSegment): boolean =>
-        copies.length === 1 && isPartlyDeleted(copy, entry) && copy.endOffset() === entry.endOffset;
-      return (
-        size !== 0n && !entriesOf(copy).some((entry) => entry.byteSize === size || isRest(entry))
-      );
-    };
     const replicas = Math.min(
       this.#witnessesOf(segment).length,
       ...deletions.map(({ replicaSet }) => replicaSet.length),
     );
     return (
-      copies.every((copy) => entriesOf(copy).length > 0) &&
-      // The sizes take a full read, which a minority of copies does not need.
+      copies.every((copy) => deletions.some((deletion) => startsWithin(copy, deletion))) &&
+      // The ends take a full read, which a minority of copies does not need.
       (!isMajority(copies.length, replicas) ||
-        !isMajority(copies.filter(hasOtherSize).length, replicas))
+        !isMajority(countOtherExtents(copies, deletions), replicas))
     );
   }
 
@@ -339,13 +320,6 @@ export class UnlistedSegments {
       (start) => start === newest.startOffset || related.some((copy) => mayEndAt(copy, start)),
     );
   }
-}
-
-/** A node that is killed while it deletes a copy can keep only the later files. */
-function isPartlyDeleted(copy: CopyProbe, deletion: DeletedSegment): boolean {
-  const { startOffset, endOffset: end = startOffset } = deletion;
-  const start = copy.baseOffset() ?? startOffset;
-  return startOffset < start && start < end && (copy.endOffset() ?? start) <= end;
 }
 
 export function isMostlyMissing({ name, replicaSet }: ListedSegment, files: ClusterFiles): boolean {

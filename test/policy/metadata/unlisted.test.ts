@@ -402,6 +402,20 @@ describe('after an interrupted deletion of offsets 5 to 9,', () => {
   ])('%s is %s', check);
 });
 
+describe('with the size of the deleted offsets 5 to 9,', () => {
+  const entry = { name: S1, replicaSet: NODES, startOffset: 5n, endOffset: 10n, byteSize: 100n };
+  const snapshot = { ...listing(), isCurrent: true, deleted: new Map([[S1, [entry]]]) };
+
+  test.each<Case>([
+    ['a majority with the same end', 'leftover', snapshot, on(2, { end: 10n })],
+    ['a majority with one record less', 'newer', snapshot, on(2, { end: 9n })],
+    ['a majority with one record more', 'newer', snapshot, on(2, { end: 11n })],
+    ['a majority with corrupt tails', 'leftover', snapshot, on(2, { end: 8n, corrupt: 'tail' })],
+    ['a majority whose end is unknown', 'leftover', snapshot, on(2)],
+    ['one copy with another end', 'leftover', snapshot, on(1, { end: 9n })],
+  ])('%s is %s', check);
+});
+
 test.each<[string, Unlisted, ProbedCopy]>([
   ['a first segment written since the newest seal', 'newer', { time: 1000 }],
   ['a first segment written before the newest seal', 'leftover', { time: 999 }],
