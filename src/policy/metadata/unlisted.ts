@@ -239,18 +239,22 @@ export class UnlistedSegments {
 
   /** Whether enough of the given nodes have the segment for a write to have been acknowledged. */
   isOnMajority(segment: string): boolean {
-    const id = parseSegmentName(segment);
-    const replicas = id && this.#ranges.get(rangeKey(id))?.at(-1)?.replicaSet.length;
+    const replicas = this.#newestListedBeside(segment)?.replicaSet.length;
     return isMajority(this.#files.copiesOf(segment).length, replicas ?? this.#fewestReplicas);
   }
 
   /**
-   * Like `isOnMajority`, but the nodes that were not read may complete the quorum. Only the age of the records then
-   * tells a live segment from a leftover.
+   * Like `isOnMajority`, but the nodes that were not read may complete the quorum. A segment that continues the newest
+   * listed one may be live, whatever its producer's clock says. Otherwise only the age of the records tells a live
+   * segment from a leftover.
    */
   mayBeOnMajority(segment: string): boolean {
     if (this.isOnMajority(segment)) return true;
     if (this.isOnMinority(segment)) return false;
+
+    const newest = this.#newestListedBeside(segment);
+    if (newest && this.#continues(newest, segment)) return true;
+
     const earliest = this.#earliestLiveStart(segment);
     return this.#startTimesOf(segment).some((time) => time >= earliest);
   }
@@ -269,6 +273,12 @@ export class UnlistedSegments {
     const newest = listed.at(-1);
     if (!newest) return this.#newestSealTime;
     return this.#startTimesOf(newest.name).reduce(larger, 0n);
+  }
+
+  /** The newest listed segment of the same range. */
+  #newestListedBeside(segment: string): ListedSegment | undefined {
+    const id = parseSegmentName(segment);
+    return id ? this.#ranges.get(rangeKey(id))?.at(-1) : undefined;
   }
 
   /** The time of the first intact record of each copy. */
@@ -293,7 +303,7 @@ export class UnlistedSegments {
     const id = parseSegmentName(segment);
     if (!id || !this.#newestRanges.has(id.topic)) return false;
 
-    const newest = this.#ranges.get(rangeKey(id))?.at(-1);
+    const newest = this.#newestListedBeside(segment);
     return newest ? this.#continues(newest, segment) : this.#beginsRange(segment);
   }
 

@@ -428,3 +428,14 @@ test.each<[string, Unlisted, ProbedCopy]>([
   const unlisted = new UnlistedSegments(snapshotOf(topicJson('t', []), other), probedFiles([copy]));
   expect(unlisted.classify(copy.segment)).toBe(expected);
 });
+
+test.each<[string, boolean, ProbedCopy, readonly string[]]>([
+  ['starts at the seal, with older records', true, { time: 9 }, [N1, N2]],
+  ['starts elsewhere, with older records', false, { time: 9, base: 6n }, [N1, N2]],
+  ['starts elsewhere, with newer records', true, { time: 10, base: 6n }, [N1, N2]],
+  ['starts at the seal, and is the only copy on all nodes', false, { time: 10 }, NODES],
+])('one copy of a later segment that %s may be on a majority: %s', (_, expected, copy, nodes) => {
+  const files = probedFiles([{ time: 10 }, ...on(1, copy)], nodes);
+  const unlisted = new UnlistedSegments(listing(sealedJson(0, { length: 5 })), files);
+  expect(unlisted.mayBeOnMajority(S1)).toBe(expected);
+});
