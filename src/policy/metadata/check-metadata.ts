@@ -66,12 +66,13 @@ export class MetadataCheck {
     );
   }
 
-  /** Whether a write quorum may have a new segment under a name that the metadata records as deleted. */
+  /** Whether a write quorum may have a segment that contradicts the recorded deletion of its name. */
   lacksReusedName(): boolean {
     return this.#files.segments.some(
       (name) =>
         this.#snapshot.deleted?.has(name) === true &&
         this.classify(name) === 'newer' &&
+        !this.#unlisted.fitsDeletion(name) &&
         this.#unlisted.mayBeOnMajority(name),
     );
   }

@@ -26,9 +26,7 @@ export function dangerousLeftovers(
   if (!metadata || leftovers.length === 0) return new Map();
   const unlisted = new UnlistedSegments(metadata, files);
   const hasExpired = (segment: string): boolean =>
-    isConfirmed &&
-    unlisted.classify(segment) === 'leftover' &&
-    !unlisted.mayBeWrittenLater(segment);
+    isConfirmed && unlisted.classify(segment) === 'leftover';
   return new Map(
     leftovers
       .filter(futureNames(metadata))

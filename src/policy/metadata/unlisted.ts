@@ -85,8 +85,10 @@ export class UnlistedSegments {
     // The result for the range is cached, whereas the one for the segment lists each copy.
     if (this.#hasBegunAgain(rangeKey(id)) && this.#isOnMostReplicas(segment, rangeKey(id)))
       return 'newer';
-    if (this.fitsDeletion(segment))
-      return this.#snapshot.deleted?.get(segment)?.at(-1)?.isUncommitted ? 'older' : 'leftover';
+    if (this.fitsDeletion(segment)) {
+      if (this.#snapshot.deleted?.get(segment)?.at(-1)?.isUncommitted) return 'older';
+      return this.#mayBeWrittenAgain(segment) ? 'newer' : 'leftover';
+    }
     if (this.#isLeftover(segment, id)) return 'leftover';
     if (!this.#newestRanges.has(id.topic)) return 'topic';
     return this.#isOlder(id) ? 'older' : 'newer';
@@ -155,8 +157,8 @@ export class UnlistedSegments {
   }
 
   /**
-   * For a segment that does not fit its deletion: whether all replicas of the deleted entry have a
-   * copy. The deletion would have reached at least one of them, so the name may be in use again.
+   * Whether all replicas of the deleted entry have a copy. Unless they all crashed first, the deletion has reached
+   * one of them, so the name may be in use again.
    */
   #outlivedDeletion(segment: string): boolean {
     const holders = this.#files.copiesOf(segment).map(({ node }) => node);
@@ -203,11 +205,37 @@ export class UnlistedSegments {
     });
   }
 
-  /** Whether a copy is newer than the metadata, and the nodes that were not read could complete its write quorum. */
-  mayBeWrittenLater(segment: string): boolean {
-    const witnesses = this.#witnessesOf(segment);
-    const unread = [...this.#snapshot.nodes].filter((node) => !witnesses.includes(node));
-    return this.#isWrittenLater(segment, unread.length);
+  /**
+   * For copies that fit a committed deletion: whether an old ra/ and a new segment of that name explain them too. Only
+   * a producer's clock could then tell them apart, so the operator decides.
+   *
+   * Example: 20 records were deleted, n1 has 50, and n2 is lost. Either n1 was down with an overrun, or the range has
+   * begun again and n1 has the last copy of 50 acknowledged records.
+   */
+  #mayBeWrittenAgain(segment: string): boolean {
+    const { nodes, deleted, isFromMinority } = this.#snapshot;
+    const deletions = deleted?.get(segment) ?? [];
+    const replicas = deletions.at(-1)?.replicaSet.length;
+    // No copy is removed on the word of a minority.
+    if (replicas === undefined || isFromMinority || !this.#isFuture(segment)) return false;
+
+    const unknownCopies = nodes.difference(new Set(this.#witnessesOf(segment))).size;
+    if (this.#isWrittenLater(segment, unknownCopies)) return true;
+    if (unknownCopies === 0 || !this.#mayBeNext(segment)) return false;
+
+    const newCopies = countOtherExtents(this.#files.copiesOf(segment), deletions);
+    return newCopies > 0 && isMajority(newCopies + unknownCopies, replicas);
+  }
+
+  /** Whether a copy has records from where its range would continue. An empty range begins again with s0, at offset 0. */
+  #mayBeNext(segment: string): boolean {
+    if (this.#startTimesOf(segment).length === 0) return false;
+    const newest = this.#newestListedBeside(segment);
+    if (newest) return this.#continues(newest, segment);
+    const copies = this.#files.copiesOf(segment);
+    return (
+      parseSegmentName(segment)?.segment === 0n && copies.some((copy) => copy.baseOffset() === 0n)
+    );
   }
 
   /** If the oldest listed segment is gone too, its range may have expired and begun again at segment 0. */

@@ -170,7 +170,12 @@ function waysOn(facts: NextFacts): Candidate[] {
     // A plan with the decisions replaces the written one, so a loss needs to be applied only once.
     ...replanning(commands.diagnose, decisions),
     ...planned,
-    ...(offers.length > 0 ? [] : [...replacingLostNodes(facts), ...discarding(discards, facts)]),
+    ...(offers.length > 0
+      ? discarding(
+          discards.filter(({ trustsDeletion }) => trustsDeletion),
+          facts,
+        )
+      : [...replacingLostNodes(facts), ...discarding(discards, facts)]),
   ];
   // Fetching needs a running node, so a plan that prevents a loss at the start comes first.
   const fetches = fetching(facts).flatMap((fetch) => [

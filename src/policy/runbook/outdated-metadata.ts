@@ -61,6 +61,16 @@ export function mayShowDeletions({
   return !check.mayLackAcknowledgedSegment();
 }
 
+/** Whether the Raft state records a deletion that fits each of these segments, so that it may be current after all. */
+export function allFitDeletions(
+  segments: readonly string[],
+  { snapshot, files }: Pick<StepInputs, 'snapshot' | 'files'>,
+): boolean {
+  if (!snapshot?.deleted || segments.length === 0) return false;
+  const listing = new UnlistedSegments(snapshot, files);
+  return segments.every((segment) => listing.fitsDeletion(segment));
+}
+
 /**
  * Why the unlisted segments look like directories that an operator has left; `null` if they do not, or if anything
  * suggests old metadata.

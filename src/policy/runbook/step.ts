@@ -273,6 +273,8 @@ export interface Choice extends Pick<StepBase, 'host' | 'commands'> {
   readonly history?: KeptRecords;
   /** The commands move unlisted directories that are probably manual copies. The choice precedes any offer of a salvage. */
   readonly manualCopySign?: ManualCopySign;
+  /** The commands move copies that fit a recorded deletion. The choice is the alternative to a salvage. */
+  readonly trustsDeletion?: true;
   /** The commands plan a rebuild of the Raft state, which replaces all steps. */
   readonly rebuildsRaft?: true;
   /** With `rebuildsRaft`: why the steps are not the way on. The text shows it in their place. */

@@ -46,8 +46,8 @@ export function checkBootedState(
   for (const segment of [...onDisk.listed, ...onDisk.unlisted]) {
     const reason = listing.classify(segment);
     // A start loses nothing, whether it commits a pending deletion or undoes it.
-    if (reason && reason !== 'leftover' && !listing.fitsDeletion(segment))
-      unlisted.set(segment, reason);
+    const isBeingDeleted = reason === 'older' && listing.fitsDeletion(segment);
+    if (reason && reason !== 'leftover' && !isBeingDeleted) unlisted.set(segment, reason);
   }
   return {
     unlisted,

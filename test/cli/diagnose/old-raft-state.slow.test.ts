@@ -1,5 +1,5 @@
 /* Every ra/ ends with the deletion of idle0-r0-s0, but the log directories are newer. */
-import { rmSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { Outage } from '../../helpers/advice/unpacked-outage.js';
 import { framesOf, writeLog } from '../../helpers/clusters/log-files.js';
@@ -30,5 +30,37 @@ describe.each(['local', 'remote'])('on %s volumes', (access) => {
         hidden_overruns: [{ segment: S0, replica: 'malachi@n1' }],
       });
     expect(outage.files(`v/n1/log/${S0}`)).toEqual(original);
+  });
+
+  describe('if n2 is lost, and n1 has more backdated records than were deleted,', () => {
+    function diagnosed() {
+      const outage = withoutLeftovers();
+      writeLog(outage.path(`v/n1/log/${S0}`), 0, framesOf(0, 50));
+      const targets = outage.targets(access).replace(/n2:\S+ /, '');
+      rmSync(outage.path('v/n2'), { recursive: true });
+      const line = `malachi diagnose ${targets} --without malachi@n2`;
+      const result = outage.run(`${line} --plan-out plan.json`);
+      const [salvage, move] = result.next ?? [];
+      return { outage, line, result, salvage, move };
+    }
+
+    test('no plan removes the copy, and the first advice keeps it', () => {
+      const { outage, result, salvage } = diagnosed();
+      const original = outage.files(`v/n1/log/${S0}`);
+      expect(result).toMatchObject({ status: 1, plan: { changes: [] } });
+
+      expect(outage.follow(String(salvage?.command))).toBe(0);
+      expect(outage.files(`v/n1/log/${S0}`)).toEqual(original);
+      expect(outage.files(`v/n3/log/${S0}`)).toEqual(original);
+    });
+
+    test('the operator can accept the deletion', () => {
+      const { outage, line, move } = diagnosed();
+      expect(move?.data_loss).toBe(true);
+
+      outage.shell(String(move?.command));
+      expect(existsSync(outage.path(`v/n1/log/${S0}`))).toBe(false);
+      expect(outage.run(line).status).toBe(0);
+    });
   });
 });

@@ -402,6 +402,46 @@ describe('after an interrupted deletion of offsets 5 to 9,', () => {
   ])('%s is %s', check);
 });
 
+describe('in a range that has expired completely, after the deletion of s0,', () => {
+  const S0 = 't-r0-s0';
+  const entry = { name: S0, replicaSet: NODES, startOffset: 0n, endOffset: 20n, byteSize: 100n };
+  const snapshot = {
+    ...listing(),
+    isCurrent: true,
+    changedAt: 10n,
+    deleted: new Map([[S0, [entry]]]),
+  };
+  const copies = (count: number, facts: ProbedCopy = {}): ProbedCopy[] =>
+    on(count, { segment: S0, base: 0n, end: 20n, time: 1, ...facts });
+  const longer = copies(1, { end: 50n, bytes: 250n });
+  const shorter = copies(1, { end: 2n, bytes: 10n });
+  const withoutN3 = [N1, N2];
+
+  test.each<Case>([
+    ['a longer copy, if all nodes were read', 'leftover', snapshot, longer],
+    ['a longer copy beside a lost node', 'newer', snapshot, longer, withoutN3],
+    ['a shorter copy beside a lost node', 'newer', snapshot, shorter, withoutN3],
+    ['an equal copy beside a lost node', 'leftover', snapshot, copies(1), withoutN3],
+    ['a newer copy beside a lost node', 'newer', snapshot, copies(1, { time: 11 }), withoutN3],
+    [
+      'a newer copy, by the Raft state of a minority',
+      'leftover',
+      { ...snapshot, isFromMinority: true },
+      copies(1, { time: 11 }),
+      [N1],
+    ],
+    [
+      'a longer copy whose name cannot be reused',
+      'leftover',
+      { ...RETIRED, nodes: snapshot.nodes, deleted: snapshot.deleted },
+      longer,
+      withoutN3,
+    ],
+  ])('%s is %s', (...[, expected, metadata, stored, nodes]) => {
+    expect(new UnlistedSegments(metadata, probedFiles(stored, nodes)).classify(S0)).toBe(expected);
+  });
+});
+
 describe('with the size of the deleted offsets 5 to 9,', () => {
   const entry = { name: S1, replicaSet: NODES, startOffset: 5n, endOffset: 10n, byteSize: 100n };
   const snapshot = { ...listing(), isCurrent: true, deleted: new Map([[S1, [entry]]]) };
