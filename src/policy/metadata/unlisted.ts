@@ -210,7 +210,8 @@ export class UnlistedSegments {
    * a producer's clock could then tell them apart, so the operator decides.
    *
    * Example: 20 records were deleted, n1 has 50, and n2 is lost. Either n1 was down with an overrun, or the range has
-   * begun again and n1 has the last copy of 50 acknowledged records.
+   * begun again and n1 has the last copy of 50 acknowledged records. If every replica has 20 records, either all nodes
+   * crashed before they deleted them, or a periodic job has written 20 new ones.
    */
   #mayBeWrittenAgain(segment: string): boolean {
     const { nodes, deleted, isFromMinority } = this.#snapshot;
@@ -221,7 +222,10 @@ export class UnlistedSegments {
 
     const unknownCopies = nodes.difference(new Set(this.#witnessesOf(segment))).size;
     if (this.#isWrittenLater(segment, unknownCopies)) return true;
-    if (unknownCopies === 0 || !this.#mayBeNext(segment)) return false;
+    const isOnEveryReplica = this.#outlivedDeletion(segment);
+    if (!isOnEveryReplica && unknownCopies === 0) return false;
+    if (!this.#mayBeNext(segment)) return false;
+    if (isOnEveryReplica) return true;
 
     const newCopies = countOtherExtents(this.#files.copiesOf(segment), deletions);
     return newCopies > 0 && isMajority(newCopies + unknownCopies, replicas);

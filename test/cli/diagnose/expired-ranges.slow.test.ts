@@ -159,13 +159,9 @@ test('a node that may have dangerous leftovers is named if it is not given', () 
 });
 
 test.each([
-  [
-    'older than the Raft state is counted and removed',
-    -1,
-    { changes: [{ action: 'remove' }], expired_records: 1, discarded: { records: 0 } },
-  ],
-  ['newer than the Raft state is not moved', 86_400_000, { changes: [] }],
-])('on a single node, a copy of the deleted size that is %s', (_, age, plan) => {
+  ['older than the Raft state is moved only on request', -1, [/--salvage-raft$/, / mv /]],
+  ['newer than the Raft state is not moved', 86_400_000, [/--salvage-raft$/]],
+])('on a single node, a copy of the deleted size that is %s', (_, age, commands) => {
   const site = new Site(['n1']);
   const record = encodeFrame({
     offset: 0n,
@@ -186,7 +182,11 @@ test.each([
     site.write(`v/n1/ra/${nodeOf('n1')}/${name}`, bytes);
   site.write(logPath('n1', { seq: 0, start: 0, length: 1 }), record);
   const { status, stdout } = site.run('diagnose v --plan-out plan.json --json');
-  expect([status, JSON.parse(stdout)]).toMatchObject([1, { plan }]);
+  const next = commands.map((command) => ({
+    command: expect.stringMatching(command) as unknown,
+    data_loss: true,
+  }));
+  expect([status, JSON.parse(stdout)]).toMatchObject([1, { plan: { changes: [] }, next }]);
 });
 
 test('a plan does not offer --trust-metadata for a segment whose deletion is committed', () => {

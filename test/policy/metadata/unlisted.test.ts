@@ -418,6 +418,20 @@ describe('in a range that has expired completely, after the deletion of s0,', ()
   const withoutN3 = [N1, N2];
 
   test.each<Case>([
+    ['an equal copy on every replica', 'newer', snapshot, copies(3)],
+    ['an equal copy on all replicas but one', 'leftover', snapshot, copies(2)],
+    [
+      'an empty file on every replica',
+      'leftover',
+      snapshot,
+      on(3, { segment: S0, base: 0n, end: 0n, bytes: 0n }),
+    ],
+    [
+      'an equal copy on every replica, if the deletion is pending',
+      'older',
+      { ...snapshot, deleted: new Map([[S0, [{ ...entry, isUncommitted: true } as const]]]) },
+      copies(3),
+    ],
     ['a longer copy, if all nodes were read', 'leftover', snapshot, longer],
     ['a longer copy beside a lost node', 'newer', snapshot, longer, withoutN3],
     ['a shorter copy beside a lost node', 'newer', snapshot, shorter, withoutN3],
