@@ -83,9 +83,13 @@ function checkDirectory(result: SalvageResult, segment: SegmentTrace): SalvageFi
   const isShorterSegment = mayBeReused(segment) && (copies.longestEnd(segment) ?? end) < end;
   if (seal && (isShorterSegment || !copies.sizeFits(segment, { end, bytes: seal.byteSize })))
     throw refuseSegment(name, 'has another size than its seal');
-  if (copies.mostlyExceed(segment, end) && !isOverrun(result, segment, end))
+  const isExceeded = copies.mostlyExceed(segment, end);
+  if (isExceeded && !isOverrun(result, segment, end))
     throw refuseSegment(name, 'has records beyond its seal');
-  const better = copies.betterReplicas(segment, replicas, end);
+  const better =
+    isExceeded && needsConfirmation(result, segment, replicas, end)
+      ? copies.holdingReplicas(segment, replicas)
+      : copies.betterReplicas(segment, replicas, end);
   if (better) draft.insert(range.topic.name, name, 'set_segment_replicas', [id, better]);
   // After a gap, nothing shows whether the server accepted a purge.
   const isHidden =
@@ -154,6 +158,29 @@ function isOverrun(result: SalvageResult, segment: SegmentTrace, end: bigint): b
     copies.countLonger(segment, rangeEnd) === segment.holders.length &&
     !(hasSealBefore(segment, Infinity) || next.commands.length > 0 || next.saved);
   return skipsNoName && next.holders.length >= longer + (mayBeOrphan ? 1 : 0);
+}
+
+/**
+ * Whether an overrun may be live, although too few replicas have it to be protected (`exceeded-seals.ts`). Example: n2 is
+ * lost. Only n1 has s0, up to offset 15 and without a fence, and only n1 has s1, from offset 10. That s1 may be a leftover.
+ *
+ * Only the nodes with a copy are then listed as replicas. They are a majority beyond the seal, so neither this plan
+ * nor a later command truncates the records until the operator confirms that seal.
+ */
+function needsConfirmation(
+  result: SalvageResult,
+  segment: SegmentTrace,
+  replicas: readonly string[],
+  end: bigint,
+): boolean {
+  const { copies } = result;
+  const longer = copies.countLonger(segment, end);
+  if (segment.isFenced || isMajority(longer, replicas.length)) return false;
+  // The log names the replicas, and those without a copy have their volumes, so no majority had the records.
+  if (hasSealBefore(segment, Infinity) && copies.haveVolumes(replicas)) return false;
+
+  const [next] = laterStored(result, segment);
+  return next !== undefined && next.holders.length <= longer;
 }
 
 /**

@@ -353,6 +353,11 @@ export class Copies {
     return this.#ranked(segment, members, members.length);
   }
 
+  /** The nodes that have a log file, as a replica set. */
+  holdingReplicas(segment: SegmentTrace, members: readonly string[]): Term[] {
+    return this.#ranked(segment, members, 0);
+  }
+
   /** Every node with a log file, the fullest live copy first. Nodes with a directory, and then others, fill the set to `size`. */
   #ranked(segment: SegmentTrace, members: readonly string[] | null, size: number): Term[] {
     const live = this.#trusted(segment, this.#continuous(segment, members ?? []));

@@ -55,8 +55,23 @@ test.each<SalvageCase>([
   ],
   [
     'infers an empty seal whose follower is lost',
-    `${TWO}, seal s0 5, register s1 5 n1+n2, +seal s1 0, +register s2 5 n1+n2`,
+    `${TWO}, seal s0 5, register s1 5 n1+n2, +seal s1 0, +register s2 5 n1+n2, +replicas s1 n1`,
     's0 0-5 n1, s1 5-6 n1, s2 5-9 n1',
+  ],
+  [
+    'makes an unfenced sole copy the only replica if its successor may be a leftover',
+    `${TWO}, +seal s0 10, +register s1 10 n1+n2, +replicas s0 n1`,
+    's0 0-15 n1, s1 10-20 n1',
+  ],
+  [
+    'keeps the replicas of an overrun sole copy that has a fence',
+    `${TWO}, +seal s0 10, +register s1 10 n1+n2`,
+    's0 0-15 n1 fenced, s1 10-20 n1',
+  ],
+  [
+    'keeps the replicas of an overrun sole copy if more nodes have its successor',
+    `${TWO}, +seal s0 10, +register s1 10 n1+n3`,
+    's0 0-15 n1, s1 10-20 n1+n3',
   ],
   [
     'counts a copy that starts after the others end',
