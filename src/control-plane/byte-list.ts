@@ -29,7 +29,7 @@ export class ByteList {
 
   #grow(least: number): void {
     const larger = Buffer.allocUnsafeSlow(Math.max(2 * this.#bytes.length, this.#length + least));
-    this.#bytes.copy(larger, 0, 0, this.#length);
+    larger.set(this.#bytes.subarray(0, this.#length));
     this.#bytes = larger;
   }
 }

@@ -98,7 +98,7 @@ export class RecordView implements ByteSource {
       const from = position + doneBytes - part.start;
       const length = Math.min(target.length - doneBytes, this.#endOf(at) - position - doneBytes);
       const frames = this.#framesOf(part);
-      if (frames) frames.copy(target, doneBytes, from, from + length);
+      if (frames) target.set(frames.subarray(from, from + length), doneBytes);
       else target.fill(part.content === 'blank' ? 0 : FILLER, doneBytes, doneBytes + length);
       doneBytes += length;
     }

@@ -17,7 +17,7 @@ export class LoadedBytes implements ByteSource {
   }
 
   readInto(target: Uint8Array, position: number): void {
-    this.#bytes.copy(target, 0, position - this.start, position - this.start + target.length);
+    target.set(this.slice(position, target.length));
   }
 
   slice(position: number, length: number): Buffer {

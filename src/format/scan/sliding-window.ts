@@ -36,7 +36,8 @@ export class SlidingWindow implements ByteSource {
   readInto(target: Uint8Array, position: number): void {
     const keptBytes = Math.min(target.length, this.#bytesFrom(position));
     const at = position - this.#start;
-    if (keptBytes > 0) this.#memory.copy(target, 0, at, at + keptBytes);
+    // Not `Buffer.copy`: in optimized code, that call can abort Node 26 ("Lazy deopt after a fast API call").
+    if (keptBytes > 0) target.set(this.#memory.subarray(at, at + keptBytes));
     if (keptBytes < target.length)
       this.#source.readInto(target.subarray(keptBytes), position + keptBytes);
   }

@@ -23,7 +23,7 @@ export function findRow(table: FileTable, { node, relativePath, key }: FileIdent
   const former = table.find(legacyKeyOf(node, relativePath));
   if (former < 0) return former;
   const bytes = Buffer.from(table.rowBytes(former));
-  key.copy(bytes);
+  bytes.set(key);
   return table.setBytes(bytes);
 }
 

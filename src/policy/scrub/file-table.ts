@@ -128,12 +128,12 @@ export class FileTable {
   set(key: Buffer, row: FileRow): number {
     const { digest, validBytes, checkedMs, goodMs, copy, turn, node } = row;
     const bytes = Buffer.alloc(ROW_BYTES);
-    key.copy(bytes);
-    digest.copy(bytes, DIGEST_AT);
+    bytes.set(key);
+    bytes.set(digest, DIGEST_AT);
     bytes.writeDoubleLE(validBytes ?? NEVER_INTACT, VALID_AT);
     bytes.writeDoubleLE(checkedMs ?? NEVER_MS, CHECKED_AT);
     bytes.writeDoubleLE(goodMs ?? NEVER_MS, GOOD_AT);
-    copy?.copy(bytes, COPY_AT);
+    if (copy) bytes.set(copy, COPY_AT);
     bytes.writeDoubleLE(turn, TURN_AT);
     bytes.writeUInt32LE(node, NODE_AT);
     return this.setBytes(bytes);
@@ -146,11 +146,11 @@ export class FileTable {
     if (row < 0) {
       row = this.#count++;
       if (row === this.#pages.length * PAGE_ROWS) this.#pages.push(Buffer.alloc(PAGE_BYTES));
-      bytes.copy(this.rowBytes(row));
+      this.rowBytes(row).set(bytes);
       if (this.#count * 2 > this.#slots.length) this.#index();
       else this.#enter(row);
     } else {
-      bytes.copy(this.rowBytes(row));
+      this.rowBytes(row).set(bytes);
     }
     return row;
   }
@@ -169,7 +169,7 @@ export class FileTable {
     let count = 0;
     for (let row = 0; row < this.#count; row++) {
       if (!keeps(row)) continue;
-      this.rowBytes(row).copy(this.rowBytes(count));
+      this.rowBytes(count).set(this.rowBytes(row));
       this.markSeen(count, this.isSeen(row));
       count++;
     }
@@ -213,6 +213,6 @@ function startOf(row: number): number {
  * survive a reboot.
  */
 export function migrateRow(bytes: Buffer): void {
-  UNKNOWN_COPY.copy(bytes, COPY_AT);
+  bytes.set(UNKNOWN_COPY, COPY_AT);
   bytes.writeDoubleLE(bytes.readDoubleLE(CHECKED_AT), TURN_AT);
 }

@@ -169,7 +169,8 @@ export class FrameReader {
     const bytes = borrowBuffer(length);
     let filled = 0;
     this.#chunks = this.#chunks.flatMap((chunk) => {
-      const copied = chunk.copy(bytes, filled);
+      const copied = Math.min(chunk.length, bytes.length - filled);
+      bytes.set(chunk.subarray(0, copied), filled);
       filled += copied;
       return copied < chunk.length ? [chunk.subarray(copied)] : [];
     });
