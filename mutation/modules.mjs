@@ -64,7 +64,7 @@ export const MODULES = {
     tests: 'test/policy/plan/authorize-plan.test.ts',
   },
   unlisted: {
-    source: 'src/policy/metadata/{unlisted,dangerous-leftovers}.ts',
+    source: 'src/policy/metadata/{unlisted,deleted-copies,dangerous-leftovers}.ts',
     tests: 'test/policy/metadata/unlisted.test.ts',
   },
   'backup-offsets': {
