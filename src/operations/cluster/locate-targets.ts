@@ -1,4 +1,5 @@
 /* Asks the hosts of remote targets for their volumes. */
+import { itemAt } from '../../basics/lists.js';
 import type { HostAccess } from '../../control-plane/cluster-file.js';
 import type { TargetVolume } from '../../policy/naming/name-volumes.js';
 import type { Controller } from '../../remote/transport/host.js';
@@ -10,7 +11,13 @@ import {
 } from '../../remote/transport/hosts.js';
 import { remoteHost } from '../../remote/transport/remote-host.js';
 import { labelOf, type RemoteTarget } from './remote-target.js';
-import { locateProcedure, peersProcedure } from '../../remote/agent/handlers.js';
+import type { Activity } from '../../disk/in-use.js';
+import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import {
+  inventoryProcedure,
+  locateProcedure,
+  peersProcedure,
+} from '../../remote/agent/handlers.js';
 
 export interface RemoteVolume extends TargetVolume {
   readonly access: HostAccess;
@@ -63,4 +70,18 @@ export async function remoteKnownNodes(
     host.call(peersProcedure, {}),
   );
   return lists.flat();
+}
+
+/** Whether a node runs on a remote volume. */
+export async function remoteActivity(
+  controller: Controller,
+  { node, root }: NodeRoot,
+  access: HostAccess,
+): Promise<Activity> {
+  const request = { records: false, readsRaft: false, stamps: false, mayLackRoot: true };
+  const items = [{ host: hostAt(controller, node, root, access) }];
+  const responses = await onEveryHost(controller, CONTACT, items, ({ host }) =>
+    host.call(inventoryProcedure, request),
+  );
+  return itemAt(responses, 0).activity;
 }

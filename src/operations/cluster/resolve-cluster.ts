@@ -7,6 +7,7 @@ import { parseOverrunPlan } from '../../control-plane/overrun-plan-document.js';
 import { describeTarget, knownNodes } from '../../engine/cluster/describe-target.js';
 import { readMetadata, readText } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import { activityOn } from '../../engine/cluster/running-nodes.js';
 import { foreignVolumeWarnings } from '../../engine/cluster/volumes.js';
 import {
   nameVolumes,
@@ -33,6 +34,12 @@ import { RefusedError } from '../../errors.js';
 import { shortName } from '../../policy/naming/host-names.js';
 import { layoutNotes, hasOnlyUnusedCopies } from '../../policy/naming/layout-notes.js';
 import { withPeerDirectory } from '../../policy/naming/peer-directories.js';
+import {
+  labelVolumes,
+  misnamedVolumes,
+  refuseSwappedRaft,
+  type LabelledVolume,
+} from '../../policy/naming/swapped-raft.js';
 
 export interface ClusterSpec {
   /** The nodes, hosts and metadata that the options and the cluster file name. */
@@ -73,7 +80,9 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
   const members = await expectedNodes(disk, spec, found, source, replays);
 
   const named = nameFoundVolumes(spec, found, members);
-  for (const text of misleadingNames(named, members)) note(text);
+  const labelled = labelVolumes(named, { known: members, renames: renamesOf(spec) });
+  await requireMatchingNames(resolver, labelled);
+  for (const text of misleadingNames(labelled)) note(text);
   for (const text of assumedNames(named, members)) note(text);
 
   return {
@@ -175,16 +184,21 @@ async function expectedNodes(
   return [...new Set([...listed, ...localMembers, ...remoteMembers])];
 }
 
+function renamesOf({ plan, renames }: ClusterSpec): ClusterSpec['renames'] {
+  return plan?.renamedNodes ?? renames;
+}
+
 function nameFoundVolumes(
-  { given, plan, renames, invents = false, without = [] }: ClusterSpec,
+  spec: ClusterSpec,
   { volumes, remote }: FoundVolumes,
   members: readonly string[],
 ): Named<Volume>[] {
+  const { given, invents = false, without = [] } = spec;
   return nameVolumes(volumes, {
     known: members,
     taken: [...given.nodes.map(({ node }) => node), ...without],
     invents,
-    renames: plan?.renamedNodes ?? renames,
+    renames: renamesOf(spec),
     isComplete: remote.failures.length === 0 && remote.lostTargets.length === 0,
   });
 }
@@ -294,13 +308,33 @@ function isHostOf(node: string, host: string): boolean {
   return [shortName(node), node.split('@')[0]].includes(shortName(host));
 }
 
-/** Warns of each directory that is named after one node, but has the Raft state of another. */
-function misleadingNames(volumes: readonly Named<Volume>[], members: readonly string[]): string[] {
-  const nodes = [...new Set([...members, ...volumes.map(({ node }) => node)])];
+/** @throws InvalidInputError if the names of stopped nodes' volumes suggest that their Raft directories are swapped. */
+async function requireMatchingNames(
+  resolver: Resolver,
+  volumes: readonly LabelledVolume<Named<Volume>>[],
+): Promise<void> {
+  // An interrupted plan may be renaming the nodes. It allows no start and no other change.
+  if (volumes.some(({ planNodes }) => planNodes)) return;
 
+  const misnamed = misnamedVolumes(volumes);
+  if (misnamed.length === 0) return;
+
+  // A running node shows which volume it uses, whatever that volume is called.
+  const activities = await Promise.all(misnamed.map((volume) => activityOf(resolver, volume)));
+  if (!activities.includes('running')) throw refuseSwappedRaft(misnamed, 'names');
+}
+
+async function activityOf({ disk, controller }: Resolver, { node, root, access }: Named<Volume>) {
+  if (!access) return activityOn(disk, { node, root });
+
+  const { remoteActivity } = await import('./locate-targets.js');
+  return remoteActivity(await controller(), { node, root }, access);
+}
+
+/** Warns of each directory that is named after one node, but has the Raft state of another. */
+function misleadingNames(volumes: readonly LabelledVolume<Named<Volume>>[]): string[] {
   const warnings: string[] = [];
-  for (const { path, host, owner, isNested, directoryNames } of volumes) {
-    const namesake = namesakeOf(directoryNames[0], nodes);
+  for (const { path, host, owner, isNested, namesake } of volumes) {
     const isMisleading = isNested && owner !== null && namesake !== undefined && namesake !== owner;
     if (!isMisleading) continue;
 

@@ -215,6 +215,12 @@ export function namesakeOf(
 /** The directories of Malachi's deployment templates, which say nothing about the node. */
 const COMMON_DIRECTORIES = ['malachi', 'data', '_data'];
 
+/** The labels that can dispute a Raft directory. This machine may be a node to which another's disk is attached for the repair. */
+export function ownLabelsOf(volume: TargetVolume, volumes: readonly TargetVolume[]): string[] {
+  const labels = volume.host === null ? volume.directoryNames : labelsOf(volume, volumes);
+  return labels.filter((label) => !COMMON_DIRECTORIES.includes(label));
+}
+
 function fallbackName(
   volume: TargetVolume,
   volumes: readonly TargetVolume[],

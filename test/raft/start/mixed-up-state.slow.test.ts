@@ -121,7 +121,7 @@ describe("a peer's files", () => {
     expect(status).toBe(2);
   });
 
-  test('cause a warning if the volumes are named the other way round', () => {
+  test('are an error if the volumes are named the other way round', () => {
     const { root, run } = realVolumes('short');
     for (const [from, to] of [
       ['n2', '.'],
@@ -129,9 +129,9 @@ describe("a peer's files", () => {
       ['.', 'n3'],
     ])
       renameSync(join(root, `${from}/ra`), join(root, `${to}/ra`));
-    expect(run('diagnose v').stderr).toContain(
-      `v/n2 is named after ${N2}, but has the Raft directory of ${N3}`,
-    );
+    const { status, stderr } = run('diagnose v');
+    expect(stderr).toContain(`v/n2 is named after ${N2}, but has the Raft directory of ${N3}`);
+    expect(status).toBe(2);
   });
 });
 
