@@ -74,8 +74,9 @@ export function withHostSurvey(
   });
 }
 
-function requestOf<T extends ClusterOptions>({ cluster: { hosts, failedHosts }, ...options }: T) {
-  return { ...options, hosts, failedHosts };
+function requestOf<T extends ClusterOptions>({ cluster, ...options }: T) {
+  const { hosts, failedHosts, unconfirmedVolumes } = cluster;
+  return { ...options, hosts, failedHosts, unconfirmedVolumes };
 }
 
 export async function diagnoseWithPlan(

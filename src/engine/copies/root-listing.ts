@@ -102,6 +102,12 @@ export function holdsCopy(disk: Disk, directory: string): boolean {
   return names.some((name) => isShardName(name) && holdsCopy(disk, join(directory, name)));
 }
 
+/** The names of the copies in a log directory; `null` if it cannot be listed completely. */
+export async function copyNamesIn(disk: Disk, root: string): Promise<string[] | null> {
+  const listing = await RootListing.of(disk, root, { ignoreFormat: true });
+  return listing.complete ? [...listing.segments()] : null;
+}
+
 function requireTarget(disk: Disk, path: string): void {
   if (unlessMissing(() => disk.stat(path))) return;
   const message = `${path}: symbolic link to ${disk.readLink(path)}, which does not exist`;

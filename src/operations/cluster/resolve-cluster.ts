@@ -16,6 +16,7 @@ import {
   type TargetVolume,
 } from '../../policy/naming/name-volumes.js';
 import type { Controller } from '../../remote/transport/host.js';
+import { requireMatchingSegments } from './check-placement.js';
 import { isRemote, localNodes, type Cluster } from './cluster.js';
 import type { RemoteVolume } from './locate-targets.js';
 import type { MetadataSearch } from './metadata-search.js';
@@ -30,6 +31,7 @@ import {
   interruptedPlanOn,
   requireNoInterruptedPlan,
 } from '../../engine/copies/plan-traces.js';
+import { copyNamesIn } from '../../engine/copies/root-listing.js';
 import { RefusedError } from '../../errors.js';
 import { shortName } from '../../policy/naming/host-names.js';
 import { layoutNotes, hasOnlyUnusedCopies } from '../../policy/naming/layout-notes.js';
@@ -38,6 +40,7 @@ import {
   labelVolumes,
   misnamedVolumes,
   refuseSwappedRaft,
+  type ClaimedVolume,
   type LabelledVolume,
 } from '../../policy/naming/swapped-raft.js';
 
@@ -85,7 +88,7 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
   for (const text of misleadingNames(labelled)) note(text);
   for (const text of assumedNames(named, members)) note(text);
 
-  return {
+  const cluster = {
     ...given,
     nodes: [...given.nodes, ...named.map(rootOf)],
     hosts: new Map([...given.hosts, ...hostsOf(named)]),
@@ -100,6 +103,18 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
     isMetadataStale: source.isMetadataStale === true,
     replays,
   };
+
+  const unconfirmed = unconfirmedVolumes(spec, labelled);
+  if (unconfirmed.length < 2) return cluster;
+  if (isRemote(cluster) || cluster.metadata.length === 0)
+    return { ...cluster, unconfirmedVolumes: unconfirmed };
+
+  await requireMatchingSegments(unconfirmed, readMetadata(disk, cluster.metadata, replays), {
+    list: () =>
+      Promise.all(unconfirmed.map(async ({ node, root }) => [node, await copyNamesIn(disk, root)])),
+    isRunning: (volume) => activityOn(disk, volume) === 'running',
+  });
+  return cluster;
 }
 
 interface FoundVolumes {
@@ -329,6 +344,18 @@ async function activityOf({ disk, controller }: Resolver, { node, root, access }
 
   const { remoteActivity } = await import('./locate-targets.js');
   return remoteActivity(await controller(), { node, root }, access);
+}
+
+/** A plan identifies its volumes by their files, and an interrupted one has copied only some segments. */
+function unconfirmedVolumes(
+  { plan }: ClusterSpec,
+  volumes: readonly LabelledVolume<Named<Volume>>[],
+): ClaimedVolume[] {
+  if (plan || volumes.some(({ planNodes }) => planNodes)) return [];
+
+  return volumes
+    .filter(({ node, namesake }) => namesake !== node)
+    .map(({ node, owner, host, path, root }) => ({ node, owner, host, path, root }));
 }
 
 /** Warns of each directory that is named after one node, but has the Raft state of another. */

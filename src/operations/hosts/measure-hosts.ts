@@ -21,6 +21,8 @@ import {
   type ClusterHosts,
   type HostFailure,
 } from '../../remote/transport/hosts.js';
+import { requireMatchingSegments, type CopyNames } from '../cluster/check-placement.js';
+import type { Cluster } from '../cluster/cluster.js';
 import { loadMetadata } from './cluster-metadata.js';
 import { requireSeparateVolumes } from './survey-hosts.js';
 import { withHostFiles } from './host-files.js';
@@ -66,7 +68,8 @@ export const measureProcedure: Procedure<object, HostMeasurement> = {
   },
 };
 
-export interface HostOverrunInputs extends OverrunInputs, Pick<ClusterHosts, 'hosts'> {
+export interface HostOverrunInputs
+  extends OverrunInputs, Pick<ClusterHosts, 'hosts'>, Pick<Cluster, 'unconfirmedVolumes'> {
   /** Hosts that have already failed. */
   readonly failedHosts: readonly HostFailure[];
 }
@@ -96,6 +99,11 @@ export async function measureHosts(
   const clusters = values.map(({ node, cluster }) => ({ name: node, cluster }));
   requireOneCluster(controller.disk, [], clusters);
   const { paths: metadata, state } = loadMetadata(controller, request, values, { needsMetadata });
+  await requireMatchingSegments(request.unconfirmedVolumes ?? [], state.snapshot, {
+    list: () => Promise.resolve(values.map(copyNamesOf)),
+    isRunning: (volume) =>
+      values.some(({ node, activity }) => node === volume.node && activity === 'running'),
+  });
   const hosts = values.map(({ host, node, copies, complete, settling, errors, ...value }) => ({
     host,
     raftStamp: value.raftStamp,
@@ -114,4 +122,8 @@ export async function measureHosts(
     errors: [...request.failedHosts, ...failures].map(({ problem }) => problem),
   };
   return { inputs: { ...request, nodes: [], metadata, state, remoteMeasurement }, hosts };
+}
+
+function copyNamesOf({ node, complete, copies }: HostMeasurement): CopyNames {
+  return [node, complete ? copies.map(([name]) => name) : null];
 }

@@ -60,11 +60,12 @@ export async function planLocalOrRemote(
 
 async function measureRemotely(
   { controller }: Resolver,
-  { hosts, failedHosts }: Cluster,
+  { hosts, failedHosts, unconfirmedVolumes }: Cluster,
   inputs: OverrunInputs,
 ): Promise<OverrunInputs> {
   const { measureHosts } = await import('./measure-hosts.js');
-  return (await measureHosts(await controller(), { ...inputs, hosts, failedHosts })).inputs;
+  const request = { ...inputs, hosts, failedHosts, unconfirmedVolumes };
+  return (await measureHosts(await controller(), request)).inputs;
 }
 
 /** @throws InvalidInputError if a node appears in no replica set, which suggests a typo. */
@@ -97,7 +98,8 @@ export async function settleLocalOrRemote(
   }
 
   const { settleHosts } = await import('./settle-hosts.js');
-  const inputs = { ...request.inputs, hosts: cluster.hosts, failedHosts: cluster.failedHosts };
+  const { hosts, failedHosts, unconfirmedVolumes } = cluster;
+  const inputs = { ...request.inputs, hosts, failedHosts, unconfirmedVolumes };
   const remoteQuarantine = request.quarantine && (cluster.remoteQuarantine ?? request.quarantine);
   return settleHosts(await controller(), { ...request, inputs, remoteQuarantine }, listener);
 }

@@ -1,6 +1,7 @@
 /* Collects what a diagnosis needs from every host, in one round trip each. */
 import { join } from 'node:path';
 import { sentenceList } from '../../basics/counting.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { writeFully } from '../../disk/durable.js';
 import { InvalidInputError, MultipleErrors } from '../../errors.js';
@@ -10,6 +11,7 @@ import { algorithmOf } from '../../policy/digests/range-hash.js';
 import type { Requests, Responses } from '../../remote/messages.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import {
+  onEveryHost,
   onReachableHosts,
   openHosts,
   type ClusterHosts,
@@ -19,9 +21,10 @@ import { selectUnread, type ReadingShortcuts, type UnreadSelection } from './unr
 import { loadMetadata, type ClusterMetadata } from './cluster-metadata.js';
 import { protocolError } from '../../remote/transport/frames.js';
 import { shortName } from '../../policy/naming/host-names.js';
-import { inventoryProcedure } from '../../remote/agent/handlers.js';
+import { inventoryProcedure, namesProcedure } from '../../remote/agent/handlers.js';
 import { INTERRUPTED_PLAN } from '../../engine/copies/plan-traces.js';
-import { isRemote } from '../cluster/cluster.js';
+import { requireMatchingSegments } from '../cluster/check-placement.js';
+import { isRemote, type Cluster } from '../cluster/cluster.js';
 import { withScratch } from '../plan/scratch.js';
 import { digestOnHosts } from './digest-hosts.js';
 
@@ -30,6 +33,7 @@ export interface ClusterRequest
   extends
     Omit<DiagnoseRequest, 'hosts'>,
     Pick<ClusterHosts, 'hosts' | 'newRoots' | 'newNames'>,
+    Pick<Cluster, 'unconfirmedVolumes'>,
     ReadingShortcuts {
   /** A volume without a log directory is an error instead of a finding. */
   readonly requiresRoots?: boolean;
@@ -105,6 +109,7 @@ export async function surveyHosts(
   const use = { localNodes: hasHosts ? [] : nodes, listsFaults: !scope && !request.requiresRoots };
   const metadata = loadMetadata(controller, request, hosts, use);
   const { snapshot } = metadata.state;
+  if (!isResurvey) await checkPlacement(controller, request, hosts, snapshot);
   const unread =
     hasShortcut && snapshot ? selectUnread(controller, request, hosts, snapshot) : undefined;
   const rest = { ...records, readsRaft: false, stamps: false, except: [...(unread?.names ?? [])] };
@@ -152,6 +157,26 @@ export function withResurvey(
     resurvey,
     digestOnHosts: (parts) => digestOnHosts(controller, hosts, parts),
   };
+}
+
+function checkPlacement(
+  controller: Controller,
+  { unconfirmedVolumes = [] }: Pick<ClusterRequest, 'unconfirmedVolumes'>,
+  surveyed: readonly SurveyedHost[],
+  snapshot: Snapshot | null,
+): Promise<void> {
+  const hosts = surveyed.filter(({ host }) =>
+    unconfirmedVolumes.some(({ node }) => node === host.target.node),
+  );
+  return requireMatchingSegments(unconfirmedVolumes, snapshot, {
+    list: () =>
+      onEveryHost(controller, { label: 'Listing' }, hosts, async ({ host }) => [
+        host.target.node,
+        await host.call(namesProcedure, {}),
+      ]),
+    isRunning: ({ node }) =>
+      hosts.some(({ host, activity }) => host.target.node === node && activity === 'running'),
+  });
 }
 
 /** An interrupted plan is no failure of one host, so it always ends the survey. */

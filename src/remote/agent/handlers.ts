@@ -7,7 +7,7 @@ import { install } from './install.js';
 import { inventory } from './inventory.js';
 import { keepRecords } from './keep-records.js';
 import { list, read } from './list.js';
-import { locate, peers } from './locate.js';
+import { locate, names, peers } from './locate.js';
 import { exportRaft } from './raft-place.js';
 import { withDirectory } from '../../disk/empty-directories.js';
 import { releaseLock } from './planned-root.js';
@@ -54,6 +54,7 @@ const WRITES: Traits = { isReadOnly: false, locking: 'releases' };
 
 export const locateProcedure = procedure('locate', locate);
 export const peersProcedure = procedure('peers', peers);
+export const namesProcedure = procedure('names', names);
 export const inventoryProcedure = procedure('inventory', inventory, SPOOLS);
 export const raftProcedure = procedure('raft', exportRaft, SPOOLS);
 export const copiesProcedure = procedure('copies', listCopies);

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { describeTarget, knownNodes } from '../../engine/cluster/describe-target.js';
+import { copyNamesIn } from '../../engine/copies/root-listing.js';
 import type { Responses } from '../messages.js';
 import { ownPath, type Agent } from './agent.js';
 import { realDirectory } from '../../disk/durable.js';
@@ -17,4 +18,8 @@ export function locate(agent: Agent): Promise<Responses['locate']> {
 
 export function peers({ disk, target }: Agent): Promise<Responses['peers']> {
   return Promise.resolve(knownNodes(disk, target.root));
+}
+
+export function names(agent: Agent): Promise<Responses['names']> {
+  return copyNamesIn(agent.disk, ownPath(agent));
 }
