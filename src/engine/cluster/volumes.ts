@@ -6,6 +6,7 @@ import type { NodeRoot } from './nodes.js';
 import { findVolumes, hasLogName, raftParentsOf } from '../copies/find-volumes.js';
 import { InvalidInputError } from '../../errors.js';
 import { isUsed } from '../../policy/naming/layout.js';
+import type { NodeVolume } from '../../policy/start/assess-volumes.js';
 
 /** Unlike `raftDirectoriesBeside`, includes empty and unreadable directories, which still name their node. */
 export function nodeDirectoriesBeside(disk: Disk, root: string): string[] {
@@ -33,8 +34,26 @@ export function requireOwnVolume(disk: Disk, { node, root }: NodeRoot, newName?:
   const owner = ownerOfRoot(disk, root);
   if (owner !== null && owner !== node && owner !== newName)
     throw new InvalidInputError(
-      `${root}: expected the volume of ${node}, found the Raft directory of ${owner} on it. Correct the node name, the mount or the host`,
+      `${root}: expected the volume of ${node}, found the Raft directory of ${owner} on it. Correct the node name, the mount or the host, or move that directory to the volume of ${owner}`,
     );
+}
+
+/**
+ * A node whose Raft directory is on a peer's volume has not lost its state, so it needs no rebuild and no late start.
+ *
+ * @throws InvalidInputError if a volume has the Raft directory that another one lacks.
+ */
+export function requireNoExchangedRaft(
+  disk: Disk,
+  volumes: readonly Pick<NodeVolume, 'node' | 'root' | 'raft'>[],
+): void {
+  const lacking = volumes.filter(({ raft }) => raft !== 'present');
+  if (lacking.length < 2) return;
+
+  for (const volume of lacking) {
+    const owner = ownerOfRoot(disk, volume.root);
+    if (lacking.some(({ node }) => node === owner)) requireOwnVolume(disk, volume);
+  }
 }
 
 /** Reports each log directory whose Raft directory names another node than the operator does. */

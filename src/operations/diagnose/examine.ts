@@ -10,6 +10,7 @@ import {
 } from '../../engine/cluster/cluster-state.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { volumeFacts } from '../../engine/cluster/volume-facts.js';
+import { requireNoExchangedRaft } from '../../engine/cluster/volumes.js';
 import { listCopyFiles } from '../../engine/copies/copy-files.js';
 import { heldLocks } from '../../engine/copies/held-locks.js';
 import { outsideLogRoots } from '../../engine/copies/log-root.js';
@@ -101,6 +102,8 @@ export async function examine(
     request.hosts?.volumes ??
     request.nodes.map((entry) => ({ ...entry, ...volumeFacts(disk, entry), isRemote: false }));
   requireSegmentsInPlace(volumes);
+  // Each host has checked its own volume.
+  if (!request.hosts) requireNoExchangedRaft(disk, volumes);
   const fixes = volumeFixes(volumes);
   const nodes = request.nodes.filter(
     ({ node }) => !fixes.some((fix) => fix.node === node && lacksLogDirectory(fix)),

@@ -145,3 +145,13 @@ describe('with neutral names', () => {
     cluster.expectHealthy('v');
   });
 });
+
+test('named nodes get no advice to rebuild Raft state that is on a peer', () => {
+  const cluster = clusterOn();
+  cluster.rotate('n1', 'n2');
+
+  const { status, text } = cluster.run(`diagnose ${nodeOptions('n1', 'n2', 'n3')}`);
+
+  expect(text).toContain(`move that directory to the volume of ${N2}`);
+  expect(status).toBe(2);
+});
