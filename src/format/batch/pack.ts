@@ -82,6 +82,11 @@ export function framesOfBatch(frame: Uint8Array, first: bigint, records: number)
   return entriesAsFrames(entriesOfBatch(frame, first, records), first);
 }
 
+/** Yields each record of an intact batch as a record frame, from the offset `first` onward. */
+export function recordFramesOf(frame: Uint8Array, first: bigint): Generator<Buffer> {
+  return reassembleFrames([framesOfBatch(frame, first, Infinity)]);
+}
+
 export function tombstonesOfBatch(frame: Uint8Array, first: bigint, records: number): bigint[] {
   return tombstonesIn(entriesOfBatch(frame, first, records), first);
 }

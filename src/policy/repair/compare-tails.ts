@@ -3,32 +3,21 @@
  * assess/uncovered-tails.ts has the overview.
  */
 import { larger } from '../../basics/bigints.js';
-import { framesOfBatch } from '../../format/batch/pack.js';
-import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
+import { offsetAt } from '../../format/frame/frame-header.js';
 import { followBatches } from '../../format/healing/corrupt-batches.js';
-import { healFrame } from '../../format/healing/heal-bits.js';
-import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import type { ChosenSpan } from '../model/choice.js';
 import type { Evidence, TailComparison, TailFrames } from '../model/evidence.js';
 import { endOf, filesOf } from '../model/outline.js';
 import type { Catalogue } from '../runs/catalogue.js';
 import { batchBoundaryAfter, type FrameBoundary } from '../runs/corrupt-regions.js';
 import type { FileBytes, KnownSource } from '../runs/run-cursor.js';
-import { cursorAt } from '../runs/span-records.js';
+import { cursorAt, chosenFramesFrom } from '../runs/span-records.js';
 import type { Version } from '../runs/span.js';
-
-/** The checksum is the last field of a record frame's header. */
-const CHECKSUM_POSITION = FRAME_HEADER_BYTES - 4;
+import { compareWithBatch, compareWithFrame } from './compare-frames.js';
 
 type Spans = readonly ChosenSpan<Version>[];
 type Encoding = 'record' | 'batch' | 'compressed';
 type Size = number | 'unknown';
-
-interface ChosenRecord {
-  readonly offset: bigint;
-  /** A record frame, even if the record is stored in a batch. */
-  readonly frame: Uint8Array;
-}
 
 /** @param bytesOf must tolerate unreadable regions. */
 export function tailComparisons(
@@ -64,7 +53,7 @@ function accountsFor(
   });
 }
 
-/** Compares the last chosen record with the bytes at its expected position in a source's tail. */
+/** Compares the chosen records with the frames in their place in a source's tail. Only the last record can agree. */
 function compareTail(
   { files, runs }: Catalogue,
   source: number,
@@ -72,68 +61,73 @@ function compareTail(
   bytesOf: FileBytes,
 ): TailComparison {
   const lastFile = filesOf(files, source).at(-1);
-  if (!lastFile) return 'unknown';
-  const chosen = readLastChosenRecord(spans, bytesOf);
-  if (!chosen) return 'unknown';
+  const lastSpan = spans.at(-1);
+  if (!lastFile || lastSpan?.kind !== 'known') return 'unknown';
+  // A reconstructed record may come from this very tail.
+  if (lastSpan.version.isFilled || lastSpan.version.holders.length === 0) return 'unknown';
+  const endOffset = lastSpan.end;
 
   const lastRun = runs.findLast((run) => files[run.file] === lastFile);
   const fileBytes = bytesOf(files.indexOf(lastFile));
   const boundary =
     lastFile.format === 'batch' ? batchBoundaryAfter(lastRun, lastFile, fileBytes) : null;
-  if (boundary) return compareWithBatch(chosen, boundary);
+  if (boundary) return compareBatches(boundary, endOffset, spans, bytesOf);
 
-  const tailPosition = lastRun ? lastRun.position + lastRun.bytes : 0;
-  const tailOffset = lastRun ? endOf(lastRun) : lastFile.baseOffset;
-  if (tailOffset > chosen.offset) return 'unknown';
-
-  // The lengths in the tail may be corrupt. If it is of the chosen history, its records have the chosen sizes.
-  const size = sizeOfRecordsFrom(tailOffset, spans, 'record', bytesOf);
-  if (size === 'unknown') return 'unknown';
-  const endPosition = tailPosition + size;
-  if (endPosition > fileBytes.size) return 'unknown';
-  return compareWithFrame(chosen, fileBytes, endPosition - chosen.frame.length);
+  const position = lastRun ? lastRun.position + lastRun.bytes : 0;
+  const offset = lastRun ? endOf(lastRun) : lastFile.baseOffset;
+  return compareRecords({ source: fileBytes, position, offset }, endOffset, spans, bytesOf);
 }
 
-/** Returns `null` unless a source has the record intact. A placeholder or a reconstructed record is not compared. */
-function readLastChosenRecord(spans: Spans, bytesOf: FileBytes): ChosenRecord | null {
-  const lastSpan = spans.at(-1);
-  if (lastSpan?.kind !== 'known' || lastSpan.version.isFilled) return null;
-  const offset = lastSpan.end - 1n;
-  const cursor = cursorAt(lastSpan.version, offset, bytesOf);
-  if (!cursor) return null;
-  return { offset, frame: readBytes(cursor.source, cursor.position, cursor.frameBytes()) };
+/**
+ * Adds the comparison of one more frame. A difference stands until a later frame agrees. An agreement says nothing about
+ * the next frame, at which the history may diverge.
+ */
+function afterNextFrame(earlier: TailComparison, next: TailComparison): TailComparison {
+  return next === 'unknown' && earlier === 'differs' ? 'differs' : next;
 }
 
-function compareWithFrame(
-  { offset, frame }: ChosenRecord,
-  file: ByteSource,
-  position: number,
+/**
+ * Compares the corrupt record frames from `start` up to `endOffset` with the chosen records.
+ * The stored lengths may be corrupt. If the frames are of the chosen history, they have the chosen sizes.
+ */
+function compareRecords(
+  start: FrameBoundary,
+  endOffset: bigint,
+  spans: Spans,
+  bytesOf: FileBytes,
 ): TailComparison {
-  const corrupt = readBytes(file, position, frame.length);
-  const isSame = (from: number, to: number): boolean =>
-    Buffer.compare(corrupt.subarray(from, to), frame.subarray(from, to)) === 0;
-
-  // Either the checksum or the payload may be the corrupt part, so one of them is enough.
-  if (isSame(CHECKSUM_POSITION, FRAME_HEADER_BYTES)) return 'agrees';
-  if (isSame(FRAME_HEADER_BYTES, frame.length)) return 'agrees';
-
-  // Both can be corrupt too. One flipped bit cannot change both, so a frame that can be reconstructed is another record.
-  const healing = healFrame(file, { position, end: file.size, offset, records: null });
-  return healing.kind === 'healed' ? 'differs' : 'unknown';
+  const { source } = start;
+  let { position, offset } = start;
+  let result: TailComparison = 'unknown';
+  for (const frame of chosenFramesFrom(offset, spans, bytesOf)) {
+    if (offset >= endOffset || position + frame.length > source.size) break;
+    // A destroyed region can span millions of records, so most of them get only this test.
+    const isComparable = offset + 1n === endOffset || offsetAt(source, position) === offset;
+    const next = isComparable ? compareWithFrame(frame, { source, position, offset }) : 'unknown';
+    result = afterNextFrame(result, next);
+    position += frame.length;
+    offset++;
+  }
+  return offset < endOffset ? afterNextFrame(result, 'unknown') : result;
 }
 
-/** A batch has no checksum for each record, so it is compared only if it can be reconstructed. */
-function compareWithBatch(chosen: ChosenRecord, tailStart: FrameBoundary): TailComparison {
-  if (tailStart.offset > chosen.offset) return 'unknown';
-
-  for (const batch of followBatches(tailStart.source, tailStart.position, tailStart.offset)) {
-    const endOffset = batch.offset + BigInt(batch.records);
-    if (endOffset <= chosen.offset) continue;
-    if (!batch.healed) return 'unknown';
-    const frame = framesOfBatch(batch.healed.frame, chosen.offset, 1);
-    return frame.equals(chosen.frame) ? 'agrees' : 'differs';
+/** Like `compareRecords`, but follows the stored lengths, because another replica may have packed the records differently. */
+function compareBatches(
+  { source, ...start }: FrameBoundary,
+  endOffset: bigint,
+  spans: Spans,
+  bytesOf: FileBytes,
+): TailComparison {
+  const framesFrom = (first: bigint) => chosenFramesFrom(first, spans, bytesOf);
+  let { position, offset } = start;
+  let result: TailComparison = 'unknown';
+  for (const batch of followBatches(source, position, offset)) {
+    if (offset >= endOffset) break;
+    result = afterNextFrame(result, compareWithBatch(framesFrom, { source, position, offset }));
+    position += batch.bytes;
+    offset += BigInt(batch.records);
   }
-  return 'unknown';
+  return offset < endOffset ? afterNextFrame(result, 'unknown') : result;
 }
 
 function encodingOf(file: KnownSource): Encoding {

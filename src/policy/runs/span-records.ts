@@ -1,5 +1,8 @@
-import { framesOfBatch } from '../../format/batch/pack.js';
+import { itemAt } from '../../basics/lists.js';
+import { partitionPoint } from '../../basics/search.js';
+import { framesOfBatch, recordFramesOf } from '../../format/batch/pack.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
+import { readBytes } from '../../format/scan/byte-source.js';
 import type { ChosenSpan } from '../model/choice.js';
 import { RunCursor, type FileBytes } from './run-cursor.js';
 import type { Version } from './span.js';
@@ -18,6 +21,40 @@ export function timestampAt(
     return frame.readBigUInt64BE(FRAME_HEADER_BYTES + 8);
   }
   return cursorAt(span.version, offset, bytesOf)?.timestamp() ?? null;
+}
+
+/** Yields the chosen record frames from `offset` onward. A missing record, a conflict or a placeholder ends them. */
+export function* chosenFramesFrom(
+  offset: bigint,
+  spans: readonly ChosenSpan<Version>[],
+  bytesOf: FileBytes,
+): Generator<Uint8Array> {
+  let at = partitionPoint(spans.length, (index) => itemAt(spans, index).end <= offset);
+  for (let span; (span = spans[at]) && span.first <= offset; at++) {
+    if (span.kind !== 'known' || span.version.isFilled) return;
+    yield* framesOfVersion(span.version, offset, bytesOf).take(Number(span.end - offset));
+    offset = span.end;
+  }
+}
+
+/** May continue beyond the version's span. */
+function* framesOfVersion(
+  version: Version,
+  offset: bigint,
+  bytesOf: FileBytes,
+): Generator<Uint8Array> {
+  const { made } = version;
+  if (made && made.kind !== 'filled') {
+    yield* made.isBatch ? recordFramesOf(made.frame, offset) : [made.frame];
+    return;
+  }
+
+  const cursor = cursorAt(version, offset, bytesOf);
+  while (cursor && cursor.bytesLeft > 0) {
+    const frame = readBytes(cursor.source, cursor.position, cursor.frameBytes());
+    cursor.jump(cursor.record + 1, cursor.position + frame.length);
+    yield frame;
+  }
 }
 
 export function cursorAt(version: Version, offset: bigint, bytesOf: FileBytes): RunCursor | null {

@@ -45,6 +45,14 @@ const FRAMES: Record<string, (frame: Buffer) => Buffer> = {
   c: (frame) => flipBit(frame, 7),
   // Both have flipped.
   x: (frame) => flipBit(flipped(frame), 7),
+  // The checksum of a record is garbled.
+  s: (frame) => Buffer.from(frame).fill('?', 6, 10),
+  // The checksum of a batch's entries is garbled.
+  S: (frame) => Buffer.from(frame).fill('?', 54, 58),
+  // One bit of that checksum has flipped, and so has one of the payload.
+  X: (frame) => flipBit(flipped(frame), 55),
+  // The header is destroyed.
+  h: (frame) => Buffer.from(frame).fill('?', 0, 20),
   // One bit of a batch's length has flipped.
   l: (frame) => flipBit(frame, 16, 4),
   // The payload is garbled, but the lengths survive.
@@ -58,7 +66,7 @@ const FRAMES: Record<string, (frame: Buffer) => Buffer> = {
 };
 
 /**
- * Encodes a pattern as log files, by base offset. After `/`, the records are those of another history.
+ * Encodes a pattern as log files, by base offset. `/` switches between two histories.
  * `|` begins the next file, and `_` is preallocated space.
  */
 export function filesOfPattern(pattern: string, encoding: Encoding): Map<number, Buffer> {
@@ -70,7 +78,7 @@ export function filesOfPattern(pattern: string, encoding: Encoding): Map<number,
     for (const kind of part) {
       const damage = FRAMES[kind];
       if (damage) frames.push(damage(ENCODINGS[encoding](at++, history)));
-      else if (kind === '/') history = 'b';
+      else if (kind === '/') history = history === 'a' ? 'b' : 'a';
       else if (kind === '_') frames.push(Buffer.alloc(4096));
       else throw new RangeError(`unknown frame ${kind} in ${pattern}`);
     }

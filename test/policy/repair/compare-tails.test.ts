@@ -37,7 +37,15 @@ describe('the frame in the place of the last chosen record', () => {
     ['is chosen from a batch file', 'compressed:... ..gf', 'agrees'],
     ['can be reconstructed as another record', '... ../ff', 'differs'],
     ['has neither the checksum nor the payload', '... ..xf', 'unknown'],
-    ['is of another history, but garbled', '... ../gf', 'unknown'],
+    ['is garbled, and has another checksum', '... ../gf', 'differs'],
+    ['is destroyed, after a frame with another checksum', '.... ../g?f', 'differs'],
+    ['is destroyed, after a frame with the same checksum', '.... ..g?f', 'unknown'],
+    ['has another checksum, after a frame with the same', '.... ..g/gf', 'differs'],
+    ['has the same checksum, after a frame with another', '.... ../g/gf', 'agrees'],
+    ['is beyond the end of the file, after a frame with another checksum', '.... ../g', 'differs'],
+    ['is a torn write of another history', '... ../t_', 'unknown'],
+    ['has a destroyed header, and another payload', '... ../hf', 'unknown'],
+    ['has a garbled checksum, and the same payload', '... ..sf', 'agrees'],
     ['is destroyed', '... ..?f', 'unknown'],
     ['would be beyond the end of the file', '.... ..f', 'unknown'],
     ['has the same checksum, but is torn', '... ..t', 'unknown'],
@@ -52,11 +60,25 @@ describe('the frame in the place of the last chosen record', () => {
     ['is the end of a batch', '.... pairs:.ff', 'agrees'],
     ['is the start of a batch', '... pairs:.ff', 'agrees'],
     ['is a batch of another history', '... batches:../ff', 'differs'],
-    ['is a garbled batch', '... batches:..gf', 'unknown'],
+    ['is a garbled batch with the same checksum', '... batches:..gf', 'agrees'],
+    ['is such a batch, packed differently', '.... pairs:.gf', 'agrees'],
+    ['is such a batch, chosen from a compressed one', 'compressed:... batches:..gf', 'agrees'],
+    ['is a garbled batch with another checksum', '... batches:../gf', 'differs'],
+    ['is a destroyed batch after such a batch', '.... batches:../g?f', 'differs'],
+    ['is a batch in which only that checksum is garbled', '... batches:..Sf', 'agrees'],
+    ['is a garbled batch with a flipped bit in that checksum', '... batches:..Xf', 'unknown'],
+    ['is a torn batch of another history', '... batches:../t_', 'unknown'],
+    ['is the start of a garbled batch with the same timestamp', '... pairs:./gf', 'unknown'],
+    ['is in a batch of another history, after a missing record', '..?. pairs:./ff', 'differs'],
     ['is a destroyed batch', '... batches:..?f', 'unknown'],
     ['is an intact batch', '... batches:...f', 'unknown'],
   ])('%s: %s', (_, copies, expected) => {
     expect(compare(readPatterns(copies))).toBe(expected);
+  });
+
+  test('is compared after a reconstructed record', () => {
+    const { evidence, spans } = withReconstructed(readPatterns('.f. .ggg'));
+    expect(compare({ evidence, spans })).toBe('agrees');
   });
 
   test('is not compared with a reconstructed record', () => {
