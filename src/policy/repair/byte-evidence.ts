@@ -30,6 +30,8 @@ import { readBytes } from '../../format/scan/byte-source.js';
 import type { ChosenSpan } from '../model/choice.js';
 import { LostRecordLocator, type LostRecordLocation } from './lost-record-locator.js';
 import type { ReconstructedRecord, ReconstructionOptions } from '../model/reconstructed-record.js';
+import { compareWithFrame } from './compare-frames.js';
+import { reconstructUncontested, type Voters } from './contested-frames.js';
 import { tailComparisons } from './compare-tails.js';
 import { checkManifests } from './check-manifests.js';
 import { disprovenRuns } from '../membership/placement.js';
@@ -112,7 +114,8 @@ export function byteEvidence(
     *reconstruct(spans, reconstruction, openEnd, owners) {
       const history = { ...catalogue, sources: owners };
       if (reconstruction.healBits || reconstruction.splice) {
-        spans = yield* reconstructSpans(spans, history, reconstruction, openEnd, damagedBytesOf);
+        const voters = { outline: history, prefer };
+        spans = yield* reconstructSpans(spans, voters, reconstruction, openEnd, damagedBytesOf);
       }
       return reconstruction.fillLost === true || replacesPlaceholders(spans, catalogue)
         ? insertPlaceholders(spans, {
@@ -128,7 +131,7 @@ export function byteEvidence(
 /** @param openEnd where a corrupt tail begins, which may contain more records; `null` if there is none. */
 function* reconstructSpans(
   spans: readonly ChosenSpan<Version>[],
-  history: Catalogue,
+  voters: Voters,
   reconstruction: ReconstructionOptions,
   openEnd: bigint | null,
   damagedBytesOf: FileBytes,
@@ -138,8 +141,8 @@ function* reconstructSpans(
       ? null
       : ({ kind: 'missing', first: openEnd, end: openEnd + MAX_TAIL_RECORDS } as const);
   if (tailSpan) spans = [...spans, tailSpan];
-  spans = yield* reconstructBatches(spans, history, reconstruction, damagedBytesOf);
-  spans = yield* reconstructMissing(spans, history, reconstruction, damagedBytesOf);
+  spans = yield* reconstructBatches(spans, voters, reconstruction, damagedBytesOf);
+  spans = yield* reconstructMissing(spans, voters, reconstruction, damagedBytesOf);
   // Drop the rest of the speculative span: there is no evidence that those records existed.
   // Records after a gap in the tail are only usable if the gap gets placeholders.
   if (tailSpan) {
@@ -177,11 +180,11 @@ const MAX_SPLICED_BYTES = 1024 * 1024;
  */
 function* reconstructMissing(
   spans: readonly ChosenSpan<Version>[],
-  catalogue: Catalogue,
+  voters: Voters,
   reconstruction: ReconstructionOptions,
   bytesOf: FileBytes,
 ): Interruptible<ChosenSpan<Version>[]> {
-  const places = new LostRecordLocator(catalogue);
+  const places = new LostRecordLocator(voters.outline);
   const result: ChosenSpan<Version>[] = [];
   let allowance = MAX_RECONSTRUCTED_RECORDS;
   for (const [at, span] of spans.entries()) {
@@ -193,14 +196,23 @@ function* reconstructMissing(
     let candidates = places.of(offset, span.end, result, from(spans, at + 1));
     for (; offset < span.end && allowance > 0; offset++, allowance--) {
       yield 0;
-      const record =
-        (reconstruction.healBits ? heal(candidates, bytesOf) : null) ??
-        (reconstruction.splice ? splice(candidates, bytesOf) : null);
+      const { results, losers } = reconstructUncontested(
+        {
+          places: candidates,
+          reconstruct: (suppliers) => reconstructRecord(suppliers, reconstruction, bytesOf),
+          compare: ({ frame }, place) =>
+            compareWithFrame(frame, { ...place, source: bytesOf(place.file) }),
+        },
+        voters,
+      );
+      const [record] = results.values();
       if (!record) break;
       const bytes = record.frame.length;
       const version = { bytes, holders: [], made: record };
       result.push({ kind: 'known', first: offset, end: offset + 1n, version });
-      candidates = candidates.map((place) => nextLocation(place, bytes));
+      candidates = candidates
+        .filter((place) => !losers.has(place))
+        .map((place) => nextLocation(place, bytes));
     }
     if (offset < span.end) result.push({ ...span, first: offset });
   }
@@ -216,6 +228,20 @@ function nextLocation(place: LostRecordLocation, bytes: number): LostRecordLocat
   const { position, offset, records } = place;
   const next = { position: position + bytes, offset: offset + 1n };
   return { ...place, ...next, records: records === null ? null : records - 1 };
+}
+
+/** Maps each place that the record was made from to the record. */
+function reconstructRecord(
+  places: readonly LostRecordLocation[],
+  methods: ReconstructionOptions,
+  bytesOf: FileBytes,
+): Map<LostRecordLocation, ReconstructedRecord> {
+  const record =
+    (methods.healBits ? heal(places, bytesOf) : null) ??
+    (methods.splice ? splice(places, bytesOf) : null);
+  if (!record) return new Map();
+  const files = record.kind === 'healed' ? [record.file] : record.files;
+  return new Map(places.filter(({ file }) => files.includes(file)).map((place) => [place, record]));
 }
 
 /** Corrects a single flipped bit. All correctable files must yield the same record. */

@@ -4,6 +4,7 @@
  */
 import { differInOneBit } from '../../basics/bigints.js';
 import {
+  BATCH_CHECKSUM_AT,
   BATCH_ENTRIES_CHECKSUM_AT,
   BATCH_HEADER_BYTES,
   type BatchHead,
@@ -94,6 +95,17 @@ export function compareWithBatch(
 
   const mayBeTorn = position + head.bytes > writtenEnd(source, position);
   return mayBeTorn && FORMATS.batch.isUnfinished(source, position) ? 'unknown' : 'differs';
+}
+
+/** Compares the corrupt batch at a boundary with an intact batch of the same offset. */
+export function compareWithStoredBatch(batch: Uint8Array, boundary: FrameBoundary): TailComparison {
+  const { source, position, offset } = boundary;
+  if (position + BATCH_HEADER_BYTES > source.size) return 'unknown';
+  const header = readBytes(source, position, BATCH_HEADER_BYTES);
+  if (readU32(header, BATCH_CHECKSUM_AT) === readU32(batch, BATCH_CHECKSUM_AT)) return 'agrees';
+
+  const frames = recordFramesOf(batch, offset).toArray();
+  return compareWithBatch((first) => frames.slice(Number(first - offset)).values(), boundary);
 }
 
 function compareWithHealedBatch(

@@ -13,6 +13,7 @@ import type { Catalogue } from '../runs/catalogue.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import { cursorAt } from '../runs/span-records.js';
 import type { Version } from '../runs/span.js';
+import type { Voters } from './contested-frames.js';
 import { reconstructStoredBatches, type ReconstructedBatch } from './stored-batches.js';
 
 /**
@@ -21,14 +22,14 @@ import { reconstructStoredBatches, type ReconstructedBatch } from './stored-batc
  */
 export function* reconstructBatches(
   spans: readonly ChosenSpan<Version>[],
-  catalogue: Catalogue,
+  voters: Voters,
   options: ReconstructionOptions,
   bytesOf: FileBytes,
 ): Interruptible<readonly ChosenSpan<Version>[]> {
   const missing = spans.filter(({ kind }) => kind === 'missing');
-  if (missing.length === 0 || !catalogue.files.some(({ format }) => format === 'batch'))
+  if (missing.length === 0 || !voters.outline.files.some(({ format }) => format === 'batch'))
     return spans;
-  const candidates = yield* reconstructStoredBatches(missing, catalogue, options, bytesOf);
+  const candidates = yield* reconstructStoredBatches(missing, voters, options, bytesOf);
   const rejected = new Set<ReconstructedBatch>();
   for (const [at, batch] of candidates.entries()) {
     yield 0;
@@ -56,7 +57,8 @@ export function tombstonesInCorruptBatches(
     return [];
   const intact = spans.filter(({ version }) => version.holders.length > 0 && !version.isFilled);
   const methods = { healBits: true, splice: true };
-  const batches = runToEnd(reconstructStoredBatches(intact, catalogue, methods, bytesOf));
+  const voters = { outline: catalogue, prefer: null };
+  const batches = runToEnd(reconstructStoredBatches(intact, voters, methods, bytesOf));
   return batches.flatMap((batch) => {
     const { made, first, end } = batch;
     const offsets = tombstonesOfBatch(made.frame, first, Number(end - first));

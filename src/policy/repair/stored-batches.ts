@@ -12,6 +12,8 @@ import type { Catalogue } from '../runs/catalogue.js';
 import { batchBoundaryAfter, type FrameBoundary } from '../runs/corrupt-regions.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import { isRejectedIn } from '../model/outline.js';
+import { compareWithStoredBatch } from './compare-frames.js';
+import { reconstructUncontested, type Voters } from './contested-frames.js';
 
 /** Limits per segment. Reconstructed batches are kept in memory. */
 const MAX_BATCHES = 10_000;
@@ -38,11 +40,11 @@ interface Cursor extends FrameBoundary {
  */
 export function* reconstructStoredBatches(
   missing: readonly SpanBounds[],
-  catalogue: Catalogue,
+  voters: Voters,
   options: ReconstructionOptions,
   bytesOf: FileBytes,
 ): Interruptible<ReconstructedBatch[]> {
-  const waiting = regionsWith(missing, catalogue, bytesOf);
+  const waiting = regionsWith(missing, voters.outline, bytesOf);
   const batches: ReconstructedBatch[] = [];
   let cursors: Cursor[] = [];
   let totalBytes = 0;
@@ -53,7 +55,14 @@ export function* reconstructStoredBatches(
     const offset = offsets.reduce(smaller);
     while (waiting.at(-1)?.offset === offset) cursors.push(...waiting.splice(-1));
     const group = cursors.filter((cursor) => cursor.offset === offset);
-    const results = reconstructAt(group, offset, options);
+    const { results, losers } = reconstructUncontested(
+      {
+        places: group,
+        reconstruct: (suppliers) => reconstructAt(suppliers, offset, options),
+        compare: ({ frame }, cursor) => compareWithStoredBatch(frame, cursor),
+      },
+      voters,
+    );
     for (const made of new Set(results.values())) {
       const records = readBatchHead(memorySource(made.frame), 0)?.records;
       if (records === undefined) continue;
@@ -62,7 +71,9 @@ export function* reconstructStoredBatches(
     }
     cursors = [
       ...cursors.filter((cursor) => cursor.offset !== offset),
-      ...group.flatMap((cursor) => advance(cursor, results.get(cursor)) ?? []),
+      ...group
+        .filter((cursor) => !losers.has(cursor))
+        .flatMap((cursor) => advance(cursor, results.get(cursor)) ?? []),
     ];
   }
   return batches;

@@ -183,6 +183,36 @@ test.each([
   },
 );
 
+test.each([
+  ['records', '....g', '...?f', 'local'],
+  ['records', '....g', '...?f', 'remote'],
+  ['batches', '....', '...gf', 'local'],
+] as const)(
+  'takes no %s for two copies of %s from %s, whose headers show another history (%s)',
+  (format, majority, other, access) => {
+    const site = siteWith(HOSTS);
+    const logWith = (kind: 'stored' | 'excess', pattern: string): Buffer => {
+      const frames = [...pattern].map((damage, at) => {
+        const record = recordFrames(at, at + 1, at < 3 ? 'stored' : kind);
+        const frame = Buffer.concat([
+          ...FRAME_FORMATS[format === 'records' ? 'record' : 'batch'].pack([record]),
+        ]);
+        return damage === 'g' ? frame.fill('?', frame.length - 9, frame.length - 4) : frame;
+      });
+      return logOf(frames, pattern.replace('g', '.'));
+    };
+    for (const host of ['n1', 'n2']) site.write(logPath(host, ACTIVE), logWith('stored', majority));
+    site.write(logPath('n3', ACTIVE), logWith('excess', other));
+    const targets = `${access === 'local' ? 'v' : site.remoteTargets} ${METADATA}`;
+    const { acceptsLoss, records, status } = follow(site, targets);
+    expect([acceptsLoss, records.map(({ length }) => length), status]).toEqual([
+      true,
+      [4, 4, 4],
+      0,
+    ]);
+  },
+);
+
 test('is not healthy while a preallocated backup has records after its corruption', () => {
   const site = siteWith(['n1']);
   site.write(`${LIVE}.1`, logOf(FORMATS.records, '.f....'));

@@ -57,6 +57,8 @@ const FRAMES: Record<string, (frame: Buffer) => Buffer> = {
   l: (frame) => flipBit(frame, 16, 4),
   // The payload is garbled, but the lengths survive.
   g: (frame) => Buffer.from(frame).fill('?', frame.length - 30, frame.length - 20),
+  // Another part of the payload is garbled, so the frame can be spliced with `g`.
+  e: (frame) => Buffer.from(frame).fill('?', frame.length - 60, frame.length - 50),
   // The frame is destroyed.
   '?': (frame) => Buffer.alloc(frame.length, '?'),
   // The frame is destroyed, and so is one byte after it.
@@ -108,8 +110,9 @@ export interface Segment {
  * Reads the copies of a segment that starts at offset 0, and chooses its intact records.
  *
  * @param copies separated by spaces. They are named n0, n1 and so on, and n0 wins any conflict.
+ * @param prefer the source whose corrupt frames are authoritative.
  */
-export function readPatterns(copies: string): Segment {
+export function readPatterns(copies: string, prefer: string | null = null): Segment {
   const root = tempDirectory();
   const sources = copies.split(' ').map((copy, at) => writeCopy(join(root, `n${at}`), copy));
   const paths = sources.map(({ name }) => join(root, name));
@@ -126,7 +129,7 @@ export function readPatterns(copies: string): Segment {
   const open = new OpenFiles(nodeDisk);
   onTestFinished(() => open.close());
   const bytesOf = open.of(new Map(catalogue.files.entries()));
-  const evidence = byteEvidence(catalogue, bytesOf, { seal: null, activeFrom: 0n, prefer: null });
+  const evidence = byteEvidence(catalogue, bytesOf, { seal: null, activeFrom: 0n, prefer });
 
   const end = Math.max(...sources.map((_, source) => Number(reachOf(catalogue, source, 0n))));
   const versions = runToEnd(evidence.versions(0n, BigInt(end), []));
