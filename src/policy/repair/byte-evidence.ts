@@ -1,7 +1,7 @@
 import { itemAt, sumOf } from '../../basics/lists.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { containsOffset, edgesOf } from '../common/offset-ranges.js';
-import { selectRuns, type Evidence } from '../model/evidence.js';
+import { selectRuns, type Evidence, type TailComparison } from '../model/evidence.js';
 import { endOf, runContains, ownerOf, sourceOf } from '../model/outline.js';
 import type { AssessmentRequest } from '../model/assessment-request.js';
 import { bytesWrittenAfter, type Catalogue } from '../runs/catalogue.js';
@@ -23,7 +23,7 @@ import type { Version } from '../runs/span.js';
 import { findVersions } from '../runs/versions.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';
-import { readU32 } from '../../format/frame/frame-header.js';
+import { offsetAt, readU32, startsWithMagic } from '../../format/frame/frame-header.js';
 import { healFrame } from '../../format/healing/heal-bits.js';
 import { spliceFrame } from '../../format/healing/splice.js';
 import { readBytes } from '../../format/scan/byte-source.js';
@@ -31,8 +31,8 @@ import type { ChosenSpan } from '../model/choice.js';
 import { LostRecordLocator, type LostRecordLocation } from './lost-record-locator.js';
 import type { ReconstructedRecord, ReconstructionOptions } from '../model/reconstructed-record.js';
 import { compareWithFrame } from './compare-frames.js';
-import { reconstructUncontested, type Voters } from './contested-frames.js';
-import { tailComparisons } from './compare-tails.js';
+import { reconstructUncontested, type Contest, type Voters } from './contested-frames.js';
+import { compareFramesBefore, tailComparisons } from './compare-tails.js';
 import { checkManifests } from './check-manifests.js';
 import { disprovenRuns } from '../membership/placement.js';
 
@@ -194,17 +194,12 @@ function* reconstructMissing(
     }
     let offset = span.first;
     let candidates = places.of(offset, span.end, result, from(spans, at + 1));
+    const followsOtherRecords = historyCheck(span.first, result, voters.outline, bytesOf);
     for (; offset < span.end && allowance > 0; offset++, allowance--) {
       yield 0;
-      const { results, losers } = reconstructUncontested(
-        {
-          places: candidates,
-          reconstruct: (suppliers) => reconstructRecord(suppliers, reconstruction, bytesOf),
-          compare: ({ frame }, place) =>
-            compareWithFrame(frame, { ...place, source: bytesOf(place.file) }),
-        },
-        voters,
-      );
+      candidates = candidates.filter((place) => !followsOtherRecords(place));
+      const contest = contestOf(candidates, reconstruction, bytesOf);
+      const { results, losers } = reconstructUncontested(contest, voters);
       const [record] = results.values();
       if (!record) break;
       const bytes = record.frame.length;
@@ -228,6 +223,40 @@ function nextLocation(place: LostRecordLocation, bytes: number): LostRecordLocat
   const { position, offset, records } = place;
   const next = { position: position + bytes, offset: offset + 1n };
   return { ...place, ...next, records: records === null ? null : records - 1 };
+}
+
+/** Returns a test of whether the corrupt frames before `first`, in the file of a place, are those of another history. */
+function historyCheck(
+  first: bigint,
+  spans: readonly ChosenSpan<Version>[],
+  catalogue: Catalogue,
+  bytesOf: FileBytes,
+): (place: LostRecordLocation) => boolean {
+  const histories = new Map<number, TailComparison>();
+  return ({ file, position, offset }) => {
+    // The comparison reads a whole corrupt region. A place without any trace of a header cannot mislead a repair.
+    const source = bytesOf(file);
+    if (position + MIN_FRAME_BYTES > source.size) return false;
+    const hasMagic = startsWithMagic(readBytes(source, position, FRAME_HEADER_BYTES));
+    if (!hasMagic && offsetAt(source, position) !== offset) return false;
+
+    if (!histories.has(file))
+      histories.set(file, compareFramesBefore(first, file, catalogue, spans, bytesOf));
+    return histories.get(file) === 'differs';
+  };
+}
+
+function contestOf(
+  places: readonly LostRecordLocation[],
+  methods: ReconstructionOptions,
+  bytesOf: FileBytes,
+): Contest<LostRecordLocation> {
+  return {
+    places,
+    reconstruct: (suppliers) => reconstructRecord(suppliers, methods, bytesOf),
+    compare: ({ frame }, place) =>
+      compareWithFrame(frame, { ...place, source: bytesOf(place.file) }),
+  };
 }
 
 /** Maps each place that the record was made from to the record. */

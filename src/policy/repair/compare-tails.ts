@@ -3,6 +3,7 @@
  * assess/uncovered-tails.ts has the overview.
  */
 import { larger } from '../../basics/bigints.js';
+import { itemAt } from '../../basics/lists.js';
 import { offsetAt } from '../../format/frame/frame-header.js';
 import { followBatches } from '../../format/healing/corrupt-batches.js';
 import type { ChosenSpan } from '../model/choice.js';
@@ -55,34 +56,58 @@ function accountsFor(
 
 /** Compares the chosen records with the frames in their place in a source's tail. Only the last record can agree. */
 function compareTail(
-  { files, runs }: Catalogue,
+  catalogue: Catalogue,
   source: number,
   spans: Spans,
   bytesOf: FileBytes,
 ): TailComparison {
+  const { files } = catalogue;
   const lastFile = filesOf(files, source).at(-1);
   const lastSpan = spans.at(-1);
   if (!lastFile || lastSpan?.kind !== 'known') return 'unknown';
   // A reconstructed record may come from this very tail.
   if (lastSpan.version.isFilled || lastSpan.version.holders.length === 0) return 'unknown';
-  const endOffset = lastSpan.end;
 
-  const lastRun = runs.findLast((run) => files[run.file] === lastFile);
-  const fileBytes = bytesOf(files.indexOf(lastFile));
-  const boundary =
-    lastFile.format === 'batch' ? batchBoundaryAfter(lastRun, lastFile, fileBytes) : null;
-  if (boundary) return compareBatches(boundary, endOffset, spans, bytesOf);
+  return compareFramesBefore(lastSpan.end, files.indexOf(lastFile), catalogue, spans, bytesOf);
+}
 
-  const position = lastRun ? lastRun.position + lastRun.bytes : 0;
-  const offset = lastRun ? endOf(lastRun) : lastFile.baseOffset;
-  return compareRecords({ source: fileBytes, position, offset }, endOffset, spans, bytesOf);
+/**
+ * Compares the corrupt frames of a file that directly precede `endOffset` with the chosen records. If they differ, the
+ * frame at `endOffset` continues another history. Returns `unknown` if the record before it is intact.
+ */
+export function compareFramesBefore(
+  endOffset: bigint,
+  file: number,
+  catalogue: Catalogue,
+  spans: Spans,
+  bytesOf: FileBytes,
+): TailComparison {
+  const { files, runs } = catalogue;
+  const outline = itemAt(files, file);
+  const run = runs.findLast((one) => one.file === file && one.firstOffset < endOffset);
+  const offset = run ? endOf(run) : outline.baseOffset;
+  if (offset === null || offset > endOffset) return 'unknown';
+
+  const source = bytesOf(file);
+  const boundary = outline.format === 'batch' ? batchBoundaryAfter(run, outline, source) : null;
+  const position = run ? run.position + run.bytes : 0;
+  const result = boundary
+    ? compareBatches(boundary, endOffset, spans, bytesOf)
+    : compareRecords({ source, position, offset }, endOffset, spans, bytesOf);
+  if (run || result !== 'unknown') return result;
+
+  // The corruption can begin in the preceding file.
+  const previous = filesOf(files, outline.source).findLast(({ baseOffset }) => baseOffset < offset);
+  if (!previous) return 'unknown';
+  const earlier = compareFramesBefore(offset, files.indexOf(previous), catalogue, spans, bytesOf);
+  return afterNextFrame(earlier, result);
 }
 
 /**
  * Adds the comparison of one more frame. A difference stands until a later frame agrees. An agreement says nothing about
  * the next frame, at which the history may diverge.
  */
-function afterNextFrame(earlier: TailComparison, next: TailComparison): TailComparison {
+export function afterNextFrame(earlier: TailComparison, next: TailComparison): TailComparison {
   return next === 'unknown' && earlier === 'differs' ? 'differs' : next;
 }
 

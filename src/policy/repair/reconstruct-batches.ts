@@ -29,7 +29,7 @@ export function* reconstructBatches(
   const missing = spans.filter(({ kind }) => kind === 'missing');
   if (missing.length === 0 || !voters.outline.files.some(({ format }) => format === 'batch'))
     return spans;
-  const candidates = yield* reconstructStoredBatches(missing, voters, options, bytesOf);
+  const candidates = yield* reconstructStoredBatches(missing, spans, voters, options, bytesOf);
   const rejected = new Set<ReconstructedBatch>();
   for (const [at, batch] of candidates.entries()) {
     yield 0;
@@ -58,7 +58,7 @@ export function tombstonesInCorruptBatches(
   const intact = spans.filter(({ version }) => version.holders.length > 0 && !version.isFilled);
   const methods = { healBits: true, splice: true };
   const voters = { outline: catalogue, prefer: null };
-  const batches = runToEnd(reconstructStoredBatches(intact, voters, methods, bytesOf));
+  const batches = runToEnd(reconstructStoredBatches(intact, [], voters, methods, bytesOf));
   return batches.flatMap((batch) => {
     const { made, first, end } = batch;
     const offsets = tombstonesOfBatch(made.frame, first, Number(end - first));

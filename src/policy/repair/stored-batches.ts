@@ -6,13 +6,17 @@ import { plausibleHead } from '../../format/healing/corrupt-batches.js';
 import { healBatch, healBatchOffset } from '../../format/healing/heal-batch.js';
 import { spliceBatches } from '../../format/healing/splice-batch.js';
 import { memorySource } from '../../format/scan/byte-source.js';
-import type { SpanBounds } from '../model/choice.js';
+import type { ChosenSpan, SpanBounds } from '../model/choice.js';
 import type { ReconstructedRecord, ReconstructionOptions } from '../model/reconstructed-record.js';
 import type { Catalogue } from '../runs/catalogue.js';
 import { batchBoundaryAfter, type FrameBoundary } from '../runs/corrupt-regions.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import { isRejectedIn } from '../model/outline.js';
-import { compareWithStoredBatch } from './compare-frames.js';
+import type { TailComparison } from '../model/evidence.js';
+import { chosenFramesFrom } from '../runs/span-records.js';
+import type { Version } from '../runs/span.js';
+import { compareWithBatch, compareWithStoredBatch } from './compare-frames.js';
+import { afterNextFrame, compareFramesBefore } from './compare-tails.js';
 import { reconstructUncontested, type Voters } from './contested-frames.js';
 
 /** Limits per segment. Reconstructed batches are kept in memory. */
@@ -30,21 +34,26 @@ interface Cursor extends FrameBoundary {
   readonly limit: bigint;
   /** The preceding batch, if it was reconstructed. */
   readonly previous?: ReconstructedRecord | undefined;
+  /** How the corrupt batches so far compare with the chosen records. */
+  readonly history: TailComparison;
 }
 
 /**
  * Heals or splices the stored batches that may contain missing records. Advances through all files
  * in offset order, so that the copies of one batch are examined together.
  *
+ * @param spans the chosen records. A batch that follows one of another history is not used.
  * @returns the batches, ascending by first offset. They can overlap.
  */
 export function* reconstructStoredBatches(
   missing: readonly SpanBounds[],
+  spans: readonly ChosenSpan<Version>[],
   voters: Voters,
   options: ReconstructionOptions,
   bytesOf: FileBytes,
 ): Interruptible<ReconstructedBatch[]> {
-  const waiting = regionsWith(missing, voters.outline, bytesOf);
+  const waiting = regionsWith(missing, spans, voters.outline, bytesOf);
+  const framesFrom = (first: bigint) => chosenFramesFrom(first, spans, bytesOf);
   const batches: ReconstructedBatch[] = [];
   let cursors: Cursor[] = [];
   let totalBytes = 0;
@@ -54,10 +63,15 @@ export function* reconstructStoredBatches(
     yield 0;
     const offset = offsets.reduce(smaller);
     while (waiting.at(-1)?.offset === offset) cursors.push(...waiting.splice(-1));
-    const group = cursors.filter((cursor) => cursor.offset === offset);
+    const group = cursors
+      .filter((cursor) => cursor.offset === offset)
+      .map((cursor) => ({
+        ...cursor,
+        history: afterNextFrame(cursor.history, compareWithBatch(framesFrom, cursor)),
+      }));
     const { results, losers } = reconstructUncontested(
       {
-        places: group,
+        places: group.filter(({ history }) => history !== 'differs'),
         reconstruct: (suppliers) => reconstructAt(suppliers, offset, options),
         compare: ({ frame }, cursor) => compareWithStoredBatch(frame, cursor),
       },
@@ -82,9 +96,11 @@ export function* reconstructStoredBatches(
 /** The starts of the corrupt regions that overlap a missing span, descending by offset. */
 function regionsWith(
   missing: readonly SpanBounds[],
-  { files, runs, sources }: Catalogue,
+  spans: readonly ChosenSpan<Version>[],
+  catalogue: Catalogue,
   bytesOf: FileBytes,
 ): Cursor[] {
+  const { files, runs, sources } = catalogue;
   const runsByFile = Map.groupBy(runs, ({ file }) => file);
   const regions = files.flatMap((outline, file) => {
     if (outline.format === 'record') return [];
@@ -98,7 +114,11 @@ function regionsWith(
         ({ first, end }) =>
           (next === undefined || first < next) && !isRejectedIn(owner, first, end),
       );
-      return last && start.offset < last.end ? { ...start, file, limit: last.end } : [];
+      if (!last || start.offset >= last.end) return [];
+      const history = run
+        ? 'unknown'
+        : compareFramesBefore(start.offset, file, catalogue, spans, bytesOf);
+      return { ...start, file, limit: last.end, history };
     });
   });
   return regions.sort((a, b) => compareBigints(b.offset, a.offset));

@@ -35,6 +35,14 @@ describe.each(['records', 'batches'])('among corrupt %s', (encoding) => {
     ['only a donor has another checksum', '..f donor:../g donor:../g', 'aaa'],
     ['the only replica contradicts two donors', '..g donor:../f donor:../f', 'aa'],
     ['a donor has the checksum of the replica', '..g donor:..f', 'aaa'],
+    ['it follows a garbled record with the chosen checksum', '..?. .gf', 'aaaa'],
+    ['it follows a garbled record with another checksum', '..?. ./gf', 'aa'],
+    ['it follows another record that can be corrected', '..?. ./ff', 'aa'],
+    ['its copy has since agreed with the chosen records', '...?. ./g/gf', 'aaaaa'],
+    ['it follows another record in the preceding file', '.. ./g|f', 'aa'],
+    ['it follows the chosen record in the preceding file', '.. .g|f', 'aaa'],
+    ['only a copy that has diverged earlier contradicts it', '..f. ./gg', 'aaaa'],
+    ['a copy that has diverged earlier also has a flipped one', '..f. ./gf', 'aaaa'],
     ['two donors contradict each other', '.. donor:..g donor:../f', 'aa'],
   ])('decides on a flipped record if %s: %s', (_, copies, expected) => {
     expect(historyAfterRepair(encoded(copies))).toBe(expected);
