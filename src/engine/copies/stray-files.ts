@@ -14,7 +14,7 @@ import {
 import { findFrames, type FoundFrame } from '../../format/scan/find-frames.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import type { StrayFile } from '../../policy/model/stray-file.js';
-import { framesFrom } from '../../policy/runs/corrupt-regions.js';
+import { framesFrom, isHealable } from '../../policy/runs/corrupt-regions.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 
 /** The temporary files of the server and of `malachi`. */
@@ -72,7 +72,8 @@ function hasNoOtherRecords(
 }
 
 /**
- * Whether the log was truncated inside a corrupt record of the file, or before several. A repair may reconstruct them.
+ * Whether the log was truncated inside a corrupt record of the file, before several, or before one with a flipped bit.
+ * A repair may reconstruct them.
  * Example: after `cp 0.log 0.log.bak`, the operator truncates 0.log at the position that the node has logged.
  */
 function lacksCorruptRecords(log: ByteSource, stray: ByteSource): boolean {
@@ -84,7 +85,9 @@ function lacksCorruptRecords(log: ByteSource, stray: ByteSource): boolean {
     [position, offset] = [frame.position + frame.bytes, frame.offset + BigInt(records)];
   }
   if (position >= stray.size) return false;
-  const frames = framesFrom({ source: stray, position, offset });
+  const boundary = { source: stray, position, offset };
+  if (isHealable(boundary)) return true;
+  const frames = framesFrom(boundary);
   const lacksFrames =
     kept < writtenEnd(prefixSource(stray, Math.min(frames.position, stray.size)), 0);
   return lacksFrames && frames.end - offset > (kept > position ? 0n : 1n);

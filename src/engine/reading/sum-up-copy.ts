@@ -1,9 +1,11 @@
 import { basename } from 'node:path';
 import { itemAt, sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
+import { withFile } from '../../disk/file-source.js';
 import { Md5 } from '../../format/digest/md5.js';
 import { FORMATS } from '../../format/frame-format.js';
 import { isDamage } from '../../format/scan/tail.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import {
   isCorrupt,
   type ComparedFile,
@@ -19,6 +21,7 @@ import {
 } from '../../policy/common/offset-ranges.js';
 import { rangeOfRun, unfinishedWriteIn } from '../../policy/model/outline.js';
 import type { Run } from '../../policy/runs/catalogue.js';
+import { isHealable } from '../../policy/runs/corrupt-regions.js';
 import { NOT_SEARCHED, extentOf, gapsOf, type FileExtent } from '../../policy/findings/logs.js';
 import { isMissingLog, unfinishedIn, type CopyFiles } from '../copies/copy-files.js';
 import { readSettled } from '../copies/settled-marker.js';
@@ -110,11 +113,20 @@ function corruptSavedCopy(
   const lacksRecords =
     cut === null ||
     cut > last.scanned.validBytes ||
-    mayHaveSeveralRecords(nextOffsetOf(last), tail?.frames);
+    mayHaveSeveralRecords(nextOffsetOf(last), tail?.frames) ||
+    hasHealableTail(disk, last);
   return {
     ...(tail && { tail }),
     ...(lacksRecords && startsWithLiveCopy(disk, listing) && { extendsLive: true }),
   };
+}
+
+/** A repair restores such a record, so a live copy that lacks it is not the result of an accepted loss. */
+function hasHealableTail(disk: Disk, reading: ReadFile): boolean {
+  const start = { position: reading.scanned.validBytes, offset: nextOffsetOf(reading) };
+  return withFile(disk, reading.file.path, (file) =>
+    isHealable({ source: new TolerantSource(file), ...start }),
+  );
 }
 
 function readTail(disk: Disk, copy: ReadCopy): CopyReading['tail'] {

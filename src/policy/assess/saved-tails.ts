@@ -58,7 +58,6 @@ export function tailMayAddRecords(saved: SavedCopy, segment: LiveSegment): boole
   if (mayBeExpiredTail(hasIntactRecord, target.earlier, unknownEnds)) return false;
 
   // A follower may rejoin a serving primary despite one corrupt record, as it could under the segment's own name.
-  // After the refill, its live copy ends exactly before that record, which a later diagnosis does not report either.
   const mayRejoin =
     segment.isPrimaryServing &&
     !isOnPrimary &&
@@ -70,7 +69,7 @@ export function tailMayAddRecords(saved: SavedCopy, segment: LiveSegment): boole
 
 /**
  * The corrupt tail of a saved copy, if the live copy beside it is missing, or lacks some of its records.
- * Returns `null` if the live copy was truncated exactly before a single corrupt last record.
+ * Returns `null` if the live copy was truncated exactly before a single last record that cannot be reconstructed.
  */
 export function removedTailOf({ tail, differsFromLive, extendsLive }: SavedCopy): LogTail | null {
   if (!differsFromLive && !extendsLive) return null;
@@ -124,7 +123,7 @@ function isAccountedFor(
 
 /**
  * Whether a corrupt tail that begins at `offset` may be more than one record. A live copy that ends exactly before
- * a single record may be the result of a repair, in which that loss was accepted.
+ * a single destroyed record may be the result of a repair, in which that loss was accepted.
  *
  * @param frames absent if nothing was written after the intact records.
  */

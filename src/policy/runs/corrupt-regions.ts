@@ -10,6 +10,8 @@ import { isUnfinished, mayBeRecord } from '../../format/frame/rotted-record.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import type { CorruptTail, TailFrames } from '../model/evidence.js';
 import { followBatches } from '../../format/healing/corrupt-batches.js';
+import { healBatch } from '../../format/healing/heal-batch.js';
+import { healFrame } from '../../format/healing/heal-bits.js';
 import { prefixSource, type ByteSource } from '../../format/scan/byte-source.js';
 import { endOf, type FileOutline } from '../model/outline.js';
 import type { Run } from './catalogue.js';
@@ -78,6 +80,12 @@ export function measureTail(
 export function framesFrom(start: FrameBoundary): TailFrames {
   if (formatOf(start.source).name === 'batch') return followCorruptBatches(start, []).frames;
   return followCorruptRecords(start);
+}
+
+/** Whether a repair can correct one flipped bit in the frame at a boundary of a stored file in either format. */
+export function isHealable({ source, position, offset }: FrameBoundary): boolean {
+  if (formatOf(source).name === 'batch') return Boolean(healBatch(source, position, offset)?.flip);
+  return healFrame(source, { position, end: source.size, offset, records: null }).kind === 'healed';
 }
 
 interface CorruptBatches {

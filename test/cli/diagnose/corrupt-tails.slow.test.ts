@@ -358,6 +358,28 @@ describe.each(Object.entries(FORMATS))(
   },
 );
 
+describe.each([
+  ['a saved file', `${LIVE}.bak`],
+  ['a saved copy', savedOn('n1')],
+])('the only corrupt record of %s that was truncated before it', (_, backup) => {
+  const SINGLE_RECORDS = {
+    records: FORMATS.records,
+    batches: FORMATS.records.map((_, at) => orderBatch(at, at + 1, { codec: 'none' })),
+  };
+
+  test.each([
+    ['records', '....f', 5],
+    ['batches', '....f', 5],
+    ['records', '....g', 4],
+  ] as const)('is restored only if one bit has flipped: %s %s', (format, pattern, count) => {
+    const site = siteWith(['n1']);
+    site.write(backup, logOf(SINGLE_RECORDS[format], pattern));
+    site.write(LIVE, logOf(SINGLE_RECORDS[format], '....'));
+    const { records, acceptsLoss, status } = follow(site, `v ${METADATA}`);
+    expect([records[0]?.length, acceptsLoss, status]).toEqual([count, false, 0]);
+  });
+});
+
 test('the offer to restore a backup also reconstructs its tail', () => {
   const site = siteWith(['n1']);
   site.write(LIVE, logOf(FORMATS.records, '..'));

@@ -6,6 +6,7 @@ import { memorySource } from '../../../src/format/scan/byte-source.js';
 import {
   batchBoundaryAfter,
   framesFrom,
+  isHealable,
   measureTail,
 } from '../../../src/policy/runs/corrupt-regions.js';
 import { frameAt, recordAt } from '../../helpers/clusters/log-files.js';
@@ -153,4 +154,20 @@ test.each([
 test('a batch file without a run or a base offset has no boundary', () => {
   const { file, bytes } = readFile('pairs:ff');
   expect(batchBoundaryAfter(undefined, { ...file, baseOffset: null }, bytes)).toBeNull();
+});
+
+describe.each(['records', 'batches', 'compressed'] as const)('in a file of %s', (encoding) => {
+  test.each([
+    ['one flipped bit', '..f_', true],
+    ['one flipped bit, at the end of the file', '..f', true],
+    ['a garbled payload', '..g_', false],
+    ['a torn write', '..t_', false],
+    ['an intact frame', '..._', false],
+    ['blank space', '.._', false],
+    ['the end of the file', '..', false],
+  ])('a repair can correct %s: %s', (_, pattern, expected) => {
+    const source = memorySource(bytesOf(pattern, encoding));
+    const position = bytesOf('..', encoding).length;
+    expect(isHealable({ source, position, offset: 2n })).toBe(expected);
+  });
 });
