@@ -60,12 +60,12 @@ function withInnerCopy(disk: Disk, copy: CopyFiles, segment: string): CopyFiles[
 /**
  * Compares a saved copy with the live copy beside it. Returns `null` for any other directory.
  *
- * `differs` concerns its own log files, whose offsets are later compared with those of every replica.
+ * The offsets of its own log files are later compared with those of every replica.
  */
 export function compareWithLiveCopy(
   disk: Disk,
   copy: CopyFiles,
-): { readonly differs: boolean; readonly otherFiles: StrayFile[] } | null {
+): { readonly ownLogs: StrayFile[]; readonly otherFiles: StrayFile[] } | null {
   const segment = originalSegmentOf(basename(copy.path));
   if (segment === null) return null;
   const check = (paths: readonly string[]) =>
@@ -75,7 +75,7 @@ export function compareWithLiveCopy(
     ...one.strayPaths,
   ]);
   return {
-    differs: check(logPaths(copy)).some(({ mayHaveRecords }) => mayHaveRecords),
+    ownLogs: check(logPaths(copy)),
     otherFiles: check(others),
   };
 }
@@ -99,7 +99,8 @@ export function cutOfLiveCopy(disk: Disk, copy: CopyFiles): number | null {
   return log ? orProblem(copy.path, [], () => inBoth(disk, copy, log.path, cutOf)) : null;
 }
 
-function liveDirectoryOf({ path }: CopyFiles): string {
+/** The live copy beside a saved copy. Any other copy is its own. */
+export function liveDirectoryOf({ path }: CopyFiles): string {
   return join(dirname(path), originalSegmentOf(basename(path)) ?? basename(path));
 }
 

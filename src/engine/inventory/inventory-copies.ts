@@ -59,6 +59,7 @@ export interface InventoriedCopy extends Measured {
   readonly nestedLogs?: readonly string[];
   readonly differsFromLive?: true;
   readonly extendsLive?: true;
+  readonly replacedOffsets?: readonly OffsetRange[];
   readonly log: InventoriedLog;
   readonly errors: readonly Problem[];
 }
@@ -138,6 +139,7 @@ export function* inventoryCopiesSteps(
         ...(reading.nestedLogs && { nestedLogs: reading.nestedLogs }),
         ...(reading.differsFromLive && { differsFromLive: true }),
         ...(reading.extendsLive && { extendsLive: true }),
+        ...(reading.replacedOffsets && { replacedOffsets: reading.replacedOffsets }),
         log,
         errors: reading.problems,
       });

@@ -108,6 +108,9 @@ function readInventoryEntry(
       ...(copy.has('nested_logs') && { nestedLogs: readPaths(copy.field('nested_logs')) }),
       ...(copy.has('differs_from_live') && { differsFromLive: true }),
       ...(copy.has('extends_live') && { extendsLive: true }),
+      ...(copy.has('replaced_offsets') && {
+        replacedOffsets: readOffsetRanges(copy.field('replaced_offsets')),
+      }),
       ...(copy.has('unfinished') && { unfinished: copy.field('unfinished').text('a command') }),
     },
     digests: {

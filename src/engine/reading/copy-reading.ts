@@ -1,4 +1,5 @@
 import type { SettledClaim } from '../../format/layout/markers.js';
+import type { OffsetRange } from '../../policy/common/offset-ranges.js';
 import type { LogTail } from '../../policy/model/evidence.js';
 import { unmeasured, type CopyHolding } from '../../policy/model/copy-holding.js';
 import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
@@ -18,6 +19,8 @@ export interface CopyReading extends SettledClaim {
   readonly nestedLogs?: readonly string[];
   /** Only for a saved copy. See `compareWithLiveCopy`. */
   readonly differsFromLive?: true;
+  /** For a saved copy, or the stray files of a live copy. See `findReplacedOffsets`. Absent if there are none. */
+  readonly replacedOffsets?: readonly OffsetRange[];
   /** Only for a corrupt saved copy: the live copy beside it is a prefix that lacks records. */
   readonly extendsLive?: true;
   /** A local reading has it only for a corrupt saved copy. */

@@ -149,7 +149,7 @@ function listCopies(
 }
 
 /** Returns the copy's runs of intact records. */
-export function runsOf({ files }: ReadCopy): Run[] {
+export function runsOf({ files }: Pick<ReadCopy, 'files'>): Run[] {
   return files.flatMap(({ runs }) => runs);
 }
 
@@ -189,14 +189,14 @@ export function flawsOf(
 }
 
 /** Returns the runs that count as the records of a backup. See `runsToList`. */
-export function backupRunsOf(copy: ReadCopy, openFiles: OpenFiles): Run[] {
+export function backupRunsOf(copy: Pick<ReadCopy, 'files'>, openFiles: OpenFiles): Run[] {
   const { files, allRuns, disproven } = placeRuns(copy, openFiles);
   const listed = new Set(runsToList(files, allRuns, disproven));
   return runsOf(copy).filter((_, at) => listed.has(itemAt(allRuns, at)));
 }
 
 /** Judges the runs of a copy on its own. `allRuns` is parallel to `runsOf(copy)`, but numbers the files from 0. */
-function placeRuns(copy: ReadCopy, openFiles: OpenFiles) {
+function placeRuns(copy: Pick<ReadCopy, 'files'>, openFiles: OpenFiles) {
   const files = copy.files.map(({ file }) => ({ ...file, source: 0 }));
   const allRuns = copy.files.flatMap(({ runs }, file) => runs.map((run) => ({ ...run, file })));
   const bytesOf = (file: number) => sourceOf(itemAt(copy.files, file), openFiles);

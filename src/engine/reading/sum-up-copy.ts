@@ -31,10 +31,16 @@ import type { FileDigests } from './digester.js';
 import { OpenFiles } from './open-files.js';
 import { flawsOf, type ReadCopy } from './read-copies.js';
 import type { ReadFile } from './read-in-lockstep.js';
+import { findReplacedOffsets } from './replaced-offsets.js';
 import { isBadSector } from '../runtime/bad-sectors.js';
 import { findNestedLogs } from '../copies/unread-logs.js';
 import { checkStrayFiles } from '../copies/stray-files.js';
-import { compareWithLiveCopy, cutOfLiveCopy, startsWithLiveCopy } from '../copies/saved-copies.js';
+import {
+  compareWithLiveCopy,
+  cutOfLiveCopy,
+  liveDirectoryOf,
+  startsWithLiveCopy,
+} from '../copies/saved-copies.js';
 
 /**
  * Summarises a copy in the form that inventories use. The copy must have been read with digests.
@@ -76,26 +82,43 @@ export function sumUpCopy(disk: Disk, copy: ReadCopy, substitute?: string): Copy
     ...(isUnfinished && { unfinishedWrite: true as const }),
     ...(behindDamage.length > 0 && { behindDamage }),
   };
-  const saved = compareWithLiveCopy(disk, listing);
+  const backups = compareBackups(disk, listing);
   const corruption =
-    saved && isCorrupt(holding)
-      ? orProblem(path, problems, () => corruptSavedCopy(disk, copy, listing, saved.differs))
+    backups.isSavedCopy && isCorrupt(holding)
+      ? orProblem(path, problems, () => corruptSavedCopy(disk, copy, listing, backups.differs))
       : {};
   if (!corruption) return unreadable(problems);
-  const strayFiles = saved?.otherFiles ?? checkStrayFiles(disk, listing.strayPaths);
+  const { strayFiles, replacedOffsets } = backups;
   const nestedLogs = listing.hasFolders ? findNestedLogs(disk, path) : [];
   return {
     holding,
     ...(nestedLogs.length > 0 && { nestedLogs }),
     ...(strayFiles.length > 0 && { strayFiles }),
     ...(listing.hasOtherContents && { hasOtherContents: true as const }),
-    ...(saved?.differs && { differsFromLive: true as const }),
+    ...(backups.differs && { differsFromLive: true as const }),
+    ...(replacedOffsets.length > 0 && { replacedOffsets }),
     ...corruption,
     problems: [...listing.problems, ...errors],
     scanned: readings.map(({ scanned }) => scanned),
     ...claim,
     ...(damaged.length > 0 && { damaged }),
     ...unfinishedIn(listing),
+  };
+}
+
+/** Compares a saved copy, or the stray files of a live copy, with the live log files. */
+function compareBackups(disk: Disk, listing: CopyFiles) {
+  const saved = compareWithLiveCopy(disk, listing);
+  const ownLogs = saved?.ownLogs ?? [];
+  const strayFiles = saved?.otherFiles ?? checkStrayFiles(disk, listing.strayPaths);
+  const differing = [...ownLogs, ...strayFiles].flatMap(({ path, mayHaveRecords }) =>
+    mayHaveRecords ? path : [],
+  );
+  return {
+    isSavedCopy: saved !== null,
+    differs: ownLogs.some(({ mayHaveRecords }) => mayHaveRecords),
+    strayFiles,
+    replacedOffsets: findReplacedOffsets(disk, differing, liveDirectoryOf(listing)),
   };
 }
 

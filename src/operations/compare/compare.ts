@@ -55,7 +55,7 @@ import { differingSegments } from '../../policy/metadata/hidden-findings.js';
 import { hiddenFindingProblems } from '../../engine/cluster/cluster-files.js';
 import { strayFileProblems } from '../../engine/copies/stray-files.js';
 import type { LocatedStrayFile } from '../../policy/model/stray-file.js';
-import { strayFilesOf } from '../../policy/assess/stray-files.js';
+import { isComplete, offsetsToCompare, strayFilesOf } from '../../policy/assess/stray-files.js';
 import { expiredAmong, withoutExpired, type ExpiryFindings } from '../../policy/metadata/expiry.js';
 import { excerptEntry } from './excerpt-entry.js';
 import type { SavedReplica } from '../../policy/assess/saved-replicas.js';
@@ -218,8 +218,11 @@ export async function* examineStream(
     if (options.withExcerpt && entry && !isSound(segment))
       unsoundEntries.push(excerptEntry(disk, entry, copies, result.readings));
     tally.add(segment);
-    saved.addSegment(segment, repairPreview, input, result.readings);
-    strayFiles.push(...strayFilesOf(segment, readings, repairPreview));
+    const offsets = isComplete(segment, repairPreview)
+      ? offsetsToCompare(name, target, repairPreview, snapshot)
+      : null;
+    saved.addSegment(input, result.readings, offsets);
+    strayFiles.push(...strayFilesOf(name, readings, offsets));
     yield { segment, readings, copies, repairPreview, problems };
   }
   errors.push(...strayFileProblems(strayFiles));

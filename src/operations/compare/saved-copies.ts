@@ -1,9 +1,8 @@
 /* Reports the files of a directory such as `orders-r0-s0.bak` as stray files of `orders-r0-s0`. */
 import { basename, dirname, join } from 'node:path';
-import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
+import type { OffsetRange } from '../../policy/common/offset-ranges.js';
 import { isCorrupt, type CopyHolding } from '../../policy/model/copy-holding.js';
 import type { LocatedStrayFile } from '../../policy/model/stray-file.js';
-import type { RepairPreview } from '../../policy/assess/repair-preview.js';
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
 import type { ListOptions } from './compared-nodes.js';
 import { itemAt } from '../../basics/lists.js';
@@ -18,9 +17,10 @@ import {
   rangeKey,
 } from '../../format/layout/names.js';
 import {
+  hasReplacedRecords,
   mayAddRecords,
-  isComplete,
   startsLikeAnother,
+  type ComparedSavedCopy,
   type SavedCopy,
 } from '../../policy/assess/stray-files.js';
 import { removedTailOf, tailMayAddRecords } from '../../policy/assess/saved-tails.js';
@@ -41,12 +41,18 @@ interface Original {
   readonly range: readonly ListedSegment[];
 }
 
+interface CompleteSegment extends Pick<CopiesOfSegment, 'target' | 'replicas'> {
+  /** See `offsetsToCompare`. */
+  readonly offsets: readonly OffsetRange[];
+}
+
 /** Relies on the order of a comparison: every segment is read before any saved copy. */
 export class SavedCopies {
   /** Maps the name of each saved copy to its original segment. */
   readonly #originals = new Map<string, Original>();
   /** The original segments. A complete sealed segment is removed, and one that was not read is `null`. */
   readonly #incomplete = new Map<string, CopiesOfSegment | null>();
+  readonly #complete = new Map<string, CompleteSegment>();
   readonly #disk: Disk;
   readonly #running: readonly string[];
   /** By segment, the nodes whose live copy does not show where the segment ended. */
@@ -88,19 +94,20 @@ export class SavedCopies {
     return segments ? { ...options, segments: [...segments, ...this.#originals.keys()] } : options;
   }
 
+  /** @param offsets the result of `offsetsToCompare` for a complete segment; otherwise `null`. */
   addSegment(
-    compared: ComparedSegment,
-    preview: RepairPreview,
-    input: CopiesToCompare,
+    { segment, copies, target }: CopiesToCompare,
     readings: readonly CopyReading[],
+    offsets: readonly OffsetRange[] | null,
   ): void {
-    const { segment, copies, target } = input;
     if (!this.#incomplete.has(segment)) return;
     const replicas = copies.flatMap((copy, at) =>
       copy.isStray ? [] : this.#probed(segment, copy, itemAt(readings, at)),
     );
-    if (isComplete(compared, preview)) this.#incomplete.delete(segment);
-    else this.#incomplete.set(segment, { target, replicas, saved: [] });
+    if (offsets) {
+      this.#incomplete.delete(segment);
+      this.#complete.set(segment, { target, replicas, offsets });
+    } else this.#incomplete.set(segment, { target, replicas, saved: [] });
   }
 
   /** The saved copies that should get their names back. */
@@ -130,10 +137,10 @@ export class SavedCopies {
     return probed.flatMap((saved) => {
       const { node, directory, holding, strayFiles = [] } = saved;
       const target = live?.target ?? { seal: null };
-      const mayHaveRecords =
-        isIncomplete &&
-        (mayAddRecords(saved, replicas) ||
-          tailMayAddRecords(saved, { replicas, target, unknownEndCount, isPrimaryServing }));
+      const mayHaveRecords = isIncomplete
+        ? mayAddRecords(saved, replicas) ||
+          tailMayAddRecords(saved, { replicas, target, unknownEndCount, isPrimaryServing })
+        : this.#hasReplacedRecords(segment, saved);
       const hasNestedCopy = strayFiles.some(({ path }) => basename(dirname(path)) === segment);
       if (mayHaveRecords) live?.saved.push({ ...saved, hasNestedCopy });
       const logs = holding.files
@@ -143,10 +150,18 @@ export class SavedCopies {
           mayHaveRecords,
         }));
       const others = strayFiles.map((file) =>
-        isIncomplete ? file : { ...file, mayHaveRecords: false },
+        isIncomplete || mayHaveRecords ? file : { ...file, mayHaveRecords: false },
       );
       return [...logs, ...others].map((file) => ({ node, segment, ...file }));
     });
+  }
+
+  #hasReplacedRecords(segment: string, saved: ComparedSavedCopy): boolean {
+    const complete = this.#complete.get(segment);
+    if (!complete || !saved.replacedOffsets) return false;
+    const { target, replicas, offsets } = complete;
+    const [firstTimestamp = null] = replicas.flatMap(({ probe }) => probe.firstTimestamp() ?? []);
+    return hasReplacedRecords(saved, offsets, target, target.openedAt ?? firstTimestamp);
   }
 
   /** Includes the saved copies of earlier calls, because each node may have its own suffix. */

@@ -12,8 +12,8 @@ const IDLE_RANGE_MS = 7n * 86_400_000n;
  * to empty a log by hand, and the timestamps look the same if the node then writes its next record a week later.
  */
 export function isOfEarlierSegment(
-  { offsets }: BackupRecords,
-  backup: CopyProbe,
+  { offsets }: Pick<BackupRecords, 'offsets'>,
+  backup: Pick<CopyProbe, 'baseOffset' | 'firstTimestamp'>,
   startedAt: bigint | null,
 ): boolean {
   if (startedAt === null) return false;

@@ -50,13 +50,13 @@ describe.each(ACCESSES)('through %s', (access) => {
     const cluster = clusterWith(running);
     const saved = [
       ...HOSTS.map((host) => save(cluster, host, ACTIVE)),
-      ...['~', ' (copy)', '.corrupt', '.other'].map((end) => save(cluster, 'n3', SEALED, end)),
+      ...['~', ' (copy)', '.corrupt', '.overrun'].map((end) => save(cluster, 'n3', SEALED, end)),
       save(cluster, 'n3', OLDEST),
       `${copyPath('n2', ACTIVE)}.files/00000000000000000020.log.orig`,
     ];
     cluster.write(itemAt(saved, saved.length - 1), frames(20, 25));
     cluster.write(save(cluster, 'n3', SEALED, '.corrupt'), corrupt(frames(10, 20)));
-    cluster.write(save(cluster, 'n3', SEALED, '.other'), frames(10, 23, 'excess'));
+    cluster.write(save(cluster, 'n3', SEALED, '.overrun'), frames(10, 23));
     cluster.append(HOSTS, ACTIVE, frames(30, 32));
     cluster.expire(OLDEST);
     cluster.remove(copyPath('n3', OLDEST));
@@ -68,9 +68,10 @@ describe.each(ACCESSES)('through %s', (access) => {
   });
 
   describe.each([
-    ['more records', frames(20, 31)],
-    ['other records', frames(20, 25, 'excess')],
-  ])('a backup with %s', (_, log) => {
+    ['more records', ACTIVE, frames(20, 31)],
+    ['other records', ACTIVE, frames(20, 25, 'excess')],
+    ['other records than a complete sealed segment', SEALED, frames(10, 23, 'excess')],
+  ])('a backup with %s', (_, segment, log) => {
     test.each([
       [[], 'use_stray_files diagnose'],
       [PEERS, 'review_stray_files diagnose'],
@@ -78,7 +79,7 @@ describe.each(ACCESSES)('through %s', (access) => {
       [HOSTS, 'review_stray_files diagnose'],
     ])('allows no start while %j run', async (running, actions) => {
       const cluster = clusterWith(running);
-      const saved = save(cluster, 'n3', ACTIVE);
+      const saved = save(cluster, 'n3', segment);
       cluster.write(saved, log);
       const diagnosis = await cluster.diagnose(access);
       expect([actionsOf(diagnosis), filesIn(cluster, diagnosis, true)]).toEqual([actions, [saved]]);

@@ -1,10 +1,17 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { originalSegmentOf } from '../../../src/format/layout/names.js';
 import {
+  hasReplacedRecords,
   mayAddRecords,
+  offsetsToCompare,
   startsLikeAnother,
+  strayFilesOf,
   strayFilesToReview,
 } from '../../../src/policy/assess/stray-files.js';
+import {
+  segmentTargetOf,
+  type SegmentTarget,
+} from '../../../src/policy/model/assessment-request.js';
 import {
   unmeasured,
   type CopyHolding,
@@ -87,4 +94,78 @@ test.each([
 ])('decides whether a name is contradicted by %s', (_, segment, firstOffset, expected) => {
   const range = [0n, 5n, 5n].map((startOffset, seq) => ({ name: `s${seq}`, startOffset }));
   expect(startsLikeAnother(copy(1, { firstOffset }), segment, range)).toBe(expected);
+});
+
+describe('beside a complete segment with the offsets 10 to 19', () => {
+  const WEEK_MS = 7n * 86_400_000n;
+  const range = (first: number, last: number) => ({ first: BigInt(first), last: BigInt(last) });
+  const SEALED_RANGE = [range(10, 19)];
+
+  function listed(fields: object = {}) {
+    const segment = sealedJson(0, { start_offset: 10, length: 10, ...fields });
+    const snapshot = snapshotOf(topicJson('t', [segment]));
+    const entry = snapshot.byName.get('t-r0-s0') ?? null;
+    return { snapshot, target: segmentTargetOf(entry, [], [], snapshot) };
+  }
+
+  test.each([
+    ['the sealed offsets', {}, 0n, SEALED_RANGE],
+    ['nothing while the replicas conflict', {}, 1n, []],
+    ['nothing if the seal is empty', { length: 0, byte_size: 0 }, 0n, []],
+  ])('a backup is compared at %s', (_, fields, conflictRecords, expected) => {
+    const { snapshot, target } = listed(fields);
+    expect(offsetsToCompare('t-r0-s0', target, { conflictRecords }, snapshot)).toEqual(expected);
+  });
+
+  test('a backup is not compared at purged offsets', () => {
+    const { snapshot, target } = listed();
+    const byName = new Map(
+      snapshot.byName.entries().map(([name, entry]) => [name, { ...entry, logicalStart: 15n }]),
+    );
+    expect(
+      offsetsToCompare('t-r0-s0', target, { conflictRecords: 0n }, { ...snapshot, byName }),
+    ).toEqual([range(15, 19)]);
+  });
+
+  test.each([
+    ['no other record', [], false],
+    ['another last record', [range(19, 19)], true],
+    ['another overrun', [range(20, 22)], false],
+  ])('a stray file with %s is needed: %s', (_, replacedOffsets, expected) => {
+    const reading = { strayFiles: [{ path: '10.log.bak', mayHaveRecords: true }], replacedOffsets };
+    const [file] = strayFilesOf('t-r0-s0', new Map([[N1, reading]]), SEALED_RANGE);
+    expect(file?.mayHaveRecords).toBe(expected);
+  });
+
+  const deletedAt = (sealedAt: bigint) =>
+    [{ startOffset: 10n, sealedAt }] as unknown as NonNullable<SegmentTarget['earlier']>;
+  const SAVED = {
+    replaced: range(10, 19),
+    baseOffset: 10n,
+    age: 0n,
+    earlier: deletedAt(0n).slice(1),
+  };
+
+  test.each<[string, Partial<typeof SAVED>, boolean]>([
+    ['has other records at every offset', {}, true],
+    ['has another last record', { replaced: range(19, 19) }, true],
+    ['has another overrun', { replaced: range(20, 22) }, false],
+    ['starts before the segment', { baseOffset: 9n }, false],
+    ['is a week older', { age: WEEK_MS }, true],
+    ['is more than a week older', { age: WEEK_MS + 1n }, false],
+    [
+      'is as old, but shares its first record',
+      { age: WEEK_MS + 1n, replaced: range(11, 19) },
+      true,
+    ],
+    ['fits a deleted segment', { earlier: deletedAt(2n * WEEK_MS) }, false],
+    ['is newer than a deleted segment', { earlier: deletedAt(2n * WEEK_MS - 1n) }, true],
+  ])('a saved copy that %s is needed: %s', (_, facts, expected) => {
+    const { replaced, baseOffset, age, earlier } = { ...SAVED, ...facts };
+    const startedAt = 2n * WEEK_MS;
+    const probe = { baseOffset: () => baseOffset, firstTimestamp: () => startedAt - age };
+    const target = { ...listed().target, earlier };
+    const saved = { replacedOffsets: [replaced], probe };
+    expect(hasReplacedRecords(saved, SEALED_RANGE, target, startedAt)).toBe(expected);
+  });
 });
