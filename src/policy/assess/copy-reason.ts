@@ -159,6 +159,10 @@ function describeTruncation(
     const reason = `the repair removes ${records} records: their offsets do not belong to this segment`;
     return { reason: records > 0 ? reason : null };
   }
+  if (damage.isReplaced)
+    return {
+      reason: `the repair replaces corrupt records before offset ${end} with other ones: their headers on a majority of the replicas show another history`,
+    };
   const size = damage.bytes === null ? '' : `${damage.bytes} bytes of `;
   const cut = !damage.isOfDonor
     ? `the repair truncates ${size}corrupt data after the last intact record, from offset ${end} onward`

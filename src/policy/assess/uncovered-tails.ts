@@ -17,8 +17,10 @@
  *    should contain it, that tail is marked `mayDiverge`: it is reported, but is no reason to reconstruct.
  *    Unidentified bytes count only if most replicas end corrupt or are lost, or in a donor that is ahead of them all.
  * 4. Which tails may supply those records? `withoutDivergentTails` (divergent-tails.ts) excludes other histories.
- *    The repair then reconstructs as many records as it can.
+ *    The repair then reconstructs as many records as it can, unless the surviving headers of other sources outvote
+ *    them (repair/contested-frames.ts).
  * 5. What remains? `withUncoveredTails` is asked again. The plan reports any `damage` that is left as DATA LOSS.
+ *    That includes the tails of a majority whose headers contradict the chosen records (`replacedTailsOf`).
  *
  * A saved copy such as s0.bak is no source. `tailMayAddRecords` (saved-tails.ts) decides whether its tail is a reason
  * to make it one.
@@ -91,9 +93,14 @@ export function withUncoveredTails<V extends VersionOutline>(
   const ownTailOf = ({ source }: CopyRange): CorruptTail | null =>
     source === null ? null : uncoveredPartOf(segment, source, unknownEnds);
 
+  const replacedTails = replacedTailsOf(segment, unknownEnds);
+
   return ranges.map((range) => {
     if (!range || range.damage) return range;
-    if (range.isActive) return { ...range, damage: ownTailOf(range) ?? donorTail };
+    if (range.isActive) {
+      const isReplaced = range.source !== null && replacedTails.includes(range.source);
+      return { ...range, damage: ownTailOf(range) ?? (isReplaced ? REPLACED_TAIL : donorTail) };
+    }
 
     // Without metadata, each copy keeps its own end, and `rangeOf` has already compared its tail with the other
     // sources. Only a copy that has since grown by reconstructed records needs a new answer.
@@ -143,6 +150,26 @@ function countUnknownEnds<V extends VersionOutline>(
   const hasDonors = sourcesWithRole(outline, 'donor').length > 0;
   const lostReplicas = hasDonors ? 0 : lost.length;
   return { count: ranges.filter(isEndUnknown).length + lostReplicas, replicas };
+}
+
+const REPLACED_TAIL: CorruptTail = { bytes: null, mayDiverge: true, isReplaced: true };
+
+/**
+ * Returns the replicas whose tails have other records than the chosen ones, if they are a majority.
+ * Example: offset 7 is garbled on n1 and n2, and intact on n3, but with another checksum. The copy of n3 covers both
+ * tails, yet a majority may have acknowledged the record that it replaces.
+ */
+function replacedTailsOf<V extends VersionOutline>(
+  { evidence, spans, sourceEnds }: ChosenSegment<V>,
+  { count, replicas }: UnknownEnds,
+): number[] {
+  if (!isMajority(count, replicas)) return [];
+  const divergent = sourcesWithRole(evidence.outline, 'replica').filter(
+    (source) =>
+      itemAt(sourceEnds, source).tail !== null &&
+      evidence.compareTail?.(source, spans) === 'differs',
+  );
+  return isMajority(divergent.length, replicas) ? divergent : [];
 }
 
 /** Returns the first uncovered tail of a donor. A donor is never changed, so the loss is reported with the replicas. */

@@ -88,6 +88,8 @@ export interface CorruptTail {
    * Example: offsets 7 and 8 are corrupt on n3, and its peers have since stored another record at offset 7.
    */
   readonly mayDiverge?: true;
+  /** The tail has no further records, but other ones than those that the repair writes in their place. */
+  readonly isReplaced?: true;
   /** The tail is in a donor, and not in the copy itself. */
   readonly isOfDonor?: true;
   /** Absent in inventories from before 0.11.0. */

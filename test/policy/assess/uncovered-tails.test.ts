@@ -255,3 +255,21 @@ test.each([
   const covered = range && { ...range, end, damage: null };
   expect(withUncoveredTails([covered, null], spans, evidence, request)).toEqual([covered, null]);
 });
+
+describe.each(['records', 'batches'])(
+  'an intact copy covers the corrupt %s of its peers',
+  (encoding) => {
+    test.each([
+      ['a majority has the same checksum', '..g ..g ...', '- - -'],
+      ['a majority has another checksum', '..g ..g ../.', 'own? own? -'],
+      ['a majority has another record with a flipped bit', '..f ..f ../.', 'own? own? -'],
+      ['a majority has diverged before the end', '.g .g ./..', 'own? own? -'],
+      ['a minority has another checksum', '../g ... ...', '- - -'],
+      ['only one of two corrupt copies has another checksum', '../g ..g ...', '- - -'],
+      ['a majority has a torn write of another history', '../t_ ../t_ ...', '- - -'],
+    ])('and %s: %s', (_, copies, expected) => {
+      const segment = readPatterns(copies.replaceAll(/\S+/g, `${encoding}:$&`));
+      expect(uncoveredTails(segment)).toBe(expected);
+    });
+  },
+);
