@@ -55,7 +55,6 @@ import { differingSegments } from '../../policy/metadata/hidden-findings.js';
 import { hiddenFindingProblems } from '../../engine/cluster/cluster-files.js';
 import { strayFileProblems } from '../../engine/copies/stray-files.js';
 import type { LocatedStrayFile } from '../../policy/model/stray-file.js';
-import { isComplete, offsetsToCompare, strayFilesOf } from '../../policy/assess/stray-files.js';
 import { expiredAmong, withoutExpired, type ExpiryFindings } from '../../policy/metadata/expiry.js';
 import { excerptEntry } from './excerpt-entry.js';
 import type { SavedReplica } from '../../policy/assess/saved-replicas.js';
@@ -218,12 +217,9 @@ export async function* examineStream(
     if (options.withExcerpt && entry && !isSound(segment))
       unsoundEntries.push(excerptEntry(disk, entry, copies, result.readings));
     tally.add(segment);
-    const offsets = isComplete(segment, repairPreview)
-      ? offsetsToCompare(name, target, repairPreview, snapshot)
-      : null;
-    saved.addSegment(input, result.readings, offsets);
-    strayFiles.push(...strayFilesOf(name, readings, offsets));
-    yield { segment, readings, copies, repairPreview, problems };
+    const examined = { segment, readings, copies, repairPreview, problems };
+    strayFiles.push(...saved.addSegment(examined, target));
+    yield examined;
   }
   errors.push(...strayFileProblems(strayFiles));
   const isMounted = hasMountedVolume(disk, roots, cluster);

@@ -1,8 +1,11 @@
 /* Reports the files of a directory such as `orders-r0-s0.bak` as stray files of `orders-r0-s0`. */
 import { basename, dirname, join } from 'node:path';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
+import type { SegmentTarget } from '../../policy/model/assessment-request.js';
+import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
 import { isCorrupt, type CopyHolding } from '../../policy/model/copy-holding.js';
 import type { LocatedStrayFile } from '../../policy/model/stray-file.js';
+import type { RepairPreview } from '../../policy/assess/repair-preview.js';
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
 import type { ListOptions } from './compared-nodes.js';
 import { itemAt } from '../../basics/lists.js';
@@ -17,13 +20,18 @@ import {
   rangeKey,
 } from '../../format/layout/names.js';
 import {
-  hasReplacedRecords,
   mayAddRecords,
+  isComplete,
   startsLikeAnother,
-  type ComparedSavedCopy,
+  strayFilesOf,
   type SavedCopy,
 } from '../../policy/assess/stray-files.js';
 import { removedTailOf, tailMayAddRecords } from '../../policy/assess/saved-tails.js';
+import {
+  hasReplacedRecords,
+  offsetsToCompare,
+  type ComparedSavedCopy,
+} from '../../policy/runbook/sealed-backups.js';
 import type { CopiesToCompare } from './compare-copies.js';
 import type { Disk } from '../../disk/disk.js';
 import { probeCopy } from '../../engine/cluster/probe-copy.js';
@@ -41,6 +49,14 @@ interface Original {
   readonly range: readonly ListedSegment[];
 }
 
+interface LiveCopies {
+  readonly segment: ComparedSegment;
+  /** By node. */
+  readonly readings: ReadonlyMap<string, CopyReading>;
+  readonly copies: readonly CopyToCompare[];
+  readonly repairPreview: RepairPreview;
+}
+
 interface CompleteSegment extends Pick<CopiesOfSegment, 'target' | 'replicas'> {
   /** See `offsetsToCompare`. */
   readonly offsets: readonly OffsetRange[];
@@ -50,10 +66,11 @@ interface CompleteSegment extends Pick<CopiesOfSegment, 'target' | 'replicas'> {
 export class SavedCopies {
   /** Maps the name of each saved copy to its original segment. */
   readonly #originals = new Map<string, Original>();
-  /** The original segments. A complete sealed segment is removed, and one that was not read is `null`. */
+  /** The original segments. A complete sealed segment moves to `#complete`, and one that was not read is `null`. */
   readonly #incomplete = new Map<string, CopiesOfSegment | null>();
   readonly #complete = new Map<string, CompleteSegment>();
   readonly #disk: Disk;
+  readonly #snapshot: Snapshot | null;
   readonly #running: readonly string[];
   /** By segment, the nodes whose live copy does not show where the segment ended. */
   readonly #unknownEnds = new Map<string, Set<string>>();
@@ -71,6 +88,7 @@ export class SavedCopies {
     { segments, except, running = [] }: ListOptions,
   ) {
     this.#disk = disk;
+    this.#snapshot = snapshot;
     this.#running = running;
     if (!snapshot) return;
     let unlisted: UnlistedSegments | undefined;
@@ -94,20 +112,26 @@ export class SavedCopies {
     return segments ? { ...options, segments: [...segments, ...this.#originals.keys()] } : options;
   }
 
-  /** @param offsets the result of `offsetsToCompare` for a complete segment; otherwise `null`. */
+  /** Remembers a segment for its saved copies. Returns the stray files in its live copies. */
   addSegment(
-    { segment, copies, target }: CopiesToCompare,
-    readings: readonly CopyReading[],
-    offsets: readonly OffsetRange[] | null,
-  ): void {
-    if (!this.#incomplete.has(segment)) return;
-    const replicas = copies.flatMap((copy, at) =>
-      copy.isStray ? [] : this.#probed(segment, copy, itemAt(readings, at)),
-    );
-    if (offsets) {
-      this.#incomplete.delete(segment);
-      this.#complete.set(segment, { target, replicas, offsets });
-    } else this.#incomplete.set(segment, { target, replicas, saved: [] });
+    { segment: compared, readings, copies, repairPreview }: LiveCopies,
+    target: SegmentTarget,
+  ): LocatedStrayFile[] {
+    const { segment } = compared;
+    const offsets = isComplete(compared, repairPreview)
+      ? offsetsToCompare(segment, target, repairPreview, this.#snapshot)
+      : null;
+    if (this.#incomplete.has(segment)) {
+      const replicas = copies.flatMap((copy) => {
+        const reading = readings.get(copy.node);
+        return copy.isStray || !reading ? [] : this.#probed(segment, copy, reading);
+      });
+      if (offsets) {
+        this.#incomplete.delete(segment);
+        this.#complete.set(segment, { target, replicas, offsets });
+      } else this.#incomplete.set(segment, { target, replicas, saved: [] });
+    }
+    return strayFilesOf(segment, readings, offsets);
   }
 
   /** The saved copies that should get their names back. */
@@ -161,7 +185,10 @@ export class SavedCopies {
     if (!complete || !saved.replacedOffsets) return false;
     const { target, replicas, offsets } = complete;
     const [firstTimestamp = null] = replicas.flatMap(({ probe }) => probe.firstTimestamp() ?? []);
-    return hasReplacedRecords(saved, offsets, target, target.openedAt ?? firstTimestamp);
+    // The target of a plain comparison lacks the deleted segments.
+    const earlier = this.#snapshot?.deleted?.get(segment) ?? [];
+    const startedAt = target.openedAt ?? firstTimestamp;
+    return hasReplacedRecords(saved, offsets, { ...target, earlier }, startedAt);
   }
 
   /** Includes the saved copies of earlier calls, because each node may have its own suffix. */

@@ -9,11 +9,6 @@ import {
   type OffsetRange,
 } from '../common/offset-ranges.js';
 import { inSequenceRangesOf, readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
-import type { SegmentTarget } from '../model/assessment-request.js';
-import { fitsDeletedSegment } from '../membership/reused-names.js';
-import type { CopyProbe } from '../metadata/cluster-files.js';
-import { withoutPurged } from '../metadata/purges.js';
-import { isOfEarlierSegment } from '../runbook/earlier-backup.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 
@@ -25,19 +20,6 @@ export function isComplete(
   return seal !== null && (seal.reached || (copies.size > 0 && lost.length + unsure.length === 0));
 }
 
-/** The offsets of a complete segment at which other records in a backup must be reported. */
-export function offsetsToCompare(
-  segment: string,
-  { seal }: Pick<SegmentTarget, 'seal'>,
-  { conflictRecords }: Pick<RepairPreview, 'conflictRecords'>,
-  snapshot: Snapshot | null,
-): readonly OffsetRange[] {
-  // Until a conflict is resolved, the live copy beside the backup may be the divergent one.
-  if (!seal || conflictRecords > 0n || seal.endOffset === seal.startOffset) return [];
-  // An overrun is not part of the segment, and purged records must not return.
-  return withoutPurged([{ first: seal.startOffset, last: seal.endOffset - 1n }], segment, snapshot);
-}
-
 interface ReadStrayFiles {
   readonly strayFiles?: readonly StrayFile[];
   /** The offsets at which the files have other records than the live copy on their node. */
@@ -47,7 +29,7 @@ interface ReadStrayFiles {
 /**
  * Lists the stray files in the copies of a segment.
  *
- * @param offsets the result of `offsetsToCompare` for a complete segment; otherwise `null`.
+ * @param offsets for a complete segment, the offsets at which other records count. Otherwise `null`.
  */
 export function strayFilesOf(
   segment: string,
@@ -63,36 +45,6 @@ export function strayFilesOf(
       ...(needsNone && { mayHaveRecords: false }),
     }));
   });
-}
-
-export interface ComparedSavedCopy extends Pick<ReadStrayFiles, 'replacedOffsets'> {
-  readonly probe: Pick<CopyProbe, 'baseOffset' | 'firstTimestamp'>;
-}
-
-/**
- * Whether a saved copy of a complete segment has other records than the live copy beside it.
- * No node deletes a saved copy, so it can also be that of an expired segment of the same name, which is needless.
- *
- * @param offsets the result of `offsetsToCompare`.
- * @param startedAt when the segment was opened, or else the timestamp of its first record.
- */
-export function hasReplacedRecords(
-  { replacedOffsets = [], probe }: ComparedSavedCopy,
-  offsets: readonly OffsetRange[],
-  target: SegmentTarget,
-  startedAt: bigint | null,
-): boolean {
-  if (!target.seal || commonRanges(replacedOffsets, offsets).length === 0) return false;
-  const { startOffset } = target.seal;
-  const baseOffset = probe.baseOffset();
-  if (baseOffset !== null && baseOffset < startOffset) return false;
-
-  // A backup that shares its first record with the live copy is of the same segment.
-  if (replacedOffsets[0]?.first !== baseOffset) return true;
-  const timestamp = probe.firstTimestamp();
-  if (timestamp !== null && fitsDeletedSegment(timestamp, { ...target, activeFrom: baseOffset }))
-    return false;
-  return !isOfEarlierSegment({ offsets: replacedOffsets }, probe, startedAt);
 }
 
 /**

@@ -1,22 +1,21 @@
 import { describe, expect, test } from 'vitest';
 import { originalSegmentOf } from '../../../src/format/layout/names.js';
 import {
-  hasReplacedRecords,
   mayAddRecords,
-  offsetsToCompare,
   startsLikeAnother,
   strayFilesOf,
   strayFilesToReview,
 } from '../../../src/policy/assess/stray-files.js';
-import {
-  segmentTargetOf,
-  type SegmentTarget,
-} from '../../../src/policy/model/assessment-request.js';
+import { segmentTargetOf } from '../../../src/policy/model/assessment-request.js';
 import {
   unmeasured,
   type CopyHolding,
   type MeasuredHolding,
 } from '../../../src/policy/model/copy-holding.js';
+import {
+  hasReplacedRecords,
+  offsetsToCompare,
+} from '../../../src/policy/runbook/sealed-backups.js';
 import { N1, N2, N3 } from '../../helpers/clusters/small-cluster.js';
 import { activeJson, sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
 
@@ -137,13 +136,14 @@ describe('beside a complete segment with the offsets 10 to 19', () => {
     expect(file?.mayHaveRecords).toBe(expected);
   });
 
-  const deletedAt = (sealedAt: bigint) =>
-    [{ startOffset: 10n, sealedAt }] as unknown as NonNullable<SegmentTarget['earlier']>;
+  const deletedAt = (sealedAt: bigint) => [
+    { name: 't-r0-s0', startOffset: 10n, replicaSet: [N1], byteSize: 9n, sealedAt },
+  ];
   const SAVED = {
     replaced: range(10, 19),
     baseOffset: 10n,
     age: 0n,
-    earlier: deletedAt(0n).slice(1),
+    earlier: [] as ReturnType<typeof deletedAt>,
   };
 
   test.each<[string, Partial<typeof SAVED>, boolean]>([
