@@ -94,7 +94,13 @@ describe.each(Object.entries(FORMATS))(
     test.each([
       ['before two frames', [first, second], 0, true],
       ['inside a frame', [first], 20, true],
-      ['exactly before one frame', [padded(first)], 0, format === 'batches'],
+      ['exactly before one flipped frame', [padded(first)], 0, true],
+      [
+        'exactly before one garbled frame',
+        [padded(garbled(itemAt(intact, 4)))],
+        0,
+        format === 'batches',
+      ],
       ['before bytes that may have been records', [Buffer.alloc(200, '?')], 0, true],
       ['before a flipped bit in blank space', [Buffer.alloc(2000), Buffer.of(1)], 0, false],
       ['before a little garbage', [Buffer.alloc(20, '?')], 0, false],
