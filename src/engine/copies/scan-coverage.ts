@@ -1,10 +1,15 @@
 /* Records what a scan reads, and then searches its targets for the log files that it has passed over. */
 import { basename, dirname, resolve } from 'node:path';
+import { number } from '../../basics/counting.js';
 import { childPath } from '../../basics/paths.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { isSegmentName } from '../../format/layout/names.js';
 import { renderCommand, type CommandCall } from '../../policy/common/command-call.js';
-import { UnreadFolders, hasOnlySegments } from '../../policy/naming/unread-folders.js';
+import {
+  SEARCH_LIMIT,
+  UnreadFolders,
+  hasOnlySegments,
+} from '../../policy/naming/unread-folders.js';
 import type { Problem } from '../runtime/problem.js';
 import type { CopyFiles } from './copy-files.js';
 import { listingOf } from './find-volumes.js';
@@ -83,7 +88,8 @@ export class ScanCoverage {
       else unread.push(skippedFolder(folder.path, folder.operands));
     }
     const unnamed = unread.filter(({ path }) => !isNamed(resolve(path)));
-    return { unread, saved, unsearched, problems: unnamed.map(unreadProblem) };
+    const unfinished = unsearched.map(unsearchedProblem);
+    return { unread, saved, unsearched, problems: [...unnamed.map(unreadProblem), ...unfinished] };
   }
 
   #linkedSegments(parents: readonly string[]): string[] {
@@ -113,6 +119,12 @@ export function skippedFolder(
 
 export function unreadProblem({ path, command }: SkippedFolder): Problem {
   const message = `${path}: has log files that were not read. To read them: ${command}`;
+  return { path, code: 'ENOVOLUMELOG', message, exitCode: 1 };
+}
+
+/** As a target, the folder is searched further, because each of its subdirectories then has its own limit. */
+function unsearchedProblem(path: string): Problem {
+  const message = `${path}: the search for log files stopped after ${number(SEARCH_LIMIT)} directories. Inspect this folder to search further. If it is unrelated, give only the other directories as targets`;
   return { path, code: 'ENOVOLUMELOG', message, exitCode: 1 };
 }
 

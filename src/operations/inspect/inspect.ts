@@ -47,7 +47,7 @@ export interface InspectionEnd {
   readonly ignoredFiles?: readonly string[] | undefined;
   /** Each of these folders is at or below a path in `errors`. Absent if there are none. */
   readonly unreadFolders?: readonly SkippedFolder[] | undefined;
-  /** Folders that are too large to search for log files completely; absent if there are none. */
+  /** Folders that are too large to search for log files completely. Each is in `errors` too. Absent if there are none. */
   readonly unsearchedDirectories?: readonly string[] | undefined;
   /** Present only with `byTopic`. */
   readonly topics?: readonly TopicTotal[];

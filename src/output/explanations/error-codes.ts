@@ -58,6 +58,7 @@ export const errorCodes: ExplanationGroup = {
       'a volume or a folder was not read',
       'The disk may be unmounted or replaced. If the node keeps its copies under another name ' +
         'than log, name that directory. For a folder with deeper log files, run the printed command. ' +
+        'If a folder is too large to search, inspect it separately, or give only the other directories. ' +
         'This is a finding (exit code 1).',
     ),
     code(

@@ -103,7 +103,8 @@ export class InspectionAdvice {
   }
 
   /** The step for the findings that these files alone cannot resolve; `null` if there are none. */
-  #urgentStep({ gaps, errors, unreadFolders = [] }: InspectionEnd): string | null {
+  #urgentStep(end: InspectionEnd): string | null {
+    const { gaps, errors, unreadFolders, unsearchedDirectories } = end;
     const volumes = this.#volumes;
     const toRepair = [...new Set([...this.#toRepair, ...segmentsWithGaps(gaps)])].filter(
       (name) => !volumes.hasVolumes || originalSegmentOf(name) === null,
@@ -114,14 +115,18 @@ export class InspectionAdvice {
 
     // The other replicas can replace an unreadable file, but invalid input or an unknown format also stops a diagnosis.
     const folders = foldersByMessage(unreadFolders);
-    const failures = errors.filter(({ message }) => !folders.has(message));
+    const unsearched = new Set(unsearchedDirectories);
+    const failures = errors.filter(
+      ({ path, message }) => !folders.has(message) && !unsearched.has(path),
+    );
     const stopsDiagnosis = failures.some(({ exitCode }) => exitCode === 2 || exitCode === 4);
     if (failures.length > 0 && !stopsDiagnosis)
       return volumes.diagnose('To check the replicas of the paths that were not inspected');
 
     // Inspecting only the unread folders would not lead back to the findings on the volumes.
     const hasFindings = this.#liveFiles(this.#withFindings).length > 0;
-    return hasFindings && folders.size > 0 ? volumes.diagnose('To compare the replicas') : null;
+    const hasFolders = folders.size + unsearched.size > 0;
+    return hasFindings && hasFolders ? volumes.diagnose('To compare the replicas') : null;
   }
 
   /** Every path was read, and no record is missing. The result of each step leads to a diagnosis. */
@@ -214,17 +219,23 @@ export class InspectionAdvice {
 
 interface UnreadOperands {
   readonly operands: readonly string[];
-  /** The command only lists the targets, which are too many for one screen. */
+  /** The command only lists the targets, which are too many for one screen, or are not all known yet. */
   readonly isListing: boolean;
 }
 
-function unreadOperands({ unreadFolders = [] }: InspectionEnd): UnreadOperands[] {
-  return unreadFolders.map(({ path, targets }) => {
+function unreadOperands(end: InspectionEnd): UnreadOperands[] {
+  const { unreadFolders = [], unsearchedDirectories = [] } = end;
+  const unsearched = unsearchedDirectories.map((path) => ({ operands: [path], isListing: true }));
+
+  // The further search of a folder finds its unread parts again.
+  const searched = unreadFolders.filter(({ path }) => !unsearchedDirectories.includes(path));
+  const unread = searched.map(({ path, targets }) => {
     // Inspecting the directory of loose files could list the same files again.
     const hasFiles = targets.some((target) => parseLogName(basename(target)) !== null);
     const isListing = !hasFiles && targets.length > SHOWN_TARGETS;
     return { operands: isListing ? [path] : targets, isListing };
   });
+  return [...unread, ...unsearched];
 }
 
 function unreadRemarks(folders: readonly UnreadOperands[]): string[] {

@@ -8,8 +8,6 @@ import { renderCommand } from '../../policy/common/command-call.js';
 import { displayName } from '../../policy/findings/finding.js';
 import { FILE_FINDINGS, FILE_FINDING_KEYS, findingsIn } from '../../policy/findings/kinds.js';
 import { placeholderLines, type PlaceholderRange } from '../../policy/findings/placeholders.js';
-import { SEARCH_LIMIT } from '../../policy/naming/unread-folders.js';
-import { shortenedLines } from '../long-lists.js';
 import { breakdown, paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import type { RenderCall } from '../salvage-line.js';
@@ -97,20 +95,12 @@ export class InspectionPage {
         ...placeholderLines(this.#placeholders),
         ...remarks,
         ...ignoredFilesRemarks(end.ignoredFiles),
-        ...shortenedLines(unsearchedRemarks(end), 'such directories'),
       ],
       style,
     );
     const verdict = verdictOf(end, style);
     return details + renderResult({ verdict, exceptions, next }, { style });
   }
-}
-
-function unsearchedRemarks({ unsearchedDirectories = [] }: InspectionEnd): string[] {
-  return unsearchedDirectories.map(
-    (path) =>
-      `The search of ${path} stopped after ${number(SEARCH_LIMIT)} directories. To search further, inspect its subdirectories.`,
-  );
 }
 
 function renderTopics(totals: readonly TopicTotal[], style: Style): string {

@@ -4,7 +4,12 @@
  */
 import { basename, dirname } from 'node:path';
 import { childPath } from '../../basics/paths.js';
-import { isSegmentName, parseLogName } from '../../format/layout/names.js';
+import {
+  isSegmentName,
+  LOST_AND_FOUND,
+  parseLogName,
+  QUARANTINE_ENTRY_SUFFIX,
+} from '../../format/layout/names.js';
 import {
   classifyDirectory,
   hasLogFiles,
@@ -92,7 +97,8 @@ export class UnreadFolders {
       const operands = this.#operandsFor(child);
       const kind = this.#coverage.layouts.has(realPath) ? 'saved' : 'unread';
       if (operands.length > 0) yield { kind, path: folder.path, operands };
-      if (this.#remaining < 0) yield { kind: 'unsearched', path: folder.path };
+      if (this.#remaining < 0 && folder.name !== LOST_AND_FOUND)
+        yield { kind: 'unsearched', path: folder.path };
     }
   }
 
@@ -121,7 +127,8 @@ export class UnreadFolders {
 
   *#children([directory, realPath]: Place): Generator<Place> {
     for (const { name, kind, utf8 } of directory.entries) {
-      if (!utf8 || OWN_COPIES.test(name)) continue;
+      // A quarantine can have any name, and more entries than the search may list.
+      if (!utf8 || OWN_COPIES.test(name) || QUARANTINE_ENTRY_SUFFIX.test(name)) continue;
       if (kind === 'link') yield* this.#follow(directory.child(name));
       const path = childPath(realPath, name);
       if (kind === 'directory' && !this.#isCovered(path)) yield [directory.child(name), path];

@@ -137,6 +137,7 @@ test.each([
     ['log/t-r0-s0', ...Array.from({ length: 210 }, (_, n) => `backups/${n}/n1/data/t-r0-s0`)],
   ],
   ["this program's backups", ['sample', 'malachi-kept/run/m@n1/t-r0-s0']],
+  ['an entry in a quarantine of any name', ['sample', 'q/p/m@n1.t-r0-s0.0-9.20260101T120000.000Z']],
 ])('%s is no finding', async (_, directories) => {
   expect((await inspect(nodeDisk, [treeOf(directories)])).errors).toEqual([]);
 });
@@ -198,18 +199,30 @@ test('the command for a remote folder runs on its host', () => {
   });
 });
 
-test('says where the search has stopped, without raising an alarm', () => {
-  const cwd = treeOf(['sample']);
-  for (let n = 0; n < SEARCH_LIMIT; n++)
-    mkdirSync(join(cwd, `photos/all/${n}`), { recursive: true });
-  const { status, stdout } = malachi(['inspect', '.', '--json'], { cwd });
-  expect([status, schemaViolations(stdout)]).toEqual([0, []]);
-  expect(parseResult(stdout)).toMatchObject({ unsearched_directories: ['photos'] });
-  expect(malachi(['inspect', '.'], { cwd }).stdout).toContain('The search of photos stopped');
+test('exits 1 if the search has stopped, and the printed commands finish it', () => {
+  const site = new Site();
+  const cwd = treeOf(['sample', 'photos/z/n1/t-r0-s0']);
+  for (let n = 0; n < SEARCH_LIMIT; n++) mkdirSync(join(cwd, `photos/${n}`));
+  const inspectIn = (...words: string[]) => malachi(['inspect', ...words], { cwd });
+  const nextTargets = (target: string) =>
+    inspectIn(target).stdout.match(/(?<=^ {2}malachi inspect ).*/gm);
 
-  renameSync(treeOf(['n1/t-r0-s0']), join(cwd, 'photos/a'));
-  expect(parseResult(malachi(['inspect', '.', '--json'], { cwd }).stdout)).toMatchObject({
-    unread_folders: [{ targets: ['photos/a'] }],
+  const { status, stdout } = inspectIn('.', '--json');
+  expect([status, schemaViolations(stdout)]).toEqual([1, []]);
+  expect(parseResult(stdout)).toMatchObject({
+    errors: [{ path: 'photos', code: 'ENOVOLUMELOG' }],
+    unsearched_directories: ['photos'],
+  });
+  expect([nextTargets('.'), nextTargets('photos')]).toEqual([['photos'], ['photos/z']]);
+  expect(inspectIn('sample', 'photos/z').status).toBe(0);
+
+  const remote = site.run(`inspect n1:${cwd}`);
+  expect(remote.status).toBe(1);
+  expect(remote.stdout).toMatch(new RegExp(`ssh .*n1 .*inspect ${cwd}/photos\\b`));
+
+  renameSync(treeOf(['n1/t-r0-s0']), join(cwd, 'photos/!'));
+  expect(parseResult(inspectIn('.', '--json').stdout)).toMatchObject({
+    unread_folders: [{ targets: ['photos/!'] }],
     unsearched_directories: ['photos'],
   });
 });
