@@ -3,6 +3,7 @@ import { basename, dirname, resolve } from 'node:path';
 import { number } from '../../basics/counting.js';
 import { childPath } from '../../basics/paths.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
+import { StorageError } from '../../errors.js';
 import { isSegmentName } from '../../format/layout/names.js';
 import { renderCommand, type CommandCall } from '../../policy/common/command-call.js';
 import {
@@ -10,7 +11,7 @@ import {
   UnreadFolders,
   hasOnlySegments,
 } from '../../policy/naming/unread-folders.js';
-import type { Problem } from '../runtime/problem.js';
+import { uniqueProblems, type Problem } from '../runtime/problem.js';
 import type { CopyFiles } from './copy-files.js';
 import { listingOf } from './find-volumes.js';
 
@@ -79,17 +80,25 @@ export class ScanCoverage {
     const unread: SkippedFolder[] = [];
     const saved: string[] = [];
     const unsearched: string[] = [];
+    const unfinished: Problem[] = [];
     for (const folder of this.#targets.flatMap((path) =>
       search.below(listingOf(this.#disk, path)),
     )) {
-      if (folder.kind === 'unsearched') unsearched.push(folder.path);
+      const { kind, path } = folder;
+      if (kind === 'unsearched') unsearched.push(path);
+      else if (kind === 'misnamed') unfinished.push(misnamedProblem(path));
+      else if (kind === 'unlisted') unfinished.push(...listingProblems(this.#disk, path));
       // A volume that was skipped with an error is not a backup.
-      else if (folder.kind === 'saved' && !isNamed(resolve(folder.path))) saved.push(folder.path);
-      else unread.push(skippedFolder(folder.path, folder.operands));
+      else if (kind === 'saved' && !isNamed(resolve(path))) saved.push(path);
+      else unread.push(skippedFolder(path, folder.operands));
     }
     const unnamed = unread.filter(({ path }) => !isNamed(resolve(path)));
-    const unfinished = unsearched.map(unsearchedProblem);
-    return { unread, saved, unsearched, problems: [...unnamed.map(unreadProblem), ...unfinished] };
+    const found = [
+      ...unnamed.map(unreadProblem),
+      ...unsearched.map(unsearchedProblem),
+      ...uniqueProblems(unfinished).filter(({ path }) => !named.has(resolve(path))),
+    ];
+    return { unread, saved, unsearched, problems: found };
   }
 
   #linkedSegments(parents: readonly string[]): string[] {
@@ -126,6 +135,29 @@ export function unreadProblem({ path, command }: SkippedFolder): Problem {
 function unsearchedProblem(path: string): Problem {
   const message = `${path}: the search for log files stopped after ${number(SEARCH_LIMIT)} directories. Inspect this folder to search further. If it is unrelated, give only the other directories as targets`;
   return { path, code: 'ENOVOLUMELOG', message, exitCode: 1 };
+}
+
+function misnamedProblem(path: string): Problem {
+  const message = `${path}: cannot be searched for log files, because its name is not UTF-8. Rename it, or give only the other directories as targets`;
+  return { path, code: 'ENOVOLUMELOG', message, exitCode: 1 };
+}
+
+/** A running node deletes directories, and a link can lead to a file or to nothing. None of these hides a log file. */
+const NO_DIRECTORY = ['ENOENT', 'ENOTDIR', 'ELOOP'];
+
+/** Finds out why a directory could not be listed. */
+function listingProblems(disk: Disk, path: string): Problem[] {
+  try {
+    disk.readDirectory(path);
+    return [];
+  } catch (error) {
+    if (!(error instanceof StorageError)) throw error;
+    const { code, exitCode } = error;
+    if (NO_DIRECTORY.includes(code)) return [];
+
+    const message = `${path}: cannot be searched for log files (${code}). Make it readable for this user. If it is unrelated, give only the other directories as targets`;
+    return [{ path, code, message, exitCode }];
+  }
 }
 
 /** Indexes folders by the message of their problem. */

@@ -3,13 +3,14 @@
  * sample/, and a corrupt cluster in cluster/n1 to n3, which is too deep to be read. "1 clean" would hide the rot.
  */
 import { basename, dirname } from 'node:path';
-import { childPath } from '../../basics/paths.js';
+import { ancestors, childPath } from '../../basics/paths.js';
 import {
   isSegmentName,
   LOST_AND_FOUND,
   parseLogName,
   QUARANTINE_ENTRY_SUFFIX,
 } from '../../format/layout/names.js';
+import { RAFT_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
 import {
   classifyDirectory,
   hasLogFiles,
@@ -44,7 +45,11 @@ export type UnreadFolder =
   /** A backup beside live data, which `layoutOf` has missed because its search is shorter. */
   | { readonly kind: 'saved'; readonly path: string; readonly operands: readonly string[] }
   /** The search reached its limit, so the folder may have further log files. */
-  | { readonly kind: 'unsearched'; readonly path: string };
+  | { readonly kind: 'unsearched'; readonly path: string }
+  /** The directory could not be listed. It may also be gone by now, or be a link to a file. */
+  | { readonly kind: 'unlisted'; readonly path: string }
+  /** The directory cannot be listed, because its name is not UTF-8. */
+  | { readonly kind: 'misnamed'; readonly path: string };
 
 /** A directory and its real path. Only a link takes a system call to resolve. */
 type Place = readonly [directory: Listing, realPath: string];
@@ -64,6 +69,8 @@ export class UnreadFolders {
   readonly #complete: Set<string>;
   readonly #visited = new Set<string>();
   readonly #followed = new Set<string>();
+  /** The directories that the search has had to skip. */
+  readonly #obstacles: UnreadFolder[] = [];
   #remaining = 0;
 
   constructor(coverage: Coverage) {
@@ -77,7 +84,8 @@ export class UnreadFolders {
 
   /** Lists the largest folders of which nothing was read. Overlapping targets yield each folder once. */
   below(target: Listing): UnreadFolder[] {
-    return [...this.#visit([target, target.realPath()])];
+    const folders = [...this.#visit([target, target.realPath()])];
+    return [...folders, ...this.#obstacles.splice(0)];
   }
 
   *#visit(place: Place): Generator<UnreadFolder> {
@@ -126,13 +134,27 @@ export class UnreadFolders {
   }
 
   *#children([directory, realPath]: Place): Generator<Place> {
+    if (!directory.isListed) this.#skip('unlisted', [directory, realPath]);
+
     for (const { name, kind, utf8 } of directory.entries) {
       // A quarantine can have any name, and more entries than the search may list.
-      if (!utf8 || OWN_COPIES.test(name) || QUARANTINE_ENTRY_SUFFIX.test(name)) continue;
-      if (kind === 'link') yield* this.#follow(directory.child(name));
+      if (OWN_COPIES.test(name) || QUARANTINE_ENTRY_SUFFIX.test(name)) continue;
+      if (kind === 'link' && utf8) yield* this.#follow(directory.child(name));
+
       const path = childPath(realPath, name);
-      if (kind === 'directory' && !this.#isCovered(path)) yield [directory.child(name), path];
+      if (kind !== 'directory' || this.#isCovered(path)) continue;
+      if (utf8) yield [directory.child(name), path];
+      else this.#skip('misnamed', [directory.child(name), path]);
     }
+  }
+
+  /** Only root may list `lost+found`. The `ra/` of a volume that was read has password hashes, and no log files. */
+  #skip(kind: 'unlisted' | 'misnamed', [{ path, name }, realPath]: Place): void {
+    const isRaftDirectory = (directory: string): boolean =>
+      RAFT_DIRECTORY_NAMES.includes(basename(directory)) &&
+      this.#coverage.layouts.has(dirname(directory));
+    const isExempt = name === LOST_AND_FOUND || ancestors(realPath).some(isRaftDirectory);
+    if (!isExempt) this.#obstacles.push({ kind, path });
   }
 
   /** A link can lead to any tree, so it counts only if it leads directly to data of which nothing was read. */
@@ -140,7 +162,7 @@ export class UnreadFolders {
     const path = link.realPath();
     if (this.#entered.has(path) || this.#followed.has(path) || this.#isCovered(path)) return;
     this.#followed.add(path);
-    if (hasLogFiles(link) || isTarget(link)) yield [link, path];
+    if (!link.isListed || hasLogFiles(link) || isTarget(link)) yield [link, path];
   }
 
   #isCovered(path: string): boolean {

@@ -8,8 +8,10 @@ import { SEARCH_LIMIT, hasOnlySegments } from '../../../src/policy/naming/unread
 import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
 import { logName } from '../../helpers/clusters/log-files.js';
+import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { Site } from '../../helpers/gate/site.js';
+import { requireLinux } from '../../helpers/machine/linux.js';
 import { seedCount } from '../../helpers/seeds.js';
 
 /** Creates a tree with an empty log file in each of the directories. */
@@ -225,6 +227,49 @@ test('exits 1 if the search has stopped, and the printed commands finish it', ()
     unread_folders: [{ targets: ['photos/!'] }],
     unsearched_directories: ['photos'],
   });
+});
+
+test.each([
+  ['more/z', 'EACCES', true],
+  ['more/z', 'EIO', true],
+  ['n2', 'EACCES', true],
+  ['n1/backup', 'EACCES', true],
+  ['n1/log/more', 'EACCES', true],
+  ['more/ra', 'EACCES', true],
+  ['more/z', 'ENOENT', false],
+  ['n1/lost+found', 'EACCES', false],
+  ['more/disk/lost+found', 'EACCES', false],
+  ['n1/ra', 'EACCES', false],
+  ['n1/ra/m@n1', 'EACCES', false],
+  ['n1/malachi-quarantine', 'EACCES', false],
+])('listing %s fails with %s, which is an error: %s', async (name, code, isError) => {
+  const top = treeOf(['n1/log/t-r0-s0']);
+  const path = join(top, name);
+  mkdirSync(path, { recursive: true });
+  const disk = new FaultyDisk().inject({ kind: 'fail', code }, (call) => isIn(call.path, path));
+  const { errors } = await inspect(disk, [top]);
+  expect(errors).toMatchObject(isError ? [{ path, code, exitCode: 3 }] : []);
+});
+
+test('reports a link to an unlistable directory, and no link to a file or to nothing', async () => {
+  const top = treeOf(['sample']);
+  const links = { closed: tempDirectory(), file: process.execPath, gone: 'nothing', loop: 'loop' };
+  for (const [name, destination] of Object.entries(links))
+    symlinkSync(destination, join(top, name));
+  const path = join(top, 'closed');
+  const disk = new FaultyDisk().inject(
+    { kind: 'fail', code: 'EACCES' },
+    (call) => call.name === 'readDirectory' && call.path === path,
+  );
+  expect((await inspect(disk, [top])).errors).toMatchObject([{ path, code: 'EACCES' }]);
+});
+
+test('reports a folder whose name is not UTF-8', async () => {
+  requireLinux('file names that are not UTF-8');
+  const top = treeOf(['sample']);
+  mkdirSync(Buffer.concat([Buffer.from(`${top}/`), Buffer.from([0xff])]));
+  const { errors } = await inspect(nodeDisk, [top]);
+  expect(errors).toMatchObject([{ code: 'ENOVOLUMELOG', exitCode: 1 }]);
 });
 
 test.each([
