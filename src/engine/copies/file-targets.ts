@@ -191,6 +191,7 @@ class TargetSearch {
     this.#checkFormat(isShardName(name) ? dirname(absolute) : path);
     coverage?.addListing(path, entries);
     for (const ignoredPath of layout.ignored) this.ignored.add(ignoredPath);
+    coverage?.addOtherData(layout.ignored);
 
     const container = { ...layout, path, entries };
     if (layout.roots.length > 0) yield* this.#filesOfParent(container);
@@ -217,6 +218,8 @@ class TargetSearch {
       yield* this.#filesOfUnknownDirectory(directory, contents);
       return;
     }
+
+    this.#options.coverage?.addLogDirectory(directory.path);
 
     const interruptedPlan = interruptedPlanOn(this.#disk, { root: directory.path });
     if (interruptedPlan) this.problems.push(interruptedPlan);

@@ -6,6 +6,8 @@ import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
 import { isSegmentName } from '../../format/layout/names.js';
 import { renderCommand, type CommandCall } from '../../policy/common/command-call.js';
+import { raftNodes } from '../../policy/naming/classify-directory.js';
+import { hasOnlyBackups, type NodeDirectory } from '../../policy/naming/saved-volumes.js';
 import {
   SEARCH_LIMIT,
   UnreadFolders,
@@ -13,7 +15,7 @@ import {
 } from '../../policy/naming/unread-folders.js';
 import { uniqueProblems, type Problem } from '../runtime/problem.js';
 import type { CopyFiles } from './copy-files.js';
-import { listingOf } from './find-volumes.js';
+import { hasLogName, listingOf } from './find-volumes.js';
 
 /** A folder with log files that were not read. */
 export interface SkippedFolder {
@@ -33,6 +35,9 @@ export class ScanCoverage {
   readonly #copies = new Set<string>();
   readonly #layouts: string[] = [];
   readonly #files: string[] = [];
+  readonly #logDirectories: string[] = [];
+  readonly #otherData = new Set<string>();
+  #liveVolumes: NodeDirectory[] | undefined;
 
   constructor(disk: Disk) {
     this.#disk = disk;
@@ -44,6 +49,16 @@ export class ScanCoverage {
 
   addLayout(path: string): void {
     this.#layouts.push(path);
+  }
+
+  /** Records a log directory that was read. */
+  addLogDirectory(path: string): void {
+    this.#logDirectories.push(path);
+  }
+
+  /** Records the directories with data that the layout of a target passes over. */
+  addOtherData(paths: readonly string[]): void {
+    for (const path of paths) this.#otherData.add(path);
   }
 
   addListing(path: string, entries: readonly DirectoryEntry[]): void {
@@ -59,26 +74,23 @@ export class ScanCoverage {
       if (kind === 'link') this.#files.push(childPath(path, name));
   }
 
-  /** Call this after the scan, with the problems and the ignored paths of its result. */
+  /**
+   * Call this after the scan, with the problems and the ignored paths of its result.
+   *
+   * @returns `saved` replaces the ignored paths, because some of them may be no backups.
+   */
   findUnread(problems: readonly Problem[], ignored: Iterable<string>) {
-    // After an I/O error or a refusal, another command would fail too.
-    const failed = problems.filter(({ exitCode }) => exitCode > 2).map(({ path }) => path);
-    const parents = [...this.#parents];
-    const isPlain = (path: string) => this.#plain.has(this.#realPath(path));
-    const linked = this.#linkedSegments(parents.filter((path) => !isPlain(path)));
-    const search = new UnreadFolders({
-      targets: this.#realPaths(this.#targets),
-      parents: this.#realPaths(parents),
-      plainParents: this.#realPaths(parents.filter(isPlain)),
-      copies: this.#realPaths([...this.#copies, ...linked]),
-      layouts: this.#realPaths(this.#layouts),
-      reported: this.#realPaths([...failed, ...ignored, ...this.#files]),
-    });
+    const saved = [...ignored].filter((path) => !this.#otherData.has(path) || this.#isSaved(path));
+    const search = this.#searchBeyond(problems, saved);
+
     const named = new Set(problems.map(({ path }) => resolve(path)));
     const isNamed = (path: string): boolean =>
       named.has(path) || (path !== dirname(path) && isNamed(dirname(path)));
+    // A volume that was skipped with an error is not a backup.
+    const isBackup = (path: string, operands: readonly string[]): boolean =>
+      !isNamed(resolve(path)) && operands.every((operand) => this.#isSaved(operand));
+
     const unread: SkippedFolder[] = [];
-    const saved: string[] = [];
     const unsearched: string[] = [];
     const unfinished: Problem[] = [];
     for (const folder of this.#targets.flatMap((path) =>
@@ -88,8 +100,7 @@ export class ScanCoverage {
       if (kind === 'unsearched') unsearched.push(path);
       else if (kind === 'misnamed') unfinished.push(misnamedProblem(path));
       else if (kind === 'unlisted') unfinished.push(...listingProblems(this.#disk, path));
-      // A volume that was skipped with an error is not a backup.
-      else if (kind === 'saved' && !isNamed(resolve(path))) saved.push(path);
+      else if (kind === 'saved' && isBackup(path, folder.operands)) saved.push(path);
       else unread.push(skippedFolder(path, folder.operands));
     }
     const unnamed = unread.filter(({ path }) => !isNamed(resolve(path)));
@@ -99,6 +110,27 @@ export class ScanCoverage {
       ...uniqueProblems(unfinished).filter(({ path }) => !named.has(resolve(path))),
     ];
     return { unread, saved, unsearched, problems: found };
+  }
+
+  #searchBeyond(problems: readonly Problem[], saved: readonly string[]): UnreadFolders {
+    // After an I/O error or a refusal, another command would fail too.
+    const failed = problems.filter(({ exitCode }) => exitCode > 2).map(({ path }) => path);
+    const parents = [...this.#parents];
+    const isPlain = (path: string) => this.#plain.has(this.#realPath(path));
+    const linked = this.#linkedSegments(parents.filter((path) => !isPlain(path)));
+    return new UnreadFolders({
+      targets: this.#realPaths(this.#targets),
+      parents: this.#realPaths(parents),
+      plainParents: this.#realPaths(parents.filter(isPlain)),
+      copies: this.#realPaths([...this.#copies, ...linked]),
+      layouts: this.#realPaths(this.#layouts),
+      reported: this.#realPaths([...failed, ...saved, ...this.#files]),
+    });
+  }
+
+  #isSaved(path: string): boolean {
+    this.#liveVolumes ??= this.#logDirectories.map((root) => volumeOf(this.#disk, root));
+    return hasOnlyBackups(listingOf(this.#disk, path), this.#liveVolumes);
   }
 
   #linkedSegments(parents: readonly string[]): string[] {
@@ -116,6 +148,12 @@ export class ScanCoverage {
   #realPath(path: string): string {
     return listingOf(this.#disk, path).realPath();
   }
+}
+
+function volumeOf(disk: Disk, root: string): NodeDirectory {
+  const parent = resolve(root, '..');
+  const nodes = raftNodes(listingOf(disk, parent));
+  return { path: nodes.length > 0 || hasLogName(root) ? parent : resolve(root), nodes };
 }
 
 export function skippedFolder(

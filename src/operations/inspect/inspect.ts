@@ -120,7 +120,7 @@ export async function* inspectStream(
     targets.problems,
     targets.ignored,
   );
-  for (const path of [...targets.ignored, ...saved]) ignored.add(path);
+  for (const path of saved) ignored.add(path);
   return {
     gaps,
     errors: [...targets.problems, ...errors, ...problems],

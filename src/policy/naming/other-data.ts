@@ -12,7 +12,7 @@ import {
 
 export const OWN_OUTPUT = /malachi-(quarantine|kept|pieces|report|staging|new|old)/;
 
-/** A target such as /tmp or /mnt can contain large unrelated trees. The limit only affects a remark. */
+/** A target such as /tmp or /mnt can contain large unrelated trees. `inspect` has a longer search of its own. */
 const MAX_SEARCHED_DIRECTORIES = 200;
 
 function hasData(directory: Listing): boolean {
@@ -42,7 +42,7 @@ function dataBelow(folder: Listing): Listing[] {
   return found;
 }
 
-function linksIn(directory: Listing): Listing[] {
+export function linksIn(directory: Listing): Listing[] {
   return directory.entries
     .filter(({ kind, utf8 }) => utf8 && kind === 'link')
     .map(({ name }) => directory.child(name));

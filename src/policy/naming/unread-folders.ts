@@ -33,7 +33,7 @@ export interface Coverage {
   readonly plainParents: ReadonlySet<string>;
   /** The other copies that were read, and those with subdirectories. */
   readonly copies: ReadonlySet<string>;
-  /** The log directories, volumes and parents of volumes. Their other folders hold saved data. */
+  /** The log directories, volumes and parents of volumes. Their other folders may hold saved data. */
   readonly layouts: ReadonlySet<string>;
   /** The files and whole directories that the result already lists. */
   readonly reported: ReadonlySet<string>;
@@ -42,7 +42,7 @@ export interface Coverage {
 export type UnreadFolder =
   /** `operands` are the targets that read its files. */
   | { readonly kind: 'unread'; readonly path: string; readonly operands: readonly string[] }
-  /** A backup beside live data, which `layoutOf` has missed because its search is shorter. */
+  /** Data beside live data, which is a backup if `hasOnlyBackups` says so of its `operands`. */
   | { readonly kind: 'saved'; readonly path: string; readonly operands: readonly string[] }
   /** The search reached its limit, so the folder may have further log files. */
   | { readonly kind: 'unsearched'; readonly path: string }

@@ -168,6 +168,24 @@ test('a file counts as read through its link', async () => {
   expect(await inspect(nodeDisk, [top])).toMatchObject({ errors: [], summary: { files: 1 } });
 });
 
+test.each([
+  ['the only volume of a node', { 'n3/var/lib/malachi': 'n3' }, ['n3/var/lib']],
+  ['another cluster', { 'prod/v/n1': 'p1', 'prod/v/n2': 'p2' }, ['prod/v']],
+  ['a backup with one more node', { 'old/v/n1': 'n1', 'old/v/n3': 'n3' }, ['old/v']],
+  ["another node's volume in a live one", { 'n1/more': 'n3' }, ['n1/more']],
+  ['a backup of the same nodes', { 'prod/v/a': 'n1', 'prod/v/b': 'n2' }, []],
+])('takes a volume for a backup only if its node was read: %s', async (_, others, expected) => {
+  const volumes = Object.entries({ n1: 'n1', n2: 'n2', ...others });
+  const top = treeOf(volumes.map(([path]) => `${path}/log/t-r0-s0`));
+  for (const [path, node] of volumes)
+    mkdirSync(join(top, path, `ra/m@${node}`), { recursive: true });
+
+  const result = await inspect(nodeDisk, [top]);
+  const operands = expected.map((path) => join(top, path));
+  expect([commandsOf(result).flat(), result.errors.length]).toEqual([operands, operands.length]);
+  expect((await inspect(nodeDisk, [top, ...operands])).errors).toEqual([]);
+});
+
 test('exits 1 for an unread folder', () => {
   const cwd = treeOf(['sample', 'cluster/n1/t-r0-s0']);
   const { status, stdout, stderr } = malachi(['inspect', '.', '--json'], { cwd });
