@@ -177,7 +177,7 @@ function unsearchedProblem(path: string): Problem {
 
 function misnamedProblem(path: string): Problem {
   const message = `${path}: cannot be searched for log files, because its name is not UTF-8. Rename it, or give only the other directories as targets`;
-  return { path, code: 'ENOVOLUMELOG', message, exitCode: 1 };
+  return { path, code: 'EBADNAME', message, exitCode: 3 };
 }
 
 /** A running node deletes directories, and a link can lead to a file or to nothing. None of these hides a log file. */

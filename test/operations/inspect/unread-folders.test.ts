@@ -224,24 +224,18 @@ test('exits 1 if the search has stopped, and the printed commands finish it', ()
   const cwd = treeOf(['sample', 'photos/z/n1/t-r0-s0']);
   for (let n = 0; n < SEARCH_LIMIT; n++) mkdirSync(join(cwd, `photos/${n}`));
   const inspectIn = (...words: string[]) => malachi(['inspect', ...words], { cwd });
-  const nextTargets = (target: string) =>
-    inspectIn(target).stdout.match(/(?<=^ {2}malachi inspect ).*/gm);
-
-  const { status, stdout } = inspectIn('.', '--json');
-  expect([status, schemaViolations(stdout)]).toEqual([1, []]);
-  expect(parseResult(stdout)).toMatchObject({
-    errors: [{ path: 'photos', code: 'ENOVOLUMELOG' }],
-    unsearched_directories: ['photos'],
-  });
-  expect([nextTargets('.'), nextTargets('photos')]).toEqual([['photos'], ['photos/z']]);
-  expect(inspectIn('sample', 'photos/z').status).toBe(0);
 
   const remote = site.run(`inspect n1:${cwd}`);
   expect(remote.status).toBe(1);
   expect(remote.stdout).toMatch(new RegExp(`ssh .*n1 .*inspect ${cwd}/photos\\b`));
+  expect(inspectIn('photos').stdout).toContain('  malachi inspect photos/z\n');
+  expect(inspectIn('sample', 'photos/z').status).toBe(0);
 
   renameSync(treeOf(['n1/t-r0-s0']), join(cwd, 'photos/!'));
-  expect(parseResult(inspectIn('.', '--json').stdout)).toMatchObject({
+  const { status, stdout } = inspectIn('.', '--json');
+  expect([status, schemaViolations(stdout)]).toEqual([1, []]);
+  expect(parseResult(stdout)).toMatchObject({
+    errors: [{ path: 'photos' }, { path: 'photos', code: 'ENOVOLUMELOG' }],
     unread_folders: [{ targets: ['photos/!'] }],
     unsearched_directories: ['photos'],
   });
@@ -285,9 +279,10 @@ test('reports a link to an unlistable directory, and no link to a file or to not
 test('reports a folder whose name is not UTF-8', async () => {
   requireLinux('file names that are not UTF-8');
   const top = treeOf(['sample']);
-  mkdirSync(Buffer.concat([Buffer.from(`${top}/`), Buffer.from([0xff])]));
+  mkdirSync(join(top, 'more'));
+  mkdirSync(Buffer.concat([Buffer.from(`${top}/more/`), Buffer.from([0xff])]));
   const { errors } = await inspect(nodeDisk, [top]);
-  expect(errors).toMatchObject([{ code: 'ENOVOLUMELOG', exitCode: 1 }]);
+  expect(errors).toMatchObject([{ code: 'EBADNAME', exitCode: 3 }]);
 });
 
 test.each([
