@@ -59,7 +59,8 @@ test.each([true, false])(
       expect((await one.run('undo', options)).errors).toEqual([]);
       expect(one.logDirectories()).toEqual(original);
     }
-    expect(existsSync(options.quarantine.remote)).toBe(false);
+    // The shared quarantine is on none of the volumes.
+    expect(existsSync(options.quarantine.remote)).toBe(true);
   },
 );
 

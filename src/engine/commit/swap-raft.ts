@@ -49,6 +49,13 @@ export interface RaftChange {
   readonly unreadable?: readonly UnreadableFile[] | undefined;
 }
 
+/** An intact backup, if the undo needs one. */
+export interface UndoSource {
+  readonly path: string;
+  /** The path is the change's `backup`, and no other volume needs it. Any other source is left unchanged. */
+  readonly mayMove: boolean;
+}
+
 /** `swapping`: the old directory is set aside. `archiving`: the new one is in place too. */
 export type SwapProgress = 'before' | 'swapping' | 'archiving' | 'after';
 
@@ -147,13 +154,12 @@ export class RaftSwap {
     ];
   }
 
-  /** @param source as for `undo`. */
-  spaceToUndo(source: string): SwapSpace[] {
+  spaceToUndo(source: UndoSource): SwapSpace[] {
     const disk = this.#disk;
-    const { staged, backup, before } = this.#change;
+    const { staged, before } = this.#change;
     if (this.progress !== 'after' || before === null) return [];
-    const renames = source === backup && isSameDevice(disk, source, staged);
-    return renames ? [] : [spaceFor(disk, staged, sizesIn(disk, source))];
+    const renames = source.mayMove && isSameDevice(disk, source.path, staged);
+    return renames ? [] : [spaceFor(disk, staged, sizesIn(disk, source.path))];
   }
 
   /**
@@ -182,23 +188,20 @@ export class RaftSwap {
     this.#archive();
   }
 
-  /**
-   * @param source an intact backup, if the undo needs one. Any path but `backup` is left unchanged.
-   * @throws RefusedError `EINUSE`, `EUNCHECKED`, `EOUTDATED`: the directory is unchanged.
-   */
-  undo(volume: LockedVolume, source = this.#change.backup): void {
-    const [disk, { directory, staged, superseded, backup, before }] = [this.#disk, this.#change];
+  /** @throws RefusedError `EINUSE`, `EUNCHECKED`, `EOUTDATED`: the directory is unchanged. */
+  undo(volume: LockedVolume, source: UndoSource): void {
+    const [disk, { directory, staged, superseded, before }] = [this.#disk, this.#change];
     this.#requireUndamaged();
     this.#removeStaged();
     if (this.progress === 'before') return;
     const fetches = this.progress === 'after' && before !== null;
-    if (fetches && source === backup) this.#transfer(backup, superseded, staged);
-    else if (fetches) this.#copy(source, superseded, staged);
+    if (fetches && source.mayMove) this.#transfer(source.path, superseded, staged);
+    else if (fetches) this.#copy(source.path, superseded, staged);
     try {
       this.#finalCheck(volume);
     } catch (error) {
       if (fetches && isExpected(error))
-        bestEffort(() => (source === backup ? this.#archive() : this.#discard(superseded)));
+        bestEffort(() => (source.mayMove ? this.#archive() : this.#discard(superseded)));
       throw error;
     }
     if (pathExists(disk, directory)) this.#rename(directory, staged);

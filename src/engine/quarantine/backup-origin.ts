@@ -1,13 +1,15 @@
 /*
  * Finds the backups of a plan. One plan can be applied to a cluster and to a copy of it, with one
  * quarantine and even at one path. An undo may read any backup that matches its digests, because a volume
- * can move or be copied, but removes only the backups that were made at this path on this volume.
+ * can move or be copied. It removes only those that were made at this path on this volume, and are stored on it.
  */
 import { dirname, join, relative } from 'node:path';
+import { containsPath } from '../../basics/paths.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { isExpected, orNull, unlessMissing } from '../../errors.js';
 import { isOriginal } from '../../policy/changes/backup-owner.js';
+import { deviceOf } from '../commit/space.js';
 import { existingAncestor } from './quarantine-durability.js';
 import { MANIFEST_NAME, readManifest } from './quarantine-manifest.js';
 import { copyOfEntry, entryPrefix } from './quarantine-name.js';
@@ -27,11 +29,33 @@ export function isOrigin(disk: Disk, recorded: string, directory: string): boole
   );
 }
 
+/**
+ * Whether every clone of a volume has its own copy of a backup, so that an undo may delete this one. A block-level
+ * clone has the path and the stamps of its original. After an undo on the clone, the original still needs the
+ * backups in a quarantine that both use.
+ *
+ * @param changed the directory that the backup restores. Like `backup`, it does not have to exist.
+ */
+export function isStoredOnVolume(
+  disk: Disk,
+  backup: string,
+  logRoot: string,
+  changed: string,
+): boolean {
+  if (!containsPath(dirname(logRoot), backup)) return false;
+
+  // log/, ra/ and the quarantine can each be a mount point.
+  const device = (path: string): string => deviceOf(disk, existingAncestor(disk, path));
+  return device(backup) === device(changed);
+}
+
 export interface CopyBackups {
   /** The complete entries, with the best one for an undo last. */
   readonly usable: readonly string[];
-  /** The entries that an undo of the copy makes redundant. */
+  /** The entries that were made on this volume, or on a clone that cannot be distinguished from it. */
   readonly own: readonly string[];
+  /** Those of `own` that no volume needs after an undo of the copy. */
+  readonly redundant: readonly string[];
 }
 
 type BackedUpCopy = Record<'node' | 'segment' | 'logRoot' | 'directory', string>;
@@ -73,12 +97,16 @@ function divideBackups(disk: Disk, entries: readonly string[], copy: BackedUpCop
     copyStamp: copyStampOf(disk, copy.directory),
     logStamp: logStampOf(disk, copy.logRoot),
   };
-  const own = complete.filter((entry) => {
+  const made = complete.filter((entry) => {
     const manifest = orNull(() => readManifest(disk, entry), isExpected);
     if (manifest === null) return false;
     return isOrigin(disk, manifest.directory, copy.directory) && isOriginal(manifest, stamps);
   });
-  const others = complete.filter((entry) => !own.includes(entry));
+  const others = complete.filter((entry) => !made.includes(entry));
   // An interrupted backup does not say where it came from.
-  return { usable: [...others, ...own], own: others.length === 0 ? entries : own };
+  const own = others.length === 0 ? entries : made;
+  const redundant = own.filter(
+    (entry) => !made.includes(entry) || isStoredOnVolume(disk, entry, copy.logRoot, copy.directory),
+  );
+  return { usable: [...others, ...made], own, redundant };
 }

@@ -16,6 +16,7 @@ import { makeQuarantine } from './quarantine-place.js';
 import { parseRunRecord, runDocument, type RunRecord } from './run-record.js';
 import { isOrigin, originPath } from './backup-origin.js';
 import { digestOf } from './file-pieces.js';
+import { hasUndoRecord, recordUndo } from './undo-record.js';
 import { marksDocument, parseMarks } from './volume-marks.js';
 
 export const RAFT_STATE = 'state';
@@ -42,12 +43,13 @@ export interface RaftBackup {
 export interface RaftBackups {
   /** The entry of the directory. It may not exist. */
   readonly own: string;
-  /** The entries of the same node at other paths or on other volumes. */
+  /** The entries of the same node at other paths or on other volumes, and those that an undo has left. */
   readonly others: readonly string[];
 }
 
 /**
  * Finds a node's entries in the directory of a plan. A second Raft directory gets a name with a suffix.
+ * So does a plan that is applied again after its undo: the entry of the first run would make the swap look finished.
  *
  * @param logStamp that of the volume's log directory; `null` to accept any volume at the path.
  */
@@ -59,8 +61,7 @@ export function findRaftBackups(
   logStamp: string | null,
 ): RaftBackups {
   const usual = join(planQuarantine, PREFIX + namePart(node));
-  const place = `${originPath(disk, directory)} ${logStamp}`;
-  const suffixed = `${usual}~${digestOf(Buffer.from(place)).slice(0, 8)}`;
+  const suffixed = suffixedEntry(disk, usual, `${originPath(disk, directory)} ${logStamp}`);
   const isOwn = (record: RaftBackup): boolean =>
     isOrigin(disk, record.directory, directory) &&
     (logStamp === null || isOriginal(record, { copyStamp: null, logStamp }));
@@ -69,11 +70,29 @@ export function findRaftBackups(
   );
   const others = entries.filter((entry) => {
     const record = orNull(() => readRaftBackup(disk, entry), isExpected);
-    if (record) return !isOwn(record);
+    if (record) return !isOwn(record) || isUndoneRaftBackup(disk, entry);
     return entry !== suffixed && (entry !== usual || pathExists(disk, join(entry, RAFT_STATE)));
   });
   const own = entries.find((entry) => !others.includes(entry));
   return { own: own ?? (entries.includes(usual) ? suffixed : usual), others };
+}
+
+/** The first name for a place that no undone entry has. */
+function suffixedEntry(disk: Disk, usual: string, place: string): string {
+  const entry = `${usual}~${digestOf(Buffer.from(place)).slice(0, 8)}`;
+  return isUndoneRaftBackup(disk, entry) ? suffixedEntry(disk, usual, `${place} again`) : entry;
+}
+
+/** Whether the undo of a plan has put this backup back, and has left it for a clone of the volume. */
+export function isUndoneRaftBackup(disk: Disk, entry: string): boolean {
+  return orNull(() => hasUndoRecord(disk, entry), isStorageError) === true;
+}
+
+export function recordRaftUndo(disk: Disk, entry: string, run: RunRecord, logRoot: string): void {
+  const backup = orNull(() => readRecord(disk, entry), isExpected);
+  if (!backup?.run) return;
+  const change = { node: backup.node, segment: RAFT_LABEL, runId: backup.run.id };
+  recordUndo(disk, entry, run, [change], logRoot);
 }
 
 export function isRaftBackupName(name: string): boolean {
@@ -109,11 +128,11 @@ export function readRaftBackup(disk: Disk, entry: string): (RaftBackup & { bytes
   return record && { ...record, bytes: treeBytes(disk, entry) };
 }
 
-/** The renames of the plans that have backups in a quarantine. An unreadable record is skipped. */
+/** The renames of the plans that have backups in a quarantine. An undone plan and an unreadable record are skipped. */
 export function renamesIn(disk: Disk, quarantine: string): Rename[] {
   return raftBackupsIn(disk, quarantine).flatMap((entry) => {
     const record = orNull(() => readRecord(disk, entry), isExpected);
-    if (!record?.run) return [];
+    if (!record?.run || isUndoneRaftBackup(disk, entry)) return [];
     const to = record.volume ? record.newName : inferNewName(disk, entry, record);
     const logStamp = record.volume?.logStamp ?? null;
     return to === undefined ? [] : { from: record.node, to, at: record.run.startedAt, logStamp };

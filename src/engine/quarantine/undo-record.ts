@@ -1,8 +1,8 @@
 /*
  * Records an undo in the quarantine's history. An entry gets its record once its copy is restored. The undo of
- * a plan removes most of its entries, so it also stores a record in the plan's directory, before its first change.
+ * a plan may remove its entries, so it also stores a record in the plan's directory, before its first change.
  */
-import { join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import { parseJson } from '../../control-plane/json-node.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
@@ -11,7 +11,7 @@ import { readSmallFile } from '../../disk/file-source.js';
 import { isExpected, isInvalidInput, isStorageError, orNull } from '../../errors.js';
 import { withoutShard } from '../copies/log-root.js';
 import { creatorOf, readManifest, type FoundEntry } from './quarantine-manifest.js';
-import { isKeptPieceName, namePart } from './quarantine-name.js';
+import { isKeptPieceName, isPlanDirectory, namePart } from './quarantine-name.js';
 import { RUN_FILE_LIMIT_BYTES, parseRunRecord, runDocument, type RunRecord } from './run-record.js';
 
 export interface UndoRecord {
@@ -96,6 +96,16 @@ export function lacksUndoRecord(disk: Disk, entry: string, logRoot: string): boo
     placeOfUndo(disk, entry, logRoot) !== 'here';
   // The entry may be another volume's, and unreadable.
   return orNull(lacksRecord, isExpected) === true;
+}
+
+/**
+ * Whether the entry is that of a plan that created a copy, which an undo has deleted again. After the undo of a
+ * refill, the log directory is empty or missing, although its volume is mounted.
+ */
+export function isUndoneRefill(disk: Disk, entry: string): boolean {
+  if (!isPlanDirectory(basename(dirname(resolve(entry))))) return false;
+  const { directoryMade, logRoot } = readManifest(disk, entry);
+  return directoryMade && placeOfUndo(disk, entry, withoutShard(logRoot)) === 'here';
 }
 
 /** Returns `null` if the record is invalid, which must never prevent a restore. */

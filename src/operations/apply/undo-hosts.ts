@@ -1,5 +1,4 @@
 /* Undoes a plan on its checked hosts, and accounts for the records that this removes. */
-import { count } from '../../basics/counting.js';
 import { sumOf } from '../../basics/lists.js';
 import { NO_BACKUP, noBackup } from '../../engine/quarantine/removal-backups.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
@@ -23,6 +22,8 @@ import { fileSystemOf } from './check-space.js';
 /** What the undo has done on one host. */
 export interface UndoneHost {
   readonly changedCopies: number;
+  /** The number of the plan's backups that another copy of the volume may need. */
+  readonly leftBackups: number;
   readonly removed: readonly PlanRemoval[];
   readonly kept: readonly KeptEntry[];
 }
@@ -113,31 +114,26 @@ function predictRefusal({ host, quarantine, removals }: PendingHost): Problem[] 
 }
 
 export async function undoOnHost(
-  { note }: Controller,
-  { host, body, quarantine }: CheckedHost,
+  { host, body }: CheckedHost,
   { withoutSource, removals }: UndoRemovals,
   { run, discardRecoverable }: PlanRunRequest,
   locking: 'holds' | 'releases',
 ): Promise<UndoneHost> {
-  if (countChanges(body.plan) === 0) return { changedCopies: 0, removed: [], kept: [] };
+  if (countChanges(body.plan) === 0)
+    return { changedCopies: 0, leftBackups: 0, removed: [], kept: [] };
 
   const predicted = removals.filter(({ node }) => node === body.plan.node);
   const keeps = predicted.filter(({ kept }) => kept).map(({ segment }) => segment);
-  const { changedCopies, foreignBackups, stored, keptEntries } = await host.call(
+  const { changedCopies, leftBackups, stored, keptEntries } = await host.call(
     { ...undoProcedure, locking },
     { ...body, run, withoutSource, keeps, discardRecoverable },
   );
-
-  if (foreignBackups > 0) {
-    note(
-      `${host.target.node}: kept ${count(foreignBackups, 'backup')} in ${quarantine} that came from another path or another copy of the volume.`,
-    );
-  }
 
   // With `discardRecoverable`, a write can fail although the check has found room.
   const storedSegments = new Set(stored);
   return {
     changedCopies,
+    leftBackups,
     removed: predicted.map((removal) => ({
       ...removal,
       kept: storedSegments.has(removal.segment),

@@ -156,12 +156,13 @@ export function isUndonePlan(disk: Disk, directory: string): boolean {
   return isPlanDirectory(basename(resolve(directory))) && hasUndoRecord(disk, directory);
 }
 
-/** Such an entry remains only for its removed records, so it is no error if its copy has changed since. */
+/** Such an entry remains only for a clone or for its removed records, so it is no error if its copy has changed since. */
 function isLeftByPlanUndo(disk: Disk, entry: string, logRoot: string): boolean {
-  const isLeft = () =>
-    isUndonePlan(disk, dirname(resolve(entry))) &&
-    hasKeptPieces(disk, entry) &&
-    placeOfUndo(disk, entry, logRoot) !== 'elsewhere';
+  const isLeft = (): boolean => {
+    if (!isUndonePlan(disk, dirname(resolve(entry)))) return false;
+    const place = placeOfUndo(disk, entry, logRoot);
+    return place === 'here' || (place === 'nowhere' && hasKeptPieces(disk, entry));
+  };
   return orNull(isLeft, isStorageError) === true;
 }
 

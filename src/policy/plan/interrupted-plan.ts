@@ -118,7 +118,9 @@ function versionsOn({ marker, entries, hasBackup }: PlanTraces): Versions {
   }
   const named = (name: string) => live.find(({ path }) => basename(path) === name);
   const placed = named(newNameOf(marker.renames, marker.node));
-  const isOldGone = superseded !== undefined || hasBackup || marker.before === null;
+  // An undo may copy the old directory back, and leave the backup.
+  const isArchived = hasBackup && placed?.digest !== marker.before;
+  const isOldGone = superseded !== undefined || isArchived || marker.before === null;
   const hasMembers = placed?.uids.some((uid) => marker.uids.includes(uid)) === true;
   const isResult = isComplete(placed, marker) || (hasMembers && (isOldGone || isRenamed(marker)));
   const result = isResult ? placed : undefined;

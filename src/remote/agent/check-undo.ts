@@ -60,9 +60,9 @@ function checkCopy(
   const keep = hasAddedRecords ? measure : undefined;
   const { removed } = restoreEntry(disk, null, entry, manifest, { forecast, keep });
 
-  // The undo then removes the backup, unless it came from another path or volume.
+  // The undo then removes the backup, unless another volume may need it.
   const backupBytes = backupBytesOf(manifest);
-  if (planned.backups.of(copy).own.includes(entry)) {
+  if (planned.backups.of(copy).redundant.includes(entry)) {
     forecast.push({ path: entry, bytes: -backupBytes });
   }
 

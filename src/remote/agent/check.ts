@@ -141,7 +141,7 @@ function requireWritableCopies(
   for (const copy of copies) {
     if (goal === 'apply' && copy.state === 'before') requireWritableFiles(disk, copy);
     if (goal === 'apply') continue;
-    // An undo removes the backups.
+    // An undo removes the backups, or adds its record to them.
     for (const entry of backups.of(copy).own)
       for (const path of [quarantine, entry]) requireWritable(disk, path);
   }

@@ -12,14 +12,17 @@ import {
   type RaftChange,
   type SwapSpace,
   type SwapProgress,
+  type UndoSource,
 } from '../../engine/commit/swap-raft.js';
 import { requireWritable } from '../../engine/commit/writable.js';
 import { removeIfEmpty } from '../../engine/copies/copy-place.js';
+import { isStoredOnVolume } from '../../engine/quarantine/backup-origin.js';
 import { existingAncestor } from '../../engine/quarantine/quarantine-durability.js';
 import {
   RAFT_STATE,
   findRaftBackups,
   recordRaftBackup,
+  recordRaftUndo,
   removeRaftBackup,
   type RaftBackups,
 } from '../../engine/quarantine/raft-backup.js';
@@ -109,8 +112,8 @@ export class PlannedRaft {
     for (const swap of this.#swaps) await swap.install(volume, run);
   }
 
-  undo(volume: LockedVolume): void {
-    for (const swap of this.#swaps.toReversed()) swap.undo(volume);
+  undo(volume: LockedVolume, run: RunRecord | undefined): void {
+    for (const swap of this.#swaps.toReversed()) swap.undo(volume, run);
   }
 }
 
@@ -178,7 +181,7 @@ class PlannedSwap {
   }
 
   spaceNeeded(goal: 'apply' | 'undo'): SwapSpace[] {
-    if (goal === 'undo') return this.#swap.spaceToUndo(join(this.entry, RAFT_STATE));
+    if (goal === 'undo') return this.#swap.spaceToUndo(this.#undoSource());
     const { after } = this.#plan;
     const directories = after ? ['', ...after.directories].map(() => 0) : [];
     const files = after?.files.map(({ bytes }) => bytes) ?? [];
@@ -219,16 +222,30 @@ class PlannedSwap {
     }
   }
 
-  undo(volume: LockedVolume): void {
+  undo(volume: LockedVolume, run: RunRecord | undefined): void {
     this.#requireBackup();
-    this.#swap.undo(volume, join(this.entry, RAFT_STATE));
-    this.#removeTraces();
+    this.#swap.undo(volume, this.#undoSource());
+    this.#removeTraces(run);
   }
 
-  #removeTraces(): void {
-    const [disk, { directory }] = [this.#disk, this.#change];
+  #undoSource(): UndoSource {
+    const path = join(this.entry, RAFT_STATE);
+    return { path, mayMove: path === this.#change.backup && this.#isBackupOnVolume() };
+  }
+
+  #isBackupOnVolume(): boolean {
+    const { directory } = this.#change;
+    return isStoredOnVolume(this.#disk, this.#entries.own, this.#logRoot, directory);
+  }
+
+  /** @param undo the run to record in an entry that stays. An entry without the old directory never does. */
+  #removeTraces(undo?: RunRecord): void {
+    const [disk, { directory, backup }] = [this.#disk, this.#change];
     if (!this.#plan.hasParent) bestEffort(() => removeIfEmpty(disk, dirname(directory)));
-    removeRaftBackup(disk, this.#entries.own);
+
+    const { own } = this.#entries;
+    if (!pathExists(disk, backup) || this.#isBackupOnVolume()) removeRaftBackup(disk, own);
+    else if (undo) recordRaftUndo(disk, own, undo, this.#logRoot);
   }
 
   #needsBackup(): boolean {

@@ -1,5 +1,13 @@
 /* Disks are attached in turn at one path, with one quarantine. In `fast-producer`, n1 has an overrun. */
-import { mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { bin } from '../../helpers/cli/cli.js';
@@ -192,7 +200,7 @@ describe.each([
     return { ...volumes, before: readTree(volumes.at('v')) };
   }
 
-  test('has backups for each, and an undo deletes only its own', () => {
+  test('has backups for each, and an undo deletes none', () => {
     const { at, succeed, exchange, backups, before } = planned();
     copyVolume(at('v'), at('other'));
     succeed('apply plan.json v --apply');
@@ -203,13 +211,13 @@ describe.each([
     }
     exchange('v', 'other');
     succeed('apply plan.json v --apply');
-    expect(backups()).toHaveLength(2 * ofOriginal.length);
-    // A repeated undo finds only the backups of the original.
+    const ofBoth = backups();
+    expect(ofBoth).toHaveLength(2 * ofOriginal.length);
     for (let times = 0; times < 2; times++) succeed(UNDO);
-    expect([readTree(at('v')), backups()]).toEqual([before, ofOriginal]);
+    expect([readTree(at('v')), backups()]).toEqual([before, ofBoth]);
     exchange('v', 'other');
     succeed(UNDO);
-    expect([readTree(at('v')), backups()]).toEqual([before, []]);
+    expect([readTree(at('v')), backups()]).toEqual([before, ofBoth]);
   });
 
   test('reads the backups of the original on a later copy, and keeps them', () => {
@@ -218,12 +226,61 @@ describe.each([
     const ofOriginal = backups();
     copyVolume(at('v'), at('other'));
     exchange('v', 'other');
-    expect(succeed(UNDO).stderr).toMatch(/kept \d+ backups? in/);
+    expect(succeed(UNDO).stderr).toContain('malachi quarantine prune');
     expect([readTree(at('v')), backups()]).toEqual([before, ofOriginal]);
     exchange('v', 'other');
     succeed(UNDO);
-    expect([readTree(at('v')), backups()]).toEqual([before, []]);
+    expect([readTree(at('v')), backups()]).toEqual([before, ofOriginal]);
   });
+
+  test('can be undone on the original after a clone with its stamps, and then applied again', () => {
+    const { at, succeed, backups, before } = planned();
+    succeed('apply plan.json v --apply');
+    const ofOriginal = backups();
+    copyVolume(at('v'), at('original'));
+    succeed(UNDO);
+
+    // The files return to the log directories of the clone, which keep their stamps.
+    for (const host of readdirSync(at('v'))) {
+      const log = at(`v/${host}/log`);
+      for (const name of readdirSync(log)) rmSync(join(log, name), { recursive: true });
+      rmSync(at(`v/${host}/ra`), { recursive: true, force: true });
+    }
+    copyVolume(`${at('original')}/.`, at('v'));
+    succeed(UNDO);
+    expect([readTree(at('v')), backups()]).toEqual([before, ofOriginal]);
+    expect(succeed('restore malachi-quarantine').stderr).toBe('');
+
+    for (const line of ['apply plan.json v --apply', UNDO]) succeed(line);
+    expect([readTree(at('v')), backups().length]).toEqual([before, 2 * ofOriginal.length]);
+    const { runs } = JSON.parse(succeed('quarantine list --json').stdout) as {
+      runs: { id: string }[];
+    };
+    succeed(`quarantine prune v ${runs.map(({ id }) => `--run ${id}`).join(' ')} --apply`);
+    expect(readdirSync(at('malachi-quarantine'))).toEqual([]);
+  });
+});
+
+test('the backups of an undone refill are no error, although their log directory is gone', () => {
+  const { at, run, succeed, backups } = cluster();
+  rmSync(at('v/n3/log'), { recursive: true });
+  run('diagnose v --plan-out plan.json --rebuild-raft');
+  succeed('apply plan.json v --confirm-volume malachi@n3 --apply');
+  succeed('restore plan.json v --apply');
+  expect(readdirSync(at('v/n3'))).toEqual(['ra']);
+
+  succeed('restore malachi-quarantine --apply');
+  succeed('quarantine prune v --topic orders --apply');
+  expect(backups().filter((path) => path.includes('.orders-'))).toEqual([]);
+});
+
+test('the backups of an undone plan are no error once their copies are gone', () => {
+  const { at, run, succeed } = cluster();
+  run('diagnose v --plan-out plan.json');
+  succeed('apply plan.json v --apply');
+  succeed('restore plan.json v --apply');
+  rmSync(at('v/n1/log/orders-r0-s3'), { recursive: true });
+  succeed('restore malachi-quarantine --apply');
 });
 
 test('refuses the undo of a plan on a disk whose two Raft directories are both of other nodes', () => {

@@ -1,7 +1,7 @@
 /* What an undo says about the records that it removes, and what its printed commands then do. */
 import { spawnSync } from 'node:child_process';
-import { readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { schemaViolations } from '../../helpers/cli/schema.js';
 import type { CliResult } from '../../helpers/cli/standby.js';
@@ -223,7 +223,7 @@ describe.each([
     return site;
   }
 
-  test('keeps nothing if it has read the source', () => {
+  test('backs up no record if it has read the source', () => {
     const site = applied();
 
     const preview = site.run(`restore plan.json ${cluster}`);
@@ -236,7 +236,8 @@ describe.each([
     expect(JSON.parse(stdout)).toMatchObject({
       removed: [{ node: 'malachi@n1', records: 5, deleted: true, has_source: true, kept: false }],
     });
-    expect(entriesOf(site)).toEqual([]);
+    const files = entriesOf(site).flatMap((entry) => readdirSync(resolve(site.cwd, entry)));
+    expect(files.filter((name) => !name.endsWith('.json'))).toEqual([]);
   });
 
   test('is refused if a source is gone, and the advised undo of the run backs the records up', () => {

@@ -78,11 +78,12 @@ test.each([
     { path: ra, bytes: 12288 },
     { path: volume, bytes: copied },
   ]);
-  expect(swap().spaceToUndo(backup)).toEqual([]);
+  expect(swap().spaceToUndo({ path: backup, mayMove: true })).toEqual([]);
   await install('new');
   expect(readFileSync(join(directory, WAL), 'utf8')).toBe('new');
   expect(swap().spaceToInstall([0, 4097])).toEqual([]);
-  expect(total(swap().spaceToUndo(backup))).toBe(copied);
+  expect(total(swap().spaceToUndo({ path: backup, mayMove: true }))).toBe(copied);
+  expect(total(swap().spaceToUndo({ path: backup, mayMove: false }))).toBeGreaterThan(0);
 });
 
 test('counts the staged directory of an interrupted run as free space', () => {
@@ -114,7 +115,7 @@ test.each([
         new RaftSwap(disk, change),
         lockedVolume({ logRoot: join(volume, 'log') }),
       ];
-      if (goal === 'undo') return swap.undo(locked);
+      if (goal === 'undo') return swap.undo(locked, { path: change.backup, mayMove: true });
       await swap.install(locked, (staged) => {
         if (staged !== null) copyTreeExactly(disk, rebuilt, staged);
         return Promise.resolve();

@@ -290,3 +290,9 @@ test.each([
   const volume = { markerPath: null, marker: null, hasBackup: false, isRunning: false, entries };
   expect(isHalfApplied(swaps, [volume])).toBe(expected);
 });
+
+test('does not take the old directory for the result if an undo has left its backup', () => {
+  const volumes = volumesOf([{ 'm@1': 'old' }, { 'm@2': 'old' }], { uids: ['old'] });
+  const undone = volumes.map((volume) => ({ ...volume, hasBackup: true }));
+  expect(abandonPlan(undone, 'run')).toEqual(abandonPlan(volumes, 'run'));
+});

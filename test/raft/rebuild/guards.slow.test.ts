@@ -63,7 +63,7 @@ test('moves a directory aside without a replacement, and puts it back', async ()
   const locked = lockedVolume({ logRoot: at('log') });
   await swap().install(locked, () => Promise.resolve());
   expect(pathsBelow(volume, /\.wal$/)).toEqual([at('backup/1.wal')]);
-  swap().undo(locked);
+  swap().undo(locked, { path: change.backup, mayMove: true });
   expect(readTree(volume)).toEqual(original);
 });
 
@@ -264,7 +264,8 @@ describe('with one quarantine for all paths', () => {
       for (const one of [rehearsal, rehearsal, hosts])
         expect((await one.run('undo', options)).errors).toEqual([]);
       expect([readTree(root), readTree(copy)]).toEqual([original, original]);
-      expect(pathsBelow(hosts.workplace, /backup\.json$/)).toEqual([]);
+      // The quarantine is on none of the volumes, so each keeps its three backups.
+      expect(pathsBelow(hosts.workplace, /backup\.json$/)).toHaveLength(6);
     },
   );
 
@@ -276,6 +277,6 @@ describe('with one quarantine for all paths', () => {
     const moved = at(hosts, root, copy);
     for (const one of [moved, hosts]) expect((await one.run('undo', options)).errors).toEqual([]);
     expect([readTree(root), readTree(copy)]).toEqual([original, original]);
-    expect(moved.notes.join()).toContain('came from another path');
+    expect(moved.notes.join()).toContain('malachi quarantine prune');
   });
 });
