@@ -263,6 +263,7 @@ describe('coverage of the terms in the output', () => {
       'EPIPE',
       'ESRCH',
       'EXDEV',
+      'ELOOP',
       'EINVAL',
       'EAGAIN',
       'ENOTSUP',
