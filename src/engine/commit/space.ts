@@ -11,7 +11,7 @@ import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import type { PresentFile } from '../copies/copy-directory.js';
-import { existingAncestor } from '../quarantine/quarantine-durability.js';
+import { deviceOf, existingAncestor } from '../quarantine/quarantine-durability.js';
 import { requireSidecarSizes, type CopyToBackUp } from '../quarantine/quarantine-entry.js';
 import { orProblem, toProblem, type Problem } from '../runtime/problem.js';
 import type { CurrentRun } from '../quarantine/current-run.js';
@@ -137,11 +137,6 @@ export function measureSpace(disk: Disk, needs: readonly SpaceNeed[]): FileSyste
     const freeBytes = disk.freeBytes(path);
     return { device, path, freeBytes, neededBytes: peakOf(own), withoutBackups };
   });
-}
-
-/** Identifies the file system of an existing path. */
-export function deviceOf(disk: Disk, path: string): string {
-  return itemAt(disk.stat(path).identity.split(':'), 0);
 }
 
 export function peakOf(needs: readonly SpaceNeed[]): number {

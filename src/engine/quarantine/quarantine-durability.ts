@@ -1,4 +1,5 @@
 import { dirname, resolve } from 'node:path';
+import { itemAt } from '../../basics/lists.js';
 import type { Disk, StorageKind } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { isStorageError, orNull } from '../../errors.js';
@@ -29,4 +30,9 @@ export function volatileQuarantine(
 /** Returns the path itself if it exists. */
 export function existingAncestor(disk: Disk, path: string): string {
   return pathExists(disk, path) ? path : existingAncestor(disk, dirname(path));
+}
+
+/** Identifies the file system of an existing path. */
+export function deviceOf(disk: Disk, path: string): string {
+  return itemAt(disk.stat(path).identity.split(':'), 0);
 }

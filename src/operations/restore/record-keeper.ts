@@ -2,7 +2,6 @@
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import {
-  deviceOf,
   measureSpace,
   occupied,
   peakOf,
@@ -10,7 +9,7 @@ import {
   type SpaceNeed,
 } from '../../engine/commit/space.js';
 import { requireStorable, type Removal } from '../../engine/quarantine/kept-pieces.js';
-import { existingAncestor } from '../../engine/quarantine/quarantine-durability.js';
+import { deviceOf, existingAncestor } from '../../engine/quarantine/quarantine-durability.js';
 import type { FoundEntry } from '../../engine/quarantine/quarantine-manifest.js';
 import {
   RemovalBackups,

@@ -1,8 +1,8 @@
 /* The part of a host's check that precedes the undo of a plan: the backups, and the records to be removed. */
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { deviceOf, type SpaceNeed } from '../../engine/commit/space.js';
-import { existingAncestor } from '../../engine/quarantine/quarantine-durability.js';
+import type { SpaceNeed } from '../../engine/commit/space.js';
+import { deviceOf, existingAncestor } from '../../engine/quarantine/quarantine-durability.js';
 import { backupBytesOf } from '../../engine/quarantine/quarantine-manifest.js';
 import { restoreEntry, type KeepRecords } from '../../engine/quarantine/restore-entry.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
