@@ -34,12 +34,13 @@ export function requireOwnVolume(disk: Disk, { node, root }: NodeRoot, newName?:
   const owner = ownerOfRoot(disk, root);
   if (owner !== null && owner !== node && owner !== newName)
     throw new InvalidInputError(
-      `${root}: expected the volume of ${node}, found the Raft directory of ${owner} on it. Correct the node name, the mount or the host, or move that directory to the volume of ${owner}`,
+      `${root}: expected the volume of ${node}, found the Raft directory of ${owner} on it. Correct the node name, the mount or the host, or move that directory into the ra/ of ${owner}`,
     );
 }
 
 /**
  * A node whose Raft directory is on a peer's volume has not lost its state, so it needs no rebuild and no late start.
+ * Example: n1 and n2 had each other's directory, and only one has been moved back, so the volume of n2 has both.
  *
  * @throws InvalidInputError if a volume has the Raft directory that another one lacks.
  */
@@ -47,12 +48,18 @@ export function requireNoExchangedRaft(
   disk: Disk,
   volumes: readonly Pick<NodeVolume, 'node' | 'root' | 'raft'>[],
 ): void {
-  const lacking = volumes.filter(({ raft }) => raft !== 'present');
-  if (lacking.length < 2) return;
+  const lacking = volumes.filter(({ raft }) => raft !== 'present').map(({ node }) => node);
+  if (lacking.length === 0) return;
 
-  for (const volume of lacking) {
-    const owner = ownerOfRoot(disk, volume.root);
-    if (lacking.some(({ node }) => node === owner)) requireOwnVolume(disk, volume);
+  for (const { node, root } of volumes.filter((volume) => hasLogName(volume.root))) {
+    const foreign = nodeDirectoriesBeside(disk, root).filter((one) => basename(one) !== node);
+    const path = foreign.find((one) => lacking.includes(basename(one)));
+    if (path === undefined) continue;
+
+    const owner = basename(path);
+    throw new InvalidInputError(
+      `${path}: the Raft directory of ${owner} is on the volume of ${node}, and ${owner} has none. Start no node. Correct the node name, the mount or the host, or move that directory into the ra/ of ${owner}. If it is obsolete, move it out of ra/`,
+    );
   }
 }
 

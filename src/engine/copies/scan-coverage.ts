@@ -171,7 +171,7 @@ export function unreadProblem({ path, command }: SkippedFolder): Problem {
 
 /** As a target, the folder is searched further, because each of its subdirectories then has its own limit. */
 function unsearchedProblem(path: string): Problem {
-  const message = `${path}: the search for log files stopped after ${number(SEARCH_LIMIT)} directories. Inspect this folder to search further. If it is unrelated, give only the other directories as targets`;
+  const message = `${path}: the search for log files stopped after ${number(SEARCH_LIMIT)} directories. Inspect this folder to search further. If that finds no log file, or the folder is unrelated, give only the other directories as targets`;
   return { path, code: 'ENOVOLUMELOG', message, exitCode: 1 };
 }
 

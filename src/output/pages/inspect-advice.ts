@@ -194,7 +194,7 @@ export class InspectionAdvice {
     );
 
     const listing = folders.some(({ isListing }) => isListing)
-      ? ', or list their many subfolders'
+      ? ', or search their subfolders'
       : '';
     return suggestEach(
       `Some folders were not read. To read their log files${listing}`,

@@ -103,7 +103,7 @@ export function refuseSwappedRaft(
   const moves = volumes.flatMap(({ owner }) => {
     if (owner === null) return [];
     const home = volumes.find(({ likelyNode }) => likelyNode === owner);
-    return `the Raft directory of ${owner} to ${home ? placeOf(home) : "that node's volume"}`;
+    return `the Raft directory of ${owner} into the ra/ of ${home ? placeOf(home) : "that node's volume"}`;
   });
   const action =
     evidence === 'names' ? 'Correct any wrong mount. If the mounts are correct, move' : 'Move';

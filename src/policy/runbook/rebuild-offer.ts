@@ -177,6 +177,9 @@ function unlistedAdvice({ choices = [] }: Step, inputs: StepInputs): string {
     return `${condition}, restore a newer backup of ra/ or plan a salvage. ${BACKUP_LACKS}.`;
   }
 
+  if (choices.some(({ trustsDeletion }) => trustsDeletion))
+    return `The Raft state records the deletion, so the files have expired unless ra/ was restored from a backup. In that case they can be live: restore a newer backup or plan a salvage. ${BACKUP_LACKS}.`;
+
   const restore = `If a newer backup of ra/ exists, restore it. ${BACKUP_LACKS}.`;
   const mayBeManualCopies = unlistedSegments(inputs).every(
     (segment) => inputs.boot.unlisted.get(segment) === 'topic',

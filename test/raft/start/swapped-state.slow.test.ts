@@ -47,7 +47,9 @@ function clusterOn(...names: string[]) {
     },
     /** Makes the moves that a refusal lists. */
     follow: (text: string): void => {
-      for (const [, node, volume] of text.matchAll(/directory of (\S+) to (v\/\w+)/g)) {
+      for (const [, node, volume] of text.matchAll(
+        /directory of (\S+) into the ra\/ of (v\/\w+)/g,
+      )) {
         const [directory] = pathsBelow(at('v'), new RegExp(`ra/${node}$`));
         renameSync(String(directory), at(`${volume}/ra/${node}`));
       }
@@ -152,6 +154,20 @@ test('named nodes get no advice to rebuild Raft state that is on a peer', () => 
 
   const { status, text } = cluster.run(`diagnose ${nodeOptions('n1', 'n2', 'n3')}`);
 
-  expect(text).toContain(`move that directory to the volume of ${N2}`);
+  expect(text).toContain(`move that directory into the ra/ of ${N2}`);
   expect(status).toBe(2);
+});
+
+test('no start is cleared while only one of two swapped directories has been moved back', () => {
+  const cluster = clusterOn();
+  cluster.rotate('n1', 'n2');
+  renameSync(cluster.at(`v/n1/ra/${N2}`), cluster.at(`v/n2/ra/${N2}`));
+
+  const { status, text } = cluster.run('diagnose v');
+  expect(text).toContain(`move that directory into the ra/ of ${N1}`);
+  expect(status).toBe(2);
+  expect(cluster.run('diagnose n1:v/n1 n2:v/n2 n3:v/n3').status).not.toBe(0);
+
+  renameSync(cluster.at(`v/n2/ra/${N1}`), cluster.at(`v/n1/ra/${N1}`));
+  cluster.expectHealthy('v');
 });
