@@ -82,13 +82,13 @@ test('the refusal gives the destination of each Raft directory, and then the ove
   const { message } = refuseSwappedRaft(misnamed('v/n1=n2 v/n2=n3 v/n3=n1'), 'names');
 
   expect(message).toContain('v/n1 is named after m@n1, but has the Raft directory of m@n2.');
-  expect(message).toMatch(/m@n2 to v\/n2, .* m@n3 to v\/n3 and .* m@n1 to v\/n1\./);
+  expect(message).toMatch(/m@n2 into the ra\/ of v\/n2, .* m@n3 .* v\/n3 and .* m@n1 .* v\/n1\./);
   expect(message).toMatch(/--node m@n2=v\/n1\/log$/);
 });
 
 test('the override for remote volumes is a cluster file', () => {
   const { message } = refuseSwappedRaft(misnamed('n1:/data=n2 n2:/data=n1'), 'names');
 
-  expect(message).toContain('m@n2 to n2:/data');
+  expect(message).toContain('m@n2 into the ra/ of n2:/data');
   expect(message).toContain('with a cluster file');
 });
