@@ -32,6 +32,7 @@ import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import type { TailComparison } from '../model/evidence.js';
 import type { FrameBoundary } from '../runs/corrupt-regions.js';
+import type { FramesFrom } from '../runs/span-records.js';
 
 /** The checksum is the last field of a record frame's header. */
 const CHECKSUM_POSITION = FRAME_HEADER_BYTES - 4;
@@ -75,9 +76,6 @@ function isOtherChecksum(stored: number, expected: number): boolean {
   const difference = stored ^ expected;
   return [0, 8, 16, 24].filter((shift) => ((difference >>> shift) & 0xff) !== 0).length > 1;
 }
-
-/** Yields the known record frames from an offset onward, until one is missing. */
-export type FramesFrom = (offset: bigint) => IteratorObject<Uint8Array, unknown>;
 
 /** Compares the corrupt batch at a boundary with known records, which may cover only a part of it. */
 export function compareWithBatch(

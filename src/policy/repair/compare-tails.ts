@@ -12,7 +12,7 @@ import { endOf, filesOf } from '../model/outline.js';
 import type { Catalogue } from '../runs/catalogue.js';
 import { batchBoundaryAfter, type FrameBoundary } from '../runs/corrupt-regions.js';
 import type { FileBytes, KnownSource } from '../runs/run-cursor.js';
-import { cursorAt, chosenFramesFrom } from '../runs/span-records.js';
+import { cursorAt, chosenFrames } from '../runs/span-records.js';
 import type { Version } from '../runs/span.js';
 import { compareWithBatch, compareWithFrame } from './compare-frames.js';
 
@@ -124,7 +124,8 @@ function compareRecords(
   const { source } = start;
   let { position, offset } = start;
   let result: TailComparison = 'unknown';
-  for (const frame of chosenFramesFrom(offset, spans, bytesOf)) {
+  const framesFrom = chosenFrames(spans, bytesOf);
+  for (const frame of framesFrom(offset)) {
     if (offset >= endOffset || position + frame.length > source.size) break;
     // A destroyed region can span millions of records, so most of them get only this test.
     const isComparable = offset + 1n === endOffset || offsetAt(source, position) === offset;
@@ -143,7 +144,7 @@ function compareBatches(
   spans: Spans,
   bytesOf: FileBytes,
 ): TailComparison {
-  const framesFrom = (first: bigint) => chosenFramesFrom(first, spans, bytesOf);
+  const framesFrom = chosenFrames(spans, bytesOf);
   let { position, offset } = start;
   let result: TailComparison = 'unknown';
   for (const batch of followBatches(source, position, offset)) {

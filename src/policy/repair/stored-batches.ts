@@ -13,7 +13,7 @@ import { batchBoundaryAfter, type FrameBoundary } from '../runs/corrupt-regions.
 import type { FileBytes } from '../runs/run-cursor.js';
 import { isRejectedIn } from '../model/outline.js';
 import type { TailComparison } from '../model/evidence.js';
-import { chosenFramesFrom } from '../runs/span-records.js';
+import { chosenFrames } from '../runs/span-records.js';
 import type { Version } from '../runs/span.js';
 import { compareWithBatch, compareWithStoredBatch } from './compare-frames.js';
 import { afterNextFrame, compareFramesBefore } from './compare-tails.js';
@@ -53,7 +53,7 @@ export function* reconstructStoredBatches(
   bytesOf: FileBytes,
 ): Interruptible<ReconstructedBatch[]> {
   const waiting = regionsWith(missing, spans, voters.outline, bytesOf);
-  const framesFrom = (first: bigint) => chosenFramesFrom(first, spans, bytesOf);
+  const framesFrom = chosenFrames(spans, bytesOf);
   const batches: ReconstructedBatch[] = [];
   let cursors: Cursor[] = [];
   let totalBytes = 0;

@@ -4,6 +4,7 @@ import { framesOfBatch, recordFramesOf } from '../../format/batch/pack.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { readBytes } from '../../format/scan/byte-source.js';
 import type { ChosenSpan } from '../model/choice.js';
+import type { Run } from './catalogue.js';
 import { RunCursor, type FileBytes } from './run-cursor.js';
 import type { Version } from './span.js';
 
@@ -23,38 +24,48 @@ export function timestampAt(
   return cursorAt(span.version, offset, bytesOf)?.timestamp() ?? null;
 }
 
-/** Yields the chosen record frames from `offset` onward. A missing record, a conflict or a placeholder ends them. */
-export function* chosenFramesFrom(
-  offset: bigint,
+/** Yields the known record frames from an offset onward, until one is missing. */
+export type FramesFrom = (offset: bigint) => IteratorObject<Uint8Array, unknown>;
+
+/**
+ * Reads the chosen records. A missing record, a conflict or a placeholder ends them.
+ * Each call continues the seek of the previous one, so calls with ascending offsets take linear time in total.
+ */
+export function chosenFrames(
   spans: readonly ChosenSpan<Version>[],
   bytesOf: FileBytes,
-): Generator<Uint8Array> {
-  let at = partitionPoint(spans.length, (index) => itemAt(spans, index).end <= offset);
-  for (let span; (span = spans[at]) && span.first <= offset; at++) {
-    if (span.kind !== 'known' || span.version.isFilled) return;
-    yield* framesOfVersion(span.version, offset, bytesOf).take(Number(span.end - offset));
-    offset = span.end;
-  }
-}
+): FramesFrom {
+  const lastStarts = new Map<Run, RunCursor>();
 
-/** May continue beyond the version's span. */
-function* framesOfVersion(
-  version: Version,
-  offset: bigint,
-  bytesOf: FileBytes,
-): Generator<Uint8Array> {
-  const { made } = version;
-  if (made && made.kind !== 'filled') {
-    yield* made.isBatch ? recordFramesOf(made.frame, offset) : [made.frame];
-    return;
+  /** May continue beyond the version's span. */
+  function* framesOf({ made, holders: [holder] }: Version, offset: bigint): Generator<Uint8Array> {
+    if (made && made.kind !== 'filled') {
+      yield* made.isBatch ? recordFramesOf(made.frame, offset) : [made.frame];
+      return;
+    }
+    if (!holder) return;
+
+    const start = lastStarts.get(holder.run) ?? new RunCursor(holder.run, bytesOf);
+    lastStarts.set(holder.run, start);
+    start.seekOffset(offset);
+
+    const cursor = new RunCursor(holder.run, bytesOf);
+    cursor.jump(start.record, start.position);
+    while (cursor.bytesLeft > 0) {
+      const frame = readBytes(cursor.source, cursor.position, cursor.frameBytes());
+      cursor.jump(cursor.record + 1, cursor.position + frame.length);
+      yield frame;
+    }
   }
 
-  const cursor = cursorAt(version, offset, bytesOf);
-  while (cursor && cursor.bytesLeft > 0) {
-    const frame = readBytes(cursor.source, cursor.position, cursor.frameBytes());
-    cursor.jump(cursor.record + 1, cursor.position + frame.length);
-    yield frame;
-  }
+  return function* (offset) {
+    let at = partitionPoint(spans.length, (index) => itemAt(spans, index).end <= offset);
+    for (let span; (span = spans[at]) && span.first <= offset; at++) {
+      if (span.kind !== 'known' || span.version.isFilled) return;
+      yield* framesOf(span.version, offset).take(Number(span.end - offset));
+      offset = span.end;
+    }
+  };
 }
 
 export function cursorAt(version: Version, offset: bigint, bytesOf: FileBytes): RunCursor | null {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import { chosenFramesFrom } from '../../../src/policy/runs/span-records.js';
+import { chosenFrames } from '../../../src/policy/runs/span-records.js';
 import { readPatterns } from '../../helpers/clusters/tail-logs.js';
 
 /** One letter for the history of each record, up to the first that stays missing. */
@@ -10,7 +10,10 @@ function historyAfterRepair(copies: string, prefer: string | null = null): strin
   const end = spans.at(-1)?.end ?? 0n;
   const steps = evidence.reconstruct?.(spans, methods, end, evidence.outline.sources);
   if (!steps) throw new RangeError('the evidence cannot reconstruct records');
-  return chosenFramesFrom(0n, runToEnd(steps), evidence.bytesOf)
+  return chosenFrames(
+    runToEnd(steps),
+    evidence.bytesOf,
+  )(0n)
     .map((frame) => (Buffer.from(frame).includes('bbbb') ? 'b' : 'a'))
     .toArray()
     .join('');
