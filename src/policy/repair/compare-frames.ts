@@ -71,10 +71,16 @@ function survivingChecksum({ source, position, offset }: FrameBoundary): number 
   return head && frameChecksumMatches(source, head) ? null : readU32(header, CHECKSUM_POSITION);
 }
 
-/** The checksums of two records almost never share three bytes, whereas an isolated fault changes only one. */
+/**
+ * The checksums of two records almost never share three bytes, whereas an isolated fault changes only one. Zeros do not
+ * count: a zeroed region can cover the checksum and leave the offset unchanged, because its first bytes are zero too.
+ */
 function isOtherChecksum(stored: number, expected: number): boolean {
-  const difference = stored ^ expected;
-  return [0, 8, 16, 24].filter((shift) => ((difference >>> shift) & 0xff) !== 0).length > 1;
+  const isOtherByte = (shift: number): boolean => {
+    const byte = (stored >>> shift) & 0xff;
+    return byte !== 0 && byte !== ((expected >>> shift) & 0xff);
+  };
+  return [0, 8, 16, 24].filter(isOtherByte).length > 1;
 }
 
 /** Compares the corrupt batch at a boundary with known records, which may cover only a part of it. */

@@ -51,6 +51,8 @@ const FRAMES: Record<string, (frame: Buffer) => Buffer> = {
   S: (frame) => Buffer.from(frame).fill('?', 54, 58),
   // One bit of that checksum has flipped, and so has one of the payload.
   X: (frame) => flipBit(flipped(frame), 55),
+  // The checksum of a record and the start of its offset are zeroed, and one bit of the payload has flipped.
+  z: (frame) => Buffer.from(flipped(frame)).fill(0, 6, 16),
   // The header is destroyed.
   h: (frame) => Buffer.from(frame).fill('?', 0, 20),
   // One bit of a batch's length has flipped.

@@ -46,6 +46,7 @@ describe('the frame in the place of the last chosen record', () => {
     ['is a torn write of another history', '... ../t_', 'unknown'],
     ['has a destroyed header, and another payload', '... ../hf', 'unknown'],
     ['has a garbled checksum, and the same payload', '... ..sf', 'agrees'],
+    ['has a zeroed checksum, and a corrupt payload', '... ..zf', 'unknown'],
     ['is destroyed', '... ..?f', 'unknown'],
     ['would be beyond the end of the file', '.... ..f', 'unknown'],
     ['has the same checksum, but is torn', '... ..t', 'unknown'],
