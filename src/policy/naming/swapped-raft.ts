@@ -58,10 +58,15 @@ export function misnamedVolumes<Volume extends LabelledVolume>(
   const unconfirmed = volumes.filter(({ node, namesake }) => namesake !== node);
   const misnamed = unconfirmed.flatMap((volume) => {
     const { owner, namesake } = volume;
-    if (owner === null || namesake === undefined || isRenumbered(volume, unconfirmed)) return [];
+    if (owner === null || namesake === undefined) return [];
 
+    const last = followNames(volume, unconfirmed);
+    if (last && isRenumbered(volume, last)) return [];
+
+    // A node that was not given is no evidence: its volume may be the n0 of a shifted numbering.
+    const hasNamesakeState = (other: Volume) => last !== undefined && other.node === namesake;
     const counterparts = unconfirmed.filter(
-      (other) => other.node === namesake || (other.owner === null && other.namesake === owner),
+      (other) => hasNamesakeState(other) || (other.owner === null && other.namesake === owner),
     );
     return counterparts.length > 0 ? [volume, ...counterparts] : [];
   });
@@ -72,11 +77,11 @@ export function misnamedVolumes<Volume extends LabelledVolume>(
   );
 }
 
-/**
- * Whether the volumes are only numbered differently from their nodes. If n0, n1 and n2 have the state of the nodes
- * n1, n2 and n3, following each name to the volume with that node's state ends at n0, which is named after no node.
- */
-function isRenumbered(volume: LabelledVolume, volumes: readonly LabelledVolume[]): boolean {
+/** Follows each name to the volume with that node's state. Returns the last one, or `undefined` if a node has no volume. */
+function followNames(
+  volume: LabelledVolume,
+  volumes: readonly LabelledVolume[],
+): LabelledVolume | undefined {
   const visited = new Set<LabelledVolume>();
   let last: LabelledVolume | undefined = volume;
   while (last?.namesake !== undefined && !visited.has(last)) {
@@ -84,8 +89,16 @@ function isRenumbered(volume: LabelledVolume, volumes: readonly LabelledVolume[]
     const wanted: string = last.namesake;
     last = volumes.find(({ node }) => node === wanted);
   }
-  if (last?.label === undefined || volume.label === undefined) return false;
-  return last.namesake === undefined && isSameSeries(last.label, volume.label);
+  return last;
+}
+
+/**
+ * Whether the volumes are only numbered differently from their nodes. If n0, n1 and n2 have the state of the nodes
+ * n1, n2 and n3, the names lead to n0, which is named after no node.
+ */
+function isRenumbered({ label }: LabelledVolume, last: LabelledVolume): boolean {
+  if (last.label === undefined || label === undefined) return false;
+  return last.namesake === undefined && isSameSeries(last.label, label);
 }
 
 const EVIDENCE_TEXT = { names: 'is named after', segments: 'matches the replica sets of' };
