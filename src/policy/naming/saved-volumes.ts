@@ -9,6 +9,7 @@ import { isLogDirectoryName } from '../../format/layout/volume-names.js';
 import {
   BEFORE_RESTORE,
   classifyDirectory,
+  hasMarker,
   logDirectoryOf,
   raftNodes,
   subdirectories,
@@ -43,7 +44,7 @@ export function hasOnlyBackups(folder: Listing, live: readonly NodeDirectory[]):
     if (queue.length > SEARCH_LIMIT) return false;
     if (!directory.isListed && directory.name !== LOST_AND_FOUND) return false;
 
-    if (logDirectoryOf(directory)) {
+    if (belongsToNode(directory)) {
       const found = { path: resolve(directory.path), nodes: raftNodes(directory) };
       if (!live.some((volume) => isBackupOf(found, volume))) return false;
     }
@@ -55,6 +56,12 @@ export function hasOnlyBackups(folder: Listing, live: readonly NodeDirectory[]):
       if (!links.includes(child) || logDirectoryOf(child)) queue.push(child);
   }
   return true;
+}
+
+/** Saved segments alone, as in incident/copies/orders-r0-s0, are no node's log directory. */
+function belongsToNode(directory: Listing): boolean {
+  const log = logDirectoryOf(directory);
+  return log !== null && (isLogDirectoryName(log.name) || hasMarker(log));
 }
 
 /** The Raft state decides if both have one. Otherwise only the paths can show that they belong to one node. */

@@ -12,6 +12,7 @@ import {
 } from '../../format/layout/names.js';
 import { RAFT_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
 import {
+  BEFORE_RESTORE,
   classifyDirectory,
   hasLogFiles,
   subdirectories,
@@ -148,12 +149,16 @@ export class UnreadFolders {
     }
   }
 
-  /** Only root may list `lost+found`. The `ra/` of a volume that was read has password hashes, and no log files. */
+  /**
+   * Only root may list `lost+found`, and `before-restore` is always a backup. The `ra/` of a volume that was read has
+   * password hashes, and no log files.
+   */
   #skip(kind: 'unlisted' | 'misnamed', [{ path, name }, realPath]: Place): void {
     const isRaftDirectory = (directory: string): boolean =>
       RAFT_DIRECTORY_NAMES.includes(basename(directory)) &&
       this.#coverage.layouts.has(dirname(directory));
-    const isExempt = name === LOST_AND_FOUND || ancestors(realPath).some(isRaftDirectory);
+    const isExempt =
+      [LOST_AND_FOUND, BEFORE_RESTORE].includes(name) || ancestors(realPath).some(isRaftDirectory);
     if (!isExempt) this.#obstacles.push({ kind, path });
   }
 

@@ -251,6 +251,7 @@ test.each([
   ['more/z', 'ENOENT', false],
   ['n1/lost+found', 'EACCES', false],
   ['more/disk/lost+found', 'EACCES', false],
+  ['n1/before-restore', 'EACCES', false],
   ['n1/ra', 'EACCES', false],
   ['n1/ra/m@n1', 'EACCES', false],
   ['n1/malachi-quarantine', 'EACCES', false],
