@@ -16,10 +16,11 @@ test('lists the directory of a plan once, and omits the entries that were remove
   const disk = new FaultyDisk();
   const backups = new PlanBackups(disk, quarantine);
 
-  expect(backups.of(copy)).toEqual({ usable: [entry], own: [entry] });
-  expect(backups.of({ ...copy, segment: 'other-r0-s0' })).toEqual({ usable: [], own: [] });
+  const none = { usable: [], own: [], redundant: [] };
+  expect(backups.of(copy)).toEqual({ usable: [entry], own: [entry], redundant: [entry] });
+  expect(backups.of({ ...copy, segment: 'other-r0-s0' })).toEqual(none);
   rmSync(entry, { recursive: true });
-  expect(backups.of(copy)).toEqual({ usable: [], own: [] });
+  expect(backups.of(copy)).toEqual(none);
 
   const listings = disk.calls.filter(({ name }) => name === 'readDirectory');
   expect(listings.map(({ path }) => path)).toEqual([quarantine]);
