@@ -284,8 +284,7 @@ export class UnlistedSegments {
     if (this.isOnMajority(segment)) return true;
     if (this.isOnMinority(segment)) return false;
 
-    const newest = this.#newestListedBeside(segment);
-    if (newest && this.#continues(newest, segment)) return true;
+    if (this.#newestListedBeside(segment) && this.#mayBeNext(segment)) return true;
 
     const earliest = this.#earliestLiveStart(segment);
     return this.#startTimesOf(segment).some((time) => time >= earliest);

@@ -73,7 +73,12 @@ test.each<[string, Partial<Evidence>, boolean]>([
   ['a snapshot that lacks a segment of one node', nextOn(1), true],
   ['a snapshot that lacks a segment of a write quorum', nextOn(2), false],
   ['a snapshot that lacks a later segment of the only node read', nextOnlyRead(100), false],
-  ['a snapshot that lacks an earlier segment of the only node read', nextOnlyRead(99), true],
+  ['a snapshot that lacks a backdated successor on the only node read', nextOnlyRead(99), false],
+  [
+    'a snapshot that lacks an earlier segment, which continues no copy on that node',
+    nextOnlyRead(99, [{ base: 0n, end: 3n, time: 100 }]),
+    true,
+  ],
   ['a snapshot that lacks a segment without records on that node', nextOnlyRead(), true],
   ['a snapshot that lacks the only segment of its range on that node', nextOnlyRead(1, []), false],
   ['an empty range with a segment from before the seal', besideSeal('idle-r0-s0', 99), true],
