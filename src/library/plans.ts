@@ -223,7 +223,7 @@ export function applyPlan(path: string, options: PlanRunOptions = {}): Promise<W
 }
 
 /**
- * Returns every host to its state before the plan, and removes the plan's backups. Records that the plan
+ * Returns every host to its state before the plan. Only the backups on a restored volume are removed. Records that the plan
  * added are first backed up, unless the replicas that supplied them are still intact. If that fails, nothing is changed.
  *
  * @throws InvalidInputError for invalid options or an invalid plan.
