@@ -1,6 +1,7 @@
 /* Finds the node that a volume's Raft directory names. */
 import { basename } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
+import { raftDirectoriesBeside } from '../raft/raft-sources.js';
 import { nodeDirectoriesIn } from '../raft/sibling-directories.js';
 import type { NodeRoot } from './nodes.js';
 import { findVolumes, hasLogName, raftParentsOf } from '../copies/find-volumes.js';
@@ -42,23 +43,28 @@ export function requireOwnVolume(disk: Disk, { node, root }: NodeRoot, newName?:
  * A node whose Raft directory is on a peer's volume has not lost its state, so it needs no rebuild and no late start.
  * Example: n1 and n2 had each other's directory, and only one has been moved back, so the volume of n2 has both.
  *
+ * Nodes on one host can also share the ra/ of one volume. The others then have no ra/, rather than an empty one.
+ *
  * @throws InvalidInputError if a volume has the Raft directory that another one lacks.
  */
 export function requireNoExchangedRaft(
   disk: Disk,
   volumes: readonly Pick<NodeVolume, 'node' | 'root' | 'raft'>[],
 ): void {
-  const lacking = volumes.filter(({ raft }) => raft !== 'present').map(({ node }) => node);
-  if (lacking.length === 0) return;
+  for (const holder of volumes.filter(({ root }) => hasLogName(root))) {
+    const lacking = volumes
+      .filter(({ node, raft }) => node !== holder.node && raft !== 'present')
+      .filter(({ raft }) => raft === 'empty' || holder.raft !== 'present')
+      .map(({ node }) => node);
+    if (lacking.length === 0) continue;
 
-  for (const { node, root } of volumes.filter((volume) => hasLogName(volume.root))) {
-    const foreign = nodeDirectoriesBeside(disk, root).filter((one) => basename(one) !== node);
-    const path = foreign.find((one) => lacking.includes(basename(one)));
+    const stored = raftDirectoriesBeside(disk, holder.root);
+    const path = stored.find((one) => lacking.includes(basename(one)));
     if (path === undefined) continue;
 
     const owner = basename(path);
     throw new InvalidInputError(
-      `${path}: the Raft directory of ${owner} is on the volume of ${node}, and ${owner} has none. Start no node. Correct the node name, the mount or the host, or move that directory into the ra/ of ${owner}. If it is obsolete, move it out of ra/`,
+      `${path}: the Raft directory of ${owner} is on the volume of ${holder.node}, and ${owner} has none. Start no node. Correct the node name, the mount or the host, or move that directory into the ra/ of ${owner}. If it is obsolete, move it out of ra/`,
     );
   }
 }

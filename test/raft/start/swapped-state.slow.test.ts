@@ -1,5 +1,5 @@
 /* Raft directories that were restored to each other's volumes. */
-import { existsSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, renameSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { diagnose } from '../../../src/index.js';
@@ -156,6 +156,14 @@ test('named nodes get no advice to rebuild Raft state that is on a peer', () => 
 
   expect(text).toContain(`move that directory into the ra/ of ${N2}`);
   expect(status).toBe(2);
+});
+
+test('nodes may share the ra/ of one volume', () => {
+  const cluster = clusterOn();
+  renameSync(cluster.at(`v/n2/ra/${N2}`), cluster.at(`v/n1/ra/${N2}`));
+  rmdirSync(cluster.at('v/n2/ra'));
+
+  cluster.expectHealthy(`${nodeOptions('n1', 'n2', 'n3')} --ra-dir v/n1/ra --ra-dir v/n3/ra`);
 });
 
 test('no start is cleared while only one of two swapped directories has been moved back', () => {
