@@ -43,23 +43,24 @@ export function requireOwnVolume(disk: Disk, { node, root }: NodeRoot, newName?:
  * A node whose Raft directory is on a peer's volume has not lost its state, so it needs no rebuild and no late start.
  * Example: n1 and n2 had each other's directory, and only one has been moved back, so the volume of n2 has both.
  *
- * Nodes on one host can also share the ra/ of one volume. The others then have no ra/, rather than an empty one.
- *
+ * @param mayBeShared the operator has named the metadata, so nodes on one host may share the ra/ of one volume. Only a
+ *   volume that has another node's directory in place of its own is then refused.
  * @throws InvalidInputError if a volume has the Raft directory that another one lacks.
  */
 export function requireNoExchangedRaft(
   disk: Disk,
   volumes: readonly Pick<NodeVolume, 'node' | 'root' | 'raft'>[],
+  { mayBeShared }: { readonly mayBeShared: boolean },
 ): void {
-  for (const holder of volumes.filter(({ root }) => hasLogName(root))) {
-    const lacking = volumes
-      .filter(({ node, raft }) => node !== holder.node && raft !== 'present')
-      .filter(({ raft }) => raft === 'empty' || holder.raft !== 'present')
-      .map(({ node }) => node);
-    if (lacking.length === 0) continue;
+  const lacking = volumes.filter(({ raft }) => raft !== 'present').map(({ node }) => node);
+  if (lacking.length === 0) return;
 
+  for (const holder of volumes.filter(({ root }) => hasLogName(root))) {
     const stored = raftDirectoriesBeside(disk, holder.root);
-    const path = stored.find((one) => lacking.includes(basename(one)));
+    if (mayBeShared && stored.length > 1) continue;
+
+    const foreign = stored.filter((one) => basename(one) !== holder.node);
+    const path = foreign.find((one) => lacking.includes(basename(one)));
     if (path === undefined) continue;
 
     const owner = basename(path);

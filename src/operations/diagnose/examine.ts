@@ -102,8 +102,11 @@ export async function examine(
     request.hosts?.volumes ??
     request.nodes.map((entry) => ({ ...entry, ...volumeFacts(disk, entry), isRemote: false }));
   requireSegmentsInPlace(volumes);
+  const isMetadataImplicit = request.inputs?.some(
+    ({ flag, spelling }) => flag === '--metadata' && spelling === null,
+  );
   // Each host has checked its own volume.
-  if (!request.hosts) requireNoExchangedRaft(disk, volumes);
+  if (!request.hosts) requireNoExchangedRaft(disk, volumes, { mayBeShared: !isMetadataImplicit });
   const fixes = volumeFixes(volumes);
   const nodes = request.nodes.filter(
     ({ node }) => !fixes.some((fix) => fix.node === node && lacksLogDirectory(fix)),

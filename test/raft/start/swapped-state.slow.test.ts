@@ -158,11 +158,13 @@ test('named nodes get no advice to rebuild Raft state that is on a peer', () => 
   expect(status).toBe(2);
 });
 
-test('nodes may share the ra/ of one volume', () => {
+test('nodes may share the ra/ of one volume only if the operator names it', async () => {
   const cluster = clusterOn();
   renameSync(cluster.at(`v/n2/ra/${N2}`), cluster.at(`v/n1/ra/${N2}`));
   rmdirSync(cluster.at('v/n2/ra'));
 
+  expect(cluster.run('diagnose v').status).toBe(2);
+  await expect(diagnose({ targets: cluster.at('v') })).rejects.toThrow('is on the volume of');
   cluster.expectHealthy(`${nodeOptions('n1', 'n2', 'n3')} --ra-dir v/n1/ra --ra-dir v/n3/ra`);
 });
 
