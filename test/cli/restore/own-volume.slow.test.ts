@@ -226,7 +226,7 @@ describe.each([
     const ofOriginal = backups();
     copyVolume(at('v'), at('other'));
     exchange('v', 'other');
-    expect(succeed(UNDO).stderr).toContain('malachi quarantine prune');
+    expect(succeed(UNDO).stderr).toContain('backups remain until you prune them');
     expect([readTree(at('v')), backups()]).toEqual([before, ofOriginal]);
     exchange('v', 'other');
     succeed(UNDO);

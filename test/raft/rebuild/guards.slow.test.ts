@@ -277,6 +277,6 @@ describe('with one quarantine for all paths', () => {
     const moved = at(hosts, root, copy);
     for (const one of [moved, hosts]) expect((await one.run('undo', options)).errors).toEqual([]);
     expect([readTree(root), readTree(copy)]).toEqual([original, original]);
-    expect(moved.notes.join()).toContain('malachi quarantine prune');
+    expect(moved.notes.join()).toContain('backups remain until you prune them');
   });
 });
