@@ -102,11 +102,9 @@ export async function examine(
     request.hosts?.volumes ??
     request.nodes.map((entry) => ({ ...entry, ...volumeFacts(disk, entry), isRemote: false }));
   requireSegmentsInPlace(volumes);
-  const isMetadataImplicit = request.inputs?.some(
-    ({ flag, spelling }) => flag === '--metadata' && spelling === null,
-  );
   // Each host has checked its own volume.
-  if (!request.hosts) requireNoExchangedRaft(disk, volumes, { mayBeShared: !isMetadataImplicit });
+  if (!request.hosts)
+    requireNoExchangedRaft(disk, volumes, { mayBeShared: !isMetadataImplicit(request) });
   const fixes = volumeFixes(volumes);
   const nodes = request.nodes.filter(
     ({ node }) => !fixes.some((fix) => fix.node === node && lacksLogDirectory(fix)),
@@ -289,4 +287,9 @@ export function findBackups(
     if (hasLog === true) addTo(bySegment, segment, directory);
   }
   return bySegment;
+}
+
+/** Whether the metadata was found on the volumes, and no option has named it. */
+function isMetadataImplicit({ inputs = [] }: DiagnoseRequest): boolean {
+  return inputs.some(({ flag, spelling }) => flag === '--metadata' && spelling === null);
 }
