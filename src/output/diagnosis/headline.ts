@@ -1,4 +1,4 @@
-import type { Tone } from '../../report-viewer/data/model.js';
+import type { Tone } from '../../report-viewer/data/tone.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { count, number } from '../../basics/counting.js';
 import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';

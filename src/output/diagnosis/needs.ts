@@ -1,4 +1,4 @@
-import type { Tone } from '../../report-viewer/data/model.js';
+import type { Tone } from '../../report-viewer/data/tone.js';
 import type { Need } from '../../policy/model/need.js';
 import { sentenceList } from '../../basics/counting.js';
 import type { Style } from '../style.js';

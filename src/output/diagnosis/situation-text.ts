@@ -4,7 +4,7 @@ import { FULL_STOP_REASONS } from '../../policy/rejoin/reasons.js';
 import { does, type Step } from '../../policy/runbook/step.js';
 import { copiesThatNeed } from '../../policy/runbook/target-copies.js';
 import { hasOnlyOverruns } from '../../policy/runbook/running-faults.js';
-import type { Tone } from '../../report-viewer/data/model.js';
+import type { Tone } from '../../report-viewer/data/tone.js';
 import { sentenceList, shortList } from '../words.js';
 import { FULL_STOP, catchUpText, keepRunningText } from './rejoin-text.js';
 import type { StepTexts } from './step-phrases.js';

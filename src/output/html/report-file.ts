@@ -8,20 +8,17 @@ import type {
   ReportNode,
   SegmentRow,
   CopyDetails,
-  DamageDetails,
-  FileDetails,
   SegmentDetails,
 } from '../../report-viewer/data/model.js';
 import type { NodeOrigin, Origin } from '../../operations/report/origin.js';
 import { does, type Step } from '../../policy/runbook/step.js';
 import type { Report } from '../../operations/report/report.js';
 import { DataBlocks } from './data-blocks.js';
+import { fileDetails } from './file-details.js';
 import { overviewOf, type OverviewFacts } from './overview.js';
 import { pageFile } from './page-file.js';
 import { copyStates, needStates, copyStateIndex } from './states.js';
-import { basename } from 'node:path';
-import { parseSegmentName, fileStem } from '../../format/layout/names.js';
-import type { DamagedFile } from '../../engine/reading/damaged-file.js';
+import { parseSegmentName } from '../../format/layout/names.js';
 import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
 import { NEEDS } from '../../policy/model/need.js';
 import {
@@ -33,7 +30,6 @@ import {
 import { readableRangesOf } from '../../policy/model/copy-holding.js';
 import { copyNeedText } from '../diagnosis/needs.js';
 import { count, sentenceList } from '../words.js';
-import { findExplanation } from '../explanations/index.js';
 import { shownState } from '../../policy/assess/copy-state.js';
 
 /** Maximum number of segments listed in the static HTML. */
@@ -198,19 +194,6 @@ function detailsOf(
 function copyDetails({ node, details, toRemove }: ReportedCopy): CopyDetails[] {
   if (!details) return [];
   const { need, from, directory, fenced, behindDamage, digest } = details;
-  const files = details.files.map(({ baseOffset, size, records, valid }): FileDetails => {
-    const damagedFile = details.damaged.find((file) => file.baseOffset === baseOffset);
-    const isKnown = details.mapped || valid === size;
-    const tail = isKnown ? 'blank tail' : 'trailing bytes (not analyzed)';
-    return {
-      name: damagedFile ? basename(damagedFile.path) : `${fileStem(baseOffset)}.log`,
-      bytes: size,
-      records,
-      state: damagedFile?.classification ?? (valid < size ? tail : 'clean'),
-      tone: damagedFile ? 'bad' : isKnown ? 'good' : 'unknown',
-      damage: damagedFile ? damageOf(damagedFile) : null,
-    };
-  });
   return [
     {
       node,
@@ -220,21 +203,7 @@ function copyDetails({ node, details, toRemove }: ReportedCopy): CopyDetails[] {
       behindDamage,
       need: copyNeedText({ need, toRemove }).advice(from),
       digest,
-      files,
+      files: fileDetails(details),
     },
   ];
-}
-
-function damageOf({ integrity, map, hex }: DamagedFile): DamageDetails | null {
-  if (!integrity || !map) return null;
-  const { reason, position } = integrity;
-  const { goodBytes, damagedBytes, recoverableBytes, blankBytes, picture } = map;
-  const bytes = { goodBytes, damagedBytes, recoverableBytes, blankBytes };
-  return {
-    position,
-    reason: findExplanation(reason)?.summary ?? reason,
-    ...bytes,
-    picture,
-    hex: hex ?? null,
-  };
 }

@@ -2,12 +2,11 @@
  * The report's view model. The viewer only displays labels and severities; all assessment happens
  * before the report is written.
  */
+import type { FileDetails } from './file-model.js';
+import type { Tone } from './tone.js';
 
 /** An integer of up to 64 bits. In the browser, values outside the safe range are strings. */
 export type Integer = bigint | number | string;
-
-/** The severity of a state, which determines its symbol and colour. */
-export type Tone = 'lost' | 'bad' | 'work' | 'unknown' | 'good';
 
 export interface State {
   readonly word: string;
@@ -153,36 +152,4 @@ export interface CopyDetails {
   /** A digest of the records in order. Set only when the copies differ. */
   readonly digest: string | null;
   readonly files: readonly FileDetails[];
-}
-
-export interface FileDetails {
-  readonly name: string;
-  readonly bytes: number;
-  readonly records: number;
-  readonly state: string;
-  readonly tone: Tone;
-  readonly damage: DamageDetails | null;
-}
-
-export interface DamageDetails {
-  readonly position: number;
-  readonly reason: string;
-  readonly goodBytes: number;
-  readonly damagedBytes: number;
-  readonly recoverableBytes: number;
-  readonly blankBytes: number;
-  /**
-   * One character per equal-sized slice of the file: `#` intact, `!` corrupt, `+` recoverable, `*`
-   * both corrupt and recoverable, `.` blank.
-   */
-  readonly picture: string;
-  /** The bytes around the corruption. */
-  readonly hex: HexView | null;
-}
-
-export interface HexView {
-  /** Position of the first byte. */
-  readonly start: number;
-  /** Two hex digits per byte, or `··` for a redacted byte. */
-  readonly bytes: string;
 }

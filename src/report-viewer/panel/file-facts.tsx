@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { count, number } from '../../basics/counting.js';
-import type { DamageDetails, FileDetails } from '../data/model.js';
+import type { DamageDetails, FileDetails } from '../data/file-model.js';
 import { Sign } from '../parts/mark.js';
 import { HexLines } from './hex-lines.js';
 

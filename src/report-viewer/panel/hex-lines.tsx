@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import type { HexView } from '../data/model.js';
+import type { HexView } from '../data/file-model.js';
 
 const LINE_BYTES = 16;
 /** Replaces a byte that may belong to a record key or value. */

@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
-import type { State, Tone } from '../data/model.js';
+import type { State } from '../data/model.js';
+import type { Tone } from '../data/tone.js';
 
 /** Each severity has a distinct symbol, so the report is readable without colour. */
 const SIGNS: Readonly<Record<Tone, string>> = {

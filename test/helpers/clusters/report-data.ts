@@ -1,6 +1,6 @@
+import type { DamageDetails } from '../../../src/report-viewer/data/file-model.js';
 import type {
   CopyDetails,
-  DamageDetails,
   Overview,
   SegmentDetails,
   SegmentRow,
