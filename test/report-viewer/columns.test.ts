@@ -18,6 +18,7 @@ const row: fc.Arbitrary<SegmentRow> = fc.record({
   name,
   topic: fc.constantFrom('a', 'b'),
   state: fc.nat(4),
+  rank: fc.option(fc.nat(99), { nil: null }),
   control: fc.constantFrom(null, 'active', 'sealed'),
   start: measured,
   length: measured,
@@ -57,8 +58,8 @@ test('encodes predictable values as 0', () => {
   const copy = { state: 0, records: 5n, bytes: 500n };
   const sealed = { topic: 'a', state: 0, control: 'sealed', length: 5n, bytes: 500n } as const;
   const copies = [0, 1, 2].map((node) => ({ node, ...copy }));
-  writer.add({ ...sealed, name: 'a-r0-s0', start: 0n, copies, details: null });
-  writer.add({ ...sealed, name: 'a-r0-s1', start: 5n, copies, details: null });
+  writer.add({ ...sealed, name: 'a-r0-s0', start: 0n, copies, rank: null, details: null });
+  writer.add({ ...sealed, name: 'a-r0-s1', start: 5n, copies, rank: null, details: null });
   const block = writer.take();
   expect(block.number).toEqual([0, 0]);
   expect(block.start).toEqual([0, 0]);

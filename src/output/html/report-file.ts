@@ -48,6 +48,7 @@ export function* reportFile(
   const steps = stepsBySegment(diagnosis.steps);
   const names = nodes.map(({ name }) => name);
   const worst = diagnosis.segments.map(({ segment }) => segment);
+  const ranks = new Map(worst.map((name, rank) => [name, rank]));
   const worstRows = new Map<string, SegmentRow | null>(
     worst.slice(0, SHOWN_FINDINGS).map((name) => [name, null]),
   );
@@ -62,7 +63,8 @@ export function* reportFile(
   const usedStates = new Set<number>();
   const data = new DataBlocks();
   for (const segment of segments()) {
-    const row = rowOf(segment, names, uncertain.has(segment.segment));
+    const rank = ranks.get(segment.segment) ?? null;
+    const row = { ...rowOf(segment, names, uncertain.has(segment.segment)), rank };
     counts[row.state] = itemAt(counts, row.state) + 1;
     for (const { state } of row.copies) usedStates.add(state);
     data.add(
@@ -138,7 +140,7 @@ function rowOf(
   { segment, control, need, copies }: ReportedSegment,
   nodes: readonly string[],
   isUncertain: boolean,
-): Omit<SegmentRow, 'details'> {
+): Omit<SegmentRow, 'details' | 'rank'> {
   return {
     name: segment,
     topic: parseSegmentName(segment)?.topic ?? segment,

@@ -14,6 +14,7 @@ export interface ColumnBlock {
   /** The name's numeric suffix minus the predicted suffix; `null` if there is no suffix. */
   readonly number: readonly (number | null)[];
   readonly state: readonly number[];
+  readonly rank: readonly (number | null)[];
   readonly control: readonly number[];
   /** The start offset minus the end offset of the previous row in the group. */
   readonly start: readonly (Integer | null)[];

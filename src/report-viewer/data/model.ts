@@ -89,6 +89,8 @@ export interface SegmentRow {
   readonly topic: string;
   /** Index into `Overview.segmentStates`. */
   readonly state: number;
+  /** The position in the diagnosis, most severe first; `null` if the diagnosis does not list it. */
+  readonly rank: number | null;
   readonly control: 'sealed' | 'active' | null;
   readonly start: Integer | null;
   /** The sealed length and sealed size; `null` if no seal is recorded. */

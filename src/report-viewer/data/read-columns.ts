@@ -25,6 +25,7 @@ export function readColumns(block: ColumnBlock, groups: readonly Group[]): Segme
       name: nameOf(prefix, number),
       topic,
       state: itemAt(block.state, at),
+      rank: itemAt(block.rank, at),
       control: itemAt(CONTROLS, itemAt(block.control, at)),
       start,
       length,

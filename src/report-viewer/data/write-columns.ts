@@ -41,6 +41,7 @@ export class ColumnWriter {
     block.group.push(group);
     block.number.push(number === null ? null : number - forecast.number);
     block.state.push(row.state);
+    block.rank.push(row.rank);
     block.control.push(CONTROLS.indexOf(row.control));
     block.start.push(encodeDelta(row.start, forecast.start));
     block.length.push(encodeDelta(row.length, null));
@@ -97,7 +98,7 @@ function encodeDelta(value: Integer | null, forecast: Integer | null): Integer |
 
 function emptyBlock(): Writable<ColumnBlock> {
   const lists = { group: [], number: [], state: [], control: [], start: [], length: [], bytes: [] };
-  return { groups: [], ...lists, details: [], copies: [] };
+  return { groups: [], ...lists, rank: [], details: [], copies: [] };
 }
 
 /** Creates the columns for an additional copy, padded for the rows already written. */

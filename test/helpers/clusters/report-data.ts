@@ -74,7 +74,9 @@ export function makeReport({ segments, nodes, findingEvery, odd }: MadeReportSpe
     const topic = ['orders', 'payments', 'audit.log', 'clicks'][Math.floor(at / 500) % 4] ?? '';
     const isOdd = odd !== undefined && at === 7;
     const name = isOdd ? odd : `${topic}-r${Math.floor(at / 2000)}-s${seq}`;
-    const row = { name, topic, state, control: 'sealed', start, length, bytes, copies } as const;
+    const rank = state === 3 ? null : state * segments + at;
+    const seal = { control: 'sealed', start, length, bytes } as const;
+    const row = { name, topic, state, rank, ...seal, copies };
     counts[state] = (counts[state] ?? 0) + 1;
     const details = state === 3 ? null : detailsOf(row, names);
     data.add(row, details);
