@@ -65,10 +65,13 @@ const COMPARE = [
   'policy/model/need',
   'policy/plan/segment-options',
   'policy/metadata/consumer-gaps',
-  'output/diagnosis/needs',
+  'output/diagnosis/actions',
 ].map(source);
 
-const DIAGNOSIS_TEXT = ['output/diagnosis/diagnosis-page'].map(source);
+const DIAGNOSIS_TEXT = [
+  'output/diagnosis/diagnosis-page',
+  'output/diagnosis/diagnosis-document',
+].map(source);
 /** Modules that a worker thread needs for `inspect`. */
 const JOB = ['worker', 'engine/reading/inspect-file'].map(source);
 

@@ -4,7 +4,7 @@ import { nodeDisk } from '../disk/node-disk.js';
 import type * as inner from '../operations/diagnose/diagnose.js';
 import { commandArgv } from '../policy/common/command-call.js';
 import type { FlatStep } from '../output/diagnosis/step-document.js';
-import type { StartDecision } from '../policy/start/decide-start.js';
+import type { ClusterFields } from '../output/diagnosis/diagnosis-document.js';
 import {
   warnerOf,
   parseClusterOptions,
@@ -31,12 +31,11 @@ export interface DiagnoseOptions
   readonly without?: OneOrMore;
 }
 
-export interface Diagnosis extends Omit<inner.Diagnosis, 'steps' | (typeof INTERNAL_KEYS)[number]> {
+export interface Diagnosis
+  extends
+    ClusterFields,
+    Pick<inner.Diagnosis, 'takenAt' | 'segments' | 'next' | 'summary' | 'errors'> {
   readonly steps: readonly DiagnosisStep[];
-  /** Whether and how the nodes may start. Absent if only some segments were selected. */
-  readonly startOrder?: StartDecision['order']['kind'];
-  /** The Raft state of each node. Present together with `startOrder`. */
-  readonly raftNodes?: StartDecision['nodes'];
 }
 
 /** Every result of this release has `next`. It is optional in the named types, which programs may construct. */
@@ -85,29 +84,10 @@ async function diagnoseCluster(
   return withNextCommands(controller, result, request);
 }
 
-const INTERNAL_KEYS = [
-  'operatorSteps',
-  'templates',
-  'inventoryRoots',
-  'rejoin',
-  'hazards',
-  'situation',
-  'privileges',
-  'sudoCheck',
-  'finalCheck',
-] as const;
-
 export async function withStepTexts(result: inner.Diagnosis): Promise<WithNext<Diagnosis>> {
   const { flatStep } = await import('../output/diagnosis/step-document.js');
+  const { clusterFields } = await import('../output/diagnosis/diagnosis-document.js');
+  const { takenAt, segments, next = [], summary, errors } = result;
   const steps = result.steps.map((step) => flatStep(step, commandArgv));
-  const fields = Object.entries(result).filter(([key]) =>
-    INTERNAL_KEYS.every((internal) => internal !== key),
-  );
-  const { start } = result;
-  return {
-    ...(Object.fromEntries(fields) as typeof result),
-    steps,
-    ...(start && { startOrder: start.order.kind, raftNodes: start.nodes }),
-    next: result.next ?? [],
-  };
+  return { takenAt, segments, ...clusterFields(result), steps, next, summary, errors };
 }

@@ -6,10 +6,14 @@ import { renderCommand, withOptions } from '../policy/common/command-call.js';
 import { countOffsets } from '../policy/common/offset-ranges.js';
 import { unprovenBefore, unprovenOf, type SegmentUnproven } from '../policy/model/unproven.js';
 import { exportRecordsCommand } from '../policy/runbook/backups.js';
-import { indented, paragraphs } from './prose.js';
+import type { Losses, Note } from '../report-viewer/data/diagnosis-model.js';
+import { note, renderNotes } from './notes.js';
 import type { Style } from './style.js';
 
 const SHOWN = 5;
+const MEANING = note(
+  'Unproven records may belong to another segment: see "malachi explain unproven".',
+);
 
 /** Where a node or donor stores a segment. */
 export interface RecordsPlace {
@@ -39,16 +43,25 @@ export function unprovenWithinSeal(segment: SegmentDiagnosis): SegmentUnproven[]
 export function renderUnproven(entries: readonly SegmentUnproven[], view: UnprovenView): string {
   const shown = view.showsAll ? entries : entries.slice(0, SHOWN);
   const rest = entries.length - shown.length;
-  const closing = [
-    ...(rest > 0 ? [`And ${number(rest)} more with unproven records: see --json.`] : []),
-    ...(entries.length > 0
-      ? ['Unproven records may belong to another segment: see "malachi explain unproven".']
-      : []),
+  const notes = [
+    ...shown.map((entry) => entryNote(entry, view.placeOf)),
+    ...(rest > 0 ? [note(`And ${number(rest)} more with unproven records: see --json.`)] : []),
+    ...(entries.length > 0 ? [MEANING] : []),
   ];
-  return shown.map((entry) => renderEntry(entry, view)).join('') + paragraphs(closing, view.style);
+  return renderNotes(notes, view.style);
 }
 
-function renderEntry(entry: SegmentUnproven, { style, placeOf }: UnprovenView): string {
+/** The same descriptions, for a diagnosis. */
+export function unprovenNotes(
+  entries: readonly SegmentUnproven[],
+  placeOf: UnprovenView['placeOf'],
+): Losses {
+  const notes = entries.map((entry) => entryNote(entry, placeOf));
+  const first = notes.length > 0 ? [...notes.slice(0, SHOWN), MEANING] : [];
+  return { first, more: notes.slice(SHOWN) };
+}
+
+function entryNote(entry: SegmentUnproven, placeOf: UnprovenView['placeOf']): Note {
   const { segment, nodes, offsets, kept, sample } = entry;
   const node = itemAt(nodes, 0);
   const place = placeOf(entry, node);
@@ -68,5 +81,5 @@ function renderEntry(entry: SegmentUnproven, { style, placeOf }: UnprovenView): 
         ),
       ]
     : [];
-  return paragraphs([sentences.join(' ')], style) + indented(commands);
+  return { text: sentences.join(' '), commands };
 }

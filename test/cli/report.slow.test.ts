@@ -32,7 +32,13 @@ interface JsonResult {
     segment: string;
     control: { length: number | null };
     need: string;
-    copies: { node: string; state: string; records: number | null; bytes: number | null }[];
+    copies: {
+      node: string;
+      state: string;
+      records: number | null;
+      overrun_records?: number;
+      bytes: number | null;
+    }[];
     differs?: unknown[];
   }[];
   steps: { commands: string[] }[];
@@ -57,7 +63,7 @@ test('writes one HTML file that matches the JSON diagnosis', () => {
   const answer = parseResult<JsonResult>(stdout);
   for (const { commands } of answer.steps) {
     for (const command of commands) {
-      expect(overview.steps.flatMap((step) => step.commands)).toContain(command);
+      expect(overview.alternative?.steps.flatMap((step) => step.commands)).toContain(command);
     }
   }
   const shown = rows.map((row) => ({
@@ -78,7 +84,7 @@ test('writes one HTML file that matches the JSON diagnosis', () => {
         ...[
           copy.node,
           STATE_LABELS[copy.state] ?? copy.state.replaceAll('_', ' '),
-          copy.records,
+          copy.records === null ? null : copy.records + (copy.overrun_records ?? 0),
           copy.bytes,
         ],
       ]),
@@ -105,7 +111,9 @@ test('shows inventory sources and notes that remote corruption is not mapped', (
   expect(overview.nodes.map(({ source }) => source)).toEqual(
     ['n1', 'n2', 'n3'].map((node) => ({ host: hostname(), root: join(incident, node), takenAt })),
   );
-  expect(overview.remarks.join('\n')).toContain('No corruption map is included for 3 copies');
+  expect(overview.remarks.map(({ text }) => text).join('\n')).toContain(
+    'No corruption map is included for 3 copies',
+  );
   expect(parseResult<{ unmapped: number }>(stdout).unmapped).toBe(3);
   const short = malachi(['report', '.', ...inputs.slice(-2), '--format', 'markdown'], {
     cwd: incident,

@@ -29,7 +29,6 @@ import { DEFAULT_METADATA_GROUP } from '../../format/raft/groups.js';
 import { parseGroupName } from '../../policy/raft-salvage/group-name.js';
 import { parseRename } from '../../policy/raft-merge/rename-nodes.js';
 import { unlessInterrupted } from '../../operations/apply/unless-interrupted.js';
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
 
 const OPTIONS = {
@@ -178,7 +177,7 @@ export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
 async function diagnoseCluster(
   context: Context,
   request: Options & { readonly inputs: readonly GivenOption[] },
-): Promise<DiagnosisWithPlan & { readonly advised?: Diagnosis }> {
+): Promise<DiagnosisWithPlan> {
   if (isRemote(request.cluster) || request.planOut !== null || request.quick)
     return (await import('../remote/diagnose.js')).diagnoseWithPlan(context, request);
   const { diagnose } = await import('../../operations/diagnose/diagnose.js');
@@ -188,8 +187,8 @@ async function diagnoseCluster(
     context.runner(request),
     context.progress(request),
   );
-  const { offeringPlan } = await import('../../operations/plan/advise.js');
-  return { diagnosis, advised: offeringPlan(context, diagnosis, request) };
+  const { withNextCommands } = await import('../../operations/plan/advise.js');
+  return { diagnosis: withNextCommands(context, diagnosis, request) };
 }
 
 async function runDiagnose(context: Context, options: Options): Promise<void> {
@@ -208,14 +207,9 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
     context.output.note('Using the merged Raft state instead of the metadata file.');
   requireCluster('diagnose', options);
   const request = { ...options, inputs: inputsOf(context.call) };
-  const { diagnosisDocument, renderDiagnosis } =
-    await import('../../output/diagnosis/diagnosis-page.js');
-  const {
-    diagnosis,
-    advised = diagnosis,
-    renderPlan,
-    fields,
-  } = await unlessInterrupted(context.disk, {
+  const { renderDiagnosis } = await import('../../output/diagnosis/diagnosis-page.js');
+  const { diagnosisDocument } = await import('../../output/diagnosis/diagnosis-document.js');
+  const { diagnosis, renderPlan, fields } = await unlessInterrupted(context.disk, {
     out: options.planOut ?? undefined,
     diagnose: () => diagnoseCluster(context, request),
     connect: async () => (await import('../remote/diagnose.js')).hostInputsOf(context, request),
@@ -228,16 +222,13 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
   warnOfEmptyLogDirs(context, options.cluster);
   // Text output has these warnings in its result.
   if (options.json) sealWarnings(diagnosis).forEach(context.output.warn);
-  // The steps of local nodes are the individual commands.
-  const detailed = { ...advised, steps: diagnosis.steps };
   const isFollowUp = inputsOf(context.call, ANSWER_FLAGS).length > 0;
   const { copies, showsSteps } = options;
   const view = { copies, showsSteps, isFresh: isRemote(options.cluster), isFollowUp };
   const result = completeResult(
     diagnosis,
-    (_, { style }) =>
-      renderDiagnosis(showsSteps ? detailed : advised, view, style, renderPlan?.(style)),
-    () => ({ ...diagnosisDocument(detailed), ...fields }),
+    (_, { style }) => renderDiagnosis(diagnosis, view, style, renderPlan?.(style)),
+    () => ({ ...diagnosisDocument(diagnosis), ...fields }),
   );
   await printResult(context, options, result);
   const { errorsBesidePage } = await import('../../output/diagnosis/remarks.js');

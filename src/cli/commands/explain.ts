@@ -97,7 +97,7 @@ async function explainSegment(context: Context, options: Options, name: string):
     );
   }
   if (!diagnosis.summary.isHealthy) context.raise(1);
-  const { diagnosisDocument } = await import('../../output/diagnosis/diagnosis-page.js');
+  const { diagnosisDocument } = await import('../../output/diagnosis/diagnosis-document.js');
   const { renderSegmentDetails } = await import('../../output/diagnosis/segment-details.js');
   const { withoutStop } = await import('../../policy/runbook/segment-advice.js');
   const story = completeResult(result, renderSegmentDetails, () =>

@@ -118,9 +118,10 @@ async function runReport(context: Context, options: Options): Promise<void> {
     const { reportJson } = await import('../../output/html/report-json.js');
     await writeChunks(output, reportJson(result, facts));
   } else if (place) {
-    const { headlineOf, headlineText } = await import('../../output/diagnosis/headline.js');
+    const { headlineText } = await import('../../output/diagnosis/headline.js');
+    const { viewOf } = await import('../../output/diagnosis/view.js');
     await output.result(
-      `${headlineText(headlineOf(result.diagnosis))}.\nWritten: ${safeText(place.path)}\n`,
+      `${headlineText(viewOf(result.diagnosis).headline)}.\nWritten: ${safeText(place.path)}\n`,
     );
   } else {
     await writeChunks(output, await chunks());

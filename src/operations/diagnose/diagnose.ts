@@ -103,6 +103,8 @@ export interface Diagnosis extends ClusterNotices, ExpiryFindings, SealFindings,
   readonly activeWithoutFiles?: readonly FilelessSegment[];
   /** Segments that count as healthy, but end in a torn write that the next start truncates; absent if there are none. */
   readonly tornTails?: readonly string[];
+  /** With `tornTails`: the copies that end in those writes. */
+  readonly tornCopies?: Survey['tornCopies'];
   /** Offsets whose lost records were replaced with empty placeholders. */
   readonly filled: Survey['filled'];
   readonly kept: readonly BackupRecords[];
@@ -137,6 +139,8 @@ export interface Diagnosis extends ClusterNotices, ExpiryFindings, SealFindings,
   readonly wrongSealedSizes?: readonly string[];
   /** Recovery steps, in execution order. */
   readonly steps: readonly Step[];
+  /** With `next`, if `steps` are the individual commands: the steps for an operator who uses a plan. */
+  readonly stepsWithPlan?: readonly Step[];
   /** The commands that continue the recovery: alternatives, best first. Absent if only some segments were checked. */
   readonly next?: readonly NextCommand[];
   /** With `next`: the steps that no next command covers. */
@@ -220,7 +224,7 @@ export function conclude(
     ...(newerThanMetadata.length > 0 && { newerThanMetadata }),
     ...(notKnown.length > 0 && { notKnown }),
     ...(fileless.length > 0 && { activeWithoutFiles: fileless }),
-    ...(cluster.tornTails.length > 0 && running.length === 0 && { tornTails: cluster.tornTails }),
+    ...tornFields(cluster),
     filled: cluster.filled,
     kept: backupRecords,
     ...(comparison.strayFiles && { strayFiles: comparison.strayFiles }),
@@ -289,6 +293,12 @@ function asReported(
     deferred,
     moves.map(({ segment, copy }) => ({ segment, node: copy.node })),
   );
+}
+
+/** On a running node, an incomplete write is merely in progress. */
+function tornFields({ tornCopies, running }: Survey): Pick<Diagnosis, 'tornTails' | 'tornCopies'> {
+  if (tornCopies.length === 0 || running.length > 0) return {};
+  return { tornTails: [...new Set(tornCopies.map(({ segment }) => segment))], tornCopies };
 }
 
 function sealFindings({ review: { majorities } }: Examination): SealFindings {

@@ -149,8 +149,13 @@ export interface Survey extends Pick<
   /** Segments that have backups and whose replicas agree. */
   readonly backedUp: readonly LocatedSegment[];
   readonly filled: readonly SegmentOffsetRange[];
-  /** Healthy segments that end in a torn write on some replica. */
-  readonly tornTails: readonly string[];
+  /** The copies of healthy segments that end in a torn write. */
+  readonly tornCopies: readonly TornCopy[];
+}
+
+export interface TornCopy {
+  readonly segment: string;
+  readonly node: string;
 }
 
 interface SurveyContext {
@@ -265,7 +270,7 @@ class SegmentFindings {
   readonly problemsBySegment = new Map<string, readonly Problem[]>();
   readonly backedUp: LocatedSegment[] = [];
   readonly filled: SegmentOffsetRange[] = [];
-  readonly tornTails: string[] = [];
+  readonly tornCopies: TornCopy[] = [];
   readonly #backups: SurveyContext['kept'];
 
   constructor(backups: SurveyContext['kept']) {
@@ -282,8 +287,8 @@ class SegmentFindings {
       const readErrors = [...readings.values()].flatMap((reading) => reading.problems);
       this.problemsBySegment.set(name, [...readErrors, ...examination.problems]);
     }
-    if (healthy && [...copies.values()].some(({ status }) => status === 'torn'))
-      this.tornTails.push(name);
+    for (const [node, { status }] of copies)
+      if (healthy && status === 'torn') this.tornCopies.push({ segment: name, node });
     if (this.#backups.has(name) && (healthy || passes(facts.verdict))) {
       const [firstTimestamp] = [...copies.keys()].flatMap(
         (node) => readings.get(node)?.firstTimestamp ?? [],

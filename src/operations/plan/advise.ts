@@ -94,7 +94,8 @@ export function withNextCommands(
   diagnosis: Diagnosis,
   cluster: AnyCluster,
 ): Diagnosis {
-  return { ...offeringPlan(services, diagnosis, cluster), steps: diagnosis.steps };
+  const advised = offeringPlan(services, diagnosis, cluster);
+  return { ...advised, steps: diagnosis.steps, stepsWithPlan: advised.steps };
 }
 
 /** Adds the next commands to a diagnosis whose steps `stepsWithPlan` has rewritten. */

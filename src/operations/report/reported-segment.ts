@@ -32,7 +32,10 @@ export interface ReportedCopy {
   readonly diverged?: true;
   readonly mismatch?: true;
   readonly toRemove?: true;
+  /** The readable records, up to the sealed length. */
   readonly records: bigint | null;
+  readonly overrunRecords?: bigint;
+  readonly keepsRot?: true;
   readonly bytes: bigint | null;
   readonly details?: ReportedCopyDetails;
 }
@@ -99,6 +102,8 @@ export function unhealthySegment(
         ...(copy.mismatch && { mismatch: true }),
         ...(copy.toRemove && { toRemove: true }),
         records,
+        ...(copy.overrunRecords && { overrunRecords: copy.overrunRecords }),
+        ...(copy.keepsRot && { keepsRot: true }),
         bytes: toBigInt(bytes),
         details,
       };

@@ -2,26 +2,16 @@ import { DATA_LOSS } from '../../basics/next-command.js';
 import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import { itemAt, sumOf } from '../../basics/lists.js';
 import type { ComparisonEnd, PlacedPiece } from '../../operations/compare/compare.js';
-import { damagedVerdict, missingCopy } from '../../policy/findings/copies.js';
-import { legendOf, type Legend } from '../../policy/findings/finding.js';
-import { type CompareVerdict, type ComparedSegment } from '../../policy/model/compare-verdict.js';
+import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
 import {
   metadataCall,
-  hasOption,
   renderCommand,
   optionsOf,
   valuesOf,
   type CommandCall,
 } from '../../policy/common/command-call.js';
 import { placeholderRangesIn, placeholderLines } from '../../policy/findings/placeholders.js';
-import {
-  inspectCommandLine,
-  repairCommandLine,
-  settleCommandLine,
-  withDonors,
-  diagnoseCommandLine,
-} from '../command-line.js';
-import { VERDICT_TERMS } from '../explanations/comparing.js';
+import { diagnoseCommandLine, planCommandLine } from '../command-line.js';
 import type { Page } from '../page.js';
 import { unreachedText } from '../pages/seal-lines.js';
 import { instructions, listEntry, suggestCommand, type Instruction } from '../prose.js';
@@ -32,13 +22,12 @@ import { NeedsTable } from './needs-table.js';
 import {
   compareRemarks,
   compareVerdict,
-  overrunNodes,
+  paintFailure,
   paintVerdict,
   SegmentNotes,
-  SHOWN_VERDICTS,
-  shownCounts,
-  type ShownVerdict,
+  shownVerdicts,
 } from './compare-summary.js';
+import { stateInPlaceOfVerdict, type StateInPlaceOfVerdict } from './shown-verdict.js';
 import type { Style } from '../style.js';
 import { number, numberOr, count } from '../words.js';
 import { labelOf } from '../labels.js';
@@ -72,17 +61,6 @@ const COPY_COLUMNS: readonly Column[] = [
 
 /** Digest prefix length in text output. JSON output has the full digests. */
 const SHOWN_DIGEST = 8;
-
-/** Explanations for the verdicts that fail a comparison. */
-const LEGENDS: Readonly<Record<ShownVerdict, Legend | null>> = {
-  ...VERDICT_TERMS,
-  missing: missingCopy,
-  damaged: damagedVerdict,
-  // The table of needs explains an overrun.
-  overrun: null,
-  benign: null,
-  identical: null,
-};
 
 export interface CompareReportOptions {
   /** Also show a line for each copy. */
@@ -120,11 +98,12 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
     if (this.#options.copies) for (const row of copyRows(segment)) this.#copies.add(row);
     const isUncertain = this.#options.isUncertain?.(segment.segment) === true;
     if (!this.#options.hasExpired?.(segment.segment)) this.#needs.add(segment, isUncertain);
-    this.#notes.add(segment, isUncertain);
+    const replacement = stateInPlaceOfVerdict(segment, isUncertain);
+    this.#notes.add(segment, isUncertain, replacement?.state);
     this.#placeholders.push(...placeholderRangesIn(segment));
     this.#segments ??= new Table(SEGMENT_COLUMNS, this.#style);
     return this.#segments.add(
-      segmentRow(segment, { hasMetadata: this.#options.hasMetadata, isUncertain }, this.#style),
+      segmentRow(segment, replacement, this.#options.hasMetadata, this.#style),
     );
   }
 
@@ -133,7 +112,7 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
     const notes = this.#notes;
     const segments = this.#segments ? `${this.#segments.end()}\n` : '';
     const lines = [
-      ...advice(shownCounts(result, notes)),
+      ...shownVerdicts(result, notes, style).flatMap(({ legend }) => legend ?? []),
       ...expiredSentences(result),
       ...compareRemarks(result, notes),
       ...placeholderLines(this.#placeholders).map(safeText),
@@ -145,7 +124,7 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
         lines.map((line) => listEntry('', line, style, 2)).join('') +
         unreachedText(result.unreached, style),
       next:
-        nextText(result, notes, this.#call, style, hasAgents) +
+        nextText(result, notes, this.#call, style) +
         (hasAgents ? '' : renderExportSteps({ pieces: result.pieces, run }, this.#call, style)),
     };
     const tables = segments + this.#copies.end('\n') + this.#needs.end();
@@ -155,20 +134,21 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
 
 function segmentRow(
   segment: ComparedSegment,
-  { hasMetadata, isUncertain }: { readonly hasMetadata: boolean; readonly isUncertain: boolean },
+  replacement: StateInPlaceOfVerdict | null,
+  hasMetadata: boolean,
   style: Style,
 ) {
-  const { copies } = segment;
-  const overrun = overrunNodes(segment, isUncertain);
-  const { verdict, nodes } =
-    overrun.length > 0 ? { verdict: 'overrun' as const, nodes: overrun } : segment;
+  const { copies, verdict } = segment;
+  const { nodes } = replacement ?? segment;
   const counts = [...copies.values()].map(({ records }) => records?.toString() ?? '-');
 
   return [
     segment.segment,
     hasMetadata ? controlText(segment) : '-',
     new Set(counts).size === 1 ? itemAt(counts, 0) : counts.join('/'),
-    { text: labelOf(verdict), paint: paintVerdict(verdict, style) },
+    replacement
+      ? { text: replacement.state.word, paint: paintFailure(replacement.state, style) }
+      : { text: labelOf(verdict), paint: paintVerdict(verdict, style) },
     nodes.length > 1 && nodes.length === copies.size ? `all ${nodes.length}` : nodes.join(' '),
   ];
 }
@@ -191,48 +171,27 @@ function copyRows({ segment, copies, control, offSeal }: ComparedSegment): strin
   ]);
 }
 
-function advice(counts: Readonly<Record<ShownVerdict, number>>): string[] {
-  return SHOWN_VERDICTS.filter((verdict) => counts[verdict] > 0).flatMap((verdict) => {
-    const legend = LEGENDS[verdict];
-    return legend ? legendOf(labelOf(verdict), legend) : [];
-  });
-}
-
-/** Verdicts that a repair from other copies may resolve. */
-const REPAIRABLE: readonly CompareVerdict[] = ['damaged', 'missing', 'empty', 'lagging', 'content'];
-
-/** Renders the suggested follow-up commands. */
+/** A comparison does not show what to do, so every finding leads to `diagnose`. */
 function nextText(
-  result: ComparisonEnd,
-  notes: SegmentNotes,
+  { summary }: ComparisonEnd,
+  { nodes, needsRepair }: SegmentNotes,
   call: CommandCall,
   style: Style,
-  hasAgents: boolean,
 ): string {
-  const { unknownNodes, summary } = result;
-  const isFound = (verdict: CompareVerdict): boolean =>
-    summary.verdicts[verdict] > (verdict === 'lagging' ? notes.activeLagging : 0);
-  if (hasAgents) {
-    const needsPlan = notes.needsSettle || [...REPAIRABLE, ...CORRUPT_VERDICTS].some(isFound);
-    const line = diagnoseCommandLine(call, [{ flag: '--plan-out', value: 'plan.json' }]);
-    return suggestCommand('To plan a repair', needsPlan ? line : null, style);
-  }
+  if (summary.passed) return '';
+
   const metadataLine =
-    summary.control === 'unavailable' ? renderCommand(metadataCall([...notes.nodes])) : null;
-  const callWithDonors = withDonors(call, unknownNodes);
-  const inspectLine =
-    hasOption(call, '--node') && CORRUPT_VERDICTS.some(isFound) ? inspectCommandLine(call) : null;
-  const repairLine = REPAIRABLE.some(isFound) ? repairCommandLine(callWithDonors) : null;
-  const settleLine = notes.needsSettle ? settleCommandLine(callWithDonors) : null;
+    summary.control === 'unavailable' ? renderCommand(metadataCall([...nodes])) : null;
+  const planLine = needsRepair ? planCommandLine(call) : null;
+  const diagnosis =
+    planLine === null
+      ? suggestCommand('To find out what to do', diagnoseCommandLine(call), style)
+      : suggestCommand('To plan a repair', planLine, style);
   return (
     suggestCommand('To fetch a file for --metadata from a running node', metadataLine, style) +
-    suggestCommand('To inspect the corruption', inspectLine, style) +
-    suggestCommand('To preview a repair', repairLine, style) +
-    suggestCommand('To settle, first as a dry run', settleLine, style)
+    diagnosis
   );
 }
-
-const CORRUPT_VERDICTS: readonly CompareVerdict[] = ['damaged', 'trailing_garbage'];
 
 /** Maximum number of exported ranges per node in text output. JSON output lists them all. */
 const SHOWN_EXPORTS = 10;

@@ -1,4 +1,4 @@
-import { addTo } from '../../basics/lists.js';
+import { addTo, itemAt, sumOf } from '../../basics/lists.js';
 import type { ComparisonEnd } from '../../operations/compare/compare.js';
 import { notKnownSentences } from '../../policy/findings/segments.js';
 import {
@@ -8,7 +8,11 @@ import {
   type ComparedSegment,
 } from '../../policy/model/compare-verdict.js';
 import { gapText } from '../../policy/findings/logs.js';
-import { breakdown } from '../prose.js';
+import { damagedVerdict, missingCopy } from '../../policy/findings/copies.js';
+import { legendOf, type Legend } from '../../policy/findings/finding.js';
+import type { State } from '../../report-viewer/data/diagnosis-model.js';
+import { SHOWN_COPY_STATES } from '../diagnosis/copy-states.js';
+import { VERDICT_TERMS } from '../explanations/comparing.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
 import {
@@ -18,12 +22,23 @@ import {
   sentenceList,
   firstOf,
   ignoredFilesRemarks,
+  lowerFirst,
 } from '../words.js';
 import { labelOf } from '../labels.js';
 import { ignoredPaths } from '../../policy/model/stray-file.js';
 
 /** Limit for text output. JSON output lists every name. */
 const SHOWN_NAMES = 10;
+
+/** Verdicts that a repair from other copies may resolve. */
+const REPAIRABLE: readonly CompareVerdict[] = [
+  'damaged',
+  'trailing_garbage',
+  'missing',
+  'empty',
+  'lagging',
+  'content',
+];
 
 /** Accumulates data for the notes below the tables, so that segments need not stay in memory. */
 export class SegmentNotes {
@@ -37,13 +52,16 @@ export class SegmentNotes {
   offSeal = 0;
   /** Number of segments whose records match, but with a copy that needs settling. */
   unsettled = 0;
-  needsSettle = false;
   /** Number of active segments whose copies differ in length, which is normal during writes. */
   activeLagging = 0;
-  /** Number of `lagging` segments that the text calls overrun. */
-  overrun = 0;
+  /** Numbers of segments: by the state that the text shows in place of the verdict, and by that verdict. */
+  readonly states = new Map<State, number>();
+  readonly replacedVerdicts = new Map<CompareVerdict, number>();
+  /** A repair or a settle may change a copy. */
+  needsRepair = false;
 
-  add(comparison: ComparedSegment, isUncertain: boolean): void {
+  /** @param state what the text shows in place of the verdict. */
+  add(comparison: ComparedSegment, isUncertain: boolean, state?: State): void {
     const { segment, copies, stray, notSupplied, verdict, offSeal, seal } = comparison;
     const nodesByGap = new Map<string, string[]>();
     for (const [node, { gaps }] of copies) {
@@ -56,39 +74,71 @@ export class SegmentNotes {
     this.differences.push(...differsText(comparison));
     for (const node of stray) addTo(this.strays, node, segment);
     for (const node of notSupplied) addTo(this.missing, node, segment);
+
+    if (state) {
+      this.states.set(state, (this.states.get(state) ?? 0) + 1);
+      this.replacedVerdicts.set(verdict, (this.replacedVerdicts.get(verdict) ?? 0) + 1);
+    }
+
     if (verdict === 'lagging' && comparison.control?.state === 'active') this.activeLagging++;
-    if (overrunNodes(comparison, isUncertain).length > 0) this.overrun++;
+    else if (REPAIRABLE.includes(verdict) && state?.tone !== 'good') this.needsRepair = true;
     if (passes(verdict) && offSeal.length > 0) this.offSeal++;
     else if (passes(verdict) && seal?.goodAfterSettle.length) this.unsettled++;
-    if (seal && seal.goodAfterSettle.length > 0 && !isUncertain) this.needsSettle = true;
+    if (seal && seal.goodAfterSettle.length > 0 && !isUncertain) this.needsRepair = true;
   }
 }
 
-/**
- * The verdict `lagging` means only that the record counts differ. If every copy has all sealed records, none lags.
- *
- * @returns the nodes whose overruns explain that verdict; empty for any other segment.
- */
-export function overrunNodes(
-  { verdict, seal, copies }: ComparedSegment,
-  isUncertain: boolean,
-): readonly string[] {
-  if (verdict !== 'lagging' || !seal || isUncertain) return [];
-  const { good, goodAfterSettle } = seal;
-  return good.length + goodAfterSettle.length === copies.size ? goodAfterSettle : [];
+/** The segments that the text shows with one word. */
+export interface ShownVerdict {
+  readonly word: string;
+  readonly amount: number;
+  readonly paint: (text: string) => string;
+  /** Explains a word that fails the comparison. */
+  readonly legend: string | null;
 }
 
-export type ShownVerdict = CompareVerdict | 'overrun';
-export const SHOWN_VERDICTS: readonly ShownVerdict[] = COMPARE_VERDICTS.flatMap((verdict) =>
-  verdict === 'lagging' ? ['overrun', verdict] : verdict,
-);
+/** Explanations for the verdicts that fail a comparison. */
+const LEGENDS: Readonly<Record<CompareVerdict, Legend | null>> = {
+  ...VERDICT_TERMS,
+  missing: missingCopy,
+  damaged: damagedVerdict,
+  benign: null,
+  identical: null,
+};
 
-/** Counts the segments by the verdict that the text shows. */
-export function shownCounts(
-  { summary: { verdicts } }: ComparisonEnd,
-  { overrun }: SegmentNotes,
-): Record<ShownVerdict, number> {
-  return { ...verdicts, lagging: verdicts.lagging - overrun, overrun };
+/** Counts the segments by the word that the text shows. Omits the words that no segment has. */
+export function shownVerdicts(
+  { summary }: ComparisonEnd,
+  { states, replacedVerdicts }: SegmentNotes,
+  style: Style,
+): ShownVerdict[] {
+  const byState = SHOWN_COPY_STATES.map((state) => ({
+    word: state.word,
+    amount: states.get(state) ?? 0,
+    paint: paintFailure(state, style),
+    legend: `${state.word}: ${lowerFirst(state.meaning)}`,
+  }));
+  const byVerdict = COMPARE_VERDICTS.map((verdict) => {
+    const [word, legend] = [labelOf(verdict), LEGENDS[verdict]];
+    return {
+      word,
+      amount: summary.verdicts[verdict] - (replacedVerdicts.get(verdict) ?? 0),
+      paint: paintVerdict(verdict, style),
+      legend: legend && legendOf(word, legend),
+    };
+  });
+
+  // A state and a verdict can share a word, such as "missing".
+  const found = [...byState, ...byVerdict].filter(({ amount }) => amount > 0);
+  return [...Map.groupBy(found, ({ word }) => word).values()].map((group) => ({
+    ...itemAt(group, 0),
+    amount: sumOf(group, ({ amount }) => amount),
+  }));
+}
+
+/** Even a harmless state fails the comparison, so it is not green. */
+export function paintFailure({ tone }: State, { chalk }: Style): (text: string) => string {
+  return tone === 'good' || tone === 'work' ? chalk.yellow : chalk.red;
 }
 
 const BY_RANGES = 'Inventories are compared by range, so some records in these ranges may match.';
@@ -155,9 +205,9 @@ function names(list: readonly string[]): string {
   return `${safeText(list.slice(0, SHOWN_NAMES).join(', '))}${more}`;
 }
 
-export function paintVerdict(verdict: ShownVerdict, style: Style): (text: string) => string {
+export function paintVerdict(verdict: CompareVerdict, style: Style): (text: string) => string {
   const { green, yellow, red } = style.chalk;
-  if (verdict === 'overrun' || verdict === 'lagging' || verdict === 'extra') return yellow;
+  if (verdict === 'lagging' || verdict === 'extra') return yellow;
   return passes(verdict) ? green : red;
 }
 
@@ -168,9 +218,10 @@ export function compareVerdict(
   style: Style,
 ): string {
   const { control, passed, segments } = comparisonEnd.summary;
-  const states = breakdown(SHOWN_VERDICTS, shownCounts(comparisonEnd, notes), (amount, verdict) =>
-    paintVerdict(verdict, style)(`${amount} ${labelOf(verdict)}`),
+  const parts = shownVerdicts(comparisonEnd, notes, style).map(({ word, amount, paint }) =>
+    paint(`${number(amount)} ${word}`),
   );
+  const states = parts.length > 0 ? `: ${sentenceList(parts)}` : '';
   const why = passed ? '' : reasons(comparisonEnd, notes).join('; ');
   const result = passed ? style.chalk.green('Passed') : style.chalk.red('Not passed');
   const check = control === 'unavailable' ? '' : ` Metadata check: ${control}.`;

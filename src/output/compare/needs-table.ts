@@ -1,14 +1,14 @@
-import { itemAt } from '../../basics/lists.js';
-import { mismatchedNodes, type ComparedSegment } from '../../policy/model/compare-verdict.js';
-import { NEEDS, needAtSeal, type Need } from '../../policy/model/need.js';
+import { comparedCopies } from '../../policy/assess/compared-copies.js';
+import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
+import { NEEDS, type Need } from '../../policy/model/need.js';
 import type { SegmentStanding } from '../../policy/seal/seal-standing.js';
-import { NEED_TEXT, paintNeed } from '../diagnosis/needs.js';
+import { ACTIONS, paintNeed } from '../diagnosis/actions.js';
+import { readableRecords, stateOfCopy } from '../diagnosis/copy-states.js';
 import { listEntry } from '../prose.js';
 import type { Style } from '../style.js';
 import type { Column } from '../table-layout.js';
 import { BufferedTable, READABLE_OF_SEALED } from '../table.js';
 import { recordsOfSeal } from '../words.js';
-import { labelOf } from '../labels.js';
 
 const COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', title: true },
@@ -17,6 +17,15 @@ const COLUMNS: readonly Column[] = [
   { head: 'STATE' },
   { head: 'NEEDS', nodes: true },
 ];
+
+/** `compare` only checks each copy against the seal, so these say less than a diagnosis. */
+const LEGENDS: Readonly<Partial<Record<Need, string>>> = {
+  keep: 'no copy that was read is complete. Run malachi diagnose to check whether the copies together have every record.',
+  look: 'the copy was not supplied or could not be read.',
+  repair:
+    'the listed node has every record. A node also backfills a short or missing copy when it starts.',
+  settle: 'the copy has every sealed record, followed by an overrun.',
+};
 
 /** Lists the action each copy needs, for sealed segments where any copy does not match the seal. */
 export class NeedsTable {
@@ -31,40 +40,31 @@ export class NeedsTable {
 
   /** @param isUncertain the Raft state does not prove the seal, so no command acts on it. */
   add(compared: ComparedSegment, isUncertain: boolean): void {
-    const { segment, seal, control, copies } = compared;
-    const length = control?.length ?? null;
-    if (!seal || length === null || seal.good.length === seal.copies.size) return;
-    const mismatched = mismatchedNodes(compared);
-    for (const [node, copy] of seal.copies) {
-      const isInDoubt =
-        isUncertain && (copy.standing === 'good_after_settle' || copy.standing === 'short');
-      const isMismatch = mismatched.includes(node);
-      const need = isInDoubt || isMismatch ? 'retake' : needAtSeal(copy.standing, seal.reached);
+    const { segment, seal, control } = compared;
+    if (!seal || seal.good.length === seal.copies.size) return;
+
+    for (const copy of comparedCopies(compared, isUncertain)) {
+      const { node, need } = copy;
       this.#needs.add(need);
-      const label = isMismatch ? 'mismatch' : labelOf(copy.standing);
-      const text = `${isInDoubt ? 'possibly ' : ''}${label}`;
-      const standing = { text, paint: paintNeed(need, this.#style) };
-      const isCounted = copy.standing === 'good_after_settle' || isMismatch;
-      const stored = isCounted ? copies.get(node)?.records : null;
-      const records = recordsOfSeal(
-        typeof stored === 'number' ? BigInt(stored) : copy.records,
-        length,
-      );
-      this.#table.add([segment, node, records, standing, needText(need, seal)]);
+      const records = recordsOfSeal(readableRecords(copy), control?.length);
+      const state = {
+        text: stateOfCopy(copy, isUncertain).word,
+        paint: paintNeed(need, this.#style),
+      };
+      this.#table.add([segment, node, records, state, needText(need, seal)]);
     }
   }
 
   end(): string {
     const legend = NEEDS.filter((need) => this.#needs.has(need)).flatMap((need) => {
-      const { atSeal, label } = NEED_TEXT[need];
-      return atSeal === undefined ? [] : listEntry('', `${label}: ${atSeal}`, this.#style, 2);
+      const text = LEGENDS[need];
+      return text ? listEntry('', `${ACTIONS[need].word}: ${text}`, this.#style, 2) : [];
     });
     return this.#table.end(`${legend.join('')}\n`);
   }
 }
 
 function needText(need: Need, { good, goodAfterSettle }: SegmentStanding): string {
-  return need === 'repair'
-    ? `repair from ${itemAt([...good, ...goodAfterSettle], 0)}`
-    : NEED_TEXT[need].label;
+  const [source] = [...good, ...goodAfterSettle];
+  return need === 'repair' && source !== undefined ? `repair from ${source}` : ACTIONS[need].word;
 }

@@ -18,6 +18,8 @@ export interface Headline {
   readonly verdict: string;
   /** The number of records that are unrecoverable from the copies checked. */
   readonly loss?: string;
+  /** The statement that the damage costs no record. */
+  readonly noLoss?: string;
 }
 
 const MAX_LISTED_HOSTS = 3;
@@ -57,8 +59,8 @@ function findingsHeadline(diagnosis: Diagnosis): Headline {
   return { tone: 'lost', verdict, loss: scope ? `${loss} ${scope}` : loss };
 }
 
-export function headlineText({ verdict, loss }: Headline): string {
-  return loss === undefined ? verdict : `${verdict}. ${loss}`;
+export function headlineText({ verdict, loss, noLoss }: Headline): string {
+  return [verdict, loss, noLoss].filter((sentence) => sentence !== undefined).join('. ');
 }
 
 /** The headline when no copy needs attention. The cluster may still be unhealthy. */

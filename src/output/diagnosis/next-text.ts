@@ -1,34 +1,26 @@
 /* Shows the next commands. They end every page that has any. */
 import { DATA_LOSS, type NextCommand } from '../../basics/next-command.js';
-import { safeText } from '../../basics/safe-text.js';
-import { indented, joinSections, paragraphs } from '../prose.js';
+import type { Note } from '../../report-viewer/data/diagnosis-model.js';
+import { renderNotes } from '../notes.js';
+import { joinSections } from '../prose.js';
 import type { Style } from '../style.js';
 import { lowerFirst } from '../words.js';
 import { withPrefix } from './step-text.js';
 
-/**
- * The text above each command.
- *
- * @param followsSteps the page has already listed another way to continue.
- */
-export function nextTexts(
-  next: readonly NextCommand[],
-  followsSteps = false,
-): { text: string; command: string }[] {
+/** @param followsSteps the page has already listed another way to continue. */
+export function nextNotes(next: readonly NextCommand[], followsSteps = false): Note[] {
   return next.map(({ command, dataLoss, reason }, at) => {
     const text = dataLoss ? DATA_LOSS + lowerFirst(reason) : reason;
-    return { text: at === 0 && !followsSteps ? text : withPrefix('Alternatively,', text), command };
+    const isFirst = at === 0 && !followsSteps;
+    return { text: isFirst ? text : withPrefix('Alternatively,', text), commands: [command] };
   });
 }
 
-export function renderNext(
-  next: readonly NextCommand[],
-  style: Style,
-  followsSteps = false,
-): string {
-  return joinSections(
-    nextTexts(next, followsSteps).map(
-      ({ text, command }) => paragraphs([text], style) + indented([safeText(command)]),
-    ),
-  );
+export function renderNext(next: readonly NextCommand[], style: Style): string {
+  return renderAlternatives(nextNotes(next), style);
+}
+
+/** Renders notes with blank lines between them. */
+export function renderAlternatives(notes: readonly Note[], style: Style): string {
+  return joinSections(notes.map((one) => renderNotes([one], style)));
 }

@@ -4,7 +4,10 @@ import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { obstaclesWith, type Rejoin } from '../../policy/rejoin/decide-rejoin.js';
 import { reasonsFor } from '../../policy/rejoin/reasons.js';
 import { copiesThatNeed, copiesWhere } from '../../policy/runbook/target-copies.js';
+import type { Note, State } from '../../report-viewer/data/diagnosis-model.js';
+import { note, warning } from '../notes.js';
 import { count, sentenceList, shortList } from '../words.js';
+import { ACTIONS } from './actions.js';
 import type { StepTexts } from './step-phrases.js';
 import { VERDICT_OF, type Cause, type Verdict } from '../../policy/rejoin/verdicts.js';
 import { isFault } from '../../policy/runbook/running-faults.js';
@@ -29,15 +32,15 @@ export const REJOIN_TEXT = {
       : `Set aside ${segments}${at}. `) + 'The node fetches the live records after its start.',
 } satisfies Partial<StepTexts>;
 
-const ACTIONS: Readonly<Partial<Record<Verdict, string>>> = {
-  wait: 'wait for the seal',
-  stop_cluster: 'stop the cluster',
-  set_aside: 'set aside',
+const ACTION_OF: Readonly<Partial<Record<Verdict, State>>> = {
+  wait: ACTIONS.awaitSeal,
+  stop_cluster: ACTIONS.stopCluster,
+  set_aside: ACTIONS.setAside,
 };
 
 /** The entry in the table of copies, unless the copy's need describes it. */
-export function rejoinAction(cause: Cause): string | undefined {
-  return cause === 'changing' ? 'diagnose again' : ACTIONS[VERDICT_OF[cause]];
+export function rejoinAction(cause: Cause): State | undefined {
+  return cause === 'changing' ? ACTIONS.diagnoseAgain : ACTION_OF[VERDICT_OF[cause]];
 }
 
 /** The headline, without a final period. */
@@ -66,7 +69,7 @@ export function keepRunningText(running: readonly string[]): string {
 }
 
 /** The reasons for the verdict, and the work that the running nodes have left. */
-export function rejoinRemarks(rejoin: Rejoin, diagnosis: Diagnosis): string[] {
+export function rejoinNotes(rejoin: Rejoin, diagnosis: Diagnosis): Note[] {
   const { segments, running, start } = diagnosis;
   const lagging = copiesThatNeed(segments, 'backfill').map(({ copy }) => copy.node);
   const onRunning = lagging.filter((node) => running.includes(node));
@@ -76,24 +79,25 @@ export function rejoinRemarks(rejoin: Rejoin, diagnosis: Diagnosis): string[] {
   if (verdict === 'stop_cluster') return [];
   const fragile = start ? nodesIn(start, 'damaged').filter((node) => running.includes(node)) : [];
   const faults = copiesWhere(segments, (copy) => isFault(copy) && running.includes(copy.node));
-  return [
-    ...reasonsFor(obstaclesWith(verdict, rejoin)).map((reason) => `${reason}.`),
-    ...(verdict === 'unknown' && diagnosis.steps.length === 1
-      ? [`If the next diagnoses give the same result, ${FULL_STOP}.`]
-      : []),
-    ...(onStopped.length > 0 ? [`Once started, ${catchUpText(onStopped)}.`] : []),
-    ...(onRunning.length > 0 ? [`Of the running nodes, ${catchUpText(onRunning)}.`] : []),
-    ...(fragile.length > 0
-      ? [
-          `Do not restart ${sentenceList(fragile)} until a diagnosis allows it: the Raft state there is damaged.`,
-        ]
-      : []),
-    ...(faults.length > 0
-      ? [
-          `${count(faults.length, 'copy on a running node needs', 'copies on running nodes need')} attention too. Bring back ${shortList(rejoin.stopped, SHOWN)} first.`,
-        ]
-      : []),
-  ];
+
+  const notes = reasonsFor(obstaclesWith(verdict, rejoin)).map((reason) => note(`${reason}.`));
+  if (verdict === 'unknown' && diagnosis.steps.length === 1)
+    notes.push(note(`If the next diagnoses give the same result, ${FULL_STOP}.`));
+  if (onStopped.length > 0) notes.push(note(`Once started, ${catchUpText(onStopped)}.`));
+  if (onRunning.length > 0) notes.push(note(`Of the running nodes, ${catchUpText(onRunning)}.`));
+  if (fragile.length > 0)
+    notes.push(
+      warning(
+        `Do not restart ${sentenceList(fragile)} until a diagnosis allows it: the Raft state there is damaged.`,
+      ),
+    );
+  if (faults.length > 0)
+    notes.push(
+      note(
+        `${count(faults.length, 'copy on a running node needs', 'copies on running nodes need')} attention too. Bring back ${shortList(rejoin.stopped, SHOWN)} first.`,
+      ),
+    );
+  return notes;
 }
 
 /** @param nodes one entry for each lagging copy. */

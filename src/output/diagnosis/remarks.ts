@@ -3,18 +3,16 @@ import { count, offsetRangesText, MAX_LISTED_RANGES, number } from '../../basics
 import { rfc3339 } from '../../basics/timestamp.js';
 import { isHeldLock } from '../../engine/copies/held-locks.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import {
-  isMissingEverywhere,
-  type SegmentDiagnosis,
-} from '../../policy/assess/diagnose-segment.js';
+import { isMissingEverywhere } from '../../policy/assess/diagnose-segment.js';
 import { FETCH_COMMAND } from '../../policy/common/command-call.js';
-import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
 import { placeholderLines } from '../../policy/findings/placeholders.js';
-import { notKnownSentences, truncatedCorruption } from '../../policy/findings/segments.js';
+import { notKnownSentences } from '../../policy/findings/segments.js';
 import { ignoredPaths, neededStrayFiles } from '../../policy/model/stray-file.js';
 import { fetchableCopies } from '../../policy/runbook/backfills.js';
-import type { Step } from '../../policy/runbook/step.js';
+import { offeredBan } from '../../policy/runbook/rebuild-offer.js';
 import { awaitsMovedLog } from '../../policy/start/start-hazards.js';
+import type { Note } from '../../report-viewer/data/diagnosis-model.js';
+import { note, warning } from '../notes.js';
 import {
   firstOf,
   sentenceList,
@@ -23,38 +21,43 @@ import {
   leftoversText,
   ignoredFilesRemarks,
 } from '../words.js';
-import { usesPlan } from './plan-steps.js';
-import { raftSentences } from './start-text.js';
+import { raftNotes } from './start-text.js';
 import { excludedNodeWarnings } from './step-text.js';
-import { rejoinRemarks } from './rejoin-text.js';
+import { rejoinNotes } from './rejoin-text.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
-import { expiredSentences } from '../expiry-text.js';
+import { expiredSentences, possiblyExpiredSentences } from '../expiry-text.js';
 import { situationRemarks, behindRemarks, hasLiveAdvice } from './situation-text.js';
 import { isMisnamed } from '../../format/layout/names.js';
 
 const MAX_LISTED_BACKUPS = 3;
 
-/** Informational notes, shown whether or not the cluster is healthy. */
-export function remarksOf(diagnosis: Diagnosis): string[] {
+/** The remarks and warnings that apply whether or not the cluster is healthy. */
+export function remarksOf(diagnosis: Diagnosis): Note[] {
+  const ban = offeredBan(diagnosis.steps);
   return [
-    ...diagnosedSealSentences(diagnosis),
-    ...wrongSizeRemarks(diagnosis),
-    ...sizeOnlyRemarks(diagnosis),
-    ...noticeSentences(diagnosis),
-    ...pastLossRemarks(diagnosis),
-    ...leftoverRemarks(diagnosis),
-    ...expiredSentences(diagnosis),
-    ...reuseWarnings(diagnosis),
-    ...sweepWarnings(diagnosis),
-    ...unreadHolderRemarks(diagnosis),
-    ...ignoredFilesRemarks(ignoredPaths(diagnosis.strayFiles)),
-    ...misnamedRemarks(diagnosis),
-    ...nodeRemarks(diagnosis),
-    ...backfillRemarks(diagnosis),
+    ...diagnosedSealSentences(diagnosis).map(warning),
+    ...wrongSizeRemarks(diagnosis).map(note),
+    ...sizeOnlyRemarks(diagnosis).map(note),
+    ...noticeSentences(diagnosis).map(warning),
+    ...pastLossRemarks(diagnosis).map(warning),
+    ...leftoverRemarks(diagnosis).map(note),
+    ...expiredSentences(diagnosis).map(note),
+    ...reuseWarnings(diagnosis).map(warning),
+    ...sweepWarnings(diagnosis).map(warning),
+    ...unreadHolderRemarks(diagnosis).map(warning),
+    ...ignoredFilesRemarks(ignoredPaths(diagnosis.strayFiles)).map(note),
+    ...misnamedRemarks(diagnosis).map(note),
+    ...raftNotes(diagnosis),
+    ...uncertaintySentences(diagnosis).map(note),
+    ...filelessRemarks(diagnosis).map(warning),
+    ...tornRemarks(diagnosis).map(note),
+    ...nodeNotes(diagnosis),
+    ...backfillRemarks(diagnosis).map(note),
+    ...(ban === null ? [] : [warning(ban)]),
   ];
 }
 
-export function wrongSizeRemarks({ wrongSealedSizes }: Diagnosis): string[] {
+function wrongSizeRemarks({ wrongSealedSizes }: Diagnosis): string[] {
   if (!wrongSealedSizes) return [];
   return [
     `The metadata gives ${shortList(wrongSealedSizes, SHOWN_NAMES)} the right length, but a wrong size. A replica with the sealed offsets counts as intact, and the size needs no action.`,
@@ -107,7 +110,7 @@ function leftoverRemarks(diagnosis: Diagnosis): string[] {
   return remarks;
 }
 
-export function reuseWarnings({ reusableLeftovers, running, start }: Diagnosis): string[] {
+function reuseWarnings({ reusableLeftovers, running, start }: Diagnosis): string[] {
   if (!reusableLeftovers || start?.order.kind === 'forbidden') return [];
   const advice =
     running.length > 0
@@ -118,7 +121,7 @@ export function reuseWarnings({ reusableLeftovers, running, start }: Diagnosis):
   ];
 }
 
-export function sweepWarnings({ unlistedFolders }: Diagnosis): string[] {
+function sweepWarnings({ unlistedFolders }: Diagnosis): string[] {
   if (!unlistedFolders) return [];
 
   const places = unlistedFolders.map(({ node, path }) => `${path} on ${node}`);
@@ -138,14 +141,13 @@ function unreadHolderRemarks({ unreadHolders }: Diagnosis): string[] {
 }
 
 /** For a diagnosis of selected segments, which cannot see that the metadata is outdated. */
-export function possibleExpiryRemarks({ segments }: Diagnosis): string[] {
-  const isGone = segments.some(
-    (segment) => isMissingEverywhere(segment) && segment.lost.length > 0,
-  );
-  if (!isGone) return [];
-  return [
-    'If the metadata is outdated, a segment that no node has may have expired. Run malachi diagnose on all volumes before you restore records or accept a loss.',
-  ];
+export function selectionRemarks(diagnosis: Diagnosis): Note[] {
+  const remarks = possiblyExpiredSentences(diagnosis);
+  if (diagnosis.segments.some((one) => isMissingEverywhere(one) && one.lost.length > 0))
+    remarks.push(
+      'If the metadata is outdated, a segment that no node has may have expired. Run malachi diagnose on all volumes before you restore records or accept a loss.',
+    );
+  return remarks.map(warning);
 }
 
 /** More missing copies than this suggest a lost disk, whose offline repair prolongs the outage. */
@@ -161,7 +163,7 @@ function backfillRemarks({ segments }: Diagnosis): string[] {
 }
 
 /** Reports records that were replaced with placeholders or that survive only in a backup. */
-export function pastLossRemarks({ filled, kept, steps }: Diagnosis): string[] {
+function pastLossRemarks({ filled, kept, steps }: Diagnosis): string[] {
   const remarks = placeholderLines(filled);
   for (const { directory, offsets } of kept.slice(0, MAX_LISTED_BACKUPS)) {
     remarks.push(
@@ -201,25 +203,34 @@ function filelessRemarks({
   ];
 }
 
-function tornRemarks({ tornTails }: Diagnosis): string[] {
-  if (!tornTails) return [];
-  const subject = `${shortList(tornTails, SHOWN_NAMES)} ${tornTails.length === 1 ? 'ends' : 'end'}`;
+function tornRemarks({ tornCopies }: Diagnosis): string[] {
+  if (!tornCopies) return [];
+  const places = [...Map.groupBy(tornCopies, ({ segment }) => segment)].map(
+    ([segment, copies]) => `${segment} (${copies.map(({ node }) => node).join(', ')})`,
+  );
+  const subject = `${shortList(places, SHOWN_NAMES)} ${places.length === 1 ? 'ends' : 'end'}`;
   return [
     `${subject} in a torn write. This is normal after a crash, and the next start truncates it.`,
   ];
 }
 
-/** Reports the Raft state, uncertain metadata, running nodes, replication lag and nodes excluded with --without. */
-export function nodeRemarks(diagnosis: Diagnosis): string[] {
-  const { without, lagging, failingOver, newerThanMetadata, notKnown, steps, rejoin } = diagnosis;
-  const remarks = [
-    ...raftSentences(diagnosis),
-    ...uncertaintySentences(diagnosis),
-    ...filelessRemarks(diagnosis),
-    ...tornRemarks(diagnosis),
+/** Reports running nodes, replication lag and nodes excluded with --without. */
+function nodeNotes(diagnosis: Diagnosis): Note[] {
+  const { without, steps, rejoin } = diagnosis;
+  // A step that starts the nodes has that warning itself.
+  const excluded = steps.some(({ kind }) => kind === 'start') ? [] : without;
+  return [
+    ...(rejoin ? rejoinNotes(rejoin, diagnosis) : situationRemarks(diagnosis).map(note)),
+    ...behindRemarks(diagnosis).map(warning),
+    ...writeRemarks(diagnosis).map(note),
+    ...excludedNodeWarnings(excluded).map(warning),
   ];
-  remarks.push(...(rejoin ? rejoinRemarks(rejoin, diagnosis) : situationRemarks(diagnosis)));
-  remarks.push(...behindRemarks(diagnosis));
+}
+
+/** The differences that ongoing writes cause. */
+function writeRemarks(diagnosis: Diagnosis): string[] {
+  const { lagging, failingOver, newerThanMetadata, notKnown, rejoin } = diagnosis;
+  const remarks: string[] = [];
   if (lagging.length > 0 && !rejoin)
     remarks.push(
       `The copies of ${count(lagging.length, 'active segment')} end at different offsets, which is normal while nodes are writing.`,
@@ -232,51 +243,18 @@ export function nodeRemarks(diagnosis: Diagnosis): string[] {
     remarks.push(
       `${count(newerThanMetadata.length, 'segment was', 'segments were')} opened, sealed or deleted after the metadata was read, which is normal while nodes are running. To check such segments against the metadata, diagnose again with current metadata.`,
     );
-  remarks.push(...notKnownSentences(notKnown));
-  return steps.some(({ kind }) => kind === 'start')
-    ? remarks
-    : [...remarks, ...excludedNodeWarnings(without)];
+  return [...remarks, ...notKnownSentences(notKnown)];
 }
 
-/** The messages of the errors that `nodeRemarks` does not cover. */
-export function readErrors(diagnosis: Diagnosis): string[] {
-  return errorsBesidePage(diagnosis).map(({ message }) => message);
-}
-
+/** The errors that no remark or step reports. */
 export function errorsBesidePage({ errors, start }: Diagnosis): Diagnosis['errors'] {
   const findings = new Set(start?.findings.map(({ message }) => message));
   return errors.filter((error) => !findings.has(error.message) && !isHeldLock(error));
 }
 
-const PLAN_CHECKS =
-  'Digests cannot show every conflict or loss. Planning the repair compares the records themselves.';
-
-/**
- * Describes each range of records that is lost, at risk or unverified.
- *
- * @param hasPlan a plan follows, which lists the corrupt tails that it truncates.
- */
-export function lossSentences(
-  segments: readonly SegmentDiagnosis[],
-  steps: readonly Step[] = [],
-  hasPlan = false,
-): string[] {
-  // Conflicts are reported by their `decide` step, and unproven records with a command.
-  const { conflict, notKnown, unproven } = SEGMENT_FINDINGS;
-  const byKind = Object.values(SEGMENT_FINDINGS)
-    .filter((kind) => kind !== conflict && kind !== notKnown && kind !== unproven)
-    .filter((kind) => !hasPlan || kind !== truncatedCorruption)
-    .map((kind) => kind.describe(segments));
-  const sentences = byKind.flatMap((ofKind) => ofKind.slice(0, MAX_LISTED_RANGES));
-  const rest = byKind.flat().length - sentences.length;
-  if (rest > 0) sentences.push(`And ${number(rest)} more: see --json.`);
-  const questions = notKnown.describe(segments);
-  return [...sentences, ...(questions.length > 0 && usesPlan(steps) ? [PLAN_CHECKS] : questions)];
-}
-
-/** @param takenAt the time of the oldest inventory, in epoch milliseconds. */
-export function ageSentence(takenAt: bigint): string {
-  return `Based on inventories taken at ${rfc3339(takenAt) ?? takenAt} or later.`;
+export function ageRemarks({ takenAt }: Diagnosis): Note[] {
+  if (takenAt === null) return [];
+  return [note(`Based on inventories taken at ${rfc3339(takenAt) ?? takenAt} or later.`)];
 }
 
 const SHOWN_GAPS = 10;

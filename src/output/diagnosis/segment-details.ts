@@ -1,97 +1,100 @@
+/* Formats the view of a diagnosis for `explain SEGMENT`, and adds the position of each corruption. */
 import { basename } from 'node:path';
+import { safeText } from '../../basics/safe-text.js';
 import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
-import { diagnosedSealSentences } from '../../control-plane/lost-safeguards.js';
-import { diagnoseCommandLine } from '../command-line.js';
+import type { DamagedFile } from '../../engine/reading/damaged-file.js';
 import { fileStem } from '../../format/layout/names.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import type { DamagedFile } from '../../engine/reading/damaged-file.js';
 import type { Report } from '../../operations/report/report.js';
 import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
-import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
+import type { Advice, CopyLine } from '../../report-viewer/data/diagnosis-model.js';
+import { diagnoseCommandLine } from '../command-line.js';
 import { findExplanation } from '../explanations/index.js';
+import { renderNotes } from '../notes.js';
 import type { RunView } from '../page.js';
-import { indented, listEntry, paragraphs } from '../prose.js';
-import { safeText } from '../../basics/safe-text.js';
-import { count, leftoversText, number, sentenceList } from '../words.js';
-import { renderLosses, renderSteps } from './diagnosis-page.js';
-import { shownState } from '../../policy/assess/copy-state.js';
-import { ignoredLeftovers, possibleExpiryRemarks, reuseWarnings } from './remarks.js';
-import { expiredSentences, possiblyExpiredSentences } from '../expiry-text.js';
+import { joinSections, listEntry, paragraphs } from '../prose.js';
+import type { Style } from '../style.js';
+import { renderTable } from '../table.js';
+import { count, lowerFirst, number, sentenceList } from '../words.js';
+import { paintState } from './actions.js';
+import { actionWithSources, type SegmentCopy } from './copy-rows.js';
+import { copyColumns } from './copy-table.js';
+import { renderAdvice, renderLosses } from './diagnosis-page.js';
+import { ignoredLeftovers } from './remarks.js';
+import { viewOf } from './view.js';
 
 const UNCERTAIN = ' The Raft state does not prove this.';
 
 /** Renders `explain SEGMENT`: the state of each copy, any corruption, and the recovery steps. */
-export function renderSegmentDetails({ diagnosis, segments }: Report, view: RunView): string {
-  const { style } = view;
+export function renderSegmentDetails({ diagnosis, segments }: Report, run: RunView): string {
+  const { style } = run;
   const [segment] = segments();
   if (!segment) throw new RangeError('the report contains no segment');
+  const view = viewOf(diagnosis, { showsSteps: true, isSelection: true, isFresh: true });
+
   // The copies of a harmless leftover were not assessed, and most nodes have none.
-  if (!segment.control && ignoredLeftovers(diagnosis).includes(segment.segment))
-    return (
-      paragraphs([leftoversText([segment.segment]), ...reuseWarnings(diagnosis)], style) +
-      adviceText(diagnosis, view)
-    );
-  const entry = (text: string, indent = ''): string =>
-    listEntry(indent, safeText(text), style, indent.length + 2);
-  const isUncertain = diagnosis.uncertainSegments?.includes(segment.segment) === true;
-  const copies = segment.copies.flatMap((copy) => [
-    entry(`${copy.node}: ${copyText(copy, segment, isUncertain)}`),
-    ...corruptionLines(copy).map((text) => entry(text, '  ')),
+  const isIgnored = !segment.control && ignoredLeftovers(diagnosis).includes(segment.segment);
+  const { loss, noLoss } = view.headline;
+  const outcome = loss ?? noLoss;
+  const head = [headOf(segment, diagnosis), ...(outcome === undefined ? [] : [`${outcome}.`])];
+  const copies = view.rows.ofReported(segment);
+  return joinSections([
+    ...(isIgnored ? [] : [paragraphs(head, style), ...copySections(copies, segment, style)]),
+    renderLosses(view.losses, style),
+    renderNotes(view.remarks, style),
+    diagnosis.summary.isHealthy
+      ? `${style.chalk.green('Nothing to do.')}\n`
+      : renderAdvice(referral(diagnosis, run) ?? view.advice, style),
   ]);
-
-  return `${entry(headOf(segment) + (isUncertain ? UNCERTAIN : ''))}${copies.join('')}\n${adviceText(diagnosis, view)}`;
-}
-
-function adviceText(diagnosis: Diagnosis, view: RunView): string {
-  const { summary, steps, running } = diagnosis;
-  const { style } = view;
-  if (summary.isHealthy) return `${style.chalk.green('Nothing to do.')}\n`;
-  return (
-    renderLosses(diagnosis, style) +
-    paragraphs(
-      [
-        ...diagnosedSealSentences(diagnosis),
-        ...expiredSentences(diagnosis),
-        ...possiblyExpiredSentences(diagnosis),
-        ...possibleExpiryRemarks(diagnosis),
-      ],
-      style,
-    ) +
-    (running.length > 0 ? referralText(running, view) : renderSteps(steps, style))
-  );
 }
 
 /** The steps for one segment assume that no node runs. */
-function referralText(running: readonly string[], { call, style }: RunView): string {
+function referral({ running }: Diagnosis, { call }: RunView): Advice | null {
+  if (running.length === 0) return null;
   const fact = `${sentenceList(running)} ${running.length === 1 ? 'is' : 'are'} running, so the next step depends on the whole cluster.`;
-  return paragraphs([`${fact} ${BEFORE_A_STOP}.`], style) + indented([diagnoseCommandLine(call)]);
+  const next = [{ text: `${fact} ${BEFORE_A_STOP}.`, commands: [diagnoseCommandLine(call)] }];
+  return { notes: [], runbook: null, next };
 }
 
-function headOf({ segment, control }: ReportedSegment): string {
-  if (!control) return `${segment}: no metadata, so the expected records are not known.`;
+function headOf({ segment, control }: ReportedSegment, { uncertainSegments }: Diagnosis): string {
+  const doubt = uncertainSegments?.includes(segment) ? UNCERTAIN : '';
+  if (!control) return `${segment}: no metadata, so the expected records are not known.${doubt}`;
+
   const { state, startOffset, length } = control;
-  if (state === 'active') return `${segment}: active, starting at offset ${startOffset}.`;
+  if (state === 'active') return `${segment}: active, starting at offset ${startOffset}.${doubt}`;
   const offsets = length > 0n ? `, offsets ${startOffset} to ${startOffset + length - 1n}` : '';
-  return `${segment}: sealed with ${count(length, 'record')}${offsets}.`;
+  return `${segment}: sealed with ${count(length, 'record')}${offsets}.${doubt}`;
 }
 
-function copyText(copy: ReportedCopy, { control }: ReportedSegment, isUncertain: boolean): string {
-  const { records, details } = copy;
-  const finding = COPY_FINDINGS[shownState(copy)];
-  const condition =
-    isUncertain && finding.dependsOnSeal && control?.state === 'sealed'
-      ? ', if the seal is correct'
-      : '';
-  const from = details?.need === 'repair' || details?.need === 'backfill' ? details.from : [];
-  const rest = from.length > 0 ? `; the rest is on ${sentenceList(from)}` : '';
-  return `${finding.describeCopy(recordsText(records, control?.length))}${condition}${rest}.`;
+/** The table of copies, and then the meaning of their states and the corruption in their files. */
+function copySections(
+  copies: readonly SegmentCopy[],
+  segment: ReportedSegment,
+  style: Style,
+): string[] {
+  const rows = copies.map((copy) => [
+    copy.node,
+    copy.records,
+    { text: copy.state.word, paint: paintState(copy.state, style) },
+    actionWithSources(copy),
+  ]);
+  const lines = [
+    ...meanings(copies),
+    ...segment.copies.flatMap((copy) =>
+      corruptionLines(copy).map((text) => `${copy.node}: ${text}`),
+    ),
+  ];
+  return [
+    renderTable(copyColumns(copies), rows, style),
+    lines.map((text) => listEntry('', safeText(text), style, 2)).join(''),
+  ];
 }
 
-function recordsText(records: bigint | null, length: bigint | null = null): string {
-  if (records === null) return 'its records';
-  return length === null || records === length
-    ? count(records, 'record')
-    : `${number(records)} of ${count(length, 'record')}`;
+function meanings(copies: readonly CopyLine[]): string[] {
+  const states = new Set(copies.map(({ state }) => state));
+  return [...states]
+    .filter(({ tone }) => tone !== 'good')
+    .map(({ word, meaning }) => `${word}: ${lowerFirst(meaning)}`);
 }
 
 function corruptionLines({ details }: ReportedCopy): string[] {

@@ -4,6 +4,8 @@ import { listOrCount } from '../../basics/counting.js';
 import type { Step } from '../../policy/runbook/step.js';
 import type { StepTexts } from './step-phrases.js';
 import { nodesIn, strandedNodes, type StartDecision } from '../../policy/start/decide-start.js';
+import type { Note } from '../../report-viewer/data/diagnosis-model.js';
+import { note, warning } from '../notes.js';
 import { count, firstOf, sentenceList, shortList } from '../words.js';
 import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 import { BACKUP_LACKS } from '../../policy/common/old-raft-state.js';
@@ -173,57 +175,60 @@ export function hazardClause({ hazards = [] }: Diagnosis): string | null {
 }
 
 /** Notes on the Raft state, which apply whether or not the steps include a start. */
-export function raftSentences({ start, rejoin }: Diagnosis): string[] {
+export function raftNotes({ start, rejoin }: Diagnosis): Note[] {
   if (!start) return [];
-  const {
-    order,
-    findings,
-    suspects,
-    leftovers,
-    omittedGroups,
-    newGroups = [],
-    offVolume = [],
-  } = start;
-  const stranded = strandedNodes(start);
-  const copies = leftovers.flatMap((one) => one.copies);
+  const faults = start.findings.map(({ message }) => `Raft state: ${message}.`);
   const missing = nodesIn(start, 'missing');
-  const faults = findings.map(({ message }) => `Raft state: ${message}.`);
   return [
-    ...firstOf(faults, SHOWN_FAULTS, (rest) => `${count(rest, 'more Raft finding')}: see --json.`),
-    ...(missing.length > 0 ? [`No Raft state was found for ${namesOf(missing)}.`] : []),
-    ...(suspects.length > 0
-      ? [
-          `The log directory is empty on ${namesOf(suspects)}. If the Raft state was lost too, no intact majority remains and no node may start. To check, diagnose with --ra-dir for each node.`,
-        ]
-      : []),
-    ...(stranded.length > 0
-      ? [
-          `The cluster is sharded, and a node without Raft state never rejoins its vnode groups. Only a plan with --rebuild-raft brings back ${namesOf(stranded)}.`,
-        ]
-      : []),
-    ...(order.kind === 'staged' && !rejoin
-      ? [
-          `Starting ${namesOf(order.later)} before the other nodes are ready can erase the metadata. The nodes would then delete every segment.`,
-        ]
-      : []),
-    ...(newGroups.length > 0
-      ? [
-          `Only some nodes have formed the empty Raft group ${namesOf(newGroups)}. This is normal during an upgrade.`,
-        ]
-      : []),
-    ...(offVolume.length > 0
-      ? [
-          `The Raft state of ${namesOf(offVolume)} is not on the ${offVolume.length === 1 ? 'volume' : 'volumes'}. This assumes that ${offVolume.length === 1 ? 'the node boots' : 'the nodes boot'} from the supplied Raft directories. If these are copies, do not start any node: copy each node's directory, such as ${suppliedDirectory(start, offVolume)}, into ra/ on its volume, and diagnose again.`,
-        ]
-      : []),
-    ...unwritableSentences(start),
-    ...(copies.length > 0 ? [`Ignored copies of Raft directories: ${namesOf(copies)}.`] : []),
-    ...(omittedGroups.length > 0
-      ? [
-          `Not checked: ${count(omittedGroups.length, 'Raft group')} without topics, such as the users. No node has their directories, so this is taken for a partial copy. If the real volumes lack them too, a start loses the users and their permissions.`,
-        ]
-      : []),
+    ...firstOf(
+      faults,
+      SHOWN_FAULTS,
+      (rest) => `${count(rest, 'more Raft finding')}: see --json.`,
+    ).map(note),
+    ...(missing.length > 0 ? [note(`No Raft state was found for ${namesOf(missing)}.`)] : []),
+    ...startWarnings(start, rejoin !== undefined).map(warning),
+    ...ignoredStateRemarks(start).map(note),
   ];
+}
+
+/** @param isRejoin the other nodes are already ready. */
+function startWarnings(start: StartDecision, isRejoin: boolean): string[] {
+  const { order, suspects, offVolume = [], omittedGroups } = start;
+  const stranded = strandedNodes(start);
+  const warnings: string[] = [];
+  if (suspects.length > 0)
+    warnings.push(
+      `The log directory is empty on ${namesOf(suspects)}. If the Raft state was lost too, no intact majority remains and no node may start. To check, diagnose with --ra-dir for each node.`,
+    );
+  if (stranded.length > 0)
+    warnings.push(
+      `The cluster is sharded, and a node without Raft state never rejoins its vnode groups. Only a plan with --rebuild-raft brings back ${namesOf(stranded)}.`,
+    );
+  if (order.kind === 'staged' && !isRejoin)
+    warnings.push(
+      `Starting ${namesOf(order.later)} before the other nodes are ready can erase the metadata. The nodes would then delete every segment.`,
+    );
+  if (offVolume.length > 0)
+    warnings.push(
+      `The Raft state of ${namesOf(offVolume)} is not on the ${offVolume.length === 1 ? 'volume' : 'volumes'}. This assumes that ${offVolume.length === 1 ? 'the node boots' : 'the nodes boot'} from the supplied Raft directories. If these are copies, do not start any node: copy each node's directory, such as ${suppliedDirectory(start, offVolume)}, into ra/ on its volume, and diagnose again.`,
+    );
+  warnings.push(...unwritableSentences(start));
+  if (omittedGroups.length > 0)
+    warnings.push(
+      `Not checked: ${count(omittedGroups.length, 'Raft group')} without topics, such as the users. No node has their directories, so this is taken for a partial copy. If the real volumes lack them too, a start loses the users and their permissions.`,
+    );
+  return warnings;
+}
+
+function ignoredStateRemarks({ leftovers, newGroups = [] }: StartDecision): string[] {
+  const copies = leftovers.flatMap((one) => one.copies);
+  const remarks: string[] = [];
+  if (newGroups.length > 0)
+    remarks.push(
+      `Only some nodes have formed the empty Raft group ${namesOf(newGroups)}. This is normal during an upgrade.`,
+    );
+  if (copies.length > 0) remarks.push(`Ignored copies of Raft directories: ${namesOf(copies)}.`);
+  return remarks;
 }
 
 const UNWRITABLE = {
@@ -240,17 +245,6 @@ function unwritableSentences({ unwritable = [] }: StartDecision): string[] {
 
 function suppliedDirectory({ nodes }: StartDecision, [first]: readonly string[]): string {
   return nodes.find(({ node }) => node === first)?.directory ?? 'ra/NAME';
-}
-
-/** For a report, which does not say how to start a healthy cluster. */
-export function uncheckedStateSentences({ summary, start, running }: Diagnosis): string[] {
-  const unchecked =
-    summary.isHealthy && running.length === 0 && start ? nodesIn(start, 'unchecked') : [];
-  return unchecked.length > 0
-    ? [
-        `The Raft state of ${namesOf(unchecked)} was not checked, so it is not known whether a start is safe.`,
-      ]
-    : [];
 }
 
 /** How to start a healthy cluster. Otherwise the steps say so. */

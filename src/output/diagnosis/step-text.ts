@@ -1,4 +1,4 @@
-import type { ShownStep } from '../../report-viewer/data/model.js';
+import type { ShownStep } from '../../report-viewer/data/diagnosis-model.js';
 import {
   does,
   takesInventory,
@@ -240,7 +240,7 @@ export function excludedNodeWarnings(nodes: readonly string[]): string[] {
 }
 
 /**
- * Prepares a step for the terminal and for reports.
+ * Puts a step into words, with its prerequisites and its choices.
  *
  * @param steps the steps shown with it. A choice refers to an earlier step instead of repeating its commands.
  */
@@ -264,15 +264,14 @@ export function shownStep(step: Step, steps: readonly Step[] = [], isNumbered = 
       commands: transfers,
     });
   return {
-    after: step.after,
-    choices,
-    text: stepText(step),
+    text: withPrerequisites(step, stepText(step)),
     commands: step.commands.map(renderCommand),
+    choices,
   };
 }
 
 /** Prefixes a step's text with the numbers of its prerequisites. */
-export function withPrerequisites({ kind, after }: Step, text: string): string {
+function withPrerequisites({ kind, after }: Step, text: string): string {
   // The final check depends on every step, which does not need saying.
   const [first] = after;
   if (first === undefined || kind === 'check') return text;

@@ -1,107 +1,87 @@
-import { diagnosedSealSentences } from '../../control-plane/lost-safeguards.js';
-import type { Overview } from '../../report-viewer/data/model.js';
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import type { Origin } from '../../operations/report/origin.js';
+/* Selects what the static part of the HTML report shows. */
+import type { Report } from '../../operations/report/report.js';
 import { MAPPED_COPIES } from '../../operations/report/report.js';
 import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
-import { consumerSentences } from '../../policy/findings/consumer-groups.js';
-import { uncheckedStateSentences } from '../diagnosis/start-text.js';
-import { headlineOf, headlineText } from '../diagnosis/headline.js';
-import {
-  nodeRemarks,
-  sweepWarnings,
-  wrongSizeRemarks,
-  readErrors,
-  pastLossRemarks,
-  ageSentence,
-  lossSentences,
-} from '../diagnosis/remarks.js';
-import { nextTexts } from '../diagnosis/next-text.js';
-import { shownStep, stepsTitle } from '../diagnosis/step-text.js';
-import { count, number, firstOf } from '../words.js';
+import type { Losses, Note } from '../../report-viewer/data/diagnosis-model.js';
+import type { Overview } from '../../report-viewer/data/model.js';
+import { headlineText } from '../diagnosis/headline.js';
+import { note } from '../notes.js';
+import { count, number } from '../words.js';
 import { originFacts } from './origin-text.js';
-import { copyStates, needStates } from './states.js';
-import { expiredSentences } from '../expiry-text.js';
+import type { ReportView } from './report-view.js';
 
 /** The parts of the overview that do not come from the diagnosis. */
-export interface OverviewFacts extends Pick<
+export type OverviewFacts = Pick<
   Overview,
-  'takenAt' | 'toolVersion' | 'withRecords' | 'nodes' | 'counts' | 'words' | 'findings'
-> {
-  /** Number of segments that need attention but whose details are omitted. */
-  readonly undetailed: number;
-  /** Number of corrupt copies without a corruption map. */
-  readonly unmapped: number;
-}
+  | 'takenAt'
+  | 'toolVersion'
+  | 'withRecords'
+  | 'nodes'
+  | 'segmentStates'
+  | 'copyStates'
+  | 'counts'
+  | 'words'
+>;
 
-const SHOWN_ERRORS = 10;
-/** Maximum number of segments that show a lost-record count, most severe first. */
-const COUNTED_LOSSES = 5000;
+/** Maximum number of segments in the static table. */
+const SHOWN_FINDINGS = 200;
+/** Maximum number of segments with details, and of losses. Bounds the file size when an entire node is lost. */
+export const MAX_DETAILS = 5000;
 
-export function overviewOf(
-  diagnosis: Diagnosis,
-  origin: Origin,
-  { undetailed, unmapped, ...facts }: OverviewFacts,
-): Overview {
-  const { takenAt, steps, segments } = diagnosis;
-  const headline = headlineOf(diagnosis);
-  const problems = readErrors(diagnosis).map((message) => `Not read: ${message}`);
+export function overviewOf(report: Report, view: ReportView, facts: OverviewFacts): Overview {
+  const { diagnosis, origin } = report;
+  const affected = [...Map.groupBy(view.copies, ({ segment }) => segment).values()];
+  const findings = affected
+    .slice(0, SHOWN_FINDINGS)
+    .flat()
+    .map(({ segment, node, records, state, action }) => ({
+      segment,
+      node,
+      records,
+      state,
+      action,
+    }));
   return {
     ...facts,
-    headline: headlineText(headline),
-    tone: headline.tone,
+    headline: headlineText(view.headline),
+    tone: view.headline.tone,
     cluster: origin.cluster,
     origin: originFacts(origin, facts.takenAt),
-    losses: [
-      ...lossSentences(segments, diagnosis.steps),
-      ...consumerSentences(diagnosis.consumerGroups),
-      ...pastLossRemarks(diagnosis),
-    ],
-    lostRecords: segments
+    losses: boundedLosses(view.losses),
+    lostRecords: diagnosis.segments
       .map((one) => ({ segment: one.segment, records: countOffsets(unrecoverableIn(one)) }))
       .filter(({ records }) => records > 0n)
-      .slice(0, COUNTED_LOSSES),
-    segmentStates: needStates,
-    copyStates,
-    next: nextTexts(diagnosis.next ?? []),
-    stepsTitle: reportStepsTitle(diagnosis),
-    steps: steps.map((step) => shownStep(step, steps)),
-    remarks: [
-      ...(takenAt === null ? [] : [ageSentence(takenAt)]),
-      ...diagnosedSealSentences(diagnosis),
-      ...wrongSizeRemarks(diagnosis),
-      ...expiredSentences(diagnosis),
-      ...sweepWarnings(diagnosis),
-      ...nodeRemarks(diagnosis),
-      ...uncheckedStateSentences(diagnosis),
-      ...workingDirectoryNotes(diagnosis, origin),
-      ...firstOf(problems, SHOWN_ERRORS, (rest) => `Not read: ${number(rest)} more.`),
-      ...(undetailed > 0
-        ? [
-            `Details are omitted for ${count(undetailed, 'segment')}. Only the most severe cases are included.`,
-          ]
-        : []),
-      ...(unmapped > 0 ? [unmappedSentence(unmapped)] : []),
-    ],
+      .slice(0, MAX_DETAILS),
+    remarks: [...view.remarks, ...limitNotes(report)],
+    advice: view.advice,
+    alternative: view.alternative,
+    findings,
+    affectedCopies: view.copies.length,
   };
 }
 
-export function reportStepsTitle({ steps, next = [] }: Diagnosis): string {
-  return stepsTitle(steps) + (next.length > 0 ? ', as an alternative to the next command' : '');
-}
+function boundedLosses({ first, more }: Losses): Losses {
+  const rest = more.length - MAX_DETAILS;
+  if (rest <= 0) return { first, more };
 
-function unmappedSentence(copies: number): string {
-  return (
-    `No corruption map is included for ${count(copies, 'copy', 'copies')}. Maps cover only the ${number(MAPPED_COPIES)} most ` +
-    'severely affected local copies. Run malachi inspect --map on the host that stores the copy.'
+  const omission = note(
+    `This report omits ${count(rest, 'further loss', 'further losses')}: see --json.`,
   );
+  return { first: [...first, omission], more: more.slice(0, MAX_DETAILS) };
 }
 
-/** States the working directory for the commands, since their paths may be relative. */
-export function workingDirectoryNotes({ steps, directory }: Diagnosis, origin: Origin): string[] {
-  const hasLocalCommands = steps.some(({ host, commands }) => host === null && commands.length > 0);
-  return hasLocalCommands
-    ? [`Unless a step specifies a host, run its commands in ${directory} on ${origin.host}.`]
-    : [];
+function limitNotes({ diagnosis, unmapped }: Report): Note[] {
+  const undetailed = diagnosis.segments.length - MAX_DETAILS;
+  const sentences: string[] = [];
+  if (undetailed > 0)
+    sentences.push(
+      `Details are omitted for ${count(undetailed, 'segment')}. Only the most severe cases are included.`,
+    );
+  if (unmapped > 0)
+    sentences.push(
+      `No corruption map is included for ${count(unmapped, 'copy', 'copies')}. Maps cover only the ${number(MAPPED_COPIES)} most ` +
+        'severely affected local copies. Run malachi inspect --map on the host that stores the copy.',
+    );
+  return sentences.map(note);
 }

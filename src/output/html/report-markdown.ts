@@ -1,64 +1,70 @@
-import type { Report } from '../../operations/report/report.js';
-import { consumerSentences } from '../../policy/findings/consumer-groups.js';
-import { affectedCopies } from '../diagnosis/copy-table.js';
-import { headlineOf, headlineText } from '../diagnosis/headline.js';
-import { copyNeedText } from '../diagnosis/needs.js';
-import { readErrors, remarksOf, ageSentence, lossSentences } from '../diagnosis/remarks.js';
-import { uncheckedStateSentences } from '../diagnosis/start-text.js';
-import { shownStep, withPrerequisites } from '../diagnosis/step-text.js';
+/* Formats the view of a diagnosis as Markdown, for pasting into a ticket. */
 import { safeText } from '../../basics/safe-text.js';
-import { count } from '../words.js';
+import type { Report } from '../../operations/report/report.js';
+import type { CopyLine, Losses, Note, Runbook } from '../../report-viewer/data/diagnosis-model.js';
+import { headlineText } from '../diagnosis/headline.js';
+import { count, number } from '../words.js';
 import { originFacts } from './origin-text.js';
-import { nextTexts } from '../diagnosis/next-text.js';
-import { reportStepsTitle, workingDirectoryNotes } from './overview.js';
+import { reportViewOf } from './report-view.js';
 
-/** Maximum number of copies in the table. The rest are summarized as a count. */
-const SHOWN_COPIES = 50;
+/** Maximum number of copies in the table, and of further losses. Tickets have a size limit. */
+const SHOWN = 50;
 const TABLE_HEAD = [
   '| Segment | Copy | Readable/sealed records | State | To do |',
   '| --- | --- | --: | --- | --- |',
 ];
 
-/** Renders the findings and recovery steps as Markdown, for pasting into a ticket. */
-export function renderReportMarkdown({ diagnosis, origin }: Report, now: number): string {
-  const { takenAt, segments, steps } = diagnosis;
-  const rows = affectedCopies(diagnosis).map(({ segment, records, state, action, copy }) => {
-    const labels = [state, diagnosis.rejoin ? action : copyNeedText(copy).label];
-    return `| ${[code(segment), code(copy.node), records, ...labels].join(' | ')} |`;
-  });
-  const rest = rows.length - SHOWN_COPIES;
-  const parts = [
-    `## ${headlineText(headlineOf(diagnosis))}`,
-    originFacts(origin, now)
-      .map(({ name, text }) => `- ${name}: ${escapeMarkdown(text)}`)
-      .join('\n'),
-    ...(takenAt === null ? [] : [ageSentence(takenAt)]),
-    ...(rows.length > 0 ? [[...TABLE_HEAD, ...rows.slice(0, SHOWN_COPIES)].join('\n')] : []),
-    ...(rest > 0 ? [`… and ${count(rest, 'more copy', 'more copies')}.`] : []),
-    ...[
-      ...lossSentences(segments, diagnosis.steps),
-      ...consumerSentences(diagnosis.consumerGroups),
-      ...remarksOf(diagnosis),
-      ...uncheckedStateSentences(diagnosis),
-      ...workingDirectoryNotes(diagnosis, origin),
-    ].map(escapeMarkdown),
-    ...nextTexts(diagnosis.next ?? []).flatMap(({ text, command }) => [
-      escapeMarkdown(text),
-      fencedCodeBlock(command),
-    ]),
-    ...(steps.length > 0 ? [`${reportStepsTitle(diagnosis)}:`] : []),
-    ...steps.map((step) => {
-      const view = shownStep(step, steps);
-      const text = `${step.number}. ${escapeMarkdown(withPrerequisites(step, view.text))}`;
-      const choices = view.choices.flatMap((choice) => [
-        escapeMarkdown(choice.text),
-        ...commandBlock(choice.commands),
-      ]);
-      return [text, ...[...commandBlock(view.commands), ...choices].map(indented)].join('\n\n');
-    }),
-    ...readErrors(diagnosis).map((message) => `Not read: ${escapeMarkdown(message)}`),
+export function renderReportMarkdown(report: Report, now: number): string {
+  const { headline, copies, losses, remarks, advice, alternative } = reportViewOf(report);
+  const origin = originFacts(report.origin, now);
+  const blocks = [
+    `## ${escapeMarkdown(headlineText(headline))}`,
+    origin.map(({ name, text }) => `- ${name}: ${escapeMarkdown(text)}`).join('\n'),
+    ...tableBlocks(copies),
+    ...lossBlocks(losses),
+    ...noteBlocks(remarks),
+    ...noteBlocks(advice.notes),
+    ...runbookBlocks(advice.runbook),
+    ...noteBlocks(advice.next),
+    ...runbookBlocks(alternative),
   ];
-  return `${parts.join('\n\n')}\n`;
+  return `${blocks.join('\n\n')}\n`;
+}
+
+function tableBlocks(copies: readonly CopyLine[]): string[] {
+  if (copies.length === 0) return [];
+
+  const rows = copies.slice(0, SHOWN).map(({ segment, node, records, state, action }) => {
+    return `| ${[code(segment), code(node), records, state.word, action.word].join(' | ')} |`;
+  });
+  const rest = copies.length - rows.length;
+  const omission = `And ${count(rest, 'more copy', 'more copies')}: see --json.`;
+  return [[...TABLE_HEAD, ...rows].join('\n'), ...(rest > 0 ? [omission] : [])];
+}
+
+function lossBlocks({ first, more }: Losses): string[] {
+  const blocks = noteBlocks([...first, ...more.slice(0, SHOWN)]);
+  const rest = more.length - SHOWN;
+  return rest > 0 ? [...blocks, `And ${number(rest)} more: see --json.`] : blocks;
+}
+
+function noteBlocks(notes: readonly Note[]): string[] {
+  return notes.flatMap(({ text, commands, isWarning }) => [
+    isWarning ? `**${escapeMarkdown(text)}**` : escapeMarkdown(text),
+    ...commandBlock(commands),
+  ]);
+}
+
+function runbookBlocks(runbook: Runbook | null): string[] {
+  if (!runbook) return [];
+
+  const steps = runbook.steps.map(({ text, commands, choices }, at) => {
+    const label = `${at + 1}. `;
+    const details = [...commandBlock(commands), ...noteBlocks(choices)];
+    const indented = details.map((block) => block.replace(/^/gm, ' '.repeat(label.length)));
+    return [label + escapeMarkdown(text), ...indented].join('\n\n');
+  });
+  return [`${runbook.title}:`, ...steps, ...noteBlocks(runbook.offers)];
 }
 
 /** Formats text as an inline code span that is safe inside a table cell. */
@@ -80,10 +86,6 @@ function commandBlock(commands: readonly string[]): string[] {
 function fencedCodeBlock(lines: string): string {
   const fence = '`'.repeat(Math.max(3, longestBacktickRun(lines) + 1));
   return `${fence}sh\n${lines}\n${fence}`;
-}
-
-function indented(lines: string): string {
-  return lines.replace(/^/gm, '   ');
 }
 
 function longestBacktickRun(text: string): number {

@@ -29,7 +29,6 @@ export const damagedCopy: CopyFinding = {
   next: 'Run "malachi repair" with the other replicas. If there are none, export the intact records with "malachi salvage".',
   tone: 'bad',
   meaning: 'The copy has records that are corrupt or do not match the metadata.',
-  describeCopy: (records) => `corrupt after ${records}`,
   appliesToCopy: (facts) =>
     facts.kind === 'unsealed' ? isDamaged(facts) : sealStatusOf(facts) === 'damaged',
 };
@@ -56,7 +55,6 @@ export const divergedCopy: CopyFinding = {
   next: `Review the versions with the commands that "malachi diagnose" prints. ${DATA_LOSS}to keep one version and discard the others, run its command with --prefer.`,
   tone: 'bad',
   meaning: 'The copy is intact, but another replica has different records at the same offsets.',
-  describeCopy: (records) => `diverged, ${records}`,
   // Only the assessment of all copies shows this.
   appliesToCopy: () => false,
 };
@@ -70,7 +68,6 @@ export const mismatchedCopy: CopyFinding = {
   next: 'Refresh the snapshot, or correct it if it was written by hand. Then run "malachi diagnose" again.',
   tone: 'unknown',
   meaning: 'The copy is intact, but the metadata gives it another start, length or size.',
-  describeCopy: (records) => `intact, ${records}, which the metadata contradicts`,
   // Only the assessment of all copies shows this.
   appliesToCopy: () => false,
 };
@@ -83,7 +80,6 @@ export const missingCopy: CopyFinding = {
   next: 'Check that the volume is mounted. Run "malachi diagnose" before starting the node.',
   tone: 'bad',
   meaning: 'The copy has no log file.',
-  describeCopy: () => 'missing',
   appliesToCopy: (facts) =>
     facts.kind === 'unsealed'
       ? facts.copy.status === 'missing' || facts.copy.status === 'empty'
@@ -105,7 +101,6 @@ export const shortCopy: CopyFinding & SealedFinding = {
   tone: 'bad',
   meaning: 'The copy ends before the sealed length or a committed offset.',
   dependsOnSeal: true,
-  describeCopy: (records) => `ends after ${records}`,
   appliesToCopy: (facts) =>
     facts.kind === 'unsealed'
       ? startsLate(facts.copy.firstOffset, facts.startOffset)
@@ -162,7 +157,6 @@ export const orphanedFenceCopy: CopyFinding = {
   next: 'Let the control plane seal the segment (see seal). malachi does not remove the fence.',
   tone: 'work',
   meaning: 'The primary refuses appends although the segment is active.',
-  describeCopy: (records) => `${records}, fenced although it is the active primary`,
   appliesToCopy: (facts) =>
     facts.kind === 'unsealed' && facts.isPrimary && facts.copy.fenced === true,
 };
@@ -178,7 +172,6 @@ export const unknownCopy: CopyFinding = {
     `Fix any read errors. ${DATA_LOSS}only if the disk is permanently lost, run diagnose with --without NODE.`,
   tone: 'unknown',
   meaning: 'The copy was not supplied or could not be read.',
-  describeCopy: () => 'not supplied or unreadable',
   appliesToCopy: (facts) => facts.kind === 'unread' || sealStatusOf(facts) === 'unknown',
 };
 
@@ -197,7 +190,6 @@ export const behindCopy: CopyFinding = {
   tone: 'work',
   meaning: 'The segment is active, and another copy has more records.',
   dependsOnSeal: true,
-  describeCopy: (records) => `${records}, fewer than another copy`,
   appliesToCopy: (facts) =>
     facts.kind === 'unsealed' && !hasBadIndex(facts.copy) && endsBeforeAnother(facts),
 };
@@ -220,8 +212,6 @@ export const strayCopy: Omit<CopyFinding, 'appliesToCopy'> = {
   node: 'The node keeps the copy while the segment name is listed, and healing can adopt it.',
   tone: 'work',
   meaning: 'The node is not in the replica set and does not serve this copy.',
-  describeCopy: (records) =>
-    `${records}; the node is not in the replica set and does not serve this copy`,
 };
 
 export const goodAfterSettleCopy: CopyFinding = {
@@ -234,7 +224,6 @@ export const goodAfterSettleCopy: CopyFinding = {
   tone: 'work',
   meaning: 'The copy has every sealed record, followed by an overrun.',
   dependsOnSeal: true,
-  describeCopy: (records) => `${records}, followed by an overrun`,
   appliesToCopy: (facts) => {
     if (facts.kind !== 'sealed') return false;
     const {
@@ -257,7 +246,6 @@ export const goodCopy: CopyFinding = {
   next: 'Nothing. Keep this copy until the other copies are good too.',
   tone: 'good',
   meaning: 'The copy has all expected records.',
-  describeCopy: (records) => `good, ${records}`,
   appliesToCopy: (facts) => facts.kind === 'unsealed' || sealStatusOf(facts) === 'good',
 };
 

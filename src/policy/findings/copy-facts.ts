@@ -28,8 +28,6 @@ export interface CopyFinding extends Explanation {
   /** The state is in doubt unless the metadata shows whether and where the segment is sealed. */
   readonly dependsOnSeal?: true;
   appliesToCopy(facts: ReplicaFacts): boolean;
-  /** Describes a copy after its node name. `records` is a phrase such as "3 of 5 records". */
-  describeCopy(records: string): string;
 }
 
 /** The result of comparing a copy with its seal; `null` if it was not compared. */

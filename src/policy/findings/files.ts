@@ -210,7 +210,6 @@ export const badIndex: FileFinding & CopyFinding = {
   next: 'Rebuild the index with "malachi reindex PATH --apply".',
   tone: 'work',
   meaning: 'The records are intact, but a sidecar index or manifest is wrong.',
-  describeCopy: (records) => `${records}, with a bad index or manifest`,
   counted: 'with a bad index',
   holds: (file) => file.index.status === 'bad' && !provesLoss(file),
   describe: ({ index }) => [`The sidecar index ${faultOf(index)}. ${ONLY_SLOWER}`],

@@ -177,13 +177,11 @@ export const unsureRecords: SegmentFinding = {
   next: 'Run the repair that "malachi diagnose" prints. It checks the actual bytes.',
   describe: (segments) =>
     segments.flatMap(({ segment, unsure }) =>
-      unsure.map((run) => possibleLossSentence(segment, run)),
+      unsure.map(
+        (run) => `${segment}: ${offsetsText(run)} may be lost. Run the repair to find out.`,
+      ),
     ),
 };
-
-export function possibleLossSentence(segment: string, run: OffsetRange): string {
-  return `${segment}: ${offsetsText(run)} may be lost. Run the repair to find out.`;
-}
 
 export const truncatedCorruption: SegmentFinding = {
   term: 'cut off',
@@ -249,13 +247,11 @@ export const conflictingRecords: SegmentFinding = {
   next: `The majority is not necessarily right. Review both versions with the commands that "malachi repair" prints. ${DATA_LOSS}to keep one node's version and discard the others, repair with --segment SEGMENT --prefer NODE.`,
   describe: (segments) =>
     segments.flatMap(({ conflictRecords, conflictCause }) =>
-      conflictCause ? [] : describeConflict(conflictRecords),
+      conflictCause || conflictRecords === 0n
+        ? []
+        : `Copies hold different versions of ${count(conflictRecords, 'record')}.`,
     ),
 };
-
-export function describeConflict(records: bigint): string[] {
-  return records > 0n ? [`Copies hold different versions of ${count(records, 'record')}.`] : [];
-}
 
 export const openQuestions: SegmentFinding = {
   term: 'not_known',

@@ -2,18 +2,12 @@
  * The report's view model. The viewer only displays labels and severities; all assessment happens
  * before the report is written.
  */
+import type { Advice, CopyLine, Losses, Note, Runbook, State } from './diagnosis-model.js';
 import type { FileDetails } from './file-model.js';
 import type { Tone } from './tone.js';
 
 /** An integer of up to 64 bits. In the browser, values outside the safe range are strings. */
 export type Integer = bigint | number | string;
-
-export interface State {
-  readonly word: string;
-  readonly tone: Tone;
-  /** A one-sentence explanation. */
-  readonly meaning: string;
-}
 
 /** The data for the static part of the page. */
 export interface Overview {
@@ -26,12 +20,11 @@ export interface Overview {
   readonly cluster: string | null;
   /** The report's sources: cluster, hosts and metadata. */
   readonly origin: readonly Fact[];
-  /** One sentence for each loss of records. */
-  readonly losses: readonly string[];
+  readonly losses: Losses;
   /** The number of unrecoverable records in each affected segment. */
   readonly lostRecords: readonly { readonly segment: string; readonly records: Integer }[];
   readonly nodes: readonly ReportNode[];
-  /** Most severe first. */
+  /** What the most severely affected copy of a segment can need. Most severe first. */
   readonly segmentStates: readonly State[];
   /** Most severe first. */
   readonly copyStates: readonly State[];
@@ -39,14 +32,14 @@ export interface Overview {
   readonly counts: readonly number[];
   /** The states used in this report, for the legend. */
   readonly words: readonly State[];
-  /** The next commands: alternatives, best first. */
-  readonly next: readonly { readonly text: string; readonly command: string }[];
-  readonly stepsTitle: string;
-  readonly steps: readonly ShownStep[];
-  /** Segments that need attention, most severe first. Long lists are truncated. */
-  readonly findings: readonly SegmentRow[];
-  /** Caveats about the assessment, one sentence each. */
-  readonly remarks: readonly string[];
+  readonly remarks: readonly Note[];
+  readonly advice: Advice;
+  /** Every recovery step, if the advice has commands that replace them. */
+  readonly alternative: Runbook | null;
+  /** The copies that need attention, most severe first. Long lists are truncated. */
+  readonly findings: readonly CopyLine[];
+  /** The length of the complete list. */
+  readonly affectedCopies: number;
 }
 
 export interface Fact {
@@ -72,17 +65,6 @@ export interface ReportNode {
   readonly unsound: number;
 }
 
-/** A recovery step, formatted for display. */
-export interface ShownStep {
-  readonly text: string;
-  /** Shell command lines, in execution order. */
-  readonly commands: readonly string[];
-  /** Alternatives for the operator to choose from, each with its condition. */
-  readonly choices: readonly Pick<ShownStep, 'text' | 'commands'>[];
-  /** Numbers of the prerequisite steps, starting at 1. */
-  readonly after: readonly number[];
-}
-
 /** One segment in the matrix. */
 export interface SegmentRow {
   readonly name: string;
@@ -102,6 +84,7 @@ export interface SegmentRow {
 }
 
 export interface CopySize {
+  /** The readable records, including those of an overrun. */
   readonly records: Integer | null;
   readonly bytes: Integer | null;
 }
@@ -149,7 +132,7 @@ export interface CopyDetails {
   readonly readable: readonly OffsetRun[];
   /** Intact records that the node cannot reach because they follow the corruption. */
   readonly behindDamage: readonly OffsetRun[];
-  /** The recommended action, as a sentence. */
+  /** The action that the copy needs, as a sentence. */
   readonly need: string | null;
   /** A digest of the records in order. Set only when the copies differ. */
   readonly digest: string | null;

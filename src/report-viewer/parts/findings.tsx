@@ -4,37 +4,39 @@ import { itemAt } from '../../basics/lists.js';
 import type { CopyCell, Overview, SegmentRow } from '../data/model.js';
 import { StateMark } from './mark.js';
 
-/** The static table of segments that need attention, used in print and without JavaScript. */
-export function FindingTable({ overview }: { readonly overview: Overview }): JSX.Element {
-  const { findings, nodes, segmentStates, counts } = overview;
-  const total = segmentStates.reduce(
-    (sum, { tone }, at) => sum + (tone === 'good' ? 0 : itemAt(counts, at)),
-    0,
-  );
-  if (total === 0) return <p class="findings">No segment needs attention.</p>;
+/** The static table of copies that need attention, used in print and without JavaScript. */
+export function FindingTable({ findings, affectedCopies }: Overview): JSX.Element {
+  if (affectedCopies === 0) return <p class="findings">No copy needs attention.</p>;
   return (
     <div class="findings">
       <table>
         <caption>
-          {total > findings.length
-            ? `The first ${number(findings.length)} of ${number(total)} segments that need attention, most severe first`
-            : 'Segments that need attention, most severe first'}
+          {affectedCopies > findings.length
+            ? `The first ${number(findings.length)} of ${number(affectedCopies)} copies that need attention, most severe first`
+            : 'Copies that need attention, most severe first'}
         </caption>
         <thead>
           <tr>
             <th scope="col">Segment</th>
-            <th scope="col">Status</th>
-            <th scope="col">Readable/sealed records</th>
-            {nodes.map(({ name }) => (
-              <th key={name} scope="col">
-                {name}
-              </th>
-            ))}
+            <th scope="col">Copy</th>
+            <th scope="col" class="number">
+              Readable/sealed
+            </th>
+            <th scope="col">State</th>
+            <th scope="col">To do</th>
           </tr>
         </thead>
         <tbody>
-          {findings.map((row) => (
-            <FindingRow key={row.name} row={row} overview={overview} />
+          {findings.map(({ segment, node, records, state, action }, at) => (
+            <tr key={at} id={findings[at - 1]?.segment === segment ? undefined : segment}>
+              <th scope="row">{segment}</th>
+              <td>{node}</td>
+              <td class="number">{records}</td>
+              <td>
+                <StateMark state={state} />
+              </td>
+              <td>{action.word}</td>
+            </tr>
           ))}
         </tbody>
       </table>
@@ -47,26 +49,7 @@ interface RowProps {
   readonly overview: Overview;
 }
 
-function FindingRow({ row, overview }: RowProps): JSX.Element {
-  const { nodes } = overview;
-  return (
-    <tr id={row.name}>
-      <th scope="row">{row.name}</th>
-      <td>
-        <SegmentLabel row={row} overview={overview} />
-      </td>
-      <td class="number">{row.length === null ? '–' : number(row.length)}</td>
-      {nodes.map(({ name }, node) => {
-        const copy = row.copies.find((one) => one.node === node);
-        return (
-          <td key={name}>{copy ? <CopyLabel copy={copy} row={row} overview={overview} /> : '–'}</td>
-        );
-      })}
-    </tr>
-  );
-}
-
-/** Shows a segment's state and, if it has unrecoverable records, how many. */
+/** Shows what a segment needs and, if it has unrecoverable records, how many. */
 export function SegmentLabel({ row, overview }: RowProps): JSX.Element {
   const state = itemAt(overview.segmentStates, row.state);
   const loss = overview.lostRecords.find(({ segment }) => segment === row.name);

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import type { State } from '../data/model.js';
+import type { State } from '../data/diagnosis-model.js';
 import type { Tone } from '../data/tone.js';
 
 /** Each severity has a distinct symbol, so the report is readable without colour. */

@@ -5,12 +5,12 @@ import type { Overview } from '../data/model.js';
 import { FindingTable } from './findings.js';
 import { StateMark, Sign } from './mark.js';
 import { Nodes } from './nodes.js';
-import { NextCommands, StepList } from './steps.js';
+import { LossList, Notes } from './notes.js';
+import { AdviceSections, StepList } from './steps.js';
 
 /** The static page. It must stay readable without JavaScript or CSS. */
 export function ReportPage({ overview }: { readonly overview: Overview }): JSX.Element {
-  const { segmentStates, counts, remarks } = overview;
-  const hasNext = overview.next.length > 0;
+  const { segmentStates, counts, remarks, advice, alternative } = overview;
   return (
     <>
       <header>
@@ -18,13 +18,7 @@ export function ReportPage({ overview }: { readonly overview: Overview }): JSX.E
         <h1>
           <Sign tone={overview.tone} /> {overview.headline}
         </h1>
-        {overview.losses.length > 0 && (
-          <ul class="losses" aria-label="Lost records">
-            {overview.losses.map((loss) => (
-              <li key={loss}>{loss}</li>
-            ))}
-          </ul>
-        )}
+        <LossList {...overview.losses} />
         <dl class="origin">
           {overview.origin.map(({ name, text }) => (
             <div key={name}>
@@ -39,7 +33,7 @@ export function ReportPage({ overview }: { readonly overview: Overview }): JSX.E
             ? 'This report contains record keys and values.'
             : 'This report contains no record keys or values.'}
         </p>
-        <ul class="counts" aria-label="Segments by state">
+        <ul class="counts" aria-label="Segments by what they need">
           {segmentStates.map((state, at) =>
             counts[at] ? (
               <li key={state.word} data-state={at}>
@@ -48,20 +42,18 @@ export function ReportPage({ overview }: { readonly overview: Overview }): JSX.E
             ) : null,
           )}
         </ul>
-        {remarks.map((remark) => (
-          <p key={remark} class="remark">
-            {remark}
-          </p>
-        ))}
+        <div class="remarks">
+          <Notes notes={remarks} />
+        </div>
       </header>
       <main>
-        {hasNext ? <NextCommands {...overview} /> : <StepList {...overview} />}
+        <AdviceSections {...advice} />
         <section id="segments" aria-labelledby="segments-title">
           <h2 id="segments-title">Segments</h2>
           <div id="matrix" />
-          <FindingTable overview={overview} />
+          <FindingTable {...overview} />
         </section>
-        {hasNext && <StepList {...overview} />}
+        {alternative && <StepList {...alternative} />}
         <Nodes nodes={overview.nodes} />
         <Legend {...overview} />
       </main>

@@ -12,7 +12,7 @@ import {
   explanations,
   findExplanation,
 } from '../../../src/output/explanations/index.js';
-import { NEED_TEXT } from '../../../src/output/diagnosis/needs.js';
+import { ACTIONS } from '../../../src/output/diagnosis/actions.js';
 import { labelOf, outcomeLabel } from '../../../src/output/labels.js';
 import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
@@ -63,7 +63,7 @@ describe('names that differ between text and JSON', () => {
       [labelOf(value), value],
       [outcomeLabel(value, false), value],
     ]),
-    ...NEEDS.map((need) => [NEED_TEXT[need].label, need]),
+    ...NEEDS.map((need) => [ACTIONS[need].word, need]),
     ['truncated', 'fenced'],
     ['fenced', 'confirmed'],
     ['size mismatch', 'damaged'],

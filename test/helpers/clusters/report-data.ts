@@ -1,11 +1,12 @@
+import type { CopyLine, Runbook, State } from '../../../src/report-viewer/data/diagnosis-model.js';
 import type { DamageDetails } from '../../../src/report-viewer/data/file-model.js';
 import type {
   CopyDetails,
   Overview,
   SegmentDetails,
   SegmentRow,
-  State,
 } from '../../../src/report-viewer/data/model.js';
+import { itemAt } from '../../../src/basics/lists.js';
 import { DataBlocks, type DataBlock } from '../../../src/output/html/data-blocks.js';
 import { randomFrom } from '../records/random.js';
 
@@ -88,8 +89,6 @@ export function makeReport({ segments, nodes, findingEvery, odd }: MadeReportSpe
 
 function overviewOf(names: string[], rows: SegmentRow[], counts: number[]): Overview {
   const wrong = rows.filter(({ state }) => state !== 3).sort((a, b) => a.state - b.state);
-  const metadata = '--metadata topics.json';
-  const node = (at: number): string => `--node ${names[at]}=/srv/malachi/n${at + 1}`;
   return {
     headline:
       wrong.length === 0
@@ -101,7 +100,7 @@ function overviewOf(names: string[], rows: SegmentRow[], counts: number[]): Over
     withRecords: false,
     cluster: 'demo',
     origin: [{ name: 'Cluster', text: 'demo' }],
-    losses: [],
+    losses: { first: [], more: [] },
     lostRecords: [],
     nodes: names.map((name, at) => ({
       name,
@@ -113,36 +112,42 @@ function overviewOf(names: string[], rows: SegmentRow[], counts: number[]): Over
     copyStates: COPY_STATES,
     counts,
     words: [...SEGMENT_STATES, ...COPY_STATES],
-    next: [],
-    stepsTitle: 'What to do',
-    steps:
-      wrong.length === 0
-        ? []
-        : [
-            {
-              text: 'Mend the damaged copies from the good ones: every record that they lack is whole on another node. Keep the nodes stopped until this is done.',
-              commands: [
-                `malachi repair ${names.map((_, at) => node(at)).join(' ')} ${metadata} --apply`,
-              ],
-              choices: [],
-              after: [],
-            },
-            {
-              text: 'Cut the copies that go past their seal.',
-              commands: [`malachi settle ${node(1)} ${metadata} --all --apply`],
-              choices: [],
-              after: [1],
-            },
-            {
-              text: 'Start the nodes, in any order.',
-              commands: [],
-              choices: [],
-              after: [1, 2],
-            },
-          ],
-    findings: wrong.slice(0, 200),
     remarks: [],
+    advice: { notes: [], runbook: wrong.length === 0 ? null : runbookOf(names), next: [] },
+    alternative: null,
+    findings: wrong.slice(0, 200).flatMap((row) => affectedCopies(row, names)),
+    affectedCopies: wrong.flatMap((row) => affectedCopies(row, names)).length,
   };
+}
+
+function runbookOf(names: readonly string[]): Runbook {
+  const metadata = '--metadata topics.json';
+  const nodes = names.map((name, at) => `--node ${name}=/srv/malachi/n${at + 1}`);
+  const step = (text: string, ...commands: string[]) => ({ text, commands, choices: [] });
+  return {
+    title: 'Recovery steps',
+    steps: [
+      step(
+        'Repair the corrupt copies: every record that they lack is intact on another node. Keep the nodes stopped.',
+        `malachi repair ${nodes.join(' ')} ${metadata} --apply`,
+      ),
+      step('Settle the overruns.', `malachi settle ${nodes[1]} ${metadata} --all --apply`),
+      step('Start all nodes together.'),
+    ],
+    offers: [],
+  };
+}
+
+function affectedCopies(row: SegmentRow, names: readonly string[]): CopyLine[] {
+  return row.copies
+    .filter(({ state }) => state !== GOOD)
+    .map(({ node, state, records }) => ({
+      segment: row.name,
+      node: itemAt(names, node),
+      records: `${records}/${row.length}`,
+      state: itemAt(COPY_STATES, state),
+      action: itemAt(SEGMENT_STATES, row.state),
+    }));
 }
 
 function detailsOf(

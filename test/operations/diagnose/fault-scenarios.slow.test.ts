@@ -1,6 +1,7 @@
 import { packBatches } from '../../../src/format/batch/pack.js';
 import { headlineOf } from '../../../src/output/diagnosis/headline.js';
-import { lossSentences, remarksOf } from '../../../src/output/diagnosis/remarks.js';
+import { lossesOf } from '../../../src/output/diagnosis/losses.js';
+import { remarkTexts } from '../../helpers/advice/remarks.js';
 import { runInProcess } from '../../helpers/cli/in-process.js';
 import { frames, rotAt } from '../../helpers/clusters/copies.js';
 import { snapshotTree, writeLog, framesOf } from '../../helpers/clusters/log-files.js';
@@ -131,11 +132,9 @@ test.each<[MishapName, string]>([
   ['a foreign record at the end', '1 unverified frame (offset 900)'],
   ['rot in the last two records', 'from offset 110 on'],
 ])('reports and backs up data before a repair truncates it: %s', async (mishap, words) => {
-  for (const { segments, steps } of await diagnoseBothWays(
-    clusterAfter(['active', [mishap, ALL]]),
-  )) {
-    expect(lossSentences(segments)[0]).toContain(words);
-    expect(steps[0]?.kind).toBe('keep');
+  for (const diagnosis of await diagnoseBothWays(clusterAfter(['active', [mishap, ALL]]))) {
+    expect(lossesOf(diagnosis).first[0]?.text).toContain(words);
+    expect(diagnosis.steps[0]?.kind).toBe('keep');
   }
 });
 
@@ -164,11 +163,11 @@ test('reports and backs up divergent records after corruption before replacing t
   expect(diagnoses[1].segments[0]?.notKnown).toMatchObject([{ what: 'true_record', first: 110n }]);
   const copy = join(cluster.directory, 'n3/data', MISHAP_SEGMENT);
   writeLog(copy, ROLL, Buffer.concat([rotAt(ROLL), framesOf(ROLL + 2, END, 'other')]));
-  for (const { segments, steps } of await diagnoseBothWays(cluster, {}, EXACT)) {
-    expect(lossSentences(segments)[0]).toContain(
+  for (const diagnosis of await diagnoseBothWays(cluster, {}, EXACT)) {
+    expect(lossesOf(diagnosis).first[0]?.text).toContain(
       'replaces conflicting versions of offsets 108 to 111',
     );
-    expect(steps[0]?.kind).toBe('keep');
+    expect(diagnosis.steps[0]?.kind).toBe('keep');
   }
 });
 
@@ -198,8 +197,8 @@ test('reports corruption before an empty file with an implausible base offset', 
     ['rot in the last record', ALL],
     ['an empty file far past the end', ALL],
   ]);
-  for (const { segments } of await diagnoseBothWays(cluster))
-    expect(lossSentences(segments)[0]).toContain('from offset 111 on');
+  for (const diagnosis of await diagnoseBothWays(cluster))
+    expect(lossesOf(diagnosis).first[0]?.text).toContain('from offset 111 on');
 });
 
 test('keeps the batches of a file with an implausible base offset', async () => {
@@ -277,7 +276,7 @@ test('reports ranges that inventories of running nodes can only verify with --ex
     '--exact',
   );
   expect(headlineOf(coarse).tone).toBe('unknown');
-  expect(remarksOf(coarse).join()).toContain('--exact orders-r0-s0:100-107');
+  expect(remarkTexts(coarse).join()).toContain('--exact orders-r0-s0:100-107');
   const inventory = join(cluster.directory, 'all.json');
   const { stdout } = await runInProcess(['compare', '--inventory', inventory, '--json']);
   expect(JSON.parse(stdout)).toMatchObject({

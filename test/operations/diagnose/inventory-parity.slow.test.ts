@@ -6,7 +6,7 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { diagnose, type Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
 import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/digested-range.js';
-import { remarksOf } from '../../../src/output/diagnosis/remarks.js';
+import { remarkTexts } from '../../helpers/advice/remarks.js';
 import { kindsOf, expectSameBothWays, isKnown } from '../../helpers/operations/both-ways.js';
 import {
   makeFaultyCluster,
@@ -159,7 +159,7 @@ test.each(['repair', 'backfill'])(
       expect(diagnosis.steps.at(-1)?.commands.map(commandArgv)[0]?.includes('--backfill')).toBe(
         backfill,
       );
-      expect(remarksOf(diagnosis).join().includes('Add --backfill')).toBe(!backfill);
+      expect(remarkTexts(diagnosis).join().includes('Add --backfill')).toBe(!backfill);
     }
   },
 );

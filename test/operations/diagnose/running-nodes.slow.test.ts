@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { fileStem } from '../../../src/format/layout/names.js';
 import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
-import { remarksOf } from '../../../src/output/diagnosis/remarks.js';
+import { remarkTexts } from '../../helpers/advice/remarks.js';
 import { RECORD_BYTES, recordsOf } from '../../helpers/cli/small-cluster.js';
 import { ChangingCluster } from '../../helpers/operations/changing-cluster.js';
 import { command } from '../../helpers/raft/encoder.js';
@@ -32,7 +32,7 @@ describe.each(['log directories', 'agents'] as const)('with %s', (access) => {
     expect(diagnosis.segments[0]?.atRisk).toEqual([{ first: 15n, last: 19n }]);
     expect(diagnosis.running).toEqual(VOLUMES.map(nodeName));
     expect(diagnosis.assumedRunning).toEqual(diagnosis.running);
-    expect(remarksOf(diagnosis)).toEqual([expect.stringMatching(/^Assumed to be running: n1@/)]);
+    expect(remarkTexts(diagnosis)).toEqual([expect.stringMatching(/^Assumed to be running: n1@/)]);
   });
 
   test('accepts a primary that was read first, and counts growth as evidence', async () => {
@@ -45,7 +45,7 @@ describe.each(['log directories', 'agents'] as const)('with %s', (access) => {
       assumedRunning: [nodeName('n3')],
     });
     expect(diagnosis.notKnown).toBeUndefined();
-    expect(remarksOf(diagnosis)).toContain('Running: n1@127.0.0.1 and n2@127.0.0.1.');
+    expect(remarkTexts(diagnosis)).toContain('Running: n1@127.0.0.1 and n2@127.0.0.1.');
   });
 
   test('accepts copies that are created during the run', async () => {

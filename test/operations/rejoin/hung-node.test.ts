@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { overlay } from '../../../src/disk/overlay.js';
 import { StorageError } from '../../../src/errors.js';
 import { headlineOf } from '../../../src/output/diagnosis/headline.js';
-import { remarksOf } from '../../../src/output/diagnosis/remarks.js';
+import { remarkTexts } from '../../helpers/advice/remarks.js';
 import { does } from '../../../src/policy/runbook/step.js';
 import { FRAME_BYTES, corrupt, frames } from '../../helpers/gate/metadata.js';
 import { HOSTS } from '../../helpers/gate/site.js';
@@ -59,7 +59,7 @@ describe.each(ACCESSES)('through %s', (access) => {
     const diagnosis = await cluster.diagnose(access);
     expect([diagnosis.summary.isHealthy, diagnosis.steps]).toEqual([true, []]);
     expect(headlineOf(diagnosis).verdict).toMatch(/^Healthy: .*\. Check malachi@n3$/);
-    expect(remarksOf(diagnosis).join()).toContain('The Raft log is behind on malachi@n3.');
+    expect(remarkTexts(diagnosis).join()).toContain('The Raft log is behind on malachi@n3.');
   });
 
   test.each([
@@ -140,7 +140,7 @@ describe.each(ACCESSES)('through %s', (access) => {
       true,
       ['orders-r0-s2'],
     ]);
-    expect(remarksOf(diagnosis).join()).not.toMatch(/fetch/i);
+    expect(remarkTexts(diagnosis).join()).not.toMatch(/fetch/i);
   });
 
   test('calls no node of a busy cluster behind', async () => {

@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
 import { diagnose, type Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
-import { remarksOf } from '../../../src/output/diagnosis/remarks.js';
+import { remarkTexts } from '../../helpers/advice/remarks.js';
 import { reasonsFor } from '../../../src/policy/rejoin/reasons.js';
 import { does } from '../../../src/policy/runbook/step.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
@@ -64,7 +64,7 @@ describe.each(ACCESSES)('through %s', (access) => {
     const diagnosis = await cluster.diagnose(access);
     expect([diagnosis.summary.isHealthy, diagnosis.errors]).toEqual([true, []]);
     expect(filesIn(cluster, diagnosis, false)).toEqual(saved.sort());
-    expect(remarksOf(diagnosis).join()).toContain('Found but not read as live data');
+    expect(remarkTexts(diagnosis).join()).toContain('Found but not read as live data');
   });
 
   describe.each([
@@ -199,7 +199,7 @@ test('does not say that a start loses a backup with an unrelated name', async ()
   cluster.write('v/n3/log/backup/00000000000000000010.log', frames(10, 20));
   expect(await lossesOfStart(cluster)).toEqual([]);
   const diagnosis = await cluster.diagnose('log directories');
-  expect(remarksOf(diagnosis).join()).toContain('The nodes ignore backup');
+  expect(remarkTexts(diagnosis).join()).toContain('The nodes ignore backup');
 });
 
 test.each([

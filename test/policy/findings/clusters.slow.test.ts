@@ -89,10 +89,7 @@ test.each(Object.entries(COPY_SCENARIOS))(
     const inJson = (one: string) =>
       ['diverged', 'mismatch'].includes(one) ? { state: 'damaged', [one]: true } : { state: one };
     expect(copies).toMatchObject([state, others, others].map(inJson));
-    expect(cluster.text(`explain ${name}`, options)).toMatch(
-      new RegExp(`malachi@n1: ${kind.describeCopy('[^.]*records')}`),
-    );
-    for (const command of ['diagnose', 'report --format markdown --out -']) {
+    for (const command of ['diagnose', `explain ${name}`, 'report --format markdown --out -']) {
       expect(cluster.text(command, options)).toMatch(
         new RegExp(`n1[^a-z]+(${displayName(kind)}|${state})`),
       );

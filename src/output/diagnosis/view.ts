@@ -1,0 +1,89 @@
+/*
+ * Everything that a diagnosis says, in the words that it uses. Text, Markdown, HTML and `explain SEGMENT` only format
+ * this view. A format may shorten a list, and then says where the rest is.
+ */
+import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import { does } from '../../policy/runbook/step.js';
+import type { Advice, Losses, Note } from '../../report-viewer/data/diagnosis-model.js';
+import { adviceOf } from './advice.js';
+import { CopyRows, type CopyRow } from './copy-rows.js';
+import { headlineOf, type Headline } from './headline.js';
+import { lossesOf, noLossSentence, type PlanAttempt } from './losses.js';
+import { ageRemarks, remarksOf, selectionRemarks } from './remarks.js';
+import { hasLiveAdvice } from './situation-text.js';
+
+export interface DiagnosisView {
+  readonly headline: Headline;
+  /** The copies that need attention, most severe first. */
+  readonly copies: readonly CopyRow[];
+  /** Those of `copies` that a short page lists. */
+  readonly mainCopies: readonly CopyRow[];
+  /** Describes any copy, including those that need no attention. */
+  readonly rows: CopyRows;
+  /** Nodes are running, so the advice concerns nodes rather than segments. */
+  readonly isLive: boolean;
+  readonly losses: Losses;
+  readonly remarks: readonly Note[];
+  readonly advice: Advice;
+}
+
+export interface ViewOptions {
+  /** Agents took the inventories just now, so their age is of no interest. */
+  readonly isFresh?: boolean;
+  /** The operator is answering an earlier diagnosis, and has seen its copies. */
+  readonly isFollowUp?: boolean;
+  /** List every recovery step instead of the next commands. */
+  readonly showsSteps?: boolean;
+  /** Only selected segments were diagnosed. */
+  readonly isSelection?: boolean;
+  readonly plan?: PlanAttempt | undefined;
+}
+
+const NO_LOSSES: Losses = { first: [], more: [] };
+
+export function viewOf(complete: Diagnosis, options: ViewOptions = {}): DiagnosisView {
+  const { isFresh, isFollowUp, showsSteps = false, isSelection, plan } = options;
+  const { steps, stepsWithPlan = steps } = complete;
+  const diagnosis = withoutUnreachable({ ...complete, steps: showsSteps ? steps : stepsWithPlan });
+
+  // The findings may be the unfinished work of a lock's holder.
+  const isLocked = diagnosis.steps.some(does('wait'));
+  const isTentative = isLocked || isUnobserved(diagnosis);
+
+  const rows = new CopyRows({ ...diagnosis, segments: complete.segments }, plan?.effects ?? null);
+  const copies = diagnosis.segments
+    .flatMap((segment) => rows.of(segment))
+    .filter(({ need }) => need !== 'nothing');
+
+  // A remark counts the copies that a running or returning node fetches by itself.
+  const isLive = diagnosis.rejoin !== undefined || hasLiveAdvice(diagnosis);
+  const notFetched = copies.filter(({ need }) => !isLive || need !== 'backfill');
+
+  const findings = [...remarksOf(diagnosis), ...(isSelection ? selectionRemarks(diagnosis) : [])];
+  // A plan reports its own losses.
+  const noLoss = plan ? null : noLossSentence(diagnosis);
+  return {
+    headline: { ...headlineOf(diagnosis), ...(noLoss !== null && { noLoss }) },
+    copies,
+    mainCopies: isTentative || isFollowUp ? [] : notFetched,
+    rows,
+    isLive,
+    losses: isTentative ? NO_LOSSES : lossesOf(diagnosis, plan),
+    remarks: [...(isFresh ? [] : ageRemarks(diagnosis)), ...(isLocked ? [] : findings)],
+    advice: adviceOf(diagnosis, showsSteps),
+  };
+}
+
+/** The findings then assume stopped nodes, and most of them are normal for running ones. */
+function isUnobserved({ steps, running, nodes }: Diagnosis): boolean {
+  return running.length < nodes.length && steps.some(does('observe_nodes'));
+}
+
+/** Omits the copies on hosts that did not answer. They would bury the findings on the others. */
+function withoutUnreachable(diagnosis: Diagnosis): Diagnosis {
+  if (!diagnosis.steps.some(does('reach_hosts'))) return diagnosis;
+  const segments = diagnosis.segments
+    .map((one) => ({ ...one, copies: one.copies.filter(({ status }) => status !== null) }))
+    .filter(({ copies }) => copies.some(({ need }) => need !== 'nothing'));
+  return { ...diagnosis, segments };
+}

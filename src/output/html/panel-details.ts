@@ -1,0 +1,71 @@
+/* The contents of the details panel of the HTML report. */
+import { addTo, itemAt } from '../../basics/lists.js';
+import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
+import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
+import type { LostRecords } from '../../policy/findings/segment-facts.js';
+import { writtenTimes } from '../../policy/findings/segments.js';
+import { readableRangesOf } from '../../policy/model/copy-holding.js';
+import { does, type Step } from '../../policy/runbook/step.js';
+import type { CopyDetails, LostRun, SegmentDetails } from '../../report-viewer/data/model.js';
+import { ACTIONS } from '../diagnosis/actions.js';
+import { actionWithSources, type SegmentCopy } from '../diagnosis/copy-rows.js';
+import { segmentSentences } from '../diagnosis/losses.js';
+import { sentenceList } from '../words.js';
+import { fileDetails } from './file-details.js';
+
+export class PanelDetails {
+  readonly #segments: ReadonlyMap<string, SegmentDiagnosis>;
+  /** By segment, the numbers of the steps that affect it. */
+  readonly #steps = new Map<string, number[]>();
+  /** By segment, the sources of the conflicting records, if each record has only one version. */
+  readonly #suspects = new Map<string, readonly string[]>();
+
+  /** @param segments those that get details. */
+  constructor(segments: readonly SegmentDiagnosis[], steps: readonly Step[]) {
+    this.#segments = new Map(segments.map((one) => [one.segment, one]));
+    for (const step of steps) {
+      for (const name of step.segments) addTo(this.#steps, name, step.number);
+      if (does('decide', 'plan_prefer')(step) && step.suspects)
+        this.#suspects.set(step.segments.join(), step.suspects);
+    }
+  }
+
+  /** @param shown the view of the segment's copies, in the same order. */
+  of(reported: ReportedSegment, shown: readonly SegmentCopy[]): SegmentDetails | null {
+    const { segment: name, copies, differs = [] } = reported;
+    const segment = this.#segments.get(name);
+    if (!segment) return null;
+
+    return {
+      name,
+      sentences: segmentSentences(segment, this.#suspects.get(name)),
+      steps: this.#steps.get(name) ?? [],
+      differs,
+      lost: segment.lost.map(lostRun),
+      copies: copies.flatMap((copy, at) => copyDetails(copy, itemAt(shown, at))),
+    };
+  }
+}
+
+function lostRun(run: LostRecords): LostRun {
+  const times = writtenTimes(run);
+  const written = times.length > 0 ? sentenceList(times) : null;
+  return { first: run.first, last: run.last, written };
+}
+
+function copyDetails({ node, details }: ReportedCopy, shown: SegmentCopy): CopyDetails[] {
+  if (!details) return [];
+  const { directory, fenced, behindDamage, digest } = details;
+  return [
+    {
+      node,
+      path: directory,
+      fenced,
+      readable: readableRangesOf(details),
+      behindDamage,
+      need: shown.action === ACTIONS.nothing ? null : `To do: ${actionWithSources(shown)}.`,
+      digest,
+      files: fileDetails(details),
+    },
+  ];
+}

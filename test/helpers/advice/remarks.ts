@@ -1,0 +1,6 @@
+import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
+import { remarksOf } from '../../../src/output/diagnosis/remarks.js';
+
+export function remarkTexts(diagnosis: Diagnosis): string[] {
+  return remarksOf(diagnosis).map(({ text }) => text);
+}
