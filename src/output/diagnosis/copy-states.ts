@@ -15,7 +15,7 @@ export const TORN_TAIL: State = {
   word: 'torn tail',
   tone: 'good',
   meaning:
-    'The last write to an active segment is incomplete. This is normal after a crash, and the next start truncates it.',
+    'The last write is incomplete. This is normal after a crash, and the next start truncates it.',
 };
 
 /** A comparison with an uncertain or unknown seal is not stated as fact. */

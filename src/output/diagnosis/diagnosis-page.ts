@@ -1,15 +1,14 @@
 /* Formats the view of a diagnosis as text. */
-import { number } from '../../basics/counting.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { Advice, Losses, Runbook } from '../../report-viewer/data/diagnosis-model.js';
-import { note, renderNotes } from '../notes.js';
+import { renderNotes } from '../notes.js';
 import { indented, joinSections, listEntry, paragraph } from '../prose.js';
 import { renderResult, type ResultParts } from '../result-page.js';
 import type { Style } from '../style.js';
 import { renderCopies } from './copy-table.js';
 import type { Headline } from './headline.js';
-import type { PlanAttempt } from './losses.js';
+import { omittedLosses, type PlanAttempt } from './losses.js';
 import { renderAlternatives } from './next-text.js';
 import { viewOf, type ViewOptions } from './view.js';
 
@@ -68,7 +67,7 @@ function renderHeadline(headline: Headline, hasCopies: boolean, { chalk }: Style
 }
 
 export function renderLosses({ first, more }: Losses, style: Style): string {
-  const rest = more.length > 0 ? [note(`And ${number(more.length)} more: see --json.`)] : [];
+  const rest = more.length > 0 ? [omittedLosses(more.length)] : [];
   return renderNotes([...first, ...rest], style);
 }
 

@@ -9,7 +9,7 @@ import { lacksPrimary, suspectSentence } from '../../policy/findings/segments.js
 import type { SegmentUnproven } from '../../policy/model/unproven.js';
 import { segmentOutcome, type PlanEffects } from '../../policy/plan/segment-outcome.js';
 import { does } from '../../policy/runbook/step.js';
-import type { Losses } from '../../report-viewer/data/diagnosis-model.js';
+import type { Losses, Note } from '../../report-viewer/data/diagnosis-model.js';
 import { note } from '../notes.js';
 import { unprovenNotes, unprovenWithinSeal } from '../unproven-text.js';
 import { count, upperFirst } from '../words.js';
@@ -50,6 +50,11 @@ export function lossesOf(diagnosis: Diagnosis, plan?: PlanAttempt): Losses {
     ],
     more: [...byKind.flatMap((notes) => notes.slice(MAX_LISTED_RANGES)), ...withoutProof.more],
   };
+}
+
+/** For a format that leaves out some of `more`. */
+export function omittedLosses(amount: number): Note {
+  return note(`And ${count(amount, 'more loss or risk', 'more losses or risks')}: see --json.`);
 }
 
 /** The risks of a segment that the plan resolves need no description, unless a start before `apply` loses records. */

@@ -6,6 +6,7 @@ import { countOffsets } from '../../policy/common/offset-ranges.js';
 import type { Losses, Note } from '../../report-viewer/data/diagnosis-model.js';
 import type { Overview } from '../../report-viewer/data/model.js';
 import { headlineText } from '../diagnosis/headline.js';
+import { omittedLosses } from '../diagnosis/losses.js';
 import { note } from '../notes.js';
 import { count, number } from '../words.js';
 import { originFacts } from './origin-text.js';
@@ -63,12 +64,7 @@ export function overviewOf(report: Report, view: ReportView, facts: OverviewFact
 
 function boundedLosses({ first, more }: Losses): Losses {
   const rest = more.length - MAX_DETAILS;
-  if (rest <= 0) return { first, more };
-
-  const omission = note(
-    `This report omits ${count(rest, 'further loss', 'further losses')}: see --json.`,
-  );
-  return { first: [...first, omission], more: more.slice(0, MAX_DETAILS) };
+  return { first, more: rest > 0 ? [...more.slice(0, MAX_DETAILS), omittedLosses(rest)] : more };
 }
 
 function limitNotes({ diagnosis, unmapped }: Report): Note[] {

@@ -3,12 +3,15 @@ import { safeText } from '../../basics/safe-text.js';
 import type { Report } from '../../operations/report/report.js';
 import type { CopyLine, Losses, Note, Runbook } from '../../report-viewer/data/diagnosis-model.js';
 import { headlineText } from '../diagnosis/headline.js';
-import { count, number } from '../words.js';
+import { omittedLosses } from '../diagnosis/losses.js';
+import { count } from '../words.js';
 import { originFacts } from './origin-text.js';
 import { reportViewOf } from './report-view.js';
 
-/** Maximum number of copies in the table, and of further losses. Tickets have a size limit. */
-const SHOWN = 50;
+/* Tickets have a size limit. */
+const SHOWN_COPIES = 50;
+const SHOWN_LOSSES = 100;
+
 const TABLE_HEAD = [
   '| Segment | Copy | Readable/sealed records | State | To do |',
   '| --- | --- | --: | --- | --- |',
@@ -34,7 +37,7 @@ export function renderReportMarkdown(report: Report, now: number): string {
 function tableBlocks(copies: readonly CopyLine[]): string[] {
   if (copies.length === 0) return [];
 
-  const rows = copies.slice(0, SHOWN).map(({ segment, node, records, state, action }) => {
+  const rows = copies.slice(0, SHOWN_COPIES).map(({ segment, node, records, state, action }) => {
     return `| ${[code(segment), code(node), records, state.word, action.word].join(' | ')} |`;
   });
   const rest = copies.length - rows.length;
@@ -43,9 +46,12 @@ function tableBlocks(copies: readonly CopyLine[]): string[] {
 }
 
 function lossBlocks({ first, more }: Losses): string[] {
-  const blocks = noteBlocks([...first, ...more.slice(0, SHOWN)]);
-  const rest = more.length - SHOWN;
-  return rest > 0 ? [...blocks, `And ${number(rest)} more: see --json.`] : blocks;
+  const rest = more.length - SHOWN_LOSSES;
+  return noteBlocks([
+    ...first,
+    ...more.slice(0, SHOWN_LOSSES),
+    ...(rest > 0 ? [omittedLosses(rest)] : []),
+  ]);
 }
 
 function noteBlocks(notes: readonly Note[]): string[] {

@@ -1,5 +1,4 @@
 import { Fragment, type JSX } from 'preact';
-import { number } from '../../basics/counting.js';
 import type { Losses, Note } from '../data/diagnosis-model.js';
 
 export function Notes({ notes }: { readonly notes: readonly Note[] }): JSX.Element {
@@ -22,7 +21,7 @@ export function LossList({ first, more }: Losses): JSX.Element | null {
       <Notes notes={first} />
       {more.length > 0 && (
         <details>
-          <summary>And {number(more.length)} more</summary>
+          <summary>More losses or risks</summary>
           <Notes notes={more} />
         </details>
       )}

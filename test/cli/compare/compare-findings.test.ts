@@ -36,7 +36,7 @@ test('omits healthy segments with --only-findings, but counts them in the summar
   const text = malachi([...args, '--only-findings']).stdout;
   expect(text).not.toContain('orders-r0-s0');
   expect(text.replace(/\s+/g, ' ')).toContain(
-    'Not passed. 8 segments: 3 corrupt, 1 missing, 1 overrun, 1 lagging and 2 benign.',
+    'Not passed. 8 segments: 2 corrupt, 2 overrun, 1 missing, 1 lagging and 2 benign.',
   );
 });
 

@@ -119,13 +119,18 @@ test('shows the state of each copy of a segment and the recovery steps', () => {
   const args = [...inputs, '--metadata', 'metadata.json'];
   const bad = malachi(['explain', 'orders-r0-s5', ...args], { cwd });
   expect(bad.status).toBe(1);
-  expect(bad.stdout.split('\n').slice(0, 6)).toEqual([
+  expect(bad.stdout.split('\n').slice(0, 11)).toEqual([
     'orders-r0-s5: sealed with 20 records, offsets 145 to 164.',
-    'malachi@n3: corrupt after 13 of 20 records; the rest is on malachi@n1.',
-    '  00000000000000000145.log, byte 988: the file ends inside a record; 6 intact',
-    '    records after it.',
-    'malachi@n1: good, 20 records.',
-    'malachi@n2: good, 20 records.',
+    'No record is lost.',
+    '',
+    'COPY        READABLE/SEALED  STATE    TO DO',
+    'malachi@n3            13/20  corrupt  repair from malachi@n1',
+    'malachi@n1            20/20  good     nothing',
+    'malachi@n2            20/20  good     nothing',
+    '',
+    'corrupt: the copy has records that are corrupt or do not match the metadata.',
+    'malachi@n3: 00000000000000000145.log, byte 988: the file ends inside a record;',
+    '  6 intact records after it.',
   ]);
   expect(bad.stdout).toContain('--segment orders-r0-s5 --apply\n');
   // The other segments were not checked, so the steps must not start a node.

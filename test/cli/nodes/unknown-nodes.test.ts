@@ -57,9 +57,14 @@ test('uses a former replica as a donor', () => {
   const args = [...nodes(...replicas), '--metadata', 'metadata.json', '--segment', 'orders-r0-s6'];
   const { stdout } = malachi(['repair', ...args, '--donor', 'n1', '--json'], { cwd });
   const compared = malachi(['compare', ...nodes('malachi@n1'), ...args.slice(0, -2)], { cwd });
-  expect(compared.stdout).toContain(
-    `\n  malachi repair --donor n1 ${args.slice(0, -2).join(' ')}\n`,
-  );
+  const [, advice = ''] = /^ {2}malachi (diagnose .*)$/m.exec(compared.stdout) ?? [];
+  // The snapshot lists only this segment, so it looks outdated.
+  const plan = [...advice.split(' '), '--trust-metadata', 'orders-r0-s6', '--json'];
+  expect(parseResult(malachi(plan, { cwd }).stdout)).toMatchObject({
+    plan: {
+      changes: replicas.map((node) => ({ node, segment: 'orders-r0-s6', copied_records: 15 })),
+    },
+  });
   const mended = { outcome: 'mended', taken: [{ from: 'n1', first: 165, last: 179, records: 15 }] };
   expect(parseResult(stdout)).toMatchObject({ segments: [{ copies: [mended, mended] }] });
 });
