@@ -247,7 +247,7 @@ describe('fixtures', () => {
     const run = inDirectory(cluster.cwd, [...threeNodes, ...METADATA]);
     const losses = expectSameCommands(run).blocks.filter((block) => /is not intact/.test(block));
     expect(losses).toHaveLength(30);
-    expect(run('diagnose')).toContain('And 27 more losses or risks');
+    expect(run('diagnose')).toContain('more losses or risks: see --json');
   });
 });
 

@@ -255,7 +255,7 @@ test('reports the majority as short when only the minority matches the seal', ()
   // Commands are never wrapped.
   const prose = stdout.split('\n').filter((line) => !line.startsWith('  malachi '));
   expect(Math.max(...prose.map((line) => line.length))).toBeLessThanOrEqual(80);
-  expect(stdout).toContain('To preview a repair:\n  malachi repair --metadata ');
+  expect(stdout).toContain('To plan a repair:\n  malachi diagnose --metadata ');
 });
 
 test('warns about one unknown node name and exits 2 if all names are unknown', () => {
