@@ -7,7 +7,7 @@ export const needs: ExplanationGroup = {
     {
       term: 'keep',
       label: 'back up',
-      aliases: ['backup', 'back up', 'backups', 'decide on loss', 'data at risk'],
+      aliases: ['backup', 'back up', 'backups', 'decide on loss'],
       summary: 'back up a copy that may have the only version of some records',
       what:
         'The segment has unrecoverable or conflicting records, or the copy is not assigned to ' +
@@ -71,6 +71,7 @@ export const needs: ExplanationGroup = {
       aliases: [
         'refresh',
         'refresh metadata',
+        'correct Raft state',
         'refresh the metadata',
         'take anew',
         'outdated',

@@ -20,6 +20,7 @@ export const steps: ExplanationGroup = {
     },
     {
       term: 'stop',
+      aliases: ['stop the cluster'],
       summary: 'the step of a diagnosis that lists the nodes to stop',
       what:
         'A copy cannot be changed while its node is running. If one node has every fault and its ' +
@@ -117,6 +118,7 @@ export const steps: ExplanationGroup = {
     },
     {
       term: 'diagnose',
+      aliases: ['diagnose again'],
       summary: 'diagnose again before you start a stopped node',
       what: 'An input was unavailable, or the result of earlier steps must be verified.',
       next: 'Follow any new steps. Start the nodes only when and as the diagnosis says.',
@@ -146,6 +148,7 @@ export const steps: ExplanationGroup = {
     },
     {
       term: 'seal',
+      aliases: ['wait for the seal'],
       summary: 'the control plane records where a segment ends',
       what:
         'The control plane seals a segment when it rolls (size, age or a split), when its ' +

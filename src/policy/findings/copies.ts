@@ -88,7 +88,7 @@ export const missingCopy: CopyFinding = {
 
 export const shortCopy: CopyFinding & SealedFinding = {
   term: 'short',
-  aliases: ['short copy', 'under-filled'],
+  aliases: ['short copy', 'under-filled', 'possibly short'],
   summary: 'a copy that lacks records which others have',
   what:
     'For a sealed segment, the log files are smaller than the sealed size or absent. ' +
@@ -216,7 +216,7 @@ export const strayCopy: Omit<CopyFinding, 'appliesToCopy'> = {
 
 export const goodAfterSettleCopy: CopyFinding = {
   term: 'good_after_settle',
-  aliases: ['past the seal'],
+  aliases: ['past the seal', 'possibly overrun'],
   label: 'overrun',
   summary: 'a copy that has every sealed record, followed by an overrun',
   what: 'With a correct seal, records after the sealed length were never acknowledged. The overrun can also be preallocated zeros or a torn or corrupt tail.',

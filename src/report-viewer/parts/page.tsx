@@ -34,6 +34,7 @@ export function ReportPage({ overview }: { readonly overview: Overview }): JSX.E
             : 'This report contains no record keys or values.'}
         </p>
         <ul class="counts" aria-label="Segments by what they need">
+          <li>To do:</li>
           {segmentStates.map((state, at) =>
             counts[at] ? (
               <li key={state.word} data-state={at}>

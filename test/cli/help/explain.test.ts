@@ -13,6 +13,7 @@ import {
   findExplanation,
 } from '../../../src/output/explanations/index.js';
 import { ACTIONS } from '../../../src/output/diagnosis/actions.js';
+import { SHOWN_COPY_STATES } from '../../../src/output/diagnosis/copy-states.js';
 import { labelOf, outcomeLabel } from '../../../src/output/labels.js';
 import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
@@ -71,7 +72,6 @@ describe('names that differ between text and JSON', () => {
     ['rot after seal', 'keeps_rot'],
     ['rot after the seal', 'confirmed'],
     ['decide on loss', 'keep'],
-    ['data at risk', 'keep'],
     ['unknown', 'outcome_unknown'],
   ].filter(([name, value]) => name !== value);
 
@@ -90,6 +90,11 @@ describe('names that differ between text and JSON', () => {
     },
   );
 });
+
+test.each([...SHOWN_COPY_STATES, ...Object.values(ACTIONS)].map(({ word }) => word))(
+  'explains the word %s of a table of copies',
+  (word) => expect(findExplanation(word)).not.toBeNull(),
+);
 
 test('explains how to start nodes whose Raft state was not checked', () => {
   const text = malachi(['explain', 'start']).stdout.replace(/\s+/g, ' ');
