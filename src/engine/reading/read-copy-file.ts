@@ -15,7 +15,7 @@ import { scanRuns, type ScannedRuns } from '../../policy/runs/scan-runs.js';
 import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
 import type { SeenFile } from '../../policy/model/rebuild.js';
 import { builderLike, endInIndex, validateIndex, type FoundIndex } from './check-index.js';
-import { drawDamage, type DamagedFile } from './damaged-file.js';
+import { drawDamage, type DamageByRules } from './damaged-file.js';
 import { Digester, type FileDigests, type Hashing, type RunningDigest } from './digester.js';
 import { scannedOf } from './scan-log-file.js';
 
@@ -59,7 +59,7 @@ export interface CopyFileReading {
   readonly runs: readonly Run[];
   /** The expected manifest; `null` if the file is corrupt or empty, or no manifest was requested. */
   readonly manifest: Uint8Array | null;
-  readonly damage: DamagedFile | null;
+  readonly damage: DamageByRules | null;
   readonly digests: FileDigests | null;
 }
 
@@ -126,7 +126,7 @@ export function* readCopyFile(
     },
     runs,
     manifest: !isDamaged && content ? content.manifest(stored.validBytes) : null,
-    damage: drawn && isDamaged ? yield* drawDamage(source, kernel, path, scan) : null,
+    damage: drawn ? yield* drawDamage(source, kernel, path, scan) : null,
     digests: digester && (yield* digester.finish()),
   };
 }

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { isDamage } from '../../format/scan/tail.js';
 import { RETRY_IF_CHANGED } from '../../basics/stop-advice.js';
 import type { Interruptible } from '../../basics/interruptible.js';
@@ -20,6 +21,8 @@ import { findIndex, type FoundIndex } from './check-index.js';
 import { findManifest, isBadManifest, endInManifest, describeManifest } from './check-manifest.js';
 import { withoutPendingAppend } from './live-file.js';
 import { readCopyFile, type CopyFileReading, type CopyFileToRead } from './read-copy-file.js';
+import { inferRecoveryRules } from '../copies/root-release.js';
+import type { DamageByRules, DamagedFile } from './damaged-file.js';
 import { BlockDigests } from './block-digests.js';
 
 export interface FileToRead extends Omit<LogFile, 'baseOffset'> {
@@ -35,7 +38,9 @@ export interface FileReadRequest
 }
 
 /** Identical files share their runs, so `Run.file` may refer to any one of those files. */
-export interface ReadFile extends Pick<CopyFileReading, 'scanned' | 'runs' | 'digests' | 'damage'> {
+export interface ReadFile extends Pick<CopyFileReading, 'scanned' | 'runs' | 'digests'> {
+  /** Set if the file is corrupt and `drawn` was requested. */
+  readonly damage: DamagedFile | null;
   readonly file: Omit<CatalogueFile, 'source'>;
   /** The bad sectors in the log file. */
   readonly unread: Problem | null;
@@ -195,12 +200,14 @@ function* scanLead(
       areKnownEqual(lead.diff, other.diff, 0, source.size) &&
       !other.source.changed(),
   );
-  for (const file of [lead, ...twins]) file.onRead(readFileOf(file, lead, reading, tolerantSource));
+  for (const file of [lead, ...twins])
+    file.onRead(readFileOf(disk, file, lead, reading, tolerantSource));
   return twins;
 }
 
 /** Applies the reading of the lead to a file with the same contents. Their sidecars may differ. */
 function readFileOf(
+  disk: Disk,
   { path, sealed, index, manifest, diff, source }: OpenedFile,
   lead: OpenedFile,
   reading: CopyFileReading,
@@ -231,11 +238,7 @@ function readFileOf(
     scanned,
     runs,
     digests,
-    damage: damage && {
-      ...damage,
-      path,
-      integrity: damage.integrity && { ...damage.integrity, sealed },
-    },
+    damage: damage && damageOfFile(disk, damage, path, sealed),
     unread: tolerantSource && badSectorsIn(path, tolerantSource),
     unreadIndex:
       index instanceof StorageError && readable.badIndex
@@ -245,6 +248,18 @@ function readFileOf(
           }
         : null,
   };
+}
+
+/** Identical files can belong to nodes that run different server versions. */
+function damageOfFile(
+  disk: Disk,
+  damage: DamageByRules,
+  path: string,
+  sealed: boolean,
+): DamagedFile | null {
+  const file =
+    damage.older === damage.newer ? damage.older : damage[inferRecoveryRules(disk, dirname(path))];
+  return file && { ...file, path, integrity: file.integrity && { ...file.integrity, sealed } };
 }
 
 /** Compares a follower with a chunk of the lead file and records any difference. */

@@ -2,7 +2,6 @@
  * `malachi report` runs `diagnose` and collects per-segment details and corruption maps in the same
  * pass. Record contents are masked unless requested.
  */
-import { basename, join } from 'node:path';
 import type { InventoryHead } from '../../control-plane/inventory-head.js';
 import type { Disk } from '../../disk/disk.js';
 import { isDamage } from '../../format/scan/tail.js';
@@ -14,10 +13,14 @@ import type { DamagedFile } from '../../engine/reading/damaged-file.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import { metadataOrigins, originOf, type Origin } from './origin.js';
-import { healthySegment, unhealthySegment, type ReportedSegment } from './reported-segment.js';
+import {
+  healthySegment,
+  unhealthySegment,
+  type DamageByNode,
+  type ReportedSegment,
+} from './reported-segment.js';
 import { BATCH_MAGIC } from '../../format/batch/batch-head.js';
 import { MAGIC } from '../../format/frame/frame.js';
-import type { DamageView } from '../../engine/reading/damage-view.js';
 
 export interface ReportRequest extends DiagnoseRequest {
   /** Include key and value bytes in the report. */
@@ -43,16 +46,17 @@ export async function report(
   runner: JobRunner,
   progress?: Progress,
 ): Promise<Report> {
-  /** Healthy segments are summarized immediately to save memory. */
+  /** Segments that need no details are summarized immediately to save memory. */
   const comparisons: (ReportedSegment | ComparedSegment)[] = [];
-  const corruptionMaps = new Map<string, readonly DamagedFile[]>();
+  const corruptionMaps = new Map<string, DamageByNode>();
   const mask = (file: DamagedFile): DamagedFile =>
-    file.hex && !request.withRecords ? { ...file, hex: withoutRecords(file.hex) } : file;
+    request.withRecords ? file : { ...file, hex: withoutRecords(file.hex) };
   const onCompared = ({ segment, readings }: ExaminedSegment, healthy: boolean): void => {
-    comparisons.push(healthy ? healthySegment(segment) : segment);
-    for (const [node, { damaged }] of readings) {
-      if (damaged) corruptionMaps.set(`${segment.segment}/${node}`, damaged.map(mask));
-    }
+    const maps = [...readings].flatMap(([node, { damaged }]) =>
+      damaged ? [[node, damaged.map(mask)] as const] : [],
+    );
+    if (maps.length > 0) corruptionMaps.set(segment.segment, new Map(maps));
+    comparisons.push(healthy && maps.length === 0 ? healthySegment(segment) : segment);
   };
   const metadata = metadataOrigins(disk, request);
   let inventories: readonly InventoryHead[] = [];
@@ -74,41 +78,39 @@ export async function report(
 function* reportSegments(
   comparisons: readonly (ReportedSegment | ComparedSegment)[],
   diagnoses: readonly SegmentDiagnosis[],
-  damagedFiles: ReadonlyMap<string, readonly DamagedFile[]>,
+  damage: ReadonlyMap<string, DamageByNode>,
 ): Generator<ReportedSegment> {
   const bySegment = new Map(diagnoses.map((diagnosis) => [diagnosis.segment, diagnosis]));
   for (const segment of comparisons) {
     const diagnosis = bySegment.get(segment.segment);
     if ('need' in segment) yield segment;
-    else if (diagnosis) {
-      yield unhealthySegment(
-        segment,
-        diagnosis,
-        (directory) => damagedFiles.get(directory) ?? null,
-      );
-    } else yield healthySegment(segment);
+    else if (diagnosis) yield unhealthySegment(segment, diagnosis, damage.get(segment.segment));
+    else yield healthySegment(segment, damage.get(segment.segment));
   }
 }
 
-/** Selects the corrupt files to map, by copy directory. Copies from inventories have no map. */
+/**
+ * Selects the copies to map, by segment. The harmless tails of healthy segments come last. Copies
+ * from inventories have no map.
+ */
 function chooseDamaged(
   segments: readonly SegmentDiagnosis[],
-  corruptionMaps: ReadonlyMap<string, readonly DamagedFile[]>,
+  corruptionMaps: ReadonlyMap<string, DamageByNode>,
 ) {
-  const damagedFiles = new Map<string, readonly DamagedFile[]>();
-  let unmappedCopies = 0;
-  for (const { segment, copies } of segments) {
-    for (const { node, directory } of copies.filter(({ status }) => isDamage(status))) {
-      const files = corruptionMaps.get(`${segment}/${node}`);
-      if (!files || directory === null || damagedFiles.size === MAPPED_COPIES) unmappedCopies++;
-      else
-        damagedFiles.set(
-          directory,
-          files.map((file) => ({ ...file, path: join(directory, basename(file.path)) })),
-        );
-    }
+  const damaged = new Map<string, DamageByNode>();
+  let freeMaps = MAPPED_COPIES;
+  for (const segment of new Set([
+    ...segments.map((one) => one.segment),
+    ...corruptionMaps.keys(),
+  ])) {
+    const chosen = [...(corruptionMaps.get(segment) ?? [])].slice(0, freeMaps);
+    if (chosen.length > 0) damaged.set(segment, new Map(chosen));
+    freeMaps -= chosen.length;
   }
-  return { damaged: damagedFiles, unmapped: unmappedCopies };
+  const unmapped = segments.flatMap(({ segment, copies }) =>
+    copies.filter(({ node, status }) => isDamage(status) && !damaged.get(segment)?.has(node)),
+  );
+  return { damaged, unmapped: unmapped.length };
 }
 
 /** Displayed in place of a masked byte. */
@@ -120,7 +122,7 @@ const MAGICS = [MAGIC.toString(16), BATCH_MAGIC.toString('hex')];
  * Masks every byte that could belong to a key or value. Field boundaries are unknown in corrupt
  * data, so only zeros and the magic number at the expected frame start remain visible.
  */
-function withoutRecords(view: DamageView): DamageView {
+function withoutRecords(view: DamagedFile['hex']): DamagedFile['hex'] {
   const damageDigit = (view.position - view.start) * 2;
   const magic = MAGICS.find((hex) => view.bytes.startsWith(hex, damageDigit));
   const bytes = view.bytes.match(/../g) ?? [];

@@ -1,3 +1,5 @@
+import { basename, dirname, join, resolve } from 'node:path';
+import { itemAt } from '../../basics/lists.js';
 import type { ControlFacts, ComparedSegment } from '../../policy/model/compare-verdict.js';
 import type { CopyState } from '../../policy/assess/copy-state.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
@@ -37,6 +39,7 @@ export interface ReportedCopy {
   readonly overrunRecords?: bigint;
   readonly keepsRot?: true;
   readonly bytes: bigint | null;
+  /** In a healthy segment, only a copy with a harmless torn or corrupt tail has details. */
   readonly details?: ReportedCopyDetails;
 }
 
@@ -56,22 +59,44 @@ export interface ReportedCopyDetails extends Pick<
   readonly mapped: boolean;
 }
 
-export function healthySegment({ segment, control, copies }: ComparedSegment): ReportedSegment {
+/** The corrupt files of a segment's mapped copies. */
+export type DamageByNode = ReadonlyMap<string, readonly DamagedFile[]>;
+
+export function healthySegment(
+  { segment, control, copies }: ComparedSegment,
+  damage?: DamageByNode,
+): ReportedSegment {
   return {
     segment,
     control,
     need: 'nothing',
-    copies: [...copies].map(([node, { records, bytes }]) => {
-      return { node, state: 'good', records: toBigInt(records), bytes: toBigInt(bytes) };
+    copies: [...copies].map(([node, holding]) => {
+      const damaged = damage?.get(node);
+      return {
+        node,
+        state: 'good',
+        records: toBigInt(holding.records),
+        bytes: toBigInt(holding.bytes),
+        ...(damaged && { details: harmlessTailDetails(holding, damaged) }),
+      };
     }),
   };
 }
 
-/** @param damagedIn returns the corrupt files in a copy's directory; `null` if not mapped. */
+function harmlessTailDetails(
+  { fenced, firstOffset, nextOffset, digest, files }: CopyHolding,
+  damaged: readonly DamagedFile[],
+): ReportedCopyDetails {
+  const directory = resolve(dirname(itemAt(damaged, 0).path));
+  const located = damaged.map((file) => inDirectory(file, directory));
+  const holding = { fenced, firstOffset, nextOffset, digest, files, behindDamage: [] };
+  return { need: 'nothing', from: [], directory, ...holding, damaged: located, mapped: true };
+}
+
 export function unhealthySegment(
   { copies: facts, differs }: ComparedSegment,
   { segment, control, copies, lost, unsure, conflictRecords }: SegmentDiagnosis,
-  damagedIn: (directory: string) => readonly DamagedFile[] | null,
+  damage?: DamageByNode,
 ): ReportedSegment {
   return {
     segment,
@@ -81,8 +106,8 @@ export function unhealthySegment(
       const { node, state, status, records, need, from, directory } = copy;
       const { bytes, fenced, firstOffset, nextOffset, digest, files } =
         facts.get(node) ?? unmeasured('unreadable');
-      const damagedFiles = directory === null ? null : damagedIn(directory);
-      const isMapped = damagedFiles !== null || !isDamage(status);
+      const damagedFiles = damage?.get(node)?.map((file) => inDirectory(file, directory));
+      const isMapped = damagedFiles !== undefined || !isDamage(status);
       const behindDamage = copy.behindDamage.flatMap(({ first, last, doubtful }) =>
         doubtful ? [] : { first, last },
       );
@@ -113,6 +138,11 @@ export function unhealthySegment(
     conflictRecords,
     differs,
   };
+}
+
+/** The diagnosis can spell a copy's directory differently from the path that was read. */
+function inDirectory(file: DamagedFile, directory: string | null): DamagedFile {
+  return directory === null ? file : { ...file, path: join(directory, basename(file.path)) };
 }
 
 function toBigInt(value: number | null): bigint | null {

@@ -7,10 +7,14 @@ export interface FileDetails {
   readonly records: number;
   readonly state: string;
   readonly tone: Tone;
+  /** Defects that a node's verification accepts, such as a frame that cannot be decoded. */
+  readonly faults: readonly Pick<DamageDetails, 'position' | 'reason'>[];
   readonly damage: DamageDetails | null;
 }
 
 export interface DamageDetails {
+  /** `torn` if the bytes look like an interrupted write, and no later record follows. */
+  readonly kind: 'torn' | 'corrupt';
   readonly position: number;
   readonly reason: string;
   readonly goodBytes: number;
@@ -23,7 +27,7 @@ export interface DamageDetails {
    */
   readonly picture: string;
   /** The bytes around the corruption. */
-  readonly hex: HexView | null;
+  readonly hex: HexView;
 }
 
 export interface HexView {
@@ -31,4 +35,6 @@ export interface HexView {
   readonly start: number;
   /** Two hex digits per byte, or `··` for a redacted byte. */
   readonly bytes: string;
+  /** The positions that are neither intact, recoverable nor blank. The ends are exclusive. */
+  readonly corruptRanges: readonly { readonly start: number; readonly end: number }[];
 }

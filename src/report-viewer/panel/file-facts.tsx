@@ -7,29 +7,35 @@ import { HexLines } from './hex-lines.js';
 /** Summarizes a log file. A corrupt file also gets a corruption map and a hex dump. */
 export function FileEntry({ file }: { readonly file: FileDetails }): JSX.Element {
   return (
-    <div class="file">
+    <div class={file.tone === 'bad' ? 'file' : 'file harmless'}>
       <p>
         <code>{file.name}</code> <Sign tone={file.tone} /> {file.state},{' '}
         {count(file.records, 'record')}, {number(file.bytes)} bytes
       </p>
+      {file.faults.map(({ position, reason }) => (
+        <p key={reason} class="fault">
+          At byte {number(position)}: {reason}
+        </p>
+      ))}
       {file.damage && <DamageMap damage={file.damage} />}
-      {file.damage?.hex && <HexLines hex={file.damage.hex} position={file.damage.position} />}
+      {file.damage && <HexLines hex={file.damage.hex} />}
     </div>
   );
 }
 
 const KINDS = {
   '#': 'intact',
-  '!': 'corrupt',
   '+': 'recoverable',
   '*': 'mixed',
   '.': 'blank',
 } as const;
 
+const HEADINGS = { torn: 'The torn tail', corrupt: 'Corruption' } as const;
+
 function DamageMap({ damage }: { readonly damage: DamageDetails }): JSX.Element {
   const parts = [
     ['intact', damage.goodBytes],
-    ['corrupt', damage.damagedBytes],
+    [damage.kind, damage.damagedBytes],
     ['recoverable', damage.recoverableBytes],
     ['blank', damage.blankBytes],
   ] as const;
@@ -38,11 +44,11 @@ function DamageMap({ damage }: { readonly damage: DamageDetails }): JSX.Element 
   return (
     <figure class="map">
       <figcaption>
-        Corruption starts at byte {number(damage.position)}: {damage.reason}
+        {HEADINGS[damage.kind]} starts at byte {number(damage.position)}: {damage.reason}
       </figcaption>
       <div class="map-cells" role="img" aria-label={text}>
         {[...damage.picture].map((cell, at) => (
-          <i key={at} class={KINDS[cell as keyof typeof KINDS]} />
+          <i key={at} class={cell === '!' ? damage.kind : KINDS[cell as keyof typeof KINDS]} />
         ))}
       </div>
       <ul class="legend" aria-hidden="true">

@@ -189,6 +189,7 @@ function detailsOf(
             records: Number(copy.records),
             state: isDamaged ? 'rot' : 'clean',
             tone: isDamaged ? 'bad' : 'good',
+            faults: [],
             damage: isDamaged ? damageAt(Number(copy.bytes)) : null,
           },
         ],
@@ -199,6 +200,7 @@ function detailsOf(
 
 function damageAt(position: number): DamageDetails {
   return {
+    kind: 'corrupt',
     position,
     reason: 'the checksum does not fit',
     goodBytes: position,
@@ -206,6 +208,10 @@ function damageAt(position: number): DamageDetails {
     recoverableBytes: 3700,
     blankBytes: 1000,
     picture: `${'#'.repeat(38)}*!+++++...`,
-    hex: { start: Math.floor(position / 16) * 16 - 32, bytes: '··00'.repeat(16).repeat(5) },
+    hex: {
+      start: Math.floor(position / 16) * 16 - 32,
+      bytes: '··00'.repeat(16).repeat(5),
+      corruptRanges: [{ start: position, end: position + 100 }],
+    },
   };
 }
