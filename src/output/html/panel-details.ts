@@ -1,10 +1,10 @@
 /* The contents of the details panel of the HTML report. */
 import { addTo, itemAt } from '../../basics/lists.js';
+import { readableOffsetsOf } from '../../operations/report/file-faults.js';
 import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import type { LostRecords } from '../../policy/findings/segment-facts.js';
 import { writtenTimes } from '../../policy/findings/segments.js';
-import { readableRangesOf } from '../../policy/model/copy-holding.js';
 import { does, type Step } from '../../policy/runbook/step.js';
 import type { CopyDetails, LostRun, SegmentDetails } from '../../report-viewer/data/model.js';
 import { ACTIONS } from '../diagnosis/actions.js';
@@ -32,16 +32,18 @@ export class PanelDetails {
 
   /** @param shown the view of the segment's copies, in the same order. */
   of(reported: ReportedSegment, shown: readonly SegmentCopy[]): SegmentDetails | null {
-    const { segment: name, copies, differs = [] } = reported;
+    const { segment: name, need, copies, differs = [] } = reported;
     const segment = this.#segments.get(name);
-    if (!segment) return null;
+    // A healthy segment has details only for a harmless tail.
+    const hasTail = need === 'nothing' && copies.some(({ details }) => details);
+    if (!segment && !hasTail) return null;
 
     return {
       name,
-      sentences: segmentSentences(segment, this.#suspects.get(name)),
+      sentences: segment ? segmentSentences(segment, this.#suspects.get(name)) : [],
       steps: this.#steps.get(name) ?? [],
       differs,
-      lost: segment.lost.map(lostRun),
+      lost: segment?.lost.map(lostRun) ?? [],
       copies: copies.flatMap((copy, at) => copyDetails(copy, itemAt(shown, at))),
     };
   }
@@ -61,7 +63,7 @@ function copyDetails({ node, details }: ReportedCopy, shown: SegmentCopy): CopyD
       node,
       path: directory,
       fenced,
-      readable: readableRangesOf(details),
+      readable: readableOffsetsOf(details),
       behindDamage,
       need: shown.action === ACTIONS.nothing ? null : `To do: ${actionWithSources(shown)}.`,
       digest,
