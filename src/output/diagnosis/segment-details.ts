@@ -5,6 +5,7 @@ import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import type { DamagedFile } from '../../engine/reading/damaged-file.js';
 import { fileStem } from '../../format/layout/names.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import { damageIn, faultsOf } from '../../operations/report/file-faults.js';
 import type { Report } from '../../operations/report/report.js';
 import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
 import type { Advice, CopyLine } from '../../report-viewer/data/diagnosis-model.js';
@@ -99,13 +100,19 @@ function meanings(copies: readonly CopyLine[]): string[] {
 
 function corruptionLines({ details }: ReportedCopy): string[] {
   if (!details) return [];
-  if (details.mapped) return details.damaged.map(corruptionText);
-  // An inventory records where the valid bytes end, but not what follows them.
-  return details.files
-    .filter(({ size, valid }) => valid < size)
-    .map(({ baseOffset, valid }) => {
-      return `${fileStem(baseOffset)}.log, byte ${number(valid)}: unreadable from this position.`;
-    });
+  return details.files.flatMap((file) => {
+    const damaged = damageIn(details, file);
+    const line = (position: number, text: string): string =>
+      `${fileStem(file.baseOffset)}.log, byte ${number(position)}: ${text}.`;
+    const lines = faultsOf(file, damaged).map(({ position, finding }) =>
+      line(position, finding.summary),
+    );
+    if (damaged) lines.push(corruptionText(damaged));
+    // An inventory records where the valid bytes end, but not what follows them.
+    else if (!details.mapped && file.valid < file.size)
+      lines.push(line(file.valid, 'unreadable from this position'));
+    return lines;
+  });
 }
 
 /** Describes the position and cause of the corruption, and the intact records after it. */
