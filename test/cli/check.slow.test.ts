@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { failureLines } from '../../src/output/pages/check.js';
 import { bareEnvironment, bin, malachi, parseResult } from '../helpers/cli/cli.js';
 import { validateDocument, schemaViolations } from '../helpers/cli/schema.js';
 import { fixtures, goldenRoot } from '../helpers/clusters/golden.js';
@@ -116,7 +117,16 @@ describe('exit codes', () => {
     ['invalid JSON', '{"args":', 'expected JSON'],
     ['no command', { args: [], exit: 0 }, '/args: expected a command, found an empty array'],
     ['a non-string argument', { args: ['inspect', 1], exit: 0 }, '/args/1: expected a string'],
-    ['no exit code', { args: ['inspect'] }, '/exit: expected a whole number from 0 to 255'],
+    [
+      'no exit code',
+      { args: ['inspect'] },
+      '/exit: expected an exit code (to record a new case, add --update)',
+    ],
+    [
+      'a wrong exit code',
+      { args: ['inspect'], exit: 256 },
+      '/exit: expected a whole number from 0 to 255',
+    ],
     ['an unknown key', { ...right, exits: 1 }, '/exits: expected one of the keys'],
     [
       'a path outside the temporary copy',
@@ -219,12 +229,20 @@ test('--update rewrites only the values that differ, and adopts no error or miss
 test('--update saves no temporary path or time', () => {
   const directory = tempCopy(join(fixtures, 'incident'));
   const args = ['settle', '.', '--metadata', 'metadata.json', '--json', '--apply', '--yes'];
-  const text = JSON.stringify({ args, exit: 0, json: { results: [] } });
+  const text = JSON.stringify({ args, exit: 0, json: { run: { id: '' } } });
   writeFileSync(join(directory, 'case.json'), text);
   const { status, stdout } = malachi(['check', directory, '--update']);
   expect(status).toBe(1);
-  expect(stdout).toMatch(/not updated: \/results\/\S+ changes between runs/);
+  expect(stdout).toMatch(/not updated: \/run\/id changes between runs/);
   expect(readFileSync(join(directory, 'case.json'), 'utf8')).toBe(text);
+
+  // The elements of an empty list are recorded without such keys.
+  writeFileSync(
+    join(directory, 'case.json'),
+    JSON.stringify({ args, exit: 0, json: { results: [] } }),
+  );
+  expect(malachi(['check', directory, '--update']).stdout).toContain('1 updated');
+  expect(malachi(['check', tempCopy(directory)]).stdout).toContain('1 passed');
 });
 
 test('warns of a case without log files, and does not update it', () => {
@@ -300,6 +318,75 @@ test('rejects cases with NUL bytes or excessive nesting and runs the remaining c
     'deep invalid',
     'nul invalid',
     'right passed',
+  ]);
+});
+
+test('names the changed elements of a list in text, JSON and JUnit', () => {
+  const files = [{ segment: 'gone' }, { classification: 'torn', records: 999 }];
+  const json = { files, errors: [], gaps: [] };
+  const directory = casesOf({ a: { ...right, json }, b: { ...right, json: { files: [] } } });
+  const report = join(tempDirectory(), 'report.xml');
+  const { stdout } = malachi(['check', directory, '--junit', report]);
+  expect(stdout).toMatch(
+    /failed a\n {2}\/files\/0: removed \{"segment":"gone"\}\n {2}\/files\/0\/records: expected 999, found \d+\n/,
+  );
+  expect(stdout).toMatch(/failed b\n {2}\/files\/0: added \{"path":/);
+  const xml = readFileSync(report, 'utf8');
+  expect(xml).toContain('message="/files/0: removed {&quot;segment&quot;:&quot;gone&quot;}"');
+  expect(xml).toContain('message="/files/0: added {&quot;path&quot;:');
+  expect(checkJson(directory).answer.cases.map(({ differences }) => differences)).toMatchObject([
+    [
+      {
+        pointer: '/files',
+        expected: files,
+        changes: [
+          { change: 'removed', pointer: '/files/0', expected: { segment: 'gone' } },
+          { change: 'modified', pointer: '/files/0/records', expected: 999 },
+        ],
+      },
+    ],
+    [{ changes: [{ change: 'added', pointer: '/files/0', found: { classification: 'torn' } }] }],
+  ]);
+});
+
+test('shows where two long strings differ', () => {
+  const [expected, found] = ['wanted', 'found'].map((end) => 'a'.repeat(300) + end);
+  const differences = [{ pointer: '/path', expected, found }];
+  expect(failureLines({ name: 'a', status: 'failed', elapsedMs: 0, differences })).toEqual([
+    `/path: expected "…${'a'.repeat(40)}wanted", found "…${'a'.repeat(40)}found"`,
+  ]);
+});
+
+test('records new cases, which then pass in another directory and detect a change', () => {
+  const inspect = ['inspect', '--json', 'data'];
+  const directory = casesOf({
+    empty: { args: inspect, exit: 1, json: {} },
+    json: { args: inspect },
+    text: { args: ['inspect', 'data'] },
+    usage: { args: ['inspect', '--no-such-flag'] },
+  });
+  for (const name of ['empty', 'json', 'text'])
+    cpSync(torn, join(directory, name, 'data'), { recursive: true });
+  const caseOf = (name: string): unknown =>
+    JSON.parse(readFileSync(join(directory, name, 'case.json'), 'utf8'));
+
+  expect(checkJson(directory, '--update').answer.cases).toMatchObject([
+    { status: 'updated', exit: { expected: 1, found: 1 } },
+    { status: 'updated', new_exit: 1 },
+    { status: 'updated', new_exit: 1 },
+    { status: 'failed', new_exit: 2, not_updated: 'only the exit codes 0, 1 and 4 are adopted' },
+  ]);
+  expect(caseOf('json')).toMatchObject({ exit: 1, json: { summary: { torn: 1 } } });
+  expect(caseOf('empty')).toEqual(caseOf('json'));
+  expect(caseOf('text')).toEqual({ args: ['inspect', 'data'], exit: 1 });
+
+  const moved = tempCopy(directory);
+  writeFileSync(join(moved, 'empty/data/00000000000000000000.log'), 'garbage');
+  expect(checkJson(moved).answer.cases.map(({ status }) => status)).toEqual([
+    'failed',
+    'passed',
+    'passed',
+    'invalid',
   ]);
 });
 

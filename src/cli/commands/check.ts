@@ -23,7 +23,7 @@ import { shortenedLines } from '../../output/long-lists.js';
 const OPTIONS = {
   ...PROGRESS_OPTIONS,
   filters: listOption('--filter <text>', 'run only cases whose name contains this text', String),
-  update: flagOption('--update', 'rewrite the expectations of failing cases'),
+  update: flagOption('--update', 'record new cases, and rewrite those that fail'),
   timeoutSeconds: defaultOption(
     '--timeout <time>',
     'terminate and fail any case that runs longer than this',
@@ -48,7 +48,8 @@ export const checkCommand: CommandSpec<typeof OPTIONS> = {
       'in "copy". A copied path keeps only its last component: with "copy": ["../data"], write "data" in "args". ' +
       'Any change outside that copy is refused, as is --apply on other hosts.',
     '--update changes "exit" and the values of the keys that a case already has, and prints the ' +
-      'differences. An empty array receives complete objects. A case stays unchanged if it would ' +
+      'differences. A new case needs only "args": it receives "exit" and the summary of its JSON output. ' +
+      'An empty array or object is filled, without times and absolute paths. A case stays unchanged if it would ' +
       'lose a key, adopt exit code 2 or 3, or fail a second run, or if it has no log file.',
     'Cases inherit no MALACHI_* variable, except a relative MALACHI_CLUSTER that names a file in ' +
       'the case. If check fails, so does the --junit report.',

@@ -12,7 +12,8 @@ export interface CheckCase {
   readonly text: string;
   /** The command line, run in the case's directory. */
   readonly args: readonly string[];
-  readonly exit: number;
+  /** `undefined` in a new case, which is valid only if it is about to be recorded. */
+  readonly exit: number | undefined;
   /** A subset that the JSON output must contain; `undefined` skips the comparison. */
   readonly json: unknown;
   /** Paths, relative to the case directory, to copy into the temporary working directory. */
@@ -37,6 +38,7 @@ const KEYS = ['description', 'args', 'exit', 'json', 'copy'];
 export type CommandWrites = 'anywhere' | readonly string[];
 
 /**
+ * @param update whether to accept a new case, which has no `exit`.
  * @throws InvalidInputError with the JSON pointer of the invalid value.
  * @throws StorageError if the file cannot be read.
  */
@@ -44,9 +46,10 @@ export function readCase(
   disk: Disk,
   path: string,
   writesOf: (command: string) => CommandWrites,
+  update = false,
 ): CheckCase {
   const text = documentText(path, readSmallFile(disk, path, CASE_FILE_LIMIT_BYTES));
-  return parseCase(path, text, writesOf);
+  return parseCase(path, text, writesOf, update);
 }
 
 /** @throws InvalidInputError with the JSON pointer of the invalid value. */
@@ -54,6 +57,7 @@ export function parseCase(
   path: string,
   text: string,
   writesOf: (command: string) => CommandWrites,
+  update = false,
 ): CheckCase {
   const node = parseJson(path, text);
   requireComparable(node);
@@ -72,10 +76,12 @@ export function parseCase(
   for (const [index, element] of [...node.field('args').elements('an array')].entries())
     if (inCopy || outputs.some((output) => output.index === index))
       rejectEscapingPath(element, copy);
+  if (!update && !node.has('exit'))
+    throw node.field('exit').error('an exit code (to record a new case, add --update)');
   return {
     text,
     args,
-    exit: numberIn(node.field('exit'), 0, 255),
+    exit: optional(node, 'exit', (field) => numberIn(field, 0, 255), undefined),
     json: node.field('json').value,
     copy,
     inCopy,

@@ -54,7 +54,7 @@ export interface CheckResult {
 export interface CheckOptions {
   /** Run only the cases whose name contains one of these strings, if there are any. */
   readonly filters: readonly string[];
-  /** Rewrite the expectations of failing cases. */
+  /** Rewrite the expectations of failing cases, and record those of new cases. */
   readonly update: boolean;
   /** Number of cases to run concurrently. */
   readonly jobs: number;
@@ -110,9 +110,9 @@ async function runOne(tools: CheckTools, place: FoundCase, update: boolean): Pro
   const startMs = monotonicMs();
   const elapsedMs = (): number => Math.round(monotonicMs() - startMs);
   try {
-    const checkCase = readFetchedCase(tools, directory);
+    const checkCase = readFetchedCase(tools, directory, update);
     const lacksLogs = lacksLogFiles(tools.disk, directory, checkCase);
-    const run = await runCase(tools, place, checkCase);
+    const run = await runCase(tools, place, checkCase, update);
     const report = {
       name,
       elapsedMs: elapsedMs(),
@@ -139,10 +139,11 @@ async function runOne(tools: CheckTools, place: FoundCase, update: boolean): Pro
 function readFetchedCase(
   { disk, writesOf, clusterFile }: CheckTools,
   directory: string,
+  update: boolean,
 ): CheckCase {
   const path = join(directory, CASE_FILE);
   rejectLfsPointers(disk, [path]);
-  const checkCase = readCase(disk, path, writesOf);
+  const checkCase = readCase(disk, path, writesOf, update);
   rejectLfsPointers(disk, inputPaths(disk, directory, checkCase, clusterFile));
   return checkCase;
 }
@@ -169,7 +170,8 @@ async function updateCase(
   await tools.sleep(RERUN_DELAY_MS);
   const rerun = await runCase(tools, place, updated);
   if (!isMatch(rerun)) return instability(rerun);
-  if (readCase(disk, path, writesOf).text !== text) return `${CASE_FILE} was edited during the run`;
+  if (readCase(disk, path, writesOf, true).text !== text)
+    return `${CASE_FILE} was edited during the run`;
   replaceFile(disk, disk.realPath(path), Buffer.from(updated.text));
   return null;
 }

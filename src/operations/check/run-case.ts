@@ -5,7 +5,11 @@ import { bestEffort, pathExists } from '../../disk/durable.js';
 import { SIGNAL_EXIT } from '../../disk/run-completion.js';
 import { copyTree, makeTemporaryDirectory, removeTree } from '../../disk/tree.js';
 import { InvalidInputError, MalachiError, isStorageError, orNull } from '../../errors.js';
-import { missingFrom, type Difference } from '../../policy/common/json-containment.js';
+import {
+  explainedDifferences,
+  type ExplainedDifference,
+} from '../../policy/common/list-changes.js';
+import { unrecordedValues } from '../../policy/common/update-case.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import type { CheckCase, CommandWrites } from './case-file.js';
 import { isFileOfCase } from './case-inputs.js';
@@ -44,8 +48,9 @@ export interface CheckTools {
 
 /** The differences between a case's expected and actual results. */
 export interface CaseRun {
-  readonly exit: { readonly expected: number; readonly found: number | null };
-  readonly differences: readonly Difference[];
+  /** A new case expects no exit code. */
+  readonly exit: { readonly expected: number | undefined; readonly found: number | null };
+  readonly differences: readonly ExplainedDifference[];
   readonly stderr: string;
 }
 
@@ -64,6 +69,7 @@ export class UnfinishedRunError extends MalachiError {
 }
 
 /**
+ * @param record also count the values that the case has yet to record as differences.
  * @throws InvalidInputError or StorageError if the case cannot be set up.
  * @throws UnfinishedRunError
  */
@@ -71,6 +77,7 @@ export async function runCase(
   tools: CheckTools,
   place: FoundCase,
   checkCase: CheckCase,
+  record = false,
 ): Promise<CaseRun> {
   const { disk } = tools;
   const { args, inCopy, outputs } = checkCase;
@@ -81,7 +88,11 @@ export async function runCase(
   // A reading command rarely needs scratch space, so it also runs where nothing is writable.
   const temporary = needsCopy ? makeTemporary() : orNull(makeTemporary, isStorageError);
   const run = async (words: readonly string[], directory: string): Promise<CaseRun> =>
-    evaluateRun(checkCase, await tools.run({ args: words, directory, temporary, clusterFile }));
+    evaluateRun(
+      checkCase,
+      await tools.run({ args: words, directory, temporary, clusterFile }),
+      record,
+    );
   if (temporary === null) return run(args, place.directory);
   const remove = (): void => removeTree(disk, temporary);
   const release = tools.onInterrupt(() => bestEffort(remove));
@@ -123,23 +134,33 @@ function isComparable({ exit }: CheckCase, { exitCode, isFinished }: ProcessResu
   return isFinished || (isSignal && exitCode !== exit);
 }
 
-function evaluateRun(checkCase: CheckCase, run: ProcessResult): CaseRun {
+function evaluateRun(checkCase: CheckCase, run: ProcessResult, record: boolean): CaseRun {
   if (!isComparable(checkCase, run)) throw new UnfinishedRunError(run);
   return {
     exit: { expected: checkCase.exit, found: run.exitCode },
-    differences: checkCase.json === undefined ? [] : compareOutput(checkCase.json, run.stdout),
+    differences: compareOutput(checkCase, run.stdout, record),
     stderr: run.stderr,
   };
 }
 
-function compareOutput(expectation: unknown, stdout: string): Difference[] {
-  let output: unknown;
+function compareOutput(
+  { exit, json }: CheckCase,
+  stdout: string,
+  record: boolean,
+): ExplainedDifference[] {
+  if (json === undefined && exit !== undefined) return [];
+  const output = parseOutput(stdout);
+  // A new case expects JSON only if its command prints JSON.
+  if (json === undefined) return unrecordedValues({}, output);
+  return [...explainedDifferences(json, output), ...(record ? unrecordedValues(json, output) : [])];
+}
+
+/** Output that is not valid JSON is returned as plain text, and no output as `undefined`. */
+function parseOutput(stdout: string): unknown {
   try {
-    output = parseJson('stdout', stdout).value;
+    return parseJson('stdout', stdout).value;
   } catch (error) {
     if (!(error instanceof InvalidInputError)) throw error;
-    // Report output that is not valid JSON as plain text.
-    return [{ pointer: '', expected: expectation, found: stdout === '' ? undefined : stdout }];
+    return stdout === '' ? undefined : stdout;
   }
-  return missingFrom(expectation, output);
 }

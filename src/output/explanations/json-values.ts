@@ -38,6 +38,8 @@ export const jsonValueMeanings: Readonly<Record<string, string>> = {
     'The index is valid, but a rebuild would write different entries. For an unresolved segment: see the steps of diagnose.',
   updated: 'check --update rewrote the expectations of the case.',
   passed: 'Everything is as expected.',
+  added: 'In check: an array of the output has an element that the case does not expect.',
+  modified: 'In check: a value in an element of an array differs from the expected value.',
   payload: 'The part of a frame after its header.',
   purge:
     "A purge deletes a topic's records before they expire. A Raft salvage reports one that it could not keep in effect.",
@@ -51,7 +53,8 @@ export const jsonValueMeanings: Readonly<Record<string, string>> = {
     'A copy must leave the log directory before its node starts. The running nodes then refill it.',
   stop_cluster: 'The node cannot return while its peers run. The stop step gives the reason.',
   wait: 'The node must not start until its running peers have sealed the segments of which it is the primary.',
-  removed: 'The file is deleted. In a plan: bytes that may have been records are dropped.',
+  removed:
+    'The file is deleted. In a plan: bytes that may have been records are dropped. In check: the output lacks an expected element of an array.',
   replaced: 'The file is rewritten.',
   restore_name: 'The step gives a node the name under which it has the metadata.',
   same: 'There is no difference.',

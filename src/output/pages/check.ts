@@ -3,6 +3,7 @@ import { LosslessNumber, stringify } from 'lossless-json';
 import type { CaseReport, CheckResult } from '../../operations/check/check.js';
 import type { CommandCall } from '../../policy/common/command-call.js';
 import type { Difference } from '../../policy/common/json-containment.js';
+import type { ExplainedDifference, ListChange } from '../../policy/common/list-changes.js';
 import { jsonValuesOf } from '../labels.js';
 import type { RunView } from '../page.js';
 import { breakdown, indented, joinSections, paragraphs } from '../prose.js';
@@ -57,9 +58,9 @@ export function failureLines(
   const lines: string[] = [];
   if (exit && exit.expected !== exit.found) {
     const ending = exit.found === null ? 'termination by a signal' : exit.found;
-    lines.push(`exit code: expected ${exit.expected}, found ${ending}`);
+    lines.push(`exit code: expected ${valueText(exit.expected)}, found ${ending}`);
   }
-  lines.push(...shorten(differences.map(differenceLine), 'differences'));
+  lines.push(...shorten(differences.flatMap(differenceLines), 'differences'));
   if (notUpdated !== undefined) lines.push(`not updated: ${notUpdated}`);
   const messages = stderr.split('\n').filter((line) => line !== '');
   return [
@@ -71,13 +72,20 @@ export function failureLines(
   ];
 }
 
+function differenceLines(difference: ExplainedDifference): string[] {
+  return difference.changes?.map(changeLine) ?? [differenceLine(difference)];
+}
+
+function changeLine(one: ListChange): string {
+  const { change, pointer, expected, found } = one;
+  if (change === 'modified') return differenceLine(one);
+  return `${pointer}: ${change} ${valueText(change === 'added' ? found : expected)}`;
+}
+
 function differenceLine({ pointer, expected, found }: Difference): string {
   const place = pointer === '' ? 'the output' : pointer;
-  if (Array.isArray(expected) && Array.isArray(found)) {
-    const elements = count(expected.length, 'element');
-    return `${place}: expected ${elements}, found ${number(found.length)}: ${valueText(found)}`;
-  }
-  const line = `${place}: expected ${valueText(expected)}, found ${valueText(found)}`;
+  const [expectedPart, foundPart] = withoutCommonStart(expected, found);
+  const line = `${place}: expected ${valueText(expectedPart)}, found ${valueText(foundPart)}`;
   if (pointer === '' && typeof found === 'string') return `${line}. Add --json to "args"`;
   // A word of the text output can be a missing key or an expected value.
   const words = [found === undefined ? pointer.split('/').at(-1) : null, expected];
@@ -87,6 +95,17 @@ function differenceLine({ pointer, expected, found }: Difference): string {
 }
 
 const SHOWN_CHARACTERS = 200;
+/** The characters that are shown before the first difference between two long strings. */
+const CONTEXT_CHARACTERS = 40;
+
+/** Without this, two long strings could be cut off before they differ. */
+function withoutCommonStart(expected: unknown, found: unknown): unknown[] {
+  if (typeof expected !== 'string' || typeof found !== 'string') return [expected, found];
+  let common = 0;
+  while (common < expected.length && expected[common] === found[common]) common++;
+  if (common < SHOWN_CHARACTERS - CONTEXT_CHARACTERS) return [expected, found];
+  return [expected, found].map((text) => `…${text.slice(common - CONTEXT_CHARACTERS)}`);
+}
 
 function valueText(value: unknown): string {
   const text = stringify(value);
@@ -96,17 +115,21 @@ function valueText(value: unknown): string {
 
 /** JSON output of `check`. Keys inside expected and actual values keep their spelling. */
 export function checkDocument(result: CheckResult): object {
-  const cases = result.cases.map(({ differences, ...rest }) => ({
+  const cases = result.cases.map(({ exit, differences, ...rest }) => ({
     ...rest,
-    ...(differences && {
-      differences: differences.map(({ pointer, expected, found }) => ({
-        pointer,
-        expected: asData(expected),
-        found: asData(found),
-      })),
-    }),
+    ...(exit && (exit.expected === undefined ? { newExit: exit.found } : { exit })),
+    ...(differences && { differences: differences.map(differenceDocument) }),
   }));
   return { ...result, cases };
+}
+
+function differenceDocument({ expected, found, changes, ...rest }: ExplainedDifference): object {
+  return {
+    ...rest,
+    expected: asData(expected),
+    found: asData(found),
+    ...(changes && { changes: changes.map(differenceDocument) }),
+  };
 }
 
 /** Converts objects to maps, so that the JSON renderer does not convert keys to snake_case. */

@@ -2,9 +2,11 @@ import { stringify } from 'lossless-json';
 import { itemAt } from '../../basics/lists.js';
 import { isObject } from '../../control-plane/json-node.js';
 import { childPointer, missingFrom, type Difference } from './json-containment.js';
+import { firstExpectation, portableParts } from './portable-output.js';
 
 interface Run {
-  readonly exit: { readonly expected: number; readonly found: number | null };
+  /** A new case expects no exit code. */
+  readonly exit: { readonly expected: number | undefined; readonly found: number | null };
   readonly differences: readonly Difference[];
 }
 
@@ -13,6 +15,24 @@ const ADOPTED_EXIT_CODES: readonly (number | null)[] = [0, 1, 4];
 
 export function isMatch({ exit, differences }: Run): boolean {
   return exit.found === exit.expected && differences.length === 0;
+}
+
+/**
+ * Proposes values for the empty objects of an expectation, which assert nothing. An empty object in
+ * a list stays empty, because it asserts the length of the list.
+ */
+export function unrecordedValues(pattern: unknown, output: unknown, pointer = ''): Difference[] {
+  if (!isObject(pattern) || !isObject(output)) return [];
+  if (!isEmptyObject(pattern))
+    return Object.entries(pattern).flatMap(([key, part]) =>
+      unrecordedValues(part, output[key], childPointer(pointer, key)),
+    );
+  const found = pointer === '' ? firstExpectation(output) : portableParts(output);
+  return isEmptyObject(found) ? [] : [{ pointer, expected: pattern, found }];
+}
+
+function isEmptyObject(value: unknown): boolean {
+  return isObject(value) && Object.keys(value).length === 0;
 }
 
 /** Why a run cannot become the expectation of its case; `null` if it can. */
@@ -33,13 +53,43 @@ export function instability({ differences: [first] }: Run): string {
   return `${first.pointer} changes between runs: list only stable keys in "json"`;
 }
 
+const INDENT = '  ';
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\]]|[^\s"{}[\],:]+/g;
 
-/** Replaces the values that differ in the text of a valid case file. All other text is preserved. */
+/**
+ * Replaces the values that differ in the text of a case file, and adds those of a new case. All
+ * other text is preserved.
+ */
 export function updatedCaseText(text: string, { exit, differences }: Run): string {
-  const values = new Map<string, unknown>([['/exit', exit.found]]);
-  for (const { pointer, expected, found } of differences)
-    values.set(`/json${pointer}`, withKeysOf(expected, found));
+  const values = new Map([['/exit', String(exit.found)]]);
+  for (const { pointer, expected, found } of differences) {
+    const valueText = isEmptyObject(expected)
+      ? stringify(found, null, INDENT)?.replaceAll(
+          '\n',
+          `\n${INDENT.repeat(pointer.split('/').length)}`,
+        )
+      : stringify(withKeysOf(expected, found));
+    values.set(`/json${pointer}`, String(valueText));
+  }
+  const { replaced, present } = replaceValues(text, values);
+  const members = [...values]
+    .filter(([pointer]) => !present.has(pointer))
+    .map(([pointer, valueText]) => `"${pointer.slice(1)}": ${valueText}`);
+  return members.length === 0 ? replaced : withMembers(replaced, members);
+}
+
+/** Appends members to the root object, each on its own line. */
+function withMembers(text: string, members: readonly string[]): string {
+  const existing = text.trim().slice(1, -1).trim();
+  return `{\n${[existing, ...members].map((member) => INDENT + member).join(',\n')}\n}\n`;
+}
+
+/**
+ * @param values JSON texts by pointer.
+ * @returns the new text, and the pointers that it has.
+ */
+function replaceValues(text: string, values: ReadonlyMap<string, string>) {
+  const present = new Set<string>();
   const tokens = [...text.matchAll(TOKEN)];
   let next = 0;
   let result = '';
@@ -54,17 +104,19 @@ export function updatedCaseText(text: string, { exit, differences }: Run): strin
       next++;
     }
     if (!values.has(pointer)) return;
-    result += `${text.slice(copied, start)}${stringify(values.get(pointer))}`;
+    present.add(pointer);
+    result += `${text.slice(copied, start)}${values.get(pointer)}`;
     const last = itemAt(tokens, next - 1);
     copied = last.index + last[0].length;
   };
   visit('');
-  return result + text.slice(copied);
+  return { replaced: result + text.slice(copied), present };
 }
 
 /**
  * Reduces a value to the keys of a pattern. A key that the value lacks keeps its expectation, so
- * that no assertion disappears. Additional elements follow the pattern's last one.
+ * that no assertion disappears. Additional elements follow the pattern's last one. Where the pattern
+ * has no keys to follow, the value keeps its portable parts.
  */
 function withKeysOf(pattern: unknown, value: unknown): unknown {
   if (Array.isArray(pattern) && Array.isArray(value))
@@ -72,7 +124,7 @@ function withKeysOf(pattern: unknown, value: unknown): unknown {
       withKeysOf(pattern[Math.min(at, pattern.length - 1)], element),
     );
   if (value === undefined) return pattern;
-  if (!isObject(pattern) || !isObject(value)) return value;
+  if (!isObject(pattern) || !isObject(value)) return portableParts(value);
   return Object.fromEntries(
     Object.entries(pattern).map(([key, part]) => [
       key,

@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { stringify } from 'lossless-json';
@@ -93,18 +94,25 @@ async function checkWith(
   return cases[0];
 }
 
+let recordings: ProcessResult[][] | undefined;
+
+/** The runs of one line in two directories, at two times. */
+function runsOf(line: number): ProcessResult[] {
+  recordings ??= [recordRuns(), recordRuns()];
+  return recordings.flatMap((recording) => recording[line] ?? []);
+}
+
 test('the property covers every command with JSON output', () => {
   const names = Object.keys(commandTable).filter((name) => !['agent', 'completion'].includes(name));
   expect(LINES.map((line) => line.split(' ')[0]).sort()).toEqual(names.sort());
 });
 
 test('an update leaves a passing case that asserts no less, or says why it changed nothing', async () => {
-  const recordings = [recordRuns(), recordRuns()];
   const directory = tempDirectory();
   const path = join(directory, 'case.json');
   const outcomes = new Set<string | undefined>();
   for (const [at, line] of LINES.entries()) {
-    const runs = recordings.flatMap((recording) => recording[at] ?? []);
+    const runs = runsOf(at);
     const output = parseResult(String(runs[0]?.stdout));
     const property = fc.property(fc.gen(), async (generate) => {
       const json = outdated(output, (sides) => generate(fc.nat, sides - 1));
@@ -127,6 +135,36 @@ test('an update leaves a passing case that asserts no less, or says why it chang
   }
   expect(outcomes).toEqual(new Set(['updated', 'changes between runs', 'has no']));
 });
+
+test.each(LINES.map((line, at) => [line, at] as const))(
+  'records %s without a time or a directory',
+  async (line, at) => {
+    const runs = runsOf(at);
+    const args = line.split(' ').slice(0, 1);
+    const containers = Object.entries(parseResult<object>(String(runs[0]?.stdout))).flatMap(
+      ([key, part]) => {
+        if (Array.isArray(part) && part.every(isObject)) return [[key, []]];
+        return isObject(part) ? [[key, {}]] : [];
+      },
+    );
+    const directory = tempDirectory();
+    const path = join(directory, 'case.json');
+    for (const json of [undefined, {}, Object.fromEntries(containers) as unknown]) {
+      writeFileSync(path, JSON.stringify({ args, json }));
+      const report = await checkWith(directory, runs, true);
+      expect(report?.notUpdated).toBeUndefined();
+      expect(report?.status).toBe('updated');
+
+      const text = readFileSync(path, 'utf8');
+      expect(pointersOf(parseResult<{ json: unknown }>(text).json).length).toBeGreaterThan(2);
+      expect(text).not.toContain(`${tmpdir()}/`);
+      expect(text).not.toContain(`"${hostname()}"`);
+      expect(text).not.toContain(new Date().toISOString().slice(0, 10));
+      for (const update of [false, true])
+        expect((await checkWith(directory, runs, update))?.status).toBe('passed');
+    }
+  },
+);
 
 test('an update does not overwrite an edit that was made during the run', async () => {
   const directory = tempDirectory();

@@ -3,6 +3,7 @@ import { missingFrom } from '../../../src/policy/common/json-containment.js';
 import {
   instability,
   isMatch,
+  unrecordedValues,
   updatedCaseText,
   updateObstacle,
 } from '../../../src/policy/common/update-case.js';
@@ -73,3 +74,32 @@ test('reports what changed in a second run', () => {
   expect(instability(runOf({ at: 1 }, { at: 2 }))).toMatch(/^\/at changes between runs/);
   expect(instability(runOf({}, {}, 1))).toBe('the exit code changes between runs');
 });
+
+test.each<[string, unknown, unknown, Record<string, unknown>]>([
+  ['an empty expectation', {}, { a: 1, taken_at: 2 }, { '': { a: 1 } }],
+  ['an empty member', { a: { b: {} }, c: 1 }, { a: { b: { d: 2 } }, c: 1 }, { '/a/b': { d: 2 } }],
+  ['nothing for an element', { a: [{}] }, { a: [{ b: 1 }] }, {}],
+  ['nothing for an object without portable keys', { a: {} }, { a: { id: 1 } }, {}],
+  ['nothing for a value of another type', { a: {} }, { a: 1 }, {}],
+  ['nothing for text', {}, 'text', {}],
+])('records %s', (_, json, output, values) => {
+  const differences = unrecordedValues(json, output);
+  expect(Object.fromEntries(differences.map(({ pointer, found }) => [pointer, found]))).toEqual(
+    values,
+  );
+});
+
+test.each(['{"args": ["a"]}', '{\n  "args": ["a"]\n}\n'])(
+  'appends the exit code and the output to the new case %j',
+  (text) => {
+    const run = {
+      exit: { expected: undefined, found: 1 },
+      differences: unrecordedValues({}, { b: 2 }),
+    };
+    expect(isMatch(run)).toBe(false);
+    expect(updateObstacle(run)).toBeNull();
+    expect(updatedCaseText(text, run)).toBe(
+      '{\n  "args": ["a"],\n  "exit": 1,\n  "json": {\n    "b": 2\n  }\n}\n',
+    );
+  },
+);
