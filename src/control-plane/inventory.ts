@@ -8,10 +8,25 @@ import { parseJsonText } from './json-text.js';
 import type { ListedSegment } from './listed-segment.js';
 import type { Snapshot } from './snapshot.js';
 
-/** Facts about a copy that can be determined without opening its log files. */
-export interface MeasuredCopy extends SettledClaim {
-  /** Sum of the sizes of its `.log` files, preallocated tails included. */
+/** Why a batch file fails a node's verification, and so counts as 0 bytes. */
+export const FILE_FAULTS = ['torn', 'rot', 'bad_index', 'bad_manifest'] as const;
+
+export type FileFault = (typeof FILE_FAULTS)[number];
+
+/** Explains a `storedBytes` that is not the size of the files. */
+export interface SizeDetails {
+  /** The size of the log files on disk. Absent if it equals `storedBytes`. */
+  readonly fileBytes?: bigint;
+  /** The fault of the first batch file that counts as 0 bytes. */
+  readonly fileFault?: FileFault;
+}
+
+/** What a node's size probe finds out about a copy. */
+export interface MeasuredCopy extends SettledClaim, SizeDetails {
+  /** The logical size: a file of records counts in full, and a batch file as its records with one frame each. */
   readonly storedBytes: bigint;
+  /** The offset after the last intact batch file that had to be read for its size. Inventories omit it. */
+  readonly verifiedEndOffset?: bigint;
   /** Whether it has a `SEALED` marker. */
   readonly fenced: boolean;
   /** The command that was interrupted while modifying this copy, if any. */
@@ -112,6 +127,7 @@ function readMeasured(
     const recordsEnd = mayExceed && copy.has('log') && context?.readRecordsEnd(copy.field('log'));
     const measures = {
       storedBytes: storedBytes === recordedBytes ? recordedBytes : storedBytes,
+      ...(storedBytes !== recordedBytes && readSizeDetails(copy)),
       fenced: copy.field('fenced').boolean(),
       ...readSettledClaim(copy),
       ...(recordsEnd && { recordsEnd }),
@@ -119,6 +135,16 @@ function readMeasured(
     if (!copy.has('unfinished')) return measures;
     return { ...measures, unfinished: copy.field('unfinished').text('a command') };
   });
+}
+
+function readSizeDetails(copy: JsonNode): SizeDetails {
+  // A later release may add a fault. The copy is then only short.
+  const fault = copy.has('file_fault') && copy.field('file_fault').text('a fault');
+  const fileFault = FILE_FAULTS.find((known) => known === fault);
+  return {
+    ...(copy.has('file_bytes') && { fileBytes: copy.field('file_bytes').u64() }),
+    ...(fileFault && { fileFault }),
+  };
 }
 
 /** Reads the state of the `SETTLED` marker from a copy's inventory entry. */

@@ -10,6 +10,7 @@ import {
   recordsBeyond,
   serverPlan,
 } from '../helpers/advice/acceptance.js';
+import { checkLabels } from '../helpers/advice/overrun-labels.js';
 import { UnpackedCluster, type Access } from '../helpers/advice/unpacked-cluster.js';
 import { select } from '../helpers/selection.js';
 
@@ -22,6 +23,10 @@ describe.each([
 ])('%s, %s', (name, access) => {
   test('plan-overrun lists the copies and bounds that the server lists', () => {
     checkPlan(new UnpackedCluster(name, access));
+  });
+
+  test('plan-overrun describes each copy as inspect, settle and diagnose do', () => {
+    checkLabels(new UnpackedCluster(name, access));
   });
 
   test('settle removes the overruns, keeps every acknowledged record, and can be undone', () => {

@@ -6,11 +6,16 @@ import {
   checkRepair,
   checkSettle,
 } from '../helpers/advice/acceptance.js';
+import { checkLabels } from '../helpers/advice/overrun-labels.js';
 import { UnpackedCluster } from '../helpers/advice/unpacked-cluster.js';
 
 describe.each(QUICK_OUTAGES)('%s', (name) => {
   test('plan-overrun lists the copies and bounds that the server lists', () => {
     checkPlan(new UnpackedCluster(name));
+  });
+
+  test('plan-overrun describes each copy as inspect, settle and diagnose do', () => {
+    checkLabels(new UnpackedCluster(name));
   });
 
   test('settle removes the overruns, keeps every acknowledged record, and can be undone', () => {

@@ -27,7 +27,8 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'find copies longer than their sealed size',
   description:
     "Compares each replica's size with the sealed size in the metadata, and plans a batch of " +
-    'seal_at calls for the copies that overrun it. Run malachi settle to carry out the batch. ' +
+    'seal_at calls for the copies that overrun it. A sample of each such copy shows whether records, ' +
+    'blank space or damage follow the seal. Run malachi settle to carry out the batch. ' +
     'A copy whose seal the volumes contradict is listed as refused. Nothing is changed.',
   takesTargets: true,
   reachesHosts: true,

@@ -5,6 +5,7 @@
  * 2. `planUncheckedBatch` compares those sizes with the seals, and selects one batch. It believes the metadata.
  * 3. `checkSeals` asks `authorize` whether the volumes contradict a seal of the batch. If so, its copies are refused.
  *    A seal that a majority exceeds is only reported, because the actions are the server's plan.
+ *    The same pass samples each copy of the batch, to say what its overrun is.
  * 4. `reviewBatch` adds the findings that settling cannot fix.
  */
 import { copyName } from '../../control-plane/copy-key.js';
@@ -13,6 +14,7 @@ import type {
   SavedOverrun,
   SealContext,
 } from '../../control-plane/overrun-plan-document.js';
+import type { SizeDetails } from '../../control-plane/inventory.js';
 import type { SealFindings } from '../../control-plane/lost-safeguards.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
@@ -22,14 +24,16 @@ import {
   type Refusal,
   type SealEvidence,
 } from '../../policy/metadata/authorize.js';
-import { segmentsOf, type BatchFindings } from '../../policy/metadata/batch-findings.js';
+import type { BatchFindings } from '../../policy/metadata/batch-findings.js';
 import { BatchMajorities } from '../../policy/metadata/batch-majorities.js';
 import { sealContextOf, withConfirmation } from '../../policy/metadata/check-seal.js';
 import { NO_FILES } from '../../policy/metadata/cluster-files.js';
 import { expiredAmong, withoutExpired } from '../../policy/metadata/expiry.js';
 import { hiddenBySnapshot } from '../../policy/metadata/hidden-findings.js';
 import { adviceAbout } from '../../policy/metadata/remedies.js';
+import type { ExceededSeal } from '../../policy/metadata/protected-overruns.js';
 import type { StalenessReason } from '../../policy/metadata/staleness.js';
+import { afterSealOf, type AfterSeal } from '../../policy/seal/after-seal.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import {
   planBySize,
@@ -48,7 +52,11 @@ import { runningAndPeers, withEvidence } from './observe-cluster.js';
 import { failedCopiesOf, type OverrunInputs } from './overrun-inputs.js';
 import { refusalProblem, reviewBatch } from './review-batch.js';
 
-export interface RefusedCopy extends CopyName, Partial<Omit<PlannedAction, keyof CopyName>> {
+export interface SampledAction extends PlannedAction, SizeDetails {
+  readonly afterSeal: AfterSeal;
+}
+
+export interface RefusedCopy extends CopyName, Partial<Omit<SampledAction, keyof CopyName>> {
   readonly reason: Refusal['reason'];
   readonly message: string;
 }
@@ -74,8 +82,12 @@ export interface OverrunPlanResult extends OverrunPlan, BatchFindings {
   readonly errors: readonly Problem[];
 }
 
+export interface CheckedBatch extends OverrunPlanResult {
+  readonly actions: readonly SampledAction[];
+}
+
 export interface CheckedPlan extends Measurement {
-  readonly result: OverrunPlanResult;
+  readonly result: CheckedBatch;
   /** The overruns that were skipped because a replica was not read. */
   readonly waitingOverruns: number;
 }
@@ -111,15 +123,15 @@ export async function planCheckedBatch(
 
   const reviewOptions = { failed: failedCopiesOf(inputs), ignores: UNREPORTED_DOUBTS };
   const compareWithVolumes = async (evidence: SealEvidence) => {
-    const checkedSeals = checkSeals(evidence, measurement, segmentsOf(batch.actions));
+    const checkedSeals = checkSeals(evidence, measurement, batch.actions);
     const review = await reviewBatch(evidence, measurement, batch, reviewOptions);
     return { ...checkedSeals, review };
   };
   const checked = await withEvidence(disk, inputs, measurement, compareWithVolumes);
-  const { refusals, seals, sealFindings, review } = checked;
+  const { sampled, refusals, seals, sealFindings, review } = checked;
   const rolledSegments = review.unreportedSegments;
 
-  const { actions, refused } = separateRefused(batch.actions, refusals);
+  const { actions, refused } = separateRefused(sampled, refusals);
   const refusalErrors = [...refusals].map(([segment, refusal]) => refusalProblem(segment, refusal));
   const result = {
     ...batch,
@@ -218,6 +230,8 @@ function uncertaintyProblems(state: ClusterState, segments: readonly string[]): 
 }
 
 interface CheckedSeals {
+  /** Every copy of the batch, in order. */
+  readonly sampled: readonly SampledAction[];
   /** By segment. */
   readonly refusals: ReadonlyMap<string, Refusal>;
   /** For each accepted seal, the facts that a host needs to check it again without its peers. */
@@ -226,24 +240,31 @@ interface CheckedSeals {
 }
 
 /**
- * Asks `authorize` about each segment. The context of a seal needs the same facts about the copies, and those are
- * remembered only for the latest segments, so one pass derives both.
+ * Asks `authorize` about each segment. The context of a seal and the samples need the same facts about the copies,
+ * and those are remembered only for the latest segments, so one pass derives all three.
  */
 function checkSeals(
   evidence: SealEvidence,
   { metadata, supplied }: Measurement,
-  segments: readonly string[],
+  actions: readonly PlannedAction[],
 ): CheckedSeals {
   const { copiesOf } = evidence.files;
   const refusals = new Map<string, Refusal>();
   const seals: SealContext[] = [];
+  const sampled: SampledAction[] = [];
 
   // A host that settles this batch cannot see its peers, so the check must be that of a `settle` on all nodes.
   const majorities = new BatchMajorities(evidence, supplied, 'beside_overrun');
 
-  for (const segment of segments) {
-    const verdict = authorize(evidence, { segment });
-    majorities.examine({ segment });
+  // A batch that wraps around can return to its first segment, and each segment is checked once.
+  const checked = new Set<string>();
+  for (const action of actions) {
+    const { segment } = action;
+    const verdict = checked.has(segment) ? null : authorize(evidence, { segment });
+    checked.add(segment);
+    sampled.push(sampleAction(action, evidence, supplied, majorities.examine({ segment })));
+    if (!verdict) continue;
+
     if (verdict.kind === 'refused') {
       refusals.set(segment, verdict);
       continue;
@@ -258,12 +279,29 @@ function checkSeals(
     seals.push(isTrusted ? context : withConfirmation(context, copiesOf));
   }
 
-  return { refusals, seals, sealFindings: majorities.findings() };
+  return { sampled, refusals, seals, sealFindings: majorities.findings() };
+}
+
+function sampleAction(
+  action: PlannedAction,
+  { files }: SealEvidence,
+  supplied: Measurement['supplied'],
+  exceeded: ExceededSeal | null,
+): SampledAction {
+  const { replica, segment, startOffset, endOffset, recordedBytes } = action;
+  const measured = supplied.find(({ node }) => node === replica)?.copies.get(segment);
+  if (!measured) throw new RangeError(`${copyName(action)} was planned but not measured`);
+
+  const seal = { startOffset, endOffset, byteSize: recordedBytes };
+  const probe = files.copiesOf(segment).find(({ node }) => node === replica);
+  const sample = () => probe?.sampleOverrun?.(seal) ?? 'unknown';
+  const hasExcess = exceeded?.excesses.has(replica) === true;
+  return { ...action, afterSeal: afterSealOf(seal, { measured, sample, hasExcess }) };
 }
 
 /** A copy whose seal is refused stays in the result, but not as an action. */
-function separateRefused(planned: readonly PlannedAction[], refusals: CheckedSeals['refusals']) {
-  const actions: PlannedAction[] = [];
+function separateRefused(planned: readonly SampledAction[], refusals: CheckedSeals['refusals']) {
+  const actions: SampledAction[] = [];
   const refused: RefusedCopy[] = [];
   for (const action of planned) {
     const refusal = refusals.get(action.segment);

@@ -31,6 +31,7 @@ import {
 } from '../../policy/metadata/cluster-files.js';
 import type { Seal } from '../../policy/seal/seal-decision.js';
 import { listCopyFiles, type CopyFiles, type LogFile } from '../copies/copy-files.js';
+import { readFrameAtSeal } from '../reading/frame-at-seal.js';
 import { readLogEnd, type LogEnd } from '../reading/log-end.js';
 import { probeFile } from '../reading/probe.js';
 import { orProblem } from '../runtime/problem.js';
@@ -68,6 +69,9 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
     first ? withRecords(disk, first, (records) => timestampAt(records, 0)) : null,
   );
   const laterTimestamp = probe((files) => timestampAfterCorruption(disk, files));
+  const sampleAt = rememberingSample((seal) =>
+    readCopy((files) => sampleLastFile(disk, files.at(-1), positionOf(files, seal.byteSize), seal)),
+  );
   return {
     node,
     baseOffset: probe(([first]) => first?.baseOffset ?? null),
@@ -84,10 +88,15 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
         (files) =>
           hasBlankPage(disk, files.at(-1), positionOf(files, size)) ?? recordBytes(files) <= size,
       ) === true,
-    sampleSeal: (seal) =>
-      readCopy((files) =>
-        sampleLastFile(disk, files.at(-1), positionOf(files, seal.byteSize), seal),
-      ) ?? 'undecided',
+    sampleSeal: (seal) => SEAL_SAMPLE_OF[sampleAt(seal)],
+    sampleOverrun: (seal) =>
+      readCopy((files) => {
+        // In a copy that has lost its first file, the sealed size is not the position of the seal.
+        const hasFirstFile = files[0]?.baseOffset === seal.startOffset;
+        const sample = hasFirstFile ? sampleAt(seal) : null;
+        if (sample === 'zeros') return 'looks_blank';
+        return sample === 'next_record' ? 'records' : readFrameAtSeal(disk, files, seal);
+      }) ?? 'unknown',
     looksPreallocated: () => readCopy((files) => endsInBlankSpace(disk, files)) === true,
   };
 }
@@ -125,13 +134,36 @@ function hasBlankPage(disk: Disk, logFile: LogFile | undefined, position: number
   });
 }
 
+/** `zeros` and `next_record` are the cases in which the sample has also seen what follows the seal. */
+type LastFileSample = SealSample | 'zeros' | 'next_record';
+
+const SEAL_SAMPLE_OF: Readonly<Record<LastFileSample, SealSample>> = {
+  ends: 'ends',
+  zeros: 'ends',
+  exceeds: 'exceeds',
+  next_record: 'exceeds',
+  undecided: 'undecided',
+};
+
+/** Reads again only for another seal. */
+function rememberingSample(
+  read: (seal: Seal) => LastFileSample | null,
+): (seal: Seal) => LastFileSample {
+  let last: { readonly key: string; readonly sample: LastFileSample } | undefined;
+  return (seal) => {
+    const key = `${seal.startOffset} ${seal.endOffset} ${seal.byteSize}`;
+    if (last?.key !== key) last = { key, sample: read(seal) ?? 'undecided' };
+    return last.sample;
+  };
+}
+
 /** @param position of the sealed size in this file. It is negative if the seal is in an earlier file. */
 function sampleLastFile(
   disk: Disk,
   logFile: LogFile | undefined,
   position: number,
   { startOffset, endOffset }: Seal,
-): SealSample {
+): LastFileSample {
   if (!logFile) return 'ends';
   if (logFile.baseOffset > endOffset) return 'exceeds';
   return withFile(disk, logFile.path, (file) => {
@@ -139,10 +171,11 @@ function sampleLastFile(
 
     // A copy of several files can be too small because it has lost one of them, and still exceed the seal.
     if (position > file.size) return logFile.baseOffset === startOffset ? 'ends' : 'undecided';
+    if (position === file.size) return 'ends';
 
     const pageEnd = Math.min(file.size, position + SAMPLE_BYTES);
     if (isAllZero(readBytes(file, position, pageEnd - position)))
-      return looksBlankToEnd(file, position, pageEnd) ? 'ends' : 'undecided';
+      return looksBlankToEnd(file, position, pageEnd) ? 'zeros' : 'undecided';
 
     // A frame that is longer than the page is not verified. Its last bytes show that its write finished.
     const head = readFrameHead(file, position);
@@ -152,7 +185,8 @@ function sampleLastFile(
       (isInPage ? frameChecksumMatches(file, head) : !isBlankBefore(file, head.end));
 
     // What looks like a torn write can be a lost page, with records after it.
-    return isRecord && head.offset >= endOffset ? 'exceeds' : 'undecided';
+    if (!isRecord || head.offset < endOffset) return 'undecided';
+    return isInPage && head.offset === endOffset ? 'next_record' : 'exceeds';
   });
 }
 

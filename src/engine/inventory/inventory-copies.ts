@@ -30,7 +30,12 @@ import {
 } from '../reading/read-copies.js';
 import { sumUpCopy } from '../reading/sum-up-copy.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
-import { measureCopy, UNMEASURED, type CopyInventory } from './take-inventory.js';
+import {
+  inventoriedMeasures,
+  measureCopy,
+  UNMEASURED,
+  type CopyInventory,
+} from './take-inventory.js';
 import type { StrayFile } from '../../policy/model/stray-file.js';
 
 /** A summary of a copy's contents, sufficient to compare it without access to its files. */
@@ -189,14 +194,14 @@ function measure(disk: Disk, path: string, reading: CopyReading): Measured {
     };
   }
   // Discard errors here: the scan has already reported them.
-  return (
+  return inventoriedMeasures(
     orProblem(path, [], () =>
       measureCopy(
         disk,
         listCopyFiles(disk, path),
         holding.fenced !== null || supportsBatches(disk, logRootOfCopy(path)),
       ),
-    ) ?? UNMEASURED
+    ),
   );
 }
 

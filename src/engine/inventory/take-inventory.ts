@@ -3,13 +3,13 @@
  * transferring logs. This file takes size-only inventories. take-records.ts adds digests of record
  * ranges, and open-inventories.ts reads those back.
  */
-import type { MeasuredCopy } from '../../control-plane/inventory.js';
+import type { FileFault, MeasuredCopy, SizeDetails } from '../../control-plane/inventory.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
 import type { SettledClaim } from '../../format/layout/markers.js';
 import { shardOf } from '../../format/layout/names.js';
 import { RootListing, type RootOptions } from '../copies/root-listing.js';
-import { probeFile } from '../reading/probe.js';
+import { probeFileInDetail, type ProbedFile } from '../reading/probe.js';
 import { isTimeSliceOver, yieldToEventLoop } from '../runtime/event-loop.js';
 import { unfinishedIn, type CopyFiles, listCopyFiles } from '../copies/copy-files.js';
 import { readSettled } from '../copies/settled-marker.js';
@@ -21,7 +21,7 @@ import { withProgress, type Progress } from '../runtime/progress.js';
 export const ANY_FORMAT = { ignoreFormat: true };
 
 /** A copy's entry in a size-only inventory. Fields are `null` where measuring failed. */
-export interface CopyInventory extends SettledClaim {
+export interface CopyInventory extends SettledClaim, SizeDetails {
   /** The name of the segment directory. */
   readonly segment: string;
   /** The shard number; `null` if the copy is directly in the log directory. */
@@ -62,7 +62,7 @@ export async function takeInventory(
       options,
       progress,
       (segment, copy, path) => {
-        copies.push({ segment, shard: shardOf(path), ...(copy ?? UNMEASURED) });
+        copies.push({ segment, shard: shardOf(path), ...inventoriedMeasures(copy) });
       },
     );
     inventories.push({ node, root, complete: listing.complete, copies, errors });
@@ -112,20 +112,45 @@ export async function measureRoot(
 const isMisnamedLog = ({ code }: Problem): boolean => code === 'EBADNAME';
 
 /**
- * Sums the sizes of all `*.log` files, including misnamed ones, as a node does.
+ * Sums the logical sizes of all `*.log` files, including misnamed ones, as a node does.
  *
  * @param hasBatches files may contain batch frames, whose logical size differs from the file size.
  */
 export function measureCopy(disk: Disk, files: CopyFiles, hasBatches: boolean): MeasuredCopy {
   let storedBytes = 0n;
+  let fileBytes = 0n;
+  let fileFault: FileFault | undefined;
+  let verifiedEndOffset: bigint | undefined;
   for (const file of [...files.logFiles, ...files.problems.filter(isMisnamedLog)]) {
     const { path } = file;
     const { kind, size } = disk.stat(path);
     if (kind !== 'file') throw new StorageError('ENOTREG', path, `${path} is not a regular file`);
-    storedBytes += BigInt(hasBatches && 'baseOffset' in file ? probeFile(disk, file) : size);
+    const probed: ProbedFile =
+      hasBatches && 'baseOffset' in file ? probeFileInDetail(disk, file) : { bytes: size };
+    storedBytes += BigInt(probed.bytes);
+    fileBytes += BigInt(size);
+    fileFault ??= probed.fault;
+    verifiedEndOffset = probed.endOffset ?? verifiedEndOffset;
   }
   const claim = readSettled(disk, files);
-  return { storedBytes, fenced: files.fenced, ...claim, ...unfinishedIn(files) };
+  return {
+    storedBytes,
+    ...(fileBytes !== storedBytes && { fileBytes }),
+    ...(fileFault && { fileFault }),
+    ...(verifiedEndOffset !== undefined && { verifiedEndOffset }),
+    fenced: files.fenced,
+    ...claim,
+    ...unfinishedIn(files),
+  };
+}
+
+/** The part of a measurement that an inventory stores. */
+export function inventoriedMeasures(
+  copy: MeasuredCopy | null,
+): Omit<CopyInventory, 'segment' | 'shard'> {
+  if (!copy) return UNMEASURED;
+  const { verifiedEndOffset: _, ...measures } = copy;
+  return measures;
 }
 
 export const UNMEASURED = { storedBytes: null, fenced: null, settled: null };

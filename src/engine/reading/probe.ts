@@ -1,4 +1,5 @@
 import { isBytes } from '../../basics/realms.js';
+import type { FileFault } from '../../control-plane/inventory.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { formatOf } from '../../format/frame-format.js';
@@ -12,27 +13,43 @@ import type { LogFile } from '../copies/copy-files.js';
 import { findIndex } from './check-index.js';
 import { findManifest, isBadManifest } from './check-manifest.js';
 
+export interface ProbedFile {
+  /** The logical size. It is 0 with a fault. */
+  readonly bytes: number;
+  readonly fault?: FileFault;
+  /** The offset after the last record, if the file was read in full and has no fault. */
+  readonly endOffset?: bigint;
+}
+
 /** Computes a file's logical size the way a node does when checking it against the sealed size. */
-export function probeFile(
+export function probeFile(disk: Disk, file: LogFile): number {
+  return probeFileInDetail(disk, file).bytes;
+}
+
+/** Like `probeFile`, and keeps what else the probe has found out. */
+export function probeFileInDetail(
   disk: Disk,
   { path, baseOffset, sealed, indexed, manifested }: LogFile,
-): number {
+): ProbedFile {
   // A node trusts the manifest even if the file is not sealed.
   const manifest = findManifest(disk, { path, manifested, sealed: true });
   const bytes = manifest && trustedLogicalBytes(Buffer.from(manifest), disk.stat(path).size);
-  if (bytes !== null) return bytes;
-  return withFile(disk, path, (source) => {
+  if (bytes !== null) return { bytes };
+  return withFile(disk, path, (source): ProbedFile => {
     const format = formatOf(source);
-    if (format.countsBySize) return source.size;
+    if (format.countsBySize) return { bytes: source.size };
     const content = sealed && manifest ? new FileContent() : undefined;
     const options = { baseOffset, format, parse: false, content };
     const reading = runToEnd(withKernel((kernel) => readLogFile(source, kernel, options)));
     const index = indexed ? findIndex(disk, path, source.size) : null;
+    const { classification, validBytes, logicalBytes, state } = reading;
+
     // A node counts a file that fails verification as zero bytes.
-    const isWrong =
-      isDamage(reading.classification) ||
-      (content && isBadManifest(manifest, content.manifest(reading.validBytes))) ||
-      (isBytes(index) && verifySidecar(index, source, reading.validBytes).status === 'bad');
-    return isWrong ? 0 : reading.logicalBytes;
+    if (isDamage(classification)) return { bytes: 0, fault: classification };
+    if (content && isBadManifest(manifest, content.manifest(validBytes)))
+      return { bytes: 0, fault: 'bad_manifest' };
+    if (isBytes(index) && verifySidecar(index, source, validBytes).status === 'bad')
+      return { bytes: 0, fault: 'bad_index' };
+    return { bytes: logicalBytes, endOffset: state.nextOffset };
   });
 }

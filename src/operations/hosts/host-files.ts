@@ -12,6 +12,8 @@ import {
   type CopyProbe,
   type CopyFact,
 } from '../../policy/metadata/cluster-files.js';
+import { OVERRUN_SAMPLES } from '../../policy/seal/after-seal.js';
+import type { Seal } from '../../policy/seal/seal-decision.js';
 import type { Procedure } from '../../remote/agent/agent.js';
 import { protocolError } from '../../remote/transport/frames.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
@@ -29,16 +31,25 @@ export interface HostCopies {
 
 /** `looksPreallocated`, or the argument of `looksBlankFrom`. The result is sent as 0 or 1. */
 type Sample = 'looksPreallocated' | bigint;
-/** The argument of `sampleSeal`. The result is sent as an index into `SEAL_SAMPLES`. */
-type SampledSeal = readonly [startOffset: bigint, endOffset: bigint, byteSize: bigint];
+const SEAL_SAMPLERS = ['sampleSeal', 'sampleOverrun'] as const;
+type SealSampler = (typeof SEAL_SAMPLERS)[number];
+/** A method and its argument. The result is sent as an index into `SEAL_SAMPLES` or `OVERRUN_SAMPLES`. */
+type SampledSeal = readonly [
+  sampler: SealSampler,
+  startOffset: bigint,
+  endOffset: bigint,
+  byteSize: bigint,
+];
 type Subject = CopyFact | Sample | SampledSeal;
 type Question = readonly [segment: string, subject: Subject];
 
 function readSubject(probe: CopyProbe | undefined, subject: Subject): bigint | null {
   if (typeof subject === 'object') {
-    const [startOffset, endOffset, byteSize] = subject;
-    const sample = probe?.sampleSeal?.({ startOffset, endOffset, byteSize });
-    return BigInt(SEAL_SAMPLES.indexOf(sample ?? 'undecided'));
+    const [sampler, startOffset, endOffset, byteSize] = subject;
+    const seal = { startOffset, endOffset, byteSize };
+    return sampler === 'sampleSeal'
+      ? BigInt(SEAL_SAMPLES.indexOf(probe?.sampleSeal?.(seal) ?? 'undecided'))
+      : BigInt(OVERRUN_SAMPLES.indexOf(probe?.sampleOverrun?.(seal) ?? 'unknown'));
   }
   if (typeof subject === 'bigint') return probe?.looksBlankFrom?.(subject) ? 1n : 0n;
   if (subject === 'looksPreallocated') return probe?.looksPreallocated?.() ? 1n : 0n;
@@ -51,7 +62,11 @@ export const probeProcedure: Procedure<readonly Question[], readonly (bigint | n
   request: v.array(
     v.tuple([
       text,
-      v.union([v.picklist([...COPY_FACTS, 'looksPreallocated']), big, v.tuple([big, big, big])]),
+      v.union([
+        v.picklist([...COPY_FACTS, 'looksPreallocated']),
+        big,
+        v.tuple([v.picklist(SEAL_SAMPLERS), big, big, big]),
+      ]),
     ]),
   ),
   response: v.array(v.nullable(big)),
@@ -132,6 +147,8 @@ function remoteProbe(
     const value = ask(subject);
     return value === null ? null : value === 1n;
   };
+  const askAtSeal = (sampler: SealSampler, { startOffset, endOffset, byteSize }: Seal) =>
+    ask([sampler, startOffset, endOffset, byteSize]);
   // Not built from `COPY_FACTS`: a literal is cheaper, and each rule creates a probe for each copy.
   return {
     node,
@@ -145,8 +162,12 @@ function remoteProbe(
     logicalBytes: fact('logicalBytes'),
     recordBytes: fact('recordBytes'),
     looksBlankFrom: sample,
-    sampleSeal: ({ startOffset, endOffset, byteSize }) => {
-      const index = ask([startOffset, endOffset, byteSize]);
+    sampleOverrun: (seal) => {
+      const index = askAtSeal('sampleOverrun', seal);
+      return index === null ? null : (OVERRUN_SAMPLES[Number(index)] ?? 'unknown');
+    },
+    sampleSeal: (seal) => {
+      const index = askAtSeal('sampleSeal', seal);
       return index === null ? null : (SEAL_SAMPLES[Number(index)] ?? 'undecided');
     },
     looksPreallocated: () => sample('looksPreallocated'),

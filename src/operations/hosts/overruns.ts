@@ -5,7 +5,7 @@ import { runningNodesOf, type RunningNodes } from '../../engine/assess/observe-c
 import {
   needsAttention,
   planCheckedBatch,
-  type OverrunPlanResult,
+  type CheckedBatch,
 } from '../../engine/assess/plan-overrun.js';
 import { emptyRoots, emptyRootText } from '../../engine/cluster/empty-roots.js';
 import type { Progress } from '../../engine/runtime/progress.js';
@@ -17,7 +17,7 @@ import { isRemote, type Cluster } from '../cluster/cluster.js';
 import type { Resolver } from '../cluster/resolve-cluster.js';
 import type { SettleListener, SettleRequest, SettleResult } from '../settle/settle.js';
 
-export interface BatchResult extends OverrunPlanResult {
+export interface BatchResult extends CheckedBatch {
   /** The nodes that share a segment with a node that is down. Absent unless such nodes were named. */
   readonly keepUp?: readonly string[];
 }

@@ -62,6 +62,29 @@ export const copies: ExplanationGroup = {
       next: '"malachi settle" does the same offline and quarantines the removed bytes.',
     },
     {
+      term: 'after seal',
+      aliases: ['looks blank', 'looks_blank', 'torn or corrupt', 'torn_or_corrupt'],
+      summary: 'column of plan-overrun: what an overrun is',
+      what:
+        'plan-overrun samples each copy of the batch at its seal. The JSON key is after_seal.\n' +
+        '"records": an intact record follows the seal. The rest of the overrun may be damaged.\n' +
+        '"looks blank" ("looks_blank"): the first 64 KiB after the sealed size and the last bytes of the file are zeros.\n' +
+        '"torn or corrupt" ("torn_or_corrupt"): a torn write or corruption starts at the seal. Intact records may follow it.\n' +
+        '"nothing": an interrupted settle has already truncated the copy.\n' +
+        '"unknown": the sample cannot tell, as with a large frame, a wrong sealed size or an inventory.',
+      next: 'Run "malachi settle" without --apply. It reads every record, including those before the seal.',
+    },
+    {
+      term: 'logical size',
+      aliases: ['logical', 'stored'],
+      summary: 'the size of a copy that a node compares with the sealed size',
+      what:
+        'A file of record frames counts in full, including a preallocated tail. A batch file counts as its ' +
+        'records, uncompressed and with one frame each, or as 0 if it fails verification. plan-overrun shows the ' +
+        'logical size as STORED (stored_bytes), and a different size on disk as FILES (file_bytes).',
+      next: 'To check the size of a batch file, see its logical_bytes in "malachi inspect --json".',
+    },
+    {
       term: 'held',
       aliases: ['measured'],
       summary: 'in a batch: copies compared with their seal; in settle: records of a copy',

@@ -31,7 +31,8 @@ export const jsonValueMeanings: Readonly<Record<string, string>> = {
     'The step moves damaged Raft state aside, so that its node copies the state from its peers.',
   ndjson: 'One JSON document per line.',
   none: 'No value, or no action.',
-  nothing: 'The copy needs no action.',
+  nothing:
+    'The copy needs no action. In after_seal: an interrupted settle has already truncated the copy.',
   ok: 'No problem was found.',
   order: 'The index entries are out of order.',
   other:

@@ -3,17 +3,21 @@ import { segmentsOf } from '../../policy/metadata/batch-findings.js';
 import { namesText } from '../../basics/counting.js';
 import { compareCopyKeys, copyName, parseCopyKey } from '../../control-plane/copy-key.js';
 import { evidenceBySegment } from '../../control-plane/lost-safeguards.js';
-import type { PlannedAction } from '../../control-plane/overrun-plan-document.js';
-import { doubtsMetadata, type OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
+import {
+  doubtsMetadata,
+  type OverrunPlanResult,
+  type SampledAction,
+} from '../../engine/assess/plan-overrun.js';
 import { valuesOf } from '../../policy/common/command-call.js';
 import { TRUST_FLAG } from '../../policy/metadata/staleness.js';
+import type { AfterSeal } from '../../policy/seal/after-seal.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import { planCommandLine, settleCommandLine, diagnoseCommandLine } from '../command-line.js';
 import type { RunView } from '../page.js';
 import { joinSections, paragraph, paragraphs, suggestCommand } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import type { Style } from '../style.js';
-import { COPY_COLUMN, renderTable, type Column, type Row } from '../table.js';
+import { COPY_COLUMN, renderTable, type Row } from '../table.js';
 import { count, number, sentenceList } from '../words.js';
 import {
   DROP_ROT_OFFER,
@@ -46,17 +50,16 @@ import {
 import { possiblyExpiredSentences } from '../expiry-text.js';
 import { restLine } from '../long-lists.js';
 import { beforeStartText } from './change-lines.js';
+import { shortCounts, shortState, sizeSentences, sizeTable } from './copy-sizes.js';
 
-const SIZE_COLUMNS: readonly Column[] = [
-  { group: 'BYTES', head: 'SEALED', align: 'right' },
-  { group: 'BYTES', head: 'STORED', align: 'right' },
-];
-const COLUMNS: readonly Column[] = [
-  COPY_COLUMN,
-  { head: 'STATE' },
-  ...SEAL_COLUMNS,
-  ...SIZE_COLUMNS,
-];
+const AFTER_SEAL_LABELS: Readonly<Record<AfterSeal, string>> = {
+  records: 'records',
+  looks_blank: 'looks blank',
+  torn_or_corrupt: 'torn or corrupt',
+  nothing: 'nothing',
+  unknown: 'unknown',
+};
+const AFTER_SEAL_LEGEND = 'AFTER SEAL is from a sample. A dry run of settle reads every record.';
 
 /** The batch is what the operator reviews, and `--batch-size` sets its length. This only limits a huge one. */
 const SHOWN_ACTIONS = 1000;
@@ -73,6 +76,7 @@ export function renderOverrunPlan(batch: OverrunPlanResult, view: PlanView): str
   const rows = joinSections([
     renderBatch(batch, style) + paragraphs(otherBatchSentences(batch), style),
     renderOthers(batch, style),
+    paragraphs(sizeSentences([...batch.actions, ...(batch.refused ?? []), ...batch.short]), style),
   ]);
   const exceptions =
     paragraphs(possiblyExpiredSentences(batch), style) +
@@ -133,7 +137,7 @@ function findingCounts(batch: OverrunPlanResult, { chalk }: Style): string[] {
   const { unsettled, short, orphanedFences, fencedFollowers } = batch;
   const counts: string[] = [];
   if (unsettled > 0) counts.push(chalk.yellow(`${number(unsettled)} overrun`));
-  if (short.length > 0) counts.push(chalk.red(`${number(short.length)} short`));
+  counts.push(...shortCounts(short).map((text) => chalk.red(text)));
   if (orphanedFences.length > 0)
     counts.push(chalk.red(count(orphanedFences.length, 'orphaned fence')));
   if (fencedFollowers) counts.push(chalk.red(count(fencedFollowers.length, 'fenced follower')));
@@ -148,31 +152,38 @@ function rulesOutOverruns(batch: OverrunPlanResult): boolean {
 }
 
 /** A refused copy may lack offsets and sizes. */
-type ListedCopy = CopyName & Partial<PlannedAction>;
+type ListedCopy = CopyName & Partial<SampledAction>;
 
 function renderBatch({ actions, refused = [] }: OverrunPlanResult, style: Style): string {
   const { yellow, red } = style.chalk;
+  const sizes = sizeTable([...actions, ...refused]);
   const rows = [
-    ...actions.map((copy) => rowOf(copy, { text: 'overrun', paint: yellow })),
-    ...refused.map((copy) => rowOf(copy, { text: 'refused', paint: red })),
+    ...actions.map((copy) => rowOf(copy, { text: 'overrun', paint: yellow }, sizes.cellsOf(copy))),
+    ...refused.map((copy) => rowOf(copy, { text: 'refused', paint: red }, sizes.cellsOf(copy))),
   ];
   if (rows.length === 0) return '';
 
-  const table = renderTable(COLUMNS, rows.slice(0, SHOWN_ACTIONS), style);
+  const columns = [
+    COPY_COLUMN,
+    { head: 'STATE' },
+    ...SEAL_COLUMNS,
+    ...sizes.columns,
+    { head: 'AFTER SEAL' },
+  ];
+  const table = renderTable(columns, rows.slice(0, SHOWN_ACTIONS), style);
   const rest = rows.length > SHOWN_ACTIONS ? [restLine(SHOWN_ACTIONS, rows.length, 'copies')] : [];
-  return table + paragraphs([...rest, SEAL_LEGEND], style);
+  return table + paragraphs([...rest, SEAL_LEGEND, AFTER_SEAL_LEGEND], style);
 }
 
-function rowOf(copy: ListedCopy, state: Row[number]): Row {
+function rowOf(copy: ListedCopy, state: Row[number], sizeCells: readonly string[]): Row {
   const offsetCell = (offset?: bigint) => (offset === undefined ? '' : offset.toString());
-  const sizeCell = (bytes?: bigint) => (bytes === undefined ? '' : number(bytes));
   return [
     copyName(copy),
     state,
     offsetCell(copy.startOffset),
     offsetCell(copy.endOffset),
-    sizeCell(copy.recordedBytes),
-    sizeCell(copy.storedBytes),
+    ...sizeCells,
+    AFTER_SEAL_LABELS[copy.afterSeal ?? 'unknown'],
   ];
 }
 
@@ -188,19 +199,20 @@ function otherBatchSentences(batch: OverrunPlanResult): string[] {
 
 function renderOthers(batch: OverrunPlanResult, style: Style): string {
   const { short, orphanedFences, fencedFollowers = [], skippedOverrunCopies = [] } = batch;
+  const sizes = sizeTable(short);
   const others = [
     ...hiddenOverrunRows(batch),
     ...skippedOverrunCopies.map((copy) => ({ ...copy, state: SKIPPED_OVERRUN })),
-    ...short.map(({ segment, replica, recordedBytes, storedBytes }) => ({
-      segment,
-      replica,
-      state: 'short',
-      cells: [number(recordedBytes), number(storedBytes)],
+    ...short.map((copy) => ({
+      segment: copy.segment,
+      replica: copy.replica,
+      state: shortState(copy),
+      cells: sizes.cellsOf(copy),
     })),
     ...orphanedFences.map((copy) => ({ ...copy, state: 'orphaned fence' })),
     ...fencedFollowers.map((copy) => ({ ...copy, state: 'fenced follower' })),
   ];
-  return renderOtherCopies(others, style, short.length > 0 ? SIZE_COLUMNS : []);
+  return renderOtherCopies(others, style, short.length > 0 ? sizes.columns : []);
 }
 
 const SHORT = 'settle cannot fix short copies.';

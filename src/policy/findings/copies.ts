@@ -166,7 +166,7 @@ export const unknownCopy: CopyFinding = {
   summary: 'a copy that was not supplied or could not be read',
   what:
     'The copy was not checked. It may have records that no other replica has. As an outcome of ' +
-    'settle, the host did not respond, and the JSON sets "outcome_unknown".',
+    'settle, the host did not respond, and the JSON sets "outcome_unknown". In plan-overrun, see after seal.',
   next:
     'Pass its log directory with --node, or the output of "malachi inventory --records" with --inventory. ' +
     `Fix any read errors. ${DATA_LOSS}only if the disk is permanently lost, run diagnose with --without NODE.`,

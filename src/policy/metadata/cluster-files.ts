@@ -1,5 +1,6 @@
 /* The facts about the files on the volumes with which the metadata is compared. */
 import { isDamage, type TailClass } from '../../format/scan/tail.js';
+import type { OverrunSample } from '../seal/after-seal.js';
 import type { Seal } from '../seal/seal-decision.js';
 
 export const COPY_FACTS = [
@@ -49,6 +50,11 @@ export interface CopyProbe extends Readonly<Record<CopyFact, () => bigint | null
    * known about the records, and `null` until the copy's host has responded.
    */
   readonly sampleSeal?: (seal: Seal) => SealSample | null;
+  /**
+   * Says what follows the seal in a copy that is larger than the sealed size. Shares the read of `sampleSeal`, and adds
+   * at most a few pages. Absent if the files are not available, and `null` until the copy's host has responded.
+   */
+  readonly sampleOverrun?: (seal: Seal) => OverrunSample | null;
   /**
    * Whether `logicalBytes` may include preallocated space. Reads only a sample. Absent if the files are not available,
    * and `null` until the copy's host has responded.

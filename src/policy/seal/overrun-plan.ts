@@ -1,6 +1,6 @@
 /* The rule by which `plan-overrun` and `settle` choose copies. It sees only the metadata and the measured sizes. */
 import { renderCopyKey, compareCopyKeys, type CopyKey } from '../../control-plane/copy-key.js';
-import type { NodeCopies } from '../../control-plane/inventory.js';
+import type { NodeCopies, SizeDetails } from '../../control-plane/inventory.js';
 import { endOffset as endOf } from '../../control-plane/listed-segment.js';
 import type { PlannedAction, SavedOverrun } from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
@@ -18,7 +18,7 @@ import type { UnreachedSegment } from './seal-standing.js';
 import { findUnreached } from './unreached-segments.js';
 import { countSkips, listSkipped, type SkipCounts, type SkippedCopy } from './skipped-copies.js';
 
-export interface ShortCopy extends CopyName {
+export interface ShortCopy extends CopyName, SizeDetails {
   readonly recordedBytes: bigint;
   readonly storedBytes: bigint;
 }
@@ -28,7 +28,7 @@ export interface OverrunPlan {
   readonly batchSize: number;
   /** `SEGMENT/NODE`, as are all keys here. */
   readonly after: string | null;
-  readonly actions: readonly PlannedAction[];
+  readonly actions: readonly (PlannedAction & SizeDetails)[];
   /** The key of the last action; `null` if there is none. */
   readonly nextAfter: string | null;
   /** The batch reaches the end of the list. */
@@ -106,7 +106,7 @@ export function planBySize(
     measured: probe.measured,
     unsettled: probe.unsettled.length,
     remaining: candidates.length - batch.length,
-    short: probe.short.map(shortCopyOf),
+    short: probe.short.map((copy) => shortCopyOf(copy, nodes)),
     confirmed: probe.confirmed.map(nameOf),
     skipped,
     skippedByReason: countSkips(skipped),
@@ -151,8 +151,22 @@ function nameOf({ replica, segment }: MeasuredAgainstSeal): CopyName {
   return { replica, segment: segment.name };
 }
 
-function shortCopyOf({ replica, segment, storedBytes }: MeasuredAgainstSeal): ShortCopy {
-  return { replica, segment: segment.name, recordedBytes: segment.byteSize, storedBytes };
+function shortCopyOf(
+  { replica, segment, storedBytes }: MeasuredAgainstSeal,
+  nodes: ReadonlyMap<string, NodeCopies>,
+): ShortCopy {
+  const copy = nodes.get(replica)?.copies.get(segment.name);
+  return {
+    replica,
+    segment: segment.name,
+    recordedBytes: segment.byteSize,
+    storedBytes,
+    ...(copy && sizeDetailsOf(copy)),
+  };
+}
+
+function sizeDetailsOf({ fileBytes, fileFault }: SizeDetails): SizeDetails {
+  return { ...(fileBytes !== undefined && { fileBytes }), ...(fileFault && { fileFault }) };
 }
 
 function savedOverrunOf({ replica, segment }: MeasuredAgainstSeal): SavedOverrun {
@@ -198,7 +212,7 @@ export function unknownNodeText({ nodes }: Snapshot, name: string): string {
 function describeAction(
   { replica, segment, startOffset, endOffset }: SealedOverrun.SealAction,
   nodes: ReadonlyMap<string, NodeCopies>,
-): PlannedAction {
+): PlannedAction & SizeDetails {
   const recordedBytes = segment.byteSize;
   const copy = nodes.get(replica)?.copies.get(segment.name);
   if (!copy) throw new RangeError(`${segment.name} on ${replica} was planned but not measured`);
@@ -212,5 +226,6 @@ function describeAction(
     recordedBytes,
     storedBytes,
     surplusBytes: storedBytes - recordedBytes,
+    ...sizeDetailsOf(copy),
   };
 }

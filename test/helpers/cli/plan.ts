@@ -48,7 +48,9 @@ export function expectGolden({ status, answer }: ReturnType<typeof plan>): void 
       key,
       typeof held === 'number' ? BigInt(held) : held,
     ]);
-  expect(answer.actions.map(exact)).toEqual(expectedCluster.actions.map(exact));
+  // The server's plan does not say what an overrun is.
+  const actions = answer.actions.map(({ after_seal: _, ...action }) => action);
+  expect(actions.map(exact)).toEqual(expectedCluster.actions.map(exact));
   expect(answer.unsettled).toBe(expectedCluster.actions.length);
   expect(answer.remaining).toBe(0);
   const short = answer.short.map((copy) =>

@@ -44,9 +44,10 @@ test('fits the golden cluster in 80 columns', () => {
   expect(lines.join(' ')).toMatch(
     /^\d+ copies compared .*: 68 overrun.* This batch has 64 of 68 overruns/,
   );
-  const row = /^events-r0-s0\/n2 +overrun +9007199254740995 +9007199254741003 +(\d+) +(\d+)$/m.exec(
-    lines.join('\n').replaceAll(',', ''),
-  );
+  const row =
+    /^events-r0-s0\/n2\n +overrun +9007199254740995 +9007199254741003 +(\d+) +(\d+) +unknown$/m.exec(
+      lines.join('\n').replaceAll(',', ''),
+    );
   expect(Number(row?.[2]) - Number(row?.[1])).toBe(300);
   expect(lines.join('\n')).toMatch(/^Z-r1-s6\/malachi@n1 +orphaned fence$/m);
   expect(lines.join(' ')).toMatch(
@@ -90,19 +91,21 @@ test('shows the offsets of each action, and the cursor under the table', () => {
     recordedBytes: 30_000n,
     storedBytes: 30_100n,
     surplusBytes: 100n,
+    afterSeal: 'records',
   };
   const plan = { ...nothing, measured: 2, actions: [action], nextAfter: 'events-r0-s1/malachi@n1' };
   const only = renderOverrunPlan({ ...plan, unsettled: 1 }, { call, style });
-  expect(only.split('\n').slice(2, 6)).toEqual([
+  expect(only.split('\n').slice(2, 7)).toEqual([
     '                                  SEAL AT ---  BYTES --------',
-    'COPY                     STATE    START   END  SEALED  STORED',
-    'events-r0-s1/malachi@n1  overrun   1200  1500  30,000  30,100',
+    'COPY                     STATE    START   END  SEALED  STORED  AFTER SEAL',
+    'events-r0-s1/malachi@n1  overrun   1200  1500  30,000  30,100  records',
     'START and END are offsets; END is exclusive.',
+    'AFTER SEAL is from a sample. A dry run of settle reads every record.',
   ]);
   expect(only).not.toContain('--after');
 
   const first = renderOverrunPlan({ ...plan, unsettled: 2, remaining: 1 }, { call, style });
-  expect(first.split('\n').slice(6)).toEqual([
+  expect(first.split('\n').slice(7)).toEqual([
     'This batch has 1 of 2 overruns.',
     'Use --no-wrap --after events-r0-s1/malachi@n1 for the next batch.',
     '',
@@ -114,6 +117,29 @@ test('shows the offsets of each action, and the cursor under the table', () => {
   const last = { ...plan, unsettled: 2, remaining: 1, isLast: true };
   expect(renderOverrunPlan(last, { call, style })).toContain(
     '\nThis batch has 1 of 2 overruns. This is the last batch.\n\n',
+  );
+});
+
+test('shows the fault of a batch file instead of a size of 0, and explains logical sizes', () => {
+  const copy = { replica: 'n1', recordedBytes: 1774n, storedBytes: 0n };
+  const short = [
+    { ...copy, segment: 'a-r0-s0' },
+    { ...copy, segment: 'a-r0-s1', storedBytes: 493n, fileBytes: 4096n },
+    { ...copy, segment: 'a-r0-s2', fileBytes: 1832n, fileFault: 'rot' },
+    { ...copy, segment: 'a-r0-s3', fileBytes: 1900n, fileFault: 'torn' },
+    { ...copy, segment: 'a-r0-s4', fileBytes: 1700n, fileFault: 'bad_index' },
+  ] as const;
+  const text = renderOverrunPlan({ ...nothing, measured: 5, short }, { call, style });
+  expect(text.match(/^(COPY|a-r0).*/gm)).toEqual([
+    'COPY        STATE      SEALED  STORED  FILES',
+    'a-r0-s0/n1  short       1,774       0      0',
+    'a-r0-s1/n1  short       1,774     493  4,096',
+    'a-r0-s2/n1  corrupt     1,774       ?  1,832',
+    'a-r0-s3/n1  torn        1,774       ?  1,900',
+    'a-r0-s4/n1  bad index   1,774       ?  1,700',
+  ]);
+  expect(text.replaceAll('\n', ' ')).toMatch(
+    /: 2 short, 1 corrupt, 1 torn and 1 bad index\..* are logical sizes: .* counts that file as 0 bytes/,
   );
 });
 
