@@ -33,10 +33,13 @@ const batch = (): string => outputOf(`${PLAN} --metadata metadata.json`);
 const fromSocket = (line: string, input: string | Uint8Array) =>
   malachiAsync(line.split(' '), { cwd, input });
 
-function expectBatch(ran: { status: number | null; stdout: string; stderr: string }): void {
+function expectBatch(
+  ran: { status: number | null; stdout: string; stderr: string },
+  expected = batch(),
+): void {
   const actionsOf = (json: string) => (JSON.parse(json) as { actions: unknown }).actions;
   expect(ran.status, ran.stderr).toBe(1);
-  expect(actionsOf(ran.stdout)).toEqual(actionsOf(batch()));
+  expect(actionsOf(ran.stdout)).toEqual(actionsOf(expected));
 }
 
 test.each(['--metadata -', '--metadata=-', '--metadata /dev/fd/0 --metadata /dev/stdin'])(
@@ -46,7 +49,9 @@ test.each(['--metadata -', '--metadata=-', '--metadata /dev/fd/0 --metadata /dev
 
 test('reads an inventory from a socket', async () => {
   const line = 'plan-overrun --json --metadata metadata.json --inventory -';
-  expectBatch(await fromSocket(line, outputOf(`inventory ${NODES}`)));
+  // An inventory has no bytes to sample.
+  const unsampled = batch().replaceAll(/(?<="after_seal": ?")\w+/g, 'unknown');
+  expectBatch(await fromSocket(line, outputOf(`inventory ${NODES}`)), unsampled);
 });
 
 test('applies a batch from a socket', async () => {

@@ -85,8 +85,12 @@ function runJson<T>(cwd: string, ...args: string[]): T {
 
 test.each(SIZES)('plans the same from an inventory of %s as from the log directories', (commit) => {
   const cwd = prepareCluster();
-  const plan = (...given: string[]) => runJson<object>(cwd, 'plan-overrun', ...metadata, ...given);
-  expect(plan('--inventory', `${commit}-inventory.json`)).toEqual(plan(...nodes));
+  const plan = (...given: string[]) =>
+    runJson<{ actions: object[] }>(cwd, 'plan-overrun', ...metadata, ...given);
+  const direct = plan(...nodes);
+  // An inventory has no bytes to sample.
+  const actions = direct.actions.map((action) => ({ ...action, after_seal: 'unknown' }));
+  expect(plan('--inventory', `${commit}-inventory.json`)).toEqual({ ...direct, actions });
 });
 
 test.each(BATCHES)('applies a plan saved by %s', (commit) => {

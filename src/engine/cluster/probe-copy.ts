@@ -15,6 +15,7 @@ import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import {
   isAllZero,
+  memorySource,
   prefixSource,
   readBytes,
   type ByteSource,
@@ -174,15 +175,16 @@ function sampleLastFile(
     if (position === file.size) return 'ends';
 
     const pageEnd = Math.min(file.size, position + SAMPLE_BYTES);
-    if (isAllZero(readBytes(file, position, pageEnd - position)))
-      return looksBlankToEnd(file, position, pageEnd) ? 'zeros' : 'undecided';
+    const page = readBytes(file, position, pageEnd - position);
+    if (isAllZero(page)) return looksBlankToEnd(file, position, pageEnd) ? 'zeros' : 'undecided';
 
     // A frame that is longer than the page is not verified. Its last bytes show that its write finished.
-    const head = readFrameHead(file, position);
-    const isInPage = (head?.end ?? file.size) <= pageEnd;
+    const sample = memorySource(page);
+    const head = readFrameHead(sample, 0, file.size - position);
+    const isInPage = head !== null && head.end <= page.length;
     const isRecord =
       head !== null &&
-      (isInPage ? frameChecksumMatches(file, head) : !isBlankBefore(file, head.end));
+      (isInPage ? frameChecksumMatches(sample, head) : !isBlankBefore(file, position + head.end));
 
     // What looks like a torn write can be a lost page, with records after it.
     if (!isRecord || head.offset < endOffset) return 'undecided';
