@@ -49,8 +49,10 @@ export function expectGolden({ status, answer }: ReturnType<typeof plan>): void 
       typeof held === 'number' ? BigInt(held) : held,
     ]);
   // The server's plan does not say what an overrun is.
-  const actions = answer.actions.map(({ after_seal: _, ...action }) => action);
-  expect(actions.map(exact)).toEqual(expectedCluster.actions.map(exact));
+  const actions = answer.actions.map((action) =>
+    exact(action).filter(([key]) => key !== 'after_seal'),
+  );
+  expect(actions).toEqual(expectedCluster.actions.map(exact));
   expect(answer.unsettled).toBe(expectedCluster.actions.length);
   expect(answer.remaining).toBe(0);
   const short = answer.short.map((copy) =>
