@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { renderPage, script, style } from 'virtual:html-report';
+import { utc } from '../../basics/timestamp.js';
 import type { Overview } from '../../report-viewer/data/model.js';
 import { dataBlock, dataText, type DataBlock } from './data-blocks.js';
 
@@ -24,7 +25,7 @@ export function* pageFile(overview: Overview, blocks: readonly DataBlock[]): Gen
 <meta name="viewport" content="width=device-width">
 <meta name="color-scheme" content="light dark">
 <meta name="referrer" content="no-referrer">
-<title>malachi report</title>
+<title>${escapeText(titleOf(safeOverview))}</title>
 <style>${style}</style>
 </head>
 <body>
@@ -37,6 +38,17 @@ ${renderPage(safeOverview)}
     yield `<script type="application/octet-stream" id="${id}">${base64}</script>\n`;
   }
   yield `<script>${script}</script>\n</body>\n</html>\n`;
+}
+
+/** Starts with what distinguishes two reports, because a tab shows only the first words. */
+function titleOf({ cluster, takenAt, headline }: Overview): string {
+  return [cluster, utc(takenAt), headline, 'malachi report']
+    .filter((part) => part !== null)
+    .join(' · ');
+}
+
+function escapeText(text: string): string {
+  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
 }
 
 function hashSource(text: string): string {

@@ -1,36 +1,32 @@
 import type { JSX } from 'preact';
-import { number } from '../../basics/counting.js';
+import { useMemo, useRef } from 'preact/hooks';
+import { count, number } from '../../basics/counting.js';
+import type { State } from '../data/diagnosis-model.js';
 import type { Overview } from '../data/model.js';
+import { nodeLabels } from '../data/node-labels.js';
+import { UNFILTERED, type FilterChoice } from './filter-choice.js';
+import type { Matches } from './filter.js';
+import type { SegmentTable } from './segment-table.js';
 
-/** The current values of the filter controls. */
-export interface FilterChoice {
-  readonly search: string;
-  /** `attention`, `all`, or an index into the segment states. */
-  readonly state: string;
-  readonly topic: string;
-  /** A node index, or empty for any node. */
-  readonly node: string;
-  readonly order: 'worst' | 'name';
-}
+/** The topic dropdown is hidden above this many topics. Search still finds them. */
+const MAX_TOPICS = 300;
+
+type Option = readonly [value: string, text: string];
 
 interface FilterBarProps {
   readonly overview: Overview;
-  /** `null` hides the dropdown when there are too many topics. Search still finds them. */
-  readonly topics: readonly string[] | null;
+  readonly table: SegmentTable;
   readonly choice: FilterChoice;
   readonly onChoose: (choice: FilterChoice) => void;
-  readonly matches: number;
-  readonly size: number;
+  readonly matches: Matches;
 }
 
 export function FilterBar(props: FilterBarProps): JSX.Element {
-  const { overview, topics, choice, onChoose, matches, size } = props;
-  const { segmentStates, counts, nodes } = overview;
-  const select = (
-    label: string,
-    key: 'state' | 'topic' | 'node' | 'order',
-    options: readonly (readonly [value: string, text: string])[],
-  ): JSX.Element => (
+  const { overview, table, choice, onChoose, matches } = props;
+  const { segmentStates, copyStates, counts, nodes } = overview;
+  const searchBox = useRef<HTMLInputElement>(null);
+  const topics = useMemo(() => [...new Set(table.groups.map(({ topic }) => topic))], [table]);
+  const select = (label: string, key: keyof FilterChoice, options: readonly Option[]) => (
     <label>
       <span>{label}</span>
       <select
@@ -45,11 +41,16 @@ export function FilterBar(props: FilterBarProps): JSX.Element {
       </select>
     </label>
   );
+  const clearFilters = (): void => {
+    onChoose({ ...choice, ...UNFILTERED });
+    searchBox.current?.focus();
+  };
   return (
     <form class="filters" role="search" onSubmit={(event) => event.preventDefault()}>
       <label class="search">
         <span>Find</span>
         <input
+          ref={searchBox}
           type="search"
           placeholder="Part of a segment’s name"
           value={choice.search}
@@ -59,23 +60,55 @@ export function FilterBar(props: FilterBarProps): JSX.Element {
       {select('Show', 'state', [
         ['attention', 'Needs attention'],
         ['all', 'All segments'],
-        ...segmentStates.flatMap(({ word }, at): [string, string][] =>
-          counts[at] ? [[String(at), `${word} (${number(counts[at])})`]] : [],
-        ),
+        ...stateOptions(segmentStates, counts),
       ])}
-      {topics &&
-        select('Topic', 'topic', [['', 'Any'], ...topics.map((one) => [one, one] as const)])}
+      {topics.length <= MAX_TOPICS &&
+        select('Topic', 'topic', [['', 'Any'], ...topics.map((one): Option => [one, one])])}
+      {select('Copy state', 'copyState', [
+        ['', 'Any'],
+        ...stateOptions(copyStates, table.problemCopies),
+      ])}
       {select('Problem on node', 'node', [
         ['', 'Any node'],
-        ...nodes.map(({ name }, at) => [String(at), name] as const),
+        ...nodeLabels(nodes).map((label, at): Option => [String(at), label]),
       ])}
       {select('Order', 'order', [
         ['worst', 'Worst first'],
         ['name', 'By name'],
       ])}
       <output aria-live="polite">
-        {number(matches)} of {number(size)}
+        {number(matches.rows.length)} of {number(table.size)}
       </output>
+      <MatchNotice matches={matches} onClear={clearFilters} />
     </form>
+  );
+}
+
+/** Lists the states that occur, with their counts. */
+function stateOptions(states: readonly State[], counts: readonly number[]): Option[] {
+  return states.flatMap(({ word }, at): Option[] =>
+    counts[at] ? [[String(at), `${word} (${number(counts[at])})`]] : [],
+  );
+}
+
+interface NoticeProps {
+  readonly matches: Matches;
+  readonly onClear: () => void;
+}
+
+/** Explains missing matches. The element always exists, so that screen readers announce changes. */
+function MatchNotice({ matches: { rows, hidden }, onClear }: NoticeProps): JSX.Element {
+  return (
+    <p class="match-notice" role="status">
+      {hidden === 0 && rows.length === 0 && 'No segment matches.'}
+      {hidden > 0 && (
+        <>
+          The filters hide {count(hidden, 'matching segment')}.{' '}
+          <button type="button" onClick={onClear}>
+            Clear filters
+          </button>
+        </>
+      )}
+    </p>
   );
 }

@@ -13,15 +13,15 @@ import '../style/page.css';
  */
 async function startViewer(): Promise<void> {
   addCopyButtons();
-  const overview = await readBlock<Overview>('data-overview');
+  const rowBlocks = [...document.querySelectorAll('script[id^="data-rows-"]')];
+  const [overview, ...blocks] = await Promise.all([
+    readBlock<Overview>('data-overview'),
+    ...rowBlocks.map(({ id }) => readBlock<ColumnBlock>(id)),
+  ]);
   const matrix = document.getElementById('matrix');
   if (!overview || !matrix) return;
-  const table = new SegmentTable();
-  for (let at = 0; ; at++) {
-    const block = await readBlock<ColumnBlock>(`data-rows-${at}`);
-    if (!block) break;
-    table.add(block);
-  }
+  const table = new SegmentTable(overview.copyStates);
+  for (const block of blocks) if (block) table.add(block);
   document.documentElement.classList.add('live');
   render(<Segments overview={overview} table={table} />, matrix);
 }

@@ -18,7 +18,7 @@ interface RowProps {
   readonly overview: Overview;
   readonly focusedColumn: number | null;
   readonly open: SegmentSelection | null;
-  readonly onOpen: (place: SegmentSelection, column: number) => void;
+  readonly onOpen: (place: SegmentSelection) => void;
 }
 
 export function MatrixRow(props: RowProps): JSX.Element {
@@ -38,11 +38,11 @@ export function MatrixRow(props: RowProps): JSX.Element {
       aria-colindex={column + 1}
       tabIndex={focusedColumn === column ? 0 : -1}
       aria-selected={open !== null && open.node === node && (node !== null || column === 0)}
-      onClick={() => onOpen({ segment: row.name, node }, column)}
+      onClick={() => onOpen({ segment: row.name, node })}
       onKeyDown={(event) => {
         if (event.key !== 'Enter' && event.key !== ' ') return;
         event.preventDefault();
-        onOpen({ segment: row.name, node }, column);
+        onOpen({ segment: row.name, node });
       }}
     >
       {children}
@@ -55,7 +55,7 @@ export function MatrixRow(props: RowProps): JSX.Element {
       aria-rowindex={at + 2}
       style={{ transform: `translateY(${top}px)` }}
     >
-      {cell(0, null, 'rowheader', <span>{row.name}</span>)}
+      {cell(0, null, 'rowheader', <bdi title={row.name}>{row.name}</bdi>)}
       {cell(1, null, 'gridcell', <SegmentLabel row={row} overview={overview} />)}
       {cell(2, null, 'gridcell', row.length === null ? '–' : number(row.length), 'number')}
       {nodes.map(({ name }, node) => {

@@ -1,5 +1,6 @@
 import { itemAt } from '../../basics/lists.js';
 import type { ColumnBlock, Group } from '../data/columns.js';
+import type { State } from '../data/diagnosis-model.js';
 import type { SegmentRow } from '../data/model.js';
 import { namesOf, readColumns } from '../data/read-columns.js';
 
@@ -10,14 +11,28 @@ const MAX_CACHED_BLOCKS = 8;
 export class SegmentTable {
   readonly blocks: ColumnBlock[] = [];
   readonly groups: Group[] = [];
+  /** The number of copies in each state, indexed like `copyStates`. Good copies are not counted. */
+  readonly problemCopies: number[];
+  hasFindings = false;
+  longestName = 0;
   /** The index of each block's first row, followed by the total row count. */
   readonly #starts = [0];
+  readonly #copyStates: readonly State[];
   readonly #read = new Map<number, readonly SegmentRow[]>();
+
+  constructor(copyStates: readonly State[]) {
+    this.#copyStates = copyStates;
+    this.problemCopies = copyStates.map(() => 0);
+  }
 
   add(block: ColumnBlock): void {
     this.blocks.push(block);
     for (const group of block.groups) this.groups.push(group);
     this.#starts.push(this.size + block.group.length);
+    this.longestName = Math.max(this.longestName, block.longestName);
+    block.rank.forEach((rank, row) => {
+      if (rank !== null) this.#countFinding(block, row);
+    });
   }
 
   get size(): number {
@@ -40,6 +55,16 @@ export class SegmentTable {
       }
     }
     return -1;
+  }
+
+  #countFinding({ copies }: ColumnBlock, row: number): void {
+    this.hasFindings = true;
+    for (const column of copies) {
+      if (column.node[row] === null) break;
+      const state = itemAt(column.state, row);
+      if (itemAt(this.#copyStates, state).tone === 'good') continue;
+      this.problemCopies[state] = itemAt(this.problemCopies, state) + 1;
+    }
   }
 
   #rowsOf(number: number): readonly SegmentRow[] {

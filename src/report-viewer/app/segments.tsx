@@ -1,16 +1,14 @@
 import type { JSX } from 'preact';
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import type { Overview, SegmentDetails } from '../data/model.js';
 import { SegmentPanel } from '../panel/segment-panel.js';
 import { readBlock } from './data-blocks.js';
-import { FilterBar, type FilterChoice } from './filter-bar.js';
-import { selectRows, type Filter } from './filter.js';
+import { FilterBar } from './filter-bar.js';
+import { filterOf, UNFILTERED, type FilterChoice } from './filter-choice.js';
+import { selectRows } from './filter.js';
 import { Matrix } from './matrix.js';
-import { selectionHash, parseSelection, type SegmentSelection } from './selection.js';
 import type { SegmentTable } from './segment-table.js';
-
-/** The topic dropdown is hidden above this many topics. */
-const MAX_TOPICS = 300;
+import { useSelection } from './use-selection.js';
 
 interface SegmentsProps {
   readonly overview: Overview;
@@ -19,39 +17,23 @@ interface SegmentsProps {
 
 /** The filters, the matrix, and the details panel for the segment in the URL fragment. */
 export function Segments({ overview, table }: SegmentsProps): JSX.Element {
-  const badStates = problemStateIndexes(overview.segmentStates);
-  const hasFindings = overview.counts.some((count, at) => count > 0 && badStates.has(at));
-  const [choice, setChoice] = useState<FilterChoice>({
-    search: '',
-    state: hasFindings ? 'attention' : 'all',
-    topic: '',
-    node: '',
-    order: 'worst',
-  });
-  const [open, setOpen] = useState(() => parseSelection(location.hash));
-  const topics = useMemo(() => [...new Set(table.groups.map(({ topic }) => topic))], [table]);
-  const rows = useMemo(
-    () => selectRows(table, filterOf(choice, overview), choice.order === 'worst'),
-    [table, choice, overview],
-  );
-  useEffect(() => {
-    const follow = (): void => {
-      const selection = parseSelection(location.hash);
-      // Ignore fragments that link to other parts of the page, such as a step.
-      if (selection === null || table.find(selection.segment) >= 0) setOpen(selection);
-    };
-    addEventListener('hashchange', follow);
-    return () => removeEventListener('hashchange', follow);
-  }, [table]);
-
-  const show = (selection: SegmentSelection | null): void => {
-    setOpen(selection);
-    history.replaceState(null, '', selection ? selectionHash(selection) : '#');
-  };
+  const selector = useSelection(table);
+  const { open } = selector;
   const at = useMemo(() => (open ? table.find(open.segment) : -1), [table, open]);
   const row = at < 0 ? null : table.row(at);
   const details = useDetails(row?.name ?? null, row?.details ?? null);
-  useEffect(() => {
+  const [choice, setChoice] = useState<FilterChoice>({
+    ...UNFILTERED,
+    search: '',
+    // A link to a healthy segment must show its row.
+    state: table.hasFindings && row?.rank !== null ? 'attention' : 'all',
+    order: 'worst',
+  });
+  const matches = useMemo(
+    () => selectRows(table, filterOf(choice, overview.copyStates), choice.order === 'worst'),
+    [table, choice, overview],
+  );
+  useLayoutEffect(() => {
     if (row) document.getElementById('segments')?.scrollIntoView();
   }, []);
 
@@ -59,58 +41,33 @@ export function Segments({ overview, table }: SegmentsProps): JSX.Element {
     <>
       <FilterBar
         overview={overview}
-        topics={topics.length > MAX_TOPICS ? null : topics}
+        table={table}
         choice={choice}
         onChoose={setChoice}
-        matches={rows.length}
-        size={table.size}
+        matches={matches}
       />
       <div class="split">
         <Matrix
           overview={overview}
           table={table}
-          rows={rows}
-          open={open}
+          rows={matches.rows}
+          selector={selector}
           openRow={at}
-          onOpen={show}
         />
         {row && open && (
           <SegmentPanel
+            key={row.name}
             overview={overview}
             row={row}
             details={details}
-            node={open.node}
-            onClose={() => {
-              show(null);
-              document.querySelector<HTMLElement>('.grid [tabindex="0"]')?.focus();
-            }}
+            selection={open}
+            onClose={selector.close}
+            onLeave={selector.leave}
           />
         )}
       </div>
     </>
   );
-}
-
-function problemStateIndexes(states: Overview['segmentStates']): Set<number> {
-  return new Set(states.flatMap(({ tone }, at) => (tone === 'good' ? [] : [at])));
-}
-
-function filterOf({ search, state, topic, node }: FilterChoice, overview: Overview): Filter {
-  const one = (): Set<number> => new Set([Number(state)]);
-  return {
-    search: search.trim(),
-    states:
-      state === 'all'
-        ? null
-        : state === 'attention'
-          ? problemStateIndexes(overview.segmentStates)
-          : one(),
-    topic: topic === '' ? null : topic,
-    node:
-      node === ''
-        ? null
-        : { number: Number(node), states: problemStateIndexes(overview.copyStates) },
-  };
 }
 
 /** Loads a segment's details. Returns `undefined` while loading, `null` if there are none. */

@@ -38,6 +38,7 @@ export class ColumnWriter {
     const forecast: Expected = expectedOf(this.#expected, group);
     this.#expected = expectedAfter(forecast, number, row);
 
+    block.longestName = Math.max(block.longestName, row.name.length);
     block.group.push(group);
     block.number.push(number === null ? null : number - forecast.number);
     block.state.push(row.state);
@@ -98,7 +99,7 @@ function encodeDelta(value: Integer | null, forecast: Integer | null): Integer |
 
 function emptyBlock(): Writable<ColumnBlock> {
   const lists = { group: [], number: [], state: [], control: [], start: [], length: [], bytes: [] };
-  return { groups: [], ...lists, rank: [], details: [], copies: [] };
+  return { groups: [], longestName: 0, ...lists, rank: [], details: [], copies: [] };
 }
 
 /** Creates the columns for an additional copy, padded for the rows already written. */

@@ -1,4 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { number, offsetsText } from '../../basics/counting.js';
 import { itemAt } from '../../basics/lists.js';
 import type { CopyCell, CopyDetails, OffsetRun, Overview, SegmentRow } from '../data/model.js';
@@ -10,16 +11,23 @@ interface CopyProps {
   readonly row: SegmentRow;
   readonly copy: CopyCell;
   readonly details: CopyDetails | undefined;
-  readonly isOpen: boolean;
+  /** Set if this copy is selected. Each new object expands it, even if the reader collapsed it. */
+  readonly selection: object | null;
 }
 
-export function CopyFacts({ overview, row, copy, details, isOpen }: CopyProps): JSX.Element {
+export function CopyFacts({ overview, row, copy, details, selection }: CopyProps): JSX.Element {
   const { name } = itemAt(overview.nodes, copy.node);
   const { need = null, readable = [], behindDamage = [], fenced = null } = details ?? {};
   const { path = null, digest = null, files = [] } = details ?? {};
   const isGood = overview.copyStates[copy.state]?.tone === 'good';
+  const element = useRef<HTMLDetailsElement>(null);
+  useLayoutEffect(() => {
+    if (selection === null || element.current === null) return;
+    element.current.open = true;
+    element.current.scrollIntoView({ block: 'nearest' });
+  }, [selection, details]);
   return (
-    <details class="copy" id={`copy-${name}`} open={isOpen || !isGood}>
+    <details class="copy" ref={element} open={selection !== null || !isGood}>
       <summary>
         <b>{name}</b> <CopyLabel copy={copy} row={row} overview={overview} />
       </summary>

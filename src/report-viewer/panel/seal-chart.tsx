@@ -2,6 +2,7 @@ import type { JSX } from 'preact';
 import { number } from '../../basics/counting.js';
 import { itemAt } from '../../basics/lists.js';
 import type { Integer, OffsetRun, Overview, SegmentDetails, SegmentRow } from '../data/model.js';
+import { nodeLabels } from '../data/node-labels.js';
 
 interface ChartProps {
   readonly overview: Overview;
@@ -20,6 +21,7 @@ const KINDS = {
 /** Compares each copy with the sealed range: one bar per copy, on a shared offset axis. */
 export function SealChart({ overview, row, details }: ChartProps): JSX.Element | null {
   const seal = runOf(row.start, row.length);
+  const labels = nodeLabels(overview.nodes);
   const bars = row.copies.map((copy) => {
     const { name } = itemAt(overview.nodes, copy.node);
     const facts = details?.copies.find(({ node }) => node === name);
@@ -55,7 +57,7 @@ export function SealChart({ overview, row, details }: ChartProps): JSX.Element |
         {bars.map(({ name, copy, parts }) => (
           <li key={name}>
             <span class="name" title={name}>
-              {name}
+              {labels[copy.node]}
             </span>
             <span class="track" aria-hidden="true">
               {seal[0] && <span class="seal" style={box(seal[0])} />}

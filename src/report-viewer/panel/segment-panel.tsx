@@ -1,5 +1,5 @@
 import { Fragment, type JSX } from 'preact';
-import { useEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { count, number, offsetsText } from '../../basics/counting.js';
 import { itemAt } from '../../basics/lists.js';
 import type { Overview, SegmentDetails, SegmentRow } from '../data/model.js';
@@ -12,27 +12,27 @@ export interface PanelProps {
   readonly row: SegmentRow;
   /** `null` if the report has no details for the segment; `undefined` while loading. */
   readonly details: SegmentDetails | null | undefined;
-  readonly node: string | null;
+  /** Each new object focuses the panel and expands the node's copy. */
+  readonly selection: { readonly node: string | null };
   readonly onClose: () => void;
+  /** Called before a link leads to another part of the page. */
+  readonly onLeave: () => void;
 }
 
 /** The details panel: a segment's problems, a chart of its copies, and each copy's files. */
-export function SegmentPanel({ overview, row, details, node, onClose }: PanelProps): JSX.Element {
+export function SegmentPanel(props: PanelProps): JSX.Element {
+  const { overview, row, details, selection, onClose, onLeave } = props;
+  const panel = useRef<HTMLElement>(null);
   const title = useRef<HTMLHeadingElement>(null);
   const state = itemAt(overview.segmentStates, row.state);
-  useEffect(() => title.current?.focus(), [row.name]);
-  useEffect(() => {
-    if (node !== null)
-      document.getElementById(`copy-${node}`)?.scrollIntoView({ block: 'nearest' });
-  }, [node, details]);
+  useEscape(onClose);
+  useLayoutEffect(() => title.current?.focus({ preventScroll: true }), [selection]);
+  // The details arrive later, and make the panel taller.
+  useLayoutEffect(() => {
+    panel.current?.scrollIntoView({ block: 'nearest' });
+  }, [selection, details]);
   return (
-    <aside
-      class="panel"
-      aria-labelledby="panel-title"
-      onKeyDown={(event) => {
-        if (event.key === 'Escape') onClose();
-      }}
-    >
+    <aside class="panel" ref={panel} aria-labelledby="panel-title">
       <header>
         <h3 id="panel-title" ref={title} tabIndex={-1}>
           {row.name}
@@ -44,7 +44,7 @@ export function SegmentPanel({ overview, row, details, node, onClose }: PanelPro
       <p>
         <StateMark state={state} /> <SealText row={row} />
       </p>
-      {details === null && state.tone !== 'good' && (
+      {details === null && row.rank !== null && (
         <p>Details are omitted for this segment. Only the most severe cases are included.</p>
       )}
       {details?.sentences.map((sentence) => (
@@ -55,7 +55,9 @@ export function SegmentPanel({ overview, row, details, node, onClose }: PanelPro
           {details.steps.map((step, at) => (
             <Fragment key={step}>
               {at > 0 && ', '}
-              <a href={`#step-${step}`}>Step {step}</a>
+              <a href={`#step-${step}`} onClick={onLeave}>
+                Step {step}
+              </a>
             </Fragment>
           ))}
         </p>
@@ -70,11 +72,23 @@ export function SegmentPanel({ overview, row, details, node, onClose }: PanelPro
           row={row}
           copy={copy}
           details={details?.copies.find((one) => one.node === overview.nodes[copy.node]?.name)}
-          isOpen={overview.nodes[copy.node]?.name === node}
+          selection={overview.nodes[copy.node]?.name === selection.node ? selection : null}
         />
       ))}
     </aside>
   );
+}
+
+/** Handles Escape wherever the focus is, except in a search box that the key clears. */
+function useEscape(onEscape: () => void): void {
+  useLayoutEffect(() => {
+    const listen = ({ key, target }: KeyboardEvent): void => {
+      const clearsSearch = target instanceof HTMLInputElement && target.value !== '';
+      if (key === 'Escape' && !clearsSearch) onEscape();
+    };
+    addEventListener('keydown', listen);
+    return () => removeEventListener('keydown', listen);
+  }, [onEscape]);
 }
 
 function OffsetLists({
