@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { number } from '../../basics/counting.js';
+import { number, offsetsText } from '../../basics/counting.js';
 import { itemAt } from '../../basics/lists.js';
 import type { Integer, OffsetRun, Overview, SegmentDetails, SegmentRow } from '../data/model.js';
 import { nodeLabels } from '../data/node-labels.js';
@@ -25,10 +25,12 @@ export function SealChart({ overview, row, details }: ChartProps): JSX.Element |
   const bars = row.copies.map((copy) => {
     const { name } = itemAt(overview.nodes, copy.node);
     const facts = details?.copies.find(({ node }) => node === name);
+    // On a tie every node is listed as differing, even one with a good copy.
+    const differs = itemAt(overview.copyStates, copy.state).tone === 'good' ? [] : details?.differs;
     const runs: Record<keyof typeof KINDS, readonly OffsetRun[]> = {
       readable: facts?.readable ?? runOf(row.start, copy.records),
       behind: facts?.behindDamage ?? [],
-      differs: details?.differs.filter(({ nodes }) => nodes.includes(name)) ?? [],
+      differs: differs?.filter(({ nodes }) => nodes.includes(name)) ?? [],
       // Do not mark records as lost on a copy that was not read.
       lost: details && copy.records !== null ? details.lost : [],
     };
@@ -50,8 +52,8 @@ export function SealChart({ overview, row, details }: ChartProps): JSX.Element |
   return (
     <figure class="seal-chart">
       <figcaption>
-        Records in each copy{row.length === null ? '' : ' compared with the sealed length'}, offsets{' '}
-        {number(from)} to {number(to)}
+        Records in each copy{row.length === null ? '' : ' compared with the sealed length'},{' '}
+        {offsetsText({ first: from, last: to })}
       </figcaption>
       <ul class="bars">
         {bars.map(({ name, copy, parts }) => (
