@@ -1,20 +1,17 @@
-import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import type Axe from 'axe-core';
-import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { pageFile } from '../../src/output/html/page-file.js';
 import { malachi } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 import { makeReport, type MadeReport } from '../helpers/clusters/report-data.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
-import { describeInBrowser, startBrowser } from './browser.js';
+import { describePages, open, press } from './pages.js';
 
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const SMALL = { segments: 60, nodes: 3, findingEvery: 10 };
-let browser: Browser;
 
 declare global {
   interface Window {
@@ -22,49 +19,20 @@ declare global {
   }
 }
 
-function write({ overview, blocks }: MadeReport): string {
-  const path = join(tempDirectory(), 'report.html');
-  writeFileSync(path, [...pageFile(overview, blocks)].join(''));
-  return pathToFileURL(path).href;
+function htmlOf({ overview, blocks }: MadeReport): string {
+  return [...pageFile(overview, blocks)].join('');
 }
 
-const small = (): string => write(makeReport(SMALL));
+const small = (): string => htmlOf(makeReport(SMALL));
 
-interface OpenPage {
-  readonly page: Page;
-  /** Console messages, errors, dialogs and requests for other resources. */
-  readonly complaints: string[];
-}
-
-async function open(url: string, options: BrowserContextOptions = {}): Promise<OpenPage> {
-  const context = await browser.newContext(options);
-  const page = await context.newPage();
-  const complaints: string[] = [];
-  page.on('console', (message) => complaints.push(message.text()));
-  page.on('pageerror', (error) => complaints.push(error.message));
-  page.on('dialog', (dialog) => void dialog.dismiss().then(() => complaints.push('a dialog')));
-  page.on('request', (request) => {
-    if (request.url() !== url.replace(/#.*/u, '')) complaints.push(`asked for ${request.url()}`);
-  });
-  await page.goto(url);
-  if (options.javaScriptEnabled !== false) await page.waitForSelector('.live .grid');
-  return { page, complaints };
-}
-
-describeInBrowser('the HTML report', () => {
-  beforeAll(async () => {
-    browser = await startBrowser();
-  });
-  afterAll(() => browser.close());
-
+describePages('the HTML report', () => {
   test('lists findings by severity and makes no network requests', async () => {
-    const { page, complaints } = await open(small());
+    const page = await open(small());
     expect(await page.locator('h1').innerText()).toContain('6 of 60 segments need attention');
     const names = page.locator('.grid [role=rowheader]');
     expect(await names.allInnerTexts()).toEqual(
       [7, 37, 17, 47, 27, 57].map((seq) => `orders-r0-s${seq}`),
     );
-    expect(complaints).toEqual([]);
   });
 
   test('distinguishes one lost record from the intact records after it', async () => {
@@ -74,7 +42,7 @@ describeInBrowser('the HTML report', () => {
       cpSync(join(home, 'n2/orders-r0-s4'), join(home, node, 'orders-r0-s4'), { recursive: true });
     }
     malachi(['report', '.', '--metadata', 'metadata.json', '--out', 'report.html'], { cwd: home });
-    const { page } = await open(pathToFileURL(join(home, 'report.html')).href);
+    const page = await open(readFileSync(join(home, 'report.html'), 'utf8'));
     expect(await page.locator('.losses').innerText()).toContain(
       'orders-r0-s4: offset 131 is not intact',
     );
@@ -87,7 +55,7 @@ describeInBrowser('the HTML report', () => {
   });
 
   test('shows findings and steps without JavaScript', async () => {
-    const { page, complaints } = await open(small(), { javaScriptEnabled: false });
+    const page = await open(small(), { javaScriptEnabled: false });
     expect(await page.locator('.findings tbody tr').count()).toBe(6);
     expect(await page.locator('.findings tbody tr').first().innerText()).toMatch(
       /orders-r0-s7\s.*lost/u,
@@ -95,16 +63,12 @@ describeInBrowser('the HTML report', () => {
     expect(await page.locator('pre').first().innerText()).toMatch(
       /^malachi repair --node .* --apply$/u,
     );
-    expect(complaints).toEqual([]);
   });
 
   test('supports keyboard navigation and deep links to a copy', async () => {
-    const { page } = await open(small());
+    const page = await open(small());
     await page.locator('.grid [tabindex="0"]').focus();
-    for (const key of ['ArrowDown', 'ArrowDown', 'End', 'ArrowLeft', 'Enter']) {
-      await page.keyboard.press(key);
-      await page.waitForTimeout(30);
-    }
+    await press(page, 'ArrowDown', 'ArrowDown', 'End', 'ArrowLeft', 'Enter');
     expect(await page.locator('.panel h3').innerText()).toBe('orders-r0-s17');
     expect(decodeURIComponent(new URL(page.url()).hash)).toBe('#orders-r0-s17/malachi@n2');
     expect(await page.locator('.panel details[open]').innerText()).toContain('short');
@@ -112,18 +76,15 @@ describeInBrowser('the HTML report', () => {
     expect(await page.locator('.panel').count()).toBe(0);
     expect(await page.locator(':focus').getAttribute('aria-colindex')).toBe('5');
 
-    const linked = await open(`${small()}#orders-r0-s7/malachi%40n2`);
-    await linked.page.waitForSelector('.panel .hex');
+    const linked = await open(small(), { hash: '#orders-r0-s7/malachi%40n2' });
+    await linked.waitForSelector('.panel .hex');
     expect(
-      await linked.page
-        .locator('.panel details[open] .map-cells')
-        .first()
-        .getAttribute('aria-label'),
+      await linked.locator('.panel details[open] .map-cells').first().getAttribute('aria-label'),
     ).toMatch(/300 bytes corrupt/u);
   });
 
   test('filters by name, state and node', async () => {
-    const { page } = await open(small());
+    const page = await open(small());
     const shown = page.locator('.filters output');
     await page.getByLabel('Show').selectOption('all');
     expect(await shown.innerText()).toBe('60 of 60');
@@ -138,16 +99,16 @@ describeInBrowser('the HTML report', () => {
   test('escapes markup and control characters in names', async () => {
     const hostile = '</script><img src=x onerror=alert(1)><style>*{}</style>\u202e"\'&\u0007';
     const made = makeReport({ ...SMALL, odd: hostile });
-    const { page, complaints } = await open(write(made));
+    const page = await open(htmlOf(made));
     expect(await page.locator('img').count()).toBe(0);
     const text = await page.locator('.grid [role=rowheader]').first().innerText();
     expect(text).toBe(hostile.replace('\u202e', '\\u202e').replace('\u0007', '\\u0007'));
-    expect(complaints).toEqual([]);
   });
 
   test.each(['light', 'dark'] as const)('has no axe violations in %s mode', async (colorScheme) => {
     // The page's content security policy would block the axe script.
-    const { page } = await open(`${small()}#orders-r0-s7/malachi%40n2`, {
+    const page = await open(small(), {
+      hash: '#orders-r0-s7/malachi%40n2',
       colorScheme,
       bypassCSP: true,
     });
@@ -161,9 +122,9 @@ describeInBrowser('the HTML report', () => {
   });
 
   test('keeps the file and the DOM small with 100,000 segments', async () => {
-    const url = write(makeReport({ segments: 100_000, nodes: 3, findingEvery: 100 }));
-    expect(readFileSync(new URL(url)).length).toBeLessThan(3_000_000);
-    const { page } = await open(url);
+    const html = htmlOf(makeReport({ segments: 100_000, nodes: 3, findingEvery: 100 }));
+    expect(Buffer.byteLength(html)).toBeLessThan(3_000_000);
+    const page = await open(html);
     await page.getByLabel('Show').selectOption('all');
     const grid = page.locator('.grid');
     expect(await grid.getAttribute('aria-rowcount')).toBe('100001');
