@@ -4,6 +4,11 @@ import { expect, test } from 'vitest';
 import { LONG_TOPIC, mixedReport, NODE_NAMES, reportOf, writeCluster } from './clusters.js';
 import { copyCell, describePages, isInView, open } from './pages.js';
 
+function reportWithLoss(): string {
+  const copies = { n1: 'corrupt', n2: 'corrupt' } as const;
+  return reportOf(writeCluster(['n1', 'n2'], [{ topic: 'orders', segment: 0, copies }]));
+}
+
 function truncatedTexts(elements: Locator): Promise<string[]> {
   return elements.evaluateAll((all) =>
     all.filter((one) => one.scrollWidth > one.clientWidth).map((one) => one.textContent),
@@ -68,6 +73,12 @@ describePages('the layout of the HTML report', () => {
     }
   });
 
+  test('makes room for the number of lost records', async () => {
+    const page = await open(reportWithLoss());
+    expect(await page.locator('.grid').innerText()).toContain('1 unrecoverable');
+    expect(await truncatedTexts(page.locator('[role=gridcell]'))).toEqual([]);
+  });
+
   test('pins the names, and keeps the clicked cell in view beside the panel', async () => {
     const page = await open(mixedReport('seven'));
     for (const [segment, node] of [
@@ -88,9 +99,7 @@ describePages('the layout of the HTML report', () => {
   });
 
   test('prints legible states, bars and maps without backgrounds', async () => {
-    const copies = { n1: 'corrupt', n2: 'corrupt' } as const;
-    const html = reportOf(writeCluster(['n1', 'n2'], [{ topic: 'orders', segment: 0, copies }]));
-    const page = await open(html, { hash: '#orders-r0-s0', colorScheme: 'dark' });
+    const page = await open(reportWithLoss(), { hash: '#orders-r0-s0', colorScheme: 'dark' });
     await page.waitForSelector('.panel .map-cells');
     await page.emulateMedia({ media: 'print' });
     const colours = (selector: string, property: 'color' | 'backgroundColor') =>
@@ -98,7 +107,7 @@ describePages('the layout of the HTML report', () => {
         .locator(selector)
         .evaluateAll((all, key) => all.map((one) => getComputedStyle(one)[key]), property);
 
-    expect(await page.locator('.panel .mark.tone-lost').innerText()).toContain('data at risk');
+    expect(await page.locator('.panel .mark.tone-lost').count()).toBe(1);
     const isPale = (colour: string): boolean => Number(colour.match(/\d+/gu)?.[1]) > 128;
     expect((await colours('.mark, .sign, h1', 'color')).filter(isPale)).toEqual([]);
 

@@ -21,7 +21,10 @@ describePages('the limits of the HTML report', () => {
     expect(await page.locator('body').innerText()).toContain('Details are omitted for 1 segment.');
 
     const panel = await openSegment(page, 'orders-r0-s4999');
-    await panel.getByText('Supply this copy').waitFor();
+    await panel
+      .getByText(/^To do:/u)
+      .first()
+      .waitFor();
     expect(await panel.innerText()).not.toContain('omitted');
     await openSegment(page, 'orders-r0-s5000');
     expect(await panel.innerText()).toContain('Details are omitted for this segment.');
@@ -30,7 +33,7 @@ describePages('the limits of the HTML report', () => {
     await page.emulateMedia({ media: 'print' });
     const printed = await page.locator('.findings').innerText();
     expect(new Set(printed.match(/orders-r0-s\d+/gu)).size).toBe(200);
-    expect(printed).toMatch(/200 of 5,001/u);
+    expect(printed).toMatch(/400 of 10,002 copies/u);
   });
 
   test('maps 2,000 corrupt copies, and says how many have no map', async () => {

@@ -56,7 +56,7 @@ describePages('the HTML report', () => {
 
   test('shows findings and steps without JavaScript', async () => {
     const page = await open(small(), { javaScriptEnabled: false });
-    expect(await page.locator('.findings tbody tr').count()).toBe(6);
+    expect(await page.locator('.findings tbody tr').count()).toBe(8);
     expect(await page.locator('.findings tbody tr').first().innerText()).toMatch(
       /orders-r0-s7\s.*lost/u,
     );

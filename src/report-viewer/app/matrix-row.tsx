@@ -2,6 +2,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import { number } from '../../basics/counting.js';
 import { itemAt } from '../../basics/lists.js';
 import type { CopyCell, Overview, SegmentRow } from '../data/model.js';
+import { overrunText } from '../data/overrun.js';
 import { SegmentLabel } from '../parts/findings.js';
 import { StateMark } from '../parts/mark.js';
 import type { SegmentSelection } from './selection.js';
@@ -81,12 +82,11 @@ interface CopyProps extends Pick<RowProps, 'row' | 'overview'> {
  */
 function CopyInCell({ copy, row, overview }: CopyProps): JSX.Element {
   const state = itemAt(overview.copyStates, copy.state);
-  const isKnown = copy.records !== null && row.length !== null;
-  const overrun = isKnown ? BigInt(copy.records) - BigInt(row.length) : 0n;
+  const overrun = overrunText(copy, row);
   return (
     <>
       <StateMark state={state} />
-      {overrun > 0n && <span class="held"> +{number(overrun)}</span>}
+      {overrun !== '' && <span class="held">{overrun}</span>}
     </>
   );
 }

@@ -4,6 +4,7 @@ import { count } from '../../basics/counting.js';
 import { itemAt } from '../../basics/lists.js';
 import type { Overview } from '../data/model.js';
 import { nodeLabels } from '../data/node-labels.js';
+import { columnSizes } from './column-sizes.js';
 import { COLUMNS_BEFORE_NODES, MatrixRow } from './matrix-row.js';
 import type { SegmentTable } from './segment-table.js';
 import type { Selector } from './use-selection.js';
@@ -19,14 +20,12 @@ interface MatrixProps {
   readonly openRow: number;
 }
 
-/** The characters that a copy's cell needs besides its state: the symbol and an overrun. */
-const COPY_CELL_EXTRA = 5;
-
 /** A grid of segments by nodes. Only the visible rows and the focused row are in the DOM. */
 export function Matrix({ overview, table, rows, selector, openRow }: MatrixProps): JSX.Element {
   const { nodes } = overview;
   const { open, isDismissed } = selector;
   const labels = useMemo(() => nodeLabels(nodes), [nodes]);
+  const sizes = useMemo(() => columnSizes(overview, table, labels), [overview, table, labels]);
   const columns = COLUMNS_BEFORE_NODES + nodes.length;
   const { scroller, virtual, renderedRows, scrolled, setScrolled, cursor, moveTo, onKeyDown } =
     useVirtualGrid(rows.length, columns);
@@ -46,7 +45,7 @@ export function Matrix({ overview, table, rows, selector, openRow }: MatrixProps
     <div
       ref={scroller}
       class="grid"
-      style={columnSizes(overview, table, labels)}
+      style={sizes}
       role="grid"
       aria-label={`${count(rows.length, 'segment')}, and each node's copy`}
       aria-rowcount={rows.length + 1}
@@ -74,23 +73,6 @@ export function Matrix({ overview, table, rows, selector, openRow }: MatrixProps
       </div>
     </div>
   );
-}
-
-/** The variables from which matrix.css sizes the columns. Rows are too many to be measured. */
-function columnSizes(
-  { copyStates, lostRecords }: Overview,
-  table: SegmentTable,
-  labels: readonly string[],
-): Record<string, string> {
-  const cells = copyStates
-    .filter((_, at) => table.problemCopies[at])
-    .map(({ word }) => word.length + COPY_CELL_EXTRA);
-  return {
-    '--nodes': String(labels.length),
-    '--name-length': String(table.longestName),
-    '--node-length': String(Math.max(0, ...cells, ...labels.map(({ length }) => length))),
-    '--state-width': lostRecords.length > 0 ? '250px' : '156px',
-  };
 }
 
 interface HeadProps extends Pick<Overview, 'nodes'> {

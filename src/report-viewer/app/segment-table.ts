@@ -15,6 +15,7 @@ export class SegmentTable {
   readonly problemCopies: number[];
   hasFindings = false;
   longestName = 0;
+  longestOverrun = 0;
   /** The index of each block's first row, followed by the total row count. */
   readonly #starts = [0];
   readonly #copyStates: readonly State[];
@@ -30,6 +31,7 @@ export class SegmentTable {
     for (const group of block.groups) this.groups.push(group);
     this.#starts.push(this.size + block.group.length);
     this.longestName = Math.max(this.longestName, block.longestName);
+    this.longestOverrun = Math.max(this.longestOverrun, block.longestOverrun);
     block.rank.forEach((rank, row) => {
       if (rank !== null) this.#countFinding(block, row);
     });

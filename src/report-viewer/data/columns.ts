@@ -10,8 +10,9 @@ import type { Integer, SegmentRow } from './model.js';
 export interface ColumnBlock {
   /** Groups first used in this block. Their numbering continues from the previous blocks. */
   readonly groups: readonly Group[];
-  /** The length of the longest segment name, which sizes the column of names. */
+  /** The lengths of the longest segment name and `overrunText`, which size the matrix. */
   readonly longestName: number;
+  readonly longestOverrun: number;
   readonly group: readonly number[];
   /** The name's numeric suffix minus the predicted suffix; `null` if there is no suffix. */
   readonly number: readonly (number | null)[];

@@ -9,6 +9,7 @@ import {
   type Group,
 } from './columns.js';
 import type { CopySize, Integer, SegmentRow } from './model.js';
+import { overrunText } from './overrun.js';
 
 type Writable<T> = {
   -readonly [Key in keyof T]: T[Key] extends readonly (infer Item)[] ? Item[] : T[Key];
@@ -39,6 +40,9 @@ export class ColumnWriter {
     this.#expected = expectedAfter(forecast, number, row);
 
     block.longestName = Math.max(block.longestName, row.name.length);
+    for (const copy of row.copies) {
+      block.longestOverrun = Math.max(block.longestOverrun, overrunText(copy, row).length);
+    }
     block.group.push(group);
     block.number.push(number === null ? null : number - forecast.number);
     block.state.push(row.state);
@@ -99,7 +103,15 @@ function encodeDelta(value: Integer | null, forecast: Integer | null): Integer |
 
 function emptyBlock(): Writable<ColumnBlock> {
   const lists = { group: [], number: [], state: [], control: [], start: [], length: [], bytes: [] };
-  return { groups: [], longestName: 0, ...lists, rank: [], details: [], copies: [] };
+  return {
+    groups: [],
+    longestName: 0,
+    longestOverrun: 0,
+    ...lists,
+    rank: [],
+    details: [],
+    copies: [],
+  };
 }
 
 /** Creates the columns for an additional copy, padded for the rows already written. */
