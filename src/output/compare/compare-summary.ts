@@ -1,6 +1,6 @@
 import { addTo, itemAt, sumOf } from '../../basics/lists.js';
 import type { ComparisonEnd } from '../../operations/compare/compare.js';
-import { notKnownSentences } from '../../policy/findings/segments.js';
+import { BY_RANGES, notKnownSentences } from '../../policy/findings/segments.js';
 import {
   COMPARE_VERDICTS,
   passes,
@@ -140,8 +140,6 @@ export function shownVerdicts(
 export function paintFailure({ tone }: State, { chalk }: Style): (text: string) => string {
   return tone === 'good' || tone === 'work' ? chalk.yellow : chalk.red;
 }
-
-const BY_RANGES = 'Inventories are compared by range, so some records in these ranges may match.';
 
 /** Returns notes that supplement the verdicts. Each note lists the segments it applies to. */
 export function compareRemarks(

@@ -59,11 +59,9 @@ export function diagnosisParts(
 function renderHeadline(headline: Headline, hasCopies: boolean, { chalk }: Style): string {
   const { tone, verdict, loss, noLoss } = headline;
   const byTone = tone === 'good' ? chalk.green : tone === 'bad' ? chalk.red : chalk.yellow;
-  return [
-    (hasCopies ? chalk.bold : byTone)(`${verdict}.`),
-    ...(loss === undefined ? [] : [chalk.red(`${loss}.`)]),
-    ...(noLoss === undefined ? [] : [chalk.green(`${noLoss}.`)]),
-  ].join(' ');
+  const line = (hasCopies ? chalk.bold : byTone)(`${verdict}.`);
+  if (loss !== undefined) return `${line} ${chalk.red(`${loss}.`)}`;
+  return noLoss === undefined ? line : `${line}\n${chalk.green(`${noLoss}.`)}`;
 }
 
 export function renderLosses({ first, more }: Losses, style: Style): string {

@@ -2,7 +2,7 @@
 import { MAX_LISTED_RANGES } from '../../basics/counting.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
-import { checkForLoss } from '../../policy/assess/loss-check.js';
+import { checkForLoss } from '../../policy/runbook/loss-check.js';
 import { consumerSentences } from '../../policy/findings/consumer-groups.js';
 import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
 import { lacksPrimary, suspectSentence } from '../../policy/findings/segments.js';

@@ -61,7 +61,7 @@ export function viewOf(complete: Diagnosis, options: ViewOptions = {}): Diagnosi
 
   const findings = [...remarksOf(diagnosis), ...(isSelection ? selectionRemarks(diagnosis) : [])];
   // A plan reports its own losses.
-  const noLoss = plan ? null : noLossSentence(diagnosis);
+  const noLoss = plan?.effects ? null : noLossSentence(diagnosis);
   return {
     headline: { ...headlineOf(diagnosis), ...(noLoss !== null && { noLoss }) },
     copies,

@@ -1,6 +1,5 @@
 /* Selects what the static part of the HTML report shows. */
-import type { Report } from '../../operations/report/report.js';
-import { MAPPED_COPIES } from '../../operations/report/report.js';
+import { MAPPED_COPIES, type Report } from '../../operations/report/report.js';
 import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
 import type { Losses, Note } from '../../report-viewer/data/diagnosis-model.js';
@@ -76,8 +75,8 @@ function limitNotes({ diagnosis, unmapped }: Report): Note[] {
     );
   if (unmapped > 0)
     sentences.push(
-      `No corruption map is included for ${count(unmapped, 'copy', 'copies')}. Maps cover only the ${number(MAPPED_COPIES)} most ` +
-        'severely affected local copies. Run malachi inspect --map on the host that stores the copy.',
+      `No corruption map is included for ${count(unmapped, 'copy', 'copies')}. Only local copies have one, and at most ` +
+        `${number(MAPPED_COPIES)} of them. Run malachi inspect --map on the host that stores the copy.`,
     );
   return sentences.map(note);
 }

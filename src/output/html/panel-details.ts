@@ -1,10 +1,11 @@
 /* The contents of the details panel of the HTML report. */
 import { addTo, itemAt } from '../../basics/lists.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { readableOffsetsOf } from '../../operations/report/file-faults.js';
 import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import type { LostRecords } from '../../policy/findings/segment-facts.js';
-import { writtenTimes } from '../../policy/findings/segments.js';
+import { BY_RANGES, writtenTimes } from '../../policy/findings/segments.js';
 import { does, type Step } from '../../policy/runbook/step.js';
 import type { CopyDetails, LostRun, SegmentDetails } from '../../report-viewer/data/model.js';
 import { ACTIONS } from '../diagnosis/actions.js';
@@ -12,6 +13,7 @@ import { actionWithSources, type SegmentCopy } from '../diagnosis/copy-rows.js';
 import { segmentSentences } from '../diagnosis/losses.js';
 import { sentenceList } from '../words.js';
 import { fileDetails } from './file-details.js';
+import { MAX_DETAILS } from './overview.js';
 
 export class PanelDetails {
   readonly #segments: ReadonlyMap<string, SegmentDiagnosis>;
@@ -19,10 +21,11 @@ export class PanelDetails {
   readonly #steps = new Map<string, number[]>();
   /** By segment, the sources of the conflicting records, if each record has only one version. */
   readonly #suspects = new Map<string, readonly string[]>();
+  readonly #usesInventories: boolean;
 
-  /** @param segments those that get details. */
-  constructor(segments: readonly SegmentDiagnosis[], steps: readonly Step[]) {
-    this.#segments = new Map(segments.map((one) => [one.segment, one]));
+  constructor({ segments, takenAt }: Diagnosis, steps: readonly Step[]) {
+    this.#segments = new Map(segments.slice(0, MAX_DETAILS).map((one) => [one.segment, one]));
+    this.#usesInventories = takenAt !== null;
     for (const step of steps) {
       for (const name of step.segments) addTo(this.#steps, name, step.number);
       if (does('decide', 'plan_prefer')(step) && step.suspects)
@@ -38,9 +41,11 @@ export class PanelDetails {
     const hasTail = need === 'nothing' && copies.some(({ details }) => details);
     if (!segment && !hasTail) return null;
 
+    const sentences = segment ? segmentSentences(segment, this.#suspects.get(name)) : [];
+    if (this.#usesInventories && differs.length > 0) sentences.push(BY_RANGES);
     return {
       name,
-      sentences: segment ? segmentSentences(segment, this.#suspects.get(name)) : [],
+      sentences,
       steps: this.#steps.get(name) ?? [],
       differs,
       lost: segment?.lost.map(lostRun) ?? [],

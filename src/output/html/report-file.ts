@@ -14,7 +14,7 @@ import { ACTIONS } from '../diagnosis/actions.js';
 import type { SegmentCopy } from '../diagnosis/copy-rows.js';
 import { SHOWN_COPY_STATES } from '../diagnosis/copy-states.js';
 import { DataBlocks } from './data-blocks.js';
-import { MAX_DETAILS, overviewOf, type OverviewFacts } from './overview.js';
+import { overviewOf, type OverviewFacts } from './overview.js';
 import { pageFile } from './page-file.js';
 import { PanelDetails } from './panel-details.js';
 import { reportViewOf } from './report-view.js';
@@ -30,7 +30,7 @@ export function* reportFile(report: Report, facts: ReportFacts): Generator<strin
   const nodes = reportNodes(segments(), origin, diagnosis.nodes);
   const names = nodes.map(({ name }) => name);
   const ranks = new Map(diagnosis.segments.map(({ segment }, rank) => [segment, rank]));
-  const panels = new PanelDetails(diagnosis.segments.slice(0, MAX_DETAILS), view.steps);
+  const panels = new PanelDetails(diagnosis, view.steps);
 
   const counts = SEGMENT_STATES.map(() => 0);
   const usedStates = new Set<State>();

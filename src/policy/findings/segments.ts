@@ -253,6 +253,10 @@ export const conflictingRecords: SegmentFinding = {
     ),
 };
 
+/** Qualifies the differing offsets, and their number, if they come from digests. */
+export const BY_RANGES =
+  'Inventories are compared by range, so some records in these ranges may match.';
+
 export const openQuestions: SegmentFinding = {
   term: 'not_known',
   aliases: ['not known', 'same_records', 'true_record', 'keeps_up'],

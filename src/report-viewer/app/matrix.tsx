@@ -83,7 +83,7 @@ function MatrixHead({ nodes, labels }: HeadProps): JSX.Element {
   return (
     <div role="rowgroup" class="grid-head">
       <div role="row" class="grid-row" aria-rowindex={1}>
-        {['Segment', 'Status', 'Records', ...labels].map((label, column) => (
+        {['Segment', 'To do', 'Records', ...labels].map((label, column) => (
           <div
             key={column}
             role="columnheader"

@@ -22,7 +22,11 @@ export function Nodes({ nodes }: { readonly nodes: readonly ReportNode[] }): JSX
           {nodes.map(({ name, source, copies, unsound }) => (
             <tr key={name}>
               <th scope="row">{name}</th>
-              {source === null ? <td colSpan={3}>not given</td> : <SourceCells {...source} />}
+              {source === null ? (
+                <td colSpan={3}>not given, or not reachable</td>
+              ) : (
+                <SourceCells {...source} />
+              )}
               <td class="number">{number(copies)}</td>
               <td class="number">{number(unsound)}</td>
             </tr>

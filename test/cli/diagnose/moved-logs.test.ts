@@ -142,6 +142,6 @@ test.each(['local', 'remote'])(
 
     const hosts = ['n1', 'n2', 'n3'].map((host) => `${host}:${join(cwd, 'v', host)}`);
     const { stdout } = runInOneProcess(['diagnose', ...(access === 'local' ? ['v'] : hosts)], cwd);
-    expect(stdout).toMatch(/^1 of 12 segments needs attention\. No record is lost\.\n/);
+    expect(stdout).toMatch(/^1 of 12 segments needs attention\.\nNo record is lost\.\n/);
   },
 );

@@ -3,7 +3,7 @@ import type {
   CopyDiagnosis,
   SegmentDiagnosis,
 } from '../../../src/policy/assess/diagnose-segment.js';
-import { checkForLoss, type LossFacts } from '../../../src/policy/assess/loss-check.js';
+import { checkForLoss, type LossFacts } from '../../../src/policy/runbook/loss-check.js';
 import { renumbered } from '../../../src/policy/runbook/step-list.js';
 import type { Draft } from '../../../src/policy/runbook/step.js';
 

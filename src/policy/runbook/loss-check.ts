@@ -1,8 +1,8 @@
 /* Decides whether a diagnosis may state that no record is lost. */
+import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { truncatesCorruption } from '../findings/segments.js';
 import type { Need } from '../model/need.js';
-import { does, type Step } from '../runbook/step.js';
-import type { SegmentDiagnosis } from './diagnose-segment.js';
+import { does, type Step } from './step.js';
 
 export interface LossFacts {
   /** The segments that need attention. */
