@@ -19,15 +19,14 @@ import { renderResult } from '../result-page.js';
 import { safeText } from '../../basics/safe-text.js';
 import { BufferedTable, READABLE_RECORDS, Table, type Column } from '../table.js';
 import { NeedsTable } from './needs-table.js';
+import { compareRemarks, compareVerdict, SegmentNotes } from './compare-summary.js';
 import {
-  compareRemarks,
-  compareVerdict,
   paintFailure,
   paintVerdict,
-  SegmentNotes,
   shownVerdicts,
-} from './compare-summary.js';
-import { stateInPlaceOfVerdict, type StateInPlaceOfVerdict } from './shown-verdict.js';
+  stateInPlaceOfVerdict,
+  type StateInPlaceOfVerdict,
+} from './shown-verdict.js';
 import type { Style } from '../style.js';
 import { number, numberOr, count } from '../words.js';
 import { labelOf } from '../labels.js';
@@ -112,7 +111,7 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
     const notes = this.#notes;
     const segments = this.#segments ? `${this.#segments.end()}\n` : '';
     const lines = [
-      ...shownVerdicts(result, notes, style).flatMap(({ legend }) => legend ?? []),
+      ...shownVerdicts(result, notes.replacements, style).flatMap(({ legend }) => legend ?? []),
       ...expiredSentences(result),
       ...compareRemarks(result, notes),
       ...placeholderLines(this.#placeholders).map(safeText),

@@ -1,4 +1,4 @@
-import { addTo, itemAt, sumOf } from '../../basics/lists.js';
+import { addTo } from '../../basics/lists.js';
 import type { ComparisonEnd } from '../../operations/compare/compare.js';
 import { BY_RANGES, notKnownSentences } from '../../policy/findings/segments.js';
 import {
@@ -8,11 +8,8 @@ import {
   type ComparedSegment,
 } from '../../policy/model/compare-verdict.js';
 import { gapText } from '../../policy/findings/logs.js';
-import { damagedVerdict, missingCopy } from '../../policy/findings/copies.js';
-import { legendOf, type Legend } from '../../policy/findings/finding.js';
 import type { State } from '../../report-viewer/data/diagnosis-model.js';
-import { SHOWN_COPY_STATES } from '../diagnosis/copy-states.js';
-import { VERDICT_TERMS } from '../explanations/comparing.js';
+import { shownVerdicts, type Replacement } from './shown-verdict.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
 import {
@@ -22,9 +19,7 @@ import {
   sentenceList,
   firstOf,
   ignoredFilesRemarks,
-  lowerFirst,
 } from '../words.js';
-import { labelOf } from '../labels.js';
 import { ignoredPaths } from '../../policy/model/stray-file.js';
 
 /** Limit for text output. JSON output lists every name. */
@@ -54,9 +49,8 @@ export class SegmentNotes {
   unsettled = 0;
   /** Number of active segments whose copies differ in length, which is normal during writes. */
   activeLagging = 0;
-  /** Numbers of segments: by the state that the text shows in place of the verdict, and by that verdict. */
-  readonly states = new Map<State, number>();
-  readonly replacedVerdicts = new Map<CompareVerdict, number>();
+  /** One entry for each segment for which the text shows a state in place of the verdict. */
+  readonly replacements: Replacement[] = [];
   /** A repair or a settle may change a copy. */
   needsRepair = false;
 
@@ -75,70 +69,13 @@ export class SegmentNotes {
     for (const node of stray) addTo(this.strays, node, segment);
     for (const node of notSupplied) addTo(this.missing, node, segment);
 
-    if (state) {
-      this.states.set(state, (this.states.get(state) ?? 0) + 1);
-      this.replacedVerdicts.set(verdict, (this.replacedVerdicts.get(verdict) ?? 0) + 1);
-    }
-
+    if (state) this.replacements.push({ verdict, state });
     if (verdict === 'lagging' && comparison.control?.state === 'active') this.activeLagging++;
     else if (REPAIRABLE.includes(verdict) && state?.tone !== 'good') this.needsRepair = true;
     if (passes(verdict) && offSeal.length > 0) this.offSeal++;
     else if (passes(verdict) && seal?.goodAfterSettle.length) this.unsettled++;
     if (seal && seal.goodAfterSettle.length > 0 && !isUncertain) this.needsRepair = true;
   }
-}
-
-/** The segments that the text shows with one word. */
-export interface ShownVerdict {
-  readonly word: string;
-  readonly amount: number;
-  readonly paint: (text: string) => string;
-  /** Explains a word that fails the comparison. */
-  readonly legend: string | null;
-}
-
-/** Explanations for the verdicts that fail a comparison. */
-const LEGENDS: Readonly<Record<CompareVerdict, Legend | null>> = {
-  ...VERDICT_TERMS,
-  missing: missingCopy,
-  damaged: damagedVerdict,
-  benign: null,
-  identical: null,
-};
-
-/** Counts the segments by the word that the text shows. Omits the words that no segment has. */
-export function shownVerdicts(
-  { summary }: ComparisonEnd,
-  { states, replacedVerdicts }: SegmentNotes,
-  style: Style,
-): ShownVerdict[] {
-  const byState = SHOWN_COPY_STATES.map((state) => ({
-    word: state.word,
-    amount: states.get(state) ?? 0,
-    paint: paintFailure(state, style),
-    legend: `${state.word}: ${lowerFirst(state.meaning)}`,
-  }));
-  const byVerdict = COMPARE_VERDICTS.map((verdict) => {
-    const [word, legend] = [labelOf(verdict), LEGENDS[verdict]];
-    return {
-      word,
-      amount: summary.verdicts[verdict] - (replacedVerdicts.get(verdict) ?? 0),
-      paint: paintVerdict(verdict, style),
-      legend: legend && legendOf(word, legend),
-    };
-  });
-
-  // A state and a verdict can share a word, such as "missing".
-  const found = [...byState, ...byVerdict].filter(({ amount }) => amount > 0);
-  return [...Map.groupBy(found, ({ word }) => word).values()].map((group) => ({
-    ...itemAt(group, 0),
-    amount: sumOf(group, ({ amount }) => amount),
-  }));
-}
-
-/** Even a harmless state fails the comparison, so it is not green. */
-export function paintFailure({ tone }: State, { chalk }: Style): (text: string) => string {
-  return tone === 'good' || tone === 'work' ? chalk.yellow : chalk.red;
 }
 
 /** Returns notes that supplement the verdicts. Each note lists the segments it applies to. */
@@ -203,12 +140,6 @@ function names(list: readonly string[]): string {
   return `${safeText(list.slice(0, SHOWN_NAMES).join(', '))}${more}`;
 }
 
-export function paintVerdict(verdict: CompareVerdict, style: Style): (text: string) => string {
-  const { green, yellow, red } = style.chalk;
-  if (verdict === 'lagging' || verdict === 'extra') return yellow;
-  return passes(verdict) ? green : red;
-}
-
 /** The overall result, with the reasons for a failure, and the totals. */
 export function compareVerdict(
   comparisonEnd: ComparisonEnd,
@@ -216,8 +147,8 @@ export function compareVerdict(
   style: Style,
 ): string {
   const { control, passed, segments } = comparisonEnd.summary;
-  const parts = shownVerdicts(comparisonEnd, notes, style).map(({ word, amount, paint }) =>
-    paint(`${number(amount)} ${word}`),
+  const parts = shownVerdicts(comparisonEnd, notes.replacements, style).map(
+    ({ word, amount, paint }) => paint(`${number(amount)} ${word}`),
   );
   const states = parts.length > 0 ? `: ${sentenceList(parts)}` : '';
   const why = passed ? '' : reasons(comparisonEnd, notes).join('; ');

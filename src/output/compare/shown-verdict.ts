@@ -1,9 +1,22 @@
 /* The word that `compare` prints for a segment. JSON output has the verdict, which is coarser than the states of the copies. */
+import { itemAt, sumOf } from '../../basics/lists.js';
+import type { ComparisonEnd } from '../../operations/compare/compare.js';
 import { comparedCopies } from '../../policy/assess/compared-copies.js';
 import { hasAllRecords } from '../../policy/assess/copy-state.js';
-import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
+import {
+  COMPARE_VERDICTS,
+  passes,
+  type CompareVerdict,
+  type ComparedSegment,
+} from '../../policy/model/compare-verdict.js';
 import type { State } from '../../report-viewer/data/diagnosis-model.js';
 import { GOOD, SHOWN_COPY_STATES, stateOfCopy } from '../diagnosis/copy-states.js';
+import { damagedVerdict, missingCopy } from '../../policy/findings/copies.js';
+import { legendOf, type Legend } from '../../policy/findings/finding.js';
+import { VERDICT_TERMS } from '../explanations/comparing.js';
+import { labelOf } from '../labels.js';
+import type { Style } from '../style.js';
+import { lowerFirst } from '../words.js';
 
 export interface StateInPlaceOfVerdict {
   readonly state: State;
@@ -38,4 +51,69 @@ export function stateInPlaceOfVerdict(
 function differsInExpectedRecords({ differs, control }: ComparedSegment): boolean {
   if (control?.state !== 'sealed') return differs.length > 0;
   return differs.some(({ first }) => first < control.startOffset + control.length);
+}
+
+export interface Replacement {
+  readonly verdict: CompareVerdict;
+  readonly state: State;
+}
+
+/** The segments that the text shows with one word. */
+export interface ShownVerdict {
+  readonly word: string;
+  readonly amount: number;
+  readonly paint: (text: string) => string;
+  /** Explains a word that fails the comparison. */
+  readonly legend: string | null;
+}
+
+/** Explanations for the verdicts that fail a comparison. */
+const LEGENDS: Readonly<Record<CompareVerdict, Legend | null>> = {
+  ...VERDICT_TERMS,
+  missing: missingCopy,
+  damaged: damagedVerdict,
+  benign: null,
+  identical: null,
+};
+
+/** Counts the segments by the word that the text shows. Omits the words that no segment has. */
+export function shownVerdicts(
+  { summary }: ComparisonEnd,
+  replacements: readonly Replacement[],
+  style: Style,
+): ShownVerdict[] {
+  const byState = SHOWN_COPY_STATES.map((state) => ({
+    word: state.word,
+    amount: replacements.filter((one) => one.state === state).length,
+    paint: paintFailure(state, style),
+    legend: `${state.word}: ${lowerFirst(state.meaning)}`,
+  }));
+  const byVerdict = COMPARE_VERDICTS.map((verdict) => {
+    const [word, legend] = [labelOf(verdict), LEGENDS[verdict]];
+    return {
+      word,
+      amount:
+        summary.verdicts[verdict] - replacements.filter((one) => one.verdict === verdict).length,
+      paint: paintVerdict(verdict, style),
+      legend: legend && legendOf(word, legend),
+    };
+  });
+
+  // A state and a verdict can share a word, such as "missing".
+  const found = [...byState, ...byVerdict].filter(({ amount }) => amount > 0);
+  return [...Map.groupBy(found, ({ word }) => word).values()].map((group) => ({
+    ...itemAt(group, 0),
+    amount: sumOf(group, ({ amount }) => amount),
+  }));
+}
+
+/** Even a harmless state fails the comparison, so it is not green. */
+export function paintFailure({ tone }: State, { chalk }: Style): (text: string) => string {
+  return tone === 'good' || tone === 'work' ? chalk.yellow : chalk.red;
+}
+
+export function paintVerdict(verdict: CompareVerdict, style: Style): (text: string) => string {
+  const { green, yellow, red } = style.chalk;
+  if (verdict === 'lagging' || verdict === 'extra') return yellow;
+  return passes(verdict) ? green : red;
 }

@@ -47,7 +47,7 @@ export function diagnosisParts(
   plan?: PlanText,
 ): Required<Omit<ResultParts, 'undo' | 'hasChanges'>> {
   const view = viewOf(diagnosis, { ...options, plan });
-  const remarks = renderNotes(view.remarks, style) + (plan?.text ?? '');
+  const remarks = renderNotes(view.remarks, style) + (plan ? plan.text : '');
   return {
     verdict: renderHeadline(view.headline, view.copies.length > 0, style),
     rows: renderCopies(view, options.copies, style),
