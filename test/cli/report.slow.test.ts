@@ -56,7 +56,7 @@ test('writes one HTML file that matches the JSON diagnosis', () => {
   const html = readFileSync(out, 'utf8');
   expect(html).toContain('7 of 8 segments need attention');
   expect(html).toContain(
-    'Recovery steps (keep the nodes stopped until step 3), as an alternative to the next command</h2>',
+    'Recovery steps (keep the nodes stopped until step 3), as an alternative to the command above</h2>',
   );
   expect(html).toMatch(/Next command<\/h2>.*--plan-out.*Recovery steps \(/s);
   const { overview, rows, details } = readReport(html);

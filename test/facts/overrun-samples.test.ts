@@ -162,6 +162,18 @@ const OVERRUNS: [string, AfterSeal, Files, Changes?][] = [
   ],
   ['a wrong sealed size', 'unknown', log(0, SEALED), { seal: { byte_size: SEALED.length - 30 } }],
   [
+    'records before a sealed size that is too large',
+    'unknown',
+    log(0, SEALED, NEXT, BLANK),
+    { seal: { byte_size: SEALED.length + 200 } },
+  ],
+  [
+    'a blank page before a sealed size that is too large',
+    'unknown',
+    log(0, SEALED, NEXT, BLANK),
+    { seal: { byte_size: SEALED.length + 2 * PAGE } },
+  ],
+  [
     'batches and a wrong sealed size',
     'unknown',
     log(0, BATCHES, BLANK),
@@ -177,7 +189,7 @@ describe.each<Access>(['log directories', 'agents'])('through %s', (access) => {
   test.each<[string, Files, number]>([
     ['records', log(0, SEALED, frames(END, 2 * END)), 2],
     ['garbage', log(0, SEALED, GARBAGE, BLANK), 4],
-    ['blank space', log(0, SEALED, BLANK), 17],
+    ['blank space', log(0, SEALED, BLANK), 18],
   ])('reads only a sample of %s', async (_, copy, pages) => {
     expect((await plan(access, copy)).bytesRead).toBeLessThanOrEqual(pages * PAGE);
   });

@@ -46,7 +46,7 @@ const ONLY_IN_REPORTS =
 /** The text omits the time of inventories that were taken just now. */
 const AGE = /Based on inventories taken at \S+ or later\. /;
 const OMISSION = /And \d+ more losses or risks: see --json\. /;
-const ALTERNATIVE = ', as an alternative to the next command:';
+const ALTERNATIVE = ', as an alternative to the command above:';
 
 /** Returns what all formats say. */
 function expectSameView({ text, steps, markdown, html }: Formats): ReadPage {
@@ -123,9 +123,8 @@ function expectSameSegment(
   page: ReadPage,
   html: string,
 ): void {
-  for (const [name, node, records, state] of page.rows)
-    if (name === segment)
-      expect(explained.rows.map((row) => row.slice(0, 3))).toContainEqual([node, records, state]);
+  for (const [name, ...cells] of page.rows)
+    if (name === segment) expect(explained.rows).toContainEqual(cells);
 
   const { copies = [] } = readReport(html).details.find(({ name }) => name === segment) ?? {};
   for (const { node, files } of copies)
@@ -230,6 +229,40 @@ describe('fixtures', () => {
     expect(everythingIn(page)).toContain('Gap between t-r0-s0 and t-r0-s1');
   });
 
+  test.each([
+    ['a short copy', recordsOf(0, 8), ['n1'], true],
+    ['a lost record', withRot(0, 10, 4), NODES, false],
+  ])('a plan for %s', (_, bytes, nodes, isLossless) => {
+    const cluster = new SmallCluster();
+    for (const node of nodes) cluster.write(node, 0, bytes);
+    const text = cluster.text('diagnose --plan-out plan.json');
+    expect(text.includes('No record is lost.')).toBe(isLossless);
+  });
+
+  test.each<[string, (cluster: SmallCluster) => void, string, string[]?]>([
+    [
+      'a segment whose only replica is lost',
+      (cluster) => cluster.writeMetadata({ primary: 'malachi@n3', replica_set: ['malachi@n3'] }),
+      'diagnose --without malachi@n3',
+      threeNodes.slice(0, -2),
+    ],
+    [
+      'offsets that no segment has',
+      (cluster) => {
+        cluster.writeMetadata({ length: 8, byte_size: 8 * RECORD_BYTES });
+        for (const node of NODES) cluster.write(node, 0, recordsOf(0, 8));
+      },
+      'diagnose',
+    ],
+    ['one active segment', () => undefined, 'explain t-r0-s1'],
+  ])('does not rule out a loss for %s', (_, change, command, nodes) => {
+    const cluster = new SmallCluster();
+    cluster.write('n2', 1, recordsOf(10, 18));
+    expect(cluster.text('diagnose')).toContain('No record is lost.');
+    change(cluster);
+    expect(cluster.text(command, nodes)).toMatch(/^(?!.*record is lost).* behind repair/);
+  });
+
   test('inventories', () => {
     const cluster = new SmallCluster();
     cluster.write('n2', 0, withRot(0, 10, 4));
@@ -271,6 +304,7 @@ const REMARKS: readonly (readonly [Partial<Diagnosis>, string, 'warning'?])[] = 
   [{ reusableLeftovers: [S9] }, 'serve old records in place of new ones', 'warning'],
   [{ unlistedFolders: [{ node: 'n1', path: S9 }] }, 'the orphan sweep will delete', 'warning'],
   [{ unreadHolders: ['n4'] }, 'Not read: n4', 'warning'],
+  [{ uncheckedSegments: [S9], without: ['n4'] }, 'Not checked: t-r0-s9', 'warning'],
   [{ uncertainSegments: [S9] }, 'does not prove the metadata'],
   [
     { activeWithoutFiles: [{ segment: S9, startOffset: 0n, openedAt: null }] },

@@ -214,7 +214,7 @@ describe('without current metadata', () => {
     expect(comparison).toMatch(/possibly overrun +refresh metadata/);
     expect(comparison).not.toContain('malachi settle');
     expect(text('report.html')).toContain('the seal is uncertain');
-    expect(run(`explain orders-r0-s1 ${NODES}`).stdout).toMatch(/overrun,\s+if\s+the\s+seal/);
+    expect(run(`explain orders-r0-s1 ${NODES}`).stdout).toMatch(/possibly overrun/);
   });
 
   test('leaves an uncertain segment alone, and repairs it once metadata is supplied', () => {

@@ -268,7 +268,9 @@ test('a report says that the Raft state was not checked', () => {
   const { at, run } = volumes(HISTORY, everywhere(HISTORY));
   for (const volume of VOLUMES) rmSync(at(`${volume}/ra`), { recursive: true });
   const { stdout } = run(`report ${LOCAL} ${FILE} --format markdown --out -`);
-  expect(stdout).toContain('it is not known whether a start is safe');
+  expect(stdout).toContain(
+    'The Raft state was not checked. If the nodes are stopped and have that state',
+  );
 });
 
 describe('supplied Raft directories', () => {

@@ -34,7 +34,7 @@ export const compareCommand: CommandSpec<typeof OPTIONS> = {
     'Each segment gets the first verdict that applies: damaged, trailing_garbage, missing, ' +
       'empty, extra, lagging, length_mismatch, content, benign (same records, different file ' +
       'layout), identical. Only benign and identical pass, and only if no copy needs settling. ' +
-      'In place of damaged, and of lagging for an overrun, the text names the state of the copy as diagnose does.',
+      'If the state of a copy says more, such as torn tail, short or overrun, the text shows that state and its nodes instead.',
     'The NODES column lists the nodes that disagree with the majority, or all nodes on a tie. ' +
       'For sealed segments, NEEDS shows how each copy compares with the metadata ("seal" in the ' +
       'JSON output).',

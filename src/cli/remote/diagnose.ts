@@ -10,6 +10,7 @@ import { withScratch } from '../../operations/plan/scratch.js';
 import type { PlanText } from '../../output/diagnosis/diagnosis-page.js';
 import { ineffectiveSentences } from '../../output/plan/plan-advice.js';
 import {
+  mayLoseData,
   planSummary,
   protectedGroupSentences,
   renderLosses,
@@ -120,6 +121,7 @@ export async function diagnoseWithPlan(
     renderPlan: (style) => ({
       text: renderPlan(result, out, style),
       effects: result.plan,
+      mayLoseData: result.plan !== null && mayLoseData(result.plan),
     }),
     fields: { plan: result.plan && planDocument(result.plan, out) },
   };

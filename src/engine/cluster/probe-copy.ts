@@ -32,7 +32,7 @@ import {
 } from '../../policy/metadata/cluster-files.js';
 import type { Seal } from '../../policy/seal/seal-decision.js';
 import { listCopyFiles, type CopyFiles, type LogFile } from '../copies/copy-files.js';
-import { readFrameAtSeal } from '../reading/frame-at-seal.js';
+import { fitsSealedEnd, readFrameAtSeal } from '../reading/frame-at-seal.js';
 import { readLogEnd, type LogEnd } from '../reading/log-end.js';
 import { probeFile } from '../reading/probe.js';
 import { orProblem } from '../runtime/problem.js';
@@ -95,7 +95,11 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
         // In a copy that has lost its first file, the sealed size is not the position of the seal.
         const hasFirstFile = files[0]?.baseOffset === seal.startOffset;
         const sample = hasFirstFile ? sampleAt(seal) : null;
-        if (sample === 'zeros') return 'looks_blank';
+        const last = files.at(-1);
+        if (sample === 'zeros' && last)
+          return fitsSealedEnd(disk, last, positionOf(files, seal.byteSize), seal)
+            ? 'looks_blank'
+            : 'unknown';
         return sample === 'next_record' ? 'records' : readFrameAtSeal(disk, files, seal);
       }) ?? 'unknown',
     looksPreallocated: () => readCopy((files) => endsInBlankSpace(disk, files)) === true,

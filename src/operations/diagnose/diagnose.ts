@@ -234,7 +234,7 @@ export function conclude(
     ...hazardFields(examination, hazards, reportedNames),
     ...(isMetadataOutdated(inputs) && { hasOutdatedMetadata: true }),
     ...(earlierBackups.length > 0 && { earlierBackups }),
-    ...clusterNotices(segments, snapshot, cluster.rangeGaps, start, request.segments),
+    ...clusterNotices(segments, snapshot, cluster, start, request.segments),
     ...(consumerGroups.length > 0 && { consumerGroups }),
     ...sealFindings(examination),
     ...(wrongSizes.length > 0 && { wrongSealedSizes: wrongSizes }),
@@ -485,6 +485,10 @@ export function inputsOfRequest({
 
 /** Findings about the cluster as a whole. Each list is absent if it is empty. */
 interface ClusterNotices {
+  /** Listed segments that were not read, because none of their replicas was given or their names are unknown. */
+  readonly uncheckedSegments?: readonly string[];
+  /** The metadata leaves offsets between two segments of a range unassigned. */
+  readonly hasUnownedOffsets?: true;
   /** Only without metadata. */
   readonly rangeGaps?: readonly RangeGap[];
   /** Topics under legal hold that have a segment that needs attention. */
@@ -500,7 +504,7 @@ interface ClusterNotices {
 function clusterNotices(
   segments: readonly SegmentDiagnosis[],
   snapshot: Snapshot | null,
-  rangeGaps: readonly RangeGap[],
+  { rangeGaps, comparison: { skipped } }: Survey,
   start: StartDecision | null,
   selected: readonly string[] | undefined,
 ): ClusterNotices {
@@ -515,6 +519,8 @@ function clusterNotices(
   return {
     ...(start && { start }),
     ...(uncertainSegments.length > 0 && { uncertainSegments }),
+    ...(skipped.length > 0 && { uncheckedSegments: skipped.map(({ segment }) => segment) }),
+    ...(Boolean(snapshot?.unowned?.size) && { hasUnownedOffsets: true }),
     ...(rangeGaps.length > 0 && { rangeGaps }),
     ...(legalHolds.length > 0 && { legalHolds }),
     ...(withoutRaftState.length > 0 && { withoutRaftState }),

@@ -73,7 +73,7 @@ export class SegmentNotes {
     if (verdict === 'lagging' && comparison.control?.state === 'active') this.activeLagging++;
     else if (REPAIRABLE.includes(verdict) && state?.tone !== 'good') this.needsRepair = true;
     if (passes(verdict) && offSeal.length > 0) this.offSeal++;
-    else if (passes(verdict) && seal?.goodAfterSettle.length) this.unsettled++;
+    else if (passes(verdict) && seal?.goodAfterSettle.length && !state) this.unsettled++;
     if (seal && seal.goodAfterSettle.length > 0 && !isUncertain) this.needsRepair = true;
   }
 }
@@ -162,9 +162,11 @@ const ALL_EMPTY = 'every log directory is empty; check that the volumes are moun
 /** Lists the reasons why a comparison failed, other than the verdicts that the totals show. */
 function reasons(
   { skipped, errors, summary }: ComparisonEnd,
-  { offSeal, unsettled, missing }: SegmentNotes,
+  { offSeal, unsettled, missing, replacements }: SegmentNotes,
 ): string[] {
-  const hasBadVerdict = COMPARE_VERDICTS.some((one) => !passes(one) && summary.verdicts[one] > 0);
+  const hasBadVerdict =
+    replacements.length > 0 ||
+    COMPARE_VERDICTS.some((one) => !passes(one) && summary.verdicts[one] > 0);
   const total = count(summary.segments, 'segment');
   const failures = [
     ...(summary.control === 'unavailable' ? ['no metadata'] : []),

@@ -2,7 +2,6 @@
 import { itemAt, sumOf } from '../../basics/lists.js';
 import type { ComparisonEnd } from '../../operations/compare/compare.js';
 import { comparedCopies } from '../../policy/assess/compared-copies.js';
-import { hasAllRecords } from '../../policy/assess/copy-state.js';
 import {
   COMPARE_VERDICTS,
   passes,
@@ -26,21 +25,23 @@ export interface StateInPlaceOfVerdict {
 
 /**
  * Returns the most severe state of the copies, if the verdict would contradict a diagnosis; otherwise `null`.
- * `damaged` covers every failed verification, even a torn tail. `lagging` means only that the record counts differ,
- * although no copy lags behind an overrun.
+ * `damaged` covers every failed verification, even a torn tail. `lagging` means only that the record counts differ, and
+ * `benign` that the records are equal, although a copy may be short or overrun.
  */
 export function stateInPlaceOfVerdict(
   compared: ComparedSegment,
   isUncertain: boolean,
 ): StateInPlaceOfVerdict | null {
-  const { verdict, control } = compared;
-  if (verdict !== 'damaged' && verdict !== 'lagging') return null;
+  const { verdict, control, seal } = compared;
+  const hasCertainSeal = seal !== null && !isUncertain;
+  const isReplaceable =
+    verdict === 'damaged' || (hasCertainSeal && (verdict === 'lagging' || passes(verdict)));
+  const isSound = passes(verdict) && seal?.goodAfterSettle.length === 0;
+  if (!isReplaceable || isSound) return null;
 
   const copies = comparedCopies(compared, isUncertain).filter(({ status }) => status !== null);
-  const isComplete = copies.every(hasAllRecords);
-  if (verdict === 'lagging' && (!isComplete || isUncertain)) return null;
-  // These states say that the records are right, which a difference between them contradicts.
-  if (isComplete && differsInExpectedRecords(compared)) return null;
+  // No state of a single copy shows that the replicas have diverged.
+  if (differsInSharedRecords(compared)) return null;
 
   const states = copies.map((copy) => stateOfCopy(copy, isUncertain || control === null));
   const state = SHOWN_COPY_STATES.find((one) => states.includes(one));
@@ -48,9 +49,11 @@ export function stateInPlaceOfVerdict(
   return { state, nodes: copies.filter((_, at) => states[at] === state).map(({ node }) => node) };
 }
 
-function differsInExpectedRecords({ differs, control }: ComparedSegment): boolean {
-  if (control?.state !== 'sealed') return differs.length > 0;
-  return differs.some(({ first }) => first < control.startOffset + control.length);
+/** Considers the offsets that every copy can read, up to the seal. */
+function differsInSharedRecords({ differs, control, copies }: ComparedSegment): boolean {
+  const ends = [...copies.values()].flatMap(({ nextOffset }) => nextOffset ?? []);
+  if (control?.state === 'sealed') ends.push(control.startOffset + control.length);
+  return differs.some(({ first }) => ends.every((end) => first < end));
 }
 
 export interface Replacement {

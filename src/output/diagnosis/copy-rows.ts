@@ -105,10 +105,10 @@ export class CopyRows {
     if (this.#isOwnStateWrong && copy.need === 'retake') return ACTIONS.correctRaft;
     if (copy.toRemove) return ACTIONS.remove;
 
-    // A plan backs up whatever it changes, so only the decision is left to the operator.
-    const isBackedUpByPlan =
-      this.#hasPlan && copy.need === 'keep' && !needsOwnBackup(copy, segment, this.#plan);
-    if (!isBackedUpByPlan) return ACTIONS[copy.need];
+    // A plan backs up whatever it changes, so only the decision is left. A plan needs the metadata.
+    const isPlannable = this.#hasPlan || segment.control !== null;
+    if (!isPlannable || copy.need !== 'keep' || needsOwnBackup(copy, segment, this.#plan))
+      return ACTIONS[copy.need];
 
     const isResolved = segmentOutcome(segment, this.#plan) === 'resolved';
     return isResolved ? ACTIONS.repair : ACTIONS.acceptLoss;

@@ -1,5 +1,10 @@
 /* How every format, and `compare`, names the state of a copy and counts its records. */
-import { COPY_STATES, shownState, type ShownState } from '../../policy/assess/copy-state.js';
+import {
+  COPY_STATES,
+  hasLogFile,
+  shownState,
+  type ShownState,
+} from '../../policy/assess/copy-state.js';
 import type { CopyDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { displayName } from '../../policy/findings/finding.js';
 import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
@@ -15,7 +20,7 @@ export const TORN_TAIL: State = {
   word: 'torn tail',
   tone: 'good',
   meaning:
-    'The last write is incomplete. This is normal after a crash, and the next start truncates it.',
+    'The last write is incomplete. In an active segment, this is normal after a crash, and the next start truncates it.',
 };
 
 /** A comparison with an uncertain or unknown seal is not stated as fact. */
@@ -55,6 +60,10 @@ export function stateOfCopy(copy: CopyDiagnosis, isUncertain: boolean): State {
 }
 
 /** The records that can be read from the start of a copy, including those of an overrun. */
-export function readableRecords({ records, overrunRecords = 0n }: CopyDiagnosis): bigint | null {
-  return records === null ? null : records + overrunRecords;
+export function readableRecords(copy: CopyDiagnosis): bigint | null {
+  const { records, overrunRecords = 0n, state } = copy;
+  if (records !== null) return records + overrunRecords;
+
+  // A copy of an empty seal needs no file.
+  return state === 'good' && !hasLogFile(copy) ? 0n : null;
 }

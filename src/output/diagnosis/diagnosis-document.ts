@@ -30,6 +30,7 @@ const IS_PUBLIC = {
   possiblyExpired: true,
   hasOutdatedMetadata: true,
   uncertainSegments: true,
+  uncheckedSegments: true,
   strayFiles: true,
   earlierBackups: true,
   rangeGaps: true,
@@ -42,6 +43,7 @@ const IS_PUBLIC = {
 
   directory: false,
   finalCheck: false,
+  hasUnownedOffsets: false,
   hazards: false,
   inventoryRoots: false,
   operatorSteps: false,

@@ -2,7 +2,7 @@
 import { MAX_LISTED_RANGES } from '../../basics/counting.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
-import { checkForLoss } from '../../policy/runbook/loss-check.js';
+import { checkForLoss, exceedsSeal } from '../../policy/runbook/loss-check.js';
 import { consumerSentences } from '../../policy/findings/consumer-groups.js';
 import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
 import { lacksPrimary, suspectSentence } from '../../policy/findings/segments.js';
@@ -22,6 +22,8 @@ const PLAN_CHECKS =
 export interface PlanAttempt {
   /** Null if no plan could be written. */
   readonly effects: PlanEffects | null;
+  /** The plan has read the records themselves, and gives some up or leaves a segment unresolved. */
+  readonly mayLoseData: boolean;
 }
 
 /** @param plan its own text follows, and lists the corrupt tails and the unproven records. */
@@ -90,21 +92,31 @@ export function segmentSentences(
   return sentences;
 }
 
-/** Says that the damage costs no record, without a final period. `null` if there is no damage, or that is not known. */
-export function noLossSentence(diagnosis: Diagnosis): string | null {
-  const { segments, steps, summary, without, unreadHolders } = diagnosis;
-  if (segments.length === 0) return null;
+/**
+ * Says that the damage costs no record, without a final period. `null` if there is no damage, or that is not known.
+ *
+ * @param isSelection only some segments were read, so a later one may show that an active segment has ended.
+ */
+export function noLossSentence(
+  diagnosis: Diagnosis,
+  isSelection: boolean,
+  plan?: PlanAttempt,
+): string | null {
+  const { segments, steps, summary, without, unreadHolders, leftovers } = diagnosis;
+  if (segments.length === 0 || plan?.mayLoseData) return null;
+  if (isSelection && segments.some(({ control }) => control?.state !== 'sealed')) return null;
 
   const check = checkForLoss({
     segments,
     steps,
+    lostNodes: without.length,
     hasOtherEvidence: hasOtherEvidence(diagnosis),
-    hasUnreadRecords: Boolean(summary.sizeOnly) || without.length > 0 || Boolean(unreadHolders),
+    hasUnreadRecords: isSelection || [summary.sizeOnly, unreadHolders, leftovers].some(Boolean),
   });
   if (check === 'open') return null;
 
   // Settling does remove the records of an overrun.
-  const hasOverrun = segments.some(({ copies }) => copies.some((copy) => copy.overrunRecords));
+  const hasOverrun = segments.some(({ copies }) => copies.some(exceedsSeal));
   const statement = `no ${hasOverrun ? 'acknowledged ' : ''}record is lost`;
   return check === 'none' ? upperFirst(statement) : `As far as checked, ${statement}`;
 }
@@ -121,9 +133,11 @@ function hasOtherEvidence(diagnosis: Diagnosis): boolean {
     diagnosis.activeWithoutFiles,
     diagnosis.possiblyExpired,
     diagnosis.notKnown,
+    diagnosis.uncheckedSegments,
   ];
   return (
     lists.some((list) => list !== undefined && list.length > 0) ||
+    diagnosis.hasUnownedOffsets === true ||
     errors.some(({ exitCode }) => exitCode > 1) ||
     start?.order.kind === 'forbidden'
   );

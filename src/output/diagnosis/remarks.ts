@@ -45,6 +45,7 @@ export function remarksOf(diagnosis: Diagnosis): Note[] {
     ...reuseWarnings(diagnosis).map(warning),
     ...sweepWarnings(diagnosis).map(warning),
     ...unreadHolderRemarks(diagnosis).map(warning),
+    ...uncheckedRemarks(diagnosis).map(warning),
     ...ignoredFilesRemarks(ignoredPaths(diagnosis.strayFiles)).map(note),
     ...misnamedRemarks(diagnosis).map(note),
     ...raftNotes(diagnosis),
@@ -137,6 +138,14 @@ function unreadHolderRemarks({ unreadHolders }: Diagnosis): string[] {
   if (!unreadHolders) return [];
   return [
     `Not read: ${sentenceList(unreadHolders)}. A node that was down can have expired copies under reused names, so diagnose all volumes before you start it.`,
+  ];
+}
+
+/** Without a lost node, the steps ask for the nodes that have these segments. */
+function uncheckedRemarks({ uncheckedSegments, without }: Diagnosis): string[] {
+  if (!uncheckedSegments || without.length === 0) return [];
+  return [
+    `Not checked: ${shortList(uncheckedSegments, SHOWN_NAMES)}. A segment whose only replicas were on ${sentenceList(without)} is lost, unless you have a backup.`,
   ];
 }
 

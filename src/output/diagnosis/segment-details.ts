@@ -98,7 +98,7 @@ function meanings(copies: readonly CopyLine[]): string[] {
     .map(({ word, meaning }) => `${word}: ${lowerFirst(meaning)}`);
 }
 
-function corruptionLines({ details }: ReportedCopy): string[] {
+function corruptionLines({ state, details }: ReportedCopy): string[] {
   if (!details) return [];
   return details.files.flatMap((file) => {
     const damaged = damageIn(details, file);
@@ -111,6 +111,8 @@ function corruptionLines({ details }: ReportedCopy): string[] {
     // An inventory records where the valid bytes end, but not what follows them.
     else if (!details.mapped && file.valid < file.size)
       lines.push(line(file.valid, 'unreadable from this position'));
+    else if (state === 'good_after_settle' && file.valid < file.size)
+      lines.push(line(file.valid, `${count(file.size - file.valid, 'byte')} of blank space`));
     return lines;
   });
 }

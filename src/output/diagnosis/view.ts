@@ -42,7 +42,7 @@ export interface ViewOptions {
 const NO_LOSSES: Losses = { first: [], more: [] };
 
 export function viewOf(complete: Diagnosis, options: ViewOptions = {}): DiagnosisView {
-  const { isFresh, isFollowUp, showsSteps = false, isSelection, plan } = options;
+  const { isFresh, isFollowUp, showsSteps = false, isSelection = false, plan } = options;
   const { steps, stepsWithPlan = steps } = complete;
   const diagnosis = withoutUnreachable({ ...complete, steps: showsSteps ? steps : stepsWithPlan });
 
@@ -60,8 +60,7 @@ export function viewOf(complete: Diagnosis, options: ViewOptions = {}): Diagnosi
   const notFetched = copies.filter(({ need }) => !isLive || need !== 'backfill');
 
   const findings = [...remarksOf(diagnosis), ...(isSelection ? selectionRemarks(diagnosis) : [])];
-  // A plan reports its own losses.
-  const noLoss = plan?.effects ? null : noLossSentence(diagnosis);
+  const noLoss = noLossSentence(diagnosis, isSelection, plan);
   return {
     headline: { ...headlineOf(diagnosis), ...(noLoss !== null && { noLoss }) },
     copies,

@@ -40,7 +40,7 @@ function withAllSteps(brief: Advice, complete: Advice): Pick<ReportView, 'advice
   const { runbook } = complete;
   if (brief.runbook) return { advice: { ...brief, runbook }, alternative: null };
 
-  const title = `${runbook?.title}, as an alternative to the next command`;
+  const title = `${runbook?.title}, as an alternative to the command above`;
   return { advice: brief, alternative: runbook && { ...runbook, title } };
 }
 

@@ -1,9 +1,11 @@
 import { basename, normalize, resolve } from 'node:path';
 import { LosslessNumber, stringify } from 'lossless-json';
+import { isObject } from '../../control-plane/json-node.js';
 import type { CaseReport, CheckResult } from '../../operations/check/check.js';
 import type { CommandCall } from '../../policy/common/command-call.js';
-import type { Difference } from '../../policy/common/json-containment.js';
+import { childPointer, type Difference } from '../../policy/common/json-containment.js';
 import type { ExplainedDifference, ListChange } from '../../policy/common/list-changes.js';
+import { isEmptyObject } from '../../policy/common/update-case.js';
 import { jsonValuesOf } from '../labels.js';
 import type { RunView } from '../page.js';
 import { breakdown, indented, joinSections, paragraphs } from '../prose.js';
@@ -58,7 +60,8 @@ export function failureLines(
   const lines: string[] = [];
   if (exit && exit.expected !== exit.found) {
     const ending = exit.found === null ? 'termination by a signal' : exit.found;
-    lines.push(`exit code: expected ${valueText(exit.expected)}, found ${ending}`);
+    const expectation = exit.expected === undefined ? '' : `expected ${exit.expected}, found `;
+    lines.push(`exit code: ${expectation}${ending}`);
   }
   lines.push(...shorten(differences.flatMap(differenceLines), 'differences'));
   if (notUpdated !== undefined) lines.push(`not updated: ${notUpdated}`);
@@ -73,7 +76,17 @@ export function failureLines(
 }
 
 function differenceLines(difference: ExplainedDifference): string[] {
-  return difference.changes?.map(changeLine) ?? [differenceLine(difference)];
+  const { pointer, expected, found, changes } = difference;
+  if (isEmptyObject(expected) && isObject(found)) return recordedLines(pointer, found);
+  return changes?.map(changeLine) ?? [differenceLine(difference)];
+}
+
+/** Lists each value that fills an empty object, so that none is cut off. */
+function recordedLines(pointer: string, value: unknown): string[] {
+  if (!isObject(value) || isEmptyObject(value)) return [`${pointer}: ${valueText(value)}`];
+  return Object.entries(value).flatMap(([key, part]) =>
+    recordedLines(childPointer(pointer, key), part),
+  );
 }
 
 function changeLine(one: ListChange): string {

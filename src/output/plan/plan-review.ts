@@ -25,6 +25,7 @@ import {
   type UnresolvedSegment,
   type SegmentOffsets,
 } from '../../policy/plan/plan.js';
+import { salvagedGroups } from '../../policy/plan/salvage-losses.js';
 import { joinSections, paragraph, paragraphs } from '../prose.js';
 import type { Style } from '../style.js';
 import { renderTable, type Column } from '../table.js';
@@ -92,6 +93,11 @@ export function renderReview(plan: ClusterPlan, view: ReviewView): string {
 /** Empty if the plan gives up no data. */
 export function renderLosses(plan: ClusterPlan, view: ReviewView): string {
   return renderSalvage(plan, view.style) + renderRecordLosses(plan, view);
+}
+
+/** Whether the plan reports a loss, or leaves a segment to a decision. */
+export function mayLoseData(plan: ClusterPlan): boolean {
+  return plan.losses.length + plan.unresolved.length + salvagedGroups(plan).length > 0;
 }
 
 export function renderRecordLosses(plan: ClusterPlan, view: ReviewView): string {

@@ -31,7 +31,7 @@ export function unrecordedValues(pattern: unknown, output: unknown, pointer = ''
   return isEmptyObject(found) ? [] : [{ pointer, expected: pattern, found }];
 }
 
-function isEmptyObject(value: unknown): boolean {
+export function isEmptyObject(value: unknown): boolean {
   return isObject(value) && Object.keys(value).length === 0;
 }
 

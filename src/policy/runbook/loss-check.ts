@@ -1,5 +1,6 @@
 /* Decides whether a diagnosis may state that no record is lost. */
-import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import { isMajority } from '../../basics/majority.js';
+import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { truncatesCorruption } from '../findings/segments.js';
 import type { Need } from '../model/need.js';
 import { does, type Step } from './step.js';
@@ -8,9 +9,11 @@ export interface LossFacts {
   /** The segments that need attention. */
   readonly segments: readonly SegmentDiagnosis[];
   readonly steps: readonly Step[];
+  /** The number of nodes that `--without` excludes. Any of them may be a replica. */
+  readonly lostNodes: number;
   /** Something outside those segments shows or suggests a loss, such as a placeholder or a consumer position. */
   readonly hasOtherEvidence: boolean;
-  /** Some records were left out on purpose, as with `--quick` or `--without`. */
+  /** Some records were left out on purpose, as with `--quick`. */
   readonly hasUnreadRecords: boolean;
 }
 
@@ -48,6 +51,7 @@ const isRoutine = does(
   'inventory',
   'diagnose',
   'create_plan',
+  'apply_plan',
   'start',
   'rejoin',
   'seal',
@@ -56,10 +60,11 @@ const isRoutine = does(
 );
 
 export function checkForLoss(facts: LossFacts): LossCheck {
-  const { segments, steps, hasOtherEvidence, hasUnreadRecords } = facts;
+  const { segments, steps, lostNodes, hasOtherEvidence, hasUnreadRecords } = facts;
   if (hasOtherEvidence || !segments.every(hasEveryRecord) || !steps.every(isLossless))
     return 'open';
-  return hasUnreadRecords ? 'none_in_read' : 'none';
+  if (segments.some((segment) => mayHaveAcknowledgedOverrun(segment, lostNodes))) return 'open';
+  return hasUnreadRecords || lostNodes > 0 ? 'none_in_read' : 'none';
 }
 
 function hasEveryRecord(segment: SegmentDiagnosis): boolean {
@@ -72,6 +77,25 @@ function hasEveryRecord(segment: SegmentDiagnosis): boolean {
   if (segment.unproven?.some(({ kept }) => kept)) return false;
 
   return copies.every((copy) => LOSSLESS_NEEDS.includes(copy.need) && !truncatesCorruption(copy));
+}
+
+/**
+ * A majority could have had the records of an overrun, if the copies that no longer show their end had them too.
+ * Example: n1 has 25 of 20 sealed records, n2 has lost its copy, and n3 has 20.
+ */
+function mayHaveAcknowledgedOverrun({ copies }: SegmentDiagnosis, lostNodes: number): boolean {
+  const replicas = copies.filter(({ state }) => state !== 'stray');
+  if (!replicas.some(exceedsSeal)) return false;
+
+  const possible = replicas.filter(
+    (copy) => exceedsSeal(copy) || copy.state === 'missing' || copy.state === 'damaged',
+  );
+  return isMajority(possible.length + lostNodes, replicas.length + lostNodes);
+}
+
+/** Whether records follow the seal, or corrupt bytes that may have been records. */
+export function exceedsSeal({ overrunRecords, keepsRot }: CopyDiagnosis): boolean {
+  return overrunRecords !== undefined || keepsRot;
 }
 
 function isLossless(step: Step): boolean {

@@ -34,7 +34,7 @@ export function CopyFacts({ overview, row, copy, details, selection }: CopyProps
       {need !== null && <p>{need}</p>}
       <dl>
         <Fact name="Records">{copy.records === null ? 'unknown' : number(copy.records)}</Fact>
-        {copy.bytes !== null && <Fact name="Bytes">{number(copy.bytes)}</Fact>}
+        {copy.bytes !== null && <Fact name="Record bytes">{number(copy.bytes)}</Fact>}
         {readable.length > 0 && <Fact name="Readable">{runsText(readable)}</Fact>}
         {behindDamage.length > 0 && (
           <Fact name="Intact">{runsText(behindDamage)}, after the corruption</Fact>

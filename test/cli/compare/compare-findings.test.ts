@@ -36,7 +36,7 @@ test('omits healthy segments with --only-findings, but counts them in the summar
   const text = malachi([...args, '--only-findings']).stdout;
   expect(text).not.toContain('orders-r0-s0');
   expect(text.replace(/\s+/g, ' ')).toContain(
-    'Not passed. 8 segments: 2 corrupt, 2 overrun, 1 missing, 1 lagging and 2 benign.',
+    'Not passed. 8 segments: 2 corrupt, 1 short, 2 overrun, 1 missing and 2 benign.',
   );
 });
 
@@ -46,7 +46,7 @@ test('calls an overrun copy overrun in the text, and keeps the JSON verdict', ()
 
   const { stdout } = malachi(args);
   expect(stdout).toMatch(/^orders-r0-s1 .* 30\/30\/33 +overrun +malachi@n3$/m);
-  expect(stdout).toMatch(/^orders-r0-s2 .* 30\/22\/30 +lagging +malachi@n2$/m);
+  expect(stdout).toMatch(/^orders-r0-s2 .* 30\/22\/30 +short +malachi@n2$/m);
 
   const { segments } = parseResult<Result>(malachi([...args, '--json']).stdout);
   expect(segments[1]).toMatchObject({ segment: 'orders-r0-s1', verdict: 'lagging' });

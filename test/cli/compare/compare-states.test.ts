@@ -15,8 +15,10 @@ const PLAN = `To plan a repair: ${DIAGNOSE} --plan-out plan.json `;
 
 test.each<[string, 0 | 1, Buffer, string, string]>([
   ['rot in a sealed record', 0, withRot(0, 10, 4), 'corrupt', PLAN],
-  ['a short copy', 0, recordsOf(0, 8), 'lagging', PLAN],
+  ['a short copy', 0, recordsOf(0, 8), 'short', PLAN],
   ['an overrun', 0, recordsOf(0, 12), 'overrun', PLAN],
+  ['a blank overrun', 0, Buffer.concat([recordsOf(0, 10), Buffer.alloc(99)]), 'overrun', PLAN],
+  ['a short copy of other records', 0, recordsOf(0, 8, 'new'), 'lagging', PLAN],
   ['an overrun of other records', 0, recordsOf(0, 12, 'new'), 'lagging', PLAN],
   ['a torn overrun', 0, recordsOf(0, 12).subarray(0, -9), 'overrun', PLAN],
   ['rot directly after the seal', 0, withRot(0, 13, 10), 'rot after seal', PLAN],

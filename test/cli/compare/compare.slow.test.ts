@@ -232,10 +232,10 @@ test('prints the disagreeing nodes, the required action and, with --copies, ever
   const args = nodes.flatMap((node) => ['--node', node]);
   const metadata = metadataFile(root, ['a', 'b', 'c']);
   const { stdout } = malachi(['compare', ...args, '--metadata', metadata, '--copies']);
-  expect(stdout).toMatch(/events-r0-s0 +sealed at 3 +3\/2\/3 +lagging +b\n/);
+  expect(stdout).toMatch(/events-r0-s0 +sealed at 3 +3\/2\/3 +short +b\n/);
   expect(stdout).toMatch(/events-r0-s0 +b +ok +differs +1 +2 /);
   expect(stdout).toMatch(/events-r0-s0 +b +2\/3 +short +repair from a\n/);
-  expect(stdout).toContain('\nNot passed. 1 segment: 1 lagging. Metadata check: mismatch.\n');
+  expect(stdout).toContain('\nNot passed. 1 segment: 1 short. Metadata check: mismatch.\n');
 });
 
 test('reports the majority as short when only the minority matches the seal', () => {
@@ -251,7 +251,7 @@ test('reports the majority as short when only the minority matches the seal', ()
   ]);
   expect(stdout).toMatch(/events-r0-s0 +a +3\/3 +good +nothing\n/);
   expect(stdout).toMatch(/events-r0-s0 +c +1\/3 +short +repair from a\n/);
-  expect(stdout.replace(/\s+/g, ' ')).toContain('minority, which may still be correct');
+  expect(stdout).toMatch(/3\/1\/1 +short +b c\n/);
   // Commands are never wrapped.
   const prose = stdout.split('\n').filter((line) => !line.startsWith('  malachi '));
   expect(Math.max(...prose.map((line) => line.length))).toBeLessThanOrEqual(80);

@@ -126,7 +126,7 @@ test('shows the state of each copy of a segment and the recovery steps', () => {
   expect(bad.status).toBe(1);
   expect(bad.stdout.split('\n').slice(0, 11)).toEqual([
     'orders-r0-s5: sealed with 20 records, offsets 145 to 164.',
-    'No record is lost.',
+    'As far as checked, no record is lost.',
     '',
     'COPY        READABLE/SEALED  STATE    TO DO',
     'malachi@n3            13/20  corrupt  repair from malachi@n1',

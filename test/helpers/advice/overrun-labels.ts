@@ -44,6 +44,7 @@ const sum = (sizes: number[]) => sizes.reduce((total, size) => total + size, 0);
 /** The label that a full read gives. */
 function expectedLabel(files: readonly InspectedFile[], endOffset: number): string {
   const first = files.find((file) => file.next_offset > endOffset || isDamaged(file));
+  if (files.every((file) => file.next_offset < endOffset)) return 'unknown';
   if (!first || first.next_offset < endOffset) return 'looks_blank';
   return first.next_offset > endOffset ? 'records' : 'torn_or_corrupt';
 }

@@ -46,11 +46,19 @@ const segment = (changes: Partial<SegmentDiagnosis>) => ({
 });
 const copy = (changes: Partial<CopyDiagnosis>) =>
   segment({ copies: [{ ...SHORT_COPY, ...changes }] });
+const overrunBeside = (...states: CopyDiagnosis['state'][]) =>
+  segment({
+    copies: [
+      { ...SHORT_COPY, state: 'good_after_settle', need: 'settle', overrunRecords: 3n },
+      ...states.map((state) => ({ ...SHORT_COPY, state })),
+    ],
+  });
 const step = (draft: Draft) => ({ steps: renumbered([draft]) });
 
 test.each<[string, string, Partial<LossFacts>]>([
   ['a copy that another replica completes', 'none', {}],
-  ['an overrun', 'none', copy({ need: 'settle', overrunRecords: 3n })],
+  ['an overrun on a minority', 'none', overrunBeside('good', 'short')],
+  ['a lost node', 'none_in_read', { lostNodes: 1 }],
   ['a copy that its node fetches', 'none', copy({ need: 'backfill' })],
   ['a replaced disk', 'none', step({ action: 'check_mount' })],
   [
@@ -60,6 +68,9 @@ test.each<[string, string, Partial<LossFacts>]>([
   ],
   ['records that were skipped', 'none_in_read', { hasUnreadRecords: true }],
 
+  ['an overrun beside a missing copy', 'open', overrunBeside('good', 'missing')],
+  ['an overrun beside a corrupt copy', 'open', overrunBeside('good', 'damaged')],
+  ['an overrun beside a lost node', 'open', { ...overrunBeside('good'), lostNodes: 1 }],
   ['no metadata', 'open', segment({ control: null })],
   [
     'a lost record',
@@ -95,6 +106,7 @@ test.each<[string, string, Partial<LossFacts>]>([
   const facts = {
     segments: [REPAIRABLE],
     steps: renumbered([{ action: 'create_plan' }]),
+    lostNodes: 0,
     hasOtherEvidence: false,
     hasUnreadRecords: false,
   };
