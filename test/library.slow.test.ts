@@ -75,9 +75,10 @@ test('replaces an unrecoverable record only with fillLost, and keeps reporting t
     '--out',
     '-',
   ]);
-  const { losses, remarks } = readReport(stdout).overview;
-  expect([status, losses]).toEqual([0, [expect.stringContaining('offset 4')]]);
-  expect(remarks).toEqual([
+  const { remarks } = readReport(stdout).overview;
+  expect([status, remarks[0]?.isWarning]).toEqual([0, true]);
+  expect(remarks.map(({ text }) => text)).toEqual([
+    expect.stringContaining('offset 4'),
     expect.stringMatching(/^Assumed to be running: malachi@n1, malachi@n2 and malachi@n3\./),
   ]);
 });

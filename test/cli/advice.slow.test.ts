@@ -61,7 +61,7 @@ test('a report of remote volumes names the source of its metadata, and its state
     text: 'read for this report from the Raft state of 3 nodes',
   });
   const words = overview.segmentStates.map(({ word }) => word);
-  expect(words).toContain('to investigate');
+  expect(words).toContain('investigate');
   expect(words.filter((word) => ['look', 'retake', 'finish'].includes(word))).toEqual([]);
 });
 

@@ -263,6 +263,25 @@ describe('fixtures', () => {
     expect(cluster.text(command, nodes)).toMatch(/^(?!.*record is lost).* behind repair/);
   });
 
+  test('a loss that an unread replica may disprove', () => {
+    const cluster = new SmallCluster();
+    for (const node of ['n1', 'n2']) cluster.write(node, 0, recordsOf(0, 8));
+    const run = inDirectory(cluster.cwd, [...threeNodes.slice(0, -2), ...METADATA]);
+    const said = everythingIn(expectSameCommands(run));
+    expect(said).toContain('not intact on any replica checked');
+    expect(said).toContain('8/10 short back up');
+  });
+
+  test('the check after a plan that has discarded records', () => {
+    const cluster = new SmallCluster();
+    cluster.write('n1', 0, recordsOf(0, 10, 'new'));
+    writeFileSync(join(cluster.cwd, 'n1/t-r0-s1/SEALED'), '');
+    cluster.text('diagnose --plan-out plan.json --prefer t-r0-s0=malachi@n2');
+    expect(cluster.text('apply plan.json --apply --yes')).toMatch(
+      /^(?!.*record is lost).* orphaned fence/,
+    );
+  });
+
   test('inventories', () => {
     const cluster = new SmallCluster();
     cluster.write('n2', 0, withRot(0, 10, 4));

@@ -17,7 +17,6 @@ import {
   readFrameHead,
   readU64,
   startsWithMagic,
-  type FrameHead,
 } from '../../format/frame/frame-header.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { sidecarPath } from '../../format/layout/names.js';
@@ -77,37 +76,29 @@ function recordAtSeal(file: ByteSource, position: number, endOffset: bigint): Fr
 }
 
 /**
- * Whether the page before the sealed size fits a copy whose records end there. With a sealed size that is too large,
- * zeros follow it although the copy has records beyond the seal. So they do in a short copy that is preallocated.
+ * Whether the last sealed record ends at the sealed size. Zeros also follow that position if the sealed size is too
+ * large, or if the copy is short and preallocated.
  *
  * @param position of the sealed size in this file.
  * @throws StorageError
  */
-export function fitsSealedEnd(
-  disk: Disk,
-  { path }: LogFile,
+export function fitsSealedEnd(disk: Disk, logFile: LogFile, position: number, seal: Seal): boolean {
+  if (position === 0) return logFile.baseOffset === seal.endOffset;
+  return withFile(disk, logFile.path, (file) =>
+    [PAGE_BYTES, MAX_FRAME_BYTES].some((reach) =>
+      recordEndsAt(file, position, seal.endOffset - 1n, reach),
+    ),
+  );
+}
+
+/** Whether the record with this offset ends at `position`. Finds it only if it has at most `reach` bytes. */
+function recordEndsAt(
+  file: ByteSource,
   position: number,
-  seal: Seal,
+  offset: bigint,
+  reach = PAGE_BYTES,
 ): boolean {
-  if (position === 0) return true;
-
-  const start = Math.max(0, position - PAGE_BYTES);
-  const page = withFile(disk, path, (file) => readBytes(file, start, position - start));
-  const last = lastFrameIn(page);
-  return last ? last.offset === seal.endOffset - 1n : !isAllZero(page);
-}
-
-function lastFrameIn(page: Uint8Array): FrameHead | null {
-  for (let at = page.length - MIN_FRAME_BYTES; at >= 0; at--) {
-    const head = startsWithMagic(page, at) ? readFrameHead(memorySource(page), at) : null;
-    if (head) return head;
-  }
-  return null;
-}
-
-/** Whether the record with this offset ends at `position`. Finds it only if it is no longer than a page. */
-function recordEndsAt(file: ByteSource, position: number, offset: bigint): boolean {
-  const start = Math.max(0, position - PAGE_BYTES);
+  const start = Math.max(0, position - reach);
   const page = readBytes(file, start, position - start);
   for (let at = page.length - MIN_FRAME_BYTES; at >= 0; at--) {
     const head = startsWithMagic(page, at) ? readFrameHead(memorySource(page), at) : null;

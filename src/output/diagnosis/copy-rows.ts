@@ -2,7 +2,6 @@
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { ReportedSegment } from '../../operations/report/reported-segment.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
-import type { Need } from '../../policy/model/need.js';
 import {
   needsOwnBackup,
   segmentOutcome,
@@ -25,8 +24,7 @@ export interface SegmentCopy extends CopyLine {
 }
 
 /** A copy of a segment that needs attention. */
-export interface CopyRow extends SegmentCopy {
-  readonly need: Need;
+export interface CopyRow extends SegmentCopy, Pick<CopyDiagnosis, 'need' | 'status'> {
   /** The number of copies of the segment, including those that need no attention. */
   readonly segmentCopies: number;
 }
@@ -76,6 +74,7 @@ export class CopyRows {
         action,
         sources: action === ACTIONS.repair ? copy.from : [],
         need: copy.need,
+        status: copy.status,
         segmentCopies: copies.length,
       };
     });
@@ -105,8 +104,9 @@ export class CopyRows {
     if (this.#isOwnStateWrong && copy.need === 'retake') return ACTIONS.correctRaft;
     if (copy.toRemove) return ACTIONS.remove;
 
-    // A plan backs up whatever it changes, so only the decision is left. A plan needs the metadata.
-    const isPlannable = this.#hasPlan || segment.control !== null;
+    // A plan backs up whatever it changes, so only the decision is left. That needs the metadata and every replica.
+    const hasUnread = segment.copies.some(({ need }) => need === 'look');
+    const isPlannable = !hasUnread && (this.#hasPlan || segment.control !== null);
     if (!isPlannable || copy.need !== 'keep' || needsOwnBackup(copy, segment, this.#plan))
       return ACTIONS[copy.need];
 

@@ -20,6 +20,7 @@ export interface PageOptions extends Omit<ViewOptions, 'plan'> {
 /** The part of the output that describes a plan. */
 export interface PlanText extends PlanAttempt {
   readonly text: string;
+  readonly mayLoseData: boolean;
 }
 
 /** Text output of `diagnose`. */
@@ -46,12 +47,16 @@ export function diagnosisParts(
   style: Style,
   plan?: PlanText,
 ): Required<Omit<ResultParts, 'undo' | 'hasChanges'>> {
-  const view = viewOf(diagnosis, { ...options, plan });
+  const view = viewOf(diagnosis, {
+    ...options,
+    ...(plan && { plan, mayLoseData: plan.mayLoseData }),
+  });
+  const losses = view.isTentative && !options.copies ? '' : renderLosses(view.losses, style);
   const remarks = renderNotes(view.remarks, style) + (plan ? plan.text : '');
   return {
     verdict: renderHeadline(view.headline, view.copies.length > 0, style),
     rows: renderCopies(view, options.copies, style),
-    exceptions: joinSections([renderLosses(view.losses, style), remarks]).replace(/\n+$/, '\n'),
+    exceptions: joinSections([losses, remarks]).replace(/\n+$/, '\n'),
     next: renderAdvice(view.advice, style),
   };
 }

@@ -22,8 +22,6 @@ const PLAN_CHECKS =
 export interface PlanAttempt {
   /** Null if no plan could be written. */
   readonly effects: PlanEffects | null;
-  /** The plan has read the records themselves, and gives some up or leaves a segment unresolved. */
-  readonly mayLoseData: boolean;
 }
 
 /** @param plan its own text follows, and lists the corrupt tails and the unproven records. */
@@ -97,13 +95,9 @@ export function segmentSentences(
  *
  * @param isSelection only some segments were read, so a later one may show that an active segment has ended.
  */
-export function noLossSentence(
-  diagnosis: Diagnosis,
-  isSelection: boolean,
-  plan?: PlanAttempt,
-): string | null {
+export function noLossSentence(diagnosis: Diagnosis, isSelection: boolean): string | null {
   const { segments, steps, summary, without, unreadHolders, leftovers } = diagnosis;
-  if (segments.length === 0 || plan?.mayLoseData) return null;
+  if (segments.length === 0) return null;
   if (isSelection && segments.some(({ control }) => control?.state !== 'sealed')) return null;
 
   const check = checkForLoss({

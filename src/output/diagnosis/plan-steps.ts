@@ -41,8 +41,7 @@ export const PLAN_STEP_TEXT = {
   abandon_plan: (_, { at }) => `Abandon the interrupted plan${at}, with the nodes stopped.`,
   add_nodes: (_, { nodes }) =>
     `Add ${nodes} to the targets, as HOST:PATH for another host, or to the cluster file. ${UNCHECKED}`,
-  reach_hosts: (_, { nodes }) =>
-    `Fix the error below, which prevents the check of ${nodes}. ${UNCHECKED}`,
+  reach_hosts: (_, { nodes }) => `Fix the error that prevents the check of ${nodes}. ${UNCHECKED}`,
 } satisfies Partial<StepTexts>;
 
 export function usesPlan(steps: readonly Step[]): boolean {

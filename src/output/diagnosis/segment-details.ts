@@ -40,7 +40,9 @@ export function renderSegmentDetails({ diagnosis, segments }: Report, run: RunVi
   const head = [headOf(segment, diagnosis), ...(outcome === undefined ? [] : [`${outcome}.`])];
   const copies = view.rows.ofReported(segment);
   return joinSections([
-    ...(isIgnored ? [] : [paragraphs(head, style), ...copySections(copies, segment, style)]),
+    ...(isIgnored
+      ? []
+      : [paragraphs(head, style), ...copySections(copies, segment, diagnosis, style)]),
     renderLosses(view.losses, style),
     renderNotes(view.remarks, style),
     diagnosis.summary.isHealthy
@@ -71,13 +73,17 @@ function headOf({ segment, control }: ReportedSegment, { uncertainSegments }: Di
 function copySections(
   copies: readonly SegmentCopy[],
   segment: ReportedSegment,
+  { running }: Diagnosis,
   style: Style,
 ): string[] {
+  // While a node runs, the action depends on the whole cluster.
+  const hasActions = running.length === 0;
+  const columns = copyColumns(copies);
   const rows = copies.map((copy) => [
     copy.node,
     copy.records,
     { text: copy.state.word, paint: paintState(copy.state, style) },
-    actionWithSources(copy),
+    ...(hasActions ? [actionWithSources(copy)] : []),
   ]);
   const lines = [
     ...meanings(copies),
@@ -86,7 +92,7 @@ function copySections(
     ),
   ];
   return [
-    renderTable(copyColumns(copies), rows, style),
+    renderTable(hasActions ? columns : columns.slice(0, -1), rows, style),
     lines.map((text) => listEntry('', safeText(text), style, 2)).join(''),
   ];
 }

@@ -3,6 +3,7 @@
  * this view. A format may shorten a list, and then says where the rest is.
  */
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { CopyDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { does } from '../../policy/runbook/step.js';
 import type { Advice, Losses, Note } from '../../report-viewer/data/diagnosis-model.js';
 import { adviceOf } from './advice.js';
@@ -22,6 +23,8 @@ export interface DiagnosisView {
   readonly rows: CopyRows;
   /** Nodes are running, so the advice concerns nodes rather than segments. */
   readonly isLive: boolean;
+  /** The files may be changing, so a short page omits the copies and the losses. */
+  readonly isTentative: boolean;
   readonly losses: Losses;
   readonly remarks: readonly Note[];
   readonly advice: Advice;
@@ -36,38 +39,45 @@ export interface ViewOptions {
   readonly showsSteps?: boolean;
   /** Only selected segments were diagnosed. */
   readonly isSelection?: boolean;
+  /** A plan that was just written or applied gives up records, which the files do not show. */
+  readonly mayLoseData?: boolean;
   readonly plan?: PlanAttempt | undefined;
 }
 
-const NO_LOSSES: Losses = { first: [], more: [] };
-
 export function viewOf(complete: Diagnosis, options: ViewOptions = {}): DiagnosisView {
   const { isFresh, isFollowUp, showsSteps = false, isSelection = false, plan } = options;
-  const { steps, stepsWithPlan = steps } = complete;
-  const diagnosis = withoutUnreachable({ ...complete, steps: showsSteps ? steps : stepsWithPlan });
+  const { steps: individualSteps, stepsWithPlan = individualSteps } = complete;
+  const steps = showsSteps ? individualSteps : stepsWithPlan;
+  const rows = new CopyRows({ ...complete, steps }, plan?.effects ?? null);
 
-  // The findings may be the unfinished work of a lock's holder.
-  const isLocked = diagnosis.steps.some(does('wait'));
-  const isTentative = isLocked || isUnobserved(diagnosis);
-
-  const rows = new CopyRows({ ...diagnosis, segments: complete.segments }, plan?.effects ?? null);
-  const copies = diagnosis.segments
-    .flatMap((segment) => rows.of(segment))
-    .filter(({ need }) => need !== 'nothing');
+  // The copies on hosts that did not answer would bury the findings on the others.
+  const omitsUnread = steps.some(does('reach_hosts'));
+  const isListed = ({ need, status }: Pick<CopyDiagnosis, 'need' | 'status'>): boolean =>
+    need !== 'nothing' && !(omitsUnread && status === null);
+  const segments = omitsUnread
+    ? complete.segments.filter((segment) => segment.copies.some(isListed))
+    : complete.segments;
+  const diagnosis = { ...complete, steps, segments };
+  const copies = segments.flatMap((segment) => rows.of(segment)).filter(isListed);
 
   // A remark counts the copies that a running or returning node fetches by itself.
   const isLive = diagnosis.rejoin !== undefined || hasLiveAdvice(diagnosis);
   const notFetched = copies.filter(({ need }) => !isLive || need !== 'backfill');
 
+  // The findings may be the unfinished work of a lock's holder.
+  const isLocked = steps.some(does('wait'));
   const findings = [...remarksOf(diagnosis), ...(isSelection ? selectionRemarks(diagnosis) : [])];
-  const noLoss = noLossSentence(diagnosis, isSelection, plan);
+  const isTentative = isLocked || isUnobserved(diagnosis);
+
+  const noLoss = options.mayLoseData ? null : noLossSentence(diagnosis, isSelection);
   return {
     headline: { ...headlineOf(diagnosis), ...(noLoss !== null && { noLoss }) },
     copies,
     mainCopies: isTentative || isFollowUp ? [] : notFetched,
     rows,
     isLive,
-    losses: isTentative ? NO_LOSSES : lossesOf(diagnosis, plan),
+    isTentative,
+    losses: lossesOf(diagnosis, plan),
     remarks: [...(isFresh ? [] : ageRemarks(diagnosis)), ...(isLocked ? [] : findings)],
     advice: adviceOf(diagnosis, showsSteps),
   };
@@ -76,13 +86,4 @@ export function viewOf(complete: Diagnosis, options: ViewOptions = {}): Diagnosi
 /** The findings then assume stopped nodes, and most of them are normal for running ones. */
 function isUnobserved({ steps, running, nodes }: Diagnosis): boolean {
   return running.length < nodes.length && steps.some(does('observe_nodes'));
-}
-
-/** Omits the copies on hosts that did not answer. They would bury the findings on the others. */
-function withoutUnreachable(diagnosis: Diagnosis): Diagnosis {
-  if (!diagnosis.steps.some(does('reach_hosts'))) return diagnosis;
-  const segments = diagnosis.segments
-    .map((one) => ({ ...one, copies: one.copies.filter(({ status }) => status !== null) }))
-    .filter(({ copies }) => copies.some(({ need }) => need !== 'nothing'));
-  return { ...diagnosis, segments };
 }

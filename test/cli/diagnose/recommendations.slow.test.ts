@@ -118,6 +118,8 @@ test('a healthy single node reports the torn write that its start truncates', ()
   const file = join(root, 'n1/log/orders-r0-s4/00000000000000000140.log');
   truncateSync(file, statSync(file).size - 7);
   const { status, stdout } = run('diagnose v');
-  expect(stdout).toMatch(/^Healthy.*\norders-r0-s4 ends in a torn write.*start it\.\n$/s);
+  expect(stdout).toMatch(
+    /^Healthy.*\norders-r0-s4 \(malachi@n1\) ends in a torn write.*start it\.\n$/s,
+  );
   expect(status).toBe(0);
 });
