@@ -12,6 +12,8 @@ import { renderDiagnosis } from '../../src/output/diagnosis/diagnosis-page.js';
 import { renderSegmentDetails } from '../../src/output/diagnosis/segment-details.js';
 import { reportFile } from '../../src/output/html/report-file.js';
 import { renderReportMarkdown } from '../../src/output/html/report-markdown.js';
+import { renumbered } from '../../src/policy/runbook/step-list.js';
+import type { Draft } from '../../src/policy/runbook/step.js';
 import { NOT_EXAMINED } from '../../src/policy/start/decide-start.js';
 import { Outage } from '../helpers/advice/unpacked-outage.js';
 import { malachi, parseResult } from '../helpers/cli/cli.js';
@@ -303,6 +305,42 @@ describe('fixtures', () => {
   });
 });
 
+/** Renders the diagnosis of some of a cluster's nodes, with further findings. */
+async function renderWith(cluster: SmallCluster, findings: Partial<Diagnosis>, nodes = NODES) {
+  const disk = withoutProcesses(nodeDisk);
+  const request = {
+    nodes: nodes.map((node) => ({ node: `malachi@${node}`, root: join(cluster.cwd, node) })),
+    metadata: [join(cluster.cwd, 'metadata.json')],
+    ignoreFormat: false,
+    withRecords: false,
+  };
+  const found = await report(disk, request, inProcessRunner(disk));
+  const diagnosis = withNextCommands({ disk }, { ...found.diagnosis, ...findings }, request);
+  const result = { ...found, diagnosis };
+
+  const style = { chalk: new Chalk({ level: 0 }), columns: 80 };
+  const facts = { takenAt: 0, toolVersion: '1', withRecords: false };
+  return {
+    text: renderDiagnosis(diagnosis, { copies: true }, style),
+    steps: renderDiagnosis(diagnosis, { copies: false, showsSteps: true }, style),
+    markdown: renderReportMarkdown(result, 0),
+    html: [...reportFile(result, facts)].join(''),
+    explained: renderSegmentDetails(result, { style, call: { name: 'explain' } }),
+  };
+}
+
+test.each<[string, Draft]>([
+  ['a host does not answer', { action: 'reach_hosts', nodes: ['malachi@n3'] }],
+  ['a lock is held', { action: 'wait', obstacles: ['A lock is held'] }],
+])('every format has a loss with its scope while %s', async (_, step) => {
+  const cluster = new SmallCluster();
+  for (const node of ['n1', 'n2']) cluster.write(node, 0, recordsOf(0, 8));
+  const formats = await renderWith(cluster, { steps: renumbered([step]) }, ['n1', 'n2']);
+  const loss = 'offsets 8 to 9 are not intact on any replica checked';
+  for (const format of [formats.text, formats.markdown, formats.html, formats.explained])
+    expect(normalized(format)).toContain(loss);
+});
+
 const S9 = 't-r0-s9';
 const OFFSETS = { first: 1n, last: 2n };
 const startWith = (changes: Partial<NonNullable<Diagnosis['start']>>): Partial<Diagnosis> => ({
@@ -347,28 +385,9 @@ test.each(REMARKS.map(([findings, words, kind]) => ({ findings, words, kind })))
   async ({ findings, words, kind }) => {
     const cluster = new SmallCluster();
     cluster.write('n2', 0, recordsOf(0, 8));
-    const disk = withoutProcesses(nodeDisk);
-    const request = {
-      nodes: NODES.map((node) => ({ node: `malachi@${node}`, root: join(cluster.cwd, node) })),
-      metadata: [join(cluster.cwd, 'metadata.json')],
-      ignoreFormat: false,
-      withRecords: false,
-    };
-    const found = await report(disk, request, inProcessRunner(disk));
-    const diagnosis = withNextCommands({ disk }, { ...found.diagnosis, ...findings }, request);
-    const result = { ...found, diagnosis };
-
-    const style = { chalk: new Chalk({ level: 0 }), columns: 80 };
-    const facts = { takenAt: 0, toolVersion: '1', withRecords: false };
-    const formats = {
-      text: renderDiagnosis(diagnosis, { copies: true }, style),
-      steps: renderDiagnosis(diagnosis, { copies: false, showsSteps: true }, style),
-      markdown: renderReportMarkdown(result, 0),
-      html: [...reportFile(result, facts)].join(''),
-    };
+    const { explained, ...formats } = await renderWith(cluster, findings);
     expect(everythingIn(expectSameView(formats))).toContain(words);
 
-    const explained = renderSegmentDetails(result, { style, call: { name: 'explain' } });
     expect(normalized(explained)).toContain(words);
     const standsOut = (pattern: string, text: string) =>
       new RegExp(pattern + words, 'm').test(text);
