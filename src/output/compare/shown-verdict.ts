@@ -39,10 +39,10 @@ export function stateInPlaceOfVerdict(
   const isSound = passes(verdict) && seal?.goodAfterSettle.length === 0;
   if (!isReplaceable || isSound) return null;
 
-  const copies = comparedCopies(compared, isUncertain).filter(({ status }) => status !== null);
   // No state of a single copy shows that the replicas have diverged.
   if (differsInSharedRecords(compared)) return null;
 
+  const copies = comparedCopies(compared, isUncertain).filter(({ status }) => status !== null);
   const states = copies.map((copy) => stateOfCopy(copy, isUncertain || control === null));
   const state = SHOWN_COPY_STATES.find((one) => states.includes(one));
   if (!state || state === GOOD) return null;

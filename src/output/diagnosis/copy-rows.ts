@@ -80,7 +80,7 @@ export class CopyRows {
     });
   }
 
-  /** Every copy of any segment of a report, in the order of its `copies`. */
+  /** Every copy of any segment of a report. */
   ofReported({ segment, control, copies }: ReportedSegment): SegmentCopy[] {
     const diagnosis = this.#segments.get(segment);
     if (diagnosis) return this.of(diagnosis);

@@ -1,5 +1,5 @@
 /* The contents of the details panel of the HTML report. */
-import { addTo, itemAt } from '../../basics/lists.js';
+import { addTo } from '../../basics/lists.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { readableOffsetsOf } from '../../operations/report/file-faults.js';
 import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
@@ -33,7 +33,7 @@ export class PanelDetails {
     }
   }
 
-  /** @param shown the view of the segment's copies, in the same order. */
+  /** @param shown the view of the segment's copies. */
   of(reported: ReportedSegment, shown: readonly SegmentCopy[]): SegmentDetails | null {
     const { segment: name, need, copies, differs = [] } = reported;
     const segment = this.#segments.get(name);
@@ -49,7 +49,7 @@ export class PanelDetails {
       steps: this.#steps.get(name) ?? [],
       differs,
       lost: segment?.lost.map(lostRun) ?? [],
-      copies: copies.flatMap((copy, at) => copyDetails(copy, itemAt(shown, at))),
+      copies: shown.flatMap((copy) => copyDetails(copy, copies)),
     };
   }
 }
@@ -60,7 +60,9 @@ function lostRun(run: LostRecords): LostRun {
   return { first: run.first, last: run.last, written };
 }
 
-function copyDetails({ node, details }: ReportedCopy, shown: SegmentCopy): CopyDetails[] {
+function copyDetails(shown: SegmentCopy, copies: readonly ReportedCopy[]): CopyDetails[] {
+  const { node } = shown;
+  const details = copies.find((copy) => copy.node === node)?.details;
   if (!details) return [];
   const { directory, fenced, behindDamage, digest } = details;
   return [

@@ -12,7 +12,7 @@ import type { State } from '../../report-viewer/data/diagnosis-model.js';
 import type { CopyCell, ReportNode, SegmentRow } from '../../report-viewer/data/model.js';
 import { ACTIONS } from '../diagnosis/actions.js';
 import type { SegmentCopy } from '../diagnosis/copy-rows.js';
-import { SHOWN_COPY_STATES } from '../diagnosis/copy-states.js';
+import { GOOD, SHOWN_COPY_STATES } from '../diagnosis/copy-states.js';
 import { DataBlocks } from './data-blocks.js';
 import { overviewOf, type OverviewFacts } from './overview.js';
 import { pageFile } from './page-file.js';
@@ -90,15 +90,15 @@ function rowOf(
   nodes: readonly string[],
 ): Omit<SegmentRow, 'details' | 'rank'> {
   const cells: CopyCell[] = [];
-  for (const [at, { node, state, bytes }] of copies.entries()) {
+  for (const { node, state, readable } of shown) {
+    const bytes = copies.find((copy) => copy.node === node)?.bytes ?? null;
     // An absent copy is `good` if no node needs it, as for an expired segment. Its cell stays empty.
-    if (bytes === null && state === 'good') continue;
+    if (bytes === null && state === GOOD) continue;
 
-    const copy = itemAt(shown, at);
     cells.push({
       node: nodes.indexOf(node),
-      state: SHOWN_COPY_STATES.indexOf(copy.state),
-      records: copy.readable,
+      state: SHOWN_COPY_STATES.indexOf(state),
+      records: readable,
       bytes,
     });
   }

@@ -38,10 +38,10 @@ export function reportViewOf(report: Report): ReportView {
 /** A report has one numbered list, so the complete steps replace any shorter list of the advice. */
 function withAllSteps(brief: Advice, complete: Advice): Pick<ReportView, 'advice' | 'alternative'> {
   const { runbook } = complete;
-  if (brief.runbook) return { advice: { ...brief, runbook }, alternative: null };
+  if (brief.runbook || !runbook) return { advice: { ...brief, runbook }, alternative: null };
 
-  const title = `${runbook?.title}, as an alternative to the command above`;
-  return { advice: brief, alternative: runbook && { ...runbook, title } };
+  const title = `${runbook.title}, as an alternative to the command above`;
+  return { advice: brief, alternative: { ...runbook, title } };
 }
 
 /** The paths in the commands may be relative. */
