@@ -133,14 +133,15 @@ export function measureCopy(disk: Disk, files: CopyFiles, hasBatches: boolean): 
     verifiedEndOffset = probed.endOffset ?? verifiedEndOffset;
   }
   const claim = readSettled(disk, files);
+  const copy = { storedBytes, fenced: files.fenced, ...claim, ...unfinishedIn(files) };
+
+  // Most copies have no details, and this runs for every copy.
+  if (fileBytes === storedBytes && !fileFault && verifiedEndOffset === undefined) return copy;
   return {
-    storedBytes,
+    ...copy,
     ...(fileBytes !== storedBytes && { fileBytes }),
     ...(fileFault && { fileFault }),
     ...(verifiedEndOffset !== undefined && { verifiedEndOffset }),
-    fenced: files.fenced,
-    ...claim,
-    ...unfinishedIn(files),
   };
 }
 
