@@ -65,7 +65,7 @@ function jsonWords(): readonly Explanation[] {
 
 const terms = explanations.flatMap((group) => group.terms);
 
-/** Looks up a term or alias. Without an exact match, ignores case and equates spaces, `-` and `_`. */
+/** Looks up a term or alias. Without an exact match, ignores case and "the", and equates spaces, `-` and `_`. */
 export function findExplanation(word: string): Explanation | null {
   const normalized = normalize(word);
   const matches = (other: string): boolean => normalize(other) === normalized;
@@ -92,6 +92,7 @@ function normalize(word: string): string {
   return word
     .toLowerCase()
     .replace(/[\s_-]+/g, ' ')
+    .replaceAll(' the ', ' ')
     .trim();
 }
 

@@ -20,7 +20,6 @@ export const steps: ExplanationGroup = {
     },
     {
       term: 'stop',
-      aliases: ['stop the cluster'],
       summary: 'the step of a diagnosis that lists the nodes to stop',
       what:
         'A copy cannot be changed while its node is running. If one node has every fault and its ' +
