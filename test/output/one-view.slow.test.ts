@@ -27,7 +27,13 @@ import {
   type ReadPage,
 } from '../helpers/cli/diagnosis-formats.js';
 import { readReport } from '../helpers/cli/report-file.js';
-import { NODES, RECORD_BYTES, SmallCluster, recordsOf } from '../helpers/cli/small-cluster.js';
+import {
+  NODES,
+  RECORD_BYTES,
+  SmallCluster,
+  corruptRecords,
+  recordsOf,
+} from '../helpers/cli/small-cluster.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 import { archivesIn, unpackArchive } from '../helpers/disk/packed-volumes.js';
 import { withoutProcesses } from '../helpers/disk/quiet-disk.js';
@@ -164,12 +170,6 @@ describe('real outages', () => {
   });
 });
 
-function withRot(first: number, end: number, index: number): Buffer {
-  const bytes = recordsOf(first, end);
-  bytes.writeUInt8(1, index * RECORD_BYTES + 40);
-  return bytes;
-}
-
 const METADATA = ['--metadata', 'metadata.json'];
 
 /** The damage, and something that every format must say about it. */
@@ -177,7 +177,7 @@ const FIXTURES: Record<string, readonly [(cluster: SmallCluster) => unknown, str
   'a healthy cluster': [() => undefined, 'start them together'],
   'an overrun': [(cluster) => cluster.write('n3', 0, recordsOf(0, 13)), 'n3 13/10 overrun settle'],
   'rot after the seal': [
-    (cluster) => cluster.write('n3', 0, withRot(0, 13, 10)),
+    (cluster) => cluster.write('n3', 0, corruptRecords(0, 13, 10)),
     'n3 10/10 rot after seal settle',
   ],
   'a short copy': [(cluster) => cluster.write('n2', 0, recordsOf(0, 8)), 'No record is lost'],
@@ -186,11 +186,11 @@ const FIXTURES: Record<string, readonly [(cluster: SmallCluster) => unknown, str
     't-r0-s1 (malachi@n2) ends in a torn write',
   ],
   'a record that is corrupt everywhere': [
-    (cluster) => NODES.forEach((node) => cluster.write(node, 0, withRot(0, 10, 4))),
+    (cluster) => NODES.forEach((node) => cluster.write(node, 0, corruptRecords(0, 10, 4))),
     'n1 4/10 corrupt decide on loss',
   ],
   'unproven records': [
-    (cluster) => NODES.forEach((node) => cluster.write(node, 0, withRot(0, 10, 4))),
+    (cluster) => NODES.forEach((node) => cluster.write(node, 0, corruptRecords(0, 10, 4))),
     '--from-offset 5 --to-offset 9',
   ],
   'diverged copies': [
@@ -233,7 +233,7 @@ describe('fixtures', () => {
 
   test.each([
     ['a short copy', recordsOf(0, 8), ['n1'], true],
-    ['a lost record', withRot(0, 10, 4), NODES, false],
+    ['a lost record', corruptRecords(0, 10, 4), NODES, false],
   ])('a plan for %s', (_, bytes, nodes, isLossless) => {
     const cluster = new SmallCluster();
     for (const node of nodes) cluster.write(node, 0, bytes);
@@ -286,7 +286,7 @@ describe('fixtures', () => {
 
   test('inventories', () => {
     const cluster = new SmallCluster();
-    cluster.write('n2', 0, withRot(0, 10, 4));
+    cluster.write('n2', 0, corruptRecords(0, 10, 4));
     const run = inDirectory(cluster.cwd, [...cluster.inventories(), ...METADATA]);
     expect(everythingIn(expectSameCommands(run))).toMatch(AGE);
     expect(normalized(run('diagnose'))).toMatch(AGE);

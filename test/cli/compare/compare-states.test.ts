@@ -2,26 +2,20 @@
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { threeNodes } from '../../helpers/cli/diagnosing.js';
-import { RECORD_BYTES, SmallCluster, recordsOf } from '../../helpers/cli/small-cluster.js';
-
-function withRot(first: number, end: number, index: number): Buffer {
-  const bytes = recordsOf(first, end);
-  bytes.writeUInt8(1, index * RECORD_BYTES + 40);
-  return bytes;
-}
+import { SmallCluster, corruptRecords, recordsOf } from '../../helpers/cli/small-cluster.js';
 
 const DIAGNOSE = `malachi diagnose ${threeNodes.join(' ')} --metadata metadata.json`;
 const PLAN = `To plan a repair: ${DIAGNOSE} --plan-out plan.json `;
 
 test.each<[string, 0 | 1, Buffer, string, string]>([
-  ['rot in a sealed record', 0, withRot(0, 10, 4), 'corrupt', PLAN],
+  ['rot in a sealed record', 0, corruptRecords(0, 10, 4), 'corrupt', PLAN],
   ['a short copy', 0, recordsOf(0, 8), 'short', PLAN],
   ['an overrun', 0, recordsOf(0, 12), 'overrun', PLAN],
   ['a blank overrun', 0, Buffer.concat([recordsOf(0, 10), Buffer.alloc(99)]), 'overrun', PLAN],
   ['a short copy of other records', 0, recordsOf(0, 8, 'new'), 'lagging', PLAN],
   ['an overrun of other records', 0, recordsOf(0, 12, 'new'), 'lagging', PLAN],
   ['a torn overrun', 0, recordsOf(0, 12).subarray(0, -9), 'overrun', PLAN],
-  ['rot directly after the seal', 0, withRot(0, 13, 10), 'rot after seal', PLAN],
+  ['rot directly after the seal', 0, corruptRecords(0, 13, 10), 'rot after seal', PLAN],
   [
     'a torn active tail',
     1,
@@ -48,6 +42,6 @@ test('does not call a copy with a bad index corrupt', () => {
 
 test('names the corrupt copy, although shorter ones need more', () => {
   const cluster = new SmallCluster();
-  cluster.write('n3', 1, withRot(10, 24, 11));
+  cluster.write('n3', 1, corruptRecords(10, 24, 11));
   expect(cluster.run([`malachi compare ${threeNodes.join(' ')}`])).toMatch(/corrupt +malachi@n3/);
 });

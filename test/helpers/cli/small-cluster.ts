@@ -27,6 +27,13 @@ export function recordsOf(first: number, end: number, word = 'old'): Buffer {
   );
 }
 
+/** Builds records and corrupts one byte in the record at each given index. */
+export function corruptRecords(first: number, end: number, ...places: number[]): Buffer {
+  const bytes = recordsOf(first, end);
+  for (const at of places) bytes.writeUInt8(1, at * RECORD_BYTES + 40);
+  return bytes;
+}
+
 /**
  * Three nodes with offsets 0 to 9 in the sealed t-r0-s0 and 10 to 19 in the active t-r0-s1. The
  * primary is n1.

@@ -6,16 +6,15 @@ import type { ShownState } from '../../../src/policy/assess/copy-state.js';
 import { displayName } from '../../../src/policy/findings/finding.js';
 import { COPY_FINDINGS, SEGMENT_FINDINGS } from '../../../src/policy/findings/kinds.js';
 import { diagnose, threeNodes } from '../../helpers/cli/diagnosing.js';
-import { NODES, RECORD_BYTES, SmallCluster, recordsOf } from '../../helpers/cli/small-cluster.js';
+import {
+  NODES,
+  RECORD_BYTES,
+  SmallCluster,
+  corruptRecords,
+  recordsOf,
+} from '../../helpers/cli/small-cluster.js';
 import { logName } from '../../helpers/clusters/log-files.js';
 import { manifestOf } from '../../helpers/records/sidecar-consistency.js';
-
-/** Builds records and corrupts one byte in the record at each given index. */
-function corruptRecords(first: number, end: number, ...places: number[]): Buffer {
-  const bytes = recordsOf(first, end);
-  for (const at of places) bytes.writeUInt8(1, at * RECORD_BYTES + 40);
-  return bytes;
-}
 
 interface Scenario {
   /** Segment 0 is sealed and segment 1 is active. */
