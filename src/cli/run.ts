@@ -51,9 +51,9 @@ export async function run(argv: readonly string[]): Promise<number> {
     const next = failure.exitCode === 4 ? (failure.next ?? []) : undefined;
     await output.result(renderJson('error', { errors: [{ code, message }], next }));
   } else if (failure?.next?.length) {
-    const { renderNext } = await import('../output/diagnosis/next-text.js');
+    const { renderNextCommands } = await import('../output/diagnosis/next-text.js');
     const style = await context.style({ color: false }, process.stdout);
-    await output.result(renderNext(failure.next, style));
+    await output.result(renderNextCommands(failure.next, style));
   }
   const outputFailure = await runAndReport(output, () => output.finish());
   const fatal = failure ?? outputFailure;

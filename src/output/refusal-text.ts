@@ -8,10 +8,11 @@ import {
   withoutOptions,
   type CommandCall,
 } from '../policy/common/command-call.js';
+import { freshDryRun } from '../policy/common/next-calls.js';
 import { groupByRemedy, stoppedNodeLast, type RefusalAdvice } from '../policy/metadata/remedies.js';
 import { terminalOffers, type Offer } from '../policy/metadata/remedy-text.js';
 import { addingTargets, type GuessedTargets } from '../policy/next/missing-nodes.js';
-import { diagnoseCommandLine, freshDryRun, snapshotLines } from './command-line.js';
+import { diagnoseCommandLine, snapshotLines } from './command-line.js';
 import type { RunView } from './page.js';
 import { paragraphs, suggestCommands } from './prose.js';
 import { shortenedLines } from './long-lists.js';

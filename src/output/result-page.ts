@@ -1,8 +1,9 @@
 /* The layout that all results share: the verdict, the rows, the exceptions, the undo and the next step, with blank lines between them. */
 import type { UndoableRun } from '../engine/quarantine/current-run.js';
-import { renderCommand } from '../policy/common/command-call.js';
+import { offer, type Candidate } from '../policy/common/candidate.js';
+import { renderNext } from './next.js';
 import type { ChangeView } from './page.js';
-import { joinSections, paragraph, suggestCommand } from './prose.js';
+import { joinSections, paragraph } from './prose.js';
 
 /** The rows, the exceptions and the next step are rendered text, which may be empty. */
 export interface ResultParts {
@@ -18,7 +19,7 @@ export interface ResultParts {
   /** Facts about this run that the rows cannot show, such as losses and the reasons for refusals. */
   readonly exceptions?: string;
   readonly undo?: UndoableRun | undefined;
-  readonly next?: string;
+  readonly next?: string | readonly Candidate[];
 }
 
 /** A reading command has no `applied`. */
@@ -33,7 +34,7 @@ export function renderResult(parts: ResultParts, view: ResultView): string {
     view.previewText ? '' : rows,
     unseenExceptions(exceptions, view),
     undoText(undo, view),
-    view.willPrompt ? '' : next,
+    view.willPrompt ? '' : typeof next === 'string' ? next : renderNext(next, view.style),
   ];
 
   const text = joinSections(sections.map(withoutOuterBlankLines));
@@ -64,7 +65,7 @@ function unseenExceptions(exceptions: string, { previewText }: ResultView): stri
 
 function undoText(run: UndoableRun | undefined, { style }: ResultView): string {
   if (!run) return '';
-  return suggestCommand('To undo, before you start a stopped node', renderCommand(run.undo), style);
+  return renderNext([offer('To undo, before you start a stopped node:', run.undo)], style);
 }
 
 function withoutOuterBlankLines(section: string): string {

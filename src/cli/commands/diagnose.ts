@@ -1,6 +1,5 @@
 import { sealWarnings } from '../../control-plane/lost-safeguards.js';
 import { InvalidInputError } from '../../errors.js';
-import { inputsOf } from '../../output/command-line.js';
 import { DEFAULT_STAGING_GIB } from '../../policy/common/plan-defaults.js';
 import { reportProblems, printResult, completeResult } from '../print-result.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
@@ -30,6 +29,7 @@ import { parseGroupName } from '../../policy/raft-salvage/group-name.js';
 import { parseRename } from '../../policy/raft-merge/rename-nodes.js';
 import { unlessInterrupted } from '../../operations/apply/unless-interrupted.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
+import { inputsOf } from '../../policy/common/next-calls.js';
 
 const OPTIONS = {
   planOut: textOption('--plan-out <file>', 'write a repair plan for malachi apply'),

@@ -3,7 +3,6 @@ import { sealWarnings } from '../../control-plane/lost-safeguards.js';
 import { InvalidInputError } from '../../errors.js';
 import { parseSegmentName } from '../../format/layout/names.js';
 import { nearest } from '../../basics/nearest.js';
-import { inputsOf } from '../../output/command-line.js';
 import { reportProblems, printResult, completeResult } from '../print-result.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
@@ -11,6 +10,7 @@ import { RUNNER_OPTIONS } from '../options/common.js';
 import { CLUSTER_OPTIONS } from '../options/nodes.js';
 import { isRemote } from '../../operations/cluster/cluster.js';
 import type { DiagnoseRequest } from '../../operations/diagnose/survey.js';
+import { inputsOf } from '../../policy/common/next-calls.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
 
 const OPTIONS = { ...CLUSTER_OPTIONS, ...HOST_OPTIONS, ...RUNNER_OPTIONS };

@@ -15,8 +15,8 @@ import { choiceOption, flagOption, textOption } from '../options/kinds.js';
 import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS, requireCluster } from '../options/nodes.js';
 import { requireOneOnStdout, withNewFile } from '../output-file.js';
 import { packageVersion } from '../../disk/package-files.js';
-import { inputsOf } from '../../output/command-line.js';
 import { isRemote, localNodes } from '../../operations/cluster/cluster.js';
+import { inputsOf } from '../../policy/common/next-calls.js';
 
 const OPTIONS = {
   out: textOption('--out <file>', 'output file, or - for stdout'),

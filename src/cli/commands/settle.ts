@@ -2,7 +2,6 @@ import { ONLY_STOPPED_NODES } from '../../basics/stop-advice.js';
 import { InvalidInputError } from '../../errors.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
 import { PLANNING_FLAGS } from '../../operations/settle/planning-flags.js';
-import { inputsOf } from '../../output/command-line.js';
 import { count } from '../../output/words.js';
 import { hasOption } from '../../policy/common/command-call.js';
 import { listenerFor } from '../change-warnings.js';
@@ -20,6 +19,7 @@ import { completeResult, reportProblems } from '../print-result.js';
 import { startRun } from '../quarantine/start-run.js';
 import { resolverOf } from '../resolver.js';
 import { errorsByCause, shortenedErrors } from '../../output/error-list.js';
+import { inputsOf } from '../../policy/common/next-calls.js';
 
 const CHANGE_OPTIONS = applyOptions('change the copies');
 const OPTIONS = {

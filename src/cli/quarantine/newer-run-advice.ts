@@ -1,7 +1,6 @@
 import { newerRunRefusal } from '../../engine/quarantine/newer-runs.js';
 import { quarantineOfEntry } from '../../engine/quarantine/quarantine-name.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
-import { inputsOf } from '../../output/command-line.js';
 import type { OrderConflict } from '../../policy/changes/run-order.js';
 import {
   hasOption,
@@ -11,6 +10,7 @@ import {
   withoutOptions,
   type CommandCall,
 } from '../../policy/common/command-call.js';
+import { inputsOf } from '../../policy/common/next-calls.js';
 
 /** The error of a `restore` beneath a newer run. Its command is the current one, for that run. */
 export function newerRunProblem(call: CommandCall, conflict: OrderConflict): Problem {

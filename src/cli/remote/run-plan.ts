@@ -12,7 +12,6 @@ import {
 import { findApplied, findAppliedEarlier } from '../../operations/apply/undo-advice.js';
 import { requireAllHosts, type Cluster } from '../../operations/cluster/cluster.js';
 import { keptPlans, readPlanFile } from '../../operations/plan/plan-file.js';
-import { inputsOf } from '../../output/command-line.js';
 import { errorsBesidePage } from '../../output/diagnosis/remarks.js';
 import { removalPrompt, warnOfUnkeptRecords } from '../../output/pages/removed-records.js';
 import {
@@ -21,6 +20,7 @@ import {
   renderPlanRun,
   changesText,
 } from '../../output/plan/plan-run-page.js';
+import { inputsOf } from '../../policy/common/next-calls.js';
 import { REPLACED_PLAN } from '../../policy/common/plan-defaults.js';
 import { losesData } from '../../policy/plan/copy-files.js';
 import { legalHoldWarner } from '../change-warnings.js';

@@ -4,7 +4,7 @@ import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { Advice, Losses, Runbook } from '../../report-viewer/data/diagnosis-model.js';
 import { renderNotes } from '../notes.js';
 import { indented, joinSections, listEntry, paragraph } from '../prose.js';
-import { renderResult, type ResultParts } from '../result-page.js';
+import { renderResult } from '../result-page.js';
 import type { Style } from '../style.js';
 import { renderCopies } from './copy-table.js';
 import type { Headline } from './headline.js';
@@ -46,7 +46,7 @@ export function diagnosisParts(
   options: PageOptions,
   style: Style,
   plan?: PlanText,
-): Required<Omit<ResultParts, 'undo' | 'hasChanges'>> {
+): Record<'verdict' | 'rows' | 'exceptions' | 'next', string> {
   const view = viewOf(diagnosis, {
     ...options,
     ...(plan && { plan, mayLoseData: plan.mayLoseData }),

@@ -1,22 +1,22 @@
 /* Shows the next commands. They end every page that has any. */
-import { DATA_LOSS, type NextCommand } from '../../basics/next-command.js';
+import type { NextCommand } from '../../basics/next-command.js';
 import type { Note } from '../../report-viewer/data/diagnosis-model.js';
+import { reasonText } from '../next.js';
 import { renderNotes } from '../notes.js';
 import { joinSections } from '../prose.js';
 import type { Style } from '../style.js';
-import { lowerFirst } from '../words.js';
 import { withPrefix } from './step-text.js';
 
 /** @param followsSteps the page has already listed another way to continue. */
 export function nextNotes(next: readonly NextCommand[], followsSteps = false): Note[] {
   return next.map(({ command, dataLoss, reason }, at) => {
-    const text = dataLoss ? DATA_LOSS + lowerFirst(reason) : reason;
+    const text = reasonText({ reason, dataLoss });
     const isFirst = at === 0 && !followsSteps;
     return { text: isFirst ? text : withPrefix('Alternatively,', text), commands: [command] };
   });
 }
 
-export function renderNext(next: readonly NextCommand[], style: Style): string {
+export function renderNextCommands(next: readonly NextCommand[], style: Style): string {
   return renderAlternatives(nextNotes(next), style);
 }
 

@@ -4,6 +4,7 @@ import { listOrCount, namesText } from '../../basics/counting.js';
 import { safeText } from '../../basics/safe-text.js';
 import { sealWarningSentences } from '../../control-plane/lost-safeguards.js';
 import { adviceOf } from '../../engine/runtime/problem.js';
+import type { Candidate } from '../../policy/common/candidate.js';
 import {
   hasNodesFromClusterFile,
   hasOption,
@@ -15,10 +16,10 @@ import {
 } from '../../policy/common/command-call.js';
 import { segmentsOf, type BatchFindings } from '../../policy/metadata/batch-findings.js';
 import { carriedInputs } from '../../policy/common/carried-inputs.js';
-import type { Candidate } from '../../policy/next/candidates.js';
+import { freshDryRun, inputsOf } from '../../policy/common/next-calls.js';
 import { addingTargets, type GuessedTargets } from '../../policy/next/missing-nodes.js';
 import type { SkippedCopy } from '../../policy/seal/skipped-copies.js';
-import { commandWithOptions, freshDryRun, inputsOf, snapshotLines } from '../command-line.js';
+import { commandWithOptions, snapshotLines } from '../command-line.js';
 import type { RunView } from '../page.js';
 import { indented, paragraphs, suggestCommand, suggestCommands } from '../prose.js';
 import type { Style } from '../style.js';

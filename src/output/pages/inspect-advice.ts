@@ -9,9 +9,9 @@ import {
   parseLogName,
 } from '../../format/layout/names.js';
 import { hasFinding, type InspectionEnd } from '../../operations/inspect/inspect.js';
+import { inputsOf } from '../../policy/common/next-calls.js';
 import { hasRecordsAfterCorruption } from '../../policy/findings/files.js';
 import { findingsIn } from '../../policy/findings/kinds.js';
-import { inputsOf } from '../command-line.js';
 import { SHOWN_ITEMS } from '../long-lists.js';
 import { paragraph } from '../prose.js';
 import { salvageLine, type RenderCall } from '../salvage-line.js';

@@ -1,11 +1,12 @@
 /* Decides the next command after a plan was written, refused or checked, or its `apply` stopped. */
 import { count, offsetRangesText, sentenceList } from '../../basics/counting.js';
 import type { NextCommand } from '../../basics/next-command.js';
+import type { Candidate } from '../common/candidate.js';
 import { withoutOptions, type CommandCall } from '../common/command-call.js';
 import { countOffsets } from '../common/offset-ranges.js';
 import { losesData } from '../plan/copy-files.js';
 import type { ClusterPlan, KeepingChoice, PlanChoices } from '../plan/plan.js';
-import { WAIT_FOR_LOCK, rank, type Candidate } from './candidates.js';
+import { WAIT_FOR_LOCK, rank } from './candidates.js';
 
 /** @param call applies the plan. */
 export function applying(plan: ClusterPlan, call: CommandCall): Candidate {

@@ -6,6 +6,7 @@ import { dirname, resolve } from 'node:path';
 import { containsPath } from '../../basics/paths.js';
 import { sentenceList } from '../../basics/counting.js';
 import type { NextCommand } from '../../basics/next-command.js';
+import type { Candidate } from '../common/candidate.js';
 import {
   hasOption,
   isCall,
@@ -29,7 +30,7 @@ import {
   type StepAction,
 } from '../runbook/step.js';
 import { renumbered } from '../runbook/step-list.js';
-import { rank, type Candidate } from './candidates.js';
+import { rank } from './candidates.js';
 import { addingTargets, includingNodes, type GuessedTargets } from './missing-nodes.js';
 import {
   acceptsLoss,

@@ -1,12 +1,13 @@
 /* Decides the steps and the next commands for a cluster on which a plan was interrupted. */
 import { sentenceList } from '../../basics/counting.js';
 import type { NextCommand } from '../../basics/next-command.js';
+import type { Candidate } from '../common/candidate.js';
 import type { Command, CommandCall } from '../common/command-call.js';
 import type { Abandonment } from '../plan/interrupted-plan.js';
 import type { NodeRename } from '../plan/plan.js';
 import { renumbered } from '../runbook/step-list.js';
 import type { Draft, Step } from '../runbook/step.js';
-import { rank, type Candidate } from './candidates.js';
+import { rank } from './candidates.js';
 import { includingNodes, type GuessedTargets } from './missing-nodes.js';
 
 export interface InterruptionFacts {

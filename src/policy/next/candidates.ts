@@ -1,14 +1,10 @@
-/* The form that every next command takes, and the order of the alternatives. */
+/* Orders the alternatives of a diagnosis, and turns each into one shell line. */
 import type { NextCommand } from '../../basics/next-command.js';
+import type { Candidate } from '../common/candidate.js';
 import { commandArgv, renderCommand, type Command } from '../common/command-call.js';
 
 export const WAIT_FOR_LOCK =
   'Wait until the lock is released. Do not start a node or change its files.';
-
-export interface Candidate extends Omit<NextCommand, 'command'> {
-  /** In order. */
-  readonly commands: readonly Command[];
-}
 
 /**
  * Puts the lossless candidates first, and otherwise keeps their order.

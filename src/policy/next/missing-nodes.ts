@@ -1,7 +1,7 @@
 /* The commands that add the nodes that were not given, or go on without them. */
 import { sentenceList } from '../../basics/counting.js';
+import type { Candidate } from '../common/candidate.js';
 import { optionsOf, withOptions, type CommandCall } from '../common/command-call.js';
-import type { Candidate } from './candidates.js';
 
 /** Guessed targets, one for each node. A list is `null` unless every node has such a target. */
 export interface GuessedTargets {
