@@ -1,4 +1,5 @@
 import { optionsOf, type CommandCall, type GivenOption } from '../../policy/common/command-call.js';
+import { diagnoseCall } from '../../policy/common/diagnose-call.js';
 import { inputsOfRequest } from '../diagnose/diagnose.js';
 import type { PlanCommands } from '../../policy/plan/plan-steps.js';
 import { reconstructionOptions } from '../../policy/plan/actions.js';
@@ -42,8 +43,7 @@ export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanC
     ...optionsOf('--fill-lost', choices.fillLost),
     ...optionsOf('--trust-metadata', choices.trustMetadata),
   ];
-  const cluster = [...inputs, ...optionsOf('--without', without)];
-  if (backfill === true) cluster.push({ flag: '--backfill' });
+  const cluster = { options: inputs, without, backfill };
   // Of the inputs, `apply` needs only those that say how to reach the hosts.
   const targets = nodeOptions(
     inputs,
@@ -57,14 +57,8 @@ export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanC
   });
   return {
     planOptions,
-    diagnose: (options) => ({
-      name: 'diagnose',
-      options: [...cluster, ...planOptions, ...options],
-    }),
-    check: {
-      name: 'diagnose',
-      options: [...cluster, ...(request.running ? [{ flag: '--running' }] : [])],
-    },
+    diagnose: (options) => diagnoseCall(cluster, [...planOptions, ...options]),
+    check: diagnoseCall(cluster, request.running ? [{ flag: '--running' }] : []),
     apply: plan ? [apply([]), apply([...confirmations(plan), { flag: '--apply' }])] : [],
   };
 }

@@ -8,9 +8,11 @@ import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { damageIn, faultsOf } from '../../operations/report/file-faults.js';
 import type { Report } from '../../operations/report/report.js';
 import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
+import { offer } from '../../policy/common/candidate.js';
+import { diagnosisAfterCall } from '../../policy/common/diagnose-call.js';
 import type { Advice, CopyLine } from '../../report-viewer/data/diagnosis-model.js';
-import { diagnoseCommandLine } from '../command-line.js';
 import { findExplanation } from '../explanations/index.js';
+import { noteOf } from '../next.js';
 import { renderNotes } from '../notes.js';
 import type { RunView } from '../page.js';
 import { joinSections, listEntry, paragraphs } from '../prose.js';
@@ -55,7 +57,7 @@ export function renderSegmentDetails({ diagnosis, segments }: Report, run: RunVi
 function referral({ running }: Diagnosis, { call }: RunView): Advice | null {
   if (running.length === 0) return null;
   const fact = `${sentenceList(running)} ${running.length === 1 ? 'is' : 'are'} running, so the next step depends on the whole cluster.`;
-  const next = [{ text: `${fact} ${BEFORE_A_STOP}.`, commands: [diagnoseCommandLine(call)] }];
+  const next = [noteOf(offer(`${fact} ${BEFORE_A_STOP}.`, diagnosisAfterCall(call)))];
   return { notes: [], runbook: null, next };
 }
 

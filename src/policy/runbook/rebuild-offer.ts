@@ -14,6 +14,7 @@ import {
 import type { StepInputs } from './step-inputs.js';
 import { does, movesManualCopy, type Choice, type Step } from './step.js';
 import { carriedInputs } from '../common/carried-inputs.js';
+import { diagnoseCall, planOutFor } from '../common/diagnose-call.js';
 import { BACKUP_LACKS } from '../common/old-raft-state.js';
 
 const SALVAGE: GivenOption = { flag: '--salvage-raft' };
@@ -121,15 +122,9 @@ function planChoice(flags: readonly GivenOption[], inputs: StepInputs) {
   const { inputOptions, without, prefersOwnState, staleness, backfill } = inputs;
   // A salvage would impose a doubted seal of the snapshot again.
   const isStale = prefersOwnState || [...staleness.values()].some(doubtsSeal);
-  const options = [
-    // Neither a rebuild nor a salvage accepts --ra-dir.
-    ...carriedInputs(inputOptions, isStale).filter(({ spelling }) => spelling !== '--ra-dir'),
-    ...(backfill ? [{ flag: '--backfill' }] : []),
-    ...optionsOf('--without', without),
-    { flag: '--plan-out', value: 'plan.json' },
-    ...flags,
-  ];
-  return { host: null, commands: [{ name: 'diagnose', options }], rebuildsRaft: true } as const;
+  const cluster = { options: carriedInputs(inputOptions, isStale), without, backfill };
+  const commands = [diagnoseCall(cluster, [planOutFor(cluster), ...flags])];
+  return { host: null, commands, rebuildsRaft: true } as const;
 }
 
 function textOf(

@@ -1,6 +1,7 @@
 import type { NextCommand } from '../../basics/next-command.js';
 import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import { renderCommand, type GivenOption } from '../common/command-call.js';
+import { diagnoseCall } from '../common/diagnose-call.js';
 import { StepList } from './step-list.js';
 import { does, type Step } from './step.js';
 
@@ -22,7 +23,7 @@ export function withoutStop<T extends Advice & { readonly running: readonly stri
   const needsStop = advice.steps.some(does('stop', 'create_plan'));
   if (advice.running.length === 0 || !needsStop) return advice;
 
-  const call = { name: 'diagnose', options: inputs };
+  const call = diagnoseCall({ options: inputs });
   const steps = new StepList();
   steps.add({ action: 'diagnose', commands: [call] });
   const next = [{ command: renderCommand(call), dataLoss: false, reason: `${BEFORE_A_STOP}.` }];
