@@ -10,3 +10,7 @@ export interface NextCommand {
 
 /** Starts the text of a step, choice or command that discards records. */
 export const DATA_LOSS = 'DATA LOSS: ';
+
+export function reasonText({ reason, dataLoss }: Omit<NextCommand, 'command'>): string {
+  return dataLoss ? DATA_LOSS + reason.charAt(0).toLowerCase() + reason.slice(1) : reason;
+}

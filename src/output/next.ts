@@ -1,11 +1,10 @@
 /* Prints advice. Every command that `malachi` suggests on a line of its own is formatted here. */
-import { DATA_LOSS, type NextCommand } from '../basics/next-command.js';
+import { reasonText } from '../basics/next-command.js';
 import type { Candidate } from '../policy/common/candidate.js';
 import { renderCommand } from '../policy/common/command-call.js';
 import type { Note } from '../report-viewer/data/diagnosis-model.js';
 import { renderNotes } from './notes.js';
 import type { Style } from './style.js';
-import { lowerFirst } from './words.js';
 
 /** Renders each reason as a paragraph, with its commands below it. */
 export function renderNext(candidates: readonly Candidate[], style: Style): string {
@@ -14,8 +13,4 @@ export function renderNext(candidates: readonly Candidate[], style: Style): stri
 
 export function noteOf(candidate: Candidate): Note {
   return { text: reasonText(candidate), commands: candidate.commands.map(renderCommand) };
-}
-
-export function reasonText({ reason, dataLoss }: Omit<NextCommand, 'command'>): string {
-  return dataLoss ? DATA_LOSS + lowerFirst(reason) : reason;
 }

@@ -2,20 +2,16 @@
  * Lays out the refusals of the write gate: the reasons first, and then each command on its own line.
  * The words are in policy/metadata/remedy-text.ts.
  */
-import {
-  renderCommand,
-  valuesOf,
-  withoutOptions,
-  type CommandCall,
-} from '../policy/common/command-call.js';
-import { freshDryRun } from '../policy/common/next-calls.js';
+import type { Candidate } from '../policy/common/candidate.js';
+import { valuesOf, withoutOptions, type CommandCall } from '../policy/common/command-call.js';
+import { freshDryRun, snapshotCalls } from '../policy/common/next-calls.js';
 import { groupByRemedy, stoppedNodeLast, type RefusalAdvice } from '../policy/metadata/remedies.js';
-import { terminalOffers, type Offer } from '../policy/metadata/remedy-text.js';
+import { terminalOffers } from '../policy/metadata/remedy-text.js';
 import { addingTargets, type GuessedTargets } from '../policy/next/missing-nodes.js';
-import { diagnoseCommandLine, snapshotLines } from './command-line.js';
 import type { RunView } from './page.js';
-import { paragraphs, suggestCommands } from './prose.js';
+import { paragraphs } from './prose.js';
 import { shortenedLines } from './long-lists.js';
+import { renderNext } from './next.js';
 import type { Style } from './style.js';
 
 /**
@@ -36,13 +32,12 @@ export function renderRefusals(
       const offers = terminalOffers(remedy, group, {
         call,
         dryRun,
-        diagnose: (options) => diagnoseCommandLine(call, options),
-        refresh: refreshLines(group, call),
+        refresh: refreshCalls(group, call),
       });
       const needsPeers = peers !== undefined && group.some(({ needsPeer }) => needsPeer);
       if (needsPeers) offers.unshift(...peerOffers(call, peers));
 
-      return [renderFindings(group, style), ...offers.map((offer) => renderOffer(offer, style))];
+      return [renderFindings(group, style), renderNext(offers, style)];
     })
     .join('');
 }
@@ -53,24 +48,15 @@ function renderFindings(group: readonly RefusalAdvice[], style: Style): string {
   return paragraphs([...shortenedLines([...findings], 'refusals'), ...hints], style);
 }
 
-function peerOffers(call: CommandCall, peers: GuessedTargets): Offer[] {
+function peerOffers(call: CommandCall, peers: GuessedTargets): Candidate[] {
   const complete = withoutOptions(freshDryRun(call), ['--partial']);
-  const candidates = addingTargets(complete, peers, 'Include the other replicas first.');
-  return candidates.map(({ reason, commands }) => [
-    reason.replace(/\.$/, ''),
-    ...commands.map(renderCommand),
-  ]);
+  return addingTargets(complete, peers, 'Include the other replicas first.');
 }
 
-function renderOffer([purpose, ...commands]: Offer, style: Style): string {
-  if (commands.length === 0) return paragraphs([`${purpose}.`], style);
-  return suggestCommands(purpose, commands, style);
-}
-
-function refreshLines(group: readonly RefusalAdvice[], call: CommandCall): string[] {
+function refreshCalls(group: readonly RefusalAdvice[], call: CommandCall): CommandCall[] {
   const nodes = group.flatMap((advice) => advice.nodes ?? []);
   const givenNodes = valuesOf(call, '--node').map((value) => value.replace(/=.*/s, ''));
   // A saved batch keeps its old seals, so the new snapshot replaces it.
   const repeated = withoutOptions(freshDryRun(call), ['--plan']);
-  return snapshotLines(repeated, stoppedNodeLast(nodes, givenNodes));
+  return snapshotCalls(repeated, stoppedNodeLast(nodes, givenNodes));
 }

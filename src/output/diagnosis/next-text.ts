@@ -1,7 +1,7 @@
 /* Shows the next commands. They end every page that has any. */
+import { reasonText } from '../../basics/next-command.js';
 import type { NextCommand } from '../../basics/next-command.js';
 import type { Note } from '../../report-viewer/data/diagnosis-model.js';
-import { reasonText } from '../next.js';
 import { renderNotes } from '../notes.js';
 import { joinSections } from '../prose.js';
 import type { Style } from '../style.js';

@@ -2,8 +2,9 @@
  * Words the remedies that remedies.ts chooses. Each remedy has two forms. JSON and the errors of the library have one
  * line for each refusal. A terminal has complete commands, which all refusals with that remedy share.
  */
-import { DATA_LOSS } from '../../basics/next-command.js';
+import { reasonText } from '../../basics/next-command.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
+import { offer, type Candidate } from '../common/candidate.js';
 import {
   hasOption,
   hasSnapshotFile,
@@ -13,13 +14,10 @@ import {
   withOptions,
   withoutOptions,
   type CommandCall,
-  type GivenOption,
 } from '../common/command-call.js';
+import { diagnosisAfterCall, planOutFor } from '../common/diagnose-call.js';
 import { offersTrust, refusalsToTrust, type RefusalAdvice, type WayOut } from './remedies.js';
 import { isMajorityReason, TRUST_FLAG } from './staleness.js';
-
-/** What the commands achieve, without final punctuation, and then each command line. */
-export type Offer = readonly [purpose: string, ...commands: string[]];
 
 /** The commands that a terminal can suggest. Each is derived from the refused command. */
 export interface Commands {
@@ -27,10 +25,8 @@ export interface Commands {
   readonly call: CommandCall;
   /** The same command, as a dry run. */
   readonly dryRun: CommandCall;
-  /** Returns the `diagnose` command for the same inputs, with further options. */
-  readonly diagnose: (options?: readonly GivenOption[]) => string;
   /** Fetch a snapshot and repeat the command with it. */
-  readonly refresh: readonly string[];
+  readonly refresh: readonly CommandCall[];
 }
 
 /** The variable parts of the one-line form, which does not know the refused command. */
@@ -43,9 +39,9 @@ interface LineParts {
 
 interface Wording {
   readonly line: (parts: LineParts) => string;
-  readonly terminal: (commands: Commands) => Offer;
+  readonly terminal: (commands: Commands) => Candidate;
   /** Introduces `--trust-metadata`, if `offersTrust` allows that option. */
-  readonly trust?: { readonly line: string; readonly terminal: string };
+  readonly trust?: Omit<Candidate, 'commands'>;
 }
 
 const OMIT_METADATA =
@@ -59,14 +55,12 @@ const CHECK_SNAPSHOT = 'The metadata may be old or mistyped';
 const FIX_READ_ERROR =
   'Fix the read error, and run the command again. If it uses a saved batch, plan that again';
 
-const SALVAGE_OPTIONS = [{ flag: '--plan-out', value: 'plan.json' }, { flag: '--salvage-raft' }];
-
-const inBothForms = (text: string) => ({ line: text, terminal: text });
-const IF_CURRENT = inBothForms('If the metadata is current');
-const IF_SEAL_IS_RIGHT = inBothForms(`${DATA_LOSS}only if the metadata is current and correct`);
-const CONFIRM_SEAL = inBothForms(
-  `${DATA_LOSS}to confirm the seal, and remove those records from every replica`,
-);
+const IF_CURRENT = { reason: 'If the metadata is current', dataLoss: false };
+const IF_SEAL_IS_RIGHT = { reason: 'Only if the metadata is current and correct', dataLoss: true };
+const CONFIRM_SEAL = {
+  reason: 'To confirm the seal, and remove those records from every replica',
+  dataLoss: true,
+};
 
 const WORDING: Readonly<Record<WayOut, Wording>> = {
   own_state: {
@@ -76,59 +70,62 @@ const WORDING: Readonly<Record<WayOut, Wording>> = {
   overrule: {
     line: ({ metadataOptions }) => `To use the Raft state, omit ${metadataOptions}`,
     terminal: usingRaftState,
-    trust: {
-      line: `${DATA_LOSS}to overrule it`,
-      terminal: `${DATA_LOSS}to overrule the Raft state`,
-    },
+    trust: { reason: 'To overrule the Raft state', dataLoss: true },
   },
   salvage: {
     line: () =>
       `The nodes' ${HAS_THIS_SEAL}, run "malachi diagnose" on the same volumes with --plan-out plan.json --salvage-raft`,
-    terminal: ({ diagnose }) => [`The ${HAS_THIS_SEAL}`, diagnose(SALVAGE_OPTIONS)],
-    trust: inBothForms(`${DATA_LOSS}to enforce the seal`),
+    terminal: ({ call }) =>
+      offer(
+        `The ${HAS_THIS_SEAL}:`,
+        diagnosisAfterCall(call, [planOutFor(call), { flag: '--salvage-raft' }]),
+      ),
+    trust: { reason: 'To enforce the seal', dataLoss: true },
   },
   diagnose: {
     line: () => 'Start no node, and run "malachi diagnose" on all volumes',
-    terminal: ({ diagnose }) => [
-      'The Raft state may be old. Start no node, and check all volumes',
-      diagnose(),
-    ],
+    terminal: ({ call }) =>
+      offer(
+        'The Raft state may be old. Start no node, and check all volumes:',
+        diagnosisAfterCall(call),
+      ),
     trust: IF_CURRENT,
   },
   refresh: {
     line: ({ fetch }) =>
       `Refresh the metadata with ${fetch}, but start no node for that unless "malachi diagnose" allows it`,
-    terminal: ({ refresh }) => [
-      'Refresh the metadata, if a node is running or a diagnosis allows a start',
-      ...refresh,
-    ],
+    terminal: ({ refresh }) =>
+      offer(
+        'Refresh the metadata, if a node is running or a diagnosis allows a start:',
+        ...refresh,
+      ),
     trust: IF_CURRENT,
   },
   all_raft: {
     line: () => 'Run "malachi diagnose" with the Raft directories of all nodes',
-    terminal: ({ diagnose }) => ['Diagnose with the Raft directories of all nodes', diagnose()],
+    terminal: ({ call }) =>
+      offer('Diagnose with the Raft directories of all nodes:', diagnosisAfterCall(call)),
   },
   upgrade: {
     line: ({ fetch }) => `${UPGRADE_OR_FETCH} with ${fetch}`,
-    terminal: ({ refresh }) => [UPGRADE_OR_FETCH, ...refresh],
+    terminal: ({ refresh }) => offer(`${UPGRADE_OR_FETCH}:`, ...refresh),
   },
   majority: {
     line: ({ fetch }) =>
       `${CHECK_SNAPSHOT}: if a node is running, refresh it with ${fetch}. ${NO_START}`,
-    terminal: ({ refresh }) => [
-      `${NO_START}. ${CHECK_SNAPSHOT}. To refresh it, if a node is running`,
-      ...refresh,
-    ],
+    terminal: ({ refresh }) =>
+      offer(`${NO_START}. ${CHECK_SNAPSHOT}. To refresh it, if a node is running:`, ...refresh),
     trust: CONFIRM_SEAL,
   },
   committed_majority: {
     line: () => IS_COMMITTED,
-    terminal: ({ diagnose }) => [`${IS_COMMITTED}. To review the cluster first`, diagnose()],
+    terminal: ({ call }) =>
+      offer(`${IS_COMMITTED}. To review the cluster first:`, diagnosisAfterCall(call)),
     trust: CONFIRM_SEAL,
   },
   unreadable_majority: {
     line: () => FIX_READ_ERROR,
-    terminal: () => [FIX_READ_ERROR],
+    terminal: () => offer(`${FIX_READ_ERROR}.`),
     trust: CONFIRM_SEAL,
   },
 };
@@ -141,17 +138,17 @@ function trustWording(refusals: readonly RefusalAdvice[]): Wording['trust'] {
   return trust === IF_CURRENT && canDiscard ? IF_SEAL_IS_RIGHT : trust;
 }
 
-function usingRaftState({ dryRun }: Commands): Offer {
+function usingRaftState({ dryRun }: Commands): Candidate {
   // No option overrides the key of a cluster file, and an inventory has no Raft state.
   const isFromClusterFile = dryRun.options?.some(
     ({ flag, cluster }) => flag === '--metadata' && cluster,
   );
-  if (isFromClusterFile || hasOption(dryRun, '--inventory')) return [OMIT_METADATA];
+  if (isFromClusterFile || hasOption(dryRun, '--inventory')) return offer(`${OMIT_METADATA}.`);
 
-  return [
-    `To use the nodes' Raft state${hasSnapshotFile(dryRun) ? ', without --metadata' : ''}`,
-    renderCommand(withoutOptions(dryRun, ['--metadata', '--ra-dir', '--plan'])),
-  ];
+  return offer(
+    `To use the nodes' Raft state${hasSnapshotFile(dryRun) ? ', without --metadata' : ''}:`,
+    withoutOptions(dryRun, ['--metadata', '--ra-dir', '--plan']),
+  );
 }
 
 /**
@@ -171,7 +168,8 @@ export function refusalText(advice: RefusalAdvice, snapshot: Snapshot | null): s
   const sentences = [finding];
   if (hint) sentences.push(hint);
   sentences.push(line({ fetch, metadataOptions }));
-  if (trust && offersTrust(advice)) sentences.push(`${trust.line}, add ${TRUST_FLAG} ${segment}`);
+  if (trust && offersTrust(advice))
+    sentences.push(`${reasonText(trust)}, add ${TRUST_FLAG} ${segment}`);
   return sentences.join('. ');
 }
 
@@ -180,7 +178,7 @@ export function terminalOffers(
   remedy: WayOut,
   group: readonly RefusalAdvice[],
   commands: Commands,
-): Offer[] {
+): Candidate[] {
   const offers = [WORDING[remedy].terminal(commands)];
 
   const trustable = refusalsToTrust(remedy, group);
@@ -190,7 +188,7 @@ export function terminalOffers(
     const options = optionsOf(TRUST_FLAG, new Set(trustable.map(({ segment }) => segment)));
     // The finding has counted the records that a confirmation removes, so no further dry run is needed.
     const call = isMajorityReason(remedy) ? commands.call : commands.dryRun;
-    offers.push([trust.terminal, renderCommand(withOptions(call, options))]);
+    offers.push({ ...trust, reason: `${trust.reason}:`, commands: [withOptions(call, options)] });
   }
   return offers;
 }
