@@ -1,28 +1,22 @@
 /* The findings that `plan-overrun` and `settle` share, and the commands that supply what was not read. */
 import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import { listOrCount, namesText } from '../../basics/counting.js';
-import { safeText } from '../../basics/safe-text.js';
 import { sealWarningSentences } from '../../control-plane/lost-safeguards.js';
 import { adviceOf } from '../../engine/runtime/problem.js';
-import type { Candidate } from '../../policy/common/candidate.js';
+import { offer, type Candidate } from '../../policy/common/candidate.js';
 import {
   hasNodesFromClusterFile,
   hasOption,
   hasSnapshotFile,
-  renderCommand,
-  withOptions,
   withoutOptions,
   type CommandCall,
 } from '../../policy/common/command-call.js';
 import { segmentsOf, type BatchFindings } from '../../policy/metadata/batch-findings.js';
-import { carriedInputs } from '../../policy/common/carried-inputs.js';
-import { freshDryRun, inputsOf } from '../../policy/common/next-calls.js';
+import { diagnosisAfterCall } from '../../policy/common/diagnose-call.js';
+import { freshDryRun, snapshotCalls, replacingOptions } from '../../policy/common/next-calls.js';
 import { addingTargets, type GuessedTargets } from '../../policy/next/missing-nodes.js';
 import type { SkippedCopy } from '../../policy/seal/skipped-copies.js';
-import { commandWithOptions, snapshotLines } from '../command-line.js';
 import type { RunView } from '../page.js';
-import { indented, paragraphs, suggestCommand, suggestCommands } from '../prose.js';
-import type { Style } from '../style.js';
 import { count, sentenceList } from '../words.js';
 import { expiredSentences } from '../expiry-text.js';
 
@@ -103,10 +97,10 @@ export function endsWithRemedy(errors: readonly object[]): boolean {
 }
 
 /** The warning of a result that leaves the next step to its errors. Empty if their remedy gives it. */
-export function beforeStartSentences(errors: readonly object[]): string[] {
+export function beforeStartWarnings(errors: readonly object[]): Candidate[] {
   const remedies = errors.map((error) => adviceOf(error)?.wayOut);
   if (remedies.includes('diagnose') || remedies.includes('committed_majority')) return [];
-  return ['Before you start a stopped node, run malachi diagnose on all volumes.'];
+  return [offer('Before you start a stopped node, run malachi diagnose on all volumes.')];
 }
 
 /**
@@ -120,80 +114,81 @@ export function awaitsNodes(findings: Findings, call: CommandCall): boolean {
   );
 }
 
-/** The step that completes the result. Empty if it needs no further input. */
-export function missingInputText(findings: Findings, view: BatchView): string {
+/** The step that completes the result; `null` if it needs no further input. */
+export function missingInput(findings: Findings, view: BatchView): Candidate | null {
   const { missingNodes = [], fencedFollowers = [] } = findings;
-  const { style } = view;
   const call = freshDryRun(view.call);
 
-  if (hasOption(call, '--plan')) return paragraphs(planAgainSentences(findings), style);
-  if (needsPeers(findings)) return missingSealsText(call, missingNodes, view);
+  if (hasOption(call, '--plan')) return planAgain(findings);
+  if (needsPeers(findings)) return missingSeals(call, missingNodes, view);
 
   if (findings.fencesUnconfirmed) {
     const followers = fencedFollowers.map(({ replica }) => replica);
-    const purpose = 'To check with a newer snapshot, if a node is running';
-    return suggestCommands(purpose, snapshotLines(call, followers), style);
+    const reason = 'To check with a newer snapshot, if a node is running:';
+    return offer(reason, ...snapshotCalls(call, followers));
   }
-  return awaitsNodes(findings, call) ? missingReplicasText(call, missingNodes, view) : '';
+  return awaitsNodes(findings, call) ? missingReplicas(call, missingNodes, view) : null;
 }
 
 function needsPeers({ unverifiedCopies, missingNodes }: BatchFindings): boolean {
   return unverifiedCopies !== undefined && missingNodes !== undefined;
 }
 
-function planAgainSentences(findings: Findings): string[] {
+function planAgain(findings: Findings): Candidate | null {
   if (findings.unverifiedCopies ?? findings.hiddenOverruns)
-    return ['Run plan-overrun again, with all nodes or with a current snapshot.'];
-  if (findings.skippedOverruns === 0) return [];
-  return [
+    return offer('Run plan-overrun again, with all nodes or with a current snapshot.');
+  if (findings.skippedOverruns === 0) return null;
+  return offer(
     'The batch does not cover the skipped overruns. Run plan-overrun again, with all nodes or with --partial.',
-  ];
+  );
 }
 
 const PARTIAL = { flag: '--partial' };
 
 /** Asks for the replicas of the skipped segments. If their targets cannot be guessed, goes on without them. */
-function missingReplicasText(call: CommandCall, nodes: readonly string[], view: BatchView): string {
+function missingReplicas(call: CommandCall, nodes: readonly string[], view: BatchView): Candidate {
   const reason =
     'A segment is skipped until all of its replicas are read, unless you add --partial.';
-  const including = includingText(call, nodes, reason, view);
-  if (including !== null) return including;
-
-  const purpose = `${unreachableSentence(call, nodes)} To check only the nodes that were read`;
-  return suggestCommand(safeText(purpose), commandWithOptions(call, [PARTIAL]), view.style);
+  return (
+    including(call, nodes, reason, view) ??
+    offer(
+      `${unreachableSentence(call, nodes)} To check only the nodes that were read:`,
+      replacingOptions(call, [PARTIAL]),
+    )
+  );
 }
 
 /** Asks for the peers' Raft state, or else for a snapshot. Either has the seals that a minority has missed. */
-function missingSealsText(call: CommandCall, nodes: readonly string[], view: BatchView): string {
+function missingSeals(call: CommandCall, nodes: readonly string[], view: BatchView): Candidate {
   // With --ra-dir or --metadata, the peers' Raft state may not be on their volumes.
   const isStateNamed = call.options?.some(
     ({ flag, spelling }) => flag === '--metadata' && spelling !== null,
   );
   const reason =
     'The missing seals need the other nodes, or --metadata FILE --partial with a current snapshot from malachi metadata.';
-  const including = isStateNamed ? null : includingText(call, nodes, reason, view);
-  if (including !== null) return including;
+  const withNodes = isStateNamed ? null : including(call, nodes, reason, view);
+  if (withNodes) return withNodes;
 
   const withPeers = isStateNamed
     ? `The Raft state of ${sentenceList(nodes)} was not read: it needs one --ra-dir for each node, or their volumes without --ra-dir and --metadata.`
     : unreachableSentence(call, nodes);
-  const purpose = `${withPeers} To use a current snapshot from a running node instead`;
-  const partial = withOptions(withoutOptions(call, ['--partial']), [PARTIAL]);
-  return suggestCommands(safeText(purpose), snapshotLines(partial, nodes), view.style);
+  return offer(
+    `${withPeers} To use a current snapshot from a running node instead:`,
+    ...snapshotCalls(replacingOptions(call, [PARTIAL]), nodes),
+  );
 }
 
 /** Repeats the command with the missing nodes. Returns `null` if their targets cannot be guessed. */
-function includingText(
+function including(
   call: CommandCall,
   nodes: readonly string[],
   reason: string,
-  { peers, style }: BatchView,
-): string | null {
+  { peers }: BatchView,
+): Candidate | null {
   if (!peers) return null;
 
   const complete = withoutOptions(call, ['--partial']);
-  const [candidate] = addingTargets(complete, peers, `${reason} Include ${sentenceList(nodes)}.`);
-  return candidate ? candidateText(candidate, style) : null;
+  return addingTargets(complete, peers, `${reason} Include ${sentenceList(nodes)}.`)[0] ?? null;
 }
 
 function unreachableSentence(call: CommandCall, nodes: readonly string[]): string {
@@ -201,19 +196,12 @@ function unreachableSentence(call: CommandCall, nodes: readonly string[]): strin
   return `A complete result needs ${sentenceList(nodes)} to be ${place} and reachable.`;
 }
 
-/** One volume cannot show whether its node may start. Empty unless the peers' targets can be guessed. */
-export function diagnosingPeersText(
+/** One volume cannot show whether its node may start. `null` unless the peers' targets can be guessed. */
+export function diagnosingPeers(
   { missingNodes }: BatchFindings,
-  { call, peers, style }: BatchView,
-): string {
-  if (!missingNodes || !peers) return '';
-  const diagnose = { name: 'diagnose', options: carriedInputs(inputsOf(call)) };
-  const purpose = `Before starting a stopped node, check it together with ${sentenceList(missingNodes)}.`;
-  return addingTargets(diagnose, peers, purpose)
-    .map((candidate) => candidateText(candidate, style))
-    .join('');
-}
-
-function candidateText({ reason, commands }: Candidate, style: Style): string {
-  return paragraphs([reason], style) + indented(commands.map(renderCommand));
+  { call, peers }: BatchView,
+): Candidate | null {
+  if (!missingNodes || !peers) return null;
+  const reason = `Before starting a stopped node, check it together with ${sentenceList(missingNodes)}.`;
+  return addingTargets(diagnosisAfterCall(call), peers, reason)[0] ?? null;
 }

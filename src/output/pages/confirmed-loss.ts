@@ -2,12 +2,13 @@
 import { namesText } from '../../basics/counting.js';
 import { sumOf } from '../../basics/lists.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
-import { safeText } from '../../basics/safe-text.js';
 import type { CopyResult } from '../../operations/settle/copy-result.js';
 import type { SettleResult } from '../../operations/settle/settle.js';
-import { renderCommand } from '../../policy/common/command-call.js';
+import { offer } from '../../policy/common/candidate.js';
+import type { CommandCall } from '../../policy/common/command-call.js';
+import { renderNext } from '../next.js';
 import type { RunView } from '../page.js';
-import { paragraph, suggestCommands } from '../prose.js';
+import { paragraph } from '../prose.js';
 import { count } from '../words.js';
 
 export interface HostsView {
@@ -34,15 +35,14 @@ export function confirmedLossText(result: SettleResult, view: RunView & HostsVie
   const byHost = Map.groupBy(longest, ({ replica }) =>
     remoteNodes?.has(replica) ? replica : null,
   );
-  const exports = [...byHost].map(([node, copies]) => {
-    const lines = copies.flatMap((copy) => exportLine(copy) ?? []);
-    const place = node === null ? '' : `, on the host of ${safeText(node)}`;
-    const purpose = `To produce them again (see "malachi explain replay"), export them from the quarantine${place}`;
-    return lines.length > 0 ? suggestCommands(purpose, lines, style) : '';
+  const exports = [...byHost].flatMap(([node, copies]) => {
+    const calls = copies.flatMap((copy) => exportCall(copy) ?? []);
+    const place = node === null ? '' : `, on the host of ${node}`;
+    const reason = `To produce them again (see "malachi explain replay"), export them from the quarantine${place}:`;
+    return calls.length > 0 ? offer(reason, ...calls) : [];
   });
-  const mayOverlap = result.elsewhere.length > 0 && exports.some((text) => text !== '');
-  const overlap = mayOverlap ? paragraph(OVERLAPPING_EXPORTS, style) : '';
-  return paragraph(loss, style) + exports.join('') + overlap;
+  if (result.elsewhere.length > 0 && exports.length > 0) exports.push(offer(OVERLAPPING_EXPORTS));
+  return paragraph(loss, style) + renderNext(exports, style);
 }
 
 /** For each exceeded seal, the copy that has lost the most records. The others have lost a prefix of those. */
@@ -57,7 +57,7 @@ function longestOverruns({ results, exceededSeals }: SettleResult): TruncatedCop
 }
 
 /** Returns `null` if there is no backup. Unlike `dump`, `salvage` also reads the records that follow corruption. */
-function exportLine({ segment, endOffset, quarantine }: CopyResult): string | null {
+function exportCall({ segment, endOffset, quarantine }: CopyResult): CommandCall | null {
   if (quarantine === null) return null;
 
   const options = [
@@ -65,5 +65,5 @@ function exportLine({ segment, endOffset, quarantine }: CopyResult): string | nu
     { flag: '--format', value: 'ndjson' },
     { flag: '--out', value: `${segment}.ndjson` },
   ];
-  return renderCommand({ name: 'salvage', operands: [quarantine], options });
+  return { name: 'salvage', operands: [quarantine], options };
 }

@@ -8,13 +8,14 @@ import {
   type OverrunPlanResult,
   type SampledAction,
 } from '../../engine/assess/plan-overrun.js';
-import { valuesOf } from '../../policy/common/command-call.js';
+import { offer, type Candidate } from '../../policy/common/candidate.js';
+import { valuesOf, type CommandCall } from '../../policy/common/command-call.js';
+import { diagnosisAfterCall, planningAfterCall } from '../../policy/common/diagnose-call.js';
+import { settleCall } from '../../policy/common/next-calls.js';
 import { TRUST_FLAG } from '../../policy/metadata/staleness.js';
 import type { AfterSeal } from '../../policy/seal/after-seal.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
-import { planCommandLine, settleCommandLine, diagnoseCommandLine } from '../command-line.js';
-import type { RunView } from '../page.js';
-import { joinSections, paragraph, paragraphs, suggestCommand } from '../prose.js';
+import { joinSections, paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import type { Style } from '../style.js';
 import { COPY_COLUMN, renderTable, type Row } from '../table.js';
@@ -38,19 +39,19 @@ import {
 } from './seal-lines.js';
 import {
   awaitsNodes,
-  beforeStartSentences,
-  diagnosingPeersText,
+  beforeStartWarnings,
+  diagnosingPeers,
   endsWithRemedy,
   findingSentences,
   hiddenOverrunRows,
-  missingInputText,
+  missingInput,
   unverifiedClauses,
   type BatchView,
 } from './batch-findings.js';
 import { possiblyExpiredSentences } from '../expiry-text.js';
 import { restLine } from '../long-lists.js';
-import { beforeStartText } from './change-lines.js';
 import { shortCounts, shortState, sizeSentences, sizeTable } from './copy-sizes.js';
+import { beforeStart } from './follow-ups.js';
 
 const AFTER_SEAL_LABELS: Readonly<Record<AfterSeal, string>> = {
   records: 'records',
@@ -82,7 +83,7 @@ export function renderOverrunPlan(batch: OverrunPlanResult, view: PlanView): str
     paragraphs(possiblyExpiredSentences(batch), style) +
     unreachedText(batch.unreached, style, mayHaveExpired(batch, view)) +
     paragraphs(exceptionsOf(batch, view), style);
-  const next = nextText(batch, view);
+  const next = nextSteps(batch, view);
 
   return renderResult({ verdict, rows, exceptions, next }, view);
 }
@@ -286,86 +287,81 @@ function hasRepairableCopies({ short, unreached }: OverrunPlanResult, view: Plan
 /** Whether only short copies are left to act on, and the inputs suffice to plan their repair. */
 function isRepairNext(batch: OverrunPlanResult, view: BatchView): boolean {
   const hasOnlyShortCopies = batch.short.length > 0 && batch.unsettled === 0;
-  const hasAllInputs = !batch.missingNodes && missingInputText(batch, view) === '';
-  const canPlan = !endsWithRemedy(batch.errors) && planCommandLine(view.call) !== null;
+  const hasAllInputs = !batch.missingNodes && missingInput(batch, view) === null;
+  const canPlan = !endsWithRemedy(batch.errors) && planningAfterCall(view.call) !== null;
   return hasOnlyShortCopies && hasAllInputs && canPlan;
 }
 
 /** Chooses the one next step. Its own result leads to any other. */
-function nextText(batch: OverrunPlanResult, view: PlanView): string {
+function nextSteps(batch: OverrunPlanResult, view: PlanView): Candidate[] {
+  const { call } = view;
+
   // settle refuses running nodes, and only a diagnosis tells anyone to stop one.
-  if (view.isLive) return whileRunningText(batch, view);
+  if (view.isLive) return whileRunning(batch, view);
 
   if (endsWithRemedy(batch.errors)) {
     const isWarned = hasRepairableCopies(batch, view);
-    return isWarned ? '' : paragraphs(beforeStartSentences(batch.errors), view.style);
+    return isWarned ? [] : beforeStartWarnings(batch.errors);
   }
-  if (isRepairNext(batch, view)) return beforeStartText(view);
+  if (isRepairNext(batch, view)) return [beforeStart(call)];
 
-  const canSettle = batch.actions.length > 0 && !awaitsNodes(batch, view.call);
-  if (canSettle) return confirmingText(batch, view) ?? settlingText(view);
+  const canSettle = batch.actions.length > 0 && !awaitsNodes(batch, call);
+  if (canSettle) return confirming(batch, call) ?? [settling(call)];
 
-  const missingInput = missingInputText(batch, view);
-  if (missingInput !== '') return missingInput;
+  const missing = missingInput(batch, view);
+  if (missing) return [missing];
 
   // inspect leads here, so the way to a diagnosis must not end: active copies may have diverged, for example.
-  if (batch.measured === 0) return diagnosingPeersText(batch, view) || beforeStartText(view);
-  return (
-    paragraph(SIZE_ONLY, view.style) + (diagnosingPeersText(batch, view) || verifyingText(view))
-  );
+  const withPeers = diagnosingPeers(batch, view);
+  if (batch.measured === 0) return [withPeers ?? beforeStart(call)];
+  return [offer(SIZE_ONLY), withPeers ?? verifying(call)];
 }
 
 const WHILE_RUNNING =
   'The nodes are running, so preallocated space, a roll or an expiry can explain these sizes.';
 
-function whileRunningText(batch: OverrunPlanResult, view: PlanView): string {
+function whileRunning(batch: OverrunPlanResult, view: PlanView): Candidate[] {
   const hasFindings = findingCounts(batch, view.style).length > 0;
-  const reason = hasFindings ? paragraph(WHILE_RUNNING, view.style) : '';
-  if (endsWithRemedy(batch.errors)) return reason;
-  return reason + (missingInputText(batch, view) || diagnosingText(view));
-}
+  const explanation = hasFindings ? [offer(WHILE_RUNNING)] : [];
+  if (endsWithRemedy(batch.errors)) return explanation;
 
-function diagnosingText({ call, style }: RunView): string {
-  return suggestCommand(
-    'To check for faults, with the nodes running',
-    diagnoseCommandLine(call),
-    style,
-  );
+  const step =
+    missingInput(batch, view) ??
+    offer('To check for faults, with the nodes running:', diagnosisAfterCall(view.call));
+  return [...explanation, step];
 }
 
 /**
  * The next step if `settle` would refuse a seal, and otherwise `null`. It advises a plan, which settles the other
  * copies and prints the command that confirms the seal.
  */
-function confirmingText(batch: OverrunPlanResult, view: RunView): string | null {
-  const trusted = new Set(valuesOf(view.call, TRUST_FLAG));
+function confirming(batch: OverrunPlanResult, call: CommandCall): Candidate[] | null {
+  const trusted = new Set(valuesOf(call, TRUST_FLAG));
   const segments = [...evidenceBySegment(batch)]
     .filter(([segment, evidence]) => evidence !== 'sizes_only' && !trusted.has(segment))
     .map(([segment]) => segment);
   if (segments.length === 0) return null;
 
   const refusal = `settle removes no record of ${namesText(segments)} without ${TRUST_FLAG}.`;
-  const line = planCommandLine(view.call);
-  if (line === null) return paragraph(refusal, view.style) + settlingText(view);
-  return suggestCommand(`${refusal} To review that, and plan any other repair`, line, view.style);
+  const planning = planningAfterCall(call);
+  if (!planning) return [offer(refusal), settling(call)];
+  return [offer(`${refusal} To review that, and plan any other repair:`, planning)];
 }
 
-function settlingText({ call, style }: RunView): string {
-  const line = settleCommandLine(call);
-  if (line !== null)
-    return suggestCommand('To settle the overrun copies, first as a dry run', line, style);
+function settling(call: CommandCall): Candidate {
+  const settle = settleCall(call);
+  if (settle) return offer('To settle the overrun copies, first as a dry run:', settle);
 
   // settle cannot reach the copies of an inventory.
-  return paragraph(
+  return offer(
     'To settle: save the batch (--json > batch.json), and on each host run ' +
       'malachi settle --plan batch.json --node NAME=LOG_DIR, first without --apply.',
-    style,
   );
 }
 
-function verifyingText({ call, style }: RunView): string {
-  const line = planCommandLine(call);
-  return line === null
-    ? paragraph('Run malachi inspect on each host to verify the records.', style)
-    : suggestCommand('To verify the records and plan any repair', line, style);
+function verifying(call: CommandCall): Candidate {
+  const planning = planningAfterCall(call);
+  return planning
+    ? offer('To verify the records and plan any repair:', planning)
+    : offer('Run malachi inspect on each host to verify the records.');
 }

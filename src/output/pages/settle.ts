@@ -8,17 +8,19 @@ import { adviceOf } from '../../engine/runtime/problem.js';
 import type { CopyResult } from '../../operations/settle/copy-result.js';
 import type { SettleResult } from '../../operations/settle/settle.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
+import { offer, type Candidate } from '../../policy/common/candidate.js';
 import { hasOption } from '../../policy/common/command-call.js';
+import { diagnosisAfterCall } from '../../policy/common/diagnose-call.js';
+import { nextBatchCall } from '../../policy/common/next-calls.js';
 import { isMajorityReason } from '../../policy/metadata/staleness.js';
-import { diagnoseCommandLine, nextBatchLine } from '../command-line.js';
 import { outcomeLabel } from '../labels.js';
 import type { ChangeView } from '../page.js';
-import { joinSections, paragraph, paragraphs, suggestCommand } from '../prose.js';
+import { joinSections, paragraph, paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import type { Style } from '../style.js';
 import { COPY_COLUMN, renderTable, type Column, type Row } from '../table.js';
 import { count, number, numberOr, sentenceList } from '../words.js';
-import { applyText, beforeStartText, noBackupWarning, waitText } from './change-lines.js';
+import { noBackupWarning } from './change-lines.js';
 import {
   DROP_ROT_OFFER,
   LAST_BATCH,
@@ -35,17 +37,18 @@ import {
 } from './seal-lines.js';
 import {
   awaitsNodes,
-  beforeStartSentences,
-  diagnosingPeersText,
+  beforeStartWarnings,
+  diagnosingPeers,
   endsWithRemedy,
   findingSentences,
   hiddenOverrunRows,
-  missingInputText,
+  missingInput,
   type BatchView,
 } from './batch-findings.js';
 import { possiblyExpiredSentences } from '../expiry-text.js';
 import { shortened } from '../long-lists.js';
 import { confirmedLossText, type HostsView } from './confirmed-loss.js';
+import { applyingOffers, beforeStart, waitingOffers } from './follow-ups.js';
 import { isSettled, settleVerdict, shownOutcome } from './settle-verdict.js';
 
 const COLUMNS: readonly Column[] = [
@@ -67,7 +70,7 @@ export function renderSettling(result: SettleResult, runView: BatchView & HostsV
       rows: joinSections([renderBatch(result, view), renderUnresolved(result, view.style)]),
       exceptions: exceptionsText(result, view),
       undo: result.run,
-      next: nextText(result, view),
+      next: nextSteps(result, view),
     },
     view,
   );
@@ -224,9 +227,9 @@ function elsewhereSentences({ elsewhere }: SettleResult): string[] {
 }
 
 /** Chooses the one next step. Its own result leads to any other. */
-function nextText(result: SettleResult, view: SettleView): string {
-  const wait = waitText(result.errors, view);
-  if (wait !== null) return wait;
+function nextSteps(result: SettleResult, view: SettleView): Candidate[] {
+  const waiting = waitingOffers(result.errors);
+  if (waiting) return waiting;
 
   const cursor = nextCursor(result);
   const errors = [...result.errors, ...result.results.flatMap(({ error }) => error ?? [])];
@@ -237,13 +240,15 @@ function nextText(result: SettleResult, view: SettleView): string {
   const blocking = hasOtherWork ? errors.filter((error) => !awaitsConfirmation(error)) : errors;
   if (endsWithRemedy(blocking) || mustResume(result)) {
     // That advice follows this text. The cursor lets the operator pass copies that keep failing.
-    const sentences = cursor === null ? [] : [cursorSentence(cursor)];
-    return paragraphs([...sentences, ...beforeStartSentences(errors)], view.style);
+    const passing = cursor === null ? [] : [offer(cursorSentence(cursor))];
+    return [...passing, ...beforeStartWarnings(errors)];
   }
 
-  if (isPending) return pendingChangesText(result, view);
-  if (cursor !== null) return nextBatchText(result, cursor, view);
-  return missingInputText(result, view) || verifyingText(result, view);
+  if (isPending) return pendingChanges(result, view);
+  if (cursor !== null) return nextBatch(result, cursor, view);
+
+  const missing = missingInput(result, view);
+  return missing ? [missing] : verifying(result, view);
 }
 
 /** Returns `null` if no batch follows. */
@@ -257,34 +262,35 @@ function mustResume(result: SettleResult): boolean {
   return result.applied && hasWritten && settleExitCodes(result).includes(3);
 }
 
-function pendingChangesText(result: SettleResult, view: SettleView): string {
-  const { call, style } = view;
-  if (awaitsNodes(result, call)) return missingInputText(result, view);
+function pendingChanges(result: SettleResult, view: SettleView): Candidate[] {
+  const { call } = view;
+  const missing = awaitsNodes(result, call) && missingInput(result, view);
+  if (missing) return [missing];
 
   // --apply would refuse every copy, and only a diagnosis tells anyone to stop a node.
   const { runningNodes = [] } = result;
   if (changingCopies(result).every(({ replica }) => runningNodes.includes(replica)))
-    return suggestCommand('To diagnose the cluster', diagnoseCommandLine(call), style);
+    return [offer('To diagnose the cluster:', diagnosisAfterCall(call))];
 
-  return applyText(view, true, result.errors);
+  return applyingOffers(view, true, result.errors);
 }
 
 const SINGLE_RUN = 'Each batch reads the entire cluster again. To avoid that, add --all.';
 
-function nextBatchText(result: SettleResult, cursor: string, { call, style }: SettleView): string {
+function nextBatch(result: SettleResult, cursor: string, { call }: SettleView): Candidate[] {
   const isSavedBatch = result.measured === null;
   if (isSavedBatch)
-    return `For the next batch, plan again with --no-wrap --after ${shellWord(cursor)}.\n`;
+    return [offer(`For the next batch, plan again with --no-wrap --after ${shellWord(cursor)}.`)];
 
-  const step = suggestCommand('Next batch', nextBatchLine(call, cursor), style);
+  const step = offer('Next batch:', nextBatchCall(call, cursor));
   const isFirstBatch = !hasOption(call, '--after');
-  return isFirstBatch ? paragraph(SINGLE_RUN, style) + step : step;
+  return isFirstBatch ? [offer(SINGLE_RUN), step] : [step];
 }
 
-function verifyingText(result: SettleResult, view: SettleView): string {
-  const step = diagnosingPeersText(result, view) || beforeStartText(view, result.errors);
+function verifying(result: SettleResult, view: SettleView): Candidate[] {
+  const step = diagnosingPeers(result, view) ?? beforeStart(view.call, result.errors);
 
   // An empty batch can pass for a healthy cluster, although no record was read.
   const hasReadOnlySizes = Boolean(result.measured) && result.results.length === 0;
-  return hasReadOnlySizes ? paragraph(SIZE_ONLY, view.style) + step : step;
+  return hasReadOnlySizes ? [offer(SIZE_ONLY), step] : [step];
 }

@@ -3,8 +3,9 @@ import { join } from 'node:path';
 import { count } from '../../basics/counting.js';
 import type { NextCommand } from '../../basics/next-command.js';
 import { parseSegmentName } from '../../format/layout/names.js';
+import type { Candidate } from '../common/candidate.js';
 import type { Command } from '../common/command-call.js';
-import { rank, type Candidate } from '../next/candidates.js';
+import { rank } from '../next/candidates.js';
 import { BACKUP_DIRECTORY, SET_ASIDE, copyAsideCommands } from '../runbook/backups.js';
 import { topicOf, type Obstacle } from './refusal.js';
 
