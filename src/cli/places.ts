@@ -3,12 +3,11 @@ import { resolve } from 'node:path';
 import type { NodeRoot } from '../engine/cluster/nodes.js';
 import type { Place } from '../operations/hosts/places.js';
 import type { Controller } from '../remote/transport/host.js';
-import type { RenderCall } from '../output/salvage-line.js';
+import type { OnHost } from '../output/salvage-call.js';
 import type { Context } from './context.js';
 import type { ProgressOptions } from './options/common.js';
 import type { HostOptions } from './options/hosts.js';
 import { InvalidInputError } from '../errors.js';
-import { renderCommand } from '../policy/common/command-call.js';
 import { isRemote, type Cluster } from '../operations/cluster/cluster.js';
 import { labelOf, remoteTargetOf } from '../operations/cluster/remote-target.js';
 
@@ -29,7 +28,7 @@ interface OpenPlaces {
   readonly places: readonly Place[];
   /** Those of `places` that are nodes of the cluster. */
   readonly named: readonly Place[];
-  readonly render: RenderCall;
+  readonly onHost: OnHost;
 }
 
 export function requirePaths(
@@ -68,7 +67,7 @@ export async function openPlaces(
     controller,
     places,
     named,
-    render: (call) => renderCommand(commandOnHost(places, call)),
+    onHost: (call) => commandOnHost(places, call),
   };
 }
 

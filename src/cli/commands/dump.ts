@@ -20,7 +20,7 @@ import { NODES } from '../options/nodes.js';
 import { hasRemotePath, openPlaces, requirePaths } from '../places.js';
 import type { DumpedRecords } from '../../operations/dump/dump-file.js';
 import type { DumpScope } from '../../operations/dump/select-files.js';
-import type { RenderCall } from '../../output/salvage-line.js';
+import type { OnHost } from '../../output/salvage-call.js';
 import { VALUE_FORMS } from '../../format/frame/record-json.js';
 import { surveyOperands } from '../path-notes.js';
 
@@ -99,7 +99,7 @@ export const dumpCommand: CommandSpec<typeof OPTIONS> = {
 interface RecordSource {
   readonly scope: DumpScope;
   readonly hasFiles: boolean;
-  readonly render?: RenderCall;
+  readonly onHost?: OnHost;
   /** Returns the summary, or `null` if `write` returned `false`. */
   dump(write: (records: DumpedRecords) => Promise<boolean>): Promise<DumpEnd | null>;
 }
@@ -135,7 +135,7 @@ async function runDump(context: Context, options: Options, paths: string[]): Pro
   const salvageDirectory = await context.salvageDirectory();
   for (const damage of end.damages) {
     output.error(pages.describeDamage(damage));
-    output.note(pages.nextAfterDamage(damage, salvageDirectory, source.render));
+    output.note(pages.nextAfterDamage(damage, salvageDirectory, source.onHost));
   }
   for (const gap of end.gaps) output.error(gapLine(gap));
   reportProblems(context, end.errors);
@@ -175,10 +175,10 @@ async function hostSource(
   paths: readonly string[],
 ): Promise<RecordSource> {
   const { dumpHosts, selectOnHosts } = await import('../../operations/hosts/dump-hosts.js');
-  const { controller, places, render } = await openPlaces(context, options, paths);
+  const { controller, places, onHost } = await openPlaces(context, options, paths);
   const { topics, ignoreFormat, keys, since, until, fromOffset, reverse, limit } = options;
   const request = { topics, ignoreFormat, keys, since, until, fromOffset, reverse, limit };
   const scope = await selectOnHosts(controller, places, request);
   const hasFiles = scope.labels === null || scope.labels.size > 0;
-  return { scope, hasFiles, render, dump: (write) => dumpHosts(scope.places, request, write) };
+  return { scope, hasFiles, onHost, dump: (write) => dumpHosts(scope.places, request, write) };
 }

@@ -75,7 +75,7 @@ export const inspectCommand: CommandSpec<typeof OPTIONS> = {
 async function runInspect(context: Context, options: Options, paths: string[]): Promise<void> {
   requirePaths('inspect', paths, options.nodes);
   const { hasFinding } = await import('../../operations/inspect/inspect.js');
-  const { stream, render, ...targets } = await startInspection(context, options, paths);
+  const { stream, onHost, ...targets } = await startInspection(context, options, paths);
   const result = streamedResult(stream, {
     list: 'files',
     page: async (view) => {
@@ -84,7 +84,7 @@ async function runInspect(context: Context, options: Options, paths: string[]): 
         { ...view, ...targets },
         await context.salvageDirectory(),
         !options.byTopic,
-        render,
+        onHost,
       );
     },
     isShown: (file) => !options.onlyFindings || hasFinding(file),
@@ -114,6 +114,6 @@ async function startInspection(context: Context, options: Options, paths: readon
     };
   }
   const { inspectHosts } = await import('../../operations/hosts/inspect-hosts.js');
-  const { controller, places, render } = await openPlaces(context, options, paths);
-  return { stream: inspectHosts(controller, places, request), render, hasHosts: true };
+  const { controller, places, onHost } = await openPlaces(context, options, paths);
+  return { stream: inspectHosts(controller, places, request), onHost, hasHosts: true };
 }

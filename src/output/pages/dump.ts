@@ -5,7 +5,7 @@ import type { DumpScope } from '../../operations/dump/select-files.js';
 import { renderJson } from '../../basics/json-output.js';
 import { recordColumns, recordLine, recordTableHead, type RecordColumns } from '../record-table.js';
 import { quoted, safeText } from '../../basics/safe-text.js';
-import { salvageLine, type RenderCall } from '../salvage-line.js';
+import { salvageCall, type OnHost } from '../salvage-call.js';
 import type { Style } from '../style.js';
 import { count, number } from '../words.js';
 import { renderCommand } from '../../policy/common/command-call.js';
@@ -150,8 +150,11 @@ function afterCorruptionText({ beyond }: FileDamage): string {
 export function nextAfterDamage(
   { path, beyond }: FileDamage,
   salvageDirectory: () => string,
-  render: RenderCall = renderCommand,
+  onHost: OnHost = (call) => call,
 ): string {
   const canSalvage = beyond !== null && beyond.newFrames > 0;
-  return `  Next: ${canSalvage ? salvageLine(path, salvageDirectory, render) : render({ name: 'inspect', operands: [path] })}`;
+  const call = canSalvage
+    ? salvageCall(path, salvageDirectory)
+    : { name: 'inspect', operands: [path] };
+  return `  Next: ${renderCommand(onHost(call))}`;
 }

@@ -9,17 +9,18 @@ import {
   parseLogName,
 } from '../../format/layout/names.js';
 import { hasFinding, type InspectionEnd } from '../../operations/inspect/inspect.js';
+import { offer, type Candidate } from '../../policy/common/candidate.js';
+import type { Command } from '../../policy/common/command-call.js';
 import { inputsOf } from '../../policy/common/next-calls.js';
 import { hasRecordsAfterCorruption } from '../../policy/findings/files.js';
 import { findingsIn } from '../../policy/findings/kinds.js';
 import { SHOWN_ITEMS } from '../long-lists.js';
-import { paragraph } from '../prose.js';
-import { salvageLine, type RenderCall } from '../salvage-line.js';
+import { salvageCall, type OnHost } from '../salvage-call.js';
 import { shortList } from '../words.js';
 import { mayBeUnrelated } from './inspect-finding.js';
 import {
   SHOWN_SEGMENTS,
-  suggestEach,
+  offerEach,
   segmentsWithGaps,
   VolumeAdvice,
   type PathsView,
@@ -31,7 +32,7 @@ export interface InspectionView extends PathsView {
 }
 
 interface Advice {
-  readonly next: string;
+  readonly next: readonly Candidate[];
   /** Sentences about the findings that the step does not cover. They are not escaped. */
   readonly remarks: readonly string[];
 }
@@ -45,22 +46,22 @@ const READING_FLAGS = ['--prealloc-bytes', '--release', '--ignore-format', '--on
 export class InspectionAdvice {
   readonly #view: InspectionView;
   readonly #salvageDirectory: () => string;
-  readonly #render: RenderCall;
+  readonly #onHost: OnHost;
   readonly #volumes: VolumeAdvice;
   readonly #withFindings: string[] = [];
   /** The segments with missing or corrupt records that must come from another copy. */
   readonly #toRepair = new Set<string>();
-  readonly #salvageLines: string[] = [];
+  readonly #salvages: Command[] = [];
   readonly #toReindex: string[] = [];
   /** The files whose only finding is a torn tail that every server release discards. */
   readonly #toRecover: string[] = [];
   /** The directories such as `orders-r0-s0.bak` that have a finding. */
   readonly #savedCopies = new Set<string>();
 
-  constructor(view: InspectionView, salvageDirectory: () => string, render: RenderCall) {
+  constructor(view: InspectionView, salvageDirectory: () => string, onHost: OnHost) {
     this.#view = view;
     this.#salvageDirectory = salvageDirectory;
-    this.#render = render;
+    this.#onHost = onHost;
     this.#volumes = new VolumeAdvice(view);
   }
 
@@ -87,7 +88,7 @@ export class InspectionAdvice {
     const isDiscarded = file.action === 'discard_tail' && !file.otherRules;
     if (isDiscarded && remedies.every((remedy) => remedy === null)) this.#toRecover.push(file.path);
     if (hasRecordsAfterCorruption(file))
-      this.#salvageLines.push(salvageLine(file.path, this.#salvageDirectory, this.#render));
+      this.#salvages.push(this.#onHost(salvageCall(file.path, this.#salvageDirectory)));
   }
 
   end(end: InspectionEnd): Advice {
@@ -99,17 +100,17 @@ export class InspectionAdvice {
     if (unread.length > 0) return { next: this.#readStep(unread), remarks };
 
     // The remaining errors have their own advice.
-    return { next: end.errors.length > 0 ? '' : this.#routineStep(), remarks };
+    return { next: end.errors.length > 0 ? [] : this.#routineStep(), remarks };
   }
 
   /** The step for the findings that these files alone cannot resolve; `null` if there are none. */
-  #urgentStep(end: InspectionEnd): string | null {
+  #urgentStep(end: InspectionEnd): Candidate[] | null {
     const { gaps, errors, unreadFolders, unsearchedDirectories } = end;
     const volumes = this.#volumes;
     const toRepair = [...new Set([...this.#toRepair, ...segmentsWithGaps(gaps)])].filter(
       (name) => !volumes.hasVolumes || originalSegmentOf(name) === null,
     );
-    if (toRepair.length > 0) return volumes.repair(toRepair, this.#salvageLines);
+    if (toRepair.length > 0) return volumes.repair(toRepair, this.#salvages);
 
     if (!volumes.hasVolumes) return null;
 
@@ -121,56 +122,56 @@ export class InspectionAdvice {
     );
     const stopsDiagnosis = failures.some(({ exitCode }) => exitCode === 2 || exitCode === 4);
     if (failures.length > 0 && !stopsDiagnosis)
-      return volumes.diagnose('To check the replicas of the paths that were not inspected');
+      return [volumes.diagnose('To check the replicas of the paths that were not inspected')];
 
     // Inspecting only the unread folders would not lead back to the findings on the volumes.
     const hasFindings = this.#liveFiles(this.#withFindings).length > 0;
     const hasFolders = folders.size + unsearched.size > 0;
-    return hasFindings && hasFolders ? volumes.diagnose('To compare the replicas') : null;
+    return hasFindings && hasFolders ? [volumes.diagnose('To compare the replicas')] : null;
   }
 
   /** Every path was read, and no record is missing. The result of each step leads to a diagnosis. */
-  #routineStep(): string {
+  #routineStep(): Candidate[] {
     const findings = this.#liveFiles(this.#withFindings);
     if (findings.length === 0) return this.#volumes.checkSizes();
 
     const toReindex = this.#liveFiles(this.#toReindex);
-    if (toReindex.length > 0) return this.#reindexStep(toReindex) + this.#afterHosts();
+    if (toReindex.length > 0) return [...this.#reindexStep(toReindex), ...this.#afterHosts()];
 
     const toRecover = this.#liveFiles(this.#toRecover);
     if (toRecover.length === findings.length)
-      return this.#recoverStep(toRecover) + this.#afterHosts();
+      return [...this.#recoverStep(toRecover), ...this.#afterHosts()];
 
-    return this.#volumes.hasVolumes ? this.#volumes.diagnose('To compare the replicas') : '';
+    return this.#volumes.hasVolumes ? [this.#volumes.diagnose('To compare the replicas')] : [];
   }
 
   /** A command on a host knows only its own paths, such as `data/log`, so its result cannot lead to the diagnosis. */
-  #afterHosts(): string {
-    return this.#view.hasHosts && this.#volumes.hasVolumes ? this.#volumes.beforeStart() : '';
+  #afterHosts(): Candidate[] {
+    return this.#view.hasHosts && this.#volumes.hasVolumes ? [this.#volumes.beforeStart()] : [];
   }
 
-  #recoverStep(files: readonly string[]): string {
-    const { call, style } = this.#view;
+  #recoverStep(files: readonly string[]): Candidate[] {
+    const { call } = this.#view;
     if (files.some((path) => parseLogName(basename(path)) === null))
-      return paragraph(RECOVER_NEEDS_NAME, style);
+      return [offer(RECOVER_NEEDS_NAME)];
 
     // The command may run on a host that lacks the cluster file.
     const options = inputsOf(call, READING_FLAGS).map(({ flag, value }) => ({
       flag,
       ...(value !== undefined && { value }),
     }));
-    const lines = this.#operandsCovering(files).map((operands) =>
-      this.#render({ name: 'recover', operands, options }),
+    const commands = this.#operandsCovering(files).map((operands) =>
+      this.#onHost({ name: 'recover', operands, options }),
     );
-    const purpose = 'To back up and discard the torn tails of a stopped node, first as a dry run';
-    return suggestEach(purpose, lines, style);
+    const reason = 'To back up and discard the torn tails of a stopped node, first as a dry run:';
+    return offerEach(reason, commands);
   }
 
-  #reindexStep(files: readonly string[]): string {
+  #reindexStep(files: readonly string[]): Candidate[] {
     const groups =
       files.length > SHOWN_ITEMS ? this.#operandsCovering(files) : this.#inCommands(files);
-    const lines = groups.map((operands) => this.#render({ name: 'reindex', operands }));
-    return suggestEach('To rebuild the indexes', lines, this.#view.style);
+    const commands = groups.map((operands) => this.#onHost({ name: 'reindex', operands }));
+    return offerEach('To rebuild the indexes:', commands);
   }
 
   /** Replaces the files with their log directories, if those were read completely. */
@@ -185,22 +186,18 @@ export class InspectionAdvice {
     return fitsOneCommand ? [paths] : paths.map((path) => [path]);
   }
 
-  #readStep(folders: readonly UnreadOperands[]): string {
-    const { call, style } = this.#view;
+  #readStep(folders: readonly UnreadOperands[]): Candidate[] {
+    const { call } = this.#view;
     const options = inputsOf(call, READING_FLAGS);
     const ordered = folders.toSorted((a, b) => Number(a.isListing) - Number(b.isListing));
-    const lines = ordered.map(({ operands }) =>
-      this.#render({ name: 'inspect', operands, options }),
+    const commands = ordered.map(({ operands }) =>
+      this.#onHost({ name: 'inspect', operands, options }),
     );
 
     const listing = folders.some(({ isListing }) => isListing)
       ? ', or search their subfolders'
       : '';
-    return suggestEach(
-      `Some folders were not read. To read their log files${listing}`,
-      lines,
-      style,
-    );
+    return offerEach(`Some folders were not read. To read their log files${listing}:`, commands);
   }
 
   /** A saved copy in a log directory stays as it is. */

@@ -4,13 +4,12 @@ import { safeText } from '../../basics/safe-text.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
 import { hasFinding, type InspectionEnd } from '../../operations/inspect/inspect.js';
 import type { TopicTotal } from '../../operations/inspect/topic-totals.js';
-import { renderCommand } from '../../policy/common/command-call.js';
 import { displayName } from '../../policy/findings/finding.js';
 import { FILE_FINDINGS, FILE_FINDING_KEYS, findingsIn } from '../../policy/findings/kinds.js';
 import { placeholderLines, type PlaceholderRange } from '../../policy/findings/placeholders.js';
 import { breakdown, paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
-import type { RenderCall } from '../salvage-line.js';
+import type { OnHost } from '../salvage-call.js';
 import type { Style } from '../style.js';
 import { FILE_COLUMNS, renderTable, type Cell, type Column } from '../table.js';
 import { abbreviateDistinct, count, ignoredFilesRemarks, number, sentenceList } from '../words.js';
@@ -57,11 +56,11 @@ export class InspectionPage {
     view: InspectionView,
     salvageDirectory: () => string,
     listsFiles = true,
-    render: RenderCall = renderCommand,
+    onHost: OnHost = (call) => call,
   ) {
     const { style } = view;
     this.#style = style;
-    this.#advice = new InspectionAdvice(view, salvageDirectory, render);
+    this.#advice = new InspectionAdvice(view, salvageDirectory, onHost);
     this.#tables = listsFiles ? new RootTables(COLUMNS, (file) => rowOf(file, style), style) : null;
   }
 

@@ -5,12 +5,14 @@ import type {
   InterruptedRecovery,
 } from '../../operations/recover/recover-file.js';
 import type { RecoveryEnd } from '../../operations/recover/recover.js';
+import type { Candidate } from '../../policy/common/candidate.js';
+import type { CommandCall } from '../../policy/common/command-call.js';
 import { describeOtherRules } from '../../policy/findings/files.js';
 import { changesFiles, outcomeLabel } from '../labels.js';
 import type { ChangeView } from '../page.js';
 import { paragraph, paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
-import { salvageLine } from '../salvage-line.js';
+import { salvageCall } from '../salvage-call.js';
 import { FILE_COLUMNS, type Column, type Row } from '../table.js';
 import {
   count,
@@ -20,7 +22,8 @@ import {
   sentenceList,
   upperFirst,
 } from '../words.js';
-import { applyText, noBackupWarning, failedPathsText, waitText } from './change-lines.js';
+import { noBackupWarning, failedPathsText } from './change-lines.js';
+import { applyingOffers, waitingOffers } from './follow-ups.js';
 import { paintState, renderGap } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
 import { segmentsWithGaps, VolumeAdvice, type PathsView } from './volume-advice.js';
@@ -42,7 +45,7 @@ export class RecoveryPage {
   readonly #volumes: VolumeAdvice;
   /** The segments whose corrupt records must come from another copy. */
   readonly #toRepair = new Set<string>();
-  readonly #salvageLines: string[] = [];
+  readonly #salvages: CommandCall[] = [];
   /** Whether a tail was refused because it has, or may have, acknowledged records. */
   #hasRecordsAtRisk = false;
   #exceptions = '';
@@ -67,7 +70,7 @@ export class RecoveryPage {
     if (isAtRisk || mayLoseRecord(file) || file.outcome === 'preserved')
       this.#toRepair.add(file.segment);
     if (isAtRisk && hasIntactRecords(file))
-      this.#salvageLines.push(salvageLine(file.path, this.#salvageDirectory));
+      this.#salvages.push(salvageCall(file.path, this.#salvageDirectory));
 
     const exception = exceptionText(file, this.#view);
     this.#exceptions += exception;
@@ -85,26 +88,26 @@ export class RecoveryPage {
       hasChanges: end.summary.due > 0,
       exceptions: this.#exceptions + gaps + paragraphs(remarks(end, view), style),
       undo: end.run,
-      next: waitText(end.errors, view) ?? this.#nextStep(end),
+      next: waitingOffers(end.errors) ?? this.#nextStep(end),
     };
     return this.#tables.end() + renderResult(parts, view);
   }
 
-  #nextStep({ summary, gaps, errors }: RecoveryEnd): string {
+  #nextStep({ summary, gaps, errors }: RecoveryEnd): Candidate[] {
     const view = this.#view;
 
     // A start would discard the refused tails, so their repair comes first.
     if (!view.applied && summary.due > 0 && !this.#hasRecordsAtRisk)
-      return applyText(view, true, errors);
+      return applyingOffers(view, true, errors);
 
     const toRepair = [...new Set([...this.#toRepair, ...segmentsWithGaps(gaps)])];
     if (toRepair.length > 0)
-      return this.#volumes.repair(toRepair, this.#salvageLines, { isBeforeStart: true });
+      return this.#volumes.repair(toRepair, this.#salvages, { isBeforeStart: true });
 
     // The errors have their own advice, and a run that has failed halfway must first be resumed.
     const hasOnlyErrors = summary.due === 0 && errors.length > 0;
     const needsResume = errors.some(({ exitCode }) => exitCode === 3);
-    return hasOnlyErrors || needsResume ? '' : this.#volumes.beforeStart();
+    return hasOnlyErrors || needsResume ? [] : [this.#volumes.beforeStart()];
   }
 }
 

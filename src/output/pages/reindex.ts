@@ -1,14 +1,16 @@
 import type { ReindexedFile } from '../../operations/reindex/reindex-file.js';
 import type { ReindexResult } from '../../operations/reindex/reindex.js';
+import type { Candidate } from '../../policy/common/candidate.js';
 import { breakdown, paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import { FILE_COLUMNS, type Column, type Row } from '../table.js';
-import { applyText, failedPathsText } from './change-lines.js';
+import { failedPathsText } from './change-lines.js';
 import { RootTables } from './root-tables.js';
 import { VolumeAdvice, type PathsView } from './volume-advice.js';
-import { type Style } from '../style.js';
+import type { Style } from '../style.js';
 import { count, ignoredFilesRemarks, number, numberOr, upperFirst } from '../words.js';
 import { labelOf } from '../labels.js';
+import { applyingOffers } from './follow-ups.js';
 
 const COLUMNS: readonly Column[] = [
   ...FILE_COLUMNS,
@@ -39,19 +41,22 @@ export function renderReindex(result: ReindexResult, view: PathsView): string {
       ],
       style,
     ),
-    next: nextText(result, view),
+    next: nextSteps(result, view),
   };
   return renderResult(parts, run);
 }
 
-function nextText({ applied, files, summary, errors }: ReindexResult, view: PathsView): string {
-  const apply = applyText({ ...view, applied }, summary.rebuilt > 0, errors);
+function nextSteps(
+  { applied, files, summary, errors }: ReindexResult,
+  view: PathsView,
+): Candidate[] {
+  const apply = applyingOffers({ ...view, applied }, summary.rebuilt > 0, errors);
   const needsCheck = summary.rebuilt + summary.damaged + summary.lost_end > 0;
-  if (apply !== '' || !needsCheck) return apply;
+  if (apply.length > 0 || !needsCheck) return apply;
 
   const volumes = new VolumeAdvice(view);
   for (const file of files) volumes.add(file);
-  return volumes.beforeStart();
+  return [volumes.beforeStart()];
 }
 
 export function reindexQuestion({ files }: ReindexResult): string {

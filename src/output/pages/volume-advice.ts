@@ -1,15 +1,14 @@
 /* The next step of the commands that read files by path, and therefore know nothing about the other replicas. */
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { absolutePath } from '../../basics/paths.js';
-import { safeText } from '../../basics/safe-text.js';
 import { isSegmentName } from '../../format/layout/names.js';
-import { renderCommand, type GivenOption } from '../../policy/common/command-call.js';
+import { offer, type Candidate } from '../../policy/common/candidate.js';
+import type { Command } from '../../policy/common/command-call.js';
+import { diagnoseCall } from '../../policy/common/diagnose-call.js';
 import { inputsOf } from '../../policy/common/next-calls.js';
-import { PLAN_OUT } from '../command-line.js';
+import { DEFAULT_PLAN } from '../../policy/common/plan-defaults.js';
 import { shortened } from '../long-lists.js';
 import type { RunView } from '../page.js';
-import { paragraph, paragraphs, suggestCommand, suggestCommands } from '../prose.js';
-import type { Style } from '../style.js';
 import { shortList } from '../words.js';
 
 export interface PathsView extends RunView {
@@ -48,67 +47,61 @@ export class VolumeAdvice {
   }
 
   /** Suggests `plan-overrun`. Empty without volumes. */
-  checkSizes(): string {
-    if (!this.hasVolumes) return '';
+  checkSizes(): Candidate[] {
+    if (!this.hasVolumes) return [];
 
-    const { lacksMetadata, style } = this.#view;
-    const hint = lacksMetadata ? ' (FILE is a snapshot of the metadata)' : '';
-    const purpose = `Sealed sizes were not checked. To find overrun and short copies${hint}`;
-    return suggestCommand(purpose, this.#commandLine('plan-overrun'), style);
+    const { targets, options } = this.#cluster();
+    const hint = this.#view.lacksMetadata ? ' (FILE is a snapshot of the metadata)' : '';
+    const reason = `Sealed sizes were not checked. To find overrun and short copies${hint}:`;
+    return [offer(reason, { name: 'plan-overrun', operands: targets, options })];
   }
 
   /**
-   * Suggests `diagnose`, with a command line if there are volumes.
+   * Suggests `diagnose`, with a command if there are volumes.
    *
    * @param purpose the start of the sentence, such as "To compare the replicas".
    */
-  diagnose(purpose: string): string {
-    const { lacksMetadata, style } = this.#view;
+  diagnose(purpose: string): Candidate {
     if (!this.hasVolumes)
-      return paragraph(`${purpose}, run malachi diagnose on the volumes of all nodes.`, style);
+      return offer(`${purpose}, run malachi diagnose on the volumes of all nodes.`);
 
-    const request = lacksMetadata
+    const request = this.#view.lacksMetadata
       ? 'Replace FILE with a snapshot, and add the volumes of any other nodes'
       : 'Add the volumes of any other nodes';
-    const plan = { ...PLAN_OUT, value: join(this.#planDirectory(), PLAN_OUT.value) };
-    const line = this.#commandLine('diagnose', [plan]);
-    return suggestCommand(`${purpose}, diagnose the cluster. ${request}`, line, style);
+    const plan = { flag: '--plan-out', value: join(this.#planDirectory(), DEFAULT_PLAN) };
+    const call = diagnoseCall(this.#cluster(), [plan]);
+    return offer(`${purpose}, diagnose the cluster. ${request}:`, call);
   }
 
   /** Files that are intact by themselves can still be overrun or short. */
-  beforeStart(): string {
+  beforeStart(): Candidate {
     return this.diagnose('Before you start a stopped node');
   }
 
   /**
-   * @param salvageLines offered only without volumes, where there may be no other copy.
+   * @param salvages offered only without volumes, where there may be no other copy.
    * @param isBeforeStart whether to say that the repair must precede a start.
    */
   repair(
     segments: readonly string[],
-    salvageLines: readonly string[],
+    salvages: readonly Command[],
     { isBeforeStart = false } = {},
-  ): string {
-    const names = safeText(shortList(segments, SHOWN_SEGMENTS));
-    const purpose = `To repair ${names}`;
+  ): Candidate[] {
+    const purpose = `To repair ${shortList(segments, SHOWN_SEGMENTS)}`;
     const when = isBeforeStart ? ' before you start a stopped node' : '';
-    if (this.hasVolumes) return this.diagnose(`${purpose}${when}`);
+    if (this.hasVolumes) return [this.diagnose(`${purpose}${when}`)];
 
-    return (
-      this.diagnose(`${purpose} from intact records on other replicas${when}`) +
-      suggestEach(
-        'Without another copy, extract the intact records',
-        salvageLines,
-        this.#view.style,
-      )
-    );
+    return [
+      this.diagnose(`${purpose} from intact records on other replicas${when}`),
+      ...offerEach('Without another copy, extract the intact records:', salvages),
+    ];
   }
 
-  #commandLine(name: string, additions: readonly GivenOption[] = []): string {
+  #cluster() {
     const { call, lacksMetadata } = this.#view;
+    const { operands: targets = [] } = call;
     const snapshot = lacksMetadata ? [{ flag: '--metadata', value: 'FILE' }] : [];
-    const options = [...inputsOf(call, TARGET_FLAGS), ...snapshot, ...additions];
-    return renderCommand({ ...call, name, options });
+    return { targets, options: [...inputsOf(call, TARGET_FLAGS), ...snapshot] };
   }
 
   /** A plan cannot be written into a log directory. */
@@ -122,8 +115,9 @@ export function segmentsWithGaps(gaps: readonly { readonly before: string }[]): 
   return gaps.map(({ before }) => basename(dirname(before)));
 }
 
-/** Like `suggestCommands`, for a step that takes one command for each path. Shortens a long list. */
-export function suggestEach(purpose: string, lines: readonly string[], style: Style): string {
-  const { shown, rest } = shortened(lines, 'paths');
-  return suggestCommands(purpose, shown, style) + paragraphs(rest, style);
+/** For a step that takes one command for each path. Shortens a long list, and is empty without commands. */
+export function offerEach(reason: string, commands: readonly Command[]): Candidate[] {
+  if (commands.length === 0) return [];
+  const { shown, rest } = shortened(commands, 'paths');
+  return [offer(reason, ...shown), ...rest.map((sentence) => offer(sentence))];
 }

@@ -1,9 +1,9 @@
 import { basename, join, resolve } from 'node:path';
 import { parseLogName } from '../format/layout/names.js';
-import { renderCommand, type CommandCall } from '../policy/common/command-call.js';
+import type { CommandCall, Command } from '../policy/common/command-call.js';
 
-/** Formats a suggested command, which may have to run on the host of its operand. */
-export type RenderCall = (call: CommandCall) => string;
+/** Makes a suggested command run on the host of its operands. */
+export type OnHost = (call: CommandCall) => Command;
 
 /**
  * Returns the `salvage` command for a corrupt file. The output name includes the source location to
@@ -12,17 +12,9 @@ export type RenderCall = (call: CommandCall) => string;
  *
  * @param salvageDirectory returns the output directory.
  */
-export function salvageLine(
-  path: string,
-  salvageDirectory: () => string,
-  render: RenderCall = renderCommand,
-): string {
+export function salvageCall(path: string, salvageDirectory: () => string): CommandCall {
   const name = basename(path);
   const place = parseLogName(name) === null ? [name] : resolve(path).split('/').slice(-3);
   const out = join(salvageDirectory(), place.filter((part) => part !== '').join('.'));
-  return render({
-    name: 'salvage',
-    operands: [path],
-    options: [{ flag: '--out', value: out }],
-  });
+  return { name: 'salvage', operands: [path], options: [{ flag: '--out', value: out }] };
 }
