@@ -33,7 +33,7 @@ import {
   unusedText,
   versionLines,
 } from './repair-findings.js';
-import { nextText, remarksText, verdictOf, type RepairTally } from './repair-summary.js';
+import { nextSteps, remarksText, verdictOf, type RepairTally } from './repair-summary.js';
 
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
@@ -108,7 +108,7 @@ export class RepairPage {
       rows: this.#rows.length === 0 ? '' : renderTable(COLUMNS, this.#rows, view.style),
       exceptions: joinSections([...this.#findings, unproven, remarksText(end, this.#tally, view)]),
       undo: end.run,
-      next: nextText(end, this.#tally, view),
+      next: nextSteps(end, this.#tally, view),
     };
     return renderResult(parts, view);
   }

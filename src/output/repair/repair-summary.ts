@@ -16,27 +16,23 @@ import {
 import { carriedDonors } from '../../policy/common/carried-inputs.js';
 import { countBlockingProblems } from '../../engine/runtime/problem.js';
 import { itemAt } from '../../basics/lists.js';
+import { offer, type Candidate } from '../../policy/common/candidate.js';
+import { applyingCall } from '../../policy/common/next-calls.js';
 import { surplus } from '../../policy/findings/copies.js';
 import { legendOf, type Legend } from '../../policy/findings/finding.js';
 import { filledRecords } from '../../policy/findings/placeholders.js';
 import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
 import { isStagedPath } from '../../policy/digests/export-commands.js';
 import { limitThatPasses } from '../../policy/repair/repair-limit.js';
-import { applyCommandLine } from '../command-line.js';
 import { staleCopy } from '../explanations/copies.js';
 import { OUTCOME_TERMS } from '../explanations/repairing.js';
-import type { ChangeView, RunView } from '../page.js';
-import { paragraphs, suggestCommands } from '../prose.js';
+import type { ChangeView } from '../page.js';
+import { paragraphs } from '../prose.js';
 import { count, number, sentenceList } from '../words.js';
-import {
-  applyLabel,
-  waitText,
-  beforeStartText,
-  noBackupWarning,
-  outcomesText,
-} from '../pages/change-lines.js';
+import { noBackupWarning, outcomesText } from '../pages/change-lines.js';
 import { labelOf } from '../labels.js';
 import type { ConflictCause } from '../../policy/model/choice.js';
+import { applyLabel, beforeStart, waitingOffers } from '../pages/follow-ups.js';
 
 /** Explanations for the outcomes that need the operator's attention. */
 const LEGENDS: Partial<Record<RepairOutcome, Legend>> = {
@@ -106,38 +102,42 @@ export function remarksText(end: RepairEnd, tally: RepairTally, run: ChangeView)
   return paragraphs(remarks, style);
 }
 
-export function nextText(end: RepairEnd, tally: RepairTally, run: ChangeView): string {
+export function nextSteps(end: RepairEnd, tally: RepairTally, run: ChangeView): Candidate[] {
   const { summary, overLimit, errors } = end;
-  const wait = waitText(errors, run);
-  if (wait !== null) return wait;
-  if (run.applied || countRepaired(summary) === 0)
-    return tally.areNew ? '' : afterRepairText(run, tally.unresolvedSegments + errors.length === 0);
+  const waiting = waitingOffers(errors);
+  if (waiting) return waiting;
+
+  if (run.applied || countRepaired(summary) === 0) {
+    const isResolved = tally.unresolvedSegments + errors.length === 0;
+    return tally.areNew ? [] : afterRepair(run.call, isResolved);
+  }
+
   const condition = overLimit.length > 0 ? ', once you have checked the volume' : '';
-  const lines = applyingLines(run.call, limitThatPasses(overLimit), tally);
-  return suggestCommands(applyLabel(errors) + condition, lines, run.style);
+  const calls = applyingCalls(run.call, limitThatPasses(overLimit), tally);
+  return [offer(`${applyLabel(errors)}${condition}:`, ...calls)];
 }
 
 /**
  * Returns the --apply commands, including the recommended --prefer. If a preference could also
  * resolve conflicts in other segments, --segment restricts it to the intended ones.
  */
-function applyingLines(
+function applyingCalls(
   call: CommandCall,
   limit: readonly GivenOption[],
   { preferences, conflicts }: RepairTally,
-): string[] {
+): CommandCall[] {
   const isGiven = hasOption(call, '--prefer');
   const byNode = Map.groupBy(isGiven ? [] : preferences, ({ node }) => node);
   if (byNode.size <= 1 && conflicts.size === 0)
-    return [applyCommandLine(call, [...limit, ...optionsOf('--prefer', byNode.keys())])];
+    return [applyingCall(call, [...limit, ...optionsOf('--prefer', byNode.keys())])];
   const preferring = [...byNode].map(([node, group]) => {
     const segments = optionsOf(
       '--segment',
       group.map(({ segment }) => segment),
     );
-    return applyCommandLine(call, [...limit, ...segments, ...optionsOf('--prefer', [node])]);
+    return applyingCall(call, [...limit, ...segments, ...optionsOf('--prefer', [node])]);
   });
-  return [...preferring, applyCommandLine(call, limit)];
+  return [...preferring, applyingCall(call, limit)];
 }
 
 /** Warns that an unavailable copy may be the longest, so resyncing the others is not enough. */
@@ -154,10 +154,13 @@ function absentText({ absent, absentSegments }: RepairTally): string {
 }
 
 /** Suggests `diagnose`, except for transferred copies, which do not reflect their hosts' state. */
-function afterRepairText(view: RunView, isResolved: boolean): string {
-  if (valuesOf(view.call, '--node').some(isStagedPath))
-    return 'The copies on the other hosts are unchanged. Do not start any node yet.\nContinue with the recovery steps from diagnose.\n';
-  return beforeStartText(view, [], carriedDonors(view.call, isResolved));
+function afterRepair(call: CommandCall, isResolved: boolean): Candidate[] {
+  if (!valuesOf(call, '--node').some(isStagedPath))
+    return [beforeStart(call, [], carriedDonors(call, isResolved))];
+  return [
+    offer('The copies on the other hosts are unchanged. Do not start any node yet.'),
+    offer('Continue with the recovery steps from diagnose.'),
+  ];
 }
 
 const REPAIRED_OUTCOMES: readonly RepairOutcome[] = ['mended', 'healed', 'spliced', 'filled'];
