@@ -20,6 +20,8 @@ export interface ResultParts {
   readonly exceptions?: string;
   readonly undo?: UndoableRun | undefined;
   readonly next?: string | readonly Candidate[];
+  /** The rendered steps of a recovery, which follow `next`. */
+  readonly steps?: string;
 }
 
 /** A reading command has no `applied`. */
@@ -28,13 +30,13 @@ export type ResultView = Pick<ChangeView, 'style' | 'willPrompt' | 'previewText'
 
 /** A prompt takes the place of the next step. The result after it omits the rows, and any unchanged exception. */
 export function renderResult(parts: ResultParts, view: ResultView): string {
-  const { rows = '', exceptions = '', undo, next = '' } = parts;
+  const { rows = '', exceptions = '', undo, next = [], steps = '' } = parts;
   const sections = [
     verdictText(parts, view),
     view.previewText ? '' : rows,
     unseenExceptions(exceptions, view),
     undoText(undo, view),
-    view.willPrompt ? '' : typeof next === 'string' ? next : renderNext(next, view.style),
+    view.willPrompt ? '' : (typeof next === 'string' ? next : renderNext(next, view.style)) + steps,
   ];
 
   const text = joinSections(sections.map(withoutOuterBlankLines));

@@ -11,12 +11,13 @@ import {
   type CommandCall,
 } from '../../policy/common/command-call.js';
 import { placeholderRangesIn, placeholderLines } from '../../policy/findings/placeholders.js';
-import { diagnoseCommandLine, planCommandLine } from '../command-line.js';
 import type { Page } from '../page.js';
 import { unreachedText } from '../pages/seal-lines.js';
-import { instructions, listEntry, suggestCommand, type Instruction } from '../prose.js';
+import { instructions, listEntry, type Instruction } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import { safeText } from '../../basics/safe-text.js';
+import { offer, type Candidate } from '../../policy/common/candidate.js';
+import { diagnosisAfterCall, planningAfterCall } from '../../policy/common/diagnose-call.js';
 import { BufferedTable, READABLE_RECORDS, Table, type Column } from '../table.js';
 import { NeedsTable } from './needs-table.js';
 import { compareRemarks, compareVerdict, SegmentNotes } from './compare-summary.js';
@@ -122,9 +123,8 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
       exceptions:
         lines.map((line) => listEntry('', line, style, 2)).join('') +
         unreachedText(result.unreached, style),
-      next:
-        nextText(result, notes, this.#call, style) +
-        (hasAgents ? '' : renderExportSteps({ pieces: result.pieces, run }, this.#call, style)),
+      next: nextSteps(result, notes, this.#call),
+      steps: hasAgents ? '' : renderExportSteps({ pieces: result.pieces, run }, this.#call, style),
     };
     const tables = segments + this.#copies.end('\n') + this.#needs.end();
     return tables + renderResult(parts, { style });
@@ -171,25 +171,21 @@ function copyRows({ segment, copies, control, offSeal }: ComparedSegment): strin
 }
 
 /** A comparison does not show what to do, so every finding leads to `diagnose`. */
-function nextText(
+function nextSteps(
   { summary }: ComparisonEnd,
   { nodes, needsRepair }: SegmentNotes,
   call: CommandCall,
-  style: Style,
-): string {
-  if (summary.passed) return '';
+): Candidate[] {
+  if (summary.passed) return [];
 
-  const metadataLine =
-    summary.control === 'unavailable' ? renderCommand(metadataCall([...nodes])) : null;
-  const planLine = needsRepair ? planCommandLine(call) : null;
-  const diagnosis =
-    planLine === null
-      ? suggestCommand('To find out what to do', diagnoseCommandLine(call), style)
-      : suggestCommand('To plan a repair', planLine, style);
-  return (
-    suggestCommand('To fetch a file for --metadata from a running node', metadataLine, style) +
-    diagnosis
-  );
+  const planning = needsRepair ? planningAfterCall(call) : null;
+  const diagnosis = planning
+    ? offer('To plan a repair:', planning)
+    : offer('To find out what to do:', diagnosisAfterCall(call));
+  if (summary.control !== 'unavailable') return [diagnosis];
+
+  const fetch = metadataCall([...nodes]);
+  return [offer('To fetch a file for --metadata from a running node:', fetch), diagnosis];
 }
 
 /** Maximum number of exported ranges per node in text output. JSON output lists them all. */
