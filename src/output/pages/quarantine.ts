@@ -8,8 +8,9 @@ import { renderResult } from '../result-page.js';
 import { safeText } from '../../basics/safe-text.js';
 import { renderTable, type Column } from '../table.js';
 import { bytesInUnits, count, firstOf, number } from '../words.js';
-import { applyText, failedPathsText } from './change-lines.js';
+import { failedPathsText } from './change-lines.js';
 import { valuesOf } from '../../policy/common/command-call.js';
+import { applyingOffers } from './follow-ups.js';
 
 const MAX_LISTED_SEGMENTS = 3;
 /** A put-back of version 0.13.0 recorded a donor for each copy. */
@@ -101,7 +102,7 @@ export function renderPruning(result: PruneResult, runView: RunView): string {
     lines.push(
       `${applied ? 'Finished' : 'Would finish'} deleting ${entriesText(partlyPruned.length)} from an interrupted prune.`,
     );
-  const next = applyText(view, lines.length > 0, errors);
+  const next = applyingOffers(view, lines.length > 0, errors);
   if (errors.length > 0) lines.push(`${count(errors.length, 'path')} could not be pruned.`);
   const parts = {
     verdict: lines.length > 0 ? lines.join(' ') : 'Nothing to delete: no entry matches.',

@@ -1,9 +1,10 @@
 import { sumOf } from '../../basics/lists.js';
 import type { ScrubResult, ScrubFindingResult } from '../../operations/scrub/scrub-result.js';
-import { paragraph, paragraphs, suggestCommands } from '../prose.js';
+import { paragraph, paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import { safeText } from '../../basics/safe-text.js';
-import { type Style } from '../style.js';
+import { offer } from '../../policy/common/candidate.js';
+import type { Style } from '../style.js';
 import { bytesInUnits, count, number, sentenceList, wrap } from '../words.js';
 
 /** Text output of `scrub`: open findings, skipped files, and coverage. */
@@ -20,12 +21,12 @@ export function renderScrub(result: ScrubResult, style: Style): string {
   ];
   const prose = lines.map((line) => paragraph(line, style));
   const kinds = new Set(result.findings.map(({ kind }) => kind));
-  const commands = [...kinds].map((kind) => `malachi explain ${kind}`);
+  const commands = [...kinds].map((kind) => ({ name: 'explain', operands: [kind] }));
   const parts = {
     verdict: [summaryLine(result), ...failures(result)].join(' '),
     rows: findings.join(''),
     exceptions: [...skips, ...prose].join(''),
-    next: suggestCommands('To see what to do', commands, style),
+    next: commands.length > 0 ? [offer('To see what to do:', ...commands)] : [],
   };
   return renderResult(parts, { style });
 }
