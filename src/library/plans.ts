@@ -21,6 +21,7 @@ import {
 } from './cluster-options.js';
 import { withStepTexts, type Diagnosis, type WithNext } from './diagnose.js';
 import { requireAllHosts } from '../operations/cluster/cluster.js';
+import { renderCommand } from '../policy/common/command-call.js';
 import { parseGroupName } from '../policy/raft-salvage/group-name.js';
 
 /** The options of `malachi diagnose --plan-out`, with the same defaults. */
@@ -251,7 +252,7 @@ async function run(
     );
     const warn = warnerOf(options);
     if (goal === 'apply') sealWarnings(plan).forEach(warn);
-    const result = await runPlan(controller, {
+    const { putBack, ...result } = await runPlan(controller, {
       run: record,
       goal,
       plan,
@@ -276,6 +277,7 @@ async function run(
     const diagnosis = result.diagnosis && (await withStepTexts(result.diagnosis));
     return {
       ...result,
+      ...(putBack && { putBack: putBack.commands.map(renderCommand) }),
       diagnosis,
       ...(goal === 'apply' && result.applied && { runId: record.id }),
     };

@@ -1,6 +1,5 @@
 /* The layout that all results share: the verdict, the rows, the exceptions, the undo and the next step, with blank lines between them. */
-import type { UndoableRun } from '../engine/quarantine/current-run.js';
-import { offer, type Candidate } from '../policy/common/candidate.js';
+import type { Candidate } from '../policy/common/candidate.js';
 import { renderNext } from './next.js';
 import type { ChangeView } from './page.js';
 import { joinSections, paragraph } from './prose.js';
@@ -18,7 +17,7 @@ export interface ResultParts {
   readonly rows?: string;
   /** Facts about this run that the rows cannot show, such as losses and the reasons for refusals. */
   readonly exceptions?: string;
-  readonly undo?: UndoableRun | undefined;
+  readonly undo?: Candidate | undefined;
   readonly next?: string | readonly Candidate[];
   /** The rendered steps of a recovery, which follow `next`. */
   readonly steps?: string;
@@ -35,7 +34,7 @@ export function renderResult(parts: ResultParts, view: ResultView): string {
     verdictText(parts, view),
     view.previewText ? '' : rows,
     unseenExceptions(exceptions, view),
-    undoText(undo, view),
+    renderNext(undo ? [undo] : [], view.style),
     view.willPrompt ? '' : (typeof next === 'string' ? next : renderNext(next, view.style)) + steps,
   ];
 
@@ -63,11 +62,6 @@ function unseenExceptions(exceptions: string, { previewText }: ResultView): stri
     .split(/(?<=\.\n)(?=\S)/)
     .filter((text) => !previewText?.includes(text))
     .join('');
-}
-
-function undoText(run: UndoableRun | undefined, { style }: ResultView): string {
-  if (!run) return '';
-  return renderNext([offer('To undo, before you start a stopped node:', run.undo)], style);
 }
 
 function withoutOuterBlankLines(section: string): string {

@@ -1,14 +1,21 @@
 import { Chalk } from 'chalk';
 import { expect, test } from 'vitest';
+import { undoOf } from '../../src/output/pages/follow-ups.js';
 import { unusedText } from '../../src/output/repair/repair-findings.js';
 import { renderResult } from '../../src/output/result-page.js';
+import { offer } from '../../src/policy/common/candidate.js';
 
 const style = { chalk: new Chalk({ level: 0 }), columns: 80 };
 
-const PARTS = { verdict: 'Would do it.', rows: 'row\n', exceptions: 'Fact.\n\n', next: 'Next.\n' };
+const PARTS = {
+  verdict: 'Would do it.',
+  rows: 'row\n',
+  exceptions: 'Fact.\n\n',
+  next: [offer('Next.')],
+};
 
 test('separates the parts with one blank line each, and ends with the next step', () => {
-  const undo = { id: 'run', undo: ['malachi', 'restore', 'q'] };
+  const undo = undoOf({ id: 'run', undo: ['malachi', 'restore', 'q'] });
   expect(renderResult({ ...PARTS, verdict: 'Done.', undo }, { style, applied: true })).toBe(
     'Done.\n\nrow\n\nFact.\n\nTo undo, before you start a stopped node:\n  malachi restore q\n\nNext.\n',
   );

@@ -19,7 +19,11 @@ import { restoreEntries, type RestoreResult } from '../../operations/restore/res
 import { removalPrompt, warnOfUnkeptRecords } from '../../output/pages/removed-records.js';
 import { removalsOf, renderRestoration } from '../../output/pages/restore.js';
 import type { OrderConflict } from '../../policy/changes/run-order.js';
-import { withoutOptions, type CommandCall } from '../../policy/common/command-call.js';
+import {
+  withoutOptions,
+  type CommandCall,
+  renderCommand,
+} from '../../policy/common/command-call.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import type { Context } from '../context.js';
 import type { ApplyOptions } from '../options/changing.js';
@@ -65,12 +69,15 @@ export async function restoreBackups(
       const { restored, kept } = await restore(context, options, undo, { apply, preview });
       const { putBack, diagnosis } = nextCommands(context, options, undo, restored, kept);
       lacksPeers = putBack.lacksPeers;
-      const whole = {
-        ...restored,
-        ...(putBack.commands.length > 0 && { putBack: putBack.commands }),
-      };
-      return completeResult(whole, (one, view) =>
-        renderRestoration(one, { ...view, call: typedCall(context, options) }, diagnosis()),
+      return completeResult(
+        restored,
+        (one, view) =>
+          renderRestoration(
+            one,
+            { ...view, call: typedCall(context, options) },
+            { putBack: putBack.advice, diagnosis: diagnosis() },
+          ),
+        (one) => ({ ...one, putBack: putBack.advice?.commands.map(renderCommand) }),
       );
     },
     // A predicted failure must not skip the prompt, because the backup may succeed.

@@ -10,14 +10,16 @@ import { isPlanDirectory } from '../../engine/quarantine/quarantine-name.js';
 import type { RunSources } from '../../engine/quarantine/run-record.js';
 import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { isExpected, orNull } from '../../errors.js';
+import type { Candidate } from '../../policy/common/candidate.js';
 import {
   optionsOf,
   type CommandCall,
   type GivenOption,
   valuesOf,
   withOptions,
+  type Command,
 } from '../../policy/common/command-call.js';
-import { putBackLocally, putBackWithPlan, type KeptEntry } from './put-back.js';
+import { putBackLocally, putBackWithPlan, type KeptEntry, putBackOffer } from './put-back.js';
 import {
   existingNodes,
   givenCluster,
@@ -38,13 +40,14 @@ export interface KeptCopy extends KeptEntry {
 }
 
 export interface PutBack {
-  readonly commands: readonly string[];
+  /** `undefined` if no record was backed up. */
+  readonly advice: Candidate | undefined;
   /** A command has fewer nodes than the undone run. Their Raft state alone may be outdated, which stops a repair. */
   readonly lacksPeers: boolean;
 }
 
 /**
- * Returns the shell commands that put the removed records back. Unlike the diagnosis, they are needed most if
+ * Returns the commands that put the removed records back. Unlike the diagnosis, they are needed most if
  * a volume is gone, so they use whichever of the run's volumes remain.
  *
  * @param isRemote the restore has reached another host.
@@ -64,7 +67,7 @@ export function putBackAfterRestore(
   const clusterOf = ({ sources }: KeptCopy) =>
     namesVolumes(given) ? '' : String(sources?.replicas);
 
-  const commands: string[] = [];
+  const commands: Command[] = [];
   let lacksPeers = false;
   for (const copies of Map.groupBy(kept, clusterOf).values()) {
     const volumes = namesVolumes(given) ? given : withRemainingVolumes(disk, given, copies);
@@ -86,7 +89,7 @@ export function putBackAfterRestore(
     const nodesOfRun = recordedNodes(itemAt(copies, 0).sources);
     lacksPeers ||= countLocalNodes(disk, volumes) < nodesOfRun.length;
   }
-  return { commands, lacksPeers };
+  return { advice: commands.length > 0 ? putBackOffer(commands) : undefined, lacksPeers };
 }
 
 /**

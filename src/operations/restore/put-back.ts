@@ -6,7 +6,6 @@ import { randomBytes } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
-import { shellWord } from '../../basics/safe-text.js';
 import type { Disk } from '../../disk/disk.js';
 import { requireWritable } from '../../engine/commit/writable.js';
 import { directoriesIn } from '../../engine/copies/find-volumes.js';
@@ -15,13 +14,16 @@ import { creatorOf, readManifest } from '../../engine/quarantine/quarantine-mani
 import { quarantineOfEntry } from '../../engine/quarantine/quarantine-name.js';
 import { isExpected, isStorageError, orNull } from '../../errors.js';
 import { shardOf } from '../../format/layout/names.js';
+import { offer, type Candidate } from '../../policy/common/candidate.js';
 import {
   optionsOf,
-  renderCommand,
   withOptions,
   withoutOptions,
+  isCall,
   type CommandCall,
   type GivenOption,
+  type Command,
+  type Pipeline,
 } from '../../policy/common/command-call.js';
 import { runDonorName } from '../../policy/common/run-donor.js';
 import type { Host } from '../../remote/transport/host.js';
@@ -44,6 +46,14 @@ const REPAIR_INPUTS = ['--node', '--metadata', '--without', '--ignore-format'];
 const PLAN_FILE = 'put-back.json';
 const FETCHED_DIRECTORY = 'put-back.donors';
 
+/** Words the commands of `putBackLocally` and `putBackWithPlan`. */
+export function putBackOffer(commands: readonly Command[]): Candidate {
+  const reason = commands.some((command) => isCall(command, 'apply'))
+    ? 'To put the backed-up records back, apply a new plan before you start a stopped node. Review that plan first: it also includes any other repairs and truncations that the cluster needs:'
+    : 'To put the backed-up records back, before you start a stopped node:';
+  return offer(reason, ...commands);
+}
+
 /**
  * For a cluster on this host, `repair` reads the entries in place, and adds its own backups to their quarantine.
  *
@@ -55,7 +65,7 @@ export function putBackLocally(
   kept: readonly KeptEntry[],
   diagnosis: CommandCall,
   overrides: readonly GivenOption[],
-): string {
+): CommandCall {
   const inputs = (diagnosis.options ?? []).filter(({ flag }) => REPAIR_INPUTS.includes(flag));
   const segments = new Set(kept.map(({ segment }) => segment));
   const options = [
@@ -67,7 +77,7 @@ export function putBackLocally(
     ...overrides,
     { flag: '--apply' },
   ];
-  return renderCommand({ ...diagnosis, name: 'repair', options });
+  return { ...diagnosis, name: 'repair', options };
 }
 
 /** One segment is named exactly, because `restore ENTRY` undoes only a part of a run. */
@@ -121,7 +131,7 @@ export function putBackWithPlan(
   kept: readonly KeptEntry[],
   diagnosis: CommandCall,
   earlier: Record<'planning' | 'applying', readonly GivenOption[]>,
-): string[] {
+): Command[] {
   const scratch = scratchDirectory(disk);
   const fetched = join(scratch ?? '.', FETCHED_DIRECTORY);
   const planFile = join(scratch ?? '.', PLAN_FILE);
@@ -131,7 +141,7 @@ export function putBackWithPlan(
   const fetches = [...byDirectory.values()].map((group) => fetchCommand(itemAt(group, 0), fetched));
 
   const newDirectories = [...(scratch ? [scratch] : []), ...(remote.length > 0 ? [fetched] : [])];
-  const mkdir = renderCommand(['mkdir', '-p', '-m', '700', ...newDirectories]);
+  const mkdir = ['mkdir', '-p', '-m', '700', ...newDirectories];
 
   const planning = withOptions(diagnosis, [
     ...earlier.planning,
@@ -144,12 +154,7 @@ export function putBackWithPlan(
     { ...nodes, name: 'apply', operands: [planFile, ...(nodes.operands ?? [])] },
     [...earlier.applying, { flag: '--apply' }],
   );
-  return [
-    ...(newDirectories.length > 0 ? [mkdir] : []),
-    ...fetches,
-    renderCommand(planning),
-    renderCommand(applying),
-  ];
+  return [...(newDirectories.length > 0 ? [mkdir] : []), ...fetches, planning, applying];
 }
 
 /** A new path for the plan and its donors; `null` if the working directory is writable. */
@@ -162,10 +167,8 @@ function scratchDirectory(disk: Disk): string | null {
 const PACK = 'cd "$0" && find . -name manifest.json -o -name "*.log.0[0-9]*" | tar -cf - -T -';
 
 /** Copies from the directory that has the entry. With `-o`, the copies belong to the local user. */
-function fetchCommand({ host, entry }: KeptEntry, destination: string): string {
+function fetchCommand({ host, entry }: KeptEntry, destination: string): Pipeline {
   const pack = ['sh', '-c', PACK, dirname(entry)];
   const unpack = ['tar', '-xof', '-', '-C', destination];
-  return [host?.programLine(pack) ?? pack, unpack]
-    .map((words) => words.map(shellWord).join(' '))
-    .join(' | ');
+  return { stages: [host?.programLine(pack) ?? pack, unpack] };
 }

@@ -15,6 +15,8 @@ import {
   type GivenOption,
   hasOption,
 } from '../../policy/common/command-call.js';
+import { diagnoseCall } from '../../policy/common/diagnose-call.js';
+import { inputsOf } from '../../policy/common/next-calls.js';
 
 const INPUTS = ['--node', '--ignore-format', '--sudo', '--remote-program'];
 
@@ -26,11 +28,10 @@ export function givenCluster(
 ): CommandCall {
   const isTarget = (path: string | undefined) =>
     path !== undefined && !isQuarantine(path, restored);
-  return {
-    name: 'diagnose',
-    operands: call.operands?.filter((_, at) => isTarget(targetPaths[at])) ?? [],
-    options: call.options?.filter(({ flag }) => INPUTS.includes(flag)) ?? [],
-  };
+  return diagnoseCall({
+    targets: call.operands?.filter((_, at) => isTarget(targetPaths[at])) ?? [],
+    options: inputsOf(call, INPUTS),
+  });
 }
 
 export function namesVolumes(call: CommandCall): boolean {

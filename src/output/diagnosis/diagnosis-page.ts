@@ -33,9 +33,9 @@ export function renderDiagnosis(
   const parts = diagnosisParts(diagnosis, options, style, plan);
 
   // A healthy cluster gets only a few sentences, which need no blank lines between them.
-  const { verdict, rows, exceptions, next } = parts;
+  const { verdict, rows, exceptions, steps } = parts;
   if (diagnosis.summary.isHealthy && rows === '')
-    return renderResult({ verdict }, { style }) + exceptions + next;
+    return renderResult({ verdict }, { style }) + exceptions + steps;
 
   return renderResult(parts, { style });
 }
@@ -46,7 +46,7 @@ export function diagnosisParts(
   options: PageOptions,
   style: Style,
   plan?: PlanText,
-): Record<'verdict' | 'rows' | 'exceptions' | 'next', string> {
+): Record<'verdict' | 'rows' | 'exceptions' | 'steps', string> {
   const view = viewOf(diagnosis, {
     ...options,
     ...(plan && { plan, mayLoseData: plan.mayLoseData }),
@@ -57,7 +57,7 @@ export function diagnosisParts(
     verdict: renderHeadline(view.headline, view.copies.length > 0, style),
     rows: renderCopies(view, options.copies, style),
     exceptions: joinSections([losses, remarks]).replace(/\n+$/, '\n'),
-    next: renderAdvice(view.advice, style),
+    steps: renderAdvice(view.advice, style),
   };
 }
 

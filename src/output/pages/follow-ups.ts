@@ -1,5 +1,6 @@
 /* The next steps that all commands which modify files share. */
 import { isHeldLock } from '../../engine/copies/held-locks.js';
+import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { adviceOf, type Problem } from '../../engine/runtime/problem.js';
 import { offer, type Candidate } from '../../policy/common/candidate.js';
 import { hasOption, optionsOf, type CommandCall } from '../../policy/common/command-call.js';
@@ -44,6 +45,10 @@ export function beforeStart(
     `Before you start a stopped node, check for remaining problems${hint}:`,
     planningAfterCall(call, optionsOf('--donor', donors), isStale) ?? diagnosisAfterCall(call),
   );
+}
+
+export function undoOf(run: UndoableRun | undefined): Candidate | undefined {
+  return run && offer('To undo, before you start a stopped node:', run.undo);
 }
 
 /** @param diagnosis `null` if the cluster's volumes are unknown. */

@@ -23,7 +23,7 @@ import {
   upperFirst,
 } from '../words.js';
 import { noBackupWarning, failedPathsText } from './change-lines.js';
-import { applyingOffers, waitingOffers } from './follow-ups.js';
+import { applyingOffers, waitingOffers, undoOf } from './follow-ups.js';
 import { paintState, renderGap } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
 import { segmentsWithGaps, VolumeAdvice, type PathsView } from './volume-advice.js';
@@ -87,7 +87,7 @@ export class RecoveryPage {
       verdict: verdictOf(end, view),
       hasChanges: end.summary.due > 0,
       exceptions: this.#exceptions + gaps + paragraphs(remarks(end, view), style),
-      undo: end.run,
+      undo: undoOf(end.run),
       next: waitingOffers(end.errors) ?? this.#nextStep(end),
     };
     return this.#tables.end() + renderResult(parts, view);

@@ -2,8 +2,6 @@
 import { count, number } from '../../basics/counting.js';
 import { sumOf } from '../../basics/lists.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
-import type { RunView } from '../page.js';
-import { suggestCommands } from '../prose.js';
 
 export interface CopyRemoval {
   readonly records: number;
@@ -87,12 +85,4 @@ export function removalPrompt(removals: readonly CopyRemoval[]): string {
   if (kept === total) return `This backs up and removes ${records}. `;
   if (kept === 0) return `This removes ${records} that the replicas can supply again. `;
   return `This removes ${records}, and backs up the ${number(kept)} without another source. `;
-}
-
-export function putBackText(commands: readonly string[], { style }: RunView): string {
-  const usesPlan = commands.some((line) => line.startsWith('malachi apply '));
-  const purpose = usesPlan
-    ? 'To put the backed-up records back, apply a new plan before you start a stopped node. Review that plan first: it also includes any other repairs and truncations that the cluster needs'
-    : 'To put the backed-up records back, before you start a stopped node';
-  return suggestCommands(purpose, commands, style);
 }

@@ -48,7 +48,7 @@ import {
 import { possiblyExpiredSentences } from '../expiry-text.js';
 import { shortened } from '../long-lists.js';
 import { confirmedLossText, type HostsView } from './confirmed-loss.js';
-import { applyingOffers, beforeStart, waitingOffers } from './follow-ups.js';
+import { applyingOffers, beforeStart, waitingOffers, undoOf } from './follow-ups.js';
 import { isSettled, settleVerdict, shownOutcome } from './settle-verdict.js';
 
 const COLUMNS: readonly Column[] = [
@@ -69,7 +69,7 @@ export function renderSettling(result: SettleResult, runView: BatchView & HostsV
       hasChanges: changingCopies(result).length > 0,
       rows: joinSections([renderBatch(result, view), renderUnresolved(result, view.style)]),
       exceptions: exceptionsText(result, view),
-      undo: result.run,
+      undo: undoOf(result.run),
       next: nextSteps(result, view),
     },
     view,

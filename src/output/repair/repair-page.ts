@@ -16,6 +16,7 @@ import { placeholderLines } from '../../policy/findings/placeholders.js';
 import { unprovenBefore, unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
 import { changesFiles, outcomeLabel } from '../labels.js';
 import type { ChangeView } from '../page.js';
+import { undoOf } from '../pages/follow-ups.js';
 import { indented, joinSections, paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import type { Style } from '../style.js';
@@ -107,7 +108,7 @@ export class RepairPage {
       verdict: verdictOf(end, this.#tally, view),
       rows: this.#rows.length === 0 ? '' : renderTable(COLUMNS, this.#rows, view.style),
       exceptions: joinSections([...this.#findings, unproven, remarksText(end, this.#tally, view)]),
-      undo: end.run,
+      undo: undoOf(end.run),
       next: nextSteps(end, this.#tally, view),
     };
     return renderResult(parts, view);

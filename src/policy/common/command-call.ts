@@ -36,8 +36,13 @@ export interface Move {
   readonly destination: string;
 }
 
+/** Programs that each read the output of the previous one. */
+export interface Pipeline {
+  readonly stages: readonly Command[];
+}
+
 /** A command to suggest. An array is the argument vector of another program, and is only printed. */
-export type Command = CommandCall | Move | readonly string[];
+export type Command = CommandCall | Move | Pipeline | readonly string[];
 
 /** Whether a command is a `malachi` command with one of these names. */
 export function isCall(command: Command, ...names: readonly string[]): command is CommandCall {
@@ -69,6 +74,7 @@ export function rootOfNodeValue(value: string): string {
 /** Builds the argument vector of a command. Nothing parses the result again. */
 export function commandArgv(command: Command): string[] {
   if ('name' in command) return callArgv(command);
+  if ('stages' in command) return ['sh', '-c', renderCommand(command)];
   if (!('sources' in command)) return [...command];
   const paths = [...command.sources, command.destination];
   return ['mv', ...(paths.some(looksLikeOption) ? ['--'] : []), ...paths];
@@ -204,6 +210,7 @@ export function isPipePath(path: string): boolean {
 
 /** Formats a command as a single shell command line. */
 export function renderCommand(command: Command): string {
+  if ('stages' in command) return command.stages.map(renderCommand).join(' | ');
   return commandArgv(command).map(shellWord).join(' ');
 }
 

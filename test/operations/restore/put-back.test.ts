@@ -4,6 +4,7 @@ import {
   putBackAfterRestore,
   type KeptCopy,
 } from '../../../src/operations/restore/put-back-inputs.js';
+import { renderCommand, type CommandCall } from '../../../src/policy/common/command-call.js';
 import { SEALED } from '../../helpers/gate/hazards.js';
 import { Site } from '../../helpers/gate/site.js';
 
@@ -22,8 +23,17 @@ function kept(runId: string, path: string, metadata: string[] = []): KeptCopy {
   };
 }
 
+function putBackLines(
+  call: CommandCall,
+  copies: readonly KeptCopy[],
+  place: Parameters<typeof putBackAfterRestore>[3],
+): string[] {
+  const { advice } = putBackAfterRestore(nodeDisk, call, copies, place);
+  return advice?.commands.map(renderCommand) ?? [];
+}
+
 function commandsFor(...copies: KeptCopy[]): readonly string[] {
-  return putBackAfterRestore(nodeDisk, CALL, copies, { targetPaths: [], isRemote: false }).commands;
+  return putBackLines(CALL, copies, { targetPaths: [], isRemote: false });
 }
 
 test('names the entries and the shard of a single segment', () => {
@@ -50,7 +60,7 @@ test('repeats the targets and the override of the undo, but not its quarantines'
   };
   const copy = { ...kept('r1', 'a'), entry: '/q/e', directory: '/clone/log/a' };
 
-  const { commands } = putBackAfterRestore(nodeDisk, call, [copy], {
+  const commands = putBackLines(call, [copy], {
     targetPaths: ['/q', '/clone'],
     isRemote: false,
   });
@@ -71,7 +81,7 @@ test('one plan gets the snapshots of all runs', () => {
   const [newer, older] = twoSnapshots();
   const copies = [kept('r2', 'a', [newer]), kept('r1', 'b', [older])];
 
-  const { commands } = putBackAfterRestore(nodeDisk, CALL, copies, {
+  const commands = putBackLines(CALL, copies, {
     targetPaths: [],
     isRemote: true,
   });
@@ -94,7 +104,7 @@ test("a plan omits an older run's snapshot that contradicts the newer one", () =
     kept('20260102-120000-000000', 'b', [site.at('metadata.json')]),
   ];
 
-  const { commands } = putBackAfterRestore(nodeDisk, CALL, copies, {
+  const commands = putBackLines(CALL, copies, {
     targetPaths: [],
     isRemote: true,
   });
@@ -109,7 +119,7 @@ test.each(['newer', 'older'])(
     const paths = gone === 'newer' ? ['/gone.json', present] : [present, '/gone.json'];
     const copies = paths.map((path, at) => kept(`r${at}`, `s${at}`, [path]));
 
-    const { commands } = putBackAfterRestore(nodeDisk, CALL, copies, {
+    const commands = putBackLines(CALL, copies, {
       targetPaths: [],
       isRemote: true,
     });
