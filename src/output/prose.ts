@@ -45,16 +45,6 @@ export function indented(lines: readonly string[], indent = 2): string {
   return lines.map((line) => `${' '.repeat(indent)}${line}\n`).join('');
 }
 
-/** Renders a purpose followed by a suggested command. Empty if `line` is `null`. */
-export function suggestCommand(purpose: string, line: string | null, style: Style): string {
-  return suggestCommands(purpose, line === null ? [] : [line], style);
-}
-
-/** Like `suggestCommand`, for any number of commands with the same purpose. */
-export function suggestCommands(purpose: string, lines: readonly string[], style: Style): string {
-  return lines.length === 0 ? '' : paragraph(`${purpose}:`, style) + indented(lines);
-}
-
 /** Joins the non-empty sections with blank lines. */
 export function joinSections(sections: readonly string[]): string {
   return sections.filter((section) => section !== '').join('\n');

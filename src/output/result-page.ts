@@ -4,7 +4,7 @@ import { renderNext } from './next.js';
 import type { ChangeView } from './page.js';
 import { joinSections, paragraph } from './prose.js';
 
-/** The rows, the exceptions and the next step are rendered text, which may be empty. */
+/** The rows and the exceptions are rendered text, which may be empty. */
 export interface ResultParts {
   /** What was found or done, in words that agree with the exit code. Names must be escaped. */
   readonly verdict: string;
@@ -18,7 +18,7 @@ export interface ResultParts {
   /** Facts about this run that the rows cannot show, such as losses and the reasons for refusals. */
   readonly exceptions?: string;
   readonly undo?: Candidate | undefined;
-  readonly next?: string | readonly Candidate[];
+  readonly next?: readonly Candidate[];
   /** The rendered steps of a recovery, which follow `next`. */
   readonly steps?: string;
 }
@@ -35,7 +35,7 @@ export function renderResult(parts: ResultParts, view: ResultView): string {
     view.previewText ? '' : rows,
     unseenExceptions(exceptions, view),
     renderNext(undo ? [undo] : [], view.style),
-    view.willPrompt ? '' : (typeof next === 'string' ? next : renderNext(next, view.style)) + steps,
+    view.willPrompt ? '' : renderNext(next, view.style) + steps,
   ];
 
   const text = joinSections(sections.map(withoutOuterBlankLines));

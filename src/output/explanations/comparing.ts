@@ -1,5 +1,5 @@
+import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 import type { Explanation } from '../../policy/findings/finding.js';
-import { METADATA_LINE } from '../command-line.js';
 import type { ExplanationGroup } from './explanation.js';
 
 /** Failing verdicts that have no entry in the registry of findings. */
@@ -40,7 +40,7 @@ export const VERDICT_TERMS = {
     term: 'length_mismatch',
     summary: 'the copies agree with each other but not with the sealed length',
     what: 'The record count or the offsets of a sealed segment differ from the metadata.',
-    next: `Refresh the metadata ("${METADATA_LINE}"), then run plan-overrun and settle.`,
+    next: `Refresh the metadata (${FETCH_COMMAND}), then run plan-overrun and settle.`,
   },
   content: {
     term: 'content',
@@ -100,7 +100,7 @@ export const comparing: ExplanationGroup = {
       aliases: ['control unavailable'],
       summary: 'compare was given no metadata',
       what: 'Without metadata the expected records are unknown, so compare exits with code 1.',
-      next: `Fetch the metadata with "${METADATA_LINE}" and pass it with --metadata.`,
+      next: `Fetch the metadata with ${FETCH_COMMAND} and pass it with --metadata.`,
     },
   ],
 };

@@ -1,4 +1,4 @@
-import { METADATA_LINE } from '../command-line.js';
+import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 import type { ExplanationGroup } from './explanation.js';
 
 export const needs: ExplanationGroup = {
@@ -90,7 +90,7 @@ export const needs: ExplanationGroup = {
         'repair and settle change such a segment only with --trust-metadata. An expired segment ' +
         'that is no longer listed needs no action: see "malachi explain leftovers".',
       next:
-        `Run "${METADATA_LINE}" against a running node, and diagnose with the new file only. ` +
+        `Run ${FETCH_COMMAND} against a running node, and diagnose with the new file only. ` +
         'If no node is running, run "malachi metadata --ra-dir DIR --out FILE" with the Raft ' +
         'directory of every node, or pass the volumes to diagnose. If the Raft state is not ' +
         'available either, follow the steps of diagnose. Unless a start is forbidden, they back ' +

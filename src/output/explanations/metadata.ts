@@ -1,4 +1,4 @@
-import { METADATA_LINE } from '../command-line.js';
+import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 import { code, type ExplanationGroup } from './explanation.js';
 
 export const metadataTerms: ExplanationGroup = {
@@ -14,7 +14,7 @@ export const metadataTerms: ExplanationGroup = {
         'in ra/ on each volume, so no node needs to run.',
       next:
         'Pass the volumes, which have log/ and ra/. Without ra/, fetch the metadata from a ' +
-        `running node with "${METADATA_LINE}", and pass the file as --metadata. Add --every 5m ` +
+        `running node with ${FETCH_COMMAND}, and pass the file as --metadata. Add --every 5m ` +
         'to keep a recent file available for outages.',
     },
     code(

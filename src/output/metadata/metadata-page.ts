@@ -4,9 +4,10 @@ import { rfc3339 } from '../../basics/timestamp.js';
 import { raftWarnings } from '../../engine/raft/raft-sources.js';
 import type { MetadataResult } from '../../operations/metadata/save-metadata.js';
 import type { RaftMetadataResult } from '../../operations/metadata/save-raft-metadata.js';
-import { commandWithOptions } from '../command-line.js';
+import { offer } from '../../policy/common/candidate.js';
+import { replacingOptions } from '../../policy/common/next-calls.js';
 import type { RunView } from '../page.js';
-import { paragraphs, suggestCommand } from '../prose.js';
+import { paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import { count, firstOf, sentenceList } from '../words.js';
 
@@ -29,8 +30,9 @@ export function renderMetadata(result: MetadataResult, view: RunView): string {
   const lines = [`Fetched from ${url}${timeOf(result)}.`, ...remarks(result), SHARDS_NOTE];
   const isPartial = errors.length > 0 && topics.length > 0 && topics.length <= SHOWN_NAMES;
   const others = topics.map(({ name }) => ({ flag: '--topic', value: name }));
-  const line = isPartial ? commandWithOptions(call, others) : null;
-  const next = suggestCommand('To fetch only the available topics', line, style);
+  const next = isPartial
+    ? [offer('To fetch only the available topics:', replacingOptions(call, others))]
+    : [];
   return renderResult({ verdict, exceptions: written ? paragraphs(lines, style) : '', next }, view);
 }
 
@@ -39,7 +41,7 @@ export function renderRaftMetadata(result: RaftMetadataResult, view: RunView): s
   const { written, groups, uncertainSegments, uncertainties, bootFaults, errors } = result;
   const out = safeText(result.out);
   const needsDiagnosis = !written || bootFaults.length + errors.length > 0;
-  const next = paragraphs(needsDiagnosis ? [DIAGNOSE_FIRST] : [], view.style);
+  const next = needsDiagnosis ? [offer(DIAGNOSE_FIRST)] : [];
   if (!written)
     return renderResult({ verdict: `Not written: ${out}. No Raft member is intact.`, next }, view);
   const names = firstOf(uncertainSegments, SHOWN_NAMES, (rest) => `${rest} more`);

@@ -1,11 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import {
-  applyCommandLine,
-  nextBatchLine,
-  settleCommandLine,
-} from '../../src/output/command-line.js';
 import { renderCommand } from '../../src/policy/common/command-call.js';
 
 /** Returns the arguments that bash parses from a command line. */
@@ -47,30 +42,4 @@ test('quotes arguments only when necessary', () => {
   expect(renderCommand({ name: 'restore', operands: ['=x', "a b's", 'c\nd'] })).toBe(
     "malachi restore '=x' 'a b'\\''s' $'c\\012d'",
   );
-});
-
-const options = [
-  { flag: '--all' },
-  { flag: '--node', value: 'a=/x' },
-  { flag: '--metadata', value: 'm' },
-  { flag: '--after', value: 'a' },
-  { flag: '--partial' },
-];
-
-test('follow-up commands change only the necessary flags', () => {
-  const call = { name: 'settle', options: [...options, { flag: '--dry-run' }] };
-  expect(applyCommandLine(call)).toBe(
-    'malachi settle --all --node a=/x --metadata m --after a --partial --apply',
-  );
-  expect(nextBatchLine({ name: 'settle', options }, 'b')).toBe(
-    'malachi settle --all --node a=/x --metadata m --partial --no-wrap --after b',
-  );
-});
-
-test('settle reuses the planning inputs', () => {
-  expect(settleCommandLine({ name: 'plan-overrun', options })).toBe(
-    'malachi settle --node a=/x --metadata m --after a --partial',
-  );
-  const elsewhere = { flag: '--inventory', value: 'n2.json' };
-  expect(settleCommandLine({ name: 'plan-overrun', options: [...options, elsewhere] })).toBeNull();
 });
