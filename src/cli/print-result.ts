@@ -1,6 +1,6 @@
 import { withStopAdviceOnce } from '../basics/stop-advice.js';
 import { JsonPage, renderJson } from '../basics/json-output.js';
-import { adviceOf } from '../engine/runtime/problem.js';
+import { withoutAdvice, type Advised } from '../engine/runtime/problem.js';
 import type { AnswerStream } from '../engine/runtime/stream.js';
 import type { ExitCode } from '../errors.js';
 import type { Page, RunView } from '../output/page.js';
@@ -11,7 +11,7 @@ import type { QuarantineOptions } from './options/changing.js';
 import type { OutputOptions } from './options/common.js';
 
 /** An error that affects one item of a result. */
-interface ItemProblem {
+interface ItemProblem extends Advised {
   readonly message: string;
   readonly exitCode?: ExitCode;
   readonly lockFailed?: true;
@@ -44,7 +44,9 @@ export function completeResult<Result extends object>(
 ): Printable<Result> {
   return async ({ sink, form }) => {
     await sink.result(
-      typeof form === 'string' ? renderJson(form, documentOf(result)) : render(result, form),
+      typeof form === 'string'
+        ? renderJson(form, withoutAdvice(documentOf(result)))
+        : render(result, form),
     );
     return result;
   };
@@ -73,7 +75,7 @@ export function streamedResult<Item extends object, End extends object>(
       while (!sink.readerGone) {
         const { done, value } = await stream.next();
         if (done === true) {
-          await writer.write(page.end(value));
+          await writer.write(page.end(typeof form === 'string' ? withoutAdvice(value) : value));
           await writer.flush();
           return value;
         }
@@ -136,12 +138,12 @@ export async function reportProblemsAndRefusals(
   errorsToPrint = problems,
   peers?: GuessedTargets,
 ): Promise<void> {
-  const refusals = options.json ? [] : errorsToPrint.flatMap((problem) => adviceOf(problem) ?? []);
+  const refusals = options.json ? [] : errorsToPrint.flatMap((problem) => problem.advice ?? []);
   if (refusals.length === 0) return reportProblems(context, problems, errorsToPrint);
   reportProblems(
     context,
     problems,
-    errorsToPrint.filter((problem) => !adviceOf(problem)),
+    errorsToPrint.filter((problem) => !problem.advice),
   );
   const { renderRefusals } = await import('../output/refusal-text.js');
   context.output.errorPage(

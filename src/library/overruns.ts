@@ -1,6 +1,7 @@
 import { sealWarnings } from '../control-plane/lost-safeguards.js';
 import { CurrentRun } from '../engine/quarantine/current-run.js';
 import { libraryRunRecord } from '../engine/quarantine/run-record.js';
+import { withoutAdvice } from '../engine/runtime/problem.js';
 import type { ExitCode } from '../errors.js';
 import { isRemote, undoInputs, type Cluster } from '../operations/cluster/cluster.js';
 import type { BatchResult } from '../operations/hosts/overruns.js';
@@ -49,7 +50,7 @@ export async function planOverrun(options: PlanOverrunOptions): Promise<OverrunB
       options.progress,
     );
     for (const warning of sealWarnings(result)) inputs.warn(warning);
-    return { ...result, isDone: isDone(cluster, exitCodes) };
+    return { ...withoutAdvice(result), isDone: isDone(cluster, exitCodes) };
   });
 }
 
@@ -91,7 +92,7 @@ export async function settle(options: SettleOptions): Promise<Settlement> {
         runner,
       },
     );
-    return { ...result, isDone: isDone(cluster, settleExitCodes(result)) };
+    return { ...withoutAdvice(result), isDone: isDone(cluster, settleExitCodes(result)) };
   });
 }
 

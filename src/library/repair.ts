@@ -2,6 +2,7 @@ import type { NamedProcess } from '../disk/file-holders.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import { CurrentRun } from '../engine/quarantine/current-run.js';
 import { libraryRunRecord } from '../engine/quarantine/run-record.js';
+import { withoutAdvice } from '../engine/runtime/problem.js';
 import { InvalidInputError } from '../errors.js';
 import {
   countCopies,
@@ -111,7 +112,12 @@ export async function repair(options: Options): Promise<Repair> {
     },
   );
   const isApplied = request.apply || request.out !== null;
-  return { ...result, applied: isApplied, isDone: isDone(result, isApplied), unseenProcesses };
+  return {
+    ...withoutAdvice(result),
+    applied: isApplied,
+    isDone: isDone(result, isApplied),
+    unseenProcesses,
+  };
 }
 
 const KNOWN_OPTIONS: readonly string[] = [

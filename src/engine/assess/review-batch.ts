@@ -18,7 +18,7 @@ import type { StalenessReason } from '../../policy/metadata/staleness.js';
 import type { OverrunPlan } from '../../policy/seal/overrun-plan.js';
 import { advisedProblem, metadataProblem } from '../cluster/cluster-files.js';
 import { runCooperatively } from '../runtime/event-loop.js';
-import { withAdvice, type Problem } from '../runtime/problem.js';
+import type { Problem } from '../runtime/problem.js';
 import type { Measurement } from './measure-copies.js';
 
 export interface BatchReview {
@@ -125,5 +125,5 @@ function stalenessProblems(
 }
 
 export function refusalProblem(segment: string, { message, advice }: Refusal): Problem {
-  return withAdvice(metadataProblem(segment, message), advice);
+  return metadataProblem(segment, message, advice);
 }

@@ -7,7 +7,7 @@ import { hiddenFindingsText } from '../../policy/metadata/hidden-findings.js';
 import { adviceFromOwnState, type RefusalAdvice } from '../../policy/metadata/remedies.js';
 import { refusalText } from '../../policy/metadata/remedy-text.js';
 import { RootListing } from '../copies/root-listing.js';
-import { withAdvice, type Problem } from '../runtime/problem.js';
+import type { Problem } from '../runtime/problem.js';
 import type { NodeRoot } from './nodes.js';
 import { probeCopy } from './probe-copy.js';
 
@@ -75,13 +75,13 @@ export function refusalOf({ reason, message }: Refusal): RefusedError {
 }
 
 /** Reports work that is left undone because the metadata is stale or missing. */
-export function metadataProblem(path: string, message: string): Problem {
-  return { path, code: 'EMETADATA', message, exitCode: 1 };
+export function metadataProblem(path: string, message: string, advice?: RefusalAdvice): Problem {
+  return { path, code: 'EMETADATA', message, exitCode: 1, ...(advice && { advice }) };
 }
 
 /** Like `metadataProblem`. Text output prints the remedy once for all problems that share it. */
 export function advisedProblem(advice: RefusalAdvice, snapshot: Snapshot | null): Problem {
-  return withAdvice(metadataProblem(advice.segment, refusalText(advice, snapshot)), advice);
+  return metadataProblem(advice.segment, refusalText(advice, snapshot), advice);
 }
 
 export function hiddenFindingProblems(segments: readonly string[], state: KnownState): Problem[] {

@@ -2,8 +2,13 @@ import { resolve } from 'node:path';
 import { LockWriteError, MalachiError, StorageError } from '../../errors.js';
 import type { RefusalAdvice } from '../../policy/metadata/remedies.js';
 
+export interface Advised {
+  /** The parts of the message of a refusal, from which the text output builds its commands. No public result has it. */
+  readonly advice?: RefusalAdvice;
+}
+
 /** An error or finding that affects one item and does not stop the rest of the run. */
-export interface Problem {
+export interface Problem extends Advised {
   readonly path: string;
   /** An errno name or a `malachi` error code. */
   readonly code: string;
@@ -29,16 +34,26 @@ export function toProblem(path: string, error: unknown): Problem {
   };
 }
 
-const ADVICE = new WeakMap<object, RefusalAdvice>();
-
-/** Keeps the parts of a refusal beside its problem. Only the text output needs them, so they are no key of a result. */
-export function withAdvice<T extends object>(problem: T, advice: RefusalAdvice | undefined): T {
-  if (advice) ADVICE.set(problem, advice);
-  return problem;
+/** Returns a result as JSON and the library give it. The message of each error has its advice in one line. */
+export function withoutAdvice<Result extends object>(result: Result): Result {
+  const { errors, results } = result as AdvisedResult;
+  const publicCopy = (copy: { readonly error?: Advised | null }) =>
+    copy.error?.advice ? { ...copy, error: publicError(copy.error) } : copy;
+  return {
+    ...result,
+    ...(errors && { errors: errors.map(publicError) }),
+    ...(results && { results: results.map(publicCopy) }),
+  };
 }
 
-export function adviceOf(problem: object): RefusalAdvice | undefined {
-  return ADVICE.get(problem);
+/** The places in which a result can have advice. */
+interface AdvisedResult {
+  readonly errors?: readonly Advised[];
+  readonly results?: readonly { readonly error?: Advised | null }[];
+}
+
+function publicError({ advice: _, ...error }: Advised): object {
+  return error;
 }
 
 /** Runs `use`. On an expected error, appends it to `problems` and returns `null`. */

@@ -54,6 +54,7 @@ import type { KnownState } from '../../policy/metadata/authorize.js';
 import { differingSegments } from '../../policy/metadata/hidden-findings.js';
 import { hiddenFindingProblems } from '../../engine/cluster/cluster-files.js';
 import { strayFileProblems } from '../../engine/copies/stray-files.js';
+import { withoutAdvice } from '../../engine/runtime/problem.js';
 import type { LocatedStrayFile } from '../../policy/model/stray-file.js';
 import { expiredAmong, withoutExpired, type ExpiryFindings } from '../../policy/metadata/expiry.js';
 import { excerptEntry } from './excerpt-entry.js';
@@ -144,7 +145,8 @@ export async function* compareCluster(
   ))
     if (!isSound(compared) || compared.notSupplied.length > 0) hidden.push(compared.segment);
   const summary = { ...end.summary, passed: hidden.length === 0 };
-  return { ...end, summary, errors: hiddenFindingProblems(hidden, state) };
+  // A comparison prints no commands for its errors, and other results embed it.
+  return withoutAdvice({ ...end, summary, errors: hiddenFindingProblems(hidden, state) });
 }
 
 /** A compared segment, with the details gathered while reading its copies. */

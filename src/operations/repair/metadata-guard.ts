@@ -8,7 +8,7 @@ import type { RepairTask } from '../../engine/assess/repair-task.js';
 import { NOTHING_TO_REBUILD } from '../../engine/assess/segment-rebuild.js';
 import { metadataProblem, hiddenFindingProblems } from '../../engine/cluster/cluster-files.js';
 import { runEachInProcess } from '../../engine/runtime/jobs.js';
-import { withAdvice, type Problem } from '../../engine/runtime/problem.js';
+import type { Problem } from '../../engine/runtime/problem.js';
 import { authorize, type SealEvidence, type KnownState } from '../../policy/metadata/authorize.js';
 import { ownEntryOf } from '../../policy/metadata/contradictions.js';
 import { differingSegments } from '../../policy/metadata/hidden-findings.js';
@@ -233,9 +233,6 @@ function withProblem(
 ): PendingSegment {
   return {
     ...pending,
-    problems: [
-      ...pending.problems,
-      withAdvice(metadataProblem(pending.segment.segment, message), advice),
-    ],
+    problems: [...pending.problems, metadataProblem(pending.segment.segment, message, advice)],
   };
 }

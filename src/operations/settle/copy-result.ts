@@ -42,7 +42,7 @@ export interface CopyResult {
   readonly cut: TruncatedRange | null;
   /** Why the copy is not settled. */
   readonly reason: string | null;
-  readonly error: { readonly code: string; readonly message: string } | null;
+  readonly error: Pick<Problem, 'code' | 'message' | 'advice'> | null;
 }
 
 export function resultOf(
@@ -73,13 +73,14 @@ export function resultOf(
 export function failedResult(
   disk: Disk,
   copy: CopyToSettle,
-  { code, message, exitCode }: Omit<Problem, 'path'>,
+  problem: Omit<Problem, 'path'>,
 ): CopyResult {
   const { directory, segment } = copy;
+  const { message } = problem;
   // Errors on a file descriptor carry no path, so add the directory.
   const text = message.includes(segment) ? message : `${directory}: ${message}`;
   return {
-    ...unknownResult(copy, { code, message: text, exitCode }),
+    ...unknownResult(copy, { ...problem, message: text }),
     // Ignore secondary errors, which would hide the original error.
     fenced: orNull(() => pathExists(disk, join(directory, FENCE_MARKER)), isExpected),
     quarantine: orNull(() => readSettlingMarker(disk, directory), isExpected)?.quarantine ?? null,
@@ -89,7 +90,7 @@ export function failedResult(
 /** The result for a copy about which only the error is known, as when its host fails. */
 export function unknownResult(
   copy: Pick<CopyToSettle, 'replica' | 'segment' | 'seal'>,
-  { code, message, exitCode }: Omit<Problem, 'path'>,
+  { code, message, exitCode, advice }: Omit<Problem, 'path'>,
 ): CopyResult {
   return {
     ...headOf(copy),
@@ -103,7 +104,7 @@ export function unknownResult(
     quarantine: null,
     cut: null,
     reason: null,
-    error: { code, message },
+    error: { code, message, ...(advice && { advice }) },
   };
 }
 

@@ -19,6 +19,7 @@ import { WriteSession, type SessionListener } from '../../engine/commit/write-se
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
+import type { Refusal } from '../../policy/metadata/authorize.js';
 import type { BatchFindings } from '../../policy/metadata/batch-findings.js';
 import { nodesThatAre } from '../../policy/rejoin/situation.js';
 import { SEAL_OUTCOMES, type SealOutcome } from '../../policy/seal/seal-decision.js';
@@ -31,7 +32,7 @@ import {
   type SettleCluster,
   type SteadyBatch,
 } from './read-batch.js';
-import type { BatchCounts, SizeFindings } from './selected-batch.js';
+import type { BatchCounts, Blocker, SizeFindings } from './selected-batch.js';
 import {
   settleCopies,
   type SettleCopiesOptions,
@@ -154,9 +155,7 @@ function permitOrRefuse(
   { apply, preview }: SettleRequest,
   listener: SettleListener,
 ): WorkItem {
-  if (verdict.kind === 'refused') {
-    return { copy, refusal: toProblem(copy.segment, refusalOf(verdict)) };
-  }
+  if (verdict.kind === 'refused') return { copy, refusal: blockerOf(verdict) };
   if (savedRefusal) return { copy, refusal: savedRefusal };
 
   // After a prompt, only the changes that the operator saw may be made.
@@ -164,8 +163,13 @@ function permitOrRefuse(
   if (unconfirmed) return { copy, refusal: toProblem(copy.segment, unconfirmed) };
 
   if (verdict.legalHold !== null) listener.legalHold?.(verdict.legalHold);
-  const ifTruncated = truncationRefusal && toProblem(copy.segment, refusalOf(truncationRefusal));
+  const ifTruncated = truncationRefusal && blockerOf(truncationRefusal);
   return { copy, permit: verdict.permit, ifTruncated };
+}
+
+function blockerOf(refusal: Refusal): Blocker {
+  const { code, message, exitCode } = refusalOf(refusal);
+  return { code, message, exitCode, ...(refusal.advice && { advice: refusal.advice }) };
 }
 
 function lastingUnreached(

@@ -1,5 +1,5 @@
 /* A volume is checked before the seal of its copy, so the error of a copy can lack what `authorize` has found. */
-import { withAdvice } from '../../engine/runtime/problem.js';
+import { refusalOf } from '../../engine/cluster/cluster-files.js';
 import type { Verdict } from '../../policy/metadata/authorize.js';
 import type { CopyResult } from './copy-result.js';
 
@@ -10,11 +10,8 @@ export function withVerdict(result: CopyResult, verdict: Verdict | undefined): C
   const { error } = result;
   if (verdict?.kind !== 'refused' || !error) return result;
 
-  // The agent protocol does not carry the advice of a refusal, so it is attached here.
-  if (error.code === 'EMETADATA') return { ...result, error: withAdvice(error, verdict.advice) };
-
   // An outdated batch is `EOUTDATED` too, and then the error already is the verdict.
-  const isVerdict = error.message.includes(verdict.message);
+  const isVerdict = error.code === refusalOf(verdict).code;
   if (isVerdict || !CAUSED_BY_RUNNING_NODE.includes(error.code)) return result;
 
   // Without this, the operator would stop a serving node, only to be refused again.

@@ -2,7 +2,7 @@
 import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import { listOrCount, namesText } from '../../basics/counting.js';
 import { sealWarningSentences } from '../../control-plane/lost-safeguards.js';
-import { adviceOf } from '../../engine/runtime/problem.js';
+import type { Advised } from '../../engine/runtime/problem.js';
 import { offer, type Candidate } from '../../policy/common/candidate.js';
 import {
   hasNodesFromClusterFile,
@@ -92,13 +92,13 @@ const REPAIR_FENCES = `The plan of malachi diagnose --plan-out repairs that. ${B
  * Whether a refusal follows the result, on stderr. Its remedy is then the next step, because any other command
  * would rely on the same doubtful metadata.
  */
-export function endsWithRemedy(errors: readonly object[]): boolean {
-  return errors.some((error) => adviceOf(error) !== undefined);
+export function endsWithRemedy(errors: readonly Advised[]): boolean {
+  return errors.some((error) => error.advice !== undefined);
 }
 
 /** The warning of a result that leaves the next step to its errors. Empty if their remedy gives it. */
-export function beforeStartWarnings(errors: readonly object[]): Candidate[] {
-  const remedies = errors.map((error) => adviceOf(error)?.wayOut);
+export function beforeStartWarnings(errors: readonly Advised[]): Candidate[] {
+  const remedies = errors.map((error) => error.advice?.wayOut);
   if (remedies.includes('diagnose') || remedies.includes('committed_majority')) return [];
   return [offer('Before you start a stopped node, run malachi diagnose on all volumes.')];
 }

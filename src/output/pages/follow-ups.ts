@@ -1,7 +1,7 @@
 /* The next steps that all commands which modify files share. */
 import { isHeldLock } from '../../engine/copies/held-locks.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
-import { adviceOf, type Problem } from '../../engine/runtime/problem.js';
+import type { Problem } from '../../engine/runtime/problem.js';
 import { offer, type Candidate } from '../../policy/common/candidate.js';
 import { hasOption, optionsOf, type CommandCall } from '../../policy/common/command-call.js';
 import { diagnosisAfterCall, planningAfterCall } from '../../policy/common/diagnose-call.js';
@@ -38,7 +38,7 @@ export function beforeStart(
   errors: readonly Problem[] = [],
   donors: readonly string[] = [],
 ): Candidate {
-  const isStale = errors.some((problem) => adviceOf(problem)?.wayOut === 'own_state');
+  const isStale = errors.some((problem) => problem.advice?.wayOut === 'own_state');
   const hasOnlyBatch = hasOption(call, '--plan') && !hasOption(call, '--metadata');
   const hint = hasOnlyBatch ? '. Without Raft state, add the --metadata of the batch' : '';
   return offer(

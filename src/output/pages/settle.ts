@@ -4,7 +4,7 @@ import { offsetsText, namesText } from '../../basics/counting.js';
 import { sumOf } from '../../basics/lists.js';
 import { safeText, shellWord } from '../../basics/safe-text.js';
 import { copyName } from '../../control-plane/copy-key.js';
-import { adviceOf } from '../../engine/runtime/problem.js';
+import type { Advised } from '../../engine/runtime/problem.js';
 import type { CopyResult } from '../../operations/settle/copy-result.js';
 import type { SettleResult } from '../../operations/settle/settle.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
@@ -156,8 +156,8 @@ function sealSentences(result: SettleResult, { call }: SettleView): string[] {
   ];
 }
 
-function awaitsConfirmation(error: object): boolean {
-  return isMajorityReason(adviceOf(error)?.wayOut);
+function awaitsConfirmation(error: Advised): boolean {
+  return isMajorityReason(error.advice?.wayOut);
 }
 
 function keptRotSentences({ results, confirmedCopies = 0 }: SettleResult): string[] {

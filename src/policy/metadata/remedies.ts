@@ -12,7 +12,6 @@ import {
   STALENESS_TEXT,
   UNKNOWN_RULES_TEXT,
   type Doubt,
-  type MajorityReason,
 } from './staleness.js';
 
 const CHECK_SEALED_AT =
@@ -31,15 +30,20 @@ const INCLUDE_PEERS =
  * - `all_raft`, `upgrade`: the replay needs more Raft directories, or newer rules
  * - a `MajorityReason`: rule out its harmless cause, and then confirm the seal
  */
-export type WayOut =
-  | 'own_state'
-  | 'overrule'
-  | 'salvage'
-  | 'diagnose'
-  | 'refresh'
-  | 'all_raft'
-  | 'upgrade'
-  | MajorityReason;
+export const WAYS_OUT = [
+  'own_state',
+  'overrule',
+  'salvage',
+  'diagnose',
+  'refresh',
+  'all_raft',
+  'upgrade',
+  'majority',
+  'committed_majority',
+  'unreadable_majority',
+] as const;
+
+export type WayOut = (typeof WAYS_OUT)[number];
 
 export interface RefusalAdvice {
   readonly segment: string;
