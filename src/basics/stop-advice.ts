@@ -17,10 +17,3 @@ export const RETRY_IF_CHANGED = `run the command again. If the error recurs, a n
 
 /** Precedes the question of a prompt. A node on another host, as with NFS, cannot be detected. */
 export const ONLY_STOPPED_NODES = `Only the copies of stopped nodes may change. ${BEFORE_A_STOP}.`;
-
-/** Moves the sentence to a message of its own, if several messages have it. A running node fails every copy alike. */
-export function withStopAdviceOnce(messages: readonly string[]): readonly string[] {
-  const advice = `. ${BEFORE_A_STOP}`;
-  if (messages.filter((message) => message.includes(advice)).length < 2) return messages;
-  return [...messages.map((message) => message.replace(advice, '')), BEFORE_A_STOP];
-}

@@ -1,4 +1,3 @@
-import { withStopAdviceOnce } from '../basics/stop-advice.js';
 import { JsonPage, renderJson } from '../basics/json-output.js';
 import { withoutAdvice, type Advised } from '../engine/runtime/problem.js';
 import type { AnswerStream } from '../engine/runtime/stream.js';
@@ -126,8 +125,8 @@ export function reportProblems(
   errorsToPrint = problems,
 ): void {
   for (const { exitCode = 0 } of problems) context.raise(exitCode);
-  const messages = [...new Set(errorsToPrint.map(({ message }) => message))];
-  for (const message of withStopAdviceOnce(messages)) context.output.error(message);
+  const messages = new Set(errorsToPrint.map(({ message }) => message));
+  for (const message of messages) context.output.error(message);
 }
 
 /** Like `reportProblems`, for a command that the write gate can refuse. With `--json`, each error stays one message. */

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { errorsByCause } from '../../src/output/error-list.js';
 import { shortened } from '../../src/output/long-lists.js';
 
 const [a, b] = [(times: number) => 'a'.repeat(times), (times: number) => 'b'.repeat(times)];
@@ -22,24 +21,4 @@ test.each([
   ],
 ])('lists %s in at most 20 items', (_, letters, shown, rest) => {
   expect(shortened(letters.split(''), 'letters', String)).toEqual({ shown: shown.split(''), rest });
-});
-
-test('merges only the errors that have the same node and the same cause', () => {
-  const failure = (node: string, segment: string, cause: string) => ({
-    replica: node,
-    segment,
-    error: { code: 'EIO', message: `/${node}/${segment}: ${cause}`, exitCode: 3 as const },
-  });
-  const errors = errorsByCause([
-    failure('n1', 'a-r0-s0', 'full'),
-    failure('n1', 'a-r0-s1', 'full'),
-    failure('n1', 'a-r0-s2', 'broken'),
-    failure('n2', 'a-r0-s0', 'full'),
-    { replica: 'n1', segment: 'a-r0-s3', error: null },
-  ]);
-  expect(errors.map(({ message }) => message)).toEqual([
-    '/n1/a-r0-s0: full (the same for 1 other copy)',
-    '/n1/a-r0-s2: broken',
-    '/n2/a-r0-s0: full',
-  ]);
 });

@@ -18,7 +18,7 @@ import { OVERRUN_OPTIONS } from '../options/overrun.js';
 import { completeResult, reportProblems } from '../print-result.js';
 import { startRun } from '../quarantine/start-run.js';
 import { resolverOf } from '../resolver.js';
-import { errorsByCause, shortenedErrors } from '../../output/error-list.js';
+import { shortenedErrors } from '../../output/error-list.js';
 import { inputsOf } from '../../policy/common/next-calls.js';
 
 const CHANGE_OPTIONS = applyOptions('change the copies');
@@ -117,7 +117,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
       `${ONLY_STOPPED_NODES}\nSettle ${count(copies, 'copy', 'copies')} (${describeBackup(options)})?`,
     errorsBesideText: ({ errors, results }) => [
       ...shortenedErrors(errors),
-      ...shortenedErrors(errorsByCause(results)),
+      ...shortenedErrors(results.flatMap(({ error }) => error ?? [])),
     ],
     peers: () => peers,
     exitCodes: settleExitCodes,

@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { LockWriteError, MalachiError, StorageError } from '../../errors.js';
 import type { RefusalAdvice } from '../../policy/metadata/remedies.js';
 
@@ -19,12 +20,13 @@ export interface Problem extends Advised {
   readonly lockFailed?: true;
 }
 
-/** Converts an expected error to a problem. Rethrows any other error. */
+/**
+ * Converts an expected error to a problem. Rethrows any other error. The message names the cause, which may not be
+ * `path`: a locked volume gives all of its copies the same message, so the text output prints it once.
+ */
 export function toProblem(path: string, error: unknown): Problem {
   if (!(error instanceof MalachiError)) throw error;
-  const { code, exitCode } = error;
-  // Errors on file descriptors may lack the path.
-  const message = error.message.includes(path) ? error.message : `${path}: ${error.message}`;
+  const { code, message, exitCode } = error;
   return {
     path,
     code,
@@ -83,10 +85,19 @@ export function countBlockingProblems(problems: readonly Problem[]): number {
   return problems.filter(({ code }) => code !== LEFT_OVER).length;
 }
 
-/** Removes duplicates, treating relative and absolute forms of a path as equal. */
+/**
+ * Removes the problems that a second check of the same file has repeated. Example: one check finds the lock of `v/n1`,
+ * and another that of `/mnt/v/n1`. One check can find several problems with the same code, and those stay.
+ */
 export function uniqueProblems(problems: readonly Problem[]): Problem[] {
-  const keyOf = ({ message, path }: Problem): string => message.replace(path, resolve(path));
-  return [...new Map(problems.map((problem) => [keyOf(problem), problem])).values()];
+  const byFile = Map.groupBy(problems, ({ code, path }) => `${code} ${resolve(path)}`);
+  return [...byFile.values()].flatMap((group) =>
+    group.filter((problem, at) => !group.slice(0, at).some((earlier) => repeats(problem, earlier))),
+  );
+}
+
+function repeats(problem: Problem, earlier: Problem): boolean {
+  return problem.path !== earlier.path || isDeepStrictEqual(problem, earlier);
 }
 
 /** Whether a host gave no usable response. It may have made any of the requested changes. */

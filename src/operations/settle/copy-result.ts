@@ -75,12 +75,9 @@ export function failedResult(
   copy: CopyToSettle,
   problem: Omit<Problem, 'path'>,
 ): CopyResult {
-  const { directory, segment } = copy;
-  const { message } = problem;
-  // Errors on a file descriptor carry no path, so add the directory.
-  const text = message.includes(segment) ? message : `${directory}: ${message}`;
+  const { directory } = copy;
   return {
-    ...unknownResult(copy, { ...problem, message: text }),
+    ...unknownResult(copy, problem),
     // Ignore secondary errors, which would hide the original error.
     fenced: orNull(() => pathExists(disk, join(directory, FENCE_MARKER)), isExpected),
     quarantine: orNull(() => readSettlingMarker(disk, directory), isExpected)?.quarantine ?? null,

@@ -279,7 +279,11 @@ export class FaultyDisk implements Disk {
       case undefined:
         return perform(call.bytes);
       case 'fail':
-        throw new StorageError(fault.code, call.path, `${fault.code}: injected, ${call.name}`);
+        throw new StorageError(
+          fault.code,
+          call.path,
+          `${call.path}: ${fault.code}: injected, ${call.name}`,
+        );
       case 'short':
         return perform(Math.min(fault.bytes, call.bytes));
       case 'crash':
