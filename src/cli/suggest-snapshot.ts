@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { sentenceList } from '../basics/counting.js';
 import { shellWord } from '../basics/safe-text.js';
 import type { Disk } from '../disk/disk.js';
-import { NO_METADATA, readMetadata } from '../engine/cluster/metadata.js';
+import { NoMetadataError, readMetadata } from '../engine/cluster/metadata.js';
 import { InvalidInputError, isExpected, orNull } from '../errors.js';
 import type { Cluster } from '../operations/cluster/cluster.js';
 
@@ -19,10 +19,10 @@ export async function suggestingSnapshot<T>(
   try {
     return await work;
   } catch (error) {
-    const lacksMetadata = error instanceof InvalidInputError && error.message === NO_METADATA;
-    const snapshots = lacksMetadata ? snapshotsIn(disk, cluster) : [];
+    if (!(error instanceof NoMetadataError)) throw error;
+    const snapshots = snapshotsIn(disk, cluster);
     if (snapshots.length === 0) throw error;
-    throw new InvalidInputError(`${NO_METADATA}. ${suggestion(snapshots)}`);
+    throw new InvalidInputError(`${error.message}. ${suggestion(snapshots)}`);
   }
 }
 

@@ -93,10 +93,10 @@ async function runInspect(context: Context, options: Options, paths: string[]): 
   const end = await printResult(context, options, result);
   if (!end) return;
   if (end.gaps.length > 0) context.raise(1);
-  const { foldersByMessage } = await import('../../engine/copies/scan-coverage.js');
-  const shown = foldersByMessage(options.json ? [] : end.unreadFolders);
-  const unlisted = end.errors.filter(({ message }) => !shown.has(message));
-  reportProblems(context, end.errors, options.json ? unlisted : shortenedErrors(unlisted));
+
+  // The text has listed the unread folders.
+  const unlisted = end.errors.filter(({ unreadFolder }) => !unreadFolder);
+  reportProblems(context, end.errors, options.json ? end.errors : shortenedErrors(unlisted));
 }
 
 async function startInspection(context: Context, options: Options, paths: readonly string[]) {

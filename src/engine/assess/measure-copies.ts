@@ -14,7 +14,7 @@ import { validateNodeNames } from '../../policy/seal/overrun-plan.js';
 import type { SettlingCopy } from '../../policy/seal/select-copies.js';
 import { metadataProblem } from '../cluster/cluster-files.js';
 import { readClusterState, type ClusterState } from '../cluster/cluster-state.js';
-import { NO_METADATA, withNamedFile } from '../cluster/metadata.js';
+import { NoMetadataError, withNamedFile } from '../cluster/metadata.js';
 import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
 import { requireOneCluster } from '../cluster/one-cluster.js';
 import { readSettlingMarker } from '../commit/intent-markers.js';
@@ -100,7 +100,7 @@ export async function measureCopies(
 
 function loadMetadata(disk: Disk, inputs: OverrunInputs): Pick<Measurement, 'state' | 'metadata'> {
   const state = inputs.metadata.length > 0 ? readClusterState(disk, inputs, inputs.nodes) : null;
-  if (!state?.snapshot) throw new InvalidInputError(NO_METADATA);
+  if (!state?.snapshot) throw new NoMetadataError();
   return { state, metadata: state.snapshot };
 }
 

@@ -12,9 +12,17 @@ import { RaftReplays } from '../raft/raft-replays.js';
 const NO_TEXT_FILE = new Set(['EISDIR', 'ENOTREG', 'EFBIG']);
 
 /** The error of a command that needs the sealed lengths, and has no source for them. */
-export const NO_METADATA =
-  'the sealed lengths are unknown: pass a snapshot with --metadata FILE (see: malachi explain snapshot), ' +
-  'or volumes with usable Raft state. To check the Raft state, run malachi diagnose';
+export class NoMetadataError extends InvalidInputError {
+  // This class is internal, and programs may compare the name.
+  override readonly name = 'InvalidInputError';
+
+  constructor() {
+    super(
+      'the sealed lengths are unknown: pass a snapshot with --metadata FILE (see: malachi explain snapshot), ' +
+        'or volumes with usable Raft state. To check the Raft state, run malachi diagnose',
+    );
+  }
+}
 
 /**
  * Reads metadata snapshots from files and Raft directories.

@@ -166,7 +166,7 @@ export function skippedFolder(
 
 export function unreadProblem({ path, command }: SkippedFolder): Problem {
   const message = `${path}: has log files that were not read. To read them: ${command}`;
-  return { path, code: 'ENOVOLUMELOG', message, exitCode: 1 };
+  return { path, code: 'ENOVOLUMELOG', message, exitCode: 1, unreadFolder: true };
 }
 
 /** As a target, the folder is searched further, because each of its subdirectories then has its own limit. */
@@ -196,11 +196,4 @@ function listingProblems(disk: Disk, path: string): Problem[] {
     const message = `${path}: cannot be searched for log files (${code}). Make it readable for this user. If it is unrelated, give only the other directories as targets`;
     return [{ path, code, message, exitCode }];
   }
-}
-
-/** Indexes folders by the message of their problem. */
-export function foldersByMessage(
-  folders: readonly SkippedFolder[] = [],
-): Map<string, SkippedFolder> {
-  return new Map(folders.map((folder) => [unreadProblem(folder).message, folder]));
 }

@@ -3,7 +3,6 @@ import * as v from 'valibot';
 import { readAnswer, type AnswerStream } from '../../engine/runtime/stream.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
 import {
-  foldersByMessage,
   skippedFolder,
   unreadProblem,
   type SkippedFolder,
@@ -129,10 +128,10 @@ function folderOn(host: Host, { path, targets }: SkippedFolder): SkippedFolder {
   );
 }
 
-function errorsOn(host: Host, { errors, unreadFolders }: InspectionEnd): Problem[] {
-  const folders = foldersByMessage(unreadFolders);
+function errorsOn(host: Host, { errors, unreadFolders = [] }: InspectionEnd): Problem[] {
+  const folders = new Map(unreadFolders.map((folder) => [folder.path, folder]));
   return errors.map((error) => {
-    const folder = folders.get(error.message);
+    const folder = error.unreadFolder && folders.get(error.path);
     return folder ? unreadProblem(folderOn(host, folder)) : problemOn(host, error);
   });
 }

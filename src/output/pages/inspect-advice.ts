@@ -1,6 +1,5 @@
 /* Chooses the one next step of `inspect`. */
 import { basename, dirname } from 'node:path';
-import { foldersByMessage } from '../../engine/copies/scan-coverage.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
 import {
   isMisnamed,
@@ -105,7 +104,7 @@ export class InspectionAdvice {
 
   /** The step for the findings that these files alone cannot resolve; `null` if there are none. */
   #urgentStep(end: InspectionEnd): Candidate[] | null {
-    const { gaps, errors, unreadFolders, unsearchedDirectories } = end;
+    const { gaps, errors, unreadFolders = [], unsearchedDirectories } = end;
     const volumes = this.#volumes;
     const toRepair = [...new Set([...this.#toRepair, ...segmentsWithGaps(gaps)])].filter(
       (name) => !volumes.hasVolumes || originalSegmentOf(name) === null,
@@ -115,10 +114,9 @@ export class InspectionAdvice {
     if (!volumes.hasVolumes) return null;
 
     // The other replicas can replace an unreadable file, but invalid input or an unknown format also stops a diagnosis.
-    const folders = foldersByMessage(unreadFolders);
     const unsearched = new Set(unsearchedDirectories);
     const failures = errors.filter(
-      ({ path, message }) => !folders.has(message) && !unsearched.has(path),
+      ({ path, unreadFolder }) => !unreadFolder && !unsearched.has(path),
     );
     const stopsDiagnosis = failures.some(({ exitCode }) => exitCode === 2 || exitCode === 4);
     if (failures.length > 0 && !stopsDiagnosis)
@@ -126,7 +124,7 @@ export class InspectionAdvice {
 
     // Inspecting only the unread folders would not lead back to the findings on the volumes.
     const hasFindings = this.#liveFiles(this.#withFindings).length > 0;
-    const hasFolders = folders.size + unsearched.size > 0;
+    const hasFolders = unreadFolders.length + unsearched.size > 0;
     return hasFindings && hasFolders ? [volumes.diagnose('To compare the replicas')] : null;
   }
 
