@@ -11,7 +11,11 @@ export function paragraph(text: string, style: Style, indent = 0): string {
 
 /** Escapes and wraps uncoloured texts, starting each on a new line. */
 export function paragraphs(texts: readonly string[], style: Style, indent = 0): string {
-  return texts.map((text) => paragraph(safeText(text), style, indent)).join('');
+  return separateParagraphs(texts, style, indent).join('');
+}
+
+export function separateParagraphs(texts: readonly string[], style: Style, indent = 0): string[] {
+  return texts.map((text) => paragraph(safeText(text), style, indent));
 }
 
 /** Renders a labelled list entry with a hanging indent. */

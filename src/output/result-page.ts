@@ -15,8 +15,11 @@ export interface ResultParts {
   readonly hasChanges?: boolean;
   /** One row for each copy, and any other description of the changes. A page that streams its rows prints them first. */
   readonly rows?: string;
-  /** Facts about this run that the rows cannot show, such as losses and the reasons for refusals. */
-  readonly exceptions?: string;
+  /**
+   * Facts about this run that the rows cannot show, such as losses and the reasons for refusals. In a list, each
+   * item that the preview has shown is omitted.
+   */
+  readonly exceptions?: string | readonly string[];
   readonly undo?: Candidate | undefined;
   readonly next?: readonly Candidate[];
   /** The rendered steps of a recovery, which follow `next`. */
@@ -30,10 +33,11 @@ export type ResultView = Pick<ChangeView, 'style' | 'willPrompt' | 'previewText'
 /** A prompt takes the place of the next step. The result after it omits the rows, and any unchanged exception. */
 export function renderResult(parts: ResultParts, view: ResultView): string {
   const { rows = '', exceptions = '', undo, next = [], steps = '' } = parts;
+  const unseen = [exceptions].flat().filter((one) => !view.previewText?.includes(one));
   const sections = [
     verdictText(parts, view),
     view.previewText ? '' : rows,
-    unseenExceptions(exceptions, view),
+    unseen.join(''),
     renderNext(undo ? [undo] : [], view.style),
     view.willPrompt ? '' : renderNext(next, view.style) + steps,
   ];
@@ -54,14 +58,6 @@ function verdictText(parts: ResultParts, { applied, willPrompt, style }: ResultV
 function dryRunVerdict({ verdict, hasChanges }: ResultParts): string {
   if (hasChanges === undefined) return `${verdict}\nDry run: nothing was changed.`;
   return hasChanges ? `${verdict.replace(/\.$/, '')}; this is a dry run.` : verdict;
-}
-
-function unseenExceptions(exceptions: string, { previewText }: ResultView): string {
-  // An exception is a paragraph with any indented lines after it.
-  return exceptions
-    .split(/(?<=\.\n)(?=\S)/)
-    .filter((text) => !previewText?.includes(text))
-    .join('');
 }
 
 function withoutOuterBlankLines(section: string): string {

@@ -40,7 +40,7 @@ test('a prompt follows a blank line, without a second verdict or a next step', (
 
 test('the result after a prompt repeats no exception, but shows a new one', () => {
   const seen = 'Skipped 1 copy\non n1.\n';
-  const parts = { verdict: 'Done.', rows: 'row\n', exceptions: `${seen}Skipped 1 copy\non n2.\n` };
+  const parts = { verdict: 'Done.', rows: 'row\n', exceptions: [seen, 'Skipped 1 copy\non n2.\n'] };
   expect(renderResult(parts, { style, previewText: `row\n${seen}` })).toBe(
     'Done.\n\nSkipped 1 copy\non n2.\n',
   );

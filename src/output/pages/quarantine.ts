@@ -107,7 +107,7 @@ export function renderPruning(result: PruneResult, runView: RunView): string {
   const parts = {
     verdict: lines.length > 0 ? lines.join(' ') : 'Nothing to delete: no entry matches.',
     rows: rows.length > 0 ? renderTable(COLUMNS, rows, view.style) : '',
-    exceptions: (pruned.length > 0 ? minutesText(view) : '') + unfinishedText(unfinished, view),
+    exceptions: [pruned.length > 0 ? minutesText(view) : '', unfinishedText(unfinished, view)],
     next,
   };
   return renderResult(parts, view);

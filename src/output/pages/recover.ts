@@ -10,7 +10,7 @@ import type { CommandCall } from '../../policy/common/command-call.js';
 import { describeOtherRules } from '../../policy/findings/files.js';
 import { changesFiles, outcomeLabel } from '../labels.js';
 import type { ChangeView } from '../page.js';
-import { paragraph, paragraphs } from '../prose.js';
+import { paragraph, separateParagraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import { salvageCall } from '../salvage-call.js';
 import { FILE_COLUMNS, type Column, type Row } from '../table.js';
@@ -48,7 +48,7 @@ export class RecoveryPage {
   readonly #salvages: CommandCall[] = [];
   /** Whether a tail was refused because it has, or may have, acknowledged records. */
   #hasRecordsAtRisk = false;
-  #exceptions = '';
+  readonly #exceptions: string[] = [];
 
   /** @param salvageDirectory returns the directory for salvaged files. */
   constructor(view: ChangeView & PathsView, salvageDirectory: () => string) {
@@ -73,7 +73,7 @@ export class RecoveryPage {
       this.#salvages.push(salvageCall(file.path, this.#salvageDirectory));
 
     const exception = exceptionText(file, this.#view);
-    this.#exceptions += exception;
+    if (exception !== '') this.#exceptions.push(exception);
 
     const isRoutine = file.outcome === 'none' && exception === '';
     return isRoutine || this.#view.previewText ? '' : this.#tables.add(file);
@@ -82,11 +82,11 @@ export class RecoveryPage {
   end(end: RecoveryEnd): string {
     const view = this.#view;
     const { style } = view;
-    const gaps = end.gaps.map((gap) => renderGap(gap, style)).join('');
+    const gaps = end.gaps.map((gap) => renderGap(gap, style));
     const parts = {
       verdict: verdictOf(end, view),
       hasChanges: end.summary.due > 0,
-      exceptions: this.#exceptions + gaps + paragraphs(remarks(end, view), style),
+      exceptions: [...this.#exceptions, ...gaps, ...separateParagraphs(remarks(end, view), style)],
       undo: undoOf(end.run),
       next: waitingOffers(end.errors) ?? this.#nextStep(end),
     };

@@ -1,7 +1,7 @@
 import type { ReindexedFile } from '../../operations/reindex/reindex-file.js';
 import type { ReindexResult } from '../../operations/reindex/reindex.js';
 import type { Candidate } from '../../policy/common/candidate.js';
-import { breakdown, paragraphs } from '../prose.js';
+import { breakdown, separateParagraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import { FILE_COLUMNS, type Column, type Row } from '../table.js';
 import { failedPathsText } from './change-lines.js';
@@ -33,7 +33,7 @@ export function renderReindex(result: ReindexResult, view: PathsView): string {
   const parts = {
     verdict: verdictOf(result),
     rows: rows.replace(/\n$/, ''),
-    exceptions: paragraphs(
+    exceptions: separateParagraphs(
       [
         ...(summary.lost_end > 0 ? [PRESERVED] : []),
         ...(result.files.some(losesManifest) ? [REMOVED] : []),

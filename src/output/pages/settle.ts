@@ -15,7 +15,7 @@ import { nextBatchCall } from '../../policy/common/next-calls.js';
 import { isMajorityReason } from '../../policy/metadata/staleness.js';
 import { outcomeLabel } from '../labels.js';
 import type { ChangeView } from '../page.js';
-import { joinSections, paragraph, paragraphs } from '../prose.js';
+import { joinSections, paragraph, separateParagraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import type { Style } from '../style.js';
 import { COPY_COLUMN, renderTable, type Column, type Row } from '../table.js';
@@ -68,7 +68,7 @@ export function renderSettling(result: SettleResult, runView: BatchView & HostsV
       verdict: settleVerdict(result, view),
       hasChanges: changingCopies(result).length > 0,
       rows: joinSections([renderBatch(result, view), renderUnresolved(result, view.style)]),
-      exceptions: exceptionsText(result, view),
+      exceptions: exceptionsOf(result, view),
       undo: undoOf(result.run),
       next: nextSteps(result, view),
     },
@@ -119,12 +119,13 @@ function rowOf(copy: CopyResult, { applied, style }: ChangeView): Row {
   ];
 }
 
-function exceptionsText(result: SettleResult, view: SettleView): string {
+function exceptionsOf(result: SettleResult, view: SettleView): string[] {
   const { style, call, quarantineDisabled } = view;
-  const losses =
-    paragraphs(possiblyExpiredSentences(result), style) +
-    unreachedText(result.unreached, style) +
-    unownedText(result, style);
+  const losses = [
+    ...separateParagraphs(possiblyExpiredSentences(result), style),
+    unreachedText(result.unreached, style),
+    unownedText(result, style),
+  ];
 
   const isUnprotected = quarantineDisabled && result.results.some(({ cut }) => cut);
   const sentences = isUnprotected ? [noBackupWarning('the truncated data')] : [];
@@ -138,7 +139,7 @@ function exceptionsText(result: SettleResult, view: SettleView): string {
     ...runningSentences(result),
     ...keptRotSentences(result),
   );
-  return losses + paragraphs(sentences, style) + confirmedLossText(result, view);
+  return [...losses, ...separateParagraphs(sentences, style), confirmedLossText(result, view)];
 }
 
 /** The findings. The refusal of a seal follows on stderr with its advice, so one sentence replaces that warning. */

@@ -17,7 +17,7 @@ import { unprovenBefore, unprovenOf, type SegmentUnproven } from '../../policy/m
 import { changesFiles, outcomeLabel } from '../labels.js';
 import type { ChangeView } from '../page.js';
 import { undoOf } from '../pages/follow-ups.js';
-import { indented, joinSections, paragraphs } from '../prose.js';
+import { indented, paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import type { Style } from '../style.js';
 import { renderTable, COPY_COLUMN, type Column, type Row } from '../table.js';
@@ -34,7 +34,7 @@ import {
   unusedText,
   versionLines,
 } from './repair-findings.js';
-import { nextSteps, remarksText, verdictOf, type RepairTally } from './repair-summary.js';
+import { nextSteps, remarksOf, verdictOf, type RepairTally } from './repair-summary.js';
 
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
@@ -104,10 +104,11 @@ export class RepairPage {
       return { path: copy?.quarantine ?? copy?.directory ?? node, isRemote: false };
     };
     const unproven = renderUnproven(this.#unproven, { style: view.style, placeOf });
+    const sections = [...this.#findings, unproven].filter((text) => text !== '');
     const parts = {
       verdict: verdictOf(end, this.#tally, view),
       rows: this.#rows.length === 0 ? '' : renderTable(COLUMNS, this.#rows, view.style),
-      exceptions: joinSections([...this.#findings, unproven, remarksText(end, this.#tally, view)]),
+      exceptions: [...sections.map((text) => `${text}\n`), ...remarksOf(end, this.#tally, view)],
       undo: undoOf(end.run),
       next: nextSteps(end, this.#tally, view),
     };

@@ -27,7 +27,7 @@ import { limitThatPasses } from '../../policy/repair/repair-limit.js';
 import { staleCopy } from '../explanations/copies.js';
 import { OUTCOME_TERMS } from '../explanations/repairing.js';
 import type { ChangeView } from '../page.js';
-import { paragraphs } from '../prose.js';
+import { separateParagraphs } from '../prose.js';
 import { count, number, sentenceList } from '../words.js';
 import { noBackupWarning, outcomesText } from '../pages/change-lines.js';
 import { labelOf } from '../labels.js';
@@ -59,7 +59,7 @@ export interface RepairTally {
 }
 
 /** The sentences that apply to the whole run. */
-export function remarksText(end: RepairEnd, tally: RepairTally, run: ChangeView): string {
+export function remarksOf(end: RepairEnd, tally: RepairTally, run: ChangeView): string[] {
   const { summary, overLimit, foreign } = end;
   const { call, style, quarantineDisabled } = run;
   const remarks: string[] = [];
@@ -99,7 +99,7 @@ export function remarksText(end: RepairEnd, tally: RepairTally, run: ChangeView)
       'The repaired copies go to a separate log directory. The source copies are unchanged.',
     );
   }
-  return paragraphs(remarks, style);
+  return separateParagraphs(remarks, style);
 }
 
 export function nextSteps(end: RepairEnd, tally: RepairTally, run: ChangeView): Candidate[] {
