@@ -34,7 +34,7 @@ const NODES = [
   'cli/options/nodes',
   'cli/options/hosts',
   'cli/warnings',
-  'output/command-line',
+  'policy/common/next-calls',
   'engine/cluster/volumes',
   'engine/cluster/volume-facts',
   'operations/cluster/resolve-cluster',
