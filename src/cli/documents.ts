@@ -1,6 +1,6 @@
 import { extname } from 'node:path';
 import type { Disk } from '../disk/disk.js';
-import { pathExists } from '../disk/durable.js';
+import { freeJsonName } from '../engine/output-files/output-place.js';
 import { isPipePath, type CommandCall } from '../policy/common/command-call.js';
 import { statOf } from './context.js';
 
@@ -8,7 +8,7 @@ import { statOf } from './context.js';
 const DOCUMENTS: ReadonlyMap<string, string> = new Map([
   ['--metadata', 'metadata'],
   ['--inventory', 'inventory'],
-  ['--plan', 'plan'],
+  ['--plan', 'batch'],
   ['--cluster', 'cluster'],
 ]);
 
@@ -71,7 +71,7 @@ export function namePipedInputs(
   const nameOf = (path: string, flag: string): string => {
     if (!isPiped(path)) return path;
     const name =
-      names.get(path) ?? freeName(disk, DOCUMENTS.get(flag) ?? 'document', [...names.values()]);
+      names.get(path) ?? freeJsonName(disk, DOCUMENTS.get(flag) ?? 'document', [...names.values()]);
     names.set(path, name);
     return name;
   };
@@ -86,11 +86,4 @@ export function namePipedInputs(
     ...(option.cluster !== undefined && { cluster: nameOf(option.cluster, '--cluster') }),
   }));
   return { call: { ...call, ...(options && { options }) }, newNames: [...names.values()] };
-}
-
-function freeName(disk: Disk, stem: string, takenNames: readonly string[]): string {
-  for (let number = 1; ; number++) {
-    const name = `${stem}${number === 1 ? '' : `-${number}`}.json`;
-    if (!takenNames.includes(name) && !pathExists(disk, name)) return name;
-  }
 }

@@ -108,6 +108,14 @@ export function logRootsAbove(disk: Disk, file: string): string[] {
   return isCopyName(basename(copy)) ? [logRootOfCopy(copy)] : [];
 }
 
+/** Returns `STEM.json`, or the first of `STEM-2.json`, `STEM-3.json`… that neither exists nor is among `taken`. */
+export function freeJsonName(disk: Disk, stem: string, taken: readonly string[] = []): string {
+  for (let number = 1; ; number++) {
+    const name = `${stem}${number === 1 ? '' : `-${number}`}.json`;
+    if (!taken.includes(name) && !pathExists(disk, name)) return name;
+  }
+}
+
 function inside(output: string, place: string): RefusedError {
   return new RefusedError(
     'EINSIDE',

@@ -6,7 +6,13 @@ import { dirname, join } from 'node:path';
 import { realDirectory } from '../../disk/durable.js';
 import { lockFile } from '../../disk/lock.js';
 import { makeDirectories } from '../../disk/tree.js';
-import { InvalidInputError, StorageError, isFull, isStorageError } from '../../errors.js';
+import {
+  InvalidInputError,
+  StorageError,
+  isFull,
+  isStorageError,
+  RefusedError,
+} from '../../errors.js';
 import { autoRunner } from '../../engine/runtime/auto-runner.js';
 import { conclude, inputsOfRequest, type Diagnosis } from '../diagnose/diagnose.js';
 import { examine, type Examination } from '../diagnose/examine.js';
@@ -51,12 +57,15 @@ import { surveyHosts, withResurvey } from '../hosts/survey-hosts.js';
 import { DiscardedRecords } from './discarded-records.js';
 import type { SegmentUnproven } from '../../policy/model/unproven.js';
 import { withDirectory } from '../../disk/empty-directories.js';
+import { freeJsonName } from '../../engine/output-files/output-place.js';
 import { localNodes } from '../cluster/cluster.js';
 import { underOldNames } from '../cluster/node-names.js';
 import { truncatesCorruption } from '../../policy/findings/segments.js';
 import { neededStrayFiles } from '../../policy/model/stray-file.js';
 import { afterRemoval, segmentsToRemove } from './unlisted-segments.js';
 import { withRemovals } from '../../policy/assess/diagnose-segment.js';
+import { offer } from '../../policy/common/candidate.js';
+import { rank } from '../../policy/next/candidates.js';
 
 export interface PlanRequest extends PlanInvocation {
   readonly stagingBytes: number;
@@ -86,12 +95,7 @@ export async function createPlan(
   request: PlanRequest,
 ): Promise<PlannedDiagnosis> {
   const { disk, onInterrupt } = controller;
-  const roots = localNodes(request).map(({ root }) => realDirectory(disk, root));
-  const place = checkPlanPlace(
-    disk,
-    request.out,
-    roots.flatMap((root) => root ?? []),
-  );
+  const place = placeOfPlan(controller, request);
   const lock = lockPlan(controller, place.path, request.out);
   const unregister = onInterrupt(() => lock.release());
   try {
@@ -115,6 +119,21 @@ export async function createPlan(
   } finally {
     unregister();
     lock.release();
+  }
+}
+
+/** @throws RefusedError with the same command for another name, if the path has a file that is no plan. */
+function placeOfPlan({ disk }: Controller, request: PlanRequest): PlanPlace {
+  const roots = localNodes(request).flatMap(({ root }) => realDirectory(disk, root) ?? []);
+  try {
+    return checkPlanPlace(disk, request.out, roots);
+  } catch (error) {
+    if (!(error instanceof RefusedError) || error.code !== 'EEXIST') throw error;
+
+    const out = freeJsonName(disk, request.out.replace(/\.json$/, ''), [request.out]);
+    const renamed = planCommands({ ...request, out }).diagnose([]);
+    error.next = rank([offer('Write the plan to another file.', renamed)], null);
+    throw error;
   }
 }
 

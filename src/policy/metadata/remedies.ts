@@ -81,11 +81,14 @@ export function adviceAbout(
 ): RefusalAdvice {
   const { snapshot, check, files } = sources;
   const givenNodes = files ? nodesRead(segment, files) : [];
-  const wayOut = wayOutOf(segment, doubt, sources);
-  const mayBeMistyped = doubt.restsOnSealedAt && !isRaftState(snapshot) && wayOut !== 'own_state';
+  const remedy = wayOutOf(segment, doubt, sources);
+  const mayBeMistyped = doubt.restsOnSealedAt && !isRaftState(snapshot) && remedy !== 'own_state';
   // A producer's fast clock looks like a reused name until a peer confirms the seal. An unread peer justifies no alarm.
   const awaitsPeer = doubt.reason === 'reused' && hasUnreadReplica(segment, sources, peers);
   const needsPeer = awaitsPeer && doubt.restsOnTimestamps;
+
+  // A salvage replaces the Raft state of every node, so it waits until the peers have failed to confirm the seal.
+  const defersSalvage = remedy === 'salvage' && needsPeer;
 
   const hints: string[] = [];
   if (needsPeer) hints.push(INCLUDE_PEERS);
@@ -94,10 +97,10 @@ export function adviceAbout(
   return {
     segment,
     finding: `${segment} ${findingOf(segment, doubt, snapshot)}`,
-    wayOut,
+    wayOut: defersSalvage ? 'diagnose' : remedy,
     nodes: stoppedNodeLast([...nodesToAsk(segment, snapshot), ...peers], givenNodes),
     isOutdated: check?.lacksAcknowledgedSegment() === true,
-    ...(doubtsSeal(doubt.reason) && !awaitsPeer && { isSealInDoubt: true }),
+    ...(doubtsSeal(doubt.reason) && (!awaitsPeer || defersSalvage) && { isSealInDoubt: true }),
     ...(needsPeer && { needsPeer }),
     ...(hints.length > 0 && { hint: hints.join('. ') }),
   };
