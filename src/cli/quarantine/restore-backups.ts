@@ -66,8 +66,8 @@ export async function restoreBackups(
   let lacksPeers = false;
   const result = await confirmAndRun(context, options, {
     run: async (apply, preview) => {
-      const { restored, kept } = await restore(context, options, undo, { apply, preview });
-      const { putBack, diagnosis } = nextCommands(context, options, undo, restored, kept);
+      const { restored, undone } = await restore(context, options, undo, { apply, preview });
+      const { putBack, diagnosis } = nextCommands(context, options, undo, restored, undone);
       lacksPeers = putBack.lacksPeers;
       return completeResult(
         restored,
@@ -119,19 +119,23 @@ function questionAbout(preview: RestoreResult): string {
     : `${removalPrompt(removalsOf(preview))}Restore these backups?`;
 }
 
-/** @returns the result, and the copies whose removed records are now in their entries. */
+/** An entry that was undone, with the inputs of the run that made it. */
+type UndoneEntry = KeptCopy & Restoration;
+
 async function restore(
   context: Context,
   options: RestoreOptions,
   { scope, operands, record }: Undo,
   { apply, preview }: { readonly apply: boolean; readonly preview: Preview | undefined },
-): Promise<{ readonly restored: RestoreResult; readonly kept: readonly KeptCopy[] }> {
+): Promise<{ readonly restored: RestoreResult; readonly undone: readonly UndoneEntry[] }> {
   const { runs, ignoreFormat, assumeStopped, discardRecoverable } = options;
   const request = { runs, ignoreFormat, assumeStopped, discardRecoverable, record, apply };
   const refuse = (conflict: OrderConflict) =>
     newerRunProblem(typedCall(context, options), conflict);
-  const keptIn = ({ results }: RestoreResult) =>
-    results.filter(({ hasRemovedRecords }) => apply && hasRemovedRecords);
+  const undoneIn = ({ results }: RestoreResult) =>
+    results.filter(
+      ({ files, hasRemovedRecords }) => apply && (files.length > 0 || hasRemovedRecords),
+    );
 
   if (scope.kind === 'entries') {
     const restored = await restoreEntries(context.disk, operands, {
@@ -146,11 +150,11 @@ async function restore(
       onRelocated: (recordedRoot, currentRoot) =>
         context.output.note(`Using ${currentRoot} for entries that were made in ${recordedRoot}.`),
     });
-    const kept = keptIn(restored).map((one) => ({
+    const undone = undoneIn(restored).map((one) => ({
       ...one,
       sources: runSourcesOf(context.disk, one.entry),
     }));
-    return { restored, kept };
+    return { restored, undone };
   }
 
   const { cluster, includesNodes } = scope;
@@ -162,7 +166,7 @@ async function restore(
   );
   const recordedPathsOnly = includesNodes && cluster.isFromEnvironment;
   const restored = await quarantines.restore({ ...request, recordedPathsOnly }, refuse, preview);
-  return { restored, kept: await keptOnHosts(quarantines, keptIn(restored)) };
+  return { restored, undone: await withHostSources(quarantines, undoneIn(restored)) };
 }
 
 /**
@@ -178,10 +182,10 @@ function runSourcesOf(disk: Disk, entry: string): RunSources | null {
   return orNull(() => readManifest(disk, entry).run?.sources ?? null, isExpected);
 }
 
-async function keptOnHosts(
+async function withHostSources(
   quarantines: HostQuarantines,
   restorations: readonly Restoration[],
-): Promise<KeptCopy[]> {
+): Promise<UndoneEntry[]> {
   if (restorations.length === 0) return [];
 
   // The undo is complete, so a host that fails now must not hide its result.
@@ -208,7 +212,7 @@ function nextCommands(
   options: RestoreOptions,
   { scope, operands }: Undo,
   restored: RestoreResult,
-  kept: readonly KeptCopy[],
+  undone: readonly UndoneEntry[],
 ) {
   const { disk } = context;
   const call = isBesideDefaultCluster(context, options, restored)
@@ -217,11 +221,13 @@ function nextCommands(
   const targets = scope.kind === 'volumes' ? operands : [];
   const targetPaths = targets.map((text) => remoteTargetOf(disk, text)?.path ?? resolve(text));
   const isRemote = scope.kind === 'volumes' && hasRemotePath(context, scope.cluster, operands);
+  const kept = undone.filter(({ hasRemovedRecords }) => hasRemovedRecords);
+  const changed = undone.filter(({ files }) => files.length > 0);
 
   return {
     putBack: putBackAfterRestore(disk, call, kept, { targetPaths, isRemote }),
     diagnosis: () =>
-      restored.applied ? diagnosisAfterRestore(disk, call, restored.results, targetPaths) : null,
+      restored.applied ? diagnosisAfterRestore(disk, call, changed, targetPaths) : null,
   };
 }
 

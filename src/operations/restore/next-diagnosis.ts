@@ -1,11 +1,10 @@
 /* Builds the diagnosis that follows a restore. */
 import { basename, dirname } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { readManifest } from '../../engine/quarantine/quarantine-manifest.js';
 import { isPlanDirectory } from '../../engine/quarantine/quarantine-name.js';
-import type { Restoration } from '../../engine/quarantine/restore-entry.js';
-import { isExpected, orNull } from '../../errors.js';
+import type { RunSources } from '../../engine/quarantine/run-record.js';
 import { optionsOf, type CommandCall, type GivenOption } from '../../policy/common/command-call.js';
+import type { KeptCopy } from './put-back-inputs.js';
 import {
   existingNodes,
   givenCluster,
@@ -16,39 +15,40 @@ import {
 } from './undone-cluster.js';
 
 /**
+ * @param restored the entries that have changed a copy.
  * @param targetPaths if the operands of `call` may be volumes, the path of each on its host. Empty if they are quarantines or entries.
  * @returns `null` if the volumes are unknown.
  */
 export function diagnosisAfterRestore(
   disk: Disk,
   call: CommandCall,
-  results: readonly Restoration[],
+  restored: readonly KeptCopy[],
   targetPaths: readonly string[],
 ): CommandCall | null {
-  const restored = results.filter(({ files }) => files.length > 0);
   if (targetPaths.some((path) => isQuarantine(path, restored))) return null;
 
   const given = givenCluster(call, targetPaths, restored);
-  const recorded = recordedInputs(disk, restored).filter(
-    ({ flag }) => flag !== '--node' || !namesVolumes(given),
-  );
-  if (!namesVolumes(given) && recorded.length === 0) return null;
-  return { ...given, options: [...recorded, ...(given.options ?? [])] };
+  const sources = commonSources(restored);
+  const nodes = namesVolumes(given) ? [] : recordedVolumes(disk, sources);
+  if (!namesVolumes(given) && nodes.length === 0) return null;
+
+  const snapshots = optionsOf('--metadata', recordedSnapshots(disk, sources));
+  return { ...given, options: [...nodes, ...snapshots, ...(given.options ?? [])] };
 }
 
-/** Returns no options unless all entries record the same nodes, and those are on this host. */
-function recordedInputs(disk: Disk, restored: readonly Restoration[]): GivenOption[] {
-  const runs = restored.map(({ entry }) =>
+/** `null` unless all entries record the same nodes. */
+function commonSources(restored: readonly KeptCopy[]): RunSources | null {
+  const runs = restored.map(({ entry, sources }) =>
     // A plan records paths on other hosts.
-    isPlanDirectory(basename(dirname(entry)))
-      ? null
-      : orNull(() => readManifest(disk, entry).run?.sources, isExpected),
+    isPlanDirectory(basename(dirname(entry))) ? null : sources,
   );
-  const [sources] = runs;
-  if (!sources || runs.some((run) => String(run?.replicas) !== String(sources.replicas))) return [];
+  const [first = null] = runs;
+  return runs.every((run) => String(run?.replicas) === String(first?.replicas)) ? first : null;
+}
 
+/** Returns no options unless all nodes of the run are on this host. */
+function recordedVolumes(disk: Disk, sources: RunSources | null): GivenOption[] {
   const nodes = existingNodes(disk, sources);
   const roots = new Set(nodes.map(({ root }) => root));
-  if (roots.size === 0 || roots.size < sources.replicas.length) return [];
-  return [...nodeOptions(nodes), ...optionsOf('--metadata', recordedSnapshots(disk, sources))];
+  return roots.size === sources?.replicas.length ? nodeOptions(nodes) : [];
 }
