@@ -9,7 +9,13 @@ import { ROUTES } from '../helpers/gate/routes.js';
 import { HOSTS, logPath, outputOf } from '../helpers/gate/site.js';
 import { BLANK } from '../helpers/operations/busy-sweep.js';
 import { start } from '../helpers/operations/running-nodes.js';
-import { ACTIVE, PEERS, SEALED, ServingCluster } from '../helpers/operations/serving-cluster.js';
+import {
+  ACTIVE,
+  OLDEST,
+  PEERS,
+  SEALED,
+  ServingCluster,
+} from '../helpers/operations/serving-cluster.js';
 import { stopOrderIn } from '../helpers/stop-orders.js';
 
 /** These files word a diagnosis. */
@@ -68,13 +74,15 @@ test.each(['local', 'remote'])(
   },
 );
 
-test('prints the advice once for several refusals, and keeps it in each JSON error', () => {
+test('prints the advice once for each running node, and keeps it in each JSON error', () => {
   const cluster = new ServingCluster();
-  cluster.append(['n2', 'n3'], SEALED, BLANK);
+  for (const segment of [OLDEST, SEALED]) cluster.append(['n2', 'n3'], segment, BLANK);
   start(cluster, HOSTS);
   const { stdout, stderr } = cluster.run('settle v --apply --json');
-  expect(stdout.split('a stop can end the majority')).toHaveLength(3);
-  expect(stderr.split(BEFORE_A_STOP)).toHaveLength(2);
+  expect(stdout.match(/a stop can end the majority/g)).toHaveLength(4);
+
+  const errors = stderr.split('\n').filter((line) => line.includes(BEFORE_A_STOP));
+  expect(errors).toEqual([expect.stringContaining('/n2/'), expect.stringContaining('/n3/')]);
 });
 
 describe.each(['settle, local', 'settle, remote', 'settle --plan, local'])(

@@ -87,7 +87,7 @@ test.each<[WayOut, string, string[]]>([
   ['own_state', OMIT, WITH_RAFT_STATE],
   [
     'overrule',
-    'To use the Raft state, omit --metadata and --ra-dir, and their keys in a cluster file. DATA LOSS: to overrule it, add --trust-metadata s0',
+    'To use the Raft state, omit --metadata and --ra-dir, and their keys in a cluster file. DATA LOSS: to overrule the Raft state, add --trust-metadata s0',
     [...WITH_RAFT_STATE, 'DATA LOSS: to overrule the Raft state:', TRUSTING],
   ],
   [

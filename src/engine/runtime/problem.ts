@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { containsPath } from '../../basics/paths.js';
 import { LockWriteError, MalachiError, StorageError } from '../../errors.js';
 import type { RefusalAdvice } from '../../policy/metadata/remedies.js';
 
@@ -22,13 +23,11 @@ export interface Problem extends Advised {
   readonly unreadFolder?: true;
 }
 
-/**
- * Converts an expected error to a problem. Rethrows any other error. The message names the cause, which may not be
- * `path`: a locked volume gives all of its copies the same message, so the text output prints it once.
- */
+/** Converts an expected error to a problem. Rethrows any other error. */
 export function toProblem(path: string, error: unknown): Problem {
   if (!(error instanceof MalachiError)) throw error;
-  const { code, message, exitCode } = error;
+  const { code, exitCode } = error;
+  const message = isAboutOtherResource(error, path) ? `${path}: ${error.message}` : error.message;
   return {
     path,
     code,
@@ -36,6 +35,16 @@ export function toProblem(path: string, error: unknown): Problem {
     exitCode,
     ...(error instanceof LockWriteError && { lockFailed: true }),
   };
+}
+
+/**
+ * An error of a file descriptor or of the quarantine does not say which item it has stopped. Any other names its own
+ * subject. Example: a locked volume gives all of its copies the same message, which the text then prints once.
+ */
+function isAboutOtherResource(error: MalachiError, path: string): boolean {
+  if (!(error instanceof StorageError)) return false;
+  const [item, resource] = [resolve(path), resolve(error.path)];
+  return !containsPath(item, resource) && !containsPath(resource, item);
 }
 
 /** Returns a result as JSON and the library give it. The message of each error has its advice in one line. */
