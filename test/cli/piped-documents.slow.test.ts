@@ -61,3 +61,19 @@ test('times out a case that blocks on a pipe', () => {
     closeSync(writer);
   }
 });
+
+test('the diagnosis after a piped batch runs once the batch is saved', () => {
+  const home = tempDirectory();
+  malachi(['fixture', '--example', '--out', 'demo'], { cwd: home });
+  const inputs = 'demo --metadata demo/metadata.json';
+  const settle = `malachi settle ${inputs} --plan - --apply --yes`;
+  const { stdout, stderr } = inShell(
+    `malachi plan-overrun ${inputs} --json | tee saved | ${settle}`,
+    home,
+  );
+
+  const [, name] = /refer to piped input as (\S+)\. Save/.exec(stderr) ?? [];
+  const diagnosed = inShell(`mv saved ${name} && ${suggestedCommands(stdout).at(-1)}`, home);
+  expect([name, diagnosed.status]).toEqual(['batch.json', 0]);
+  expect(diagnosed.stdout).toContain('malachi apply plan.json');
+});

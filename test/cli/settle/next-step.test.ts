@@ -1,4 +1,6 @@
 /* The results of `plan-overrun` and `settle` have one sentence as their verdict, and one next step. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { malachi } from '../../helpers/cli/cli.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
@@ -149,6 +151,21 @@ describe("a refusal that a producer's fast clock has caused", () => {
     }
   });
 
+  test('leads from a Raft state with that seal to the peers, and not to a salvage', () => {
+    const cwd = tempDirectory();
+    unpackVolumes('fast-producer', cwd);
+    const run = (line: string) => malachi(line.split(' '), { cwd });
+    const batch = run('plan-overrun v --json').stdout.replaceAll('confirmed_until', 'unconfirmed');
+    writeFileSync(join(cwd, 'batch.json'), batch);
+
+    const raft = '--ra-dir v/n1/ra --ra-dir v/n2/ra --ra-dir v/n3/ra';
+    const [first = ''] = commandsIn(run(`settle v/n1 --plan batch.json ${raft}`).stderr);
+    expect(first).toBe(`diagnose v/n1 ${raft}`);
+
+    const [withPeers = ''] = commandsIn(run(first).stdout);
+    expect(commandsIn(run(withPeers).stdout)).toEqual([expect.stringMatching(/^apply plan.json/)]);
+  });
+
   test('does not suggest peers that were already read', () => {
     const site = fastClock();
     for (const host of site.hosts)
@@ -157,3 +174,71 @@ describe("a refusal that a producer's fast clock has caused", () => {
     expect([status, stderr]).toEqual([4, expect.not.stringMatching(/fast\sclock/)]);
   });
 });
+
+describe('the advice of a refusal', () => {
+  const refusingSite = () => overrunSite(WRITTEN_AT + 300_000);
+
+  test('comes back from a host with the same commands', () => {
+    const site = refusingSite();
+    const commandsFor = (target: string) =>
+      commandsIn(site.run(`settle ${target} ${METADATA} --partial`).stderr).slice(-3);
+
+    const remote = `n2:${site.at('v/n2')}`;
+    expect(commandsFor('v/n2')).toHaveLength(3);
+    expect(commandsFor(remote)).toEqual(
+      commandsFor('v/n2').map((line) => line.replace('v/n2', remote)),
+    );
+  });
+
+  test('is no key of a result', () => {
+    const site = refusingSite();
+    const options = { targets: 'v/n2', metadata: 'metadata.json' };
+    const results = [
+      site.run(`plan-overrun v/n2 ${METADATA} --partial --json`),
+      site.run(`settle v/n2 ${METADATA} --partial --json`),
+      site.run(`settle n2:${site.at('v/n2')} ${METADATA} --partial --json`),
+      site.run(`repair v/n2 ${METADATA} --segment orders-r0-s1 --json`),
+      site.call('planOverrun', { ...options, partial: true }),
+      site.call('settle', { ...options, partial: true }),
+      site.call('repair', { ...options, segments: 'orders-r0-s1' }),
+    ];
+    for (const { stdout } of results) {
+      expect(stdout).toContain('EMETADATA');
+      expect(stdout).not.toContain('"advice"');
+    }
+  });
+});
+
+describe('the plan that follows a batch', () => {
+  test.each(['batch.json', 'plan.json'])('does not take the name %s of the batch', (name) => {
+    const site = overrunSite();
+    site.write(name, site.run(`plan-overrun v ${METADATA} --json`).stdout);
+
+    const { stdout } = site.run(`settle v --plan ${name} ${METADATA} --apply`);
+    expect(site.run(String(commandsIn(stdout).at(-1))).status).toBe(0);
+  });
+
+  test('offers a free name if another file has that of the plan', () => {
+    const site = overrunSite();
+    site.write('plan.json', '{}');
+    site.write('plan-2.json', '{}');
+
+    const { status, stdout } = site.run(`diagnose v ${METADATA} --plan-out plan.json`);
+    const [renamed = ''] = commandsIn(stdout);
+    expect([status, renamed]).toEqual([4, `diagnose v ${METADATA} --plan-out plan-3.json`]);
+    expect(site.run(renamed).stdout).toContain('malachi apply plan-3.json');
+  });
+});
+
+test.each(['local', 'remote'])(
+  'the diagnosis after a %s undo has the snapshot of the run',
+  (access) => {
+    const site = overrunSite();
+    const targets = access === 'local' ? 'v' : site.remoteTargets;
+
+    const [undo = ''] = commandsIn(site.run(`settle ${targets} ${METADATA} --apply`).stdout);
+    const [diagnosis = ''] = commandsIn(site.run(undo).stdout);
+    expect(diagnosis).toMatch(new RegExp(`^diagnose .* ${METADATA}$`));
+    expect(site.run(diagnosis).stdout).toContain('overrun');
+  },
+);
