@@ -145,7 +145,8 @@ function unreadHolderRemarks({ unreadHolders }: Diagnosis): string[] {
 function uncheckedRemarks({ uncheckedSegments, without }: Diagnosis): string[] {
   if (!uncheckedSegments || without.length === 0) return [];
   return [
-    `Not checked: ${shortList(uncheckedSegments, SHOWN_NAMES)}. A segment whose only replicas were on ${sentenceList(without)} is lost, unless you have a backup.`,
+    `Not checked: ${shortList(uncheckedSegments, SHOWN_NAMES)}. A segment whose only replicas were on ${sentenceList(without)} is lost, unless you have a backup. ` +
+      'To restore such a segment or accept its loss, give a new, empty volume for the node instead of --without.',
   ];
 }
 
