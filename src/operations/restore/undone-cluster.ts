@@ -9,6 +9,7 @@ import type { RunSources } from '../../engine/quarantine/run-record.js';
 import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { isExpected, orNull } from '../../errors.js';
 import {
+  HOST_FLAGS,
   isPipePath,
   optionsOf,
   type CommandCall,
@@ -18,7 +19,7 @@ import {
 import { diagnoseCall } from '../../policy/common/diagnose-call.js';
 import { inputsOf } from '../../policy/common/next-calls.js';
 
-const INPUTS = ['--node', '--ignore-format', '--sudo', '--remote-program'];
+const INPUTS = ['--node', '--ignore-format', ...HOST_FLAGS];
 
 /** The nodes and targets of the undo, without its quarantines. */
 export function givenCluster(

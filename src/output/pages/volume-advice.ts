@@ -3,7 +3,7 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { absolutePath } from '../../basics/paths.js';
 import { isSegmentName } from '../../format/layout/names.js';
 import { offer, type Candidate } from '../../policy/common/candidate.js';
-import type { Command } from '../../policy/common/command-call.js';
+import { HOST_FLAGS, type Command } from '../../policy/common/command-call.js';
 import { diagnoseCall } from '../../policy/common/diagnose-call.js';
 import { inputsOf } from '../../policy/common/next-calls.js';
 import { DEFAULT_PLAN } from '../../policy/common/plan-defaults.js';
@@ -17,7 +17,7 @@ export interface PathsView extends RunView {
 }
 
 export const SHOWN_SEGMENTS = 10;
-const TARGET_FLAGS = ['--node', '--ignore-format', '--sudo', '--remote-program'];
+const TARGET_FLAGS = ['--node', '--ignore-format', ...HOST_FLAGS];
 
 /** Suggests `diagnose` and `plan-overrun`. Both need whole volumes, so it tracks whether the operands are volumes. */
 export class VolumeAdvice {

@@ -111,14 +111,15 @@ function withTargets(call: CommandCall): Required<CommandCall> {
   };
 }
 
-const HOST_FLAGS = ['--sudo', '--remote-program'];
+/** The options that say how to reach the hosts. */
+export const HOST_FLAGS = ['--sudo', '--remote-program', '--timeout', '--parallel'];
 const COMMANDS_WITH_HOSTS = [
   ...COMMANDS_WITH_TARGETS.filter((name) => name !== 'repair'),
   'dump',
   'quarantine',
 ];
 
-/** Attaches `--sudo` and `--remote-program` to the nodes of targets and cluster files. */
+/** Attaches the host options to the nodes of targets and cluster files. */
 export function bindHostOptions(call: CommandCall): CommandCall {
   const { options = [] } = call;
   const hostOptions = options.filter(({ flag }) => HOST_FLAGS.includes(flag));

@@ -1,7 +1,13 @@
 /* Builds every `diagnose` command that `malachi` prints. */
 import { basename } from 'node:path';
 import { carriedInputs } from './carried-inputs.js';
-import { hasOption, optionsOf, type CommandCall, type GivenOption } from './command-call.js';
+import {
+  HOST_FLAGS,
+  hasOption,
+  optionsOf,
+  type CommandCall,
+  type GivenOption,
+} from './command-call.js';
 import { CLUSTER_FLAGS, inputsOf } from './next-calls.js';
 import { DEFAULT_PLAN } from './plan-defaults.js';
 
@@ -14,7 +20,7 @@ export interface DiagnosedCluster {
   readonly backfill?: boolean | undefined;
 }
 
-const REPEATED_FLAGS = [...CLUSTER_FLAGS, '--sudo', '--remote-program'];
+const REPEATED_FLAGS = [...CLUSTER_FLAGS, ...HOST_FLAGS];
 const RAFT_REPAIR_FLAGS = ['--rebuild-raft', '--salvage-raft'];
 
 export function diagnoseCall(
