@@ -175,15 +175,14 @@ function startingSteps(rejoin: Rejoin, inputs: StepInputs): Step[] {
 function onlyNodes(start: StartDecision, stopped: readonly string[]): StartDecision {
   const isStopped = ({ node }: { readonly node: string }): boolean => stopped.includes(node);
   const { order } = start;
-  const ofPeers = start.nodes.flatMap((one) => (isStopped(one) ? [] : one.faults));
+  const peerFaults = start.nodes.flatMap((one) => (isStopped(one) ? [] : one.faults));
+  const peerPaths = new Set(peerFaults.map(({ path }) => path));
   const later = order.kind === 'staged' ? order.later.filter((node) => isStopped({ node })) : [];
   return {
     ...start,
     order: order.kind === 'staged' && later.length > 0 ? { ...order, later } : { kind: 'together' },
     nodes: start.nodes.filter(isStopped),
     leftovers: start.leftovers.filter(isStopped),
-    findings: start.findings.filter(
-      ({ message }) => !ofPeers.some((one) => one.message === message),
-    ),
+    findings: start.findings.filter(({ path }) => !peerPaths.has(path)),
   };
 }
