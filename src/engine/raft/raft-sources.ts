@@ -58,8 +58,11 @@ export function ownRaftDirectories(disk: Disk, entry: NodeRoot): string[] {
   return [...findRaftDirectories(disk, [entry]), ...denied];
 }
 
+/** The problem code of a `RaftFault`. */
+export const RAFT_FAULT = 'ERAFT';
+
 export function faultProblems(faults: readonly RaftFault[]): Problem[] {
-  return faults.map((fault) => ({ ...fault, code: 'ERAFT', exitCode: 1 }));
+  return faults.map((fault) => ({ ...fault, code: RAFT_FAULT, exitCode: 1 }));
 }
 
 /** Describes what limits the result, one sentence per line. */

@@ -2,6 +2,8 @@ import { diagnosedSealSentences } from '../../control-plane/lost-safeguards.js';
 import { count, offsetRangesText, MAX_LISTED_RANGES, number } from '../../basics/counting.js';
 import { rfc3339 } from '../../basics/timestamp.js';
 import { isHeldLock } from '../../engine/copies/held-locks.js';
+import { RAFT_FAULT } from '../../engine/raft/raft-sources.js';
+import type { Problem } from '../../engine/runtime/problem.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { isMissingEverywhere } from '../../policy/assess/diagnose-segment.js';
 import { FETCH_COMMAND } from '../../policy/common/command-call.js';
@@ -258,8 +260,9 @@ function writeRemarks(diagnosis: Diagnosis): string[] {
 
 /** The errors that no remark or step reports. */
 export function errorsBesidePage({ errors, start }: Diagnosis): Diagnosis['errors'] {
-  const findings = new Set(start?.findings.map(({ message }) => message));
-  return errors.filter((error) => !findings.has(error.message) && !isHeldLock(error));
+  const faultPaths = new Set(start?.findings.map(({ path }) => path));
+  const isRemarked = ({ code, path }: Problem) => code === RAFT_FAULT && faultPaths.has(path);
+  return errors.filter((error) => !isRemarked(error) && !isHeldLock(error));
 }
 
 export function ageRemarks({ takenAt }: Diagnosis): Note[] {
