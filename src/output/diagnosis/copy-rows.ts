@@ -19,6 +19,7 @@ import { rejoinAction } from './rejoin-text.js';
 export interface SegmentCopy extends CopyLine {
   /** The first number in `records`; `null` if it is not known. */
   readonly readable: bigint | null;
+  readonly hasSealedLength: boolean;
   /** The nodes that have the records which a repair adds to this copy. */
   readonly sources: readonly string[];
 }
@@ -68,8 +69,7 @@ export class CopyRows {
       return {
         segment,
         node: copy.node,
-        readable,
-        records: recordsOfSeal(readable, control?.length),
+        ...recordCounts(readable, control?.length),
         state: stateOfCopy(copy, isUncertain),
         action,
         sources: action === ACTIONS.repair ? copy.from : [],
@@ -88,8 +88,7 @@ export class CopyRows {
     return copies.map(({ node, records }) => ({
       segment,
       node,
-      readable: records,
-      records: recordsOfSeal(records, control?.length),
+      ...recordCounts(records, control?.length),
       state: this.#torn.has(keyOf(segment, node)) ? TORN_TAIL : GOOD,
       action: ACTIONS.nothing,
       sources: [],
@@ -113,6 +112,11 @@ export class CopyRows {
     const isResolved = segmentOutcome(segment, this.#plan) === 'resolved';
     return isResolved ? ACTIONS.repair : ACTIONS.acceptLoss;
   }
+}
+
+function recordCounts(readable: bigint | null, sealedLength: bigint | null = null) {
+  const records = recordsOfSeal(readable, sealedLength);
+  return { readable, records, hasSealedLength: sealedLength !== null };
 }
 
 /** Extends a repair with the nodes that have the missing records. */

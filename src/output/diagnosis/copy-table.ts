@@ -1,6 +1,5 @@
 /* The table of copies in text output. */
 import { itemAt } from '../../basics/lists.js';
-import type { CopyLine } from '../../report-viewer/data/diagnosis-model.js';
 import type { Style } from '../style.js';
 import {
   READABLE_OF_SEALED,
@@ -11,7 +10,7 @@ import {
 } from '../table.js';
 import { number } from '../words.js';
 import { paintNeed } from './actions.js';
-import { actionWithSources, type CopyRow } from './copy-rows.js';
+import { actionWithSources, type CopyRow, type SegmentCopy } from './copy-rows.js';
 import type { DiagnosisView } from './view.js';
 
 /** Above this count, the copies of a segment share a row if all are alike. */
@@ -20,8 +19,8 @@ const SHOWN_COPIES = 8;
 const SHOWN_ROWS = 20;
 
 /** The columns after the segment's name. */
-export function copyColumns(copies: readonly CopyLine[]): Column[] {
-  const hasSeals = copies.some(({ records }) => records.includes('/'));
+export function copyColumns(copies: readonly SegmentCopy[]): Column[] {
+  const hasSeals = copies.some(({ hasSealedLength }) => hasSealedLength);
   return [
     { head: 'COPY', nodes: true },
     hasSeals ? READABLE_OF_SEALED : READABLE_RECORDS,
