@@ -11,6 +11,9 @@ export interface NextCommand {
 /** Starts the text of a step, choice or command that discards records. */
 export const DATA_LOSS = 'DATA LOSS: ';
 
-export function reasonText({ reason, dataLoss }: Omit<NextCommand, 'command'>): string {
+/** A text without its label for data loss, so that a phrase can still be put in front of it. */
+export type Reason = Omit<NextCommand, 'command'>;
+
+export function reasonText({ reason, dataLoss }: Reason): string {
   return dataLoss ? DATA_LOSS + reason.charAt(0).toLowerCase() + reason.slice(1) : reason;
 }

@@ -9,10 +9,12 @@ import { withPrefix } from './step-text.js';
 
 /** @param followsSteps the page has already listed another way to continue. */
 export function nextNotes(next: readonly NextCommand[], followsSteps = false): Note[] {
-  return next.map(({ command, dataLoss, reason }, at) => {
-    const text = reasonText({ reason, dataLoss });
+  return next.map((one, at) => {
     const isFirst = at === 0 && !followsSteps;
-    return { text: isFirst ? text : withPrefix('Alternatively,', text), commands: [command] };
+    return {
+      text: reasonText(isFirst ? one : withPrefix('Alternatively,', one)),
+      commands: [one.command],
+    };
   });
 }
 

@@ -8,7 +8,7 @@ import type { Note, State } from '../../report-viewer/data/diagnosis-model.js';
 import { note, warning } from '../notes.js';
 import { count, sentenceList, shortList } from '../words.js';
 import { ACTIONS } from './actions.js';
-import type { StepTexts } from './step-phrases.js';
+import { lossy, type StepTexts } from './step-phrases.js';
 import { VERDICT_OF, type Cause, type Verdict } from '../../policy/rejoin/verdicts.js';
 import { isFault } from '../../policy/runbook/running-faults.js';
 import { nodesIn } from '../../policy/start/decide-start.js';
@@ -17,6 +17,8 @@ const SHOWN = 3;
 export const FULL_STOP = 'stop all nodes together and diagnose with --plan-out';
 
 export const CHECK_AFTER_START = 'Once the copies have caught up, verify the cluster';
+
+const FETCHES_LIVE = 'The node fetches the live records after its start.';
 
 export const REJOIN_TEXT = {
   await_seal: (_, { segments }) =>
@@ -27,9 +29,11 @@ export const REJOIN_TEXT = {
     `Review the stray files of ${segments} on ${nodes} with malachi dump. To restore their records, ${FULL_STOP}. ${DATA_LOSS}to go on without those records, move the files out of the log directory.`,
   make_writable: (_, { nodes }) => `Make the volume of ${nodes} writable.`,
   set_aside: ({ lostRecords }, { segments, at }) =>
-    (lostRecords
-      ? `${DATA_LOSS}set aside ${segments}${at}, with up to ${count(lostRecords, 'record')} that the running nodes lack. `
-      : `Set aside ${segments}${at}. `) + 'The node fetches the live records after its start.',
+    lostRecords
+      ? lossy(
+          `Set aside ${segments}${at}, with up to ${count(lostRecords, 'record')} that the running nodes lack. ${FETCHES_LIVE}`,
+        )
+      : `Set aside ${segments}${at}. ${FETCHES_LIVE}`,
 } satisfies Partial<StepTexts>;
 
 const ACTION_OF: Readonly<Partial<Record<Verdict, State>>> = {

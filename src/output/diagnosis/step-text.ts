@@ -28,14 +28,16 @@ import {
   isWithinPaddingLimit,
   type ConsumerGap,
 } from '../../policy/model/consumer-gap.js';
-import { DATA_LOSS } from '../../basics/next-command.js';
-import type { StepPhrases, StepTexts } from './step-phrases.js';
+import { reasonText, type Reason } from '../../basics/next-command.js';
+import { lossy, type StepPhrases, type StepTexts } from './step-phrases.js';
 import { WAIT_FOR_LOCK } from '../../policy/next/candidates.js';
 import { CHECK_AFTER_START, REJOIN_TEXT } from './rejoin-text.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
 import { SITUATION_TEXT } from './situation-text.js';
 
 const UNLESS_RECONSTRUCTED = 'Records that can be reconstructed are restored instead.';
+const KEEPS_FOREIGN_COPY =
+  'A node keeps such a copy once its name is listed again, and could serve it in place of the live records.';
 /** The number of list items to show in a sentence. JSON output has the full lists. */
 const SHOWN = 3;
 
@@ -89,10 +91,11 @@ const TEXT_OF: StepTexts = {
     `If the repairs succeeded, move the stray copies of ${segments} to a backup. ` +
     'The replicas now have every record that could be verified.',
   move_foreign_copies: ({ removesData, lostRecords = 0n }, { segments, nodes }) =>
-    (removesData
-      ? `${DATA_LOSS}move the stray copies of ${segments} on ${nodes} out of the log directory. Their ${count(lostRecords, 'record')} probably expired before the name was reused. `
-      : `Move the expired copies of ${segments} on ${nodes} out of the log directory. `) +
-    'A node keeps such a copy once its name is listed again, and could serve it in place of the live records.',
+    removesData
+      ? lossy(
+          `Move the stray copies of ${segments} on ${nodes} out of the log directory. Their ${count(lostRecords, 'record')} probably expired before the name was reused. ${KEEPS_FOREIGN_COPY}`,
+        )
+      : `Move the expired copies of ${segments} on ${nodes} out of the log directory. ${KEEPS_FOREIGN_COPY}`,
   export: (_, { nodes }) => `Export the records needed on ${nodes}.`,
   copy: ({ files }) => `Create this directory and copy ${listOrCount(files, 'file')} into it.`,
   unpack: (_, { nodes }) =>
@@ -102,9 +105,13 @@ const TEXT_OF: StepTexts = {
     '--donor, which takes a directory or a tar archive. The command below attempts to reconstruct the corrupt records; add --apply to write the result. If nothing is recovered, continue.',
   repair: ({ lostRecords, removesData }, { segments, at }) =>
     lostRecords
-      ? `${DATA_LOSS}repair ${segments}${at}, and truncate at least ${count(lostRecords, 'record')} in corrupt batches. ${UNLESS_RECONSTRUCTED}`
+      ? lossy(
+          `Repair ${segments}${at}, and truncate at least ${count(lostRecords, 'record')} in corrupt batches. ${UNLESS_RECONSTRUCTED}`,
+        )
       : removesData
-        ? `${DATA_LOSS}repair ${segments}${at}, and remove corrupt, unverified or misplaced data that may contain records. ${UNLESS_RECONSTRUCTED}`
+        ? lossy(
+            `Repair ${segments}${at}, and remove corrupt, unverified or misplaced data that may contain records. ${UNLESS_RECONSTRUCTED}`,
+          )
         : `Repair ${segments}${at} using the intact records of all replicas.`,
   decide: ({ cause, suspects, conflictCause, choices = [] }, { segments }) =>
     conflictCause
@@ -125,7 +132,7 @@ const TEXT_OF: StepTexts = {
   fill: (step, { segments }) =>
     step.purgedRecords && !step.lostRecords && !step.cause
       ? `Replace ${count(step.purgedRecords, 'corrupt record')} of ${segments} with placeholders so that later records are readable. Only purged records are affected, so no data is lost.`
-      : `${DATA_LOSS}${placeholderText(segments, step)}. ${UNLESS_RECONSTRUCTED}${unprovenRemark(step)}`,
+      : lossy(`${placeholderText(segments, step)}. ${UNLESS_RECONSTRUCTED}${unprovenRemark(step)}`),
   inventory: (step) => `Take a new inventory${fetchText(step)}.`,
   diagnose: ({ keepStopped, keepRunning, choices }) =>
     keepRunning
@@ -167,9 +174,9 @@ function placeholderText(
   { lostRecords, keptRecords, cause }: Step<'fill'>,
 ): string {
   if (!lostRecords)
-    return `replace any unrecoverable records of ${segments} with empty placeholders (the preceding repair reports how many)`;
+    return `Replace any unrecoverable records of ${segments} with empty placeholders (the preceding repair reports how many)`;
   const records = `${cause === 'not_known' ? 'at least ' : ''}${count(lostRecords, 'unrecoverable record')}`;
-  const action = `replace ${records} of ${segments} with ${lostRecords === 1n ? 'an empty placeholder' : 'empty placeholders'}`;
+  const action = `Replace ${records} of ${segments} with ${lostRecords === 1n ? 'an empty placeholder' : 'empty placeholders'}`;
   return keptRecords
     ? `${action} so that ${count(keptRecords, 'later record becomes', 'later records become')} readable`
     : action;
@@ -177,30 +184,40 @@ function placeholderText(
 
 /** The instruction for a step, without its prerequisites. */
 export function stepText(step: Step): string {
+  return reasonText(onHost(step, instructionOf(step)));
+}
+
+function instructionOf(step: Step): Reason {
   const { host } = step;
   const nodes = listOrCount(step.nodes, 'node');
   const at = host === null ? ` on ${nodes}` : '';
-  const text = textOf(step.action, step, {
+  const { reason, dataLoss } = textOf(step.action, step, {
     nodes,
     segments: listOrCount(step.segments, 'segment'),
     at,
   });
   const risks: StartRisks = does('start', 'rejoin')(step) ? step : {};
-  const sentences = [
-    ...startLossSentences(risks),
-    text,
-    ...excludedNodeWarnings(risks.unseen ?? []),
-  ].join(' ');
-  return host === null ? sentences : withPrefix(`On ${host}:`, sentences);
+  const losses = startLossSentences(risks);
+  const sentences = [...losses, reason, ...excludedNodeWarnings(risks.unseen ?? [])];
+  return { reason: sentences.join(' '), dataLoss: dataLoss || losses.length > 0 };
 }
 
-function textOf<A extends StepAction>(action: A, step: Step<A>, words: StepPhrases): string {
-  return TEXT_OF[action](step, words);
+function onHost({ host }: Step, text: Reason): Reason {
+  return host === null ? text : withPrefix(`On ${host}:`, text);
+}
+
+function textOf<A extends StepAction>(action: A, step: Step<A>, words: StepPhrases): Reason {
+  const text = TEXT_OF[action](step, words);
+  return typeof text === 'string' ? { reason: text, dataLoss: false } : text;
 }
 
 /** The condition of a choice, with the label for data loss. */
-export function choiceText({ when, loss }: Choice): string {
-  return loss === 'certain' ? DATA_LOSS + lowerFirst(when) : when;
+export function choiceText(choice: Choice): string {
+  return reasonText(conditionOf(choice));
+}
+
+function conditionOf({ when, loss }: Choice): Reason {
+  return { reason: when, dataLoss: loss === 'certain' };
 }
 
 function obstacleText(obstacles: readonly string[]): string {
@@ -226,7 +243,7 @@ function startLossSentences({ loses = [] }: StartRisks): string[] {
     ([what, on]) => `${what} on ${sentenceList(on.map((one) => one.node))}`,
   );
   return [
-    `${DATA_LOSS}starting the nodes discards ${count(records, 'intact record')}: ${abbreviatedList(losses)}.`,
+    `Starting the nodes discards ${count(records, 'intact record')}: ${abbreviatedList(losses)}.`,
     'Discarded records survive only in the backups.',
   ];
 }
@@ -249,8 +266,9 @@ export function shownStep(step: Step, steps: readonly Step[] = [], isNumbered = 
     [host, ...commands.map(renderCommand)].join();
   const choices = (step.choices ?? []).map((choice) => {
     const { host, commands, rebuildsRaft } = choice;
-    const when = choiceText(choice);
-    const text = `${rebuildsRaft ? withPrefix('Instead of these steps,', when) : when}${host === null ? '' : `, on ${host}`}`;
+    const condition = conditionOf(choice);
+    const when = rebuildsRaft ? withPrefix('Instead of these steps,', condition) : condition;
+    const text = reasonText(when) + (host === null ? '' : `, on ${host}`);
     if (commands.length === 0) return { text: `${text}.`, commands: [] };
     const same = steps.find((one) => one.number < step.number && keyOf(one) === keyOf(choice));
     return same
@@ -264,14 +282,14 @@ export function shownStep(step: Step, steps: readonly Step[] = [], isNumbered = 
       commands: transfers,
     });
   return {
-    text: withPrerequisites(step, stepText(step)),
+    text: reasonText(withPrerequisites(step, onHost(step, instructionOf(step)))),
     commands: step.commands.map(renderCommand),
     choices,
   };
 }
 
 /** Prefixes a step's text with the numbers of its prerequisites. */
-function withPrerequisites({ kind, after }: Step, text: string): string {
+function withPrerequisites({ kind, after }: Step, text: Reason): Reason {
   // The final check depends on every step, which does not need saying.
   const [first] = after;
   if (first === undefined || kind === 'check') return text;
@@ -303,11 +321,8 @@ export function stepsTitle(steps: readonly Step[]): string {
   return steps.some(needsStoppedNodes) ? `Recovery steps (${keep})` : 'Recovery steps';
 }
 
-/** Prepends a phrase. A data loss label stays at the start of the text. */
-export function withPrefix(prefix: string, text: string): string {
-  return text.startsWith(DATA_LOSS)
-    ? `${DATA_LOSS}${lowerFirst(prefix)} ${text.slice(DATA_LOSS.length)}`
-    : `${prefix} ${lowerFirst(text)}`;
+export function withPrefix(prefix: string, { reason, dataLoss }: Reason): Reason {
+  return { reason: `${prefix} ${lowerFirst(reason)}`, dataLoss };
 }
 
 /**
