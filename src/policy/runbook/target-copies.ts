@@ -16,12 +16,7 @@ export function fullyKnown(segments: readonly SegmentDiagnosis[]): SegmentDiagno
 
 /** The distinct errors that prevent reading or changing the copies. */
 export function obstaclesTo(copies: readonly TargetCopy[]): string[] {
-  const reasons = copies.flatMap(({ copy: { directory, reason, swept } }) => {
-    if (reason === null || swept) return [];
-    // Strip the copy's path so that an unreadable log directory is reported only once.
-    const prefix = `${directory}: `;
-    return reason.startsWith(`${prefix}/`) ? reason.slice(prefix.length) : reason;
-  });
+  const reasons = copies.flatMap(({ copy: { reason, swept } }) => (swept ? [] : (reason ?? [])));
   return [...new Set(reasons)];
 }
 
