@@ -1,9 +1,8 @@
 /* Prints advice. Every command that `malachi` suggests on a line of its own is formatted here. */
-import { reasonText } from '../basics/next-command.js';
 import type { Candidate } from '../policy/common/candidate.js';
 import { renderCommand } from '../policy/common/command-call.js';
 import type { Note } from '../report-viewer/data/diagnosis-model.js';
-import { renderNotes } from './notes.js';
+import { reasonNote, renderNotes } from './notes.js';
 import type { Style } from './style.js';
 
 /** Renders each reason as a paragraph, with its commands below it. */
@@ -12,5 +11,5 @@ export function renderNext(candidates: readonly Candidate[], style: Style): stri
 }
 
 export function noteOf(candidate: Candidate): Note {
-  return { text: reasonText(candidate), commands: candidate.commands.map(renderCommand) };
+  return reasonNote(candidate, candidate.commands.map(renderCommand));
 }

@@ -1,3 +1,4 @@
+import { reasonText, type Reason } from '../basics/next-command.js';
 import { safeText } from '../basics/safe-text.js';
 import type { Note } from '../report-viewer/data/diagnosis-model.js';
 import { indented, paragraph } from './prose.js';
@@ -9,6 +10,10 @@ export function note(text: string): Note {
 
 export function warning(text: string): Note {
   return { text, commands: [], isWarning: true };
+}
+
+export function reasonNote(reason: Reason, commands: readonly string[] = []): Note {
+  return { text: reasonText(reason), commands, dataLoss: reason.dataLoss };
 }
 
 /** Renders each note as a paragraph, with its commands indented below it. */

@@ -10,7 +10,7 @@ import { sentenceList } from '../words.js';
 import { nextNotes } from './next-text.js';
 import { CHECK_AFTER_START } from './rejoin-text.js';
 import { healthyStartSentences, startBan } from './start-text.js';
-import { shownStep, stepText, stepsTitle } from './step-text.js';
+import { shownStep, stepNote, stepsTitle } from './step-text.js';
 import { nextWithTemplates, stepsWithTemplates } from './template-text.js';
 
 /** @param showsSteps lists every recovery step instead of the next commands. */
@@ -51,9 +51,9 @@ function rejoinAdvice(diagnosis: Diagnosis, showsSteps: boolean): Advice {
     return { notes: [], runbook: runbookOf(operatorSteps), next: [] };
 
   const isCommand = does('set_aside', 'settle', 'reindex', 'observe_nodes', 'diagnose');
-  const corrections = operatorSteps.filter((step) => !isCommand(step)).map(stepText);
+  const corrections = operatorSteps.filter((step) => !isCommand(step)).map(stepNote);
   const undos = operatorSteps.flatMap((step) => shownStep(step).choices);
-  return { notes: corrections.map(note), runbook: null, next: [...nextNotes(next), ...undos] };
+  return { notes: corrections, runbook: null, next: [...nextNotes(next), ...undos] };
 }
 
 /** For stopped nodes that need only a start; otherwise `null`. */

@@ -1,8 +1,7 @@
 /* Shows the next commands. They end every page that has any. */
-import { reasonText } from '../../basics/next-command.js';
 import type { NextCommand } from '../../basics/next-command.js';
 import type { Note } from '../../report-viewer/data/diagnosis-model.js';
-import { renderNotes } from '../notes.js';
+import { reasonNote, renderNotes } from '../notes.js';
 import { joinSections } from '../prose.js';
 import type { Style } from '../style.js';
 import { withPrefix } from './step-text.js';
@@ -11,10 +10,7 @@ import { withPrefix } from './step-text.js';
 export function nextNotes(next: readonly NextCommand[], followsSteps = false): Note[] {
   return next.map((one, at) => {
     const isFirst = at === 0 && !followsSteps;
-    return {
-      text: reasonText(isFirst ? one : withPrefix('Alternatively,', one)),
-      commands: [one.command],
-    };
+    return reasonNote(isFirst ? one : withPrefix('Alternatively,', one), [one.command]);
   });
 }
 

@@ -1,4 +1,4 @@
-import type { ShownStep } from '../../report-viewer/data/diagnosis-model.js';
+import type { Note, ShownStep } from '../../report-viewer/data/diagnosis-model.js';
 import {
   does,
   takesInventory,
@@ -16,6 +16,7 @@ import {
   hostOf,
 } from '../../policy/common/command-call.js';
 import { count, offsetsText, sentenceList, firstOf, lowerFirst } from '../words.js';
+import { reasonNote } from '../notes.js';
 import { suspectSentence } from '../../policy/findings/segments.js';
 import { METADATA_TEXT, UNREPAIRABLE } from './metadata-text.js';
 import { PLAN_STEP_TEXT, CAUSE_TEXT, unprovenRemark } from './plan-steps.js';
@@ -184,7 +185,12 @@ function placeholderText(
 
 /** The instruction for a step, without its prerequisites. */
 export function stepText(step: Step): string {
-  return reasonText(onHost(step, instructionOf(step)));
+  return stepNote(step).text;
+}
+
+/** The same as a note, without the commands. */
+export function stepNote(step: Step): Note {
+  return reasonNote(onHost(step, instructionOf(step)));
 }
 
 function instructionOf(step: Step): Reason {
@@ -268,12 +274,16 @@ export function shownStep(step: Step, steps: readonly Step[] = [], isNumbered = 
     const { host, commands, rebuildsRaft } = choice;
     const condition = conditionOf(choice);
     const when = rebuildsRaft ? withPrefix('Instead of these steps,', condition) : condition;
-    const text = reasonText(when) + (host === null ? '' : `, on ${host}`);
-    if (commands.length === 0) return { text: `${text}.`, commands: [] };
+    const noteWith = (end: string, lines: readonly string[] = []): Note =>
+      reasonNote(
+        { ...when, reason: `${when.reason}${host === null ? '' : `, on ${host}`}${end}` },
+        lines,
+      );
+    if (commands.length === 0) return noteWith('.');
     const same = steps.find((one) => one.number < step.number && keyOf(one) === keyOf(choice));
     return same
-      ? { text: `${text} (see ${isNumbered ? `step ${same.number}` : 'above'}).`, commands: [] }
-      : { text: `${text}:`, commands: commands.map(renderCommand) };
+      ? noteWith(` (see ${isNumbered ? `step ${same.number}` : 'above'}).`)
+      : noteWith(':', commands.map(renderCommand));
   });
   const transfers = transferExamples(step).map(renderCommand);
   if (transfers.length > 0)
@@ -281,11 +291,8 @@ export function shownStep(step: Step, steps: readonly Step[] = [], isNumbered = 
       text: 'Example transfer, from the host where you run diagnose:',
       commands: transfers,
     });
-  return {
-    text: reasonText(withPrerequisites(step, onHost(step, instructionOf(step)))),
-    commands: step.commands.map(renderCommand),
-    choices,
-  };
+  const text = withPrerequisites(step, onHost(step, instructionOf(step)));
+  return { ...reasonNote(text, step.commands.map(renderCommand)), choices };
 }
 
 /** Prefixes a step's text with the numbers of its prerequisites. */

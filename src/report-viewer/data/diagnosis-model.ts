@@ -15,6 +15,8 @@ export interface Note {
   readonly commands: readonly string[];
   /** Ignoring the note can cost records or metadata, so it must stand out. */
   readonly isWarning?: true;
+  /** The commands discard records. The text starts with the label for that. */
+  readonly dataLoss?: boolean;
 }
 
 /** The records that are lost or at risk. */

@@ -4,9 +4,9 @@ import type { Losses, Note } from '../data/diagnosis-model.js';
 export function Notes({ notes }: { readonly notes: readonly Note[] }): JSX.Element {
   return (
     <>
-      {notes.map(({ text, commands, isWarning }, at) => (
+      {notes.map(({ text, commands, isWarning, dataLoss }, at) => (
         <Fragment key={at}>
-          <p class={isWarning ? 'note warning' : (dataLossClass(text) ?? 'note')}>{text}</p>
+          <p class={isWarning ? 'note warning' : dataLoss ? 'data-loss' : 'note'}>{text}</p>
           <Commands lines={commands} />
         </Fragment>
       ))}
@@ -27,10 +27,6 @@ export function LossList({ first, more }: Losses): JSX.Element | null {
       )}
     </section>
   );
-}
-
-export function dataLossClass(text: string): string | undefined {
-  return text.includes('DATA LOSS:') ? 'data-loss' : undefined;
 }
 
 export function Commands({ lines }: { readonly lines: readonly string[] }): JSX.Element | null {

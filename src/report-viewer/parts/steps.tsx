@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import type { Advice, Runbook } from '../data/diagnosis-model.js';
-import { Commands, Notes, dataLossClass } from './notes.js';
+import { Commands, Notes } from './notes.js';
 
 /** What to do now, in the order of the text output. */
 export function AdviceSections({ notes, runbook, next }: Advice): JSX.Element {
@@ -29,8 +29,8 @@ export function StepList({ title, steps, offers }: Runbook): JSX.Element {
     <section id="steps" aria-labelledby="steps-title">
       <h2 id="steps-title">{title}</h2>
       <ol>
-        {steps.map(({ text, commands, choices }, at) => (
-          <li key={at} id={`step-${at + 1}`} class={dataLossClass(text)}>
+        {steps.map(({ text, commands, choices, dataLoss }, at) => (
+          <li key={at} id={`step-${at + 1}`} class={dataLoss ? 'data-loss' : undefined}>
             <StepText text={text} />
             <Commands lines={commands} />
             <Notes notes={choices} />
