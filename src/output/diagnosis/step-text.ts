@@ -291,8 +291,20 @@ export function shownStep(step: Step, steps: readonly Step[] = [], isNumbered = 
       text: 'Example transfer, from the host where you run diagnose:',
       commands: transfers,
     });
-  const text = withPrerequisites(step, onHost(step, instructionOf(step)));
-  return { ...reasonNote(text, step.commands.map(renderCommand)), choices };
+
+  const instruction = instructionOf(step);
+  const prefixed = (reason: string): Reason =>
+    withPrerequisites(step, onHost(step, { ...instruction, reason }));
+  return {
+    ...reasonNote(prefixed(instruction.reason), step.commands.map(renderCommand)),
+    heading: reasonText(prefixed(firstClause(instruction.reason))),
+    choices,
+  };
+}
+
+/** The text up to its first colon or full stop. */
+function firstClause(text: string): string {
+  return /^.*?[:.](?= )/s.exec(text)?.[0] ?? text;
 }
 
 /** Prefixes a step's text with the numbers of its prerequisites. */

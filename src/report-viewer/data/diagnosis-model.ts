@@ -38,6 +38,8 @@ export interface CopyLine {
 }
 
 export interface ShownStep extends Note {
+  /** The start of `text`, which says what to do. The rest explains it. */
+  readonly heading: string;
   /** Alternatives for the operator to choose from, each with its condition. */
   readonly choices: readonly Note[];
 }

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import type { Advice, Runbook } from '../data/diagnosis-model.js';
+import type { Advice, Runbook, ShownStep } from '../data/diagnosis-model.js';
 import { Commands, Notes } from './notes.js';
 
 /** What to do now, in the order of the text output. */
@@ -29,9 +29,9 @@ export function StepList({ title, steps, offers }: Runbook): JSX.Element {
     <section id="steps" aria-labelledby="steps-title">
       <h2 id="steps-title">{title}</h2>
       <ol>
-        {steps.map(({ text, commands, choices, dataLoss }, at) => (
+        {steps.map(({ text, heading, commands, choices, dataLoss }, at) => (
           <li key={at} id={`step-${at + 1}`} class={dataLoss ? 'data-loss' : undefined}>
-            <StepText text={text} />
+            <StepText text={text} heading={heading} />
             <Commands lines={commands} />
             <Notes notes={choices} />
           </li>
@@ -42,17 +42,14 @@ export function StepList({ title, steps, offers }: Runbook): JSX.Element {
   );
 }
 
-/**
- * Shows the instruction in bold and its explanation in normal weight. The instruction ends at the
- * first colon or full stop, ignoring the "On HOST:" and "DATA LOSS:" prefixes.
- */
-function StepText({ text }: { readonly text: string }): JSX.Element {
-  const end = text.search(/(?<!\b[Oo]n \S+|DATA LOSS)[:.] /) + 1;
-  return end === 0 ? (
-    <h3>{text}</h3>
+/** Shows the instruction in bold and its explanation in normal weight. */
+function StepText({ text, heading }: Pick<ShownStep, 'text' | 'heading'>): JSX.Element {
+  const explanation = text.slice(heading.length + 1);
+  return explanation === '' ? (
+    <h3>{heading}</h3>
   ) : (
     <h3>
-      {text.slice(0, end)} <span>{text.slice(end + 1)}</span>
+      {heading} <span>{explanation}</span>
     </h3>
   );
 }

@@ -123,7 +123,12 @@ function overviewOf(names: string[], rows: SegmentRow[], counts: number[]): Over
 function runbookOf(names: readonly string[]): Runbook {
   const metadata = '--metadata topics.json';
   const nodes = names.map((name, at) => `--node ${name}=/srv/malachi/n${at + 1}`);
-  const step = (text: string, ...commands: string[]) => ({ text, commands, choices: [] });
+  const step = (text: string, ...commands: string[]) => ({
+    text,
+    heading: text,
+    commands,
+    choices: [],
+  });
   return {
     title: 'Recovery steps',
     steps: [
