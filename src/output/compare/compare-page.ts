@@ -33,6 +33,7 @@ import { number, numberOr, count } from '../words.js';
 import { labelOf } from '../labels.js';
 import {
   filesToCopy,
+  fileToCopyText,
   remoteRepairCall,
   stagingDirectoryOf,
   salvageCommands,
@@ -235,7 +236,9 @@ function repairSteps(
     renderCommand(remoteRepairCall({ node, root, segment, pieces: group, run }, metadata)),
   );
   const purpose = `To repair ${node}, copy ${count(records, 'record')} (${count(bytes, 'byte')}) from other hosts.${more}`;
-  const files = filesToCopy({ pieces: shownExports, run }, metadata).map(safeText);
+  const files = filesToCopy({ pieces: shownExports, run }, metadata)
+    .map(fileToCopyText)
+    .map(safeText);
   return [
     {
       text: `${purpose} On its host:`,

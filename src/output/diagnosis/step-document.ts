@@ -1,5 +1,6 @@
 /* The form of a step in the JSON output and in the library: one flat object, in which flags stand for the action. */
 import { renderCommand, type Command } from '../../policy/common/command-call.js';
+import { fileToCopyText } from '../../policy/digests/export-commands.js';
 import type { Choice, Step, StepAction, StepBase } from '../../policy/runbook/step.js';
 import { choiceText, stepText } from './step-text.js';
 
@@ -79,10 +80,9 @@ type ValueOf<Union, Key extends PropertyKey> = Union extends unknown
 
 /** The details of every action. */
 type AnyDetails = {
-  readonly [Key in Exclude<KeyOf<Step>, keyof StepBase | keyof StepFlags | 'action'>]?: ValueOf<
-    Step,
-    Key
-  >;
+  readonly [
+    Key in Exclude<KeyOf<Step>, keyof StepBase | keyof StepFlags | 'action' | 'files'>
+  ]?: ValueOf<Step, Key>;
 };
 
 interface FlatChoice<Line> extends Pick<Choice, 'when' | 'host' | 'rebuildsRaft' | 'finding'> {
@@ -98,6 +98,8 @@ export interface FlatStep<Line>
     AnyDetails {
   /** Empty for a manual step. */
   readonly commands: readonly Line[];
+  /** Files to copy to the host: local paths, or `NODE:PATH` for remote files. */
+  readonly files?: readonly string[];
   /** Commands that require an operator's decision and must never run automatically. */
   readonly choices?: readonly FlatChoice<Line>[];
   /** Human-readable description of the step. */
@@ -110,10 +112,11 @@ export function flatStep<Line>(step: Step, lineOf: (command: Command) => Line): 
     commands,
     choices,
     doubt,
+    files,
     manualCopySign: _,
     needsConfirmation: _needsConfirmation,
     ...rest
-  } = { doubt: undefined, needsConfirmation: undefined, ...step };
+  } = { doubt: undefined, files: undefined, needsConfirmation: undefined, ...step };
   const flatChoice = (choice: Choice): FlatChoice<Line> => {
     const { host, history, rebuildsRaft, finding } = choice;
     return {
@@ -128,6 +131,7 @@ export function flatStep<Line>(step: Step, lineOf: (command: Command) => Line): 
   return {
     ...rest,
     ...(doubt && { doubt: DOUBTS[doubt] }),
+    ...(files && { files: files.map(fileToCopyText) }),
     ...FLAGS[action],
     what: stepText(step),
     commands: commands.map(lineOf),

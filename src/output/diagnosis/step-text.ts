@@ -17,6 +17,7 @@ import {
 } from '../../policy/common/command-call.js';
 import { count, offsetsText, sentenceList, firstOf, lowerFirst } from '../words.js';
 import { reasonNote } from '../notes.js';
+import { fileToCopyText } from '../../policy/digests/export-commands.js';
 import { suspectSentence } from '../../policy/findings/segments.js';
 import { METADATA_TEXT, UNREPAIRABLE } from './metadata-text.js';
 import { PLAN_STEP_TEXT, CAUSE_TEXT, unprovenRemark } from './plan-steps.js';
@@ -98,7 +99,8 @@ const TEXT_OF: StepTexts = {
         )
       : `Move the expired copies of ${segments} on ${nodes} out of the log directory. ${KEEPS_FOREIGN_COPY}`,
   export: (_, { nodes }) => `Export the records needed on ${nodes}.`,
-  copy: ({ files }) => `Create this directory and copy ${listOrCount(files, 'file')} into it.`,
+  copy: ({ files }) =>
+    `Create this directory and copy ${listOrCount(files.map(fileToCopyText), 'file')} into it.`,
   unpack: (_, { nodes }) =>
     `Unpack the copies from ${nodes} so that repair can read every replica.`,
   heal: (_, { segments }) =>
@@ -356,12 +358,10 @@ function transferExamples(step: Step): string[][] {
   // The only command of a copy step creates the destination directory.
   const directory = commands.flatMap(commandArgv).at(-1);
   if (step.action !== 'copy' || directory === undefined) return [];
-  return step.files.map((file) => {
-    const [, source = file, newName = '/'] = /^(.+) as ([^/]+)$/.exec(file) ?? [];
+  return step.files.map(({ node, path, newName = '/' }) => {
     const target = remotePath(host, join(directory, newName));
-    const [, node, path] = /^([^/:]+):(.*\/.*)$/.exec(source) ?? [];
-    return node === undefined || path === undefined
-      ? ['scp', localPath(source), target]
+    return node === undefined
+      ? ['scp', localPath(path), target]
       : ['scp', '-3', remotePath(node, path), target];
   });
 }

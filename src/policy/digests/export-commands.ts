@@ -71,21 +71,35 @@ export function salvageCommands({ pieces, run }: ExportSet): CommandCall[] {
   });
 }
 
-/** The files to copy into a node's staging directory, as local paths or `NODE:PATH`. */
+export interface FileToCopy {
+  /** The node on whose host the file is. A file without one is local. */
+  readonly node?: string;
+  readonly path: string;
+  readonly newName?: string;
+}
+
+/** Formats a file as `PATH` or `NODE:PATH`, followed by `as NAME` if it gets a new name. */
+export function fileToCopyText({ node, path, newName }: FileToCopy): string {
+  const source = node === undefined ? path : `${node}:${path}`;
+  return newName === undefined ? source : `${source} as ${newName}`;
+}
+
+/** The files to copy into a node's staging directory. */
 export function filesToCopy(
   { pieces, run }: ExportSet,
   sharedOptions: readonly GivenOption[],
-): string[] {
-  const paths = pieces.map((piece) => `${piece.from}:${salvagedFile(piece, run)}`);
-  return [...metadataToCopy(sharedOptions), ...new Set(paths)];
+): FileToCopy[] {
+  const files = pieces.map((piece) => ({ node: piece.from, path: salvagedFile(piece, run) }));
+  const distinct = new Map(files.map((file) => [`${file.node}:${file.path}`, file]));
+  return [...metadataToCopy(sharedOptions), ...distinct.values()];
 }
 
 /** The local metadata files to copy, with the new name where it differs. */
-export function metadataToCopy(sharedOptions: readonly GivenOption[]): string[] {
+export function metadataToCopy(sharedOptions: readonly GivenOption[]): FileToCopy[] {
   const metadata = metadataIn(sharedOptions);
   return stagedNames(metadata).map((name, at) => {
     const path = itemAt(metadata, at);
-    return name === basename(path) ? path : `${path} as ${name}`;
+    return name === basename(path) ? { path } : { path, newName: name };
   });
 }
 

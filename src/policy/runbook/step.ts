@@ -1,5 +1,6 @@
 /* What a recovery step is. Each action has its own details, and the output layer turns them into text and JSON. */
 import type { Command } from '../common/command-call.js';
+import type { FileToCopy } from '../digests/export-commands.js';
 import type { RefreshableReason } from '../metadata/staleness.js';
 import type { ConflictCause } from '../model/choice.js';
 import type { ConsumerGap } from '../model/consumer-gap.js';
@@ -192,10 +193,7 @@ interface Details {
   readonly resume: Partial<Obstacles>;
   readonly check_swapped: { readonly swapped: readonly SwappedVolume[] };
   readonly rewind_groups: { readonly consumerGroups: readonly ConsumerGap[] };
-  readonly copy: {
-    /** Files to copy to the host: local paths, or `NODE:PATH` for remote files. */
-    readonly files: readonly string[];
-  };
+  readonly copy: { readonly files: readonly FileToCopy[] };
   readonly repair: {
     /** It removes corrupt or misplaced data, as the `reason` of a copy describes. */
     readonly removesData?: true;

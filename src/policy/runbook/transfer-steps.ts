@@ -120,7 +120,7 @@ export function addTransferSteps(
       ),
       ...archives
         .filter((archive) => archive.for === host)
-        .map(({ from, name }) => `${from}:${placeOn(from, name)}`),
+        .map(({ from, name }) => ({ node: from, path: placeOn(from, name) })),
     ];
     if (files.length > 0)
       steps.addFor(copies, {

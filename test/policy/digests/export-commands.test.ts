@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import {
   filesToCopy,
+  fileToCopyText,
   remoteRepairCall,
   salvageCommands,
   type SegmentExport,
@@ -44,7 +45,7 @@ test('gives same-named and piped metadata unique names in the transfer directory
   const shared = ['a/bills.json', 'b/bills.json', '/dev/fd/63'].map((value) => {
     return { flag: '--metadata', value };
   });
-  expect(filesToCopy({ pieces: [forN2], run }, shared)).toEqual([
+  expect(filesToCopy({ pieces: [forN2], run }, shared).map(fileToCopyText)).toEqual([
     'a/bills.json',
     'b/bills.json as 2-bills.json',
     '/dev/fd/63 as metadata.json',
