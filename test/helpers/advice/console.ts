@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bin } from '../cli/cli.js';
 import { Standby, type CliResult } from '../cli/standby.js';
+import { requireSoundAdviceOfLine } from '../printed/check-advice.js';
 import { SKIP_SSH_OPTIONS } from '../remote/ssh-volumes.js';
 
 const SHORTCUTS = fileURLToPath(new URL('shortcuts.cjs', import.meta.url));
@@ -44,7 +45,7 @@ export class Console {
   runAny(line: string, cwd: string): CliResult {
     if (PLAIN.test(line)) return this.#standby.run(line.split(' ').slice(1), cwd);
     const ran = spawnSync('sh', ['-c', line], { cwd, env: this.#environment, encoding: 'utf8' });
-    return { ...ran, status: ran.status ?? -1 };
+    return requireSoundAdviceOfLine(line, { ...ran, status: ran.status ?? -1 }, { cwd });
   }
 
   close(): void {

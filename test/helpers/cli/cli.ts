@@ -1,6 +1,7 @@
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { parse } from 'lossless-json';
+import { requireSoundAdvice } from '../printed/check-advice.js';
 import { Standby, type CliResult } from './standby.js';
 import { requireOwnServer } from './own-server.js';
 
@@ -39,7 +40,8 @@ export function malachiInNewProcess(
     maxBuffer: 1 << 30,
     ...(options.cwd !== undefined && { cwd: options.cwd }),
   });
-  return { ...ran, status: ran.status ?? -1 };
+  const { cwd = process.cwd(), environment } = options;
+  return requireSoundAdvice(args, { ...ran, status: ran.status ?? -1 }, { cwd, environment });
 }
 
 /** Parses JSON losslessly: integers outside the safe range become bigints. */

@@ -8,6 +8,7 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { MalachiError } from '../../../src/errors.js';
 import { Output } from '../../../src/output/output.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
+import { requireSoundAdvice } from '../printed/check-advice.js';
 import { contactsNode, requireOwnServer } from './own-server.js';
 
 export interface CommandResult {
@@ -41,7 +42,9 @@ export async function runInProcess(
     await context.agents?.close();
   }
   await output.finish();
-  return { exitCode: Math.max(context.exitCode, failed), stdout: out.text, stderr: err.text };
+  const exitCode = Math.max(context.exitCode, failed);
+  const result = { exitCode, stdout: out.text, stderr: err.text };
+  return requireSoundAdvice(argv, result, { cwd: process.cwd() });
 }
 
 /**

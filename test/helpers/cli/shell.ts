@@ -1,4 +1,5 @@
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
+import { requireSoundAdviceOfLine } from '../printed/check-advice.js';
 import { bareEnvironment, bin, malachi } from './cli.js';
 import type { CliResult } from './standby.js';
 
@@ -15,6 +16,7 @@ export function inShell(line: string, cwd: string): SpawnSyncReturns<string> {
   const script = `malachi() { '${process.execPath}' '${bin}' "$@"; }\n${line}\n`;
   const options = { cwd, encoding: 'utf8', env: bareEnvironment } as const;
   const ran = spawnSync('bash', ['--norc', '-c', script], options);
+  requireSoundAdviceOfLine(line, ran, { cwd });
   return { ...ran, stderr: ran.stderr.replace(MACHINE_NOTE, '') };
 }
 

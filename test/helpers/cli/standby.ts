@@ -3,6 +3,7 @@ import { mkdtempSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { requireSoundAdvice } from '../printed/check-advice.js';
 
 const program = fileURLToPath(new URL('standby.cjs', import.meta.url));
 
@@ -41,6 +42,7 @@ export class Standby {
       if (bytes === 0) throw new Error(`malachi ${args.join(' ')}: ended without a response`);
       chunks.push(Buffer.from(buffer.subarray(0, bytes)));
     } while (chunks.at(-1)?.at(-1) !== 10);
-    return JSON.parse(Buffer.concat(chunks).toString()) as CliResult;
+    const result = JSON.parse(Buffer.concat(chunks).toString()) as CliResult;
+    return requireSoundAdvice(args, result, { cwd });
   }
 }

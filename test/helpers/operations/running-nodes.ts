@@ -9,6 +9,7 @@ import { inShell } from '../cli/shell.js';
 import type { Site } from '../gate/site.js';
 import { OPEN_FILES, requireLinux } from '../machine/linux.js';
 import { findFile } from '../raft/volumes.js';
+import { requireSoundAdviceOfLine } from '../printed/check-advice.js';
 
 /** `ssh` runs its command on this machine, unless a file marks the host as down. */
 const PROGRAMS = {
@@ -26,7 +27,8 @@ export function installPrograms(site: Site, programs = PROGRAMS): void {
 
 /** Runs a command line in a shell that finds the programs of `installPrograms`. */
 export function withPrograms({ cwd }: Site, line: string) {
-  return inShell(`unset -f malachi; PATH="$PWD/bin:$PATH"; ${line}`, cwd);
+  const result = inShell(`unset -f malachi; PATH="$PWD/bin:$PATH"; ${line}`, cwd);
+  return requireSoundAdviceOfLine(line, result, { cwd });
 }
 
 /**
