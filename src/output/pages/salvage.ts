@@ -6,10 +6,11 @@ import type { Salvage } from '../../operations/salvage/salvage.js';
 import type { OutOfSequenceReason } from '../../policy/sequence/split-run.js';
 import { paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
-import { safeText, shellWord } from '../../basics/safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
 import { count, number, offsetsText, offsetsNote, sentenceList } from '../words.js';
 import { recordJson } from '../../format/frame/record-json.js';
+import { renderCommand } from '../../policy/common/command-call.js';
 
 /** Maximum number of findings of each kind in text output. JSON output has a higher limit. */
 const SHOWN = 10;
@@ -114,9 +115,9 @@ export function placementWarnings(result: Salvage, output: string): string[] {
   }
   const isRangeExport = fromOffset !== null || toOffset !== null;
   if (isRangeExport || logName === null || basename(output) === logName) return [];
-  const [from, to] = [output, join(dirname(output), logName)].map(shellWord);
+  const destination = join(dirname(output), logName);
   return [
     `Rename the file to ${logName} (its first offset) before use:`,
-    `  mv -n -- ${from} ${to}`,
+    `  ${renderCommand({ sources: [output], destination, isReplaceable: true })}`,
   ];
 }

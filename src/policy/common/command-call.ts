@@ -4,6 +4,7 @@
  * parsed.
  */
 import { shellWord } from '../../basics/safe-text.js';
+import { moveArgv, type Move } from './move-command.js';
 
 /** A command-line option: its long name and, if it takes one, its unparsed value. */
 export interface GivenOption {
@@ -28,12 +29,6 @@ export interface CommandCall {
   readonly name: string;
   readonly operands?: readonly string[];
   readonly options?: readonly GivenOption[];
-}
-
-/** Moves files or directories with `mv`. */
-export interface Move {
-  readonly sources: readonly string[];
-  readonly destination: string;
 }
 
 /** Programs that each read the output of the previous one. */
@@ -75,9 +70,7 @@ export function rootOfNodeValue(value: string): string {
 export function commandArgv(command: Command): string[] {
   if ('name' in command) return callArgv(command);
   if ('stages' in command) return ['sh', '-c', renderCommand(command)];
-  if (!('sources' in command)) return [...command];
-  const paths = [...command.sources, command.destination];
-  return ['mv', ...(paths.some(looksLikeOption) ? ['--'] : []), ...paths];
+  return 'sources' in command ? moveArgv(command) : [...command];
 }
 
 function looksLikeOption(word: string): boolean {

@@ -82,14 +82,17 @@ export function backupDirectoryOf(node: string, { outside, run }: BackupLocation
 /** -L copies the targets of symlinks. -n protects the backup if the command is rerun later. */
 const COPY_COMMAND = ['cp', '-a', '-L', '-n'];
 
+type CopyToSave = Pick<TargetCopy['copy'], 'node' | 'directory'> &
+  Partial<Pick<TargetCopy['copy'], 'status'>>;
+
 /** Builds the commands that copy or move copies to a backup. */
 export function copyAsideCommands(
-  targets: readonly { readonly copy: Pick<TargetCopy['copy'], 'node' | 'directory'> }[],
+  targets: readonly { readonly copy: CopyToSave }[],
   location: BackupLocation,
   method: 'copy' | 'move' = 'copy',
 ): Command[] {
-  const places = targets.flatMap(({ copy: { node, directory } }) =>
-    directory === null ? [] : { node, directory },
+  const places = targets.flatMap(({ copy: { node, directory, status } }) =>
+    directory === null ? [] : { node, directory, isEmpty: status === 'empty' },
   );
   if (places.length === 0) return [];
   const byNode = Map.groupBy(places, ({ node }) => node);
@@ -100,7 +103,11 @@ export function copyAsideCommands(
       const sources = copies.map(({ directory }) => directory);
       const destination = `${placeOf(node)}/`;
       return method === 'move'
-        ? { sources, destination }
+        ? {
+            sources,
+            destination,
+            ...(copies.some(({ isEmpty }) => isEmpty) && { isReplaceable: true }),
+          }
         : [...COPY_COMMAND, ...sources, destination];
     }),
   ];

@@ -45,7 +45,10 @@ export function addMoves(steps: StepList, inputs: StepInputs): void {
       commands: [...Map.groupBy(copies, ({ shard }) => join(root, shard))].flatMap(
         ([shard, group]) => [
           ['mkdir', '-p', shard],
-          ...group.map(({ segment }) => ({ sources: [join(root, segment)], destination: shard })),
+          ...group.map(({ segment }) => ({
+            sources: [join(root, segment)],
+            destination: `${shard}/`,
+          })),
         ],
       ),
     });

@@ -100,10 +100,7 @@ function addClarifications(steps: StepList, rejoin: Rejoin, inputs: StepInputs):
   steps.addFor(unlisted, { action: 'review_unlisted', choices });
 }
 
-/**
- * A copy stays on its volume, so the move is atomic. `mv` never replaces a directory that has files, so
- * neither a repeated move nor its reverse can overwrite a copy.
- */
+/** A copy stays on its volume, so the move is atomic. */
 function settingAside(node: string, copies: readonly TargetCopy[], inputs: StepInputs) {
   const host = inputs.isRemote ? node : null;
   const location = { ...backupLocationOn(node, inputs), run: join(SET_ASIDE, inputs.run) };

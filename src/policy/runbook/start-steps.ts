@@ -2,13 +2,14 @@
 import { dirname, join } from 'node:path';
 import { count } from '../../basics/counting.js';
 import { sumOf } from '../../basics/lists.js';
-import { optionsOf, type Move } from '../common/command-call.js';
+import { optionsOf } from '../common/command-call.js';
 import { isRaftHealthy, nodesIn, strandedNodes } from '../start/decide-start.js';
 import type { RaftConflict } from '../start/raft-groups.js';
 import { BACKUP_DIRECTORY } from './backups.js';
 import { backupLocationOn, type StepInputs } from './step-inputs.js';
 import { concernsRaft, type Choice, type StartConditions, type StartRisks } from './step.js';
 import type { StepList } from './step-list.js';
+import type { Move } from '../common/move-command.js';
 
 interface HostPath {
   readonly node: string;

@@ -1,9 +1,9 @@
 /* Restores the stray files that may have records. No log file is ever overwritten with one. */
 import { basename, dirname, join, relative } from 'node:path';
-import { shellWord } from '../../basics/safe-text.js';
+import { posixWord } from '../../basics/safe-text.js';
 import { logNameIn, shardOf } from '../../format/layout/names.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
-import { optionsOf, renderCommand, type Command } from '../common/command-call.js';
+import { optionsOf, type Command } from '../common/command-call.js';
 import { metadataToCopy, stagingDirectoryOf } from '../digests/export-commands.js';
 import { truncatesCorruption } from '../findings/segments.js';
 import { savedDirectoryOf, type LocatedStrayFile } from '../model/stray-file.js';
@@ -21,6 +21,7 @@ import type { Choice } from './step.js';
 import type { StepList } from './step-list.js';
 import type { SavedReplica } from '../assess/saved-replicas.js';
 import { strayFilesToReview } from '../assess/stray-files.js';
+import { moveScript } from '../common/move-command.js';
 
 /** By extension. This only chooses a command: `--donor` checks the result. */
 const DECOMPRESSORS = new Map([
@@ -86,21 +87,21 @@ export function addStrayFileSteps(steps: StepList, inputs: StepInputs): void {
 }
 
 /**
- * The live copy becomes a saved copy, so that the next diagnosis finds any record that was written meanwhile. `mv` would
- * move one directory into another, so each `test` stops commands that are repeated or outdated.
+ * The live copy becomes a saved copy, so that the next diagnosis finds any record that was written meanwhile. The
+ * first `test` stops a command that is repeated or outdated before it moves the live copy.
  */
 function addRenameStep(steps: StepList, saved: SavedReplica, inputs: StepInputs): void {
   const { node, segment, role } = saved;
   const host = inputs.isRemote ? node : null;
   const directory = pathOn(host, saved.directory, inputs);
   const live = saved.live ? pathOn(host, saved.live, inputs) : join(dirname(directory), segment);
-  const move = (source: string, destination: string) =>
-    renderCommand({ sources: [source], destination });
-  const preparation = saved.live
-    ? `test -d ${shellWord(directory)} && ${move(live, `${live}.${inputs.run}.old`)}`
-    : `test ! -e ${shellWord(live)}`;
+  const moves = [
+    ...(saved.live ? [{ sources: [live], destination: `${live}.${inputs.run}.old` }] : []),
+    { sources: [directory], destination: live },
+  ];
   // Numbered steps print each command on its own line, where a failed test would stop nothing.
-  const commands = [['sh', '-c', `${preparation} && ${move(directory, live)}`]];
+  const script = [`test -d ${posixWord(directory)}`, ...moves.map(moveScript)].join(' && ');
+  const commands = [['sh', '-c', script]];
   const location = { ...backupLocationOn(node, inputs), run: join(SET_ASIDE, inputs.run) };
   const aside = copyAsideCommands([{ copy: { node, directory } }], location, 'move');
   const choices: Choice[] = [
@@ -179,6 +180,7 @@ function donorOf(file: LocatedStrayFile, host: string | null, inputs: StepInputs
     move: {
       sources: [saved === null ? source : directory],
       destination: `${dirname(dirname(from))}/`,
+      isReplaceable: saved === null,
     },
   };
 }

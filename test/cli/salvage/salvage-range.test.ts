@@ -15,7 +15,9 @@ describe('advice about the output file', () => {
     const named = join(directory, 'all.log');
     const { stderr } = malachi(['salvage', golden('five-records'), '--out', named]);
     expect(stderr).toContain(`Rename the file to ${LOG} (its first offset)`);
-    expect(stderr).toContain(`\n  mv -n -- ${named} ${join(directory, LOG)}\n`);
+    expect(stderr).toContain(
+      `\n  sh -c 'test ! -e ${join(directory, LOG)} && mv ${named} ${join(directory, LOG)}'\n`,
+    );
   });
 
   test.each([
@@ -32,7 +34,7 @@ describe('advice about the output file', () => {
       const { stderr } = malachi(['salvage', golden(name), '--out', out, ...options]);
       expect(stderr).toContain('Do not put the new file in a log directory');
       expect(stderr.replaceAll('\n', ' ')).toContain(why);
-      expect(stderr).not.toContain('mv -n');
+      expect(stderr).not.toContain(' mv ');
     }
   });
 });

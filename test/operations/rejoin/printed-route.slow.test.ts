@@ -156,9 +156,9 @@ test('offers to move only the Raft state of a stopped node that belongs to anoth
   renameSync(other.at('v/n1'), site.at('v/n1'));
   start(site, ['n2', 'n3']);
   const moves = json(site, 'diagnose v').next.flatMap(
-    ({ command }) => command.match(/mv \S+/g) ?? [],
+    ({ command }) => command.match(/mv (-T )?\S+/g) ?? [],
   );
-  expect(moves).toEqual(['mv v/n1/ra/malachi@n1']);
+  expect(moves).toEqual(['mv -T v/n1/ra/malachi@n1']);
 });
 
 test('gives the verdict through the library', async () => {

@@ -171,12 +171,12 @@ test.each<[string, Layout[], Partial<PlanMarker> | null, boolean, string[]]>([
 ])('abandons a plan: %s', (_, layouts, fields, keepsResult, moves) => {
   const abandonment = abandonPlan(volumesOf(layouts, fields), 'run');
   const lines = abandonment.steps
-    .flatMap(({ commands }) => commands.map(commandArgv))
-    .map(([program, from = '', to = '']) =>
-      program === 'rm'
-        ? 'rm'
-        : `${basename(from)} ${to.includes('abandoned') ? 'aside' : `to ${basename(to)}`}`,
-    );
+    .flatMap(({ commands }) => commands)
+    .map((command) => {
+      if (!('sources' in command)) return commandArgv(command)[0];
+      const { sources, destination: to } = command;
+      return `${basename(sources.join())} ${to.includes('abandoned') ? 'aside' : `to ${basename(to)}`}`;
+    });
   expect(abandonment.keepsResult).toBe(keepsResult);
   expect(lines).toEqual([...moves, ...(fields ? layouts.map(() => 'rm') : [])]);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { USERS_GROUP } from '../../../src/format/raft/groups.js';
-import { commandArgv } from '../../../src/policy/common/command-call.js';
+import { commandArgv, renderCommand } from '../../../src/policy/common/command-call.js';
 import { contradictionOf, correctingCommands } from '../../../src/policy/raft-merge/assumptions.js';
 import { VOTERS, configOf, survivors, type SurvivorSpec } from '../../helpers/raft/survivors.js';
 
@@ -54,10 +54,8 @@ test.each<[string, SurvivorSpec[], string | null, string | null]>([
   );
 });
 
-const START_OVER = [
-  'ssh n2 mv /ra/n2 /ra/assumed-1.T && malachi diagnose --raft-group new --salvage-raft',
-  true,
-];
+const MOVE = renderCommand({ sources: ['/ra/n2'], destination: '/ra/assumed-1.T' });
+const START_OVER = [`ssh n2 ${MOVE} && malachi diagnose --raft-group new --salvage-raft`, true];
 
 test.each([
   [{}, [START_OVER]],

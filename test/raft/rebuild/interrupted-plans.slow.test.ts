@@ -159,7 +159,7 @@ test('a directory that an earlier release only staged stops a diagnosis, but no 
   const staged = join(volumes, 'n1/ra/.malachi-new-0123abcd');
   mkdirSync(staged);
   expect((await runInProcess(['settle', volumes])).exitCode).toBe(0);
-  expect((await diagnose({ targets: volumes })).next[0]?.command).toContain(`mv ${staged} `);
+  expect((await diagnose({ targets: volumes })).next[0]?.command).toContain(`mv -T ${staged} `);
   renameSync(staged, staged.replace('new', 'old'));
   expect((await runInProcess(['settle', volumes])).exitCode).toBe(4);
 });
