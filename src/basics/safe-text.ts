@@ -41,18 +41,25 @@ export function posixWord(text: string): string {
   return /^[\w@%+:,./-][\w@%+=:,./-]*$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
+/** A newline, as the third character of the default `IFS`. */
+const SHELL_NEWLINE = '${IFS#??}';
+
 /**
- * Quotes a shell argument on one line. Unsafe characters become octal escapes inside `$'…'`, which
- * bash, zsh and ksh support. Quotes do too, so that the word cannot end early in another shell.
+ * Quotes an argument for any POSIX shell, on one printable line. `printf` produces the unsafe characters, because
+ * dash has no `$'…'`. Trailing newlines are added afterwards, because a command substitution drops them.
  */
 export function shellWord(text: string): string {
   if (safeText(text) === text) return posixWord(text);
-  const characters = [...text].map((char) => {
-    if (char === '\\') return '\\\\';
-    const isLiteral = char !== "'" && safeText(char) === char;
-    return isLiteral ? char : [...Buffer.from(char)].map(octalEscape).join('');
-  });
-  return `$'${characters.join('')}'`;
+  const body = text.replace(/\n+$/, '');
+  const format = [...body].map(printfEscape).join('');
+  return `"$(printf '${format}')${SHELL_NEWLINE.repeat(text.length - body.length)}"`;
+}
+
+/** Also escapes what is special to `printf`, to the quotes around its format, and to bash's history expansion. */
+function printfEscape(char: string, index: number): string {
+  const isSpecial = `%\\'"!`.includes(char) || (char === '-' && index === 0);
+  if (!isSpecial && safeText(char) === char) return char;
+  return SHORT[char] ?? [...Buffer.from(char)].map(octalEscape).join('');
 }
 
 function octalEscape(byte: number): string {

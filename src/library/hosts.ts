@@ -40,6 +40,7 @@ import { remoteTargetOf } from '../operations/cluster/remote-target.js';
 import { InvalidInputError, MultipleErrors } from '../errors.js';
 import { hasTerminal } from '../disk/terminal.js';
 import { withRaftDirectories } from '../engine/raft/raft-sources.js';
+import { nodeValue } from '../policy/common/node-value.js';
 
 type Options = HostOptions & Pick<ClusterOptions, 'nodes' | 'metadata' | 'jobs' | 'progress'>;
 
@@ -133,7 +134,7 @@ function inputsOf(
   explicit: Cluster,
   cluster: Cluster,
 ): GivenOption[] {
-  const roots = explicit.nodes.map(({ node, root }) => `${node}=${root}`);
+  const roots = explicit.nodes.map(nodeValue);
   const named = isRemote(explicit)
     ? [{ flag: '--node', cluster: 'cluster.json' }]
     : [...optionsOf('--node', roots), ...optionsOf('--metadata', explicit.metadata)];

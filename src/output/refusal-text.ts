@@ -13,6 +13,7 @@ import { paragraphs } from './prose.js';
 import { shortenedLines } from './long-lists.js';
 import { renderNext } from './next.js';
 import type { Style } from './style.js';
+import { splitNodeValue } from '../policy/common/node-value.js';
 
 /**
  * Segments with the same remedy share its commands.
@@ -55,7 +56,7 @@ function peerOffers(call: CommandCall, peers: GuessedTargets): Candidate[] {
 
 function refreshCalls(group: readonly RefusalAdvice[], call: CommandCall): CommandCall[] {
   const nodes = group.flatMap((advice) => advice.nodes ?? []);
-  const givenNodes = valuesOf(call, '--node').map((value) => value.replace(/=.*/s, ''));
+  const givenNodes = valuesOf(call, '--node').flatMap((value) => splitNodeValue(value)?.node ?? []);
   // A saved batch keeps its old seals, so the new snapshot replaces it.
   const repeated = withoutOptions(freshDryRun(call), ['--plan']);
   return snapshotCalls(repeated, stoppedNodeLast(nodes, givenNodes));

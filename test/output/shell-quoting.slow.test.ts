@@ -3,19 +3,21 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { renderCommand } from '../../src/policy/common/command-call.js';
 
-/** Returns the arguments that bash parses from a command line. */
-function shellWords(line: string): string[] {
+/** Returns the arguments that a shell parses from a command line. */
+function shellWords(shell: string, line: string): string[] {
   const script = `malachi() { printf '%s\\0' "$@"; }\n${line}\n`;
-  const { stdout, status } = spawnSync('bash', ['--norc', '-c', script], { encoding: 'utf8' });
+  const { stdout, status } = spawnSync(shell, ['-c', script], { encoding: 'utf8' });
   expect(status).toBe(0);
   return stdout.split('\0').slice(0, -1);
 }
 
+const special = fc.constantFrom(...'\n\t\u001b\u0085%\\\'"!$`()- 7');
+const character = fc.oneof(special, fc.string({ unit: 'binary', minLength: 1, maxLength: 1 }));
 const word = fc
-  .string({ unit: 'binary', minLength: 1, maxLength: 12 })
+  .string({ unit: character, minLength: 1, maxLength: 12 })
   .filter((text) => !text.includes('\0'));
 
-test('quotes arbitrary arguments into one printable line that bash parses back', async () => {
+test.each(['sh', 'bash'])('%s parses any arguments back from one printable line', async (shell) => {
   await fc.assert(
     fc.property(fc.array(word, { maxLength: 4 }), word, (operands, value) => {
       const options = [{ flag: '--partial' }, { flag: '--quarantine', value }];
@@ -26,7 +28,7 @@ test('quotes arbitrary arguments into one printable line that bash parses back',
         '--partial',
         ...(value.startsWith('-') ? [`--quarantine=${value}`] : ['--quarantine', value]),
       ];
-      expect(shellWords(line)).toEqual([
+      expect(shellWords(shell, line)).toEqual([
         'recover',
         ...(behind ? [...given, '--', ...operands] : [...operands, ...given]),
       ]);
@@ -40,6 +42,6 @@ test('quotes arguments only when necessary', () => {
     'malachi restore /q/malachi@n3.events-r0-s1.1-2.T',
   );
   expect(renderCommand({ name: 'restore', operands: ['=x', "a b's", 'c\nd'] })).toBe(
-    "malachi restore '=x' 'a b'\\''s' $'c\\012d'",
+    `malachi restore '=x' 'a b'\\''s' "$(printf 'c\\nd')"`,
   );
 });

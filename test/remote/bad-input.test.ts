@@ -25,11 +25,7 @@ describe.each(["t\u0001';echo ran;#", "a\n\\';echo ran;'", 'a b', '$(echo ran)\t
     test('reaches a remote POSIX shell unchanged through a printed ssh command', () => {
       const line = hostAt('n1').commandLine(['malachi', name]).map(shellWord).join(' ');
       const ssh = 'ssh() { shift 2; sh -c "printf %s $*"; }';
-      expect(inShell('bash', `${ssh}; ${line}`)).toBe(name);
-    });
-
-    test("stays one word in a shell without $'…'", () => {
-      expect(inShell('sh', `set -- ${shellWord(name)}\necho $#`)).toBe('1\n');
+      expect(inShell('sh', `${ssh}; ${line}`)).toBe(name);
     });
   },
 );

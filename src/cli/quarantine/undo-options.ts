@@ -2,13 +2,13 @@
 import { resolve } from 'node:path';
 import {
   valuesOf,
-  rootOfNodeValue,
   hasNodesFromClusterFile,
   optionsOf,
   type CommandCall,
   type GivenOption,
 } from '../../policy/common/command-call.js';
 import { inputsOf } from '../../policy/common/next-calls.js';
+import { rootOfNodeValue } from '../../policy/common/node-value.js';
 
 /**
  * The options that `restore` needs to undo a local call. If the call has overridden the nodes of a cluster

@@ -3,7 +3,6 @@
  * metadata. It rejects mistakes that would make copies look missing or duplicated.
  */
 import { resolve, basename, dirname } from 'node:path';
-import { isNodeName } from '../../control-plane/copy-key.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { InvalidInputError, isMissing, isStorageError, orNull } from '../../errors.js';
@@ -18,6 +17,7 @@ import {
   hasMarker,
 } from '../../policy/naming/classify-directory.js';
 import { layoutOf } from '../../policy/naming/layout.js';
+import { splitNodeValue } from '../../policy/common/node-value.js';
 
 /** A node's name and the path of its log directory. */
 export interface NodeRoot {
@@ -29,15 +29,13 @@ export interface NodeRoot {
 
 /** Parses `NAME=LOG_DIR`. @throws InvalidInputError if the text is malformed. */
 export function parseNodeRoot(text: string): NodeRoot {
-  const equals = text.indexOf('=');
-  const node = text.slice(0, Math.max(0, equals));
-  const root = text.slice(equals + 1);
-  if (!isNodeName(node) || root === '') {
+  const parts = splitNodeValue(text);
+  if (!parts) {
     throw new InvalidInputError(
       `--node: expected NAME=LOG_DIR, such as malachi@n1=/mnt/n1/data, found ${JSON.stringify(text)}`,
     );
   }
-  return { node, root };
+  return parts;
 }
 
 /** Makes a node's log directory absolute, resolving symlinks if possible. */

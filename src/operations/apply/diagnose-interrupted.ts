@@ -45,6 +45,7 @@ import { does } from '../../policy/runbook/step.js';
 import { unlessLocked } from '../diagnose/locked-cluster.js';
 import { isHeldLock } from '../../engine/copies/held-locks.js';
 import { guessTargets } from '../cluster/guess-targets.js';
+import { renameNodeValue } from '../../policy/common/node-value.js';
 
 /** A rerun can get past a system error or a running node. It gets past no other refusal, and no invalid input. */
 function isTemporary({ code, exitCode }: Problem): boolean {
@@ -219,7 +220,7 @@ function planFiles(
   );
   const beside = [...new Set(named.map((path) => dirname(path)))].flatMap((directory) =>
     (namesIn(disk, directory) ?? []).flatMap((name) => {
-      const plan = /^(.+)\.(?:blocks|applied)$/.exec(name)?.[1];
+      const plan = /^(.+)\.(?:blocks|applied)$/s.exec(name)?.[1];
       return plan === undefined ? [] : join(directory, plan);
     }),
   );
@@ -346,7 +347,7 @@ function withNodeNames(
   };
   const options = (call.options ?? []).map((option) =>
     option.flag === '--node' && option.value !== undefined
-      ? { ...option, value: option.value.replace(/^[^=]+/, nameOf) }
+      ? { ...option, value: renameNodeValue(option.value, nameOf) }
       : option,
   );
   return { ...call, options };

@@ -70,6 +70,7 @@ import { isMetadataOutdated } from '../../policy/runbook/outdated-metadata.js';
 import { possibleHolders } from '../../policy/metadata/dangerous-leftovers.js';
 import { defersLoss, expiryFindings, type ExpiryFindings } from '../../policy/metadata/expiry.js';
 import { situationFields, withFaults, type SituationFindings } from './situation-findings.js';
+import { nodeValue } from '../../policy/common/node-value.js';
 
 export type { DiagnoseRequest } from './survey.js';
 
@@ -476,7 +477,7 @@ export function inputsOfRequest({
   ignoreFormat,
 }: Omit<DiagnoseRequest, 'hosts'>): GivenOption[] {
   return [
-    ...nodes.map(({ node, root }) => ({ flag: '--node', value: `${node}=${root}` })),
+    ...nodes.map(({ node, root }) => ({ flag: '--node', value: nodeValue({ node, root }) })),
     ...inventories.map((value) => ({ flag: '--inventory', value })),
     ...metadata.map((value) => ({ flag: '--metadata', value })),
     ...(ignoreFormat ? [{ flag: '--ignore-format' }] : []),

@@ -30,6 +30,7 @@ import { appliedFileOf } from '../../policy/common/plan-defaults.js';
 import { isFinished, readAppliedPlaces } from './applied-file.js';
 import { count } from '../../basics/counting.js';
 import type { Controller } from '../../remote/transport/host.js';
+import { shellWord } from '../../basics/safe-text.js';
 
 const ID_CHARACTERS = 16;
 
@@ -52,7 +53,7 @@ export function readPlanFile(disk: Disk, path: string): ClusterPlan {
   const schema = root.field('schema');
   if (schema.value === OVERRUN_PLAN_SCHEMA)
     throw new InvalidInputError(
-      `${path}: expected a plan from diagnose --plan-out, found a batch from plan-overrun. Pass it to malachi settle as --plan ${path}`,
+      `${path}: expected a plan from diagnose --plan-out, found a batch from plan-overrun. Pass it to malachi settle as --plan ${shellWord(path)}`,
     );
   if (!PLAN_SCHEMAS.some((name) => name === schema.value))
     throw schema.error(

@@ -18,6 +18,7 @@ import {
 } from '../../policy/common/command-call.js';
 import { diagnoseCall } from '../../policy/common/diagnose-call.js';
 import { inputsOf } from '../../policy/common/next-calls.js';
+import { nodeValue, splitNodeValue } from '../../policy/common/node-value.js';
 
 const INPUTS = ['--node', '--ignore-format', ...HOST_FLAGS];
 
@@ -53,16 +54,13 @@ export function isQuarantine(
 }
 
 export function recordedNodes(sources: RunSources | null): NodeRoot[] {
-  return (sources?.replicas ?? []).flatMap((replica) => {
-    const [, node, root] = /^([^=/]+)=(.+)$/.exec(replica) ?? [];
-    return node && root ? { node, root } : [];
-  });
+  return (sources?.replicas ?? []).flatMap((replica) => splitNodeValue(replica) ?? []);
 }
 
 export function nodeOptions(nodes: readonly NodeRoot[]): GivenOption[] {
   return optionsOf(
     '--node',
-    nodes.map(({ node, root }) => `${node}=${shortPath(root)}`),
+    nodes.map(({ node, root }) => nodeValue({ node, root: shortPath(root) })),
   );
 }
 

@@ -61,11 +61,6 @@ export function valuesOf({ options = [] }: CommandCall, flag: string): string[] 
   return options.flatMap((option) => (option.flag === flag ? (option.value ?? []) : []));
 }
 
-/** The log directory in the value of `--node NAME=LOG_DIR`. */
-export function rootOfNodeValue(value: string): string {
-  return value.slice(value.indexOf('=') + 1);
-}
-
 /** Builds the argument vector of a command. Nothing parses the result again. */
 export function commandArgv(command: Command): string[] {
   if ('name' in command) return callArgv(command);

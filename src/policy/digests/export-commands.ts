@@ -8,6 +8,7 @@ import {
   type GivenOption,
 } from '../common/command-call.js';
 import type { ExportedRange } from '../model/exported-range.js';
+import { nodeValue } from '../common/node-value.js';
 
 export type SegmentExport = ExportedRange & { readonly segment: string };
 
@@ -145,7 +146,7 @@ export function remoteOptions(
     return { flag: '--metadata', value: join(stagingDirectoryOf(root), name) };
   });
   return [
-    { flag: '--node', value: `${node}=${root ?? UNKNOWN_ROOT}` },
+    { flag: '--node', value: nodeValue({ node, root: root ?? UNKNOWN_ROOT }) },
     ...metadata,
     ...sharedOptions.filter(({ flag }) => flag !== '--metadata'),
     { flag: '--quarantine', value: besideRoot(root, 'malachi-quarantine') },

@@ -15,6 +15,7 @@ import {
 } from './step-inputs.js';
 import type { Step } from './step.js';
 import { namedSegments, type TargetCopy } from './target-copies.js';
+import { nodeValue } from '../common/node-value.js';
 
 export const RECONSTRUCT_OPTIONS: readonly GivenOption[] = [
   { flag: '--heal-bits' },
@@ -123,7 +124,7 @@ function remoteRepairOptions(
       // Repair rejects a --node that is in no replica set as a likely typo.
       return inputs.nonReplicaNodes.includes(node)
         ? { flag: '--donor', value: root }
-        : { flag: '--node', value: `${node}=${root}` };
+        : { flag: '--node', value: nodeValue({ node, root }) };
     });
     return [
       ...optionsOn(host, inputs),

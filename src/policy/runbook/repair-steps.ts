@@ -1,4 +1,4 @@
-import { type Command, type GivenOption } from '../common/command-call.js';
+import type { Command, GivenOption } from '../common/command-call.js';
 import { truncatesCorruption } from '../findings/segments.js';
 import { countOffsets, subtractFromRange, type OffsetRange } from '../common/offset-ranges.js';
 import { addTransferSteps, needsFullCopies } from './transfer-steps.js';
@@ -27,6 +27,7 @@ import { withinSeal } from '../assess/stray-copies.js';
 import { canBePadded, isPastEnd } from '../metadata/consumer-gaps.js';
 import { withoutPurged } from '../metadata/purges.js';
 import { isMetadataOutdated } from './outdated-metadata.js';
+import { splitNodeValue } from '../common/node-value.js';
 
 /** Segments whose replicas converge only after resolving a conflict or inserting placeholders. */
 export function convergingSegments(
@@ -257,6 +258,6 @@ function withoutNodes(
   if (nodes.length === 0) return options;
   return withExplicitNodes(options).filter(
     ({ flag, value = '' }) =>
-      flag !== '--node' || !nodes.some((node) => value.startsWith(`${node}=`)),
+      flag !== '--node' || !nodes.some((node) => splitNodeValue(value)?.node === node),
   );
 }
