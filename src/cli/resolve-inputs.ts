@@ -45,7 +45,13 @@ export async function resolveInputs(context: Context, command: ClusterCommand) {
   nameDocuments(context, values);
   const { node: nodes = [], metadata = [] } = values;
   const named = namedCluster({ nodes, metadata, ...file?.remote });
-  const resolved = await resolve(context, command, values, named);
+  const resolved = await resolve(
+    context,
+    command,
+    values,
+    named,
+    file !== null && 'node' in file.values,
+  );
   const cluster = await withNamedRaft(
     context,
     { ...resolved, isFromEnvironment: file?.isFromEnvironment === true },
@@ -62,10 +68,15 @@ async function resolve(
   command: ClusterCommand,
   values: InputValues,
   named: Cluster,
+  isFromFile: boolean,
 ): Promise<Cluster> {
   const [targets, search] = [command.targets(), searchOf(command, values)];
-  if (targets.length === 0 && !search) return named;
   const { disk } = context;
+  if (targets.length === 0 && !search) {
+    if (isFromFile || named.nodes.length === 0) return named;
+    const { namesVolume } = await import('../operations/cluster/given-nodes.js');
+    if (!namesVolume(disk, named)) return named;
+  }
   const remote = targets.find((text) => remoteTargetOf(disk, text));
   if (remote !== undefined && !command.reachesHosts)
     throw new InvalidInputError(
@@ -77,6 +88,7 @@ async function resolve(
     resolverOf(context, readOptions({ ...HOST_OPTIONS, ...PROGRESS_OPTIONS }, values)),
     {
       given: named,
+      isFromFile,
       targets,
       search,
       plan,

@@ -13,7 +13,10 @@ export type OneOrMore = string | readonly string[];
 
 /** Options shared by `diagnose`, `compare` and `repair`. */
 export interface ClusterOptions {
-  /** Log directories, keyed by the node names used in the metadata. */
+  /**
+   * Log directories or local volumes, keyed by the node names used in the metadata. An entry for a volume of a
+   * target overrides the name that would be guessed for it.
+   */
   readonly nodes?: Readonly<Record<string, string>>;
   /** Metadata files or Raft directories. Required to determine whether a copy is complete. */
   readonly metadata?: OneOrMore;

@@ -41,6 +41,7 @@ import { InvalidInputError, MultipleErrors } from '../errors.js';
 import { hasTerminal } from '../disk/terminal.js';
 import { withRaftDirectories } from '../engine/raft/raft-sources.js';
 import { nodeValue } from '../policy/common/node-value.js';
+import { namesVolume } from '../operations/cluster/given-nodes.js';
 
 type Options = HostOptions & Pick<ClusterOptions, 'nodes' | 'metadata' | 'jobs' | 'progress'>;
 
@@ -59,11 +60,11 @@ export async function resolveOptions(
 ): Promise<Cluster & Pick<ClusterRequest, 'inputs'>> {
   const explicit = explicitCluster(options);
   const targets = listOf('targets', options.targets);
-  if (targets.length === 0 && !isRemote(explicit)) return explicit;
-  const cluster =
-    targets.length > 0
-      ? await resolveCluster(resolverOf(controller), { ...spec, given: explicit, targets })
-      : explicit;
+  const hasVolumes = targets.length > 0 || namesVolume(nodeDisk, explicit);
+  if (!hasVolumes && !isRemote(explicit)) return explicit;
+  const cluster = hasVolumes
+    ? await resolveCluster(resolverOf(controller), { ...spec, given: explicit, targets })
+    : explicit;
   return { ...cluster, inputs: inputsOf(options, explicit, cluster) };
 }
 
@@ -109,7 +110,7 @@ function resolverOf(controller: Controller): Resolver {
 /**
  * Resolves the targets of a function that cannot reach other hosts.
  *
- * @returns `null` if there are no targets.
+ * @returns `null` if there are no targets, and no node is given by its volume.
  * @throws InvalidInputError
  */
 export async function resolveLocalTargets(
@@ -117,7 +118,8 @@ export async function resolveLocalTargets(
   without: readonly string[] = [],
 ): Promise<Cluster | null> {
   const targets = listOf('targets', options.targets);
-  if (targets.length === 0) return null;
+  const nodes = nodeRoots(options.nodes ?? {});
+  if (targets.length === 0 && !namesVolume(nodeDisk, namedCluster({ nodes }))) return null;
   const remote = targets.find((text) => remoteTargetOf(nodeDisk, text));
   if (remote !== undefined)
     throw new InvalidInputError(

@@ -7,7 +7,7 @@ import type { StateSources } from '../../engine/cluster/cluster-state.js';
 
 export const NODES = listOption(
   '--node <name=root>',
-  "a node's name and its log directory",
+  "a node's name and its volume or log directory",
   parseNodeRoot,
 ).helpGroup(GROUPS.input);
 

@@ -21,16 +21,28 @@ import { reportRaftNode } from '../raft/node-report.js';
 import { describeMembers, marksIn } from '../raft/sibling-directories.js';
 import { nodeBeside, nodeDirectoriesBeside } from './volumes.js';
 import { BEFORE_RESTORE } from '../../policy/naming/classify-directory.js';
-import { NO_VOLUME, otherRaftDirectories } from '../../policy/naming/layout.js';
+import { NO_VOLUME, otherRaftDirectories, type VolumePlace } from '../../policy/naming/layout.js';
 import { isLogDirectoryName, VOLUME_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
 import { isSegmentName } from '../../format/layout/names.js';
 import { logRootOfCopy } from '../copies/log-root.js';
+import { containsPath } from '../../basics/paths.js';
+import { shellWord } from '../../basics/safe-text.js';
 
-/** @throws InvalidInputError if the target is not a directory, or a node's directory is in doubt. */
-export function describeTarget(disk: Disk, target: string): FoundVolume[] {
+/**
+ * @param named the directories of `--node`. They take the place of a volume that is in doubt and contains one.
+ * @throws InvalidInputError if the target is not a directory, or a node's directory is in doubt.
+ */
+export function describeTarget(
+  disk: Disk,
+  target: string,
+  named: readonly string[] = [],
+): FoundVolume[] {
   requireDirectory(disk, target);
   const { volumes, ignored } = findVolumes(disk, target);
-  return volumes.map((volume, at) => {
+  const isSettled = ({ doubt, directory }: VolumePlace): boolean =>
+    doubt !== null && named.some((path) => containsPath(resolve(directory.path), resolve(path)));
+  const remaining = volumes.filter((volume) => !isSettled(volume));
+  return remaining.map((volume, at) => {
     const { hasLog, doubt, innerVolume } = volume;
     if (doubt !== null) throw new InvalidInputError(doubt);
     const [path, root] = [volume.directory.path, volume.root.path];
@@ -104,7 +116,7 @@ function requireDirectory(disk: Disk, path: string): void {
   if (stat?.kind !== 'file') return;
   requireNoArchive(disk, path);
   const advice = path.endsWith('.json')
-    ? `. For a metadata snapshot, use --metadata ${path}. For a cluster file, use --cluster ${path}`
+    ? `. For a metadata snapshot, use --metadata ${shellWord(path)}. For a cluster file, use --cluster ${shellWord(path)}`
     : '';
   throw new InvalidInputError(`${path}: expected a directory, found a file${advice}`);
 }
@@ -135,7 +147,7 @@ function obstacleOf(
   const foreign = entries.find((path) => !(isNested && isEmptyFile(disk, path)));
   return foreign === undefined
     ? null
-    : `${volume}: expected a Malachi volume or an empty disk, found other data, such as ${foreign}. Check the path. To use this directory anyway, name it with --node or in a cluster file`;
+    : `${volume}: expected a Malachi volume or an empty disk, found other data, such as ${foreign}. Check the path. To use this directory anyway, name ${root} with --node or in a cluster file`;
 }
 
 function segmentTargetText(copy: string): string {

@@ -76,20 +76,20 @@ export function checkNodeRoots(
   roots: readonly NodeRoot[],
   { ignoreFormat = false, onlyLooks = false }: RootRules = {},
 ): void {
-  const names = new Set<string>();
+  const byName = new Map<string, string>();
   const byIdentity = new Map<string, NodeRoot>();
   for (const { node, root } of roots) {
-    if (names.has(node)) {
+    if (byName.has(node)) {
       throw new InvalidInputError(
-        `--node ${JSON.stringify(node)}: expected each name once, found it again`,
+        `node ${JSON.stringify(node)}: expected each name once, found it for ${byName.get(node)} and ${root}`,
       );
     }
-    names.add(node);
+    byName.set(node, root);
     const identity = directoryIdentity(disk, root);
     const other = byIdentity.get(identity);
     if (other) {
       throw new InvalidInputError(
-        `--node ${JSON.stringify(node)}: expected a separate log directory, found that ${root} is also the directory of ${JSON.stringify(other.node)}`,
+        `node ${JSON.stringify(node)}: expected a separate log directory, found that ${root} is also the directory of ${JSON.stringify(other.node)}`,
       );
     }
     byIdentity.set(identity, { node, root });

@@ -24,7 +24,7 @@ export function refuseMisnamed(names: readonly string[], snapshot: Snapshot | nu
   const unknownName = snapshot && misnamedNode(snapshot, names);
   if (!unknownName) return;
   throw new InvalidInputError(
-    `${unknownNodeText(snapshot, unknownName)}; if the node is a former replica, pass its log directory to repair with --donor`,
+    `${unknownNodeText(snapshot, unknownName)}. If the name is wrong, correct it with --node NAME=DIR. If the node is a former replica, pass its log directory to repair with --donor`,
   );
 }
 

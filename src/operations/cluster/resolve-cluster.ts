@@ -8,7 +8,7 @@ import { describeTarget, knownNodes } from '../../engine/cluster/describe-target
 import { readMetadata, readText } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { activityOn } from '../../engine/cluster/running-nodes.js';
-import { foreignVolumeWarnings } from '../../engine/cluster/volumes.js';
+import { foreignVolumeWarnings, requireOwnVolume } from '../../engine/cluster/volumes.js';
 import {
   nameVolumes,
   namesakeOf,
@@ -43,10 +43,13 @@ import {
   type ClaimedVolume,
   type LabelledVolume,
 } from '../../policy/naming/swapped-raft.js';
+import { applyGivenNames, withLogDirectories } from './given-nodes.js';
 
 export interface ClusterSpec {
   /** The nodes, hosts and metadata that the options and the cluster file name. */
   readonly given: Cluster;
+  /** The nodes are those of a cluster file, which lists only log directories. */
+  readonly isFromFile?: boolean;
   readonly targets: readonly string[];
   /** `null` if the command does not take its metadata from Raft directories. */
   readonly search: MetadataSearch | null;
@@ -70,11 +73,13 @@ export interface Resolver extends Pick<Controller, 'disk' | 'note'> {
 type Volume = TargetVolume & Partial<Pick<RemoteVolume, 'access'>>;
 
 /** @throws InvalidInputError if a target or a node name is unusable; MultipleErrors if only failed hosts are left. */
-export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Promise<Cluster> {
+export async function resolveCluster(resolver: Resolver, request: ClusterSpec): Promise<Cluster> {
   const { disk, note } = resolver;
-  const { given } = spec;
 
-  const found = await findTargetVolumes(resolver, spec);
+  const found = await findTargetVolumes(resolver, request);
+  const given = { ...request.given, nodes: found.otherNodes };
+  const spec = { ...request, given };
+  requireOwnVolumes(disk, spec, found.volumes);
   for (const text of layoutNotes(found.volumes)) note(text);
 
   // The metadata comes before the names, because it lists the nodes to which the volumes can belong.
@@ -90,13 +95,10 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
 
   const cluster = {
     ...given,
-    nodes: [...given.nodes, ...named.map(rootOf)],
+    nodes: [...given.nodes, ...named.map((volume) => givenOrFound(volume, request))],
     hosts: new Map([...given.hosts, ...hostsOf(named)]),
     failedHosts: found.remote.failures,
-    targets: found.targets.map((text) => ({
-      text,
-      nodes: named.filter(({ target }) => target === text).map(rootOf),
-    })),
+    targets: found.targets.map((text) => targetOf(text, named)),
     hasOnlyUnusedCopies: given.nodes.length === 0 && hasOnlyUnusedCopies(found.volumes),
     metadata: source.metadata,
     metadataSource: source.metadataSource,
@@ -125,6 +127,8 @@ interface FoundVolumes {
   /** As their own directories describe them, without any help from peers or a plan. */
   readonly local: readonly Volume[];
   readonly remote: RemoteVolumes;
+  /** The given nodes that are in no target, each with its log directory. */
+  readonly otherNodes: readonly NodeRoot[];
 }
 
 async function findTargetVolumes(resolver: Resolver, spec: ClusterSpec): Promise<FoundVolumes> {
@@ -132,25 +136,45 @@ async function findTargetVolumes(resolver: Resolver, spec: ClusterSpec): Promise
   const texts = [...new Set(spec.targets)];
   const remote = await locateRemotely(resolver, texts, spec);
 
-  const local: Volume[] = [];
-  for (const target of texts) {
-    if (remoteTargetOf(disk, target)) continue;
+  const givenHere = spec.isFromFile ? [] : localNodes(spec.given);
+  const namedPaths = givenHere.map(({ root }) => root);
+  const inTargets = texts
+    .filter((target) => !remoteTargetOf(disk, target))
+    .flatMap((target) =>
+      describeTarget(disk, target, namedPaths).map((one) => ({ ...one, target, host: null })),
+    );
+  const { volumes: local, others } = applyGivenNames(disk, inTargets, givenHere);
+  const described: Volume[] = [...remote.volumes, ...local];
 
-    for (const volume of describeTarget(disk, target)) {
-      local.push({ ...volume, target, host: null });
-    }
-  }
+  const resolved = withLogDirectories(disk, others, described);
+  const otherNodes = spec.given.nodes.flatMap((entry) =>
+    givenHere.includes(entry) ? (resolved[others.indexOf(entry)] ?? []) : entry,
+  );
 
   // A volume that has lost its log directory takes that directory's name from its peers.
-  const described: Volume[] = [...remote.volumes, ...local];
   const volumes = described.map((volume) => {
-    const others = described.filter((other) => other !== volume && other.hasLog);
-    const completed = withPeerDirectory(volume, [...spec.given.nodes, ...others]);
+    const peers = [...otherNodes, ...described.filter((one) => one !== volume && one.hasLog)];
+    const completed = volume.isRootGiven ? volume : withPeerDirectory(volume, peers);
     return withPlannedOwner(completed, spec.plan);
   });
 
   const targets = texts.filter((text) => !remote.lostTargets.includes(text));
-  return { targets, volumes, local, remote };
+  return { targets, volumes, local, remote, otherNodes };
+}
+
+/**
+ * `--node` replaces a guess, but not the name in a volume's Raft state. A plan checks its volumes itself.
+ *
+ * @throws InvalidInputError
+ */
+function requireOwnVolumes(disk: Disk, spec: ClusterSpec, volumes: readonly Volume[]): void {
+  if (spec.plan) return;
+  for (const { givenName: node, root, planNodes } of volumes) {
+    if (node === undefined || planNodes) continue;
+
+    const formerName = spec.renames?.find(({ to }) => to === node)?.from;
+    requireOwnVolume(disk, { node, root }, formerName);
+  }
 }
 
 /** Chooses between the metadata files and the Raft state, if the command can use either. */
@@ -220,6 +244,17 @@ function nameFoundVolumes(
 
 function rootOf({ node, root }: NodeRoot): NodeRoot {
   return { node, root };
+}
+
+/** Keeps the Raft directories of a given node. */
+function givenOrFound(volume: Named<Volume>, { given }: ClusterSpec): NodeRoot {
+  return { ...given.nodes.find(({ node }) => node === volume.givenName), ...rootOf(volume) };
+}
+
+function targetOf(text: string, named: readonly Named<Volume>[]): Cluster['targets'][number] {
+  const volumes = named.filter(({ target }) => target === text);
+  const overrides = volumes.filter(({ givenName }) => givenName !== undefined).map(rootOf);
+  return { text, nodes: volumes.map(rootOf), overrides };
 }
 
 /** How to reach each remote node. */
@@ -367,7 +402,7 @@ function misleadingNames(volumes: readonly LabelledVolume<Named<Volume>>[]): str
 
     const place = host === null ? path : `${host}:${path}`;
     warnings.push(
-      `Warning: ${place} is named after ${namesake}, but has the Raft directory of ${owner}. If ${namesake} uses this volume, it has no Raft state: name the volumes with --node.`,
+      `Warning: ${place} is named after ${namesake}, but has the Raft directory of ${owner}. If ${namesake} uses this volume, it has no Raft state: replace the targets with a --node for each node.`,
     );
   }
   return warnings;
@@ -375,7 +410,8 @@ function misleadingNames(volumes: readonly LabelledVolume<Named<Volume>>[]): str
 
 /** Reports the names that no Raft directory confirms: one note for each remote volume, and one for all local ones. */
 function assumedNames(volumes: readonly Named<Volume>[], members: readonly string[]): string[] {
-  const assumed = volumes.filter(({ owner }) => owner === null);
+  const unowned = volumes.filter(({ owner }) => owner === null);
+  const assumed = unowned.filter(({ givenName }) => givenName === undefined);
 
   const notes: string[] = [];
   for (const { target, host, path, isNested, node } of assumed) {
@@ -387,14 +423,12 @@ function assumedNames(volumes: readonly Named<Volume>[], members: readonly strin
 
   // The metadata confirms the names if it lists exactly the nodes that the directories are named after.
   const isConfirmed =
-    assumed.length === members.length &&
+    unowned.length === members.length &&
     assumed.every(({ node, directoryNames }) => namesakeOf(directoryNames[0], members) === node);
   const localNames = assumed.filter(({ host }) => host === null).map(({ node }) => node);
   if (localNames.length > 0 && !isConfirmed) {
     const noun = localNames.length === 1 ? 'name' : 'names';
-    notes.push(
-      `Assuming node ${noun} ${sentenceList(localNames)}. Override with --node NAME=LOG_DIR.`,
-    );
+    notes.push(`Assuming node ${noun} ${sentenceList(localNames)}. Override with --node NAME=DIR.`);
   }
   return notes;
 }

@@ -3,8 +3,10 @@
  * their options back from these values (`operations/plan/staged-repair.ts`). Shell lines are only printed, and never
  * parsed.
  */
+import { normalize } from 'node:path';
 import { shellWord } from '../../basics/safe-text.js';
 import { moveArgv, type Move } from './move-command.js';
+import { rootOfNodeValue } from './node-value.js';
 
 /** A command-line option: its long name and, if it takes one, its unparsed value. */
 export interface GivenOption {
@@ -13,7 +15,12 @@ export interface GivenOption {
   /** The `--cluster` file that supplied the option, if it was not on the command line. */
   readonly cluster?: string;
   /** The operand that supplied this `--node` option, and the number of nodes that it names. */
-  readonly target?: { readonly text: string; readonly nodes: number };
+  readonly target?: {
+    readonly text: string;
+    readonly nodes: number;
+    /** The log directories whose node names the operator has overridden. */
+    readonly namedRoots?: readonly string[];
+  };
   /** The options that are needed to reach this node's host. A command that names the node repeats them. */
   readonly hostOptions?: readonly GivenOption[];
   /** The input was piped, and `value` is the name under which the operator is asked to save it. */
@@ -84,18 +91,23 @@ const COMMANDS_WITH_TARGETS = [
   'settle',
 ];
 
-/** Replaces the `--node` options of a target with that target, if the call includes all of its nodes. */
+/** Replaces the `--node` options of a target with that target, if the call includes all of its nodes. Overrides stay. */
 function withTargets(call: CommandCall): Required<CommandCall> {
   const { name, operands = [], options = [] } = call;
   const isWhole = ({ target }: GivenOption): boolean =>
     target !== undefined &&
     COMMANDS_WITH_TARGETS.includes(name) &&
     options.filter((other) => other.target === target).length === target.nodes;
+  const isOverride = ({ target, value }: GivenOption): boolean =>
+    value !== undefined &&
+    (target?.namedRoots ?? []).some(
+      (root) => normalize(root) === normalize(rootOfNodeValue(value)),
+    );
   const targets = new Set(options.filter(isWhole).flatMap(({ target }) => target?.text ?? []));
   return {
     name,
     operands: [...operands, ...targets],
-    options: options.filter((option) => !isWhole(option)),
+    options: options.filter((option) => !isWhole(option) || isOverride(option)),
   };
 }
 

@@ -4,6 +4,7 @@ import { InvalidInputError } from '../../errors.js';
 import { namesakes, shortName } from './host-names.js';
 import { extendsName, isSameSeries } from './directory-names.js';
 import { findTooDeep, NO_VOLUME } from './layout.js';
+import { shellWord } from '../../basics/safe-text.js';
 
 /** A volume as its host describes it. */
 export interface FoundVolume {
@@ -48,6 +49,10 @@ export interface TargetVolume extends FoundVolume {
   readonly target: string;
   /** The host in the target; `null` for a local one. */
   readonly host: string | null;
+  /** The name from `--node`. It replaces any guess. */
+  readonly givenName?: string;
+  /** `--node` has named `root` itself, so the peers have no say in it. */
+  readonly isRootGiven?: boolean;
 }
 
 export interface NamingFacts {
@@ -66,7 +71,7 @@ export interface NamingFacts {
 export type Named<Volume> = Volume & { readonly node: string };
 
 /**
- * A volume's Raft directory names its node. Without one, the volume belongs to the known node that its
+ * The operator or a volume's Raft directory names its node. Otherwise the volume belongs to the known node that its
  * directory or host is named after, or else to the only known node that is left. If no node is known, the
  * name is derived from the directory or host. Unrelated subdirectories are left out.
  *
@@ -76,7 +81,7 @@ export function nameVolumes<Volume extends TargetVolume>(
   volumes: readonly Volume[],
   facts: NamingFacts,
 ): Named<Volume>[] {
-  const tooDeep = findTooDeep(volumes.filter(({ isBlank }) => !isBlank));
+  const tooDeep = findTooDeep(volumes.filter(({ isBlank, givenName }) => !isBlank && !givenName));
   if (tooDeep !== null) throw new InvalidInputError(tooDeep);
   const names = matchNames(volumes, facts);
   requireNoInnerVolume(volumes, names, facts);
@@ -131,7 +136,10 @@ function matchNames(
   { known, taken, isComplete, renames = [] }: NamingFacts,
 ) {
   const names = new Map<TargetVolume, string>();
-  for (const volume of volumes) if (volume.owner !== null) names.set(volume, volume.owner);
+  for (const volume of volumes) {
+    const name = volume.givenName ?? volume.owner;
+    if (name !== null) names.set(volume, name);
+  }
   const unclaimed = (): string[] =>
     known.filter((node) => !taken.includes(node) && ![...names.values()].includes(node));
   const open = (): TargetVolume[] => volumes.filter((volume) => !names.has(volume));
@@ -263,7 +271,7 @@ function unnamed(volume: TargetVolume, nodes: readonly string[]): InvalidInputEr
       `${target}: expected a volume, a log directory or a directory of these, found none. Check that the volume is mounted`,
     );
   const remedy =
-    host === null ? `use --node NAME=${root} instead` : 'list it as NAME in a cluster file';
+    host === null ? `add --node NAME=${shellWord(root)}` : 'list it as NAME in a cluster file';
   const correction =
     nodes.length === 1
       ? `. If a salvage took ${nodes.join()} for the whole cluster, diagnose all volumes with --plan-out FILE --salvage-raft`

@@ -12,6 +12,8 @@ import {
   type NamingFacts,
   type TargetVolume,
 } from './name-volumes.js';
+import { shellWord } from '../../basics/safe-text.js';
+import { nodeValue } from '../common/node-value.js';
 
 /** A volume, and the node that its Raft directory or `nameVolumes` has chosen. */
 export type ClaimedVolume = Pick<Named<TargetVolume>, 'node' | 'owner' | 'host' | 'path' | 'root'>;
@@ -26,7 +28,7 @@ export type LabelledVolume<Volume = ClaimedVolume> = Volume & {
   readonly namesake: string | undefined;
 };
 
-/** Adds the node that each volume is named after. One name that agrees with the Raft directory outweighs the others. */
+/** Adds the node that each volume is named after. `--node`, or one name that agrees with the Raft directory, outweighs the others. */
 export function labelVolumes<Volume extends Named<TargetVolume>>(
   volumes: readonly Volume[],
   { known, renames = [] }: Pick<NamingFacts, 'known' | 'renames'>,
@@ -41,7 +43,8 @@ export function labelVolumes<Volume extends Named<TargetVolume>>(
     const newName = renames.find(({ from }) => from === volume.node)?.to;
     const hasNewName =
       newName !== undefined && labels.some((label) => namesakeOf(label, newNames) === newName);
-    const isConfirmed = hasNewName || namesakes.includes(volume.node);
+    const isConfirmed =
+      volume.givenName !== undefined || hasNewName || namesakes.includes(volume.node);
     return { ...volume, label: labels[0], namesake: isConfirmed ? volume.node : namesakes[0] };
   });
 }
@@ -132,10 +135,12 @@ export function refuseSwappedRaft(
 }
 
 function confirmationOf(volumes: readonly ClaimedVolume[]): string {
-  const example = volumes.find(({ owner }) => owner !== null);
-  return !example || volumes.some(({ host }) => host !== null)
-    ? 'replace the targets with a cluster file (see "Cluster file" in docs/plans.md)'
-    : `replace the targets with a --node for every node, such as --node ${example.node}=${example.root}`;
+  if (volumes.some(({ host }) => host !== null))
+    return 'replace the targets with a cluster file (see "Cluster file" in docs/plans.md)';
+  const options = volumes.map(
+    ({ node, path }) => `--node ${shellWord(nodeValue({ node, root: path }))}`,
+  );
+  return `add ${options.join(' ')}`;
 }
 
 function placeOf({ host, path }: ClaimedVolume): string {

@@ -38,6 +38,6 @@ test('lists the candidate nodes when the node name cannot be inferred', () => {
   const { status, stdout, stderr } = malachi(args, { cwd });
   expect([status, stdout]).toEqual([2, '']);
   expect(stderr).toMatch(
-    /--node NAME=data instead, where NAME is one of malachi@n1, malachi@n2, malachi@n3$/m,
+    /add --node NAME=data, where NAME is one of malachi@n1, malachi@n2, malachi@n3$/m,
   );
 });

@@ -104,7 +104,7 @@ describe('exit codes', () => {
     [
       'a duplicate node',
       [...all, '--node', n1],
-      /^malachi: --node "malachi@n1": expected each name once/,
+      /^malachi: node "malachi@n1": expected each name once/,
     ],
     [
       'a duplicate log directory',

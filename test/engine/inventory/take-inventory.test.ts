@@ -212,9 +212,13 @@ test('rejects duplicate nodes, aliased directories and invalid log directories',
       exitCode: 2,
     });
   };
-  await refuse('--node "n1": expected each name once, found it again', ['n1', root], ['n1', link]);
   await refuse(
-    `--node "n2": expected a separate log directory, found that ${link} is also the directory of "n1"`,
+    `node "n1": expected each name once, found it for ${root} and ${link}`,
+    ['n1', root],
+    ['n1', link],
+  );
+  await refuse(
+    `node "n2": expected a separate log directory, found that ${link} is also the directory of "n1"`,
     ['n1', root],
     ['n2', link],
   );

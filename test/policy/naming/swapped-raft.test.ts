@@ -87,7 +87,7 @@ test('the refusal gives the destination of each Raft directory, and then the ove
 
   expect(message).toContain('v/n1 is named after m@n1, but has the Raft directory of m@n2.');
   expect(message).toMatch(/m@n2 into the ra\/ of v\/n2, .* m@n3 .* v\/n3 and .* m@n1 .* v\/n1\./);
-  expect(message).toMatch(/--node m@n2=v\/n1\/log$/);
+  expect(message).toMatch(/add --node m@n2=v\/n1 --node m@n3=v\/n2 --node m@n1=v\/n3$/);
 });
 
 test('the override for remote volumes is a cluster file', () => {

@@ -88,7 +88,8 @@ describe('with volumes that are named after nodes', () => {
   test('misleading names are accepted with --node, or while a node runs', () => {
     const cluster = clusterOn('n2', 'n1', 'n3');
 
-    expect(cluster.expectRefusal('diagnose v')).toContain(`--node ${N2}=v/n1/log`);
+    const [, options] = /, add (--node .*\S)/.exec(cluster.expectRefusal('diagnose v')) ?? [];
+    cluster.expectHealthy(`v ${options}`);
     cluster.expectHealthy(nodeOptions('n2', 'n1', 'n3'));
 
     cluster.startNode('n1');
@@ -140,9 +141,9 @@ describe('with neutral names', () => {
   test('--node confirms the Raft directories, and the missing copies are repaired', () => {
     const cluster = clusterOn('a', 'b', 'c');
     cluster.rotate('a', 'b');
-    const nodes = nodeOptions('b', 'a', 'c');
+    const [, options] = /, add (--node .*\S)/.exec(cluster.expectRefusal('repair v')) ?? [];
 
-    expect(cluster.run(`repair ${nodes} --apply --yes`).status).toBe(0);
+    expect(cluster.run(`repair v ${options} --apply --yes`).status).toBe(0);
 
     cluster.expectHealthy('v');
   });
