@@ -80,7 +80,11 @@ function parseExactly(source: string, text: string, linesBefore: () => number): 
     return parse(text, undefined, { parseNumber, onDuplicateKey });
   } catch (error) {
     if (error instanceof SyntaxError) {
-      const fault = describeFault(text, error.message, linesBefore());
+      const position = Number(/ at position (\d+)$/.exec(error.message)?.[1] ?? text.length);
+      const fault =
+        text.trim() === ''
+          ? 'found empty input'
+          : describeFault(text, position, linesBefore(), error.message);
       throw new InvalidInputError(`${source}: expected JSON, ${fault}`);
     }
     if (error instanceof RangeError) {
@@ -146,14 +150,21 @@ const ADVICE: readonly ((fault: Fault) => string | null)[] = [
       : null,
 ];
 
+/** The error for text that follows the JSON values of a document. `text` starts at the fault. */
+export function strayTextError(
+  source: string,
+  text: string,
+  linesBefore: number,
+): InvalidInputError {
+  return new InvalidInputError(`${source}: expected JSON, ${describeFault(text, 0, linesBefore)}`);
+}
+
 /**
  * Describes what was found, on which line, and how to fix it.
- * @param message the parser's message, including the error position.
  * @param linesBefore number of lines that precede `text` in the document.
+ * @param reason the parser's message.
  */
-function describeFault(text: string, message: string, linesBefore = 0): string {
-  if (text.trim() === '') return 'found empty input';
-  const position = Number(/ at position (\d+)$/.exec(message)?.[1] ?? text.length);
+function describeFault(text: string, position: number, linesBefore: number, reason = ''): string {
   const front = text.slice(0, position);
   const line = linesBefore + front.split('\n').length;
   if (position >= text.length) {
@@ -161,7 +172,7 @@ function describeFault(text: string, message: string, linesBefore = 0): string {
   }
   // The rest of a URL may be a password, whose `@` is beyond the excerpt.
   const excerpt = text.slice(position, position + SHOWN_CHARACTERS).replace(/(?<=:\/\/).+/s, '…');
-  const fault = { before: front.slice(-SHOWN_CHARACTERS), found: excerpt, reason: message };
+  const fault = { before: front.slice(-SHOWN_CHARACTERS), found: excerpt, reason };
   const advice = ADVICE.map((advise) => advise(fault)).find((one) => one !== null);
   const quotation = JSON.stringify(/^[^\r\n]+/.exec(excerpt)?.[0] ?? excerpt.slice(0, 1)).slice(
     1,

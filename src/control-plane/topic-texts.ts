@@ -10,7 +10,7 @@ import {
   QUOTE,
 } from './json-bytes.js';
 import { JsonNode, nodeAt } from './json-node.js';
-import { parseJsonText, parsePlainJson } from './json-text.js';
+import { parseJsonText, parsePlainJson, strayTextError } from './json-text.js';
 
 /**
  * Yields the `/topic` responses in a document. Accepts one response, an array, an object with
@@ -45,9 +45,10 @@ function* topicsIn(part: Part): Generator<JsonNode, void> {
   const wholeText = decodeUtf8(source, text, part.linesBefore);
   let value = parsePlainJson(wholeText);
   if (value === undefined) {
-    const values = valuesOf(part);
+    const { values, rest } = valuesOf(part);
     if (values.length > 1) {
       for (const one of values) yield* topicsIn(one);
+      if (rest) throw strayTextError(source, Buffer.from(rest.text).toString(), rest.linesBefore);
       return;
     }
     value = parseJsonText(source, wholeText, () => part.linesBefore);
@@ -79,21 +80,22 @@ function parsePart({ source, text, linesBefore }: Part, start: number, end: numb
 
 /**
  * Splits concatenated JSON values, as produced by curl with several URLs or by joining files
- * (possibly with byte-order marks). Returns `[]` if other text separates the values.
+ * (possibly with byte-order marks). `rest` starts at the first text that is no object or array.
  */
-function valuesOf({ source, text, linesBefore }: Part): Part[] {
+function valuesOf({ source, text, linesBefore }: Part): { values: Part[]; rest: Part | null } {
   const values: Part[] = [];
   let lines = linesBefore;
   let from = 0;
   for (let at = skip(BETWEEN, text, 0); at < text.length; at = skip(BETWEEN, text, from)) {
-    if (text[at] !== OPEN_BRACE && text[at] !== OPEN_BRACKET) return [];
     lines += countLines(text, from, at);
+    if (text[at] !== OPEN_BRACE && text[at] !== OPEN_BRACKET)
+      return { values, rest: { source, text: text.subarray(at), linesBefore: lines } };
     from = endOfValue(text, at);
     const name = `${source}, line ${lines + 1}`;
     values.push({ source: name, text: text.subarray(at, from), linesBefore: lines });
     lines += countLines(text, at, from);
   }
-  return values;
+  return { values, rest: null };
 }
 
 const NEWLINE = 0x0a;

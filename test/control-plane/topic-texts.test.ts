@@ -67,3 +67,17 @@ test.each([
   expect(() => topics(text)).toThrow(InvalidInputError);
   expect(() => topics(text)).toThrow(/^m\.json(, line 1)?: expected JSON/);
 });
+
+const RESPONSE = '{"ranges":[]}\n';
+
+test.each([
+  [`${RESPONSE.repeat(4)}pod "fetch" deleted\n`, `found 'pod "fetch" deleted' on line 5`],
+  [`${RESPONSE.repeat(2)}\r\n200\n${RESPONSE}`, "found '200' on line 4"],
+  [`${RESPONSE}{\n"ranges":[]\n},\n${RESPONSE}`, "found ',' on line 4"],
+  [`[]\n{"topics":[]}\n# saved\n`, "found '# saved' on line 3: remove the comment"],
+  [`${RESPONSE.repeat(2)}HTTP/1.1 200 OK\n`, 'on line 3: remove the HTTP response headers'],
+  [`${RESPONSE.repeat(2)}[INFO] done\n`, "found 'INFO]' on line 3"],
+  [`${RESPONSE}{"ranges":[],}\n${RESPONSE}done\n`, "found '}' on line 2"],
+])('reports the line of the first fault in %j', (text, message) => {
+  expect(() => topics(text)).toThrow(message);
+});
