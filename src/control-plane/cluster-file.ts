@@ -121,7 +121,11 @@ function wordOf(word: JsonNode, expectation: string): string {
   return text;
 }
 
+/** One path needs no array. */
 function pathsOf(root: JsonNode, key: string): string[] {
   if (!root.has(key)) return [];
-  return [...root.field(key).elements('an array of paths')].map((path) => pathOf(path));
+  const field = root.field(key);
+  const expectation = 'a path or an array of paths';
+  if (!field.isArray()) return [pathOf(field, expectation)];
+  return [...field.elements(expectation)].map((path) => pathOf(path));
 }

@@ -98,11 +98,30 @@ describe('cluster file validation', () => {
     ],
     ['{"nodes":{"a/b":"n1"}}', 'c.json: /nodes/a~1b: expected the name of a node'],
     ['{"nodes":{"a":""}}', 'c.json: /nodes/a: expected the path of a log directory, found ""'],
-    ['{"metadata":"m.json"}', 'c.json: /metadata: expected an array of paths, found "m.json"'],
+    ['{"metadata":""}', 'c.json: /metadata: expected a path or an array of paths, found ""'],
+    [
+      '{"inventories":null}',
+      'c.json: /inventories: expected a path or an array of paths, found null',
+    ],
+    [
+      '{"ra_dirs":{"a":"ra"}}',
+      'c.json: /ra_dirs: expected a path or an array of paths, found an object',
+    ],
+    ['{"ra_dirs":[""]}', 'c.json: /ra_dirs/0: expected a path, found ""'],
+    [
+      '{"nodes":{"a":"log"},"hosts":{"a":{"exec":"sudo -n"}}}',
+      'c.json: /hosts/a/exec: expected a command as an array of words',
+    ],
     ['{"quarantine":null}', 'c.json: /quarantine: expected a path, found null'],
   ])('the parser and the schema both reject %s', (text, message) => {
     expect(() => read(text)).toThrow(message);
     expect(validateDocument('cluster', JSON.parse(text))).not.toEqual([]);
+  });
+
+  test.each(['metadata', 'inventories', 'ra_dirs'])('%s takes one path without an array', (key) => {
+    const textOf = (value: unknown) => JSON.stringify({ [key]: value });
+    expect(read(textOf('a'))).toEqual(read(textOf(['a'])));
+    expect(validateDocument('cluster', { [key]: 'a' })).toEqual([]);
   });
 
   test('rejects a duplicate node name', () => {
