@@ -9,7 +9,7 @@ import {
   raftWarnings,
 } from '../../engine/raft/raft-sources.js';
 import { InvalidInputError, isExpected } from '../../errors.js';
-import { compareWithRaft, type NewerSource } from '../../policy/metadata/compare-age.js';
+import { describeAge } from '../../policy/metadata/compare-age.js';
 import type { Controller } from '../../remote/transport/host.js';
 import type { Cluster } from './cluster.js';
 import type { MetadataSearch } from './metadata-search.js';
@@ -17,13 +17,6 @@ import type { RaftReplays } from '../../engine/raft/raft-replays.js';
 
 type Services = Pick<Controller, 'disk' | 'note'> & { readonly replays: RaftReplays };
 export type MetadataChoice = Pick<Cluster, 'metadata' | 'metadataSource' | 'isMetadataStale'>;
-
-const COMPARISON: Readonly<Record<Exclude<NewerSource, 'neither'>, string>> = {
-  raft: 'The Raft state on disk is newer than the metadata file.',
-  file: 'The metadata file differs from the Raft state on disk, and appears to be newer.',
-  unknown:
-    'The metadata file and the Raft state on disk differ, and it is not known which is newer.',
-};
 
 /** Unless the Raft state is required, a failure to read it is only a note. */
 function readRaftSource(
@@ -77,15 +70,16 @@ export function chooseMetadata(
   const { raft, snapshot } = source;
   const faults = listsFaults ? [] : raft.faults;
   if (files.length > 0) {
-    const newer = compareWithRaft(readMetadata(disk, files, replays), snapshot);
+    const file = readMetadata(disk, files, replays);
+    const { newer, isStale, text } = describeAge(file, snapshot, 'on disk');
     const usesFile = !isExplicit || newer !== 'raft';
     const action = usesFile
       ? ` Using the file.${newer === 'file' || snapshot.isFromMinority ? '' : ' Omit --metadata to use the Raft state.'}`
       : '';
-    if (newer !== 'neither') note(COMPARISON[newer] + action);
+    if (text !== null) note(text + action);
     if (usesFile) {
       for (const { message } of faults) note(`Cannot use the Raft state: ${message}`);
-      return { ...cluster, isMetadataStale: newer === 'raft' };
+      return { ...cluster, isMetadataStale: isStale };
     }
   }
   const places =

@@ -13,7 +13,7 @@ import {
 } from '../../engine/cluster/cluster-state.js';
 import { snapshotOf } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
-import { compareWithRaft } from '../../policy/metadata/compare-age.js';
+import { describeAge } from '../../policy/metadata/compare-age.js';
 import { combineRaftReports, type NodeRaft } from '../../engine/raft/node-report.js';
 import { raftWarnings } from '../../engine/raft/raft-sources.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
@@ -65,9 +65,10 @@ export function loadMetadata(
     const state = withOwnState(supplied, raft);
     const { snapshot, own } = state;
     const isFile = snapshot && !state.raft && own.kind !== 'absent';
-    if (isFile && compareWithRaft(snapshot, own.snapshot) === 'raft')
+    const age = isFile ? describeAge(snapshot, own.snapshot, 'on the hosts') : null;
+    if (age?.newer === 'raft')
       note(
-        'The Raft state on the hosts is newer than the metadata file. Using the file.' +
+        `${age.text} Using the file.` +
           (own.kind === 'majority'
             ? ' To use the Raft state, omit --metadata and the "metadata" key of the cluster file.'
             : ''),

@@ -1,4 +1,5 @@
 import { compareBigints } from '../../basics/bigints.js';
+import { listOrCount } from '../../basics/counting.js';
 import { itemAt } from '../../basics/lists.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import { isSameSegment, type Snapshot } from '../../control-plane/snapshot.js';
@@ -42,6 +43,52 @@ export function compareWithRaft(supplied: Snapshot, raft: Snapshot): NewerSource
     file: supplied.takenAt ?? null,
     raft: raft.changedAt ?? null,
   });
+}
+
+/**
+ * Returns the topics that a file omits, if it is current for all that it lists, as after `metadata --topic`.
+ * Returns none if any listed topic differs, or if the times suggest that the file predates the omitted topics.
+ */
+export function omittedTopics(file: Snapshot, raft: Snapshot): string[] {
+  const listed = new Set([...file.segments, ...(file.emptyRanges ?? [])].map(({ topic }) => topic));
+  const segments = raft.segments.filter(({ topic }) => listed.has(topic));
+  const omitted = raft.segments.filter(({ topic }) => !listed.has(topic));
+  const isSame = compareWithRaft(file, { ...raft, segments }) === 'neither';
+  if (listed.size === 0 || !isSame || mayPredate(file, raft, omitted)) return [];
+  return [...new Set(omitted.map(({ topic }) => topic))];
+}
+
+/** A seal from before the file was saved shows that its topic was left out on purpose. */
+function mayPredate(
+  { takenAt }: Snapshot,
+  { changedAt = null }: Snapshot,
+  omitted: readonly ListedSegment[],
+): boolean {
+  if (takenAt === undefined || changedAt === null || changedAt <= takenAt) return false;
+  return !omitted.some(
+    (entry) => entry.state === 'sealed' && !!entry.sealedAt && entry.sealedAt <= takenAt,
+  );
+}
+
+/**
+ * Compares a metadata file with the Raft state, for a note.
+ *
+ * @param place where the Raft state is, such as "on disk".
+ * @returns `text` is `null` if both agree. `isStale` is `false` for a file that only omits topics.
+ */
+export function describeAge(file: Snapshot, raft: Snapshot, place: string) {
+  const newer = compareWithRaft(file, raft);
+  const omitted = newer === 'raft' ? omittedTopics(file, raft) : [];
+  const isStale = newer === 'raft' && omitted.length === 0;
+  const texts: Record<NewerSource, string | null> = {
+    neither: null,
+    raft: isStale
+      ? `The Raft state ${place} is newer than the metadata file.`
+      : `The metadata file omits ${listOrCount(omitted, 'topic')}, but otherwise matches the Raft state ${place}.`,
+    file: `The metadata file differs from the Raft state ${place}, and appears to be newer.`,
+    unknown: `The metadata file and the Raft state ${place} differ, and it is not known which is newer.`,
+  };
+  return { newer, isStale, text: texts[newer] };
 }
 
 function compareProgress(a: readonly ListedSegment[], b: readonly ListedSegment[]): number {
