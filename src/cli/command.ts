@@ -37,6 +37,8 @@ export interface CommandSpec<Table extends OptionTable = OptionTable> extends Gu
    * operands precede the targets.
    */
   readonly takesTargets?: true | ((context: Context, operands: readonly string[]) => number);
+  /** The command reads only Raft state and needs no node names, so it receives its targets unresolved. */
+  readonly readsOnlyRaft?: true;
   /** The first operand is a plan, whose nodes the targets supply. */
   readonly takesPlan?: true;
   /** The command takes paths, which replace the nodes of a cluster file. */
@@ -68,6 +70,7 @@ function describeOption(option: Option): string {
 export class MalachiCommand extends UsageCommand implements ClusterCommand {
   readonly guide: Guide;
   readonly reachesHosts: boolean;
+  readonly readsOnlyRaft: boolean;
   readonly readOnly: CommandSpec['readOnly'];
   readonly targets: () => string[];
   readonly hasPaths: () => boolean;
@@ -77,6 +80,7 @@ export class MalachiCommand extends UsageCommand implements ClusterCommand {
     super(name);
     this.guide = spec;
     this.reachesHosts = spec.reachesHosts === true;
+    this.readsOnlyRaft = spec.readsOnlyRaft === true;
     this.readOnly = spec.readOnly;
     this.configureHelp({ optionDescription: describeOption });
     this.summary(spec.summary).description(spec.description);

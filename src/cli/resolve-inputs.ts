@@ -71,6 +71,8 @@ async function resolve(
   isFromFile: boolean,
 ): Promise<Cluster> {
   const [targets, search] = [command.targets(), searchOf(command, values)];
+  if (command.readsOnlyRaft)
+    return { ...named, targets: targets.map((text) => ({ text, nodes: [], overrides: [] })) };
   const { disk } = context;
   if (targets.length === 0 && !search) {
     if (isFromFile || named.nodes.length === 0) return named;

@@ -12,28 +12,26 @@ import {
   ACCESS_OPTIONS,
 } from '../access/access.js';
 import { printResult, reportProblems, completeResult } from '../print-result.js';
-import type { CommandSpec } from '../command.js';
+import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';
-import {
-  defaultOption,
-  parsedOption,
-  requiredOption,
-  textOption,
-  listOption,
-  type ValuesOf,
-} from '../options/kinds.js';
+import { parsedOption, requiredOption, textOption, listOption } from '../options/kinds.js';
 import { parseSeconds } from '../options/parsers.js';
 import { RA_DIRS } from '../options/nodes.js';
+import { HOST_OPTIONS } from '../options/hosts.js';
+import { resolverOf } from '../resolver.js';
+import { DEFAULT_HOST_TIMEOUT_SECONDS } from '../../policy/common/plan-defaults.js';
 
 /** Time limit per response, generous enough for a large cluster on a slow link. A longer `--timeout` replaces it. */
 const RESPONSE_TIMEOUT_MS = 600_000;
+
+const DEFAULT_URL_TIMEOUT_SECONDS = 15;
 
 const OPTIONS = {
   raDirs: RA_DIRS,
   url: textOption('--url <url>', "a node's dashboard, http://HOST:4041"),
   ...ACCESS_OPTIONS,
-  topics: listOption('--topic <name>', 'fetch only this topic', String),
+  topics: listOption('--topic <name>', 'save only this topic', String),
   nodeName: textOption(
     '--node-name <name>',
     'name for a standalone node that identifies itself as #PID<…>',
@@ -44,24 +42,29 @@ const OPTIONS = {
     'refresh the metadata at this interval until stopped',
     parseSeconds,
   ),
-  timeout: defaultOption(
+  ...HOST_OPTIONS,
+  timeoutSeconds: parsedOption(
     '--timeout <time>',
-    'time out if the node sends nothing for this long',
+    `give up on a node that is silent for this long (default: ${DEFAULT_HOST_TIMEOUT_SECONDS}s, or ${DEFAULT_URL_TIMEOUT_SECONDS}s with --url)`,
     parseSeconds,
-    '15s',
   ),
   ...PROGRESS_OPTIONS,
 };
-type Options = ValuesOf<typeof OPTIONS>;
+type Options = CommandOptions<typeof OPTIONS>;
 
 export const metadataCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'save cluster metadata from stopped or running nodes',
   description:
     'Saves a snapshot of the metadata of all topics, for --metadata. Reads it from the ' +
-    'Raft directories of stopped nodes (--ra-dir) or from one running node (--url). No node is changed.',
+    "Raft state on the nodes' volumes, from Raft directories (--ra-dir), or from one running node (--url). " +
+    'No node is changed.',
+  takesTargets: true,
+  reachesHosts: true,
+  readsOnlyRaft: true,
   options: OPTIONS,
   notes: [
-    'Give --ra-dir once for each node. Segments that depend on an entry that is not known to be ' +
+    'Give a target or --ra-dir for each node. The state of a minority never replaces a snapshot of ' +
+      'a majority. Segments that depend on an entry that is not known to be ' +
       'committed are marked uncertain in the file, and no command truncates them.',
     'Use the dashboard URL of any running node; all nodes have the same metadata. Proxy URLs ' +
       'with https:// or a path also work. If the node requires a login and none is given, ' +
@@ -72,6 +75,7 @@ export const metadataCommand: CommandSpec<typeof OPTIONS> = {
       'only if it has never worked and was rejected for 10 minutes.',
   ],
   examples: [
+    '$ malachi metadata n{1,2,3}:/var/lib/malachi --sudo --out metadata.json',
     '$ malachi metadata --ra-dir /mnt/n1/ra --ra-dir /mnt/n2/ra --out metadata.json',
     '$ malachi metadata --url http://n1:4041 --out metadata.json',
     '$ malachi metadata --url http://n1:4041 --user kit \\',
@@ -81,19 +85,26 @@ export const metadataCommand: CommandSpec<typeof OPTIONS> = {
   ],
   exitCodes: {
     0: 'every topic is in the file',
-    1: 'a topic could not be fetched, or there are no topics; the file is unchanged. With --ra-dir: an entry is uncertain, a member is corrupt or was replaced, logs are unrelated, or no majority was read',
+    1: 'a topic could not be fetched, or there are no topics; the file is unchanged. With Raft state: an entry is uncertain, a member is corrupt or was replaced, logs are unrelated, or no majority was read',
     2: 'invalid input, a rejected login, or the URL is not a Malachi dashboard',
-    3: 'the node is unreachable or not ready, or the file cannot be written',
-    4: '--out is inside a log directory',
+    3: 'the node is unreachable or not ready, or the file cannot be written. If a host cannot be reached, the state of the others is still saved',
+    4: '--out is inside a log directory or a Raft directory',
   },
   run: runMetadata,
 };
 
 async function runMetadata(context: Context, options: Options): Promise<void> {
-  if ((options.url === null) === (options.raDirs.length === 0))
+  const { targets, nodes } = options.cluster;
+  const hasRaftSource = targets.length + nodes.length + options.raDirs.length > 0;
+  if (options.url === null && !hasRaftSource)
     throw new InvalidInputError(
-      'expected either --ra-dir DIR or --url URL (see: malachi help metadata)',
+      'expected a target, --ra-dir DIR or --url URL, found none (see: malachi help metadata)',
     );
+  if (options.url !== null && hasRaftSource)
+    throw new InvalidInputError(
+      `--url: cannot be combined with ${targets[0] ? `the target ${targets[0].text}` : '--ra-dir'}`,
+    );
+  if (options.out === '-') throw new InvalidInputError('--out: expected a file, found - (stdout)');
   if (options.url === null) return readFromRaft(context, options);
   const url = checkedUrl(options.url);
   const access = await readCredentials(context, options);
@@ -111,9 +122,13 @@ async function runMetadata(context: Context, options: Options): Promise<void> {
 
 async function readFromRaft(context: Context, options: Options): Promise<void> {
   if (options.every !== null) throw new InvalidInputError('--every: requires --url');
+  const { gatherRaft } = await import('../../operations/hosts/gather-raft.js');
   const { saveRaftMetadata } = await import('../../operations/metadata/save-raft-metadata.js');
   const { renderRaftMetadata } = await import('../../output/metadata/metadata-page.js');
-  const result = await saveRaftMetadata(context.disk, {
+  const timeoutSeconds = options.timeoutSeconds ?? DEFAULT_HOST_TIMEOUT_SECONDS;
+  const resolver = resolverOf(context, { ...options, timeoutSeconds });
+  const gathered = await gatherRaft(resolver, options.cluster, options.raDirs);
+  const result = await saveRaftMetadata(context.disk, gathered, {
     ...options,
     onInterrupt: context.onInterrupt,
   });
@@ -125,12 +140,12 @@ async function readFromRaft(context: Context, options: Options): Promise<void> {
 
 async function createRequest(
   { onInterrupt }: Context,
-  { topics, nodeName, out, timeout }: Options,
+  { topics, nodeName, out, timeoutSeconds }: Options,
   url: string,
   access: Credentials,
 ): Promise<SaveRequest> {
   const { nodeNetwork } = await import('../../network/node-network.js');
-  const idleMs = timeout * 1000;
+  const idleMs = (timeoutSeconds ?? DEFAULT_URL_TIMEOUT_SECONDS) * 1000;
   const network = nodeNetwork({ idleMs, totalMs: Math.max(idleMs, RESPONSE_TIMEOUT_MS) });
   const loginLimiter = new LoginLimiter({ monotonicMs, sleep });
   const connection = { url, access, network, loginLimiter, sleep, now: Date.now };

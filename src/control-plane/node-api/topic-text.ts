@@ -17,7 +17,7 @@ export interface TopicText {
   readonly processNames: readonly string[];
 }
 
-/** Maps each range to its highest segment number, which never decreases. */
+/** Maps each range to a count that grows when a segment is opened or sealed. */
 export type RangeHeads = ReadonlyMap<bigint, bigint>;
 
 export interface TopicResponse {
@@ -65,7 +65,8 @@ function headsOf(segments: readonly PlacedSegment[]): RangeHeads {
   const heads = new Map<bigint, bigint>();
   for (const { entry } of segments) {
     const head = heads.get(entry.range);
-    if (head === undefined || entry.segment > head) heads.set(entry.range, entry.segment);
+    const progress = 2n * entry.segment + (entry.state === 'sealed' ? 1n : 0n);
+    if (head === undefined || progress > head) heads.set(entry.range, progress);
   }
   return heads;
 }

@@ -6,7 +6,8 @@ import { isStorageError, orNull, unlessMissing } from '../../errors.js';
 import type { NodeRoot } from '../cluster/nodes.js';
 import type { Problem } from '../runtime/problem.js';
 import { raftNodeDirectories, type RaftMetadata } from './read-raft.js';
-import { raftParentsOf } from '../copies/find-volumes.js';
+import { logRootOn, raftParentsOf } from '../copies/find-volumes.js';
+import { interruptedPlanOn } from '../copies/plan-traces.js';
 
 /** Whether a path is a Raft directory, or the directory of one node in it. */
 export function isRaftDirectory(disk: Disk, path: string): boolean {
@@ -56,6 +57,31 @@ export function ownRaftDirectories(disk: Disk, entry: NodeRoot): string[] {
         orNull(() => unlessMissing(() => disk.someNames(path, 1)) ?? [], isStorageError) === null,
     );
   return [...findRaftDirectories(disk, [entry]), ...denied];
+}
+
+/** The paths of a volume that have Raft state of any node, or cannot be listed. The volume may itself be a Raft directory. */
+export function raftPathsOf(disk: Disk, path: string, root: string): string[] {
+  const beside = raftParentsOf(disk, root).filter(
+    (parent) => orNull(() => raftNodeDirectories(disk, parent), isStorageError)?.length !== 0,
+  );
+  return beside.length === 0 && isRaftDirectory(disk, path) ? [path] : beside;
+}
+
+/** The plans that were interrupted on the volumes of some log directories and `ra/<node>` directories. */
+export function interruptedPlansOf(
+  disk: Disk,
+  roots: readonly string[],
+  directories: readonly string[],
+): Problem[] {
+  const places = [
+    ...roots.map((root) => ({ root })),
+    ...directories.map((path) => ({
+      root: logRootOn(disk, join(path, '../..')),
+      raftDirectories: [path],
+    })),
+  ];
+  const problems = places.flatMap((place) => interruptedPlanOn(disk, place) ?? []);
+  return [...new Map(problems.map((problem) => [problem.path, problem])).values()];
 }
 
 /** The problem code of a `RaftFault`. */

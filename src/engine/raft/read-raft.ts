@@ -45,6 +45,12 @@ export function raftNodeDirectories(disk: Disk, path: string): string[] {
  * @throws InvalidInputError if a path does not exist, or two directories belong to one node.
  */
 export function readRaft(disk: Disk, paths: readonly string[]): RaftState {
+  const readings = distinctNodeDirectories(disk, paths).map((path) => readNode(disk, path));
+  return combineMembers(readings, (groups) => replayGroups(disk, groups));
+}
+
+/** Lists the `ra/<node>` directories at the paths, each once. @throws InvalidInputError if a path does not exist. */
+export function distinctNodeDirectories(disk: Disk, paths: readonly string[]): string[] {
   const directories = new Map<string, string>();
   for (const path of paths) {
     if (unlessMissing(() => disk.stat(path))?.kind !== 'directory')
@@ -56,8 +62,7 @@ export function readRaft(disk: Disk, paths: readonly string[]): RaftState {
     for (const directory of orNull(() => raftNodeDirectories(disk, path), isStorageError) ?? [path])
       directories.set(realPathOf(disk, directory), directory);
   }
-  const readings = [...directories.values()].map((directory) => readNode(disk, directory));
-  return combineMembers(readings, (groups) => replayGroups(disk, groups));
+  return [...directories.values()];
 }
 
 /** Returns the path unchanged if it cannot be resolved, for example because it is on another host. */

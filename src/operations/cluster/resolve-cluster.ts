@@ -131,7 +131,11 @@ interface FoundVolumes {
   readonly otherNodes: readonly NodeRoot[];
 }
 
-async function findTargetVolumes(resolver: Resolver, spec: ClusterSpec): Promise<FoundVolumes> {
+/** Finds the volumes of the targets, without naming their nodes. */
+export async function findTargetVolumes(
+  resolver: Resolver,
+  spec: ClusterSpec,
+): Promise<FoundVolumes> {
   const { disk } = resolver;
   const texts = [...new Set(spec.targets)];
   const remote = await locateRemotely(resolver, texts, spec);

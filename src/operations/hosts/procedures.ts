@@ -7,6 +7,7 @@ import { inspectProcedure } from './inspect-hosts.js';
 import { probeProcedure } from './host-files.js';
 import { measureProcedure } from './measure-hosts.js';
 import { listRunsProcedure, pruneProcedure, restoreProcedure } from './quarantine-hosts.js';
+import { replayProcedure } from './replay-hosts.js';
 import { settleProcedure } from './settle-hosts.js';
 import { compareChangesProcedure, listChangesProcedure } from './run-order.js';
 
@@ -17,6 +18,7 @@ const PROCEDURES: readonly Procedure[] = [
   selectProcedure,
   dumpProcedure,
   measureProcedure,
+  replayProcedure,
   probeProcedure,
   digestProcedure,
   settleProcedure,

@@ -1,25 +1,24 @@
-import { join } from 'node:path';
 import { topicText } from '../../control-plane/node-api/topic-text.js';
 import type { RaftFault } from '../../control-plane/raft/node-state.js';
 import { topicJson } from '../../control-plane/raft/topic-json.js';
 import type { RaftTopic } from '../../control-plane/raft/topics.js';
 import type { Disk } from '../../disk/disk.js';
-import { interruptedPlanOn } from '../../engine/copies/plan-traces.js';
+import { readMetadata } from '../../engine/cluster/metadata.js';
 import { checkOutputPlace } from '../../engine/output-files/output-place.js';
 import { faultProblems } from '../../engine/raft/raft-sources.js';
 import {
   isComplete,
   isMinority,
-  readRaft,
   type RaftMetadata,
   type RaftState,
 } from '../../engine/raft/read-raft.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
-import { InvalidInputError } from '../../errors.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import { InvalidInputError, isInvalidInput, isStorageError, orNull } from '../../errors.js';
+import { weaknessOf, type Weakness } from '../../policy/metadata/weaker-snapshot.js';
 import { raftFindingsOf } from '../../policy/start/decide-start.js';
 import type { MetadataResult } from './save-metadata.js';
 import { writeMetadata } from './write-metadata.js';
-import { logRootOn } from '../../engine/copies/find-volumes.js';
 
 export interface RaftMetadataResult
   extends Omit<MetadataResult, 'url'>, Pick<RaftMetadata, 'groups' | 'uncertainties'> {
@@ -29,8 +28,17 @@ export interface RaftMetadataResult
   readonly bootFaults: readonly RaftFault[];
 }
 
-export interface RaftSaveRequest {
+export interface GatheredRaft {
+  readonly raft: RaftState;
+  /** Where the state was read. A remote path starts with `HOST:`. */
   readonly raDirs: readonly string[];
+  /** The local Raft and log directories, in which no file may be written. Some may not exist. */
+  readonly reservedPaths: readonly string[];
+  /** Interrupted plans and failed hosts. */
+  readonly errors: readonly Problem[];
+}
+
+export interface RaftSaveRequest {
   /** Empty for all topics. */
   readonly topics: readonly string[];
   readonly out: string;
@@ -38,33 +46,29 @@ export interface RaftSaveRequest {
 }
 
 /**
- * Reads the metadata from Raft directories, and writes it if any member can be replayed.
+ * Writes the metadata of a Raft state, unless no member could be replayed or the existing file is more reliable.
  *
- * @throws InvalidInputError if the directories contain no metadata group or lack a selected topic.
+ * @throws InvalidInputError if the state lacks a selected topic.
  */
 export async function saveRaftMetadata(
   disk: Disk,
-  { raDirs, topics: selection, out, onInterrupt }: RaftSaveRequest,
+  { raft, raDirs, reservedPaths, errors }: GatheredRaft,
+  { topics: selection, out, onInterrupt }: RaftSaveRequest,
 ): Promise<RaftMetadataResult> {
-  const raft = readRaft(disk, raDirs);
   const { groups, uncertainties } = raft;
-  const logRoots = raDirs.map((path) => disk.realPath(path));
+  const logRoots = reservedPaths.flatMap(
+    (path) => orNull(() => disk.realPath(path), isStorageError) ?? [],
+  );
   const place = checkOutputPlace(disk, out, { logRoots, replace: true });
-  const written = groups.length > 0;
+  const isReplayed = groups.length > 0;
   const unknownName = selection.find((name) => !raft.topics.some((topic) => topic.name === name));
-  if (written && unknownName !== undefined)
+  if (isReplayed && unknownName !== undefined)
     throw new InvalidInputError(`--topic ${unknownName}: expected a topic in the Raft state`);
-  if (!written && raft.faults.length === 0)
-    throw new InvalidInputError(
-      `${raDirs.join(', ')}: expected a Raft group that stores topics, found none`,
-    );
   const topics = raft.topics.filter(
     ({ name }) => selection.length === 0 || selection.includes(name),
   );
-  const interrupted = raft.nodes.flatMap(({ directory }) => {
-    const place = { root: logRootOn(disk, join(directory, '../..')), raftDirectories: [directory] };
-    return interruptedPlanOn(disk, place) ?? [];
-  });
+  const refusals = isReplayed && place.replaces ? refusalsToReplace(disk, out, raft) : [];
+  const written = isReplayed && refusals.length === 0;
   const takenAt = Date.now();
   const limits = {
     ...(!isComplete(raft) && { incomplete: true as const }),
@@ -89,8 +93,26 @@ export async function saveRaftMetadata(
     processNames: [],
     keptAside: written ? await writeMetadata(disk, place, texts, takenAt, onInterrupt) : null,
     bootFaults: bootFaultsOf(raft),
-    errors: [...interrupted, ...faultProblems([...raft.faults, ...raft.conflicts])],
+    errors: [...errors, ...faultProblems([...raft.faults, ...raft.conflicts]), ...refusals],
   };
+}
+
+const WEAKNESS_TEXT: Readonly<Record<Weakness, string>> = {
+  minority: 'has no majority',
+  ambiguous: 'is ambiguous',
+};
+
+function refusalsToReplace(disk: Disk, out: string, raft: RaftState): Problem[] {
+  const reading = {
+    isMinority: isMinority(raft),
+    isAmbiguous: raft.uncertainties.some(({ kind }) => kind === 'ambiguous'),
+  };
+  const weakness = weaknessOf(reading, () =>
+    orNull(() => readMetadata(disk, [out]), isInvalidInput),
+  );
+  if (weakness === null) return [];
+  const message = `${out}: not replaced, because the Raft state that was read ${WEAKNESS_TEXT[weakness]}. The file may be out of date. To save this state too, choose another name for --out`;
+  return [{ path: out, code: 'EEXIST', message, exitCode: 1 }];
 }
 
 function bootFaultsOf({ nodes, faults }: RaftState): RaftFault[] {

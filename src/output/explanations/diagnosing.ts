@@ -91,8 +91,8 @@ export const needs: ExplanationGroup = {
         'that is no longer listed needs no action: see "malachi explain leftovers".',
       next:
         `Run ${FETCH_COMMAND} against a running node, and diagnose with the new file only. ` +
-        'If no node is running, run "malachi metadata --ra-dir DIR --out FILE" with the Raft ' +
-        'directory of every node, or pass the volumes to diagnose. If the Raft state is not ' +
+        'If no node is running, run "malachi metadata TARGET... --out FILE" with the volume ' +
+        'of every node, or pass the volumes to diagnose. If the Raft state is not ' +
         'available either, follow the steps of diagnose. Unless a start is forbidden, they back ' +
         'up the unverified copies and start the nodes with all producers blocked.',
     },

@@ -36,13 +36,13 @@ export function renderMetadata(result: MetadataResult, view: RunView): string {
   return renderResult({ verdict, exceptions: written ? paragraphs(lines, style) : '', next }, view);
 }
 
-/** Text output of `metadata --ra-dir`. */
+/** Text output of `metadata` with targets or `--ra-dir`. */
 export function renderRaftMetadata(result: RaftMetadataResult, view: RunView): string {
   const { written, groups, uncertainSegments, uncertainties, bootFaults, errors } = result;
   const out = safeText(result.out);
   const needsDiagnosis = !written || bootFaults.length + errors.length > 0;
   const next = needsDiagnosis ? [offer(DIAGNOSE_FIRST)] : [];
-  if (!written)
+  if (groups.length === 0)
     return renderResult({ verdict: `Not written: ${out}. No Raft member is intact.`, next }, view);
   const names = firstOf(uncertainSegments, SHOWN_NAMES, (rest) => `${rest} more`);
   const lines = [
@@ -52,7 +52,9 @@ export function renderRaftMetadata(result: RaftMetadataResult, view: RunView): s
     ),
     ...raftWarnings(result),
     ...bootFaults.map(({ message }) => `Warning: ${message}.`),
-    ...(names.length > 0 ? [`No command will change these segments: ${sentenceList(names)}.`] : []),
+    ...(written && names.length > 0
+      ? [`No command will change these segments: ${sentenceList(names)}.`]
+      : []),
     ...remarks(result),
   ];
   const isMinority = groups.some(({ hasMajority }) => !hasMajority);
@@ -62,7 +64,9 @@ export function renderRaftMetadata(result: RaftMetadataResult, view: RunView): s
       : isMinority
         ? ' Newer entries may be missing.'
         : '';
-  const verdict = `Written: ${out}, ${totalOf(result)}.${doubt}`;
+  const verdict = written
+    ? `Written: ${out}, ${totalOf(result)}.${doubt}`
+    : `Not written: ${out}. The existing file is more reliable.`;
   return renderResult({ verdict, exceptions: paragraphs(lines, view.style), next }, view);
 }
 

@@ -84,6 +84,7 @@ const COMMANDS_WITH_TARGETS = [
   'compare',
   'diagnose',
   'inspect',
+  'metadata',
   'plan-overrun',
   'repair',
   'report',

@@ -13,11 +13,18 @@ export interface Running {
 export interface BesideOptions {
   readonly cwd: string;
   readonly input?: string | Uint8Array;
+  readonly environment?: Readonly<Record<string, string>>;
 }
 
-export function start(args: readonly string[], { cwd, input = '' }: BesideOptions): Running {
+export function start(
+  args: readonly string[],
+  { cwd, input = '', environment }: BesideOptions,
+): Running {
   requireOwnServer(args);
-  const child = spawn(process.execPath, [bin, ...args], { cwd, env: bareEnvironment });
+  const child = spawn(process.execPath, [bin, ...args], {
+    cwd,
+    env: { ...bareEnvironment, ...environment },
+  });
   onTestFinished(() => void child.kill('SIGKILL'));
   const reported = { stdout: '', stderr: '' };
   for (const name of ['stdout', 'stderr'] as const) {

@@ -45,6 +45,7 @@ test('every command reports the plan, and none changes a volume', async () => {
   const writes = ['--quarantine', quarantine, '--apply', '--yes'];
   const commands: [number, ...string[]][] = [
     [1, 'inspect', volumes],
+    [1, 'metadata', volumes, '--out', join(work, 'all.json')],
     [1, 'metadata', '--ra-dir', join(volumes, 'n1/ra'), '--out', saved],
     [1, 'diagnose', ...node],
     [1, 'plan-overrun', ...node, '--metadata', saved],
