@@ -29,6 +29,7 @@ test.each([
   `explain ${WEB_URL}`,
   `inspect ${WEB_URL}`,
   `metadata --user kit ${SECRET} --out now.json`,
+  `metadata --url nowhere --user kit ${SECRET} --out now.json`,
   `salvage v ${WEB_URL} --out saved.log`,
   `inventory v v ${SECRET}`,
   `quarantine ${WEB_URL}`,

@@ -93,17 +93,24 @@ export const metadataCommand: CommandSpec<typeof OPTIONS> = {
   run: runMetadata,
 };
 
-async function runMetadata(context: Context, options: Options): Promise<void> {
-  const { targets, nodes } = options.cluster;
-  const hasRaftSource = targets.length + nodes.length + options.raDirs.length > 0;
-  if (options.url === null && !hasRaftSource)
+/** Never quotes a target: in `--user kit PASSWORD`, it is a secret. */
+function requireOneSource(options: Options): void {
+  const { url, raDirs, cluster, user, passwordFile, tokenFile } = options;
+  const hasRaftSource = cluster.targets.length + cluster.nodes.length + raDirs.length > 0;
+  if (url === null && !hasRaftSource)
     throw new InvalidInputError(
       'expected a target, --ra-dir DIR or --url URL, found none (see: malachi help metadata)',
     );
-  if (options.url !== null && hasRaftSource)
+  if (url !== null && hasRaftSource)
+    throw new InvalidInputError('--url: cannot be combined with a target or --ra-dir');
+  if (cluster.targets.length > 0 && (user ?? passwordFile ?? tokenFile) !== null)
     throw new InvalidInputError(
-      `--url: cannot be combined with ${targets[0] ? `the target ${targets[0].text}` : '--ra-dir'}`,
+      '--user, --password-file and --token-file require --url. To log in through SSH, write the target as USER@HOST:PATH',
     );
+}
+
+async function runMetadata(context: Context, options: Options): Promise<void> {
+  requireOneSource(options);
   if (options.out === '-') throw new InvalidInputError('--out: expected a file, found - (stdout)');
   if (options.url === null) return readFromRaft(context, options);
   const url = checkedUrl(options.url);

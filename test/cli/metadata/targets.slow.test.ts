@@ -121,7 +121,7 @@ test.each([
   ['copy --out -', 2, '--out: expected a file'],
   ['copy --topic missing --out out.json', 2, 'expected a topic in the Raft state'],
   ['copy --every 1m --out out.json', 2, '--every: requires --url'],
-  ['copy --url nowhere --out out.json', 2, '--url: cannot be combined with the target copy'],
+  ['copy --url nowhere --out out.json', 2, '--url: cannot be combined with a target'],
   ['bin --out out.json', 2, 'bin: expected a Raft group that stores topics'],
   ['--out out.json', 2, 'expected a target, --ra-dir DIR or --url URL'],
 ])('metadata %s exits %i and writes nothing', (line, status, message) => {
