@@ -51,7 +51,7 @@ export async function run(argv: readonly string[]): Promise<number> {
     const next = failure.exitCode === 4 ? (failure.next ?? []) : undefined;
     await output.result(renderJson('error', { errors: [{ code, message }], next }));
   } else if (failure?.next?.length) {
-    const { renderNextCommands } = await import('../output/diagnosis/next-text.js');
+    const { renderNextCommands } = await import('../output/next.js');
     const style = await context.style({ color: false }, process.stdout);
     await output.result(renderNextCommands(failure.next, style));
   }

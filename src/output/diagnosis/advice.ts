@@ -1,13 +1,13 @@
 /* What a diagnosis tells the operator to do. The steps and the next commands are decided in policy/. */
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import { renderCommand } from '../../policy/common/command-call.js';
+import { offer } from '../../policy/common/candidate.js';
 import { WITH_SUDO } from '../../policy/next/after-diagnosis.js';
 import { keepsServing } from '../../policy/next/after-rejoin.js';
 import { does, takesInventory, type Choice, type Step } from '../../policy/runbook/step.js';
 import type { Advice, Note, Runbook, ShownStep } from '../../report-viewer/data/diagnosis-model.js';
+import { nextNotes, noteOf } from '../next.js';
 import { note, warning } from '../notes.js';
 import { sentenceList } from '../words.js';
-import { nextNotes } from './next-text.js';
 import { CHECK_AFTER_START } from './rejoin-text.js';
 import { healthyStartSentences, startBan } from './start-text.js';
 import { shownStep, stepNote, stepsTitle } from './step-text.js';
@@ -59,16 +59,13 @@ function rejoinAdvice(diagnosis: Diagnosis, showsSteps: boolean): Advice {
 /** For stopped nodes that need only a start; otherwise `null`. */
 function startNote({ steps, operatorSteps = steps, finalCheck, rejoin }: Diagnosis): Note | null {
   if (!finalCheck || !rejoin || !operatorSteps.every(does('start', 'check'))) return null;
-  return {
-    text: `Start ${sentenceList(rejoin.stopped)}. ${CHECK_AFTER_START}:`,
-    commands: [renderCommand(finalCheck)],
-  };
+  return noteOf(offer(`Start ${sentenceList(rejoin.stopped)}. ${CHECK_AFTER_START}:`, finalCheck));
 }
 
 /** Empty if that command is among the steps or the next ones. */
 function sudoNotes({ sudoCheck, steps, next = [] }: Diagnosis, showsSteps: boolean): Note[] {
   if (!sudoCheck || (showsSteps ? steps : next).length > 0) return [];
-  return [{ text: WITH_SUDO, commands: [renderCommand(sudoCheck)] }];
+  return [noteOf(offer(WITH_SUDO, sudoCheck))];
 }
 
 /** A rebuild makes the staged start unnecessary, so the advice leaves its steps out. */

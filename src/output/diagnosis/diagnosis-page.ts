@@ -2,6 +2,7 @@
 import { safeText } from '../../basics/safe-text.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { Advice, Losses, Runbook } from '../../report-viewer/data/diagnosis-model.js';
+import { renderAlternatives } from '../next.js';
 import { renderNotes } from '../notes.js';
 import { indented, joinSections, listEntry, paragraph } from '../prose.js';
 import { renderResult } from '../result-page.js';
@@ -9,7 +10,6 @@ import type { Style } from '../style.js';
 import { renderCopies } from './copy-table.js';
 import type { Headline } from './headline.js';
 import { omittedLosses, type PlanAttempt } from './losses.js';
-import { renderAlternatives } from './next-text.js';
 import { viewOf, type ViewOptions } from './view.js';
 
 export interface PageOptions extends Omit<ViewOptions, 'plan'> {

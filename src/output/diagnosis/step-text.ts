@@ -15,7 +15,7 @@ import {
   commandArgv,
   hostOf,
 } from '../../policy/common/command-call.js';
-import { count, offsetsText, sentenceList, firstOf, lowerFirst } from '../words.js';
+import { count, offsetsText, sentenceList, firstOf } from '../words.js';
 import { reasonNote } from '../notes.js';
 import { fileToCopyText } from '../../policy/digests/export-commands.js';
 import { suspectSentence } from '../../policy/findings/segments.js';
@@ -35,6 +35,7 @@ import { lossy, type StepPhrases, type StepTexts } from './step-phrases.js';
 import { WAIT_FOR_LOCK } from '../../policy/next/candidates.js';
 import { CHECK_AFTER_START, REJOIN_TEXT } from './rejoin-text.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
+import { withPrefix } from '../next.js';
 import { SITUATION_TEXT } from './situation-text.js';
 
 const UNLESS_RECONSTRUCTED = 'Records that can be reconstructed are restored instead.';
@@ -340,10 +341,6 @@ export function stepsTitle(steps: readonly Step[]): string {
       ? step.cause !== 'running'
       : ['repair', 'settle', 'fill'].includes(step.kind);
   return steps.some(needsStoppedNodes) ? `Recovery steps (${keep})` : 'Recovery steps';
-}
-
-export function withPrefix(prefix: string, { reason, dataLoss }: Reason): Reason {
-  return { reason: `${prefix} ${lowerFirst(reason)}`, dataLoss };
 }
 
 /**

@@ -1,18 +1,19 @@
 /* Shows the plans that would keep dropped records, and the options that had no effect. */
-import { safeText } from '../../basics/safe-text.js';
 import { keepingReason } from '../../policy/next/after-apply.js';
 import type { ClusterPlan, SegmentOption } from '../../policy/plan/plan.js';
 import { asGiven } from '../../policy/plan/segment-options.js';
-import { indented, paragraphs } from '../prose.js';
+import { renderNotes } from '../notes.js';
+import { paragraphs } from '../prose.js';
 import type { Style } from '../style.js';
 
 /** Lists every alternative, because each is the only way to keep its records. */
 export function renderAdvice(plan: ClusterPlan, style: Style): string {
   const { alternatives = [] } = plan;
-  const others = alternatives.map(
-    (choice) => paragraphs([keepingReason(choice)], style) + indented([safeText(choice.command)]),
-  );
-  return others.join('') + paragraphs(ineffectiveSentences(plan), style);
+  const others = alternatives.map((choice) => ({
+    text: keepingReason(choice),
+    commands: [choice.command],
+  }));
+  return renderNotes(others, style) + paragraphs(ineffectiveSentences(plan), style);
 }
 
 export function ineffectiveSentences(plan: ClusterPlan): string[] {
