@@ -89,6 +89,25 @@ export const EXCEPTIONS: Readonly<Record<string, (input: Input, advice: Advice) 
     return kind === 'target' && omitted > 0 && omitted <= givenUp;
   },
 
+  'the plan or the run has left out a host that did not answer': (input, { call, printed, text }) =>
+    input.kind === 'target' &&
+    isRemote(input) &&
+    (printed.name === 'apply'
+      ? hasOption(call, '--without') && inputsOf(printed, 'target').length > 0
+      : printed.name === 'restore' && text.includes('"EHOST"')),
+
+  'the step names the host that has the files': (input, { printed, text }) =>
+    input.kind === 'target' &&
+    isRemote(input) &&
+    FILE_COMMANDS.includes(printed.name) &&
+    /"host": ?"/.test(text),
+
+  'the restored entries become donors': ({ kind }, { call, printed }) =>
+    kind === 'quarantine' &&
+    call.name === 'restore' &&
+    !hasOption(call, '--quarantine') &&
+    hasOption(printed, '--donor'),
+
   'the command selects files of the targets': ({ kind }, { call, printed }) => {
     const selected = inputsOf(printed, 'target');
     const isInCall = ({ value }: Input) => call.inputs.some((one) => isWithin(value, one.value));
