@@ -132,7 +132,7 @@ export async function resolveLocalTargets(
 }
 
 function inputsOf(
-  { sudo, remoteProgram }: Options,
+  { sudo, remoteProgram, timeoutSeconds, parallel }: Options,
   explicit: Cluster,
   cluster: Cluster,
 ): GivenOption[] {
@@ -142,7 +142,9 @@ function inputsOf(
     : [...optionsOf('--node', roots), ...optionsOf('--metadata', explicit.metadata)];
   const hostOptions = [
     ...(sudo === true ? [{ flag: '--sudo' }] : []),
-    ...(remoteProgram === undefined ? [] : [{ flag: '--remote-program', value: remoteProgram }]),
+    ...optionsOf('--remote-program', remoteProgram === undefined ? [] : [remoteProgram]),
+    ...optionsOf('--timeout', timeoutSeconds === undefined ? [] : [`${timeoutSeconds}s`]),
+    ...optionsOf('--parallel', parallel === undefined ? [] : [`${parallel}`]),
   ];
   return clusterInputs(named, cluster).map((one) =>
     one.flag === '--node' ? { ...one, hostOptions } : one,

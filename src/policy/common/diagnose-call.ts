@@ -21,7 +21,7 @@ export interface DiagnosedCluster {
 }
 
 const REPEATED_FLAGS = [...CLUSTER_FLAGS, ...HOST_FLAGS];
-const RAFT_REPAIR_FLAGS = ['--rebuild-raft', '--salvage-raft'];
+const WITHOUT_RA_DIR = ['--rebuild-raft', '--salvage-raft', '--inventory'];
 
 export function diagnoseCall(
   cluster: DiagnosedCluster,
@@ -29,10 +29,11 @@ export function diagnoseCall(
 ): CommandCall {
   const { targets = [], without = [], backfill } = cluster;
 
-  // A rebuild or a salvage replaces the Raft state on the volumes, so it accepts no --ra-dir.
-  const repairsRaft = additions.some(({ flag }) => RAFT_REPAIR_FLAGS.includes(flag));
-  const inputs = inputsOf(cluster, REPEATED_FLAGS).filter(
-    ({ spelling }) => !repairsRaft || spelling !== '--ra-dir',
+  // A rebuild or a salvage replaces the Raft state on the volumes, and inventories need the metadata as a file.
+  const given = inputsOf(cluster, REPEATED_FLAGS);
+  const refusesRaDir = [...given, ...additions].some(({ flag }) => WITHOUT_RA_DIR.includes(flag));
+  const inputs = given.filter(
+    ({ flag, spelling = flag }) => !refusesRaDir || spelling !== '--ra-dir',
   );
 
   const scope = optionsOf('--without', without);

@@ -12,7 +12,7 @@ import {
 } from './command-call.js';
 
 /** The options that say where the nodes and their metadata are. */
-export const CLUSTER_FLAGS = ['--node', '--inventory', '--metadata', '--ignore-format'];
+export const CLUSTER_FLAGS = ['--node', '--inventory', '--metadata', '--ra-dir', '--ignore-format'];
 
 /** The options that select a batch from those inputs. */
 const BATCH_FLAGS = [

@@ -42,11 +42,22 @@ test('settle reuses the planning inputs', () => {
 const NODE = { flag: '--node', value: 'a=/x' };
 const SNAPSHOT = { flag: '--metadata', value: 'm.json' };
 const RAFT = { flag: '--metadata', value: '/ra', spelling: '--ra-dir' };
+const SECOND_SOURCE = { flag: '--ra-dir', value: '/ra' };
 
 test.each<[string, GivenOption[], string]>([
   ['the options of a batch', options, '--node a=/x --metadata m'],
   ['a stale snapshot', [NODE, { ...SNAPSHOT, isStale: true }], '--node a=/x'],
   ['no Raft directory', [NODE, RAFT], '--node a=/x --ra-dir /ra'],
+  [
+    'no Raft directory beside a snapshot',
+    [SNAPSHOT, SECOND_SOURCE],
+    '--metadata m.json --ra-dir /ra',
+  ],
+  [
+    'the Raft directory beside an inventory',
+    [{ flag: '--inventory', value: 'i' }, SECOND_SOURCE],
+    '--inventory i',
+  ],
   [
     'no host option',
     [NODE, { flag: '--sudo' }, { flag: '--remote-program', value: 'm' }],
@@ -61,7 +72,7 @@ test.each<[string, GivenOption[], string]>([
 test.each(['--rebuild-raft', '--salvage-raft'])(
   '%s drops --ra-dir, but keeps a snapshot',
   (flag) => {
-    expect(line(diagnoseCall({ options: [NODE, RAFT, SNAPSHOT] }, [{ flag }]))).toBe(
+    expect(line(diagnoseCall({ options: [NODE, RAFT, SECOND_SOURCE, SNAPSHOT] }, [{ flag }]))).toBe(
       `malachi diagnose --node a=/x --metadata m.json ${flag}`,
     );
   },
