@@ -71,6 +71,7 @@ export class MalachiCommand extends UsageCommand implements ClusterCommand {
   readonly guide: Guide;
   readonly reachesHosts: boolean;
   readonly readsOnlyRaft: boolean;
+  readonly takesPaths: boolean;
   readonly readOnly: CommandSpec['readOnly'];
   readonly targets: () => string[];
   readonly hasPaths: () => boolean;
@@ -81,6 +82,7 @@ export class MalachiCommand extends UsageCommand implements ClusterCommand {
     this.guide = spec;
     this.reachesHosts = spec.reachesHosts === true;
     this.readsOnlyRaft = spec.readsOnlyRaft === true;
+    this.takesPaths = spec.takesPaths === true;
     this.readOnly = spec.readOnly;
     this.configureHelp({ optionDescription: describeOption });
     this.summary(spec.summary).description(spec.description);

@@ -75,7 +75,8 @@ async function resolve(
     return { ...named, targets: targets.map((text) => ({ text, nodes: [], overrides: [] })) };
   const { disk } = context;
   if (targets.length === 0 && !search) {
-    if (isFromFile || named.nodes.length === 0) return named;
+    // A command that takes paths finds the log directories of a volume itself.
+    if (isFromFile || command.takesPaths || named.nodes.length === 0) return named;
     const { namesVolume } = await import('../operations/cluster/given-nodes.js');
     if (!namesVolume(disk, named)) return named;
   }

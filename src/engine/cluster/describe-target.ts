@@ -21,28 +21,17 @@ import { reportRaftNode } from '../raft/node-report.js';
 import { describeMembers, marksIn } from '../raft/sibling-directories.js';
 import { nodeBeside, nodeDirectoriesBeside } from './volumes.js';
 import { BEFORE_RESTORE } from '../../policy/naming/classify-directory.js';
-import { NO_VOLUME, otherRaftDirectories, type VolumePlace } from '../../policy/naming/layout.js';
+import { NO_VOLUME, otherRaftDirectories } from '../../policy/naming/layout.js';
 import { isLogDirectoryName, VOLUME_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
 import { isSegmentName } from '../../format/layout/names.js';
 import { logRootOfCopy } from '../copies/log-root.js';
-import { containsPath } from '../../basics/paths.js';
 import { shellWord } from '../../basics/safe-text.js';
 
-/**
- * @param named the directories of `--node`. They take the place of a volume that is in doubt and contains one.
- * @throws InvalidInputError if the target is not a directory, or a node's directory is in doubt.
- */
-export function describeTarget(
-  disk: Disk,
-  target: string,
-  named: readonly string[] = [],
-): FoundVolume[] {
+/** @throws InvalidInputError if the target is not a directory, or a node's directory is in doubt. */
+export function describeTarget(disk: Disk, target: string): FoundVolume[] {
   requireDirectory(disk, target);
   const { volumes, ignored } = findVolumes(disk, target);
-  const isSettled = ({ doubt, directory }: VolumePlace): boolean =>
-    doubt !== null && named.some((path) => containsPath(resolve(directory.path), resolve(path)));
-  const remaining = volumes.filter((volume) => !isSettled(volume));
-  return remaining.map((volume, at) => {
+  return volumes.map((volume, at) => {
     const { hasLog, doubt, innerVolume } = volume;
     if (doubt !== null) throw new InvalidInputError(doubt);
     const [path, root] = [volume.directory.path, volume.root.path];

@@ -1,13 +1,15 @@
 /* Finds the volumes that `--node NAME=DIR` refers to. DIR is a log directory or a volume, and may be in a target. */
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
+import { pathExists } from '../../disk/durable.js';
 import { describeTarget } from '../../engine/cluster/describe-target.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { hasLogName, kindAt, listingOf, logRootOn } from '../../engine/copies/find-volumes.js';
 import { InvalidInputError, isExpected, orNull } from '../../errors.js';
+import { isNamedLikeBackup } from '../../policy/naming/classify-directory.js';
 import type { FoundVolume, TargetVolume } from '../../policy/naming/name-volumes.js';
-import { withPeerDirectory } from '../../policy/naming/peer-directories.js';
+import { withPeerDirectory, roleOfEmptyDirectory } from '../../policy/naming/peer-directories.js';
 import { localNodes, type Cluster } from './cluster.js';
 
 /** Whether any local node is given by the path of its volume. */
@@ -29,21 +31,22 @@ export function applyGivenNames(
   const volumes = [...found];
   const others: NodeRoot[] = [];
   for (const entry of nodes) {
-    const at = volumes.findIndex((one) => !one.givenName && isVolumeOf(disk, one, entry.root));
+    const at = volumes.findIndex((one) => !one.givenName && isVolumeOf(disk, one, entry));
     if (at < 0) others.push(entry);
     else volumes[at] = withGivenName(disk, itemAt(volumes, at), entry);
   }
   return { volumes, others };
 }
 
-/** Beside a log directory with data, any other directory can be a backup that is given as a node of its own. */
-function isVolumeOf(disk: Disk, { path, root, hasLog }: FoundVolume, directory: string): boolean {
+function isVolumeOf(disk: Disk, volume: FoundVolume, { node, root: directory }: NodeRoot): boolean {
+  const { path, root, hasLog, owner } = volume;
   const logRoot = isVolume(disk, directory) ? logRootOn(disk, directory) : directory;
-  return (
-    isSamePath(disk, path, directory) ||
-    isSamePath(disk, root, logRoot) ||
-    (hasLog !== true && isSamePath(disk, path, dirname(directory)))
-  );
+  if (isSamePath(disk, path, directory) || isSamePath(disk, root, logRoot)) return true;
+
+  // Another directory of the volume is its log directory under another name, or a backup that is given as a node.
+  const mayBeLog =
+    owner === null ? !isNamedLikeBackup({ name: basename(directory) }) : owner === node;
+  return hasLog !== true && mayBeLog && isSamePath(disk, path, dirname(directory));
 }
 
 function withGivenName(disk: Disk, volume: TargetVolume, { node, root }: NodeRoot): TargetVolume {
@@ -57,11 +60,8 @@ function withGivenName(disk: Disk, volume: TargetVolume, { node, root }: NodeRoo
 /**
  * Replaces the path of each volume with that of its log directory, which need not exist.
  *
- * An empty directory is a replaced disk. It counts as a volume if another node is given by its volume, or if the
- * volume of a target is beside it. A plan would otherwise write the segments where the node does not look.
- *
  * @param peers the volumes of the targets.
- * @throws InvalidInputError if the log directory of a volume is in doubt.
+ * @throws InvalidInputError if a directory can be either, or the log directory of a volume is in doubt.
  */
 export function withLogDirectories(
   disk: Disk,
@@ -72,20 +72,29 @@ export function withLogDirectories(
   const used = new Map(
     nodes.flatMap(({ root }) => (isVolume(disk, root) ? [[root, describe(root)]] : [])),
   );
-  const isBesideVolume = (directory: string): boolean =>
-    peers.some(
-      ({ host, path, root }) =>
-        host === null && path !== root && isSamePath(disk, dirname(path), dirname(directory)),
-    );
-  const blankAt = (path: string): FoundVolume | null => {
-    if (hasLogName(path) || (used.size === 0 && !isBesideVolume(path))) return null;
+  const ofTargets = peers.filter(({ host, path, root }) => host === null && path !== root);
+  const otherVolumes = {
+    ofTargets: ofTargets.map(({ path }) => realPathOf(disk, path)),
+    ofNodes: [...used.keys()].map((path) => realPathOf(disk, path)),
+  };
+
+  const withoutLog = (path: string): FoundVolume | null => {
+    const realPath = realPathOf(disk, path);
+    if (hasLogName(path) || hasLogName(realPath) || ofTargets.length + used.size === 0) return null;
+
     const volume = orNull(() => describe(path), isExpected);
-    return volume?.isBlank && !volume.isDenied && volume.obstacle === null ? volume : null;
+    const hasRaft = kindAt(disk, path) === 'volume';
+    if (!volume || volume.isDenied || !(hasRaft || (volume.isBlank && !volume.obstacle)))
+      return null;
+
+    const role = roleOfEmptyDirectory({ path: realPath, hasRaft }, otherVolumes);
+    if (role === 'either') throw new InvalidInputError(eitherText(path));
+    return role === 'volume' ? volume : null;
   };
 
   const withData = [...used.values(), ...peers].filter(({ hasLog }) => hasLog);
   return nodes.map((entry) => {
-    const volume = used.get(entry.root) ?? blankAt(entry.root);
+    const volume = used.get(entry.root) ?? withoutLog(entry.root);
     if (!volume) return entry;
 
     const others = withData.filter((other) => other !== volume);
@@ -95,11 +104,21 @@ export function withLogDirectories(
   });
 }
 
-/** The name spares most log directories a listing. */
+function eitherText(path: string): string {
+  return `${path}: cannot tell whether this empty directory is a volume or a log directory. If it is a volume, add it to the targets. Otherwise give every node with --node and its log directory`;
+}
+
+/** Whether a directory has a log directory in it. The name spares most log directories a listing. */
 function isVolume(disk: Disk, path: string): boolean {
-  return !hasLogName(path) && kindAt(disk, path) === 'volume';
+  return (
+    !hasLogName(path) && kindAt(disk, path) === 'volume' && pathExists(disk, logRootOn(disk, path))
+  );
 }
 
 function isSamePath(disk: Disk, a: string, b: string): boolean {
-  return listingOf(disk, a).realPath() === listingOf(disk, b).realPath();
+  return realPathOf(disk, a) === realPathOf(disk, b);
+}
+
+function realPathOf(disk: Disk, path: string): string {
+  return listingOf(disk, path).realPath();
 }

@@ -16,7 +16,7 @@ import type { MetadataSearch } from './metadata-search.js';
 import type { RaftReplays } from '../../engine/raft/raft-replays.js';
 
 type Services = Pick<Controller, 'disk' | 'note'> & { readonly replays: RaftReplays };
-export type MetadataChoice = Pick<Cluster, 'metadata' | 'metadataSource' | 'isMetadataStale'>;
+export type MetadataChoice = Pick<Cluster, 'metadata' | 'metadataSource' | 'snapshotFault'>;
 
 /** Unless the Raft state is required, a failure to read it is only a note. */
 function readRaftSource(
@@ -71,7 +71,7 @@ export function chooseMetadata(
   const faults = listsFaults ? [] : raft.faults;
   if (files.length > 0) {
     const file = readMetadata(disk, files, replays);
-    const { newer, isStale, text } = describeAge(file, snapshot, 'on disk');
+    const { newer, isPartial, text } = describeAge(file, snapshot, 'on disk');
     const usesFile = !isExplicit || newer !== 'raft';
     const action = usesFile
       ? ` Using the file.${newer === 'file' || snapshot.isFromMinority ? '' : ' Omit --metadata to use the Raft state.'}`
@@ -79,7 +79,8 @@ export function chooseMetadata(
     if (text !== null) note(text + action);
     if (usesFile) {
       for (const { message } of faults) note(`Cannot use the Raft state: ${message}`);
-      return { ...cluster, isMetadataStale: isStale };
+      if (newer !== 'raft') return cluster;
+      return { ...cluster, snapshotFault: isPartial ? 'partial' : 'stale' };
     }
   }
   const places =

@@ -102,7 +102,7 @@ export async function resolveCluster(resolver: Resolver, request: ClusterSpec): 
     hasOnlyUnusedCopies: given.nodes.length === 0 && hasOnlyUnusedCopies(found.volumes),
     metadata: source.metadata,
     metadataSource: source.metadataSource,
-    isMetadataStale: source.isMetadataStale === true,
+    snapshotFault: source.snapshotFault,
     replays,
   };
 
@@ -141,11 +141,10 @@ export async function findTargetVolumes(
   const remote = await locateRemotely(resolver, texts, spec);
 
   const givenHere = spec.isFromFile ? [] : localNodes(spec.given);
-  const namedPaths = givenHere.map(({ root }) => root);
   const inTargets = texts
     .filter((target) => !remoteTargetOf(disk, target))
     .flatMap((target) =>
-      describeTarget(disk, target, namedPaths).map((one) => ({ ...one, target, host: null })),
+      describeTarget(disk, target).map((one) => ({ ...one, target, host: null })),
     );
   const { volumes: local, others } = applyGivenNames(disk, inTargets, givenHere);
   const described: Volume[] = [...remote.volumes, ...local];

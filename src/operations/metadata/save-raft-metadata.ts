@@ -100,12 +100,17 @@ export async function saveRaftMetadata(
 const WEAKNESS_TEXT: Readonly<Record<Weakness, string>> = {
   minority: 'has no majority',
   ambiguous: 'is ambiguous',
+  unproven: 'lacks a member, and so leaves segments uncertain',
 };
 
 function refusalsToReplace(disk: Disk, out: string, raft: RaftState): Problem[] {
+  const lacksMember = raft.groups.some(({ intact, voters }) =>
+    voters.some((node) => !intact.includes(node)),
+  );
   const reading = {
     isMinority: isMinority(raft),
     isAmbiguous: raft.uncertainties.some(({ kind }) => kind === 'ambiguous'),
+    unproven: lacksMember ? raft.topics.flatMap(uncertainSegmentsOf) : [],
   };
   const weakness = weaknessOf(reading, () =>
     orNull(() => readMetadata(disk, [out]), isInvalidInput),

@@ -3,18 +3,18 @@ import { hasOption, valuesOf, type CommandCall, type GivenOption } from './comma
 import { parseRunDonor } from './run-donor.js';
 
 /**
- * The inputs that a suggested command repeats: all of them, except a snapshot that the output has called stale.
+ * The inputs that a diagnosis repeats: all of them, except a snapshot that the output has called stale or partial.
  * Example: without Raft state, a salvage takes its seals from the snapshot. Dropping it would bring back
  * expired and unacknowledged records.
  *
- * @param isSnapshotStale for a finding of this run. An option's `isStale` was known before the run.
+ * @param isSnapshotStale for a finding of this run. An option's `snapshotFault` was known before the run.
  */
 export function carriedInputs(
   inputs: readonly GivenOption[],
   isSnapshotStale = false,
 ): GivenOption[] {
   return inputs.filter(
-    ({ flag, isStale }) => flag !== '--metadata' || !(isStale ?? isSnapshotStale),
+    ({ flag, snapshotFault }) => flag !== '--metadata' || !(snapshotFault ?? isSnapshotStale),
   );
 }
 

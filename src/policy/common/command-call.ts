@@ -8,6 +8,9 @@ import { shellWord } from '../../basics/safe-text.js';
 import { moveArgv, type Move } from './move-command.js';
 import { rootOfNodeValue } from './node-value.js';
 
+/** `stale`: the Raft state is newer. `partial`: the snapshot is current, but omits topics. */
+export type SnapshotFault = 'stale' | 'partial';
+
 /** A command-line option: its long name and, if it takes one, its unparsed value. */
 export interface GivenOption {
   readonly flag: string;
@@ -25,8 +28,8 @@ export interface GivenOption {
   readonly hostOptions?: readonly GivenOption[];
   /** The input was piped, and `value` is the name under which the operator is asked to save it. */
   readonly isPiped?: true;
-  /** The output has called this snapshot older than the Raft state. */
-  readonly isStale?: true;
+  /** What the output has said about this snapshot. */
+  readonly snapshotFault?: SnapshotFault;
   /** The flag to print instead; `null` for a default that the next command will find again. */
   readonly spelling?: string | null;
 }

@@ -1,5 +1,4 @@
 /* Derives the commands that follow a call. Each repeats the inputs of that call. */
-import { carriedInputs } from './carried-inputs.js';
 import {
   hasOption,
   metadataCall,
@@ -61,7 +60,12 @@ export function nextBatchCall(call: CommandCall, cursor: string): CommandCall {
 export function settleCall(call: CommandCall): CommandCall | null {
   if (hasOption(call, '--inventory')) return null;
   const inputs = inputsOf(call, [...CLUSTER_FLAGS, ...BATCH_FLAGS]);
-  return { name: 'settle', options: carriedInputs(inputs) };
+
+  // A snapshot of some topics has selected the batch, so it stays.
+  return {
+    name: 'settle',
+    options: inputs.filter(({ snapshotFault }) => snapshotFault !== 'stale'),
+  };
 }
 
 /** Fetches a snapshot from one of `nodes`, and repeats the call with it. */

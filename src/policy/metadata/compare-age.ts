@@ -74,21 +74,21 @@ function mayPredate(
  * Compares a metadata file with the Raft state, for a note.
  *
  * @param place where the Raft state is, such as "on disk".
- * @returns `text` is `null` if both agree. `isStale` is `false` for a file that only omits topics.
+ * @returns `text` is `null` if both agree. `isPartial`: the Raft state is newer only by the topics that the file omits.
  */
 export function describeAge(file: Snapshot, raft: Snapshot, place: string) {
   const newer = compareWithRaft(file, raft);
   const omitted = newer === 'raft' ? omittedTopics(file, raft) : [];
-  const isStale = newer === 'raft' && omitted.length === 0;
+  const isPartial = omitted.length > 0;
   const texts: Record<NewerSource, string | null> = {
     neither: null,
-    raft: isStale
-      ? `The Raft state ${place} is newer than the metadata file.`
-      : `The metadata file omits ${listOrCount(omitted, 'topic')}, but otherwise matches the Raft state ${place}.`,
+    raft: isPartial
+      ? `The metadata file omits ${listOrCount(omitted, 'topic')}, but otherwise matches the Raft state ${place}.`
+      : `The Raft state ${place} is newer than the metadata file.`,
     file: `The metadata file differs from the Raft state ${place}, and appears to be newer.`,
     unknown: `The metadata file and the Raft state ${place} differ, and it is not known which is newer.`,
   };
-  return { newer, isStale, text: texts[newer] };
+  return { newer, isPartial, text: texts[newer] };
 }
 
 function compareProgress(a: readonly ListedSegment[], b: readonly ListedSegment[]): number {

@@ -107,7 +107,7 @@ function placeAt(directory: Listing, isBlankVolume: boolean): VolumePlace {
           .map(({ path }) => path)
           .join(
             ' and ',
-          )}. Move the saved copies elsewhere, or name the live log directory with --node`
+          )}. Move the saved copies elsewhere, or replace the target with a --node for each live log directory`
       : null;
   return {
     directory,

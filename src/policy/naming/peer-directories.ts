@@ -1,10 +1,11 @@
 /* Compares the names of a volume's directories with those of its peers, so that a plan writes where the node will look. */
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import {
   isLogDirectoryName,
   RAFT_DIRECTORY_NAMES,
   TEMPLATE_PAIR,
 } from '../../format/layout/volume-names.js';
+import { isSameSeries } from './directory-names.js';
 import type { FoundVolume } from './name-volumes.js';
 
 /** A node that was given with `--node` has no `directories`. */
@@ -77,4 +78,23 @@ export function raftNameFor(own: DirectoryNames, peers: readonly DirectoryNames[
     .map(({ raft }) => raft)
     .filter((name) => RAFT_DIRECTORY_NAMES.includes(name));
   return own.isKnown || names.includes(own.raft) ? own.raft : (names[0] ?? own.raft);
+}
+
+/**
+ * Decides what a `--node` directory without segments is, beside nodes that are given by their volumes. A wrong
+ * guess would make a plan write the segments where the node does not look, so an unclear case is `either`.
+ * Example: beside the volumes `/mnt/n1` and `/mnt/n2`, `/mnt/n3` is a volume, but `/mnt/n3-log` can be either.
+ *
+ * @param volumes real paths, like that of the directory.
+ */
+export function roleOfEmptyDirectory(
+  { path, hasRaft }: { readonly path: string; readonly hasRaft: boolean },
+  volumes: Readonly<Record<'ofTargets' | 'ofNodes', readonly string[]>>,
+): 'volume' | 'log' | 'either' {
+  const { ofTargets, ofNodes } = volumes;
+  if (hasRaft || [...ofTargets, ...ofNodes].some((other) => isSameSeries(path, other)))
+    return 'volume';
+
+  const isBesideTarget = ofTargets.some((other) => dirname(other) === dirname(path));
+  return isBesideTarget || ofNodes.length > 0 ? 'either' : 'log';
 }

@@ -4,6 +4,7 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
+  readdirSync,
   readFileSync,
   renameSync,
   rmSync,
@@ -161,7 +162,47 @@ describe('with Raft state', () => {
     );
   });
 
-  test.each([VOLUMES, `v --node ${N3}=v/c`, `v/a v/b --node ${N3}=v/c`])(
+  test.each([VOLUMES, `v/a v/b --node ${N3}=v/c`])(
+    'an empty directory is not guessed with %s',
+    (inputs) => {
+      const { at, run } = outage({ hasRaft: true });
+      rmSync(at('v/c'), { recursive: true });
+      mkdirSync(at('v/c'));
+      const { status, text } = run(`diagnose ${inputs} --plan-out p.json --rebuild-raft`);
+      expect([status, text]).toEqual([
+        2,
+        expect.stringContaining('If it is a volume, add it to the targets'),
+      ]);
+    },
+  );
+
+  test('a link to an empty log directory stays that directory', () => {
+    const { at, run } = outage({ hasRaft: true });
+    rmSync(at('v/c/log'), { recursive: true });
+    mkdirSync(at('v/c/log'));
+    symlinkSync('c/log', at('v/link'));
+    const inputs = `v/a v/b --node ${N3}=v/link`;
+    run(`diagnose ${inputs} --plan-out p.json`);
+    run(`apply p.json ${inputs} --confirm-volume ${N3} --apply --yes`);
+    expect(readdirSync(at('v/c/log'))).toContain('bills-r0-s2');
+  });
+
+  test('a backup does not take over a volume whose log directory is empty', () => {
+    const { at, run } = outage({ hasRaft: true });
+    renameSync(at('v/c/log'), at('v/c/log.bak'));
+    mkdirSync(at('v/c/log'));
+    expect(run('compare v --node old=v/c/log.bak').text).not.toContain(
+      'expected the volume of old',
+    );
+  });
+
+  test('inspect finds the log directory of a volume itself', () => {
+    const { at, run } = outage({ hasRaft: true });
+    renameSync(at('v/a/log'), at('v/a/data'));
+    expect(run(`inspect --node ${N1}=v/a`).status).toBe(run('inspect v/a/data').status);
+  });
+
+  test.each([`v/c ${VOLUMES}`, `v --node ${N3}=v/c`, `v/a v/b v/c --node ${N3}=v/c`])(
     'a replaced disk is refilled below log/ with %s',
     (inputs) => {
       const { at, run } = outage({ hasRaft: true });

@@ -1,5 +1,5 @@
 /* The reasons for which a printed command may omit an input of the call. Add general reasons only, and never a test. */
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { hasOption, isPipePath, valuesOf } from '../../../src/policy/common/command-call.js';
 import { isRemote, isWithin, type Input, type Invocation } from './inputs.js';
 
@@ -14,7 +14,8 @@ export interface Advice {
 
 /** These commands take the paths of single files or copies. */
 const FILE_COMMANDS = ['dump', 'inspect', 'recover', 'reindex', 'salvage'];
-const DOUBTS_SNAPSHOT = /(omit|without) --metadata|Raft state on disk is newer/i;
+const DOUBTS_SNAPSHOT =
+  /(omit|without) --metadata|Raft state on disk is newer|metadata file omits/i;
 
 const inputsOf = ({ inputs }: Invocation, kind: Input['kind']): Input[] =>
   inputs.filter((input) => input.kind === kind);
@@ -40,6 +41,11 @@ export const EXCEPTIONS: Readonly<Record<string, (input: Input, advice: Advice) 
   ) =>
     flag === '--ra-dir' &&
     ['--rebuild-raft', '--salvage-raft'].some((it) => hasOption(printed, it)),
+
+  'the command has the directory to which a link leads': (input, { printed }) =>
+    isLocalVolume(input) &&
+    existsSync(input.value) &&
+    inputsOf(printed, 'target').some(({ value }) => isWithin(realpathSync(input.value), value)),
 
   'the command explains a term': (_, { printed }) => printed.name === 'explain',
 

@@ -46,7 +46,8 @@ const SECOND_SOURCE = { flag: '--ra-dir', value: '/ra' };
 
 test.each<[string, GivenOption[], string]>([
   ['the options of a batch', options, '--node a=/x --metadata m'],
-  ['a stale snapshot', [NODE, { ...SNAPSHOT, isStale: true }], '--node a=/x'],
+  ['a stale snapshot', [NODE, { ...SNAPSHOT, snapshotFault: 'stale' }], '--node a=/x'],
+  ['a snapshot of some topics', [NODE, { ...SNAPSHOT, snapshotFault: 'partial' }], '--node a=/x'],
   ['no Raft directory', [NODE, RAFT], '--node a=/x --ra-dir /ra'],
   [
     'no Raft directory beside a snapshot',

@@ -33,7 +33,7 @@ test.each([
   expect(describeAge(file, raft, 'on disk')).toEqual({
     // Decisions still prefer the Raft state, which covers more topics.
     newer: text === null ? 'neither' : 'raft',
-    isStale: text === NEWER,
+    isPartial: text === OMITS,
     text,
   });
 });

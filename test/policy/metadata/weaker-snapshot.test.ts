@@ -8,6 +8,7 @@ const SAVED = {
   incomplete: snapshotOf({ ...topic, incomplete: true }),
   minority: snapshotOf({ ...topic, incomplete: true, from_minority: true }),
   ambiguous: snapshotOf(topicJson('t', [sealedJson(0, { uncertain: 'ambiguous' })])),
+  other: snapshotOf(topicJson('u', [sealedJson(0)])),
   empty: snapshotOf(),
   invalid: null,
 };
@@ -21,8 +22,15 @@ test.each([
   ['ambiguous', 'good', 'ambiguous'],
   ['ambiguous', 'incomplete', 'ambiguous'],
   ['ambiguous', 'ambiguous', null],
+  ['unproven', 'good', 'unproven'],
+  ['unproven', 'ambiguous', null],
+  ['unproven', 'other', null],
   ['sound', 'good', null],
 ] as const)('a %s reading against a %s file has the weakness %s', (kind, saved, weakness) => {
-  const reading = { isMinority: kind === 'minority', isAmbiguous: kind === 'ambiguous' };
+  const reading = {
+    isMinority: kind === 'minority',
+    isAmbiguous: kind === 'ambiguous',
+    unproven: kind === 'unproven' ? ['t-r0-s0'] : [],
+  };
   expect(weaknessOf(reading, () => SAVED[saved])).toBe(weakness);
 });

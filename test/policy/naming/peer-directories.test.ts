@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
-import { raftNameFor, withPeerDirectory } from '../../../src/policy/naming/peer-directories.js';
+import {
+  raftNameFor,
+  withPeerDirectory,
+  roleOfEmptyDirectory,
+} from '../../../src/policy/naming/peer-directories.js';
 
 const peer = (log: string, raft: string) => ({ root: `n1/${log}`, directories: [log, raft] });
 const TEMPLATE = peer('log', 'ra');
@@ -57,3 +61,17 @@ test.each([
 ])('names the Raft directory if %s', (_, own, peers, name) => {
   expect(raftNameFor(own, peers)).toBe(name);
 });
+
+test.each<[string, boolean, string[], string[], string]>([
+  ['/mnt/n3', false, ['/mnt/n1'], [], 'volume'],
+  ['/mnt/n3/data', false, [], ['/mnt/n1/data'], 'volume'],
+  ['/mnt/other', true, ['/mnt/n1'], [], 'volume'],
+  ['/mnt/n3-log', false, ['/mnt/n1'], [], 'either'],
+  ['/new', false, [], ['/mnt/n1'], 'either'],
+  ['/new', false, ['/mnt/n1'], [], 'log'],
+])(
+  'takes the empty %s (Raft state: %s) beside %j and %j for: %s',
+  (path, hasRaft, ofTargets, ofNodes, role) => {
+    expect(roleOfEmptyDirectory({ path, hasRaft }, { ofTargets, ofNodes })).toBe(role);
+  },
+);
