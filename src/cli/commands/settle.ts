@@ -1,5 +1,7 @@
 import { ONLY_STOPPED_NODES } from '../../basics/stop-advice.js';
+import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { InvalidInputError } from '../../errors.js';
+import { isRemote } from '../../operations/cluster/cluster.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
 import { PLANNING_FLAGS } from '../../operations/settle/planning-flags.js';
 import { count } from '../../output/words.js';
@@ -109,7 +111,12 @@ async function runSettle(context: Context, options: Options): Promise<void> {
       const result = await suggestingSnapshot(context.disk, options.cluster, settling);
       peers = await missingTargets(context, options.cluster, result);
       return completeResult(result, (_, view) =>
-        renderSettling(result, { ...view, peers, remoteNodes: options.cluster.hosts }),
+        renderSettling(result, {
+          ...view,
+          peers,
+          remoteNodes: options.cluster.hosts,
+          lacksMetadata: lacksMetadata(context, options),
+        }),
       );
     },
     changes: (result) => changingCopies(result).length,
@@ -128,6 +135,11 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     const copyErrors = end.results.flatMap(({ error }) => error ?? []);
     reportProblems(context, copyErrors);
   }
+}
+
+function lacksMetadata({ disk }: Context, { cluster }: Options): boolean {
+  if (cluster.metadata.length > 0 || isRemote(cluster)) return false;
+  return findRaftDirectories(disk, cluster.nodes).length === 0;
 }
 
 function checkArguments({ call }: Context, options: Options): void {

@@ -2,7 +2,7 @@ import { compareSegmentNames } from '../../control-plane/copy-key.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { InvalidInputError } from '../../errors.js';
 import { parseSegmentName } from '../../format/layout/names.js';
-import { unknownNodeText, misnamedNode } from '../../policy/seal/overrun-plan.js';
+import { misnamedNodeText, misnamedNode } from '../../policy/seal/overrun-plan.js';
 
 /**
  * Returns the nodes that are in no replica set. Each is a former replica or a mistyped name.
@@ -14,7 +14,7 @@ export function unknownNodes(names: readonly string[], snapshot: Snapshot | null
   const unknownNames = names.filter((name) => !snapshot.nodes.has(name));
   const [first] = unknownNames;
   if (first !== undefined && unknownNames.length === names.length) {
-    throw new InvalidInputError(unknownNodeText(snapshot, first));
+    throw new InvalidInputError(misnamedNodeText(snapshot, first));
   }
   return unknownNames;
 }
@@ -24,7 +24,7 @@ export function refuseMisnamed(names: readonly string[], snapshot: Snapshot | nu
   const unknownName = snapshot && misnamedNode(snapshot, names);
   if (!unknownName) return;
   throw new InvalidInputError(
-    `${unknownNodeText(snapshot, unknownName)}. If the name is wrong, correct it with --node NAME=DIR. If the node is a former replica, pass its log directory to repair with --donor`,
+    `${misnamedNodeText(snapshot, unknownName)}. If the node is a former replica, pass its log directory to repair with --donor`,
   );
 }
 

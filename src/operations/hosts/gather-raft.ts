@@ -56,7 +56,7 @@ export async function gatherRaft(
     const places = [...raDirs, ...cluster.targets.map(({ text }) => text)];
     const named = cluster.nodes.map(({ root }) => root);
     throw new InvalidInputError(
-      `${[...places, ...named].join(', ')}: expected a Raft group that stores topics, found none`,
+      `${[...places, ...named].join(', ')}: expected a Raft group that stores topics, found none. Without Raft state, fetch the metadata from a running node with --url`,
     );
   }
   const emptyPaths = [

@@ -9,8 +9,8 @@ import type { CopyResult } from '../../operations/settle/copy-result.js';
 import type { SettleResult } from '../../operations/settle/settle.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
 import { offer, type Candidate } from '../../policy/common/candidate.js';
-import { hasOption } from '../../policy/common/command-call.js';
-import { diagnosisAfterCall } from '../../policy/common/diagnose-call.js';
+import { hasOption, type CommandCall } from '../../policy/common/command-call.js';
+import { diagnosisAfterCall, planOutFor } from '../../policy/common/diagnose-call.js';
 import { nextBatchCall } from '../../policy/common/next-calls.js';
 import { isMajorityReason } from '../../policy/metadata/staleness.js';
 import { outcomeLabel } from '../labels.js';
@@ -59,9 +59,14 @@ const COLUMNS: readonly Column[] = [
   { group: 'REMOVED', head: 'BYTES', align: 'right' },
 ];
 
-type SettleView = ChangeView & BatchView & HostsView;
+interface SettlingView extends BatchView, HostsView {
+  /** Only the batch has seals: the call has no metadata, and the volumes have no Raft state. */
+  readonly lacksMetadata?: boolean;
+}
 
-export function renderSettling(result: SettleResult, runView: BatchView & HostsView): string {
+type SettleView = ChangeView & SettlingView;
+
+export function renderSettling(result: SettleResult, runView: SettlingView): string {
   const view = { ...runView, applied: result.applied };
   return renderResult(
     {
@@ -289,9 +294,21 @@ function nextBatch(result: SettleResult, cursor: string, { call }: SettleView): 
 }
 
 function verifying(result: SettleResult, view: SettleView): Candidate[] {
-  const step = diagnosingPeers(result, view) ?? beforeStart(view.call, result.errors);
+  const { call, lacksMetadata } = view;
+  const step = lacksMetadata
+    ? withBatchSnapshot(call)
+    : (diagnosingPeers(result, view) ?? beforeStart(call, result.errors));
 
   // An empty batch can pass for a healthy cluster, although no record was read.
   const hasReadOnlySizes = Boolean(result.measured) && result.results.length === 0;
   return hasReadOnlySizes ? [offer(SIZE_ONLY), step] : [step];
+}
+
+/** Without any metadata, a diagnosis would take the Raft state for lost, and offer a salvage. */
+function withBatchSnapshot(call: CommandCall): Candidate {
+  const additions = [{ flag: '--metadata', value: 'FILE' }, planOutFor(call)];
+  return offer(
+    'Before you start a stopped node, check for remaining problems. Replace FILE with the snapshot of the batch, and add the volumes of any other nodes:',
+    diagnosisAfterCall(call, additions),
+  );
 }

@@ -189,7 +189,7 @@ export function validateNodeNames(snapshot: Snapshot, names: readonly string[]):
   const isBlank = snapshot.nodes.size === 0 && !snapshot.emptyRanges;
   const unknownName = isBlank ? names[0] : misnamedNode(snapshot, names);
   if (unknownName !== undefined) {
-    throw new InvalidInputError(unknownNodeText(snapshot, unknownName));
+    throw new InvalidInputError(misnamedNodeText(snapshot, unknownName));
   }
 }
 
@@ -200,6 +200,11 @@ export function validateNodeNames(snapshot: Snapshot, names: readonly string[]):
 export function misnamedNode({ nodes }: Snapshot, names: readonly string[]): string | undefined {
   if ([...nodes].every((node) => names.includes(node))) return undefined;
   return names.find((name) => !nodes.has(name));
+}
+
+export function misnamedNodeText(snapshot: Snapshot, name: string): string {
+  const remedy = 'If the name is wrong, correct it with --node NAME=DIR or in the cluster file';
+  return unknownNodeText(snapshot, name) + (snapshot.nodes.size > 0 ? `. ${remedy}` : '');
 }
 
 /** The error message for an unknown node, with the list of valid names. */

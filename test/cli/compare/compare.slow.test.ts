@@ -261,11 +261,12 @@ test('reports the majority as short when only the minority matches the seal', ()
 test('warns about one unknown node name and exits 2 if all names are unknown', () => {
   const { root, nodes } = cluster(3);
   const metadata = metadataFile(root, ['x@a', 'x@b', 'x@c']);
-  const unknown = `node "a" is in no replica set of the metadata: its nodes are x@a, x@b, x@c\n`;
+  const unknown = `node "a" is in no replica set of the metadata: its nodes are x@a, x@b, x@c`;
+  const remedy = 'If the name is wrong, correct it with --node NAME=DIR or in the cluster file';
   const refused = compare(nodes, '--metadata', metadata);
-  expect(refused).toMatchObject({ status: 2, stderr: `malachi: ${unknown}` });
+  expect(refused).toMatchObject({ status: 2, stderr: `malachi: ${unknown}. ${remedy}\n` });
   const mixed = compare([nodes[0] ?? '', `x@b=${root}/b`, `x@c=${root}/c`], '--metadata', metadata);
-  expect(mixed).toMatchObject({ status: 1, stderr: unknown });
+  expect(mixed).toMatchObject({ status: 1, stderr: `${unknown}\n` });
 });
 
 test('prints every reason for not passing exactly once', () => {

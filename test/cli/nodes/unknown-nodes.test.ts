@@ -17,9 +17,9 @@ function nodes(...names: string[]): string[] {
 }
 
 const UNKNOWN_NODE_ERROR =
-  'malachi: node "malachi.n3" is in no replica set of the metadata: its nodes are malachi@n1, malachi@n2, malachi@n3';
+  'malachi: node "malachi.n3" is in no replica set of the metadata: its nodes are malachi@n1, malachi@n2, malachi@n3. If the name is wrong, correct it with --node NAME=DIR or in the cluster file';
 const DONOR_HINT =
-  '. If the name is wrong, correct it with --node NAME=DIR. If the node is a former replica, pass its log directory to repair with --donor';
+  '. If the node is a former replica, pass its log directory to repair with --donor';
 
 test.each([
   ['repair', DONOR_HINT],

@@ -99,7 +99,7 @@ describe('exit codes', () => {
     [
       'an unknown node in place of a replica',
       [...metadata, '--node', n1, '--node', 'malachi@n9=/'],
-      /^malachi: node "malachi@n9" is in no replica set of the metadata: its nodes are malachi@n1, malachi@n2, malachi@n3$/,
+      /^malachi: node "malachi@n9" is in no replica set of the metadata: its nodes are malachi@n1, malachi@n2, malachi@n3\. If the name is wrong, correct it with --node NAME=DIR or in the cluster file$/,
     ],
     [
       'a duplicate node',

@@ -218,6 +218,17 @@ describe('the plan that follows a batch', () => {
     expect(site.run(String(commandsIn(stdout).at(-1))).status).toBe(0);
   });
 
+  test('asks for the snapshot if only the batch has seals', () => {
+    const site = overrunSite();
+    site.saveBatch(`v ${METADATA}`);
+
+    const diagnosis = String(
+      commandsIn(site.run('settle v --plan batch.json --apply').stdout).at(-1),
+    );
+    expect(diagnosis).toBe('diagnose v --metadata FILE --plan-out plan.json');
+    expect(site.run(diagnosis.replace('FILE', 'metadata.json')).status).toBe(0);
+  });
+
   test('offers a free name if another file has that of the plan', () => {
     const site = overrunSite();
     site.write('plan.json', '{}');

@@ -17,6 +17,8 @@ const FILE_COMMANDS = ['dump', 'inspect', 'recover', 'reindex', 'salvage'];
 const DOUBTS_SNAPSHOT =
   /(omit|without) --metadata|Raft state on disk is newer|metadata file omits/i;
 
+const PREFERS_OWN_STATE = /To use the nodes' Raft state|Omit --metadata and --ra-dir/;
+
 const inputsOf = ({ inputs }: Invocation, kind: Input['kind']): Input[] =>
   inputs.filter((input) => input.kind === kind);
 
@@ -56,8 +58,13 @@ export const EXCEPTIONS: Readonly<Record<string, (input: Input, advice: Advice) 
     return kind === 'metadata' && valuesOf(printed, '--metadata').some((it) => saved.includes(it));
   },
 
-  'the Raft state replaces a stale snapshot': ({ kind }, { printed, text }) =>
-    kind === 'metadata' && inputsOf(printed, 'metadata').length === 0 && DOUBTS_SNAPSHOT.test(text),
+  'the Raft state replaces a stale snapshot': ({ flag }, { printed, text }) =>
+    flag === '--metadata' && !hasOption(printed, '--metadata') && DOUBTS_SNAPSHOT.test(text),
+
+  "the nodes' Raft state replaces a doubtful one": ({ flag }, { printed, text }) =>
+    flag === '--ra-dir' &&
+    inputsOf(printed, 'metadata').length === 0 &&
+    PREFERS_OWN_STATE.test(text),
 
   'a file replaces piped input': ({ kind, value }, { printed }) =>
     isPipePath(value) && inputsOf(printed, kind).length > 0,

@@ -116,7 +116,7 @@ test('rejects unknown and duplicate nodes', () => {
   const nodes = (...names: string[]) => names.map((name) => node(name, {}));
   expect(() => planBySize(snapshot, nodes(n1, 'malachi@n9'), options)).toThrow(
     new InvalidInputError(
-      'node "malachi@n9" is in no replica set of the metadata: its nodes are malachi@n1, malachi@n2, malachi@n3',
+      'node "malachi@n9" is in no replica set of the metadata: its nodes are malachi@n1, malachi@n2, malachi@n3. If the name is wrong, correct it with --node NAME=DIR or in the cluster file',
     ),
   );
   expect(() => planBySize(snapshot, nodes(n1, n1), options)).toThrow(
