@@ -59,10 +59,10 @@ export class UnfinishedRunError extends MalachiError {
   readonly exitCode = 3;
   readonly stderr: string;
 
-  constructor({ exitCode, stderr }: ProcessResult) {
+  constructor(directory: string, { exitCode, stderr }: ProcessResult) {
     super(
       'ECRASHED',
-      `the command did not finish normally (exit code ${String(exitCode)}): check its stderr and any preload in NODE_OPTIONS`,
+      `${directory}: the command did not finish normally (exit code ${String(exitCode)}): check its stderr and any preload in NODE_OPTIONS`,
     );
     this.stderr = stderr;
   }
@@ -87,12 +87,11 @@ export async function runCase(
   const makeTemporary = (): string => disk.realPath(makeTemporaryDirectory(disk));
   // A reading command rarely needs scratch space, so it also runs where nothing is writable.
   const temporary = needsCopy ? makeTemporary() : orNull(makeTemporary, isStorageError);
-  const run = async (words: readonly string[], directory: string): Promise<CaseRun> =>
-    evaluateRun(
-      checkCase,
-      await tools.run({ args: words, directory, temporary, clusterFile }),
-      record,
-    );
+  const run = async (words: readonly string[], directory: string): Promise<CaseRun> => {
+    const result = await tools.run({ args: words, directory, temporary, clusterFile });
+    if (!isComparable(checkCase, result)) throw new UnfinishedRunError(place.directory, result);
+    return evaluateRun(checkCase, result, record);
+  };
   if (temporary === null) return run(args, place.directory);
   const remove = (): void => removeTree(disk, temporary);
   const release = tools.onInterrupt(() => bestEffort(remove));
@@ -135,7 +134,6 @@ function isComparable({ exit }: CheckCase, { exitCode, isFinished }: ProcessResu
 }
 
 function evaluateRun(checkCase: CheckCase, run: ProcessResult, record: boolean): CaseRun {
-  if (!isComparable(checkCase, run)) throw new UnfinishedRunError(run);
   return {
     exit: { expected: checkCase.exit, found: run.exitCode },
     differences: compareOutput(checkCase, run.stdout, record),
