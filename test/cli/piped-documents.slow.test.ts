@@ -75,5 +75,5 @@ test('the diagnosis after a piped batch runs once the batch is saved', () => {
   const [, name] = /refer to piped input as (\S+)\. Save/.exec(stderr) ?? [];
   const diagnosed = inShell(`mv saved ${name} && ${suggestedCommands(stdout).at(-1)}`, home);
   expect([name, diagnosed.status]).toEqual(['batch.json', 0]);
-  expect(diagnosed.stdout).toContain('malachi apply plan.json');
+  expect(diagnosed.stdout).toMatch(/^Healthy/);
 });

@@ -5,7 +5,9 @@ import type { CliResult } from './standby.js';
 
 /** Extracts the suggested commands from the output, where each has its own line. */
 export function suggestedCommands(text: string): string[] {
-  return [...text.matchAll(/^ +(?:Next: )?((?:malachi|mv) .*)$/gm)].map(([, line = '']) => line);
+  return [
+    ...text.matchAll(/^ +(?:Next: )?((?:malachi|mv|sh -c (?:'|"\$\(printf ')test) .*)$/gm),
+  ].map(([, line = '']) => line);
 }
 
 /** Matches warnings about unrelated processes on the test machine. */

@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { shellWord } from '../../../src/basics/safe-text.js';
 import { tempDirectory } from '../disk/temp.js';
 import { adviceFaults, requireSoundAdviceOfLine } from './check-advice.js';
 import { printedLines } from './printed-lines.js';
@@ -146,7 +147,7 @@ describe('printedLines', () => {
 
 it.each([
   [String.raw`a 'b c'\''d' "e \" f" ''`, [['a', "b c'd", 'e " f', '']]],
-  [String.raw`a $'b\012\303\251\\'`, [['a', 'b\né\\']]],
+  [`a ${shellWord('b\n\u202e\\\n')}`, [['a', 'b\n\u202e\\\n']]],
   ['a && b; c | d || e', [['a'], ['b'], ['c'], ['d'], ['e']]],
   ['a 2>&1 b>out <in c#d # e', [['a', 'b', 'c#d']]],
 ])('shellCommands splits %s', (line, commands) => {

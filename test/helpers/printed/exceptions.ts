@@ -17,6 +17,7 @@ const FILE_COMMANDS = ['dump', 'inspect', 'recover', 'reindex', 'salvage'];
 const DOUBTS_SNAPSHOT =
   /(omit|without) --metadata|Raft state on disk is newer|metadata file omits/i;
 
+const DOUBTS_SEAL = /--trust-metadata/;
 const PREFERS_OWN_STATE = /To use the nodes' Raft state|Omit --metadata and --ra-dir/;
 
 const inputsOf = ({ inputs }: Invocation, kind: Input['kind']): Input[] =>
@@ -58,8 +59,14 @@ export const EXCEPTIONS: Readonly<Record<string, (input: Input, advice: Advice) 
     return kind === 'metadata' && valuesOf(printed, '--metadata').some((it) => saved.includes(it));
   },
 
-  'the Raft state replaces a stale snapshot': ({ flag }, { printed, text }) =>
-    flag === '--metadata' && !hasOption(printed, '--metadata') && DOUBTS_SNAPSHOT.test(text),
+  'the Raft state replaces a stale snapshot': ({ flag }, { call, printed, text }) =>
+    flag === '--metadata' &&
+    !hasOption(printed, '--metadata') &&
+    // --quiet hides the note that says so.
+    (DOUBTS_SNAPSHOT.test(text) || hasOption(call, '--quiet')),
+
+  'a salvage replaces a seal that the files contradict': ({ flag }, { printed, text }) =>
+    flag === '--metadata' && hasOption(printed, '--salvage-raft') && DOUBTS_SEAL.test(text),
 
   "the nodes' Raft state replaces a doubtful one": ({ flag }, { printed, text }) =>
     flag === '--ra-dir' &&

@@ -3,7 +3,7 @@
 const OPERATOR = /&&|\|\||[;|]/y;
 const REDIRECTION = /\d?(?:>>?|<)&?/y;
 const QUOTING =
-  /'(?<single>[^']*)'|\$'(?<escaped>(?:[^'\\]|\\.)*)'|"(?<double>(?:[^"\\$`]|\\.)*)"|\\(?<character>.)/sy;
+  /'(?<single>[^']*)'|"\$\(printf '(?<format>[^']*)'\)(?<newlines>(?:\$\{IFS#\?\?\})*)"|"(?<double>(?:[^"\\$`]|\\.)*)"|\\(?<character>.)/sy;
 /** A shell would expand or reject these characters, so a printed command must quote them. */
 const SPECIAL = /['"$`*?(){}&\\]/;
 
@@ -54,12 +54,17 @@ export function shellCommands(line: string): string[][] {
   return [...commands, words].filter((command) => command.length > 0);
 }
 
-function unquoted({ single, escaped, double, character }: Record<string, string | undefined>) {
+const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
+
+function unquoted(groups: Record<string, string | undefined>) {
+  const { single, format, newlines = '', double, character } = groups;
   if (double !== undefined) return double.replace(/\\(["\\$`])/g, '$1');
-  if (escaped === undefined) return single ?? character;
-  return escaped.replace(/(?:\\[0-7]{3})+|\\(.)/gs, (octets, literal?: string) => {
-    if (literal !== undefined) return literal;
+  if (format === undefined) return single ?? character;
+
+  const text = format.replace(/(?:\\[0-7]{3})+|\\([nrt])/g, (octets, letter?: string) => {
+    if (letter !== undefined) return String(ESCAPES[letter]);
     const codes = octets.split('\\').slice(1);
     return Buffer.from(codes.map((code) => parseInt(code, 8))).toString();
   });
+  return text + newlines.replaceAll('${IFS#??}', '\n');
 }
