@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { shownStep } from '../../src/output/diagnosis/step-text.js';
-import type { Draft, Step } from '../../src/policy/runbook/step.js';
+import type { Draft } from '../../src/policy/runbook/step.js';
 
 const BASE = { number: 3, host: null, commands: [], nodes: ['n1'], segments: ['s'], after: [] };
 
-const shown = (draft: Draft) => shownStep({ ...BASE, kind: 'repair', ...draft } as Step);
+const shown = (draft: Draft) => shownStep({ ...BASE, kind: 'repair', ...draft });
 
 test.each<[Draft, string, boolean]>([
   [{ action: 'settle' }, 'Settle s on n1:', false],

@@ -65,8 +65,9 @@ interface AdvisedResult {
   readonly results?: readonly { readonly error?: Advised | null }[];
 }
 
-function publicError({ advice: _, ...error }: Advised): object {
-  return error;
+function publicError(error: Advised): object {
+  const { advice, ...rest } = error;
+  return advice ? rest : error;
 }
 
 /** Runs `use`. On an expected error, appends it to `problems` and returns `null`. */

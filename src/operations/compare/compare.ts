@@ -27,7 +27,7 @@ import {
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
 import type { Job } from '../../engine/runtime/job-queue.js';
 import { runEach, runEachInProcess, type JobRunner } from '../../engine/runtime/jobs.js';
-import type { Problem } from '../../engine/runtime/problem.js';
+import { withoutAdvice, type Problem } from '../../engine/runtime/problem.js';
 import { totalBytes } from '../../engine/runtime/progress.js';
 import { mapStream, type AnswerStream } from '../../engine/runtime/stream.js';
 import type { CopiesCompared, CopiesToCompare } from './compare-copies.js';
@@ -54,7 +54,6 @@ import type { KnownState } from '../../policy/metadata/authorize.js';
 import { differingSegments } from '../../policy/metadata/hidden-findings.js';
 import { hiddenFindingProblems } from '../../engine/cluster/cluster-files.js';
 import { strayFileProblems } from '../../engine/copies/stray-files.js';
-import { withoutAdvice } from '../../engine/runtime/problem.js';
 import type { LocatedStrayFile } from '../../policy/model/stray-file.js';
 import { expiredAmong, withoutExpired, type ExpiryFindings } from '../../policy/metadata/expiry.js';
 import { excerptEntry } from './excerpt-entry.js';
