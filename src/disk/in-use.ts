@@ -182,17 +182,17 @@ function blockerFromLeases(
   writers: OpenFileCheck,
   blindSpot: string | null,
 ): Blocker | null {
-  const { directory } = watchedFiles;
+  const { root, directory } = watchedFiles;
   if (writers.kind === 'held') {
     return inUse(
       `a process that is not visible from here has ${writers.path} open: the node may be running. ${BEFORE_A_STOP}`,
     );
   }
   if (blindSpot === null) return null;
-  if (writers.kind === 'unknown') return unchecked(blindSpot, writers);
+  if (writers.kind === 'unknown') return unchecked(root, blindSpot, writers);
   if (directory === undefined) return null;
   const result = disk.whoHolds([...logFilesBelow(disk, directory, watchedFiles)], 'anybody');
-  return result.kind === 'free' ? null : unchecked(blindSpot, result);
+  return result.kind === 'free' ? null : unchecked(root, blindSpot, result);
 }
 
 /** An open file outranks an unknown result. A denied check outranks other unknown results, because it has a remedy. */
@@ -223,21 +223,28 @@ export function sharedVolumeRefusal(disk: Disk, directory: string): RefusedError
   const name = sharedFileSystemOf(disk, directory);
   if (name === null) return null;
   const cause = `${directory} is on a shared file system (${name}), where a node on another machine cannot be detected`;
-  return uncheckedError(cause, 'check that no machine runs a node on this volume');
+  return uncheckedError(`refused, ${cause}`, 'check that no machine runs a node on this volume');
 }
 
-function unchecked(blindSpot: string, check: Exclude<OpenFileCheck, { kind: 'free' }>): Blocker {
+function unchecked(
+  root: string,
+  blindSpot: string,
+  check: Exclude<OpenFileCheck, { kind: 'free' }>,
+): Blocker {
   const isHeld = check.kind === 'held';
   const reason = isHeld ? `a process that may be a node is reading ${check.path}` : check.reason;
   const safeStep = isDenied(check)
     ? "run malachi as the files' owner or as root (over SSH, use --sudo)"
     : 'check that no node is running on this volume';
-  return { error: uncheckedError(`${blindSpot}, and ${reason}`, safeStep), isTransient: isHeld };
+  return {
+    error: uncheckedError(`${root}: refused, ${blindSpot}, and ${reason}`, safeStep),
+    isTransient: isHeld,
+  };
 }
 
-function uncheckedError(cause: string, safeStep: string): RefusedError {
+function uncheckedError(finding: string, safeStep: string): RefusedError {
   return new RefusedError(
     'EUNCHECKED',
-    `refused, ${cause}: ${safeStep}. ${BEFORE_A_STOP}. ${DATA_LOSS}${ASSUME_STOPPED_RISK}`,
+    `${finding}: ${safeStep}. ${BEFORE_A_STOP}. ${DATA_LOSS}${ASSUME_STOPPED_RISK}`,
   );
 }

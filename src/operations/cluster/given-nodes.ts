@@ -82,6 +82,12 @@ export function withLogDirectories(
     const realPath = realPathOf(disk, path);
     if (hasLogName(path) || hasLogName(realPath) || ofTargets.length + used.size === 0) return null;
 
+    if (!pathExists(disk, path)) {
+      const role = roleOfEmptyDirectory({ path: realPath, hasRaft: false }, otherVolumes);
+      if (role === 'log') return null;
+      throw new InvalidInputError(missingText(path), 'ENOENT');
+    }
+
     const volume = orNull(() => describe(path), isExpected);
     const hasRaft = kindAt(disk, path) === 'volume';
     if (!volume || volume.isDenied || !(hasRaft || (volume.isBlank && !volume.obstacle)))
@@ -102,6 +108,10 @@ export function withLogDirectories(
     if (obstacle !== null) throw new InvalidInputError(obstacle);
     return { ...entry, root };
   });
+}
+
+function missingText(path: string): string {
+  return `${path}: no such directory. If it is a volume, mount or create it, and add it to the targets. If it is a log directory, give every node with --node and its log directory`;
 }
 
 function eitherText(path: string): string {

@@ -176,6 +176,19 @@ describe('with Raft state', () => {
     },
   );
 
+  test.each([VOLUMES, `v/a v/b --node ${N3}=v/c`])(
+    'a missing volume is no log directory with %s',
+    (inputs) => {
+      const { at, run } = outage({ hasRaft: true });
+      rmSync(at('v/c'), { recursive: true });
+      const { status, text } = run(`diagnose ${inputs} --plan-out p.json --rebuild-raft`);
+      expect([status, text]).toEqual([
+        2,
+        expect.stringContaining('v/c: no such directory. If it is a volume'),
+      ]);
+    },
+  );
+
   test('a link to an empty log directory stays that directory', () => {
     const { at, run } = outage({ hasRaft: true });
     rmSync(at('v/c/log'), { recursive: true });

@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { NODES, SmallCluster } from '../../helpers/cli/small-cluster.js';
 
@@ -16,4 +18,14 @@ test('a segment whose only node is lost leads to a new volume, and then to its l
   expect(cluster.text('diagnose --plan-out plan.json', withNewVolume)).toMatch(
     /--donor BACKUP .* --fill-lost t-r0-s0/,
   );
+});
+
+test('the inventory of an absent node can be added to a cluster file with ra_dirs', () => {
+  const cluster = new SmallCluster();
+  cluster.inventories();
+  const file = { nodes: { 'malachi@n1': 'n1' }, metadata: 'metadata.json', ra_dirs: 'ra' };
+  writeFileSync(join(cluster.cwd, 'c.json'), JSON.stringify(file));
+
+  const inputs = '--node malachi@n1=n1 --inventory n2.json --inventory n3.json';
+  expect(cluster.run([`malachi diagnose --cluster c.json ${inputs}`])).toMatch(/^Healthy/);
 });
