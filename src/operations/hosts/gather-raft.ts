@@ -24,7 +24,7 @@ import type { RaftVolume } from './replay-hosts.js';
 /**
  * Continues without a host that cannot be reached, and lists it among the errors.
  *
- * @param cluster its targets have not been resolved to nodes.
+ * @param cluster has the targets as typed, without their nodes.
  * @throws InvalidInputError if there is no Raft state at all; MultipleErrors if only failed hosts may have some.
  */
 export async function gatherRaft(

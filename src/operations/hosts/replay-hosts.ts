@@ -19,7 +19,7 @@ export interface RaftVolume {
   readonly root: string;
   /** The volume of a target, whose state may be of any node; `null` for a node of the cluster file. */
   readonly path: string | null;
-  /** What a note calls the volume; `null` if it is not expected to have Raft state. */
+  /** The volume's name in the note about missing Raft state; `null` suppresses that note. */
   readonly label: string | null;
   /** The node of the cluster file, or the host of the target. It precedes remote paths. */
   readonly name: string;

@@ -122,7 +122,7 @@ export async function createPlan(
   }
 }
 
-/** @throws RefusedError with the same command for another name, if the path has a file that is no plan. */
+/** @throws RefusedError with the same command for another name, if the path has a file that is not a plan. */
 function placeOfPlan({ disk }: Controller, request: PlanRequest): PlanPlace {
   const roots = localNodes(request).flatMap(({ root }) => realDirectory(disk, root) ?? []);
   try {

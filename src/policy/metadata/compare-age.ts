@@ -47,7 +47,7 @@ export function compareWithRaft(supplied: Snapshot, raft: Snapshot): NewerSource
 
 /**
  * Returns the topics that a file omits, if it is current for all that it lists, as after `metadata --topic`.
- * Returns none if any listed topic differs, or if the times suggest that the file predates the omitted topics.
+ * Returns an empty list if any listed topic differs, or if the times suggest that the file predates the omitted topics.
  */
 export function omittedTopics(file: Snapshot, raft: Snapshot): string[] {
   const listed = new Set([...file.segments, ...(file.emptyRanges ?? [])].map(({ topic }) => topic));
@@ -74,7 +74,7 @@ function mayPredate(
  * Compares a metadata file with the Raft state, for a note.
  *
  * @param place where the Raft state is, such as "on disk".
- * @returns `text` is `null` if both agree. `isPartial`: the Raft state is newer only by the topics that the file omits.
+ * @returns the note as `text`, which is `null` if both agree. `isPartial` is set if the file is current but omits topics.
  */
 export function describeAge(file: Snapshot, raft: Snapshot, place: string) {
   const newer = compareWithRaft(file, raft);

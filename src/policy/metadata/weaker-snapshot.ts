@@ -13,10 +13,10 @@ export interface RaftReading {
 }
 
 /**
- * Returns the weakness that the reading has and the saved snapshot does not. Age is no criterion: a failed
+ * Returns the weakness that the reading has and the saved snapshot does not. Age is not considered: a failed
  * primary's state can have later entries than the snapshot, and still lack its seals.
  *
- * @param readSaved returns `null` if the file is no snapshot. Called only for a weak reading.
+ * @param readSaved returns `null` if the file is not a snapshot. Called only for a weak reading.
  */
 export function weaknessOf(
   { isMinority, isAmbiguous, unproven }: RaftReading,

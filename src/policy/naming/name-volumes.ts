@@ -51,7 +51,7 @@ export interface TargetVolume extends FoundVolume {
   readonly host: string | null;
   /** The name from `--node`. It replaces any guess. */
   readonly givenName?: string;
-  /** `--node` has named `root` itself, so the peers have no say in it. */
+  /** `--node` has named `root` itself, so it is not derived from the peers. */
   readonly isRootGiven?: boolean;
 }
 
