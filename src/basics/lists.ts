@@ -29,3 +29,11 @@ export function sumOf<T>(items: Iterable<T>, amountOf: (item: T) => number): num
   for (const item of items) sum += amountOf(item);
   return sum;
 }
+
+/** Omits the empty lists, for a result whose keys are present only if they have something to report. */
+export function nonEmptyLists<Lists extends Record<string, readonly unknown[]>>(
+  lists: Lists,
+): Partial<Lists> {
+  const entries = Object.entries(lists).filter(([, list]) => list.length > 0);
+  return Object.fromEntries(entries) as Partial<Lists>;
+}

@@ -1,7 +1,8 @@
 import { sealWarnings } from '../control-plane/lost-safeguards.js';
 import type { NextCommand } from '../basics/next-command.js';
 import { nodeDisk } from '../disk/node-disk.js';
-import type * as inner from '../operations/diagnose/diagnose.js';
+import type { Diagnosis as FullDiagnosis } from '../operations/diagnose/diagnosis.js';
+import type { DiagnoseRequest } from '../operations/diagnose/survey.js';
 import { commandArgv } from '../policy/common/command-call.js';
 import type { FlatStep } from '../output/diagnosis/step-document.js';
 import type { ClusterFields } from '../output/diagnosis/diagnosis-document.js';
@@ -26,7 +27,7 @@ export interface DiagnoseOptions
   extends
     ReadingOptions,
     HostOptions,
-    Pick<inner.DiagnoseRequest, 'running' | 'wholeCopies' | 'backfill'> {
+    Pick<DiagnoseRequest, 'running' | 'wholeCopies' | 'backfill'> {
   /** Permanently lost nodes. Recovery is planned without their replicas. */
   readonly without?: OneOrMore;
 }
@@ -34,7 +35,7 @@ export interface DiagnoseOptions
 export interface Diagnosis
   extends
     ClusterFields,
-    Pick<inner.Diagnosis, 'takenAt' | 'segments' | 'next' | 'summary' | 'errors'> {
+    Pick<FullDiagnosis, 'takenAt' | 'segments' | 'next' | 'summary' | 'errors'> {
   readonly steps: readonly DiagnosisStep[];
 }
 
@@ -70,7 +71,7 @@ async function diagnoseCluster(
   controller: Controller,
   request: ClusterRequest,
   options: DiagnoseOptions,
-): Promise<inner.Diagnosis> {
+): Promise<FullDiagnosis> {
   if (isRemote(request)) {
     const { diagnoseHosts } = await import('../operations/hosts/diagnose-hosts.js');
     // A host that is named in `hosts` must answer.
@@ -84,7 +85,7 @@ async function diagnoseCluster(
   return withNextCommands(controller, result, request);
 }
 
-export async function withStepTexts(result: inner.Diagnosis): Promise<WithNext<Diagnosis>> {
+export async function withStepTexts(result: FullDiagnosis): Promise<WithNext<Diagnosis>> {
   const { flatStep } = await import('../output/diagnosis/step-document.js');
   const { clusterFields } = await import('../output/diagnosis/diagnosis-document.js');
   const { takenAt, segments, next = [], summary, errors } = result;

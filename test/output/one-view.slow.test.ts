@@ -5,7 +5,7 @@ import { Chalk } from 'chalk';
 import { describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import { inProcessRunner } from '../../src/engine/runtime/jobs.js';
-import type { Diagnosis } from '../../src/operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../src/operations/diagnose/diagnosis.js';
 import { withNextCommands } from '../../src/operations/plan/advise.js';
 import { report } from '../../src/operations/report/report.js';
 import { renderDiagnosis } from '../../src/output/diagnosis/diagnosis-page.js';

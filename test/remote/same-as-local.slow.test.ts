@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Diagnosis } from '../../src/operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../src/operations/diagnose/diagnosis.js';
 import type { HistoryChoice } from '../../src/policy/plan/plan.js';
 import type { Diagnosis as DiagnosisJson } from '../helpers/cli/diagnosing.js';
 import { follow, parseLossless } from '../helpers/cli/in-process.js';

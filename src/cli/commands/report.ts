@@ -2,7 +2,7 @@ import { pathExists } from '../../disk/durable.js';
 import { InvalidInputError } from '../../errors.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import type { OutputPlace } from '../../engine/output-files/output-place.js';
-import type { DiagnoseRequest } from '../../operations/diagnose/diagnose.js';
+import type { DiagnoseRequest } from '../../operations/diagnose/survey.js';
 import { writeChunks } from '../../output/result-writer.js';
 import { safeText } from '../../basics/safe-text.js';
 import { reportProblems } from '../print-result.js';

@@ -2,7 +2,8 @@
 import type { Problem } from '../../engine/runtime/problem.js';
 import { InvalidInputError } from '../../errors.js';
 import type { Cluster } from '../../operations/cluster/cluster.js';
-import type { DiagnoseRequest, Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { DiagnoseRequest } from '../../operations/diagnose/survey.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import { diagnoseHosts, withInventories } from '../../operations/hosts/diagnose-hosts.js';
 import { surveyHosts, type ClusterRequest } from '../../operations/hosts/survey-hosts.js';
 import { createPlan, type PlannedDiagnosis } from '../../operations/plan/create-plan.js';

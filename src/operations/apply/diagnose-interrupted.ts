@@ -33,7 +33,8 @@ import {
   valuesAmong,
   type HostOutcome,
 } from '../../remote/transport/hosts.js';
-import { inputsOfRequest, type Diagnosis } from '../diagnose/diagnose.js';
+import { inputsOfRequest } from '../diagnose/gather-step-inputs.js';
+import type { Diagnosis } from '../diagnose/diagnosis.js';
 import { NO_CHOICES, commandOnNode } from '../plan/advise.js';
 import { isFinished, readAppliedPlaces } from '../plan/applied-file.js';
 import { confirmations, planCommands } from '../plan/plan-commands.js';

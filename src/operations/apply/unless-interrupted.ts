@@ -5,7 +5,7 @@ import { isInterruptedPlan } from '../../engine/copies/plan-traces.js';
 import { isStorageError, orNull } from '../../errors.js';
 import { DEFAULT_PLAN, appliedFileOf } from '../../policy/common/plan-defaults.js';
 import type { Controller } from '../../remote/transport/host.js';
-import type { Diagnosis } from '../diagnose/diagnose.js';
+import type { Diagnosis } from '../diagnose/diagnosis.js';
 import type { ClusterRequest } from '../hosts/survey-hosts.js';
 
 export interface DiagnosisRoute<T> {

@@ -1,7 +1,8 @@
 /* Diagnoses a cluster whose nodes may be on other hosts, without writing a plan. */
 import { autoRunner } from '../../engine/runtime/auto-runner.js';
 import { isRemote } from '../cluster/cluster.js';
-import { diagnose, type Diagnosis } from '../diagnose/diagnose.js';
+import { diagnose } from '../diagnose/diagnose.js';
+import type { Diagnosis } from '../diagnose/diagnosis.js';
 import type { DiagnoseRequest } from '../diagnose/survey.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { withScratch } from '../plan/scratch.js';

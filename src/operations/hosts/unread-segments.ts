@@ -9,7 +9,7 @@ import {
 } from '../../policy/plan/unread-segments.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import type { Responses } from '../../remote/messages.js';
-import type { Diagnosis } from '../diagnose/diagnose.js';
+import type { Diagnosis } from '../diagnose/diagnosis.js';
 import { findBackups, type Examination } from '../diagnose/examine.js';
 import type { DiagnoseRequest, UnreadSegments } from '../diagnose/survey.js';
 

@@ -17,7 +17,7 @@ import { isChangeStep, stepsWithPlan } from '../../policy/plan/plan-steps.js';
 import type { PlanChoices } from '../../policy/plan/plan.js';
 import { RebuildRefusal } from '../../policy/raft-merge/histories.js';
 import { hostCommand, type RemoteDefaults } from '../../remote/transport/host-command.js';
-import type { Diagnosis } from '../diagnose/diagnose.js';
+import type { Diagnosis } from '../diagnose/diagnosis.js';
 import { planCommands, type PlanInvocation } from './plan-commands.js';
 import type { ClusterRequest } from '../hosts/survey-hosts.js';
 import { takesInventory } from '../../policy/runbook/step.js';

@@ -14,7 +14,9 @@ import {
   RefusedError,
 } from '../../errors.js';
 import { autoRunner } from '../../engine/runtime/auto-runner.js';
-import { conclude, inputsOfRequest, type Diagnosis } from '../diagnose/diagnose.js';
+import { conclude } from '../diagnose/diagnose.js';
+import { inputsOfRequest } from '../diagnose/gather-step-inputs.js';
+import type { Diagnosis } from '../diagnose/diagnosis.js';
 import { examine, type Examination } from '../diagnose/examine.js';
 import { changedCopies, segmentOf, countChanges } from '../../policy/plan/copy-files.js';
 import {

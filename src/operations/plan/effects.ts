@@ -19,7 +19,7 @@ import { whyOverrunIsLoss, type SealOrigin } from '../../policy/plan/overrun-los
 import type { CopyPlan, PlannedLoss, SegmentOffsets, NodeOffsets } from '../../policy/plan/plan.js';
 import type { Taken } from '../../policy/repair/layout.js';
 import { recoveredOffsets } from '../../policy/repair/span-findings.js';
-import type { Diagnosis } from '../diagnose/diagnose.js';
+import type { Diagnosis } from '../diagnose/diagnosis.js';
 import type { Examination } from '../diagnose/examine.js';
 import type { RepairResult, RepairedSegment } from '../repair/repair-result.js';
 import type { CopyResult } from '../settle/copy-result.js';

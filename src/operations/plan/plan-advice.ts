@@ -1,4 +1,4 @@
-import type { Diagnosis } from '../diagnose/diagnose.js';
+import type { Diagnosis } from '../diagnose/diagnosis.js';
 import { itemAt } from '../../basics/lists.js';
 import { renderCommand, type CommandCall } from '../../policy/common/command-call.js';
 import { combineDecisions } from '../../policy/next/decisions.js';

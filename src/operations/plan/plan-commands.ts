@@ -1,6 +1,6 @@
 import { optionsOf, type CommandCall, type GivenOption } from '../../policy/common/command-call.js';
 import { diagnoseCall } from '../../policy/common/diagnose-call.js';
-import { inputsOfRequest } from '../diagnose/diagnose.js';
+import { inputsOfRequest } from '../diagnose/gather-step-inputs.js';
 import type { PlanCommands } from '../../policy/plan/plan-steps.js';
 import { reconstructionOptions } from '../../policy/plan/actions.js';
 import type { ClusterPlan, PlanChoices } from '../../policy/plan/plan.js';

@@ -1,7 +1,7 @@
 /* Assembles the contents of a plan from the staged repairs. */
 import { resolve } from 'node:path';
 import { FORMAT_MARKER } from '../../format/layout/names.js';
-import type { Diagnosis } from '../diagnose/diagnose.js';
+import type { Diagnosis } from '../diagnose/diagnosis.js';
 import type { Examination } from '../diagnose/examine.js';
 import { isMajorityReason, requiresNewerMetadata } from '../../policy/metadata/staleness.js';
 import { changedCopies } from '../../policy/plan/copy-files.js';

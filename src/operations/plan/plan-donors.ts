@@ -1,6 +1,6 @@
 /* Loads a plan's donors on the controller, once for all batches. */
 import { InvalidInputError } from '../../errors.js';
-import type { Diagnosis } from '../diagnose/diagnose.js';
+import type { Diagnosis } from '../diagnose/diagnosis.js';
 import type { Examination } from '../diagnose/examine.js';
 import { extensibleSegments, mayNeedDonor } from '../../policy/plan/plan-steps.js';
 import type { Controller } from '../../remote/transport/host.js';

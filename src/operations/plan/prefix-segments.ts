@@ -19,7 +19,7 @@ import type { Requests } from '../../remote/messages.js';
 import { protocolError } from '../../remote/transport/frames.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { onEveryHost } from '../../remote/transport/hosts.js';
-import type { Diagnosis } from '../diagnose/diagnose.js';
+import type { Diagnosis } from '../diagnose/diagnosis.js';
 import type { Examination } from '../diagnose/examine.js';
 import type { BlockWriter } from './block-file.js';
 import { NO_EFFECT } from './effects.js';

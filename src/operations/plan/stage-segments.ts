@@ -33,7 +33,7 @@ import { listProcedure } from '../../remote/agent/handlers.js';
 import { hashCopy } from '../../remote/copy-contents.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { onEveryHost } from '../../remote/transport/hosts.js';
-import type { Diagnosis } from '../diagnose/diagnose.js';
+import type { Diagnosis } from '../diagnose/diagnosis.js';
 import type { Examination } from '../diagnose/examine.js';
 import type { HostSurvey } from '../hosts/survey-hosts.js';
 import type { BlockWriter } from './block-file.js';

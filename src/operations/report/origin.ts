@@ -5,7 +5,7 @@ import { withNamedFile, readMetadata } from '../../engine/cluster/metadata.js';
 import { atRealRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { compareClusters } from '../../engine/cluster/one-cluster.js';
 import { isRaftDirectory } from '../../engine/raft/raft-sources.js';
-import type { DiagnoseRequest } from '../diagnose/diagnose.js';
+import type { DiagnoseRequest } from '../diagnose/survey.js';
 
 /** The report's inputs, for readers who did not see the command line. */
 export interface Origin {

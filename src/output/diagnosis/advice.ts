@@ -1,5 +1,5 @@
 /* What a diagnosis tells the operator to do. The steps and the next commands are decided in policy/. */
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import { offer } from '../../policy/common/candidate.js';
 import { WITH_SUDO } from '../../policy/next/after-diagnosis.js';
 import { keepsServing } from '../../policy/next/after-rejoin.js';

@@ -1,5 +1,5 @@
 /* What every format shows for a copy: its records, its state and the action that it needs. */
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import type { ReportedSegment } from '../../operations/report/reported-segment.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import {

@@ -1,6 +1,6 @@
 /* Formats the view of a diagnosis as text. */
 import { safeText } from '../../basics/safe-text.js';
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import type { Advice, Losses, Runbook } from '../../report-viewer/data/diagnosis-model.js';
 import { renderAlternatives } from '../next.js';
 import { renderNotes } from '../notes.js';

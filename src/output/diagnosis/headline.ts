@@ -1,5 +1,5 @@
 import type { Tone } from '../../report-viewer/data/tone.js';
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import { count, number } from '../../basics/counting.js';
 import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
 import { scopeOfLoss } from '../../policy/findings/segments.js';

@@ -1,6 +1,6 @@
 /* What a diagnosis says about records that are lost, at risk or unverified. */
 import { MAX_LISTED_RANGES } from '../../basics/counting.js';
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { checkForLoss, exceedsSeal } from '../../policy/runbook/loss-check.js';
 import { consumerSentences } from '../../policy/findings/consumer-groups.js';

@@ -1,6 +1,6 @@
 /* Everything that a diagnosis says about stopped nodes whose peers run. The decision is in policy/rejoin. */
 import { DATA_LOSS } from '../../basics/next-command.js';
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import { obstaclesWith, type Rejoin } from '../../policy/rejoin/decide-rejoin.js';
 import { reasonsFor } from '../../policy/rejoin/reasons.js';
 import { copiesThatNeed, copiesWhere } from '../../policy/runbook/target-copies.js';

@@ -4,7 +4,7 @@ import { rfc3339 } from '../../basics/timestamp.js';
 import { isHeldLock } from '../../engine/copies/held-locks.js';
 import { RAFT_FAULT } from '../../engine/raft/raft-sources.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import { isMissingEverywhere } from '../../policy/assess/diagnose-segment.js';
 import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 import { placeholderLines } from '../../policy/findings/placeholders.js';

@@ -4,7 +4,7 @@ import { safeText } from '../../basics/safe-text.js';
 import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import type { DamagedFile } from '../../engine/reading/damaged-file.js';
 import { fileStem } from '../../format/layout/names.js';
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import { damageIn, faultsOf } from '../../operations/report/file-faults.js';
 import type { Report } from '../../operations/report/report.js';
 import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';

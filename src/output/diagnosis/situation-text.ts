@@ -1,5 +1,5 @@
 /* What a diagnosis says about the nodes that run. `rejoin-text.ts` has the verdicts on stopped nodes. */
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import { FULL_STOP_REASONS } from '../../policy/rejoin/reasons.js';
 import { does, type Step } from '../../policy/runbook/step.js';
 import { copiesThatNeed } from '../../policy/runbook/target-copies.js';

@@ -1,5 +1,5 @@
 /* Everything that a diagnosis says about starting the nodes. The decision is in policy/start. */
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import { listOrCount } from '../../basics/counting.js';
 import type { Step } from '../../policy/runbook/step.js';
 import type { StepTexts } from './step-phrases.js';

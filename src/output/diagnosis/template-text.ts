@@ -1,6 +1,6 @@
 /* Places the commands that have a placeholder before the alternatives that give a worse result. */
 import type { NextCommand } from '../../basics/next-command.js';
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import { renderCommand, type CommandCall } from '../../policy/common/command-call.js';
 import { suppliesMetadata } from '../../policy/next/templates.js';
 import { does, type Step } from '../../policy/runbook/step.js';

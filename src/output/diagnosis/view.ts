@@ -2,7 +2,7 @@
  * Everything that a diagnosis says, in the words that it uses. Text, Markdown, HTML and `explain SEGMENT` only format
  * this view. A format may shorten a list, and then says where the rest is.
  */
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import type { CopyDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { does } from '../../policy/runbook/step.js';
 import type { Advice, Losses, Note } from '../../report-viewer/data/diagnosis-model.js';

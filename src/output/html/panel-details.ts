@@ -1,6 +1,6 @@
 /* The contents of the details panel of the HTML report. */
 import { addTo } from '../../basics/lists.js';
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import { readableOffsetsOf } from '../../operations/report/file-faults.js';
 import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';

@@ -1,4 +1,4 @@
-import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../../src/operations/diagnose/diagnosis.js';
 import { remarksOf } from '../../../src/output/diagnosis/remarks.js';
 
 export function remarkTexts(diagnosis: Diagnosis): string[] {

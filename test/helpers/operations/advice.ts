@@ -1,4 +1,4 @@
-import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../../src/operations/diagnose/diagnosis.js';
 import { does } from '../../../src/policy/runbook/step.js';
 import { expect } from 'vitest';
 import type { Cause } from '../../../src/policy/rejoin/verdicts.js';

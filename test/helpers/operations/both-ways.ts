@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { diagnose, type Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
+import { diagnose } from '../../../src/operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../../src/operations/diagnose/diagnosis.js';
 import type { DiagnoseRequest } from '../../../src/operations/diagnose/survey.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
 import { DEFAULT_RANGE_RULE, type RangeRule } from '../../../src/policy/model/digested-range.js';

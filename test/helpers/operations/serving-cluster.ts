@@ -2,7 +2,7 @@
 import { appendFileSync, existsSync, realpathSync } from 'node:fs';
 import type { Disk } from '../../../src/disk/disk.js';
 import { overlay } from '../../../src/disk/overlay.js';
-import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../../src/operations/diagnose/diagnosis.js';
 import { diagnoseHosts } from '../../../src/operations/hosts/diagnose-hosts.js';
 import type { ClusterRequest } from '../../../src/operations/hosts/survey-hosts.js';
 import { withOpenFile } from '../disk/open-file.js';

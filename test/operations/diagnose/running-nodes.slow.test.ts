@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { fileStem } from '../../../src/format/layout/names.js';
-import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../../src/operations/diagnose/diagnosis.js';
 import { remarkTexts } from '../../helpers/advice/remarks.js';
 import { RECORD_BYTES, recordsOf } from '../../helpers/cli/small-cluster.js';
 import { ChangingCluster } from '../../helpers/operations/changing-cluster.js';

@@ -1,7 +1,7 @@
 /* The peers do one piece of normal work at each moment of a diagnosis that `momentsOf` selects. */
 import { rmSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../../../src/operations/diagnose/diagnosis.js';
 import { FRAME_BYTES, frames, nameOf, type Segment } from '../../helpers/gate/metadata.js';
 import {
   ACCESSES,
