@@ -45,6 +45,20 @@ interface Group {
   readonly runs: readonly RunOutline[];
 }
 
+/** Which runs agree, and which contradict each other. */
+interface Comparison {
+  readonly rivalries: Rivalries;
+  readonly groups: readonly Group[];
+}
+
+interface Proof {
+  readonly proven: Runs;
+  /** The proven runs whose proof does not depend on either side of a conflict. */
+  readonly undisputed: Runs;
+  /** The proven runs, and those that share only a later record with them. */
+  readonly related: Runs;
+}
+
 /** Returns the evidence without the rejected runs, and with the unproven runs marked. */
 export function* classifyRuns<V extends VersionOutline>(
   evidence: Evidence<V>,
@@ -54,52 +68,81 @@ export function* classifyRuns<V extends VersionOutline>(
   const starts = outline.runs.filter((run) => startsFile(outline.files, run));
   const others = outline.runs.filter((run) => !startsFile(outline.files, run));
   if (others.length === 0) return evidence;
-  const first = others.map(({ firstOffset }) => firstOffset).reduce(smaller);
-  const end = outline.runs.map(endOf).reduce(larger);
-  // Sources that differ before the corruption have different histories, so compare those offsets too.
-  const spans = yield* evidence.versions(
-    starts.map((run) => run.firstOffset).reduce(smaller, first),
-    end,
-    [],
-  );
+
+  // 1. Proven.
+  const comparison = yield* compareRuns(evidence);
+  const proof = proveRuns(starts, comparison);
+
+  // 2. Rejected.
+  const placement = evidence.disprovenRuns?.(proof.related) ?? { embedded: [], misplaced: [] };
+  const embedded = new Set(placement.embedded);
+  const doubtful = others.filter((run) => !proof.undisputed.has(run) && !embedded.has(run));
+  const isRejected = rejectionRule(outline, request, comparison, proof, placement.misplaced);
+  const rejected = new Set(doubtful.filter(isRejected));
+
+  // 3. Unproven.
+  const unproven = new Set(doubtful.filter((run) => !rejected.has(run)));
+  return evidence.withRuns({ embedded, rejected, unproven });
+}
+
+/** Compares all offsets, because sources that differ before the corruption have different histories. */
+function* compareRuns<V extends VersionOutline>(evidence: Evidence<V>): Interruptible<Comparison> {
+  const { runs } = evidence.outline;
+  const first = runs.map(({ firstOffset }) => firstOffset).reduce(smaller);
+  const end = runs.map(endOf).reduce(larger);
+  const spans = yield* evidence.versions(first, end, []);
+
   const rivalries = spans.map(runsByVersion);
   const groups = spans.flatMap(({ first: offset }, at) =>
-    itemAt(rivalries, at).map((runs) => ({ offset, runs })),
+    itemAt(rivalries, at).map((holders) => ({ offset, runs: holders })),
   );
+  return { rivalries, groups };
+}
+
+/** @param starts the runs that are proven by their place in a file. */
+function proveRuns(starts: readonly RunOutline[], { rivalries, groups }: Comparison): Proof {
   const proven = withSharingRuns(starts, groups, 'first record');
-  const related = withSharingRuns(starts, groups, 'any record');
-  const { embedded, misplaced } = evidence.disprovenRuns?.(related) ?? {
-    embedded: [],
-    misplaced: [],
+  return {
+    proven,
+    undisputed: undisputedRuns(starts, groups, rivalries, proven),
+    related: withSharingRuns(starts, groups, 'any record'),
   };
-  const disproven = new Set([
-    ...misplaced,
-    ...[proven, related].flatMap((witnesses) =>
-      contradictedRuns(outline, rivalries, witnesses, request),
-    ),
-  ]);
-  const isUnacknowledged = unacknowledged(outline, request);
+}
+
+/**
+ * Returns a test for the runs to reject, among those that are in doubt.
+ *
+ * @param misplaced the runs whose offsets cannot fit their position in the file.
+ */
+function rejectionRule(
+  outline: Outline,
+  request: AssessmentRequest,
+  { rivalries }: Comparison,
+  { proven, related }: Proof,
+  misplaced: Iterable<RunOutline>,
+): (run: RunOutline) => boolean {
+  if (request.unproven === 'discard') return () => true;
+
   const { seal } = request;
-  const isDisproven = (run: RunOutline): boolean =>
-    disproven.has(run) ||
-    (seal !== null && (run.firstOffset >= seal.endOffset || endOf(run) <= seal.startOffset)) ||
-    isUnacknowledged(run);
+  const isOutsideSeal = (run: RunOutline): boolean =>
+    seal !== null && (run.firstOffset >= seal.endOffset || endOf(run) <= seal.startOffset);
+  const isUnacknowledged = unacknowledged(outline, request);
+  const refuted = new Set([
+    ...misplaced,
+    ...contradictedRuns(outline, rivalries, proven, request),
+    ...contradictedRuns(outline, rivalries, related, request),
+  ]);
+
   // A run that shares a later record has genuine records. Reject it only if none would be lost.
   const covered = mergeRanges([...proven].map(rangeOfRun));
   const isDispensable = (run: RunOutline): boolean =>
     !related.has(run) || subtractRanges([rangeOfRun(run)], covered).length === 0;
-  const inValues = new Set(embedded);
-  const certain = undisputedRuns(starts, groups, rivalries, proven);
-  const doubtful = others.filter((run) => !certain.has(run) && !inValues.has(run));
-  const rejected = new Set(
-    doubtful.filter(
-      (run) =>
-        request.unproven === 'discard' ||
-        (!proven.has(run) && isDisproven(run) && isDispensable(run)),
-    ),
-  );
-  const unproven = new Set(doubtful.filter((run) => !rejected.has(run)));
-  return evidence.withRuns({ embedded: inValues, rejected, unproven });
+
+  return (run) => {
+    if (proven.has(run)) return false;
+    const isDisproven = refuted.has(run) || isOutsideSeal(run) || isUnacknowledged(run);
+    return isDisproven && isDispensable(run);
+  };
 }
 
 function runsByVersion({ versions }: Span<VersionOutline>): RunOutline[][] {
@@ -117,6 +160,7 @@ function withSharingRuns(
 ): Runs {
   const groupsOf = new Map<RunOutline, Group[]>();
   for (const group of groups) for (const run of group.runs) addTo(groupsOf, run, group);
+
   const result = new Set(starts);
   // Iterating over a set also visits the elements that are added meanwhile.
   for (const run of result)
@@ -136,13 +180,13 @@ function undisputedRuns(
   rivalries: Rivalries,
   proven: Runs,
 ): Runs {
-  const disputed = new Set(
-    rivalries.flatMap((versions) => {
-      const sides = versions.filter((runs) => runs.some((run) => proven.has(run)));
-      return sides.length > 1 ? sides.flat() : [];
-    }),
-  );
+  const disputed = new Set<RunOutline>();
+  for (const versions of rivalries) {
+    const sides = versions.filter((runs) => runs.some((run) => proven.has(run)));
+    if (sides.length > 1) for (const run of sides.flat()) disputed.add(run);
+  }
   if (disputed.size === 0) return proven;
+
   const isUndisputed = (run: RunOutline): boolean => !disputed.has(run);
   const links = groups.map((group) => ({ ...group, runs: group.runs.filter(isUndisputed) }));
   return withSharingRuns(starts.filter(isUndisputed), links, 'first record');
@@ -163,6 +207,8 @@ function contradictedRuns(
   const disputes = rivalries.filter(({ length }) => length > 1);
   const sourcesOf = (runs: readonly RunOutline[]) =>
     new Set(runs.map((run) => sourceOf(outline, run)));
+
+  // The pairs of sources whose proven records differ.
   const divergent = new Set<string>();
   for (const versions of disputes) {
     const sides = versions.map((runs) => [...sourcesOf(runs.filter((run) => proven.has(run)))]);
@@ -170,13 +216,18 @@ function contradictedRuns(
       for (const rival of sides.filter((other) => other !== side).flat())
         for (const source of side) divergent.add(`${source} ${rival}`);
   }
+
   const disproves = (witness: RunOutline, run: RunOutline): boolean => {
+    if (!proven.has(witness)) return false;
+
     const [own, other] = [sourceOf(outline, run), sourceOf(outline, witness)];
-    if (!proven.has(witness) || own === other) return proven.has(witness);
+    if (own === other) return true;
+
     const isPeer =
       ownerOf(outline, witness).role === 'replica' && !divergent.has(`${own} ${other}`);
     return isPeer && ownerOf(outline, run).name !== prefer;
   };
+
   return disputes.flatMap((versions) =>
     versions.flatMap((runs) => {
       const rivals = versions
@@ -199,15 +250,8 @@ function unacknowledged(
 ): (run: RunOutline) => boolean {
   const { activeFrom, absent, prefer } = request;
   if (activeFrom === null) return () => false;
-  const ends = outline.sources.flatMap(({ role }, source) => {
-    const last = outline.runs.findLast((run) => sourceOf(outline, run) === source);
-    const file = filesOf(outline.files, source).at(-1);
-    if (role !== 'replica' || !file || (!last && !isDamage(file.verdict))) return [];
-    const end = file.baseOffset + BigInt(file.records);
-    const isClean =
-      !isDamage(file.verdict) && file.namedEnd === null && last && endOf(last) === end;
-    return [isClean ? end : null];
-  });
+
+  const ends = replicaEnds(outline);
   return (run) =>
     isMajority(
       ends.filter((end) => end !== null && end <= run.firstOffset).length,
@@ -215,4 +259,22 @@ function unacknowledged(
     ) &&
     ownerOf(outline, run).name !== prefer &&
     !isCommittedBeyond(request, run.firstOffset);
+}
+
+/** For each replica that is not empty: the offset at which it ends cleanly, or `null` if it does not. */
+function replicaEnds(outline: Outline): (bigint | null)[] {
+  const ends: (bigint | null)[] = [];
+  for (const [source, { role }] of outline.sources.entries()) {
+    const file = filesOf(outline.files, source).at(-1);
+    if (role !== 'replica' || !file) continue;
+
+    const last = outline.runs.findLast((run) => sourceOf(outline, run) === source);
+    const isDamaged = isDamage(file.verdict);
+    if (!last && !isDamaged) continue;
+
+    const end = file.baseOffset + BigInt(file.records);
+    const isClean = !isDamaged && file.namedEnd === null && last && endOf(last) === end;
+    ends.push(isClean ? end : null);
+  }
+  return ends;
 }
