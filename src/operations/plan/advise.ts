@@ -8,11 +8,7 @@ import {
   type CommandCall,
 } from '../../policy/common/command-call.js';
 import { DEFAULT_PLAN } from '../../policy/common/plan-defaults.js';
-import {
-  adviseAfterDiagnosis,
-  adviseAfterRefusal,
-  type NextFacts,
-} from '../../policy/next/after-diagnosis.js';
+import { adviseAfterDiagnosis, adviseAfterRefusal } from '../../policy/next/after-diagnosis.js';
 import { isChangeStep, stepsWithPlan } from '../../policy/plan/plan-steps.js';
 import type { PlanChoices } from '../../policy/plan/plan.js';
 import { RebuildRefusal } from '../../policy/raft-merge/histories.js';
@@ -27,6 +23,7 @@ import { guessTargets } from '../cluster/guess-targets.js';
 import { adviseRejoin, keepsServing } from '../../policy/next/after-rejoin.js';
 import { renumbered } from '../../policy/runbook/step-list.js';
 import { isRaftHealthy } from '../../policy/start/decide-start.js';
+import type { NextFacts } from '../../policy/next/next-facts.js';
 
 type Services = RemoteDefaults & { readonly disk: Disk };
 type AnyCluster = Omit<ClusterRequest, 'hosts'> & Partial<Pick<ClusterRequest, 'hosts'>>;

@@ -1,17 +1,13 @@
 /* Decides the next command while the cluster keeps serving. Such a cluster would outdate a plan. */
 import { count, sentenceList } from '../../basics/counting.js';
 import { does, type Choice, type Step } from '../runbook/step.js';
-import {
-  WITH_SUDO,
-  correctionOf,
-  runnable,
-  type Advice,
-  type NextFacts,
-} from './after-diagnosis.js';
+import { WITH_SUDO, type Advice } from './after-diagnosis.js';
 import { rank } from './candidates.js';
 import { renumbered } from '../runbook/step-list.js';
 import type { Rejoin } from '../rejoin/decide-rejoin.js';
 import type { Situation } from '../rejoin/situation.js';
+import { correctionOf } from './corrections.js';
+import { runnable, type NextFacts } from './next-facts.js';
 
 interface Outcome {
   readonly situation?: Situation;

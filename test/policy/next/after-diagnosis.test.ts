@@ -8,7 +8,6 @@ import {
 import {
   adviseAfterDiagnosis,
   adviseAfterRefusal,
-  type NextFacts,
 } from '../../../src/policy/next/after-diagnosis.js';
 import type { PlanCommands } from '../../../src/policy/plan/plan-steps.js';
 import { renumbered } from '../../../src/policy/runbook/step-list.js';
@@ -18,6 +17,7 @@ import {
   type Draft,
   type Step,
 } from '../../../src/policy/runbook/step.js';
+import type { NextFacts } from '../../../src/policy/next/next-facts.js';
 
 const planOptions = [{ flag: '--plan-out', value: 'p' }];
 const diagnose = (options: readonly GivenOption[]): CommandCall => ({
