@@ -3,12 +3,7 @@ import { sealWarnings } from '../../control-plane/lost-safeguards.js';
 import { ONLY_STOPPED_NODES } from '../../basics/stop-advice.js';
 import { RaftReplays } from '../../engine/raft/raft-replays.js';
 import { wasFinishedHere } from '../../operations/apply/check-hosts.js';
-import {
-  diagnosisAfter,
-  planRunInputs,
-  runPlan,
-  type PlanRun,
-} from '../../operations/apply/run-plan.js';
+import { planRunInputs, runPlan } from '../../operations/apply/run-plan.js';
 import { findApplied, findAppliedEarlier } from '../../operations/apply/undo-advice.js';
 import { requireAllHosts, type Cluster } from '../../operations/cluster/cluster.js';
 import { keptPlans, readPlanFile } from '../../operations/plan/plan-file.js';
@@ -33,6 +28,8 @@ import { quarantineLocations } from '../places.js';
 import { completeResult } from '../print-result.js';
 import { startRun } from '../quarantine/start-run.js';
 import { controllerOf, hasExplicitMetadata } from './controller.js';
+import { diagnosisAfter } from '../../operations/apply/run-commands.js';
+import type { PlanRun } from '../../operations/apply/plan-run.js';
 
 export interface PlanRunOptions extends ApplyOptions, HostOptions, ProgressOptions {
   readonly cluster: Cluster;

@@ -33,8 +33,6 @@ export interface PreparedUndo extends UndoRemovals {
   readonly errors: readonly Problem[];
 }
 
-export const NO_UNDO: PreparedUndo = { withoutSource: [], removals: [], errors: [] };
-
 /**
  * Has every host back up the records that may have no other source. A dry run predicts the result.
  * With `discardRecoverable`, only the backups that should fit are tried, and their failure stops nothing.
@@ -59,7 +57,7 @@ export async function prepareUndo(
 
   const failures = apply ? await backUp(controller, pending) : pending.flatMap(predictRefusal);
   const errors = failures.filter(({ code }) => !discardRecoverable || code !== NO_BACKUP);
-  if (errors.length > 0) return { ...NO_UNDO, errors };
+  if (errors.length > 0) return { withoutSource: [], removals: [], errors };
 
   const removals = forecast.removals.map((one) => ({ ...one, kept: isBackedUp(one) }));
   return { ...forecast, removals, errors };
