@@ -18,7 +18,7 @@ import {
   renderPlanUnproven,
   sourceSentences,
 } from '../../output/plan/plan-review.js';
-import { planDocument } from '../../output/plan/plan-run-page.js';
+import { planDocument } from '../../output/plan/plan-documents.js';
 import { renderRaftReview } from '../../output/plan/raft-review.js';
 import { paragraphs } from '../../output/prose.js';
 import type { Style } from '../../output/style.js';

@@ -9,12 +9,10 @@ import { requireAllHosts, type Cluster } from '../../operations/cluster/cluster.
 import { keptPlans, readPlanFile } from '../../operations/plan/plan-file.js';
 import { errorsBesidePage } from '../../output/diagnosis/remarks.js';
 import { removalPrompt, warnOfUnkeptRecords } from '../../output/pages/removed-records.js';
-import {
-  countPending,
-  planRunDocument,
-  renderPlanRun,
-  changesText,
-} from '../../output/plan/plan-run-page.js';
+import { renderApply } from '../../output/plan/apply-page.js';
+import { planRunDocument } from '../../output/plan/plan-documents.js';
+import { changesText, countPending } from '../../output/plan/plan-run-view.js';
+import { renderUndo } from '../../output/plan/undo-page.js';
 import { inputsOf } from '../../policy/common/next-calls.js';
 import { REPLACED_PLAN } from '../../policy/common/plan-defaults.js';
 import { losesData } from '../../policy/plan/copy-files.js';
@@ -77,16 +75,16 @@ export async function runPlanCommand(
   if (goal === 'apply' && (options.json || options.apply))
     sealWarnings(plan).forEach(context.output.warn);
   const controller = controllerOf(context, options);
+  const render = goal === 'apply' ? renderApply : renderUndo;
   const run = await confirmAndRun<PlanRun>(context, options, {
     printsResume: true,
     run: async (apply) =>
       completeResult(
         await runPlan(controller, { ...request, apply }),
         (result, view) =>
-          renderPlanRun(result, {
+          render(result, {
             ...view,
             applied: apply,
-            goal,
             copies,
             path,
             runId: record.id,
