@@ -11,13 +11,13 @@ const scan = `
   import { withFile } from '${new URL('../dist/disk/file-source.js', import.meta.url).href}';
   import { nodeDisk } from '${new URL('../dist/disk/node-disk.js', import.meta.url).href}';
   import { createKernel } from '${new URL('../dist/format/kernel/create-kernel.js', import.meta.url).href}';
-  import { beyondSteps } from '${new URL('../dist/format/scan/find-frames.js', import.meta.url).href}';
+  import { findFrames, sumFrames } from '${new URL('../dist/format/scan/find-frames.js', import.meta.url).href}';
   import { SidecarBuilder } from '${new URL('../dist/format/sidecar/sidecar.js', import.meta.url).href}';
   import { runToEnd, walkSteps } from '${new URL('../dist/format/scan/walk.js', import.meta.url).href}';
   withFile(nodeDisk, process.argv[1], (source) => {
     const options = { baseOffset: 0n, parse: true, sidecar: new SidecarBuilder(4096) };
     const walk = runToEnd(walkSteps(source, createKernel(), options));
-    const beyond = runToEnd(beyondSteps(source, walk.validBytes + 1, 0n));
+    const beyond = runToEnd(sumFrames(findFrames(source, walk.validBytes + 1), 0n));
     console.error(walk.halt + ', ' + walk.state.records + ' records, beyond ' + beyond.frames);
   });`;
 const report = 'process.on("exit", () => console.log(process.resourceUsage().maxRSS / 1024));';

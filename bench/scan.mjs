@@ -14,7 +14,7 @@ import { nodeDisk } from '../dist/disk/node-disk.js';
 import { createKernel } from '../dist/format/kernel/create-kernel.js';
 import { readLogFile } from '../dist/format/scan/read-log-file.js';
 import { FileContent } from '../dist/format/sidecar/file-manifest.js';
-import { beyondSteps } from '../dist/format/scan/find-frames.js';
+import { findFrames, sumFrames } from '../dist/format/scan/find-frames.js';
 import { SidecarBuilder } from '../dist/format/sidecar/sidecar.js';
 import { runToEnd } from '../dist/format/scan/walk.js';
 import {
@@ -52,7 +52,7 @@ export function scan(path, options) {
 }
 
 function resync(path) {
-  withFile(nodeDisk, path, (source) => runToEnd(beyondSteps(source, 1, 0n)));
+  withFile(nodeDisk, path, (source) => runToEnd(sumFrames(findFrames(source, 1), 0n)));
 }
 
 function repeated(...bytes) {

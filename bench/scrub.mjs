@@ -7,7 +7,8 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { encodeFrame, Log, segmentFiles } from '../dist/index.js';
+import { encodeFrame } from '../dist/format/frame/frame.js';
+import { Log, segmentFiles } from '../dist/index.js';
 
 const self = fileURLToPath(import.meta.url);
 const bin = fileURLToPath(new URL('../bin/malachi.js', import.meta.url));

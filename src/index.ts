@@ -9,21 +9,16 @@ export { InvalidInputError, MalachiError, RefusedError, StorageError } from './e
 export type { DirectoryEntry, FileKind, OpenMode } from './disk/disk.js';
 export type { OwnDisk as Disk, OwnFileStat as FileStat } from './disk/custom-disk.js';
 export { nodeDisk } from './disk/node-disk.js';
-export { FileSource, withFile } from './disk/file-source.js';
 
 export type { ByteSource } from './format/scan/byte-source.js';
 export { memorySource } from './format/scan/byte-source.js';
 export type { RecordHeader, SegmentRecord } from './format/frame/frame.js';
-export { decodePayload, encodeFrame } from './format/frame/frame.js';
 export type { FrameKernel } from './format/kernel/frame-kernel.js';
 export { createKernel } from './format/kernel/create-kernel.js';
 export type { SegmentId } from './format/layout/names.js';
-export { fileStem, parseLogName, parseSegmentName, segmentName } from './format/layout/names.js';
-export type { FoundFrame, FramesBeyond as Beyond } from './format/scan/find-frames.js';
-export { findFrames } from './format/scan/find-frames.js';
-export { beyondSteps, sealAtSteps } from './library/steps.js';
-export type { SidecarEntry, SidecarVerdict } from './format/sidecar/sidecar.js';
-export { decodeSidecar, SidecarBuilder, verifySidecar } from './format/sidecar/sidecar.js';
+export type { Beyond } from './format/scan/find-frames.js';
+export { sealAtSteps } from './library/steps.js';
+export type { SidecarVerdict } from './format/sidecar/sidecar.js';
 export type {
   OlderVerdict as IntegrityVerdict,
   TailAction,
@@ -35,7 +30,7 @@ export type { OlderHalt as Halt, NewerFault } from './format/scan/halt.js';
 export type { WalkOptions } from './format/scan/walk.js';
 export { runToEnd } from './format/scan/walk.js';
 export type { WalkResult } from './library/walk.js';
-export { classifyTail, integrityVerdict, walkSteps } from './library/walk.js';
+export { classifyTail, walkSteps } from './library/walk.js';
 
 export type { LogOptions } from './store/log/log-options.js';
 export type { LogAppendOutcome, LogRefusal, OpenedLog, TruncateOutcome } from './store/log/log.js';
@@ -44,8 +39,8 @@ export type { LogPage } from './store/log/log-page.js';
 export type { ReadLimits, RecordPage } from './store/page.js';
 export type { RecoveryReport } from './store/recovery.js';
 export type { SegmentFiles } from './store/segment-files.js';
-export { segmentFiles, segmentFilesOf } from './store/segment-files.js';
-export { SegmentReader } from './store/segment-reader.js';
+export { segmentFiles } from './store/segment-files.js';
+export type { SegmentReader } from './store/segment-reader.js';
 export type { AppendOutcome, NewRecord, RecoveredSegment } from './store/segment-store.js';
 export { SegmentStore } from './store/segment-store.js';
 export type { SegmentStoreOptions } from './store/settings.js';
@@ -58,12 +53,7 @@ export * as IntegrityProbe from './policy/seal/integrity-probe.js';
 export * as OrphanedFence from './policy/seal/orphaned-fence.js';
 export * as SealedOverrun from './policy/seal/sealed-overrun.js';
 
-export type {
-  FileReport,
-  FileReport as InspectedFile,
-  Inspection,
-  Inspection as InspectResult,
-} from './library/inspect.js';
+export type { FileReport, Inspection } from './library/inspect.js';
 export type {
   InspectionEnd,
   InspectOptions,

@@ -2,12 +2,7 @@ import type { Interruptible } from '../basics/interruptible.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
 import { toLegacyFault, type OlderHalt } from '../format/scan/halt.js';
-import {
-  olderVerdict,
-  type OlderVerdict,
-  type TailClass,
-  type TailShape,
-} from '../format/scan/tail.js';
+import type { TailClass, TailShape } from '../format/scan/tail.js';
 import * as tail from '../format/scan/tail.js';
 import type { WalkOptions } from '../format/scan/walk.js';
 import * as walk from '../format/scan/walk.js';
@@ -41,24 +36,6 @@ export function* walkSteps(
  */
 export function classifyTail(halt: End, shape: TailShape): TailClass {
   return tail.classifyTail(requireTailReached(halt), shape);
-}
-
-/**
- * Returns the integrity error that a node would report for a scanned file, or `null` if none.
- *
- * @param preallocates whether the store preallocates files, in which case a blank tail does not
- *   count as unreadable.
- * @throws RangeError if `halt` is `limit`.
- */
-export function integrityVerdict(
-  halt: End,
-  shape: TailShape,
-  isSealed: boolean,
-  preallocates: boolean,
-): OlderVerdict | null {
-  return olderVerdict(
-    tail.integrityVerdict(requireTailReached(halt), shape, isSealed, preallocates),
-  );
 }
 
 function requireTailReached(halt: End): OlderHalt {

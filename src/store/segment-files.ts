@@ -1,6 +1,5 @@
-import { basename, dirname, join } from 'node:path';
+import { join } from 'node:path';
 import type { Disk } from '../disk/disk.js';
-import { InvalidInputError } from '../errors.js';
 import {
   fileStem,
   LOG_SUFFIX,
@@ -28,15 +27,6 @@ export function segmentFiles(directory: string, baseOffset: bigint): SegmentFile
     sidecarPath: stem + SIDECAR_SUFFIX,
     sealedPath: stem + SEALED_SUFFIX,
   };
-}
-
-/** @throws InvalidInputError if the file name is not 20 digits followed by `.log`. */
-export function segmentFilesOf(logPath: string): SegmentFiles {
-  const baseOffset = parseLogName(basename(logPath));
-  if (baseOffset === null) {
-    throw new InvalidInputError(`${logPath}: expected a file name of 20 digits and ${LOG_SUFFIX}`);
-  }
-  return segmentFiles(dirname(logPath), baseOffset);
 }
 
 /**

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { memorySource } from '../../src/format/scan/byte-source.js';
 import { createKernel } from '../../src/format/kernel/create-kernel.js';
 import type { Halt } from '../../src/format/scan/halt.js';
-import { beyondSteps } from '../../src/format/scan/find-frames.js';
+import { findFrames, sumFrames } from '../../src/format/scan/find-frames.js';
 import { SidecarBuilder, verifySidecar } from '../../src/format/sidecar/sidecar.js';
 import {
   actionFor,
@@ -68,7 +68,7 @@ describe.each(goldenCases)('$name', ({ logPath, baseOffset, sealed, expected }) 
   test('finds the valid frames after the corruption', () => {
     const { validBytes } = walk(true);
     const beyond = expected.recover.integrity
-      ? runToEnd(beyondSteps(source, validBytes + 1, expected.recover.next_offset))
+      ? runToEnd(sumFrames(findFrames(source, validBytes + 1), expected.recover.next_offset))
       : {
           frames: 0,
           newFrames: 0,

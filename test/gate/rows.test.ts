@@ -1,6 +1,7 @@
 /* A new command or export needs a row in the gate table, or a reason here. */
 import { mkdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { fileStem } from '../../src/format/layout/names.js';
 import * as library from '../../src/index.js';
 import { malachi } from '../helpers/cli/cli.js';
 import { frameAt, recordAt } from '../helpers/clusters/log-files.js';
@@ -14,13 +15,11 @@ const COMMANDS_WITHOUT_ROW = {
 const EXPORTS_WITHOUT_ROW = {
   'write as a node does': 'Log SegmentStore',
   'is the file system itself': 'nodeDisk',
-  'only read': `compare compareStream diagnose FileSource inspect inspectStream planOverrun readPlan
-    readRaftMetadata SegmentReader withFile`,
-  'open no file': `actionFor beyondSteps classifyTail createKernel decodePayload decodeSidecar
-    encodeFrame fileStem findFrames IntegrityProbe integrityVerdict InvalidInputError MalachiError
-    memorySource OrphanedFence parseLogName parseSegmentName readAnswer readSnapshot readTailShape
-    RefusedError runToEnd SealedOverrun segmentFiles segmentFilesOf segmentName SidecarBuilder
-    StorageError verifySidecar walkSteps`,
+  'only read':
+    'compare compareStream diagnose inspect inspectStream planOverrun readPlan readRaftMetadata',
+  'open no file': `actionFor classifyTail createKernel IntegrityProbe InvalidInputError MalachiError
+    memorySource OrphanedFence readAnswer readSnapshot readTailShape RefusedError runToEnd
+    SealedOverrun segmentFiles StorageError walkSteps`,
 };
 
 function namesIn(routes: object, withoutRow: Readonly<Record<string, string>>): string[] {
@@ -55,7 +54,5 @@ test('SegmentStore and Log ignore the lock, as a node does', () => {
     writer.close();
   }
   for (const segment of ['bills-r0-s0', 'bills-r0-s1'])
-    expect(site.read(`v/n1/log/${segment}/${library.fileStem(0n)}.log`)).toEqual(
-      Buffer.from(frameAt(0)),
-    );
+    expect(site.read(`v/n1/log/${segment}/${fileStem(0n)}.log`)).toEqual(Buffer.from(frameAt(0)));
 });

@@ -1,13 +1,14 @@
 import { readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { segmentFiles, segmentFilesOf } from '../../src/store/segment-files.js';
+import { segmentFiles } from '../../src/store/segment-files.js';
 import { SegmentStore } from '../../src/store/segment-store.js';
 import { storageCode } from '../helpers/disk/crashes.js';
 import { FaultyDisk, type DiskCall } from '../helpers/disk/faulty-disk.js';
 import { goldenCases, goldenRoot } from '../helpers/clusters/golden.js';
 import { newRecord, sha256, smallKernel, values } from '../helpers/clusters/store.js';
 import { tempCopy, tempDirectory } from '../helpers/disk/temp.js';
+import { segmentFilesOf } from '../helpers/records/segment-files.js';
 
 const newFiles = () => segmentFiles(tempDirectory(), 0n);
 const named = (name: DiskCall['name']) => (call: DiskCall) => call.name === name;

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { segmentFilesOf } from '../../src/store/segment-files.js';
 import { SegmentStore } from '../../src/store/segment-store.js';
 import type { VerifyResult } from '../../src/store/verification.js';
 import { goldenCases } from '../helpers/clusters/golden.js';
 import { sha256, smallKernel } from '../helpers/clusters/store.js';
 import { tempCopy } from '../helpers/disk/temp.js';
+import { segmentFilesOf } from '../helpers/records/segment-files.js';
 
 const INTENTIONAL_DIFFERENCE = 'index-large-frame';
 

@@ -6,11 +6,11 @@ import { memorySource } from '../../src/format/scan/byte-source.js';
 import { encodeFrame } from '../../src/format/frame/frame.js';
 import { findEntry } from '../../src/format/sidecar/index-seek.js';
 import { readPage } from '../../src/store/page.js';
-import { segmentFilesOf } from '../../src/store/segment-files.js';
 import { SegmentStore } from '../../src/store/segment-store.js';
 import { goldenCases } from '../helpers/clusters/golden.js';
 import { newRecord, offsets, values } from '../helpers/clusters/store.js';
 import { tempCopy } from '../helpers/disk/temp.js';
+import { segmentFilesOf } from '../helpers/records/segment-files.js';
 
 const RECORDS = 40;
 const BASE = 1000n;

@@ -1,13 +1,14 @@
 import { existsSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { segmentFiles, segmentFilesOf, type SegmentFiles } from '../../src/store/segment-files.js';
+import { segmentFiles, type SegmentFiles } from '../../src/store/segment-files.js';
 import { SegmentStore } from '../../src/store/segment-store.js';
 import { storageCode } from '../helpers/disk/crashes.js';
 import { FaultyDisk } from '../helpers/disk/faulty-disk.js';
 import { goldenCases, goldenRoot } from '../helpers/clusters/golden.js';
 import { newRecord, offsets, sha256, smallKernel, values } from '../helpers/clusters/store.js';
 import { tempCopy, tempDirectory } from '../helpers/disk/temp.js';
+import { segmentFilesOf } from '../helpers/records/segment-files.js';
 
 /** A frame of an empty record: 10 bytes of header and 29 of fields. */
 const EMPTY_FRAME_BYTES = 39;

@@ -1,11 +1,6 @@
 import { expect, test } from 'vitest';
-import {
-  SegmentStore,
-  decodePayload,
-  encodeFrame,
-  memorySource,
-  segmentFiles,
-} from '../../src/index.js';
+import { encodeFrame } from '../../src/format/frame/frame.js';
+import { SegmentStore, memorySource, segmentFiles } from '../../src/index.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 
 const BYTES = Buffer.from('paid');
@@ -24,8 +19,8 @@ test.each([
   store.close();
 });
 
-test.each([memorySource, decodePayload])('%o refuses a string', (read) => {
-  expect(() => read(TEXT)).toThrow('must be bytes');
+test('memorySource refuses a string', () => {
+  expect(() => memorySource(TEXT)).toThrow('must be bytes');
 });
 
 test('encodes an empty string as an empty field', () => {

@@ -95,7 +95,6 @@ function writeField(frame: Buffer, field: Uint8Array, at: number): number {
  * @returns `null` if a field extends past the payload (`bad_payload`).
  */
 export function decodePayload(payload: Uint8Array): SegmentRecord | null {
-  rejectString('a payload', payload);
   if (payload.length < MIN_PAYLOAD_BYTES) return null;
   const view = Buffer.from(payload.buffer, payload.byteOffset, payload.length);
   let at = KEY_LENGTH_AT;

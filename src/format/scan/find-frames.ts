@@ -8,8 +8,10 @@ import { createKernel } from '../kernel/create-kernel.js';
 import { SlidingWindow } from './sliding-window.js';
 
 /** The valid frames after the first corrupt byte. Sizes and positions are in bytes. */
-export interface FramesBeyond {
+export interface Beyond {
   readonly frames: number;
+  /** Record count, which can exceed `frames` in a batch file. */
+  readonly records: number;
   /**
    * Number of records at or above the next expected offset. The other records are old versions of
    * records in the file's valid prefix.
@@ -23,11 +25,6 @@ export interface FramesBeyond {
   readonly endPosition: number | null;
 }
 
-export interface Beyond extends FramesBeyond {
-  /** Record count, which can exceed `frames` in a batch file. */
-  readonly records: number;
-}
-
 /** A frame found by searching. It is well formed and matches its checksum. */
 export interface FoundFrame {
   readonly position: number;
@@ -39,41 +36,17 @@ export interface FoundFrame {
 }
 
 /**
- * Summarizes the valid frames from `from` to the end of the file. Yields the current position.
+ * Totals the frames that a search finds, and yields its positions.
  * @param nextOffset expected offset of the next record.
  * @param onFrame called for each frame.
- * @param kernel see `findFrames`.
  */
-export function beyondSteps(
-  source: ByteSource,
-  from: number,
-  nextOffset: bigint,
-  onFrame?: (frame: FoundFrame) => void,
-  kernel?: FrameKernel,
-): Interruptible<FramesBeyond> {
-  return summarize(findFrames(source, from, kernel), nextOffset, onFrame);
-}
-
-/** Like `beyondSteps`, for any frame search. Also counts records. */
 export function* sumFrames(
   search: Iterable<FoundFrame | number>,
   nextOffset: bigint,
   onFrame?: (frame: FoundFrame) => void,
 ): Interruptible<Beyond> {
-  let records = 0;
-  const frames = yield* summarize(search, nextOffset, (frame) => {
-    records += frame.records ?? 1;
-    onFrame?.(frame);
-  });
-  return { ...frames, records };
-}
-
-function* summarize(
-  search: Iterable<FoundFrame | number>,
-  nextOffset: bigint,
-  onFrame?: (frame: FoundFrame) => void,
-): Interruptible<FramesBeyond> {
   let frames = 0;
+  let records = 0;
   let newFrames = 0;
   let bytes = 0;
   let first: FoundFrame | null = null;
@@ -86,6 +59,7 @@ function* summarize(
     onFrame?.(step);
     frames++;
     const { records: count = 1 } = step;
+    records += count;
     newFrames +=
       step.offset >= nextOffset ? count : Math.max(0, count - Number(nextOffset - step.offset));
     bytes += step.bytes;
@@ -94,6 +68,7 @@ function* summarize(
   }
   return {
     frames,
+    records,
     newFrames,
     bytes,
     firstPosition: first?.position ?? null,

@@ -1,4 +1,3 @@
-import { rejectString } from '../../basics/realms.js';
 import { readBatchHead, batchChecksumMatches } from '../batch/batch-head.js';
 import { readU32, frameChecksumMatches, readFrameHead } from '../frame/frame-header.js';
 import type { ByteSource } from '../scan/byte-source.js';
@@ -54,7 +53,6 @@ export class SidecarBuilder {
 
   /** Appends encoded entries for later frames. They must have been built with the same interval. */
   append(entries: Uint8Array): void {
-    rejectString('an index', entries);
     if (entries.length === 0) return;
     this.#reserve(entries.length);
     this.#bytes.set(entries, this.#length);
@@ -88,7 +86,6 @@ export class SidecarBuilder {
 
 /** Decodes an index, ignoring a partial entry at the end. */
 export function* decodeSidecar(bytes: Uint8Array): Generator<SidecarEntry> {
-  rejectString('an index', bytes);
   const view = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   for (let at = 0; at + SIDECAR_ENTRY_BYTES <= view.length; at += SIDECAR_ENTRY_BYTES) {
     yield { offset: view.readBigUInt64BE(at), position: view.readBigUInt64BE(at + 8) };

@@ -4,7 +4,7 @@ import { memorySource, type ByteSource } from '../../../src/format/scan/byte-sou
 import { crc32 } from '../../../src/format/frame/crc32.js';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { createPlainKernel } from '../../../src/format/kernel/plain-kernel.js';
-import { beyondSteps, findFrames } from '../../../src/format/scan/find-frames.js';
+import { findFrames, sumFrames } from '../../../src/format/scan/find-frames.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { damagedFile } from '../../helpers/records/arbitraries.js';
 import { naiveFrames } from '../../helpers/records/naive-resync.js';
@@ -93,8 +93,9 @@ describe('findFrames', () => {
 
   test('reports frame and byte totals and the first and last offsets', () => {
     const file = Buffer.concat([Buffer.from('MQ?'), frame(7n, 5), Buffer.alloc(9), frame(3n, 1)]);
-    expect(runToEnd(beyondSteps(memorySource(file), 1, 4n))).toEqual({
+    expect(runToEnd(sumFrames(findFrames(memorySource(file), 1), 4n))).toEqual({
       frames: 2,
+      records: 2,
       newFrames: 1,
       bytes: 44 + 40,
       firstPosition: 3,
@@ -102,8 +103,9 @@ describe('findFrames', () => {
       lastOffset: 3n,
       endPosition: 3 + 44 + 9 + 40,
     });
-    expect(runToEnd(beyondSteps(memorySource(Buffer.alloc(39)), 1, 0n))).toEqual({
+    expect(runToEnd(sumFrames(findFrames(memorySource(Buffer.alloc(39)), 1), 0n))).toEqual({
       frames: 0,
+      records: 0,
       newFrames: 0,
       bytes: 0,
       firstPosition: null,

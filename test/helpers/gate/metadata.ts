@@ -1,5 +1,5 @@
 /* Encodes the segments of one range as records, as a metadata file and as Raft state. */
-import { encodeFrame } from '../../../src/index.js';
+import { encodeFrame } from '../../../src/format/frame/frame.js';
 import {
   atom,
   command,

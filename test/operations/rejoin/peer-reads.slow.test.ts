@@ -2,7 +2,7 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { overlay } from '../../../src/disk/overlay.js';
-import { encodeFrame } from '../../../src/index.js';
+import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { logPath } from '../../helpers/gate/site.js';
 import {
   ACCESSES,

@@ -1,7 +1,7 @@
 /* The sizes of the records decide where digest ranges and blocks end, and must not change a verdict. */
 import { expect, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
-import { encodeFrame } from '../../../src/index.js';
+import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { ACCESSES, ACTIVE, ServingCluster } from '../../helpers/operations/serving-cluster.js';
 import { seal } from '../../helpers/raft/volumes.js';
 import { randomFrom } from '../../helpers/records/random.js';
