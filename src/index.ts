@@ -19,18 +19,12 @@ export type { SegmentId } from './format/layout/names.js';
 export type { Beyond } from './format/scan/find-frames.js';
 export { sealAtSteps } from './library/steps.js';
 export type { SidecarVerdict } from './format/sidecar/sidecar.js';
-export type {
-  OlderVerdict as IntegrityVerdict,
-  TailAction,
-  TailClass,
-  TailShape,
-} from './format/scan/tail.js';
+export type { IntegrityVerdict, TailAction, TailClass, TailShape } from './format/scan/tail.js';
 export { actionFor, readTailShape } from './format/scan/tail.js';
-export type { OlderHalt as Halt, NewerFault } from './format/scan/halt.js';
-export type { WalkOptions } from './format/scan/walk.js';
-export { runToEnd } from './format/scan/walk.js';
-export type { WalkResult } from './library/walk.js';
-export { classifyTail, walkSteps } from './library/walk.js';
+export type { Halt } from './format/scan/halt.js';
+export type { WalkOptions, WalkResult } from './format/scan/walk.js';
+export { runToEnd, walkSteps } from './format/scan/walk.js';
+export { classifyTail } from './library/classify-tail.js';
 
 export type { LogOptions } from './store/log/log-options.js';
 export type { LogAppendOutcome, LogRefusal, OpenedLog, TruncateOutcome } from './store/log/log.js';
@@ -53,8 +47,9 @@ export * as IntegrityProbe from './policy/seal/integrity-probe.js';
 export * as OrphanedFence from './policy/seal/orphaned-fence.js';
 export * as SealedOverrun from './policy/seal/sealed-overrun.js';
 
-export type { FileReport, Inspection } from './library/inspect.js';
+export type { FileReport } from './engine/reading/inspect-file.js';
 export type {
+  Inspection,
   InspectionEnd,
   InspectOptions,
   InspectSummary,

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import {
@@ -25,6 +25,18 @@ test('a segment written through the library is readable and passes inspect', asy
   expect(offsets).toEqual([8n, 9n]);
   const { files: reports } = await inspect(nodeDisk, [files.logPath]);
   expect(reports).toMatchObject([{ classification: 'clean', records: 3, nextOffset: 10n }]);
+});
+
+test('inspect reports the fault that a newer server finds in a misnamed file', async () => {
+  const files = segmentFiles(tempDirectory(), 0n);
+  const store = SegmentStore.open(files);
+  for (const value of ['first', 'second'])
+    store.append({ timestamp: 1n, key: null, value: Buffer.from(value), headers: [] });
+  store.close();
+  const { logPath } = segmentFiles(files.directory, 7n);
+  renameSync(files.logPath, logPath);
+  const { files: reports } = await inspect(nodeDisk, [logPath], { rules: 'newer' });
+  expect(reports).toMatchObject([{ halt: 'bad_offset', integrity: { reason: 'bad_offset' } }]);
 });
 
 test('the declarations load the types of Node.js, so that a program needs no compiler option', () => {

@@ -5,13 +5,12 @@ import { formatOf } from '../format/frame-format.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import type { ScanState } from '../format/kernel/scan-state.js';
-import { toLegacyFault, type OlderHalt } from '../format/scan/halt.js';
+import type { Halt } from '../format/scan/halt.js';
 import type { SidecarBuilder } from '../format/sidecar/sidecar.js';
 import {
   actionFor,
   integrityVerdict,
-  olderVerdict,
-  type OlderVerdict,
+  type IntegrityVerdict,
   type TailAction,
   type TailClass,
   type TailShape,
@@ -25,14 +24,14 @@ export interface RecoveryReport {
   readonly fileBytes: number;
   /** End of the last valid frame. */
   readonly validBytes: number;
-  readonly halt: OlderHalt;
+  readonly halt: Halt;
   /** Record count, offsets and out-of-sequence frames. */
   readonly state: ScanState;
   readonly shape: TailShape;
   readonly classification: TailClass;
   readonly action: TailAction;
   /** The integrity result; `null` if the tail is clean or blank. */
-  readonly integrity: OlderVerdict | null;
+  readonly integrity: IntegrityVerdict | null;
   readonly sealed: boolean;
   /**
    * With preallocation, recovery zeroes only the tail's first 64 KiB. True if more data follows.
@@ -66,12 +65,12 @@ export function* recoveryScanSteps(
   return {
     fileBytes: source.size,
     validBytes,
-    halt: toLegacyFault(halt),
+    halt,
     state,
     shape,
     classification,
     action,
-    integrity: olderVerdict(integrityVerdict(halt, shape, sealed, preallocates)),
+    integrity: integrityVerdict(halt, shape, sealed, preallocates),
     sealed,
     discardLeavesData: isPartial && !(yield* zerosReachEnd(source, kernel.window, zerosFrom)),
   };

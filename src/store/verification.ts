@@ -3,7 +3,7 @@ import { replaceFile } from '../disk/durable.js';
 import { readSmallFile, withFileSteps } from '../disk/file-source.js';
 import { unlessMissing } from '../errors.js';
 import { SidecarBuilder, verifySidecar, type SidecarVerdict } from '../format/sidecar/sidecar.js';
-import { integrityVerdict, olderVerdict, type OlderVerdict } from '../format/scan/tail.js';
+import { integrityVerdict, type IntegrityVerdict } from '../format/scan/tail.js';
 import { readLogFile } from '../format/scan/read-log-file.js';
 import { isSealed } from './sealing.js';
 import type { SegmentFiles } from './segment-files.js';
@@ -22,7 +22,7 @@ export type VerifyResult =
       /** `null` if there is no index, which is not an error. */
       readonly indexEntries: number | null;
     }
-  | { readonly kind: 'damaged'; readonly verdict: OlderVerdict }
+  | { readonly kind: 'damaged'; readonly verdict: IntegrityVerdict }
   | { readonly kind: 'bad_index'; readonly verdict: BadSidecar };
 
 export type BadSidecar = Extract<SidecarVerdict, { status: 'bad' }>;
@@ -48,7 +48,7 @@ export function* verifySteps(
     const { baseOffset } = files;
     const reading = yield* readLogFile(source, settings.kernel(), { baseOffset, parse: false });
     const { halt, validBytes, tail, state } = reading;
-    const damage = olderVerdict(integrityVerdict(halt, tail, hasSeal, preallocBytes > 0));
+    const damage = integrityVerdict(halt, tail, hasSeal, preallocBytes > 0);
     if (damage) return { kind: 'damaged', verdict: damage };
     const bytes = unlessMissing(() => readSmallFile(disk, files.sidecarPath, MAX_SIDECAR_BYTES));
     const verdict = bytes && verifySidecar(bytes, source, validBytes);

@@ -5,7 +5,7 @@
 import { readBytes, type ByteSource } from './byte-source.js';
 import { FRAME_HEADER_BYTES } from '../frame/frame.js';
 import { readU32, startsWithMagic } from '../frame/frame-header.js';
-import { toLegacyFault, type FrameFault, type Halt, type OlderFault } from './halt.js';
+import type { FrameFault, Halt } from './halt.js';
 
 /** Like the server (`classify_tail/2`), examine only this many bytes of the tail. */
 export const TAIL_WINDOW_BYTES = 65536;
@@ -135,13 +135,4 @@ export function integrityVerdict(
     unreadableBytes: shape.trailingBytes - (preallocates ? shape.blankTailBytes : 0),
     sealed: isSealed,
   };
-}
-
-/** A verdict restricted to the error values that existed before 0.26. */
-export interface OlderVerdict extends IntegrityVerdict {
-  readonly reason: 'incomplete' | OlderFault;
-}
-
-export function olderVerdict(verdict: IntegrityVerdict | null): OlderVerdict | null {
-  return verdict && { ...verdict, reason: toLegacyFault(verdict.reason) };
 }

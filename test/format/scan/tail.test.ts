@@ -8,7 +8,6 @@ import {
   integrityVerdict,
   isDamage,
   legacyDeclaredSize,
-  olderVerdict,
   readTailShape,
   type IntegrityVerdict,
   type TailAction,
@@ -113,14 +112,4 @@ test.each<[TailClass, TailAction, TailAction]>([
 
 test('only torn and rotten tails fail verification', () => {
   expect([...TAIL_CLASSES, null, undefined].filter(isDamage)).toEqual(['torn', 'rot']);
-});
-
-test('reports the errors added in 0.26 to older clients as bad_magic', () => {
-  const verdict = { reason: 'bad_crc', position: 1, unreadableBytes: 2, sealed: true } as const;
-  expect(olderVerdict(verdict)).toEqual(verdict);
-  expect(olderVerdict({ ...verdict, reason: 'bad_offset' })).toEqual({
-    ...verdict,
-    reason: 'bad_magic',
-  });
-  expect(olderVerdict(null)).toBeNull();
 });
