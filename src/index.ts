@@ -6,8 +6,7 @@
  * segment store, and the server's recovery rules.
  */
 export { InvalidInputError, MalachiError, RefusedError, StorageError } from './errors.js';
-export type { DirectoryEntry, FileKind, OpenMode } from './disk/disk.js';
-export type { OwnDisk as Disk, OwnFileStat as FileStat } from './disk/custom-disk.js';
+export type { DirectoryEntry, Disk, FileKind, FileStat, OpenMode } from './disk/disk.js';
 export { nodeDisk } from './disk/node-disk.js';
 
 export type { ByteSource } from './format/scan/byte-source.js';
@@ -17,7 +16,7 @@ export type { FrameKernel } from './format/kernel/frame-kernel.js';
 export { createKernel } from './format/kernel/create-kernel.js';
 export type { SegmentId } from './format/layout/names.js';
 export type { Beyond } from './format/scan/find-frames.js';
-export { sealAtSteps } from './library/steps.js';
+export { sealAtSteps } from './library/seal-at.js';
 export type { SidecarVerdict } from './format/sidecar/sidecar.js';
 export type { IntegrityVerdict, TailAction, TailClass, TailShape } from './format/scan/tail.js';
 export { actionFor, readTailShape } from './format/scan/tail.js';
@@ -58,7 +57,7 @@ export { inspect, inspectStream } from './library/inspect.js';
 export type { AnswerStream } from './engine/runtime/stream.js';
 export { readAnswer } from './engine/runtime/stream.js';
 export type { CopyToSettle as CopyToSeal } from './operations/settle/plan-copy.js';
-export type { SealOptions } from './library/steps.js';
+export type { SealOptions } from './library/seal-at.js';
 export type { CopyResult as SealResult } from './operations/settle/copy-result.js';
 
 export type {

@@ -1,7 +1,6 @@
 import { StorageError, isMediaError, isStorageError, orNull } from '../errors.js';
 import { DescriptorSource } from './descriptor-source.js';
 import type { Disk, FileStat } from './disk.js';
-import { withDiskDefaults, type OwnDisk } from './custom-disk.js';
 import { overlay } from './overlay.js';
 
 /** A regular file open for reading. Its size is fixed when it is opened. */
@@ -19,8 +18,7 @@ export class FileSource extends DescriptorSource {
    *
    * @throws StorageError if opening fails or it is not a regular file (`EISDIR`, `ENOTREG`).
    */
-  static open(ownDisk: OwnDisk, path: string): FileSource {
-    const disk = withDiskDefaults(ownDisk);
+  static open(disk: Disk, path: string): FileSource {
     let fd: number;
     try {
       fd = orNull(() => disk.open(path, 'read'), isMediaError) ?? disk.open(path, 'read');
@@ -74,7 +72,7 @@ export function statRegularFile(disk: Disk, fd: number, path: string): FileStat 
 }
 
 /** Opens a file, calls `use`, and always closes the file. */
-export function withFile<T>(disk: OwnDisk, path: string, use: (source: FileSource) => T): T {
+export function withFile<T>(disk: Disk, path: string, use: (source: FileSource) => T): T {
   const source = FileSource.open(disk, path);
   try {
     return use(source);

@@ -1,6 +1,6 @@
 import { FileSource } from '../disk/file-source.js';
 import { nodeDisk } from '../disk/node-disk.js';
-import type { OwnDisk } from '../disk/custom-disk.js';
+import type { Disk } from '../disk/disk.js';
 import { unlessMissing } from '../errors.js';
 import { RecordView } from '../format/batch/record-view.js';
 import { formatOf } from '../format/frame-format.js';
@@ -25,7 +25,7 @@ export class SegmentReader {
   }
 
   /** @throws StorageError if the log file or an existing index cannot be opened. */
-  static open(files: SegmentFiles, disk: OwnDisk = nodeDisk): SegmentReader {
+  static open(files: SegmentFiles, disk: Disk = nodeDisk): SegmentReader {
     const log = FileSource.open(disk, files.logPath);
     try {
       const sidecar = unlessMissing(() => FileSource.open(disk, files.sidecarPath));

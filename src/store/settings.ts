@@ -1,13 +1,12 @@
 import type { Disk } from '../disk/disk.js';
 import { nodeDisk } from '../disk/node-disk.js';
-import { withDiskDefaults, type OwnDisk } from '../disk/custom-disk.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import { createKernel } from '../format/kernel/create-kernel.js';
 import { DEFAULT_INDEX_INTERVAL } from '../format/sidecar/sidecar.js';
 import { DEFAULT_FLUSH_BYTES, DEFAULT_FLUSH_COUNT } from './defaults.js';
 
 export interface SegmentStoreOptions {
-  readonly disk?: OwnDisk;
+  readonly disk?: Disk;
   /** Size in bytes to preallocate for each file. `seal` and `close` truncate the unused space. Default 0 (disabled). */
   readonly preallocBytes?: number;
   /** Minimum distance in bytes between two index entries, at least 1. Default 4096. */
@@ -33,7 +32,7 @@ export interface StoreSettings {
 export function storeSettings(options: SegmentStoreOptions = {}): StoreSettings {
   const { kernel, preallocBytes = 0 } = options;
   return {
-    disk: withDiskDefaults(options.disk ?? nodeDisk),
+    disk: options.disk ?? nodeDisk,
     preallocBytes: atLeast(0, 'preallocBytes', preallocBytes),
     indexInterval: atLeast(1, 'indexInterval', options.indexInterval ?? DEFAULT_INDEX_INTERVAL),
     flushBytes: atLeast(1, 'flushBytes', options.flushBytes ?? DEFAULT_FLUSH_BYTES),

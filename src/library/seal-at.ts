@@ -1,5 +1,5 @@
 import type { Interruptible } from '../basics/interruptible.js';
-import { withDiskDefaults, type OwnDisk } from '../disk/custom-disk.js';
+import type { Disk } from '../disk/disk.js';
 import type { CopyToSettle as CopyToSeal } from '../operations/settle/plan-copy.js';
 import * as settle from '../operations/settle/seal-at.js';
 import type { CopyResult as SealResult } from '../operations/settle/copy-result.js';
@@ -24,10 +24,10 @@ const replays = new RaftReplays();
  * records under a reused segment name. Prefer `settle`, which checks both.
  */
 export function sealAtSteps(
-  disk: OwnDisk,
+  disk: Disk,
   copy: CopyToSeal,
   options: SealOptions,
 ): Interruptible<SealResult> {
   const assumeStopped = (options.assumeStopped ?? options.assumeUnused) === true;
-  return settle.sealAtSteps(withDiskDefaults(disk), copy, { ...options, assumeStopped }, replays);
+  return settle.sealAtSteps(disk, copy, { ...options, assumeStopped }, replays);
 }
