@@ -47,8 +47,6 @@ export interface Snapshot {
   readonly takenAt?: bigint;
   /** For each source, one message if a `sealed_at` is unreadable, and one for each misspelling of that key. Absent if there is none. */
   readonly warnings?: readonly string[];
-  /** @deprecated Never set. */
-  readonly contradicted?: ReadonlySet<string>;
 }
 
 export interface SourceText<Text = string> {

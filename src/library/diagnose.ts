@@ -33,14 +33,11 @@ export interface DiagnoseOptions
 }
 
 export interface Diagnosis
-  extends
-    ClusterFields,
-    Pick<FullDiagnosis, 'takenAt' | 'segments' | 'next' | 'summary' | 'errors'> {
+  extends ClusterFields, Pick<FullDiagnosis, 'takenAt' | 'segments' | 'summary' | 'errors'> {
   readonly steps: readonly DiagnosisStep[];
+  /** The commands that can be run now, best first. */
+  readonly next: readonly NextCommand[];
 }
-
-/** Every result of this release has `next`. It is optional in the named types, which programs may construct. */
-export type WithNext<Result> = Result & { readonly next: readonly NextCommand[] };
 
 /**
  * Finds a cluster's problems and lists the recovery steps in order, like `malachi diagnose`.
@@ -49,7 +46,7 @@ export type WithNext<Result> = Result & { readonly next: readonly NextCommand[] 
  * @throws InvalidInputError for invalid options or input files. Unreadable copies are reported in
  *   the result's `errors`.
  */
-export async function diagnose(options: DiagnoseOptions): Promise<WithNext<Diagnosis>> {
+export async function diagnose(options: DiagnoseOptions): Promise<Diagnosis> {
   const { running, wholeCopies, backfill } = options;
   const without = listOf('without', options.without);
   const { withController, resolveOptions, ON_VOLUMES } = await import('./hosts.js');
@@ -85,7 +82,7 @@ async function diagnoseCluster(
   return withNextCommands(controller, result, request);
 }
 
-export async function withStepTexts(result: FullDiagnosis): Promise<WithNext<Diagnosis>> {
+export async function withStepTexts(result: FullDiagnosis): Promise<Diagnosis> {
   const { flatStep } = await import('../output/diagnosis/step-document.js');
   const { clusterFields } = await import('../output/diagnosis/diagnosis-document.js');
   const { takenAt, segments, next = [], summary, errors } = result;

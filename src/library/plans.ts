@@ -1,6 +1,7 @@
 import { sealWarnings } from '../control-plane/lost-safeguards.js';
 import { unlessInterrupted } from '../operations/apply/unless-interrupted.js';
 import { resolve } from 'node:path';
+import type { NextCommand } from '../basics/next-command.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import { libraryRunRecord } from '../engine/quarantine/run-record.js';
 import { RaftReplays } from '../engine/raft/raft-replays.js';
@@ -19,7 +20,7 @@ import {
   type HostOptions,
   type OneOrMore,
 } from './cluster-options.js';
-import { withStepTexts, type Diagnosis, type WithNext } from './diagnose.js';
+import { withStepTexts, type Diagnosis } from './diagnose.js';
 import { requireAllHosts } from '../operations/cluster/cluster.js';
 import { renderCommand } from '../policy/common/command-call.js';
 import { parseGroupName } from '../policy/raft-salvage/group-name.js';
@@ -72,6 +73,8 @@ export interface CreatedPlan {
   readonly plan: ClusterPlan | null;
   /** The new path of an earlier plan at `out`, which was kept so that it can be undone. */
   readonly previousPlan: string | null;
+  /** The commands that can be run now, best first. */
+  readonly next: readonly NextCommand[];
 }
 
 /** The options of `malachi apply` and `malachi restore PLAN`, with the same defaults. */
@@ -103,6 +106,8 @@ export interface PlanRun {
   readonly diagnosis: Diagnosis | null;
   /** Refusals and host failures. If `applied` is true, call again to resume. */
   readonly errors: readonly Problem[];
+  /** The commands that can be run now, best first. */
+  readonly next: readonly NextCommand[];
   /** The ID under which `applyPlan` recorded this call in each host's quarantine. */
   readonly runId?: string;
   /** The copies that `restorePlan` deletes, or takes records from. Absent if there are none. */
@@ -144,7 +149,7 @@ const UNDO_OPTIONS = [...RUN_OPTIONS, 'discardRecoverable'] satisfies (keyof Res
  */
 export async function createPlan(
   options: CreatePlanOptions | (Omit<CreatePlanOptions, 'nodes'> & { readonly targets: OneOrMore }),
-): Promise<WithNext<CreatedPlan>> {
+): Promise<CreatedPlan> {
   requireKnownOptions(options, CREATE_OPTIONS);
   const { withController, resolveOptions, ON_VOLUMES } = await import('./hosts.js');
   const operation = await import('../operations/plan/create-plan.js');
@@ -219,7 +224,7 @@ export async function readPlan(path: string): Promise<ClusterPlan> {
  *
  * @throws InvalidInputError for invalid options or an invalid plan.
  */
-export function applyPlan(path: string, options: PlanRunOptions = {}): Promise<WithNext<PlanRun>> {
+export function applyPlan(path: string, options: PlanRunOptions = {}): Promise<PlanRun> {
   return run('apply', path, options);
 }
 
@@ -237,7 +242,7 @@ async function run(
   goal: 'apply' | 'undo',
   path: string,
   options: RestorePlanOptions,
-): Promise<WithNext<PlanRun>> {
+): Promise<PlanRun> {
   requireKnownOptions(options, goal === 'apply' ? RUN_OPTIONS : UNDO_OPTIONS);
   const { withController, resolveOptions } = await import('./hosts.js');
   const { planRunInputs, runPlan } = await import('../operations/apply/run-plan.js');

@@ -44,11 +44,10 @@ export interface RaftMetadata {
   readonly uncertainties: readonly RaftUncertainty[];
   readonly faults: readonly RaftFault[];
   /** Replaced members and unrelated logs, in any group. No node may start while there are any. */
-  readonly conflicts?: readonly RaftFault[];
+  readonly conflicts: readonly RaftFault[];
 }
 
 export interface RaftState extends RaftMetadata {
-  readonly conflicts: readonly RaftFault[];
   readonly nodes: readonly RaftNode[];
   readonly deleted: readonly DeletedSegment[];
   /** By group, the segments whose registration is not known to be committed. */

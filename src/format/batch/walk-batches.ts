@@ -109,7 +109,7 @@ function takeBatch(
     const entries = decodeEntries(frame, head);
     if (!entries) options.onUnreadable({ position, firstOffset: offset, records });
     else if (entries.hasEmpty) options.filled?.look(entriesAsFrames(entries, offset));
-    options.filled?.endBatch?.(head);
+    options.filled?.endBatch(head);
   }
   options.onValidBytes?.(frame);
   options.sidecar?.offer(frame, position, BATCH_MAGIC.length);

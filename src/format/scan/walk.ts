@@ -51,7 +51,7 @@ export interface WalkOptions {
    */
   readonly onUnreadable?: (frame: UnreadableFrame) => void;
   /** Collects the offsets of placeholders. */
-  readonly filled?: Pick<PlaceholderCollector, 'look'> & Partial<PlaceholderCollector>;
+  readonly filled?: PlaceholderCollector;
   /** Stop once this many records of the file have been read. Default: no limit. */
   readonly recordLimit?: number;
   readonly sidecar?: SidecarBuilder;

@@ -220,7 +220,7 @@ function startWarnings(start: StartDecision, isRejoin: boolean): string[] {
   return warnings;
 }
 
-function ignoredStateRemarks({ leftovers, newGroups = [] }: StartDecision): string[] {
+function ignoredStateRemarks({ leftovers, newGroups }: StartDecision): string[] {
   const copies = leftovers.flatMap((one) => one.copies);
   const remarks: string[] = [];
   if (newGroups.length > 0)

@@ -43,7 +43,7 @@ export function addRaftSteps(steps: StepList, inputs: StepInputs): void {
   addBackups(steps, inputs);
   addCleanup(steps, inputs);
   if (order.kind !== 'forbidden') return;
-  const { withoutMajority, conflicts, refusing = [], forgotten = [] } = order;
+  const { withoutMajority, conflicts, refusing, forgotten } = order;
   const missing = nodesIn(inputs.start, 'missing');
   const choices = conflictChoices(conflicts, inputs);
   steps.add({

@@ -41,7 +41,7 @@ export type StartOrder =
       readonly first: readonly string[];
       readonly later: readonly string[];
       /** Those of `later` that are members of a vnode group. A node never rejoins one, so they stay stopped. */
-      readonly stranded?: readonly string[];
+      readonly stranded: readonly string[];
     }
   | {
       readonly kind: 'forbidden';
@@ -50,9 +50,9 @@ export type StartOrder =
       readonly withoutMajority: readonly string[];
       readonly conflicts: readonly RaftConflict[];
       /** Nodes with undamaged Raft files that would exit, or come up without metadata. */
-      readonly refusing?: readonly string[];
+      readonly refusing: readonly string[];
       /** Segments that the supplied metadata lists, but the nodes' own Raft state does not. */
-      readonly forgotten?: readonly string[];
+      readonly forgotten: readonly string[];
     };
 
 /** What a node's Raft directory contains besides its state. */
@@ -67,7 +67,7 @@ export interface StartDecision {
   /** Groups that were not checked, because their directories were left out of a copy. */
   readonly omittedGroups: readonly string[];
   /** Empty groups that only some nodes have formed. They need no action. */
-  readonly newGroups?: readonly string[];
+  readonly newGroups: readonly string[];
   /** Stopped nodes whose Raft directories were supplied, instead of found on their volumes. */
   readonly offVolume?: readonly string[];
   /** Nodes that could not write to their volumes. A volume may be mounted read-only for the diagnosis, so this forbids nothing. */
@@ -269,5 +269,5 @@ export function nodesIn({ nodes }: StartDecision, state: RaftCondition): string[
 }
 
 export function strandedNodes({ order }: StartDecision): readonly string[] {
-  return order.kind === 'staged' ? (order.stranded ?? []) : [];
+  return order.kind === 'staged' ? order.stranded : [];
 }

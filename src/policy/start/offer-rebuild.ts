@@ -207,7 +207,7 @@ function missingGroup(
 
 /** A node that has all its groups and still refuses to boot would do the same after a rebuild. */
 function failsOtherBootCheck({ start: { order }, directories }: OfferFacts): boolean {
-  const refusing = order.kind === 'forbidden' ? (order.refusing ?? []) : [];
+  const refusing = order.kind === 'forbidden' ? order.refusing : [];
   return directories.some(
     ({ node, members }) =>
       refusing.includes(node) &&

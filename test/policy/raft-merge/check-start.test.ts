@@ -19,7 +19,14 @@ test.each<[string, Result, string]>([
   const { log = '', hasSegments = false, withoutMajority = [], findings = [] } = result;
   const refusal = refuseForbiddenResult(
     {
-      order: { kind: 'forbidden', unreadable: [], conflicts: [], withoutMajority },
+      order: {
+        kind: 'forbidden',
+        unreadable: [],
+        conflicts: [],
+        withoutMajority,
+        refusing: [],
+        forgotten: [],
+      },
       findings: findings.map((message) => ({ path: 'ra', message })),
     },
     {

@@ -197,9 +197,6 @@ test('only the voters of a group count towards its majority', () => {
 test('only a node that starts last in a staged start is stranded', () => {
   expect(strandedNodes(decide([[USERS, VNODE], [USERS, VNODE], null]))).toEqual(['n3']);
   expect(strandedNodes(decide([[VNODE], null, null]))).toEqual([]);
-  expect(
-    strandedNodes({ ...NOT_EXAMINED, order: { kind: 'staged', first: [], later: ['n1'] } }),
-  ).toEqual([]);
 });
 
 describe('an applied entry', () => {
