@@ -21,9 +21,10 @@ export type { SidecarVerdict } from './format/sidecar/sidecar.js';
 export type { IntegrityVerdict, TailAction, TailClass, TailShape } from './format/scan/tail.js';
 export { actionFor, readTailShape } from './format/scan/tail.js';
 export type { Halt } from './format/scan/halt.js';
-export type { WalkOptions, WalkResult } from './format/scan/walk.js';
+export type { WalkOptions } from './format/scan/walk.js';
 export { runToEnd, walkSteps } from './format/scan/walk.js';
-export { classifyTail } from './library/classify-tail.js';
+export type { WalkResult } from './library/walk.js';
+export { classifyTail } from './library/walk.js';
 
 export type { LogOptions } from './store/log/log-options.js';
 export type { LogAppendOutcome, LogRefusal, OpenedLog, TruncateOutcome } from './store/log/log.js';

@@ -1,6 +1,10 @@
 import type { Halt } from '../format/scan/halt.js';
 import type { TailClass, TailShape } from '../format/scan/tail.js';
 import * as tail from '../format/scan/tail.js';
+import type * as walk from '../format/scan/walk.js';
+
+/** The result of any scan. It halts with `limit` if it reaches `recordLimit` before the end of the file. */
+export type WalkResult = walk.WalkResult<Halt | 'limit'>;
 
 /**
  * Classifies the bytes after the last valid frame.
