@@ -39,7 +39,7 @@ export class StorageError extends MalachiError {
 
 /** A lock could not be written, so nothing in its directory was changed. The code is the errno name. */
 export class LockWriteError extends StorageError {
-  // This class is internal, and programs may compare the name.
+  // An error has the name of the class that the library exports.
   override readonly name = 'StorageError';
 }
 
@@ -69,13 +69,12 @@ export class MultipleErrors extends MalachiError {
     this.#path = worst.path;
   }
 
-  /** Converts to the exported class that has the same exit code. Programs may use `name` and `messages`, so both stay. */
+  /** Converts to the exported class that has the same exit code. */
   toExported(): InvalidInputError | StorageError | RefusedError {
-    const { code, message, name, messages } = this;
-    const kept = { name, messages };
-    if (this.exitCode === 2) return Object.assign(new InvalidInputError(message, code), kept);
-    if (this.exitCode === 4) return Object.assign(new RefusedError(code, message), kept);
-    return Object.assign(new StorageError(code, this.#path, message), kept);
+    const { code, message } = this;
+    if (this.exitCode === 2) return new InvalidInputError(message, code);
+    if (this.exitCode === 4) return new RefusedError(code, message);
+    return new StorageError(code, this.#path, message);
   }
 }
 

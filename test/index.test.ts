@@ -2,6 +2,8 @@ import { readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import {
+  compare,
+  diagnose,
   inspect,
   nodeDisk,
   readSnapshot,
@@ -37,6 +39,17 @@ test('inspect reports the fault that a newer server finds in a misnamed file', a
   renameSync(files.logPath, logPath);
   const { files: reports } = await inspect(nodeDisk, [logPath], { rules: 'newer' });
   expect(reports).toMatchObject([{ halt: 'bad_offset', integrity: { reason: 'bad_offset' } }]);
+});
+
+test.each([
+  ['diagnose', 'raDirs', diagnose],
+  ['compare', 'raDirs', compare],
+  ['compare', 'hosts', compare],
+])('%s rejects the option %s before it reads any input', async (_, option, call) => {
+  await expect(call({ targets: 'missing', [option]: [] })).rejects.toMatchObject({
+    name: 'InvalidInputError',
+    message: expect.stringContaining(`${option}: expected one of the options`) as string,
+  });
 });
 
 test('the declarations load the types of Node.js, so that a program needs no compiler option', () => {

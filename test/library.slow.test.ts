@@ -16,8 +16,9 @@ function threeNodes() {
     ['n1', 'n2', 'n3'].map((name) => [`malachi@${name}`, join(home, name)]),
   );
   const flags = Object.entries(nodes).flatMap((pair) => ['--node', pair.join('=')]);
-  const cluster = { nodes, metadata: join(home, 'metadata.json'), quarantine: join(home, 'kept') };
-  return { home, flags, cluster };
+  const cluster = { nodes, metadata: join(home, 'metadata.json') };
+  const writable = { ...cluster, quarantine: join(home, 'kept') };
+  return { home, flags, cluster, writable };
 }
 
 test('the built package uses worker threads', async () => {
@@ -34,18 +35,18 @@ test('the built package uses worker threads', async () => {
 });
 
 test('diagnose returns the same steps as the CLI, and repair writes only with apply', async () => {
-  const { home, flags, cluster } = threeNodes();
+  const { home, flags, cluster, writable } = threeNodes();
   const before = snapshotTree(home);
   const { stdout } = malachi(['diagnose', ...flags, '--metadata', cluster.metadata, '--json']);
   const { steps } = parseResult<{ steps: { what: string }[] }>(stdout);
   expect((await diagnose(cluster)).steps).toMatchObject(steps.map(({ what }) => ({ what })));
-  expect(await repair(cluster)).toMatchObject({ applied: false, isDone: false });
+  expect(await repair(writable)).toMatchObject({ applied: false, isDone: false });
   expect(snapshotTree(home)).toEqual(before);
 
   const listeners = process.listenerCount('exit');
-  expect(await repair({ ...cluster, apply: true })).toMatchObject({ applied: true, isDone: true });
+  expect(await repair({ ...writable, apply: true })).toMatchObject({ applied: true, isDone: true });
   expect(process.listenerCount('exit')).toBe(listeners);
-  expect(existsSync(cluster.quarantine)).toBe(true);
+  expect(existsSync(writable.quarantine)).toBe(true);
   expect((await diagnose(cluster)).summary.isHealthy).toBe(true);
   expect((await diagnose({ nodes: cluster.nodes })).summary.isHealthy).toBe(false);
 
@@ -55,12 +56,12 @@ test('diagnose returns the same steps as the CLI, and repair writes only with ap
 });
 
 test('replaces an unrecoverable record only with fillLost, and keeps reporting the loss', async () => {
-  const { home, flags, cluster } = threeNodes();
+  const { home, flags, cluster, writable } = threeNodes();
   for (const node of ['n2', 'n3']) {
     rmSync(join(home, node, 'bills-r0-s0'), { recursive: true });
     cpSync(join(home, 'n1/bills-r0-s0'), join(home, node, 'bills-r0-s0'), { recursive: true });
   }
-  const options = { ...cluster, apply: true };
+  const options = { ...writable, apply: true };
   expect(await repair(options)).toMatchObject({ isDone: false, summary: { incomplete: 3 } });
   expect(await repair({ ...options, fillLost: true })).toMatchObject({
     isDone: true,
@@ -84,10 +85,11 @@ test('replaces an unrecoverable record only with fillLost, and keeps reporting t
 });
 
 test('refuses one of two concurrent repairs in the same process', async () => {
-  const options = { ...threeNodes().cluster, apply: true };
+  const { cluster, writable } = threeNodes();
+  const options = { ...writable, apply: true };
   const answers = await Promise.all([repair(options), repair(options)]);
   expect(answers.map(({ summary }) => summary.refused > 0).sort()).toEqual([false, true]);
-  expect((await diagnose(options)).summary.isHealthy).toBe(true);
+  expect((await diagnose(cluster)).summary.isHealthy).toBe(true);
 });
 
 test.each<[Partial<RepairOptions>, RegExp]>([
@@ -101,9 +103,9 @@ test.each<[Partial<RepairOptions>, RegExp]>([
   [{ jobs: 0 }, /^jobs: /],
   [{ maxMend: 0 }, /would be repaired/],
 ])('rejects %j without changing anything', async (options, message) => {
-  const { cluster } = threeNodes();
+  const { cluster, writable } = threeNodes();
   const before = await compare(cluster);
-  await expect(repair({ ...cluster, apply: true, ...options })).rejects.toThrow(message);
+  await expect(repair({ ...writable, apply: true, ...options })).rejects.toThrow(message);
   expect(await compare(cluster)).toEqual(before);
 });
 

@@ -65,6 +65,19 @@ export interface HostOptions {
   readonly onNote?: (text: string) => void;
 }
 
+/** The options that `compare` accepts. `diagnose` has more. */
+export const READING_OPTIONS = [
+  'nodes',
+  'targets',
+  'inventories',
+  'metadata',
+  'segments',
+  'ignoreFormat',
+  'jobs',
+  'progress',
+  'onNote',
+] as const satisfies (keyof (ReadingOptions & TargetOptions))[];
+
 interface ReadRequest {
   readonly nodes: readonly NodeRoot[];
   readonly inventories: readonly string[];

@@ -4,6 +4,8 @@ import { collectStream, type AnswerStream } from '../engine/runtime/stream.js';
 import type { ComparedSegment } from '../policy/model/compare-verdict.js';
 import {
   parseClusterOptions,
+  READING_OPTIONS,
+  requireKnownOptions,
   runnerOf,
   type ReadingOptions,
   type TargetOptions,
@@ -25,6 +27,7 @@ export async function compare(options: ReadingOptions & TargetOptions): Promise<
 export async function* compareStream(
   options: ReadingOptions & TargetOptions,
 ): AnswerStream<ComparedSegment, ComparisonEnd> {
+  requireKnownOptions(options, READING_OPTIONS);
   const operation = await import('../operations/compare/compare.js');
   const { resolveLocalTargets } = await import('./hosts.js');
   const request = parseClusterOptions(options);

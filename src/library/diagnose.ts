@@ -10,6 +10,8 @@ import {
   warnerOf,
   parseClusterOptions,
   listOf,
+  READING_OPTIONS,
+  requireKnownOptions,
   runnerOf,
   type HostOptions,
   type OneOrMore,
@@ -39,6 +41,12 @@ export interface Diagnosis
   readonly next: readonly NextCommand[];
 }
 
+const KNOWN_OPTIONS = [
+  ...READING_OPTIONS,
+  ...(['hosts', 'sudo', 'remoteProgram', 'parallel', 'timeoutSeconds'] as const),
+  ...(['running', 'without', 'wholeCopies', 'backfill'] as const),
+] satisfies (keyof DiagnoseOptions)[];
+
 /**
  * Finds a cluster's problems and lists the recovery steps in order, like `malachi diagnose`.
  * Changes nothing.
@@ -47,6 +55,7 @@ export interface Diagnosis
  *   the result's `errors`.
  */
 export async function diagnose(options: DiagnoseOptions): Promise<Diagnosis> {
+  requireKnownOptions(options, KNOWN_OPTIONS);
   const { running, wholeCopies, backfill } = options;
   const without = listOf('without', options.without);
   const { withController, resolveOptions, ON_VOLUMES } = await import('./hosts.js');

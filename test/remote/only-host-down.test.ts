@@ -105,6 +105,5 @@ test.each([
     { code: 'EINVALID', message: 'b', path: '/b', exitCode: 2 },
   ]).toExported();
   expect(error).toBeInstanceOf(kind);
-  const released = { name: 'MultipleErrors', message: 'a; b', messages: ['a', 'b'] };
-  expect(error).toMatchObject({ ...released, code: 'EWORST', exitCode });
+  expect(error).toMatchObject({ name: kind.name, message: 'a; b', code: 'EWORST', exitCode });
 });

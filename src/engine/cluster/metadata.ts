@@ -13,7 +13,7 @@ const NO_TEXT_FILE = new Set(['EISDIR', 'ENOTREG', 'EFBIG']);
 
 /** The error of a command that needs the sealed lengths, and has no source for them. */
 export class NoMetadataError extends InvalidInputError {
-  // This class is internal, and programs may compare the name.
+  // An error has the name of the class that the library exports.
   override readonly name = 'InvalidInputError';
 
   constructor() {
