@@ -73,7 +73,6 @@ export const needs: ExplanationGroup = {
         'refresh metadata',
         'correct Raft state',
         'refresh the metadata',
-        'take anew',
         'outdated',
         'rolled',
         'expired',

@@ -61,17 +61,7 @@ export const repairing: ExplanationGroup = {
     {
       term: 'level',
       label: 'in sync',
-      aliases: [
-        'in sync',
-        'resync',
-        'sync',
-        'out of sync',
-        'uneven',
-        'levelled',
-        'levelling',
-        'not at hand',
-        'without',
-      ],
+      aliases: ['in sync', 'resync', 'sync', 'out of sync', 'without'],
       summary: 'all copies of an active segment end at the same record',
       what:
         'The control plane assigns the primary regardless of its contents. If the primary is ' +

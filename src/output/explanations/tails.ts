@@ -25,7 +25,7 @@ export const tails: ExplanationGroup = {
     },
     {
       term: 'beyond',
-      aliases: ['after the corruption', 'behind the damage', 'recoverable'],
+      aliases: ['after the corruption', 'recoverable'],
       summary: 'intact records after the first unreadable byte',
       what:
         'malachi searches past corruption for frames with valid lengths and checksums. If a ' +

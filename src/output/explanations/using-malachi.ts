@@ -57,16 +57,7 @@ export const usingMalachi: ExplanationGroup = {
     },
     {
       term: 'intent marker',
-      jsonTerm: 'work that was cut short',
-      aliases: [
-        'interrupted',
-        'cut short',
-        'work that was cut short',
-        'REPAIRING',
-        'SETTLING',
-        'RESTORING',
-        'RECOVERING',
-      ],
+      aliases: ['interrupted', 'REPAIRING', 'SETTLING', 'RESTORING', 'RECOVERING'],
       summary: 'a file that records a change in progress',
       what:
         'repair, settle, restore and recover create a REPAIRING, SETTLING, RESTORING or ' +

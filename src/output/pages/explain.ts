@@ -61,10 +61,8 @@ export function renderTerms(groups: readonly ExplanationGroup[], { style }: RunV
 
 /** JSON output of `explain`. Copies only the text fields, since findings have other members too. */
 export function termsDocument(explanations: readonly Explanation[]): object {
-  const terms = explanations.map(
-    ({ term, jsonTerm = term, aliases, summary, what, example, node, next }) => {
-      return { term: jsonTerm, aliases, summary, what, example, node, next };
-    },
-  );
+  const terms = explanations.map(({ term, aliases, summary, what, example, node, next }) => {
+    return { term, aliases, summary, what, example, node, next };
+  });
   return { terms };
 }

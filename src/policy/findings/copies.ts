@@ -252,8 +252,7 @@ export const goodCopy: CopyFinding = {
 /** An overrun as detected by `plan-overrun`, which only compares sizes. */
 export const surplus: Explanation = {
   term: 'overrun',
-  jsonTerm: 'surplus',
-  aliases: ['surplus', 'sealed overrun', 'unsettled', 'past its seal'],
+  aliases: ['surplus', 'sealed overrun', 'unsettled'],
   summary: 'a copy that is larger than its sealed segment',
   what: 'The log files exceed the sealed size because of unacknowledged records, a torn tail or a blank tail.',
   node:

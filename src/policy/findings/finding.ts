@@ -5,8 +5,6 @@ import type { Flaw, SealedFacts } from './sealed-facts.js';
 export interface Explanation {
   /** The canonical name, usually a JSON value. */
   readonly term: string;
-  /** The stable value of `term` in JSON output, if it differs from the displayed term. */
-  readonly jsonTerm?: string;
   /** The name shown in text and tables, if it differs from `term`. */
   readonly label?: string;
   /** Other words that `explain` accepts for this entry. */

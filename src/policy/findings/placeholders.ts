@@ -5,7 +5,7 @@ import type { Explanation } from './finding.js';
 
 export const filledRecords: Explanation = {
   term: 'filled',
-  aliases: ['fill-lost', 'given up', 'filled_records', 'placeholder', 'placeholders'],
+  aliases: ['fill-lost', 'filled_records', 'placeholder', 'placeholders'],
   summary: 'an unrecoverable record was replaced with an empty placeholder',
   what:
     '--fill-lost writes a record with no key or value, padded to the original size with a malachi-repair header. ' +

@@ -126,7 +126,7 @@ export function recordsAmong(
 
 export const lostRecords: SegmentFinding = {
   term: 'lost',
-  aliases: ['unrecoverable', 'whole nowhere'],
+  aliases: ['unrecoverable'],
   summary: 'records that are corrupt or missing on every replica',
   what: 'No checked copy has these records intact. They may survive on another node, in a backup or in a quarantine entry.',
   next: 'Back up every copy. Pass any other source to "malachi repair --donor" (see heal). If there is none, see fill.',

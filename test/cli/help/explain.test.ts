@@ -187,7 +187,7 @@ test('prints JSON that matches the schema', () => {
   const all = malachi(['explain', '--json']);
   expect(schemaViolations(all.stdout)).toEqual([]);
   expect(JSON.parse(all.stdout)).toMatchObject({
-    terms: terms.map(({ term, jsonTerm = term }) => ({ term: jsonTerm })),
+    terms: terms.map(({ term }) => ({ term })),
   });
   const one = malachi(['explain', 'torn', '--json']);
   expect(JSON.parse(one.stdout)).toMatchObject({ terms: [{ term: 'torn' }] });
