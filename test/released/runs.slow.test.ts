@@ -90,9 +90,8 @@ test('reports the expired records that e2e5bbf4 counted in its plan and did not 
   expect(review).toContain('Only the quarantine has the 60 expired records');
   expect(review).not.toContain('Do not produce');
   const { stdout } = malachi([...apply, '--json'], { cwd });
-  expect(JSON.parse(stdout)).toMatchObject({
-    plan: { expired_records: 60, discarded: { records: 0 } },
-  });
+  expect(JSON.parse(stdout)).toHaveProperty('plan.expired_records', 60);
+  expect(JSON.parse(stdout)).not.toHaveProperty('plan.discarded');
 });
 
 describe('a plan of b78501cc that gives an empty file a manifest', () => {

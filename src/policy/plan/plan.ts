@@ -403,7 +403,7 @@ export function discardedFileOf(planPath: string): string {
   return `${planPath}.discarded`;
 }
 
-/** If every removed record has expired, the file is empty. It exists because programs written for 0.8.0 read it. */
-export function hasDiscardedFile({ discardedRecords, expiredRecords }: ClusterPlan): boolean {
-  return Boolean(discardedRecords) || Boolean(expiredRecords);
+/** Expired records are only in the quarantine, so a plan that removes no others needs no such file. */
+export function hasDiscardedFile({ discardedRecords }: ClusterPlan): boolean {
+  return Boolean(discardedRecords);
 }

@@ -65,7 +65,8 @@ describe.each([
       expect(outage.run(String(apply?.command)).status).toBe(0);
       expect(copiesOnN3(outage)).toEqual(remaining);
       const removed = recordsBefore - countRecords();
-      expect(plan).toMatchObject({ expired_records: removed, discarded: { records: 0 } });
+      expect(plan).toMatchObject({ expired_records: removed });
+      expect(plan).not.toHaveProperty('discarded');
       expect([outage.discarded, outage.quarantinedRecords]).toEqual([[], removed]);
       outage.run(`malachi restore plan.json ${outage.targets(access)} --apply --yes`);
       expect(logsOf(outage)).toEqual(original);

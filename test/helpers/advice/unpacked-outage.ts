@@ -1,5 +1,5 @@
 /* Runs commands on one of the stopped clusters of `fixtures/golden-ordinary`. */
-import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
@@ -52,9 +52,12 @@ export class Outage {
     return this.shell(line).stdout.replace(/\s+/g, ' ');
   }
 
-  /** The records in `plan.json.discarded`. */
+  /** The records in `plan.json.discarded`, which exists only if it has any. */
   get discarded(): { readonly expired?: true }[] {
-    const lines = readFileSync(this.path('plan.json.discarded'), 'utf8').split('\n').slice(0, -1);
+    const path = this.path('plan.json.discarded');
+    if (!existsSync(path)) return [];
+    const lines = readFileSync(path, 'utf8').split('\n').slice(0, -1);
+    expect(lines, 'an empty file is offered for review').not.toEqual([]);
     return lines.map((line) => JSON.parse(line) as object);
   }
 

@@ -51,9 +51,9 @@ test.each([LOCAL, REMOTE])(
       plan: {
         expired: [{ offsets: [] }, { offsets: [] }, { offsets: [{ first: 27, last: 29 }] }],
         expired_records: 3,
-        discarded: { records: 0 },
       },
     });
+    expect(JSON.parse(stdout)).not.toHaveProperty('plan.discarded');
     expect(cluster.run(`apply plan.json ${inputs} --apply --yes`).status).toBe(0);
   },
 );
