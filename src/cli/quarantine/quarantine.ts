@@ -89,7 +89,7 @@ function selectionOf({ olderThanSeconds, runs, topics }: Options) {
   return { olderThanSeconds, runs, topics };
 }
 
-/** `malachi.quarantine/1` identifies the stored manifests, so each action has its own schema. */
+/** `malachi.quarantine/2` identifies the stored manifests, so each action has its own schema. */
 function documentOf(action: string): (result: object) => object {
   return (result) => ({ schema: schemaOf(`quarantine-${action}`), ...result });
 }

@@ -17,10 +17,10 @@ import {
 import { jsonLine, renderJson } from '../../basics/json-output.js';
 import { isUnapplied } from '../../policy/plan/copy-files.js';
 import {
+  PLAN_SCHEMA,
   PLAN_SCHEMAS,
   discardedFileOf,
   hasDiscardedFile,
-  planSchemaOf,
   type ClusterPlan,
 } from '../../policy/plan/plan.js';
 import { planAdvice, planContents, validated } from '../../remote/plan-schema.js';
@@ -160,12 +160,7 @@ export function writePlanFile(
   if (previous && keptAs !== null) omitSaved(previous, path, keptAs);
 
   writeAndClose(disk, disk.open(temporary, 'create', 0o666), (fd) =>
-    writeFully(
-      disk,
-      fd,
-      Buffer.from(renderJson('plan', { schema: planSchemaOf(plan), ...plan })),
-      0,
-    ),
+    writeFully(disk, fd, Buffer.from(renderJson('plan', { schema: PLAN_SCHEMA, ...plan })), 0),
   );
   const hasBlocks = blocks.finish();
   discarded.finish();

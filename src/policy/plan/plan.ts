@@ -9,7 +9,9 @@ import type { OffsetRange } from '../common/offset-ranges.js';
 import type { ConsumerGap } from '../model/consumer-gap.js';
 import type { SegmentUnproven } from '../model/unproven.js';
 
-export const PLAN_SCHEMAS = ['malachi.plan/1', 'malachi.plan/2'] as const;
+export const PLAN_SCHEMA = 'malachi.plan/2';
+/** The schemas of stored plans, which are read alike. */
+export const PLAN_SCHEMAS = ['malachi.plan/1', PLAN_SCHEMA] as const;
 export const BLOCK_BYTES = 256 * 1024;
 
 export interface FileContents {
@@ -390,13 +392,6 @@ export interface NodeRun {
   readonly changedCopies: number | null;
   /** The plan's backup directory on the node's host; `null` if the check failed. */
   readonly quarantine: string | null;
-}
-
-/** Version 2 has effects that a release which knows only version 1 would neither show nor carry out. */
-export function planSchemaOf({ raftGroups, renamedNodes, nodes }: PlanContents): string {
-  const salvages = raftGroups?.some(({ salvage }) => salvage) === true;
-  const renames = renamedNodes !== undefined || nodes.some(({ raft }) => raft?.leftovers);
-  return PLAN_SCHEMAS[salvages || renames ? 1 : 0];
 }
 
 export function discardedFileOf(planPath: string): string {

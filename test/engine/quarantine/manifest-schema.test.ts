@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import {
   readManifest,
@@ -40,23 +40,22 @@ const APPENDED = manifestOf({ leftSha256: 'a'.repeat(64) });
 
 const VOLUME = { copyStamp: '12:1767225600000000000', logStamp: '2:0', raftNames: ['malachi@n1'] };
 
-test.each([
-  ['a truncation keeps the schema that 0.1.0 reads', manifestOf({}), 'malachi.quarantine/1'],
-  [
-    'a marked volume keeps that schema',
-    { ...manifestOf({}), volume: VOLUME },
-    'malachi.quarantine/1',
-  ],
-  ['an append gets a schema that 0.1.0 refuses', APPENDED, 'malachi.quarantine/2'],
-])('the entry of %s', (_, manifest, schema) => {
+describe.each([
+  ['a truncation', manifestOf({})],
+  ['a marked volume', { ...manifestOf({}), volume: VOLUME }],
+  ['an append', APPENDED],
+])('the entry of %s', (_, manifest) => {
   const text = renderManifest(manifest);
-  expect(JSON.parse(text)).toMatchObject({ schema });
-  expect(validateDocument('quarantine', JSON.parse(text))).toEqual([]);
-  expect(read(text)).toEqual(manifest);
-});
 
-test('reads an append that 0.2.0 recorded under the first schema', () => {
-  expect(read(renderManifest(APPENDED).replace('quarantine/2', 'quarantine/1'))).toEqual(APPENDED);
+  test('is written under the second schema', () => {
+    expect(JSON.parse(text)).toMatchObject({ schema: 'malachi.quarantine/2' });
+    expect(validateDocument('quarantine', JSON.parse(text))).toEqual([]);
+    expect(read(text)).toEqual(manifest);
+  });
+
+  test('is read alike under the first schema', () => {
+    expect(read(text.replace('quarantine/2', 'quarantine/1'))).toEqual(manifest);
+  });
 });
 
 test('rejects invalid marks, because ignoring them would let the path decide', () => {

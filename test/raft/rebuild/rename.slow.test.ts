@@ -176,8 +176,8 @@ test.each([[['--salvage-raft']], [flagsOf({ [N1]: A })]])(
   },
 );
 
-test('keeps the first schema for a plain rebuild', async () => {
+test('writes the same schema for a plain rebuild', async () => {
   const { path, plan } = localVolumes('two-raft-lost');
   await plan(['--rebuild-raft']);
-  expect(readFileSync(path, 'utf8')).toContain('"malachi.plan/1"');
+  expect(readFileSync(path, 'utf8')).toContain('"malachi.plan/2"');
 });
