@@ -40,9 +40,9 @@ interface StepFlags {
     | 'keep_stopped';
   /**
    * For `retake` and `metadata`: the Raft state is already `used`, or must be `saved` as a file for
-   * use with inventories. Only earlier releases report `newer`.
+   * use with inventories.
    */
-  readonly raftState?: 'used' | 'newer' | 'saved';
+  readonly raftState?: 'used' | 'saved';
   /** For `retake`: the next diagnosis omits the supplied metadata, and uses the nodes' own Raft state. */
   readonly omitMetadata?: true;
   /** The reason for a step, for kinds that have several. */
