@@ -1,7 +1,7 @@
 ---
 namespace: malachi
 name: kit
-version: 1.2.2
+version: 2.0.0
 readme: README.md
 authors:
   - The malachi-kit maintainers

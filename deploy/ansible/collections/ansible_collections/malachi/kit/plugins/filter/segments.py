@@ -171,5 +171,4 @@ class FilterModule:
         """Returns the filters by name."""
         filters = {one.__name__: one for one in (led_by, restart_risks, repaired_on, in_motion, what_is_left)}
         filters.update({one.__name__: one for one in (comparison_problems, settle_problems, plan_warnings, files_to_review)})
-        # mended_on is the earlier name of repaired_on.
-        return {**filters, "mended_on": repaired_on}
+        return filters

@@ -1,4 +1,0 @@
----
-# An earlier name, which custom playbooks may import.
-- name: Run repair-host
-  ansible.builtin.import_tasks: repair-host.yml
