@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { existsSync, globSync, readFileSync, readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
@@ -99,20 +99,15 @@ test("the manual's snapshot describes the first overrun of the example", () => {
   );
 });
 
-test.each([
-  ['containers.md', 'containers'],
-  ['finding-records.md', 'producing-records-again'],
-  ['fixtures.md', 'damage-steps'],
-  ['fleet.md', 'ansible-playbooks'],
-  ['healing.md', 'unrecoverable-records'],
-  ['internals/healing.md', 'error-rates'],
-  ['overruns.md', 'the-snapshot'],
-  ['packages.md', 'installing-on-the-hosts'],
-  ['recovery.md', 'producing-records-again'],
-  ['recovery.md', 'saved-copies'],
-  ['scrub.md', 'scrubbing'],
-])('docs/%s, which a release prints, has the heading %s', (page, heading) => {
-  expect(headingsOf(join(root, 'docs', page))).toContain(heading);
+test('every page and heading that the source names exists', () => {
+  const links = globSync(join(root, 'src/**/*.ts')).flatMap((path) => [
+    ...readFileSync(path, 'utf8').matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g),
+  ]);
+  expect(links).not.toEqual([]);
+  for (const [link, page = '', heading] of links) {
+    expect(existsSync(join(root, page)), link).toBe(true);
+    if (heading) expect(headingsOf(join(root, page)), link).toContain(heading);
+  }
 });
 
 test.each(
