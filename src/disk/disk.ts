@@ -106,8 +106,8 @@ export interface FileStat {
   readonly size: number;
   /** Modification time in nanoseconds since the Unix epoch. */
   readonly mtimeNs: bigint;
-  /** The time of the last change to the contents or attributes. A custom disk can omit it. */
-  readonly ctimeNs?: bigint;
+  /** The time of the last change to the contents or attributes. */
+  readonly ctimeNs: bigint;
   /** Device and inode. Equal only for paths to the same file. */
   readonly identity: string;
   /** Creation time in Unix nanoseconds, or 0 if unknown. Detects inode reuse. */

@@ -140,5 +140,6 @@ function mergeParts(parts: readonly ByteSource[]): readonly ByteSource[] {
 function statOf(path: string, { size }: ByteSource): FileStat {
   const identity = `restored ${path}`;
   const owner = { ownerId: 0, groupId: 0, permissions: 0 };
-  return { kind: 'file', size, mtimeNs: 0n, identity, birthNs: 0n, ...owner, linkCount: 1 };
+  const times = { mtimeNs: 0n, ctimeNs: 0n, birthNs: 0n };
+  return { kind: 'file', size, identity, ...times, ...owner, linkCount: 1 };
 }

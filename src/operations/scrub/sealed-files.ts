@@ -131,8 +131,7 @@ function identityOf(directory: FileStat): Buffer {
  */
 function formerIdentityOf(directory: FileStat): Buffer {
   const { birthNs, ctimeNs } = directory;
-  const usedChangeTime = birthNs === 0n && ctimeNs !== undefined;
-  return usedChangeTime ? identityByTime(ctimeNs) : identityByInode(directory);
+  return birthNs === 0n ? identityByTime(ctimeNs) : identityByInode(directory);
 }
 
 function identityByTime(timeNs: bigint): Buffer {

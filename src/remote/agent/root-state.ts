@@ -105,24 +105,17 @@ interface Stamp extends Readonly<Record<Detail, string>> {
 }
 type Detail = 'sizes' | 'withTimes';
 
-/** `null` if the disk does not record the times of changes. */
-export function latestChange(stats: readonly FileStat[]): bigint | null {
-  let latest = 0n;
-  for (const { ctimeNs } of stats) {
-    if (ctimeNs === undefined) return null;
-    if (ctimeNs > latest) latest = ctimeNs;
-  }
-  return latest;
+export function latestChange(stats: readonly FileStat[]): bigint {
+  return stats.reduce((latest, { ctimeNs }) => (ctimeNs > latest ? ctimeNs : latest), 0n);
 }
 
-/** Changes with every write to a copy; `undefined` if the disk does not record the times of changes. */
+/** Changes with every write to a copy; `undefined` if its directory is missing. */
 export function copyStamp(disk: Disk, directory: string): string | undefined {
   const names = unlessMissing(() => disk.readDirectory(directory))?.map(({ name }) => name);
   if (!names) return undefined;
   const hash = createHash('sha256');
   for (const name of names.filter(isCopyFileName)) {
     const { identity, size, mtimeNs, ctimeNs } = disk.stat(join(directory, name));
-    if (ctimeNs === undefined) return undefined;
     hash.update(`${name} ${identity} ${size} ${mtimeNs} ${ctimeNs}/`);
   }
   return hash.digest('hex');

@@ -19,7 +19,7 @@ const withBirthTime = (birthOf: (stat: FileStat) => bigint): Disk =>
 const DISKS = {
   'no birth times': withBirthTime(() => 0n),
   'birth times': withBirthTime(() => 1_000_000_000n),
-  'the change times of 0.13.0': withBirthTime(({ ctimeNs }) => ctimeNs as bigint),
+  'the change times of 0.13.0': withBirthTime(({ ctimeNs }) => ctimeNs),
 };
 type System = keyof typeof DISKS;
 
