@@ -1,7 +1,7 @@
+import { transcode } from 'node:buffer';
 import { isError } from '../basics/realms.js';
 import { InvalidInputError } from '../errors.js';
 import { memorySource, readBytes, type ByteSource } from '../format/scan/byte-source.js';
-import { ByteList } from './byte-list.js';
 
 /*
  * Normalizes input documents to UTF-8 without a byte-order mark (BOM). Documents come from curl,
@@ -11,86 +11,78 @@ import { ByteList } from './byte-list.js';
 /** Limit for text held in memory. The metadata of a million segments takes about 400 MB. */
 export const MAX_DOCUMENT_BYTES = 500_000_000;
 
-interface Encoding {
-  readonly name: 'utf-8' | 'utf-16le' | 'utf-16be';
-  /** Length of the BOM. */
-  readonly markBytes: number;
-}
-
-/** Prefixes that identify an encoding: a BOM, or an opening bracket next to a zero byte. */
-const ENCODING_PREFIXES: readonly (readonly [readonly number[], Encoding])[] = [
-  [[0xef, 0xbb, 0xbf], { name: 'utf-8', markBytes: 3 }],
-  [[0xff, 0xfe], { name: 'utf-16le', markBytes: 2 }],
-  [[0xfe, 0xff], { name: 'utf-16be', markBytes: 2 }],
-  [[0x7b, 0], { name: 'utf-16le', markBytes: 0 }],
-  [[0x5b, 0], { name: 'utf-16le', markBytes: 0 }],
-  [[0, 0x7b], { name: 'utf-16be', markBytes: 0 }],
-  [[0, 0x5b], { name: 'utf-16be', markBytes: 0 }],
-];
-const PLAIN: Encoding = { name: 'utf-8', markBytes: 0 };
+const UTF8_BOM = [0xef, 0xbb, 0xbf];
+const UTF16_LE_BOM = [0xff, 0xfe];
+const UTF16_BE_BOM = [0xfe, 0xff];
 const GZIP = [0x1f, 0x8b];
 
 /** Trailing bytes to ignore: NUL and the DOS end-of-file character. */
 const PADDING = [0, 0x1a];
-const PIECE_BYTES = 1024 * 1024;
-
-function encodingOf(front: Uint8Array): Encoding {
-  return ENCODING_PREFIXES.find(([bytes]) => beginsWith(front, bytes))?.[1] ?? PLAIN;
-}
 
 function beginsWith(text: Uint8Array, bytes: readonly number[]): boolean {
   return bytes.every((byte, at) => text[at] === byte);
 }
 
+/** @throws {InvalidInputError} for UTF-16 without a BOM, in which every other byte of ASCII text is zero. */
+function isUtf16(name: string, front: Uint8Array): boolean {
+  if (beginsWith(front, UTF16_LE_BOM) || beginsWith(front, UTF16_BE_BOM)) return true;
+  const [first, second, third, fourth] = [...front.subarray(0, 4)].map((byte) => byte === 0);
+  if (first !== second && first === third && second === fourth) {
+    throw new InvalidInputError(
+      `${name}: expected text in UTF-8, found UTF-16 without a byte-order mark: save it as UTF-8`,
+    );
+  }
+  return false;
+}
+
 /**
- * Detects a document's encoding and returns it as UTF-8. UTF-8 input is streamed; UTF-16 is
- * converted in memory.
+ * Returns a document as UTF-8. UTF-8 input is streamed; UTF-16 is converted in memory.
  * @param name the document's name, for error messages.
  * @throws {InvalidInputError} if UTF-16 input is invalid or too large.
  */
 export function textSource(name: string, source: ByteSource): ByteSource {
-  const encoding = encodingOf(readBytes(source, 0, Math.min(source.size, 4)));
-  if (encoding.name !== 'utf-8') return memorySource(toUtf8(name, source, encoding));
-  if (encoding.markBytes === 0) return source;
+  const front = readBytes(source, 0, Math.min(source.size, 4));
+  if (isUtf16(name, front)) return memorySource(fromUtf16(name, source));
+  if (!beginsWith(front, UTF8_BOM)) return source;
   return {
-    size: source.size - encoding.markBytes,
+    size: source.size - UTF8_BOM.length,
     readInto: (target, position) => {
-      source.readInto(target, position + encoding.markBytes);
+      source.readInto(target, position + UTF8_BOM.length);
     },
   };
 }
 
-function toUtf8(name: string, source: ByteSource, encoding: Encoding): Uint8Array {
+function fromUtf16(name: string, source: ByteSource): Uint8Array {
   if (source.size > MAX_DOCUMENT_BYTES) {
     throw new InvalidInputError(
       `${name}: expected at most ${MAX_DOCUMENT_BYTES} bytes of UTF-16, found ${source.size}: save it as UTF-8`,
       'EFBIG',
     );
   }
-  const decoder = new TextDecoder(encoding.name, { fatal: true });
-  const text = new ByteList();
+  // `transcode` would drop half a character in silence.
+  if (source.size % 2 !== 0) throw invalidUtf16(name);
+  const bytes = Buffer.alloc(source.size);
+  source.readInto(bytes, 0);
+  if (beginsWith(bytes, UTF16_BE_BOM)) bytes.swap16();
   try {
-    for (let at = encoding.markBytes; at < source.size; at += PIECE_BYTES) {
-      const piece = readBytes(source, at, Math.min(PIECE_BYTES, source.size - at));
-      text.append(Buffer.from(decoder.decode(piece, { stream: true })));
-    }
-    text.append(Buffer.from(decoder.decode()));
+    return transcode(bytes.subarray(UTF16_LE_BOM.length), 'utf16le', 'utf8');
   } catch (error) {
-    if (!isError(error, 'TypeError')) throw error;
-    throw new InvalidInputError(
-      `${name}: expected text in UTF-16 (detected from its first bytes), found invalid bytes: save it as UTF-8`,
-    );
+    const isInvalid = isError(error) && 'code' in error && error.code === 'U_INVALID_CHAR_FOUND';
+    throw isInvalid ? invalidUtf16(name) : error;
   }
-  return text.bytes;
+}
+
+function invalidUtf16(name: string): InvalidInputError {
+  return new InvalidInputError(
+    `${name}: expected text in UTF-16 (detected from its first bytes), found invalid bytes: save it as UTF-8`,
+  );
 }
 
 /** Like `textSource` for an in-memory document. Also strips trailing padding. */
 export function textBytes(name: string, bytes: Uint8Array): Uint8Array {
-  const encoding = encodingOf(bytes);
-  const text =
-    encoding.name === 'utf-8'
-      ? bytes.subarray(encoding.markBytes)
-      : toUtf8(name, memorySource(bytes), encoding);
+  const text = isUtf16(name, bytes)
+    ? fromUtf16(name, memorySource(bytes))
+    : bytes.subarray(beginsWith(bytes, UTF8_BOM) ? UTF8_BOM.length : 0);
   let { length } = text;
   while (length > 0 && PADDING.includes(text[length - 1] ?? 1)) length--;
   return text.subarray(0, length);

@@ -13,10 +13,12 @@ test.each(Object.entries(encodings))('detects and decodes %s', (_, encode) => {
   expect(read.replace(/[\0\s]+$/, '')).toBe(text);
 });
 
-test('decodes a character that spans two chunks', () => {
-  const long = `[${'"𝄞",'.repeat(400_000)}0]`;
-  expect(documentText('x.json', encodings['UTF-16, as PowerShell writes it'](long))).toBe(long);
-});
+test.each(['', '\0\0\0\0', '1\0', '1\0\0\0', '{}\0\0'])(
+  'does not take the padding of %j for UTF-16',
+  (padded) => {
+    expect(documentText('x.json', Buffer.from(padded))).toBe(padded.replaceAll('\0', ''));
+  },
+);
 
 test.each([
   [
@@ -27,6 +29,15 @@ test.each([
   [
     Buffer.from([0xff, 0xfe, 0x7b, 0, 0x22]),
     'expected text in UTF-16 (detected from its first bytes)',
+  ],
+  [
+    Buffer.from([0xff, 0xfe, 0, 0xd8, 0x7b, 0]),
+    'expected text in UTF-16 (detected from its first bytes)',
+  ],
+  [Buffer.from(text, 'utf16le'), 'expected text in UTF-8, found UTF-16 without a byte-order mark'],
+  [
+    Buffer.from(text, 'utf16le').swap16(),
+    'expected text in UTF-8, found UTF-16 without a byte-order mark',
   ],
 ])('rejects %j with an explanation', (bytes, message) => {
   expect(() => documentText('x.json', bytes)).toThrow(InvalidInputError);
