@@ -1,7 +1,8 @@
+import { posixWord } from '../../basics/safe-text.js';
 import type { CompletedCommand, CompletedOption, Values } from './model.js';
 
 export function zshScript(commands: readonly CompletedCommand[]): string {
-  const entries = commands.map(({ name, summary }) => `    ${quote(`${name}:${summary}`)}\n`);
+  const entries = commands.map(({ name, summary }) => `    ${posixWord(`${name}:${summary}`)}\n`);
   return `#compdef malachi
 # zsh completion for malachi; load it with: source <(malachi completion zsh)
 _malachi_node_root() {
@@ -35,8 +36,8 @@ fi
 
 function commandCase({ name, options, subcommands, argument }: CompletedCommand): string {
   const specs = options.flatMap(optionSpecs);
-  if (subcommands.length > 0) specs.push(quote(`1:action:(${subcommands.join(' ')})`));
-  if (argument.kind !== 'none') specs.push(quote(`*:argument:${action(argument)}`));
+  if (subcommands.length > 0) specs.push(posixWord(`1:action:(${subcommands.join(' ')})`));
+  if (argument.kind !== 'none') specs.push(posixWord(`*:argument:${action(argument)}`));
   return `    ${name})\n      _arguments \\\n        ${specs.join(' \\\n        ')}\n      ;;\n`;
 }
 
@@ -45,7 +46,7 @@ function optionSpecs({ flags, description, value }: CompletedOption): string[] {
   const text = description.replace(/[[\]\\:]/g, '\\$&');
   return flags.map((flag) => {
     const start = value && flag.startsWith('--') ? `*${flag}=` : `*${flag}`;
-    return quote(`${start}[${text}]${value ? `:value:${action(value)}` : ''}`);
+    return posixWord(`${start}[${text}]${value ? `:value:${action(value)}` : ''}`);
   });
 }
 
@@ -60,8 +61,4 @@ function action(values: Values): string {
     case 'none':
       return ' ';
   }
-}
-
-function quote(text: string): string {
-  return `'${text.replaceAll("'", `'\\''`)}'`;
 }

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { MAX_DOCUMENT_BYTES, documentText } from '../../control-plane/document-text.js';
 import { readSnapshot, type Snapshot, type SourceText } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
@@ -70,7 +70,7 @@ export function readSupplied(
   const sources: { path: string; digest: string }[] = [];
   const read = (path: string): Uint8Array => {
     const bytes = readBytes(disk, path);
-    sources.push({ path, digest: digestOf(bytes) });
+    sources.push({ path, digest: hash('sha256', bytes) });
     return bytes;
   };
   const unread = files.map((path) => ({ path, read: () => read(path) }));
@@ -87,13 +87,10 @@ function hasSameSources(
   return (
     sources.length === files.length &&
     sources.every(
-      ({ path, digest }, at) => path === files[at] && digest === digestOf(readBytes(disk, path)),
+      ({ path, digest }, at) =>
+        path === files[at] && digest === hash('sha256', readBytes(disk, path)),
     )
   );
-}
-
-function digestOf(bytes: Uint8Array): string {
-  return createHash('sha256').update(bytes).digest('hex');
 }
 
 /** Builds a snapshot from a Raft state alone. @throws InvalidInputError */

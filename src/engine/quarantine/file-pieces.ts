@@ -1,4 +1,4 @@
-import { createHash, type Hash } from 'node:crypto';
+import { createHash, hash as hashBytes, type Hash } from 'node:crypto';
 import { writeFully } from '../../disk/durable.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
@@ -38,7 +38,7 @@ export function hasDigest(disk: Disk, path: string, digest: Digested): boolean {
 }
 
 export function digestOf(bytes: Uint8Array): string {
-  return createHash('sha256').update(bytes).digest('hex');
+  return hashBytes('sha256', bytes);
 }
 
 export function hashZeros(hash: Hash, count: number): void {
