@@ -13,8 +13,7 @@ import {
 /*
  * A lock is a symlink whose target identifies the owning process, so the lock and its contents are
  * created atomically. Its name ends in a generation number. The target is shorter than 60 bytes, so
- * ext4 stores it in the inode, and a full volume can be locked. Releases up to 0.3.0 wrote JSON, and
- * refuse any lock that they cannot parse.
+ * ext4 stores it in the inode, and a full volume can be locked.
  *
  * To take over a dead process's lock, a contender creates the next generation, which only one
  * contender can do. It removes the old lock afterwards, so it never removes a lock whose owner it
@@ -208,6 +207,7 @@ function parseHolder(text: string): LockHolder | null {
   return { pid: Number(pid), startTime, bootId, pidNamespace, host, expirySeconds };
 }
 
+/** Releases up to 0.3.0 stored the holder as JSON. */
 function parseJsonHolder(text: string): ProcessIdentity | null {
   try {
     const value: unknown = JSON.parse(text);

@@ -94,7 +94,7 @@ export interface CheckedPlan extends Measurement {
 
 /**
  * A newer segment on disk, without any sign of an overrun, is no finding of `plan-overrun`. Example: the snapshot
- * lists s3 as active, and the nodes have since rolled to s4. `plan-overrun` exits 0, as scripts expect. `settle`
+ * lists s3 as active, and the nodes have since rolled to s4. `plan-overrun` exits 0, as documented. `settle`
  * reports s3 and exits 1, even in a dry run, because its exit code 0 promises that no listed segment is overrun.
  * The batch lists s3 in `rolledSegments`, so that `settle --plan` does the same.
  */
@@ -312,7 +312,7 @@ function separateRefused(planned: readonly SampledAction[], refusals: CheckedSea
 }
 
 /**
- * Whether `plan-overrun` exits 1, apart from its errors. Scripts rely on three differences from `settle`: fenced
+ * Whether `plan-overrun` exits 1, apart from its errors. Its exit code differs from that of `settle` in three ways: fenced
  * followers count, the overruns that `--replication-factor` excludes do not, and neither do `UNREPORTED_DOUBTS`.
  */
 export function needsAttention({ result, waitingOverruns }: CheckedPlan): boolean {

@@ -4,7 +4,7 @@ import { fileToCopyText } from '../../policy/digests/export-commands.js';
 import type { Choice, Step, StepAction, StepBase } from '../../policy/runbook/step.js';
 import { choiceText, stepText } from './step-text.js';
 
-/** The published values are a closed set, so a finer reason is reported as the one that it refines. */
+/** The schema has fewer values than the policy, so a finer reason is reported as the one that it refines. */
 const DOUBTS = {
   rolled: 'rolled',
   fenced: 'rolled',
