@@ -52,6 +52,12 @@ test.each([
   });
 });
 
+test('the manual shows every exported value', async () => {
+  const manual = readFileSync(join(fixtures, '../docs/library.md'), 'utf8');
+  const names = Object.keys(await import('../src/index.js'));
+  expect(names.filter((name) => !new RegExp(`\\b${name}\\b`).test(manual))).toEqual([]);
+});
+
 test('the declarations load the types of Node.js, so that a program needs no compiler option', () => {
   const declarations = readFileSync(join(fixtures, '../dist/index.d.ts'), 'utf8');
   expect(declarations).toMatch(/^\/\/\/ <reference types="node"/);
