@@ -49,13 +49,17 @@ export function evidenceOf(
     return unstaged.length > 0 ? unstaged : listed.copiesOf(segment);
   };
   const files = { ...listed, copiesOf };
+
   const check = snapshot && new MetadataCheck(snapshot, files);
   const expiry = new ExpiryCheck({ snapshot, own }, files, check);
+
   let newer: NewerSource | undefined;
-  const newerSource = () =>
-    snapshot && own.kind === 'majority'
-      ? (newer ??= compareWithRaft(snapshot, own.snapshot))
-      : null;
+  const newerSource = () => {
+    if (!snapshot || own.kind !== 'majority') return null;
+    newer ??= compareWithRaft(snapshot, own.snapshot);
+    return newer;
+  };
+
   return { snapshot, own, files, trusted, check, expiry, newerSource };
 }
 
@@ -115,19 +119,47 @@ export interface Refusal {
   readonly advice?: RefusalAdvice;
 }
 
-/** Pure, but may ask `evidence.files` for facts that take a read, so avoid calling it for healthy segments. */
+/**
+ * Decides whether the copies of a segment may change. Pure, but may ask `evidence.files` for facts
+ * that take a read, so avoid calling it for healthy segments.
+ *
+ * The first case that applies decides, except that a doubt in `change.ignores` is skipped. The code and the tests use
+ * the same labels. The claim is the segment's entry in the metadata or, without metadata, the seal of a saved batch.
+ *
+ * | Case             | Claim  | Condition                                          | Verdict                   |
+ * | ---------------- | ------ | -------------------------------------------------- | ------------------------- |
+ * | [outdated-batch] | any    | The metadata differs from the saved batch          | outdated                  |
+ * | [trusted]        | any    | `--trust-metadata` names it, and it is certain     | authorized                |
+ * | [no-claim]       | none   |                                                    | authorized                |
+ * | [uncertain]      | any    | A restart may record the entry differently         | uncertain                 |
+ * | [contradicted]   | any    | The Raft state has other offsets, state or nodes   | contradicted              |
+ * | [deleted]        | any    | A repair, and a Raft majority has deleted it       | expired                   |
+ * | [oldest]         | any    | It is missing as if retention had deleted it       | expired                   |
+ * | [wrong-seal]     | sealed | The files contradict the seal                      | unowned, exceeded, reused |
+ * | [rolled]         | active | A newer segment is on disk                         | rolled                    |
+ * | [fenced]         | active | The fences show a failover, and a copy is longer   | fenced                    |
+ * | [sealed-since]   | active | The Raft state seals it, but not where it ends     | contradicted              |
+ * | [no-doubt]       | any    | Otherwise                                          | authorized                |
+ */
 export function authorize(evidence: SealEvidence, change: Change): Verdict {
   const { snapshot, own, trusted } = evidence;
   const { segment, saved, ignores } = change;
   const entry = snapshot?.byName.get(segment);
+
+  // [outdated-batch] Trust cannot override this case: it is trust in the metadata, which the batch contradicts.
   const difference = snapshot && saved && batchDifference(segment, saved, entry);
   if (difference) return { kind: 'refused', reason: 'outdated', message: difference };
+
+  // [trusted] The operator has confirmed the entry, so no check runs and no file is read.
   const doubts = isTrusted(segment, trusted, snapshot) ? [] : doubtsAbout(evidence, change, entry);
-  for (const doubt of doubts)
+  for (const doubt of doubts) {
     if (doubt && !ignores?.includes(doubt.reason)) return refusalFor(evidence, change, doubt);
+  }
+
+  // [no-doubt]
+  const endOffset = claimOf(entry, saved)?.seal?.endOffset ?? null;
   const isHeld = [entry, ownEntryOf(segment, own), saved?.context].some((one) => one?.legalHold);
   const legalHold = isHeld ? (parseSegmentName(segment)?.topic ?? null) : null;
-  const endOffset = claimOf(entry, saved)?.seal?.endOffset ?? null;
   return { kind: 'authorized', permit: { segment, endOffset } as Permit, legalHold };
 }
 
@@ -141,45 +173,104 @@ export function refusalFor(
   return { kind: 'refused', reason: doubt.reason, message, advice };
 }
 
-/** Yields the result of each check, most decisive first. Later checks may read files. */
+/**
+ * Yields the doubt of each case in the table of `authorize`, or `null` if a check finds nothing. The later cases
+ * read files, and a generator runs them only if no earlier doubt has refused the change.
+ */
 function* doubtsAbout(
-  { snapshot, own, files, check, expiry }: SealEvidence,
+  evidence: SealEvidence,
   change: Change,
   entry: ListedSegment | undefined,
 ): Generator<Doubt | null, void> {
-  const { segment, saved, endOfCopies = null, agreeingSizes = [] } = change;
-  const claim = claimOf(entry, saved);
-  // Without a claim, a repair only restores records within the extent of each copy.
+  const { own, expiry } = evidence;
+  const { segment, saved, isRepair } = change;
+
+  // [no-claim] Without a claim, a repair only restores records within the extent of each copy.
   // If no metadata was given at all, `repair` exits 1 for copies of different lengths.
+  const claim = claimOf(entry, saved);
   if (!claim) return;
+
+  // [uncertain] The entry may not survive a restart. Example: only n1 has logged a seal at offset 30. If n2 and
+  // n3 elect a leader, that seal is discarded, and a later one can include offsets 30 to 32.
   if (entry?.uncertain) yield { reason: 'uncertain' };
+
+  // [contradicted] The nodes follow their own Raft state, and not the claim. Example: a batch seals s0 at
+  // offset 5, and the Raft state at 8. Settling would remove three acknowledged records.
   yield contradiction(segment, claim, own);
-  // No newer metadata is needed for a purged segment: `classify` calls it a leftover.
+
+  // A purged segment has expired too, but needs no newer metadata: `classify` calls it a leftover.
   const isDeleted = expiry.isProven(segment) && !isPurged(entry);
-  if ((isDeleted && change.isRepair) || expiry.signOf(segment) === 'oldest')
+  if (isDeleted && isRepair) {
+    // [deleted] A repair would bring back records that were deleted on purpose. A settle only truncates, so it may
+    // proceed. Example: last week's snapshot lists s0, the nodes have since deleted it, and a backup still has it.
+    yield { reason: 'expired', isProven: true };
+  } else if (expiry.signOf(segment) === 'oldest') {
+    // [oldest] Retention deletes the oldest segments first, so the metadata is probably old. Example: only n3,
+    // which was down, still has s0. A repair would copy its expired records back to n1 and n2.
     yield { reason: 'expired', isProven: isDeleted };
-  if (!claim.seal) {
-    if (entry && check?.hasRolled(entry)) yield { reason: 'rolled' };
-    // A Raft majority knows whether a failover's seal was committed, so it needs no guess from the fences.
-    if (entry && own.kind !== 'majority') yield checkFences(entry, files.copiesOf);
-    const sizes = () => files.copiesOf(segment).flatMap((copy) => copy.logicalBytes() ?? []);
-    yield sealedElsewhere(segment, own, endOfCopies, change.copiesRecords ? sizes : () => []);
-    return;
   }
+
+  if (claim.seal) yield doubtAboutSeal(evidence, change, entry, claim.seal, claim.source);
+  else if (entry) yield* doubtsAboutActive(evidence, change, entry);
+}
+
+/**
+ * [wrong-seal] Records after a seal may be removed only because the next segment has their offsets. Example: a
+ * mistyped snapshot seals s0 at offset 25, and s1 starts at 30. Settling would lose offsets 25 to 29.
+ * `checkSeal` has the three rules, each with its example.
+ */
+function doubtAboutSeal(
+  { snapshot, own, files, check }: SealEvidence,
+  { segment, saved, endOfCopies = null, agreeingSizes = [] }: Change,
+  entry: ListedSegment | undefined,
+  seal: Seal,
+  source: string,
+): Doubt | null {
   const sealed = entry?.state === 'sealed' ? entry : null;
-  const listed = snapshot && sealed && sealContextOf(sealed, snapshot, files.copiesOf);
-  const context = listed ? mergeSealContexts(saved?.context ?? null, listed) : saved?.context;
+
+  // A batch and the metadata can each know something about the seal that the other lacks.
+  let context = saved?.context ?? null;
+  if (snapshot && sealed) {
+    context = mergeSealContexts(context, sealContextOf(sealed, snapshot, files.copiesOf));
+  }
+
   const facts = {
     segment,
-    source: claim.source,
+    source,
     own,
     endOfCopies,
     agreeingSizes,
-    replicas: sealed && sealed.replicaSet.length,
+    replicas: sealed ? sealed.replicaSet.length : null,
     isTimeInexact: sealed?.sealedBefore !== undefined,
     isLeftover: (name: string) => check?.classify(name) === 'leftover',
   };
-  yield checkSeal(claim.seal, context ?? null, facts, files.copiesOf);
+  return checkSeal(seal, context, facts, files.copiesOf);
+}
+
+/**
+ * Looks for a seal that is newer than the metadata. A resync of an active segment extends each copy to the longest
+ * one. If the segment is in fact sealed, the resync spreads an overrun, whose offsets belong to the next segment.
+ */
+function* doubtsAboutActive(
+  { own, files, check }: SealEvidence,
+  { segment, endOfCopies = null, copiesRecords }: Change,
+  entry: ListedSegment,
+): Generator<Doubt | null, void> {
+  // [rolled] A range has one active segment. Example: n1 has s1 up to offset 17, and an unlisted s2 starts at 15.
+  if (check?.hasRolled(entry)) yield { reason: 'rolled' };
+
+  // [fenced] A failover fences the replicas before it seals. Example: n2 and n3 are fenced at offset 15, and n1
+  // ends at 17. A Raft majority knows whether that seal was committed, so it needs no guess from the fences.
+  if (own.kind !== 'majority') yield checkFences(entry, files.copiesOf);
+
+  // [sealed-since] A seal that the metadata lacks is harmless only if the records end there. Example: the Raft
+  // state seals the segment at offset 15, and n1 ends at 17. Sizes stand in for an unknown end.
+  const sizesToSpread = (): bigint[] => {
+    if (!copiesRecords) return [];
+    const sizes = files.copiesOf(segment).map((copy) => copy.logicalBytes());
+    return sizes.filter((size) => size !== null);
+  };
+  yield sealedElsewhere(segment, own, endOfCopies, sizesToSpread);
 }
 
 function claimOf(entry: ListedSegment | undefined, saved: SavedSeal | undefined): Claim | null {
@@ -188,6 +279,7 @@ function claimOf(entry: ListedSegment | undefined, saved: SavedSeal | undefined)
     const seal = entry.state === 'sealed' ? sealOf(entry) : null;
     return { source: 'the metadata', startOffset, seal, replicaSet };
   }
+
   if (!saved) return null;
   const { seal, replica } = saved;
   return { source: 'the batch', startOffset: seal.startOffset, seal, replicaSet: [replica] };

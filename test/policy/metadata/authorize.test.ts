@@ -1,3 +1,4 @@
+/* The labels in the titles are those of the table in the comment of `authorize`. */
 import { describe, expect, test } from 'vitest';
 import type { SealContext } from '../../../src/control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../../src/control-plane/snapshot.js';
@@ -8,6 +9,7 @@ import {
   type Verdict,
 } from '../../../src/policy/metadata/authorize.js';
 import { withConfirmation } from '../../../src/policy/metadata/check-seal.js';
+import { COPY_FACTS } from '../../../src/policy/metadata/cluster-files.js';
 import type { OwnState } from '../../../src/policy/metadata/contradictions.js';
 import { probedFiles, type ProbedCopy as Copy } from '../../helpers/clusters/probes.js';
 import {
@@ -86,7 +88,7 @@ function batch(context: Partial<SealContext> | null = null): Situation {
   };
 }
 
-test('the snapshot decides if nothing contradicts it', () => {
+test('[no-doubt] the snapshot decides if nothing contradicts it', () => {
   expect(verdictOf({})).toEqual({
     kind: 'authorized',
     permit: { segment: S0, endOffset: 3n },
@@ -103,8 +105,41 @@ test.each<[string, Situation, bigint | null]>([
   expect(verdictOf(situation)).toMatchObject({ permit: { endOffset } });
 });
 
-test('a change that relies on no seal is authorized', () => {
+test('[no-claim] a change that relies on no seal is authorized', () => {
   expect(reasonOf({ snapshot: null, own: majority(sealed({ length: 9 })) })).toBeNull();
+});
+
+test('[uncertain] refuses an entry that a restart may change, before any other doubt', () => {
+  const snapshot = listing(sealed({ uncertain: 'uncommitted' }));
+  expect(reasonOf({ snapshot })).toBe('uncertain');
+  expect(reasonOf({ snapshot, own: majority(sealed({ length: 9 })) })).toBe('uncertain');
+});
+
+test('[oldest] refuses to settle or repair the oldest segment if most replicas lack it', () => {
+  expect(reasonOf({ missing: [N2, N3] })).toBe('expired');
+  expect(reasonOf({ missing: [N2, N3], isRepair: true })).toBe('expired');
+  expect(reasonOf({ missing: [N3], isRepair: true })).toBeNull();
+});
+
+test('[rolled] refuses an active segment only if a newer one is on disk', () => {
+  const snapshot = listing(activeJson(0));
+  expect(reasonOf({ snapshot, copies: [OVERRUN, { segment: S1 }] })).toBe('rolled');
+  expect(reasonOf({ snapshot, copies: [OVERRUN] })).toBeNull();
+});
+
+test.each<[string, Snapshot, OwnState, string[], string]>([
+  ['trusted', listing(sealed()), { kind: 'absent' }, [S0], 'authorized'],
+  ['uncertain', listing(sealed({ uncertain: 'uncommitted' })), { kind: 'absent' }, [], 'refused'],
+  ['contradicted', listing(sealed()), majority(sealed({ length: 9 })), [], 'refused'],
+])('[%s] decides without reading a copy', (_, snapshot, own, trusted, kind) => {
+  const read = (): never => {
+    throw new Error('a copy was read');
+  };
+  const facts = Object.fromEntries(COPY_FACTS.map((fact) => [fact, read]));
+  const files = probedFiles([OVERRUN]);
+  const copiesOf = (name: string) => files.copiesOf(name).map((copy) => ({ ...copy, ...facts }));
+  const evidence = evidenceOf({ snapshot, own }, { ...files, copiesOf }, trusted);
+  expect(authorize(evidence, { segment: S0 }).kind).toBe(kind);
 });
 
 describe("the nodes' own state", () => {
@@ -126,7 +161,7 @@ describe("the nodes' own state", () => {
     ['an uncertain shorter seal', sealed({ length: 2, ...uncertain }), false, false],
     ['an uncertain active entry', activeJson(0, uncertain), false, false],
   ])(
-    'whether a minority and a majority with %s contradict a file and a batch',
+    '[contradicted] whether a minority and a majority with %s contradict a file and a batch',
     (_, entry, ...expected) => {
       for (const claim of [{}, batch()])
         expect(
@@ -135,7 +170,7 @@ describe("the nodes' own state", () => {
     },
   );
 
-  test('a majority contradicts a batch whose replica has moved, although the others remain', () => {
+  test('[contradicted] a majority contradicts a batch whose replica has moved, although the others remain', () => {
     const own = majority(sealed({ primary: N2, replica_set: [N2, N3, 'x@n4'] }));
     expect(reasonOf({ own })).toBeNull();
     expect(messageOf({ ...batch(), own })).toContain(
@@ -160,11 +195,14 @@ describe("the nodes' own state", () => {
       { own: majority(sealed(elsewhere)) },
       `has it on ${N1}, ${N2}, ${N3}, but the nodes' Raft state on x@n4`,
     ],
-  ])('a refusal names both values, their sources and the override', (situation, detail) => {
-    expect(messageOf(situation)).toContain(detail);
-    expect(messageOf(situation)).toContain(`--trust-metadata ${S0}`);
-    expect(messageOf(situation)).toContain(situation.saved ? 'omit --plan' : 'omit --metadata');
-  });
+  ])(
+    '[contradicted] a refusal names both values, their sources and the override',
+    (situation, detail) => {
+      expect(messageOf(situation)).toContain(detail);
+      expect(messageOf(situation)).toContain(`--trust-metadata ${S0}`);
+      expect(messageOf(situation)).toContain(situation.saved ? 'omit --plan' : 'omit --metadata');
+    },
+  );
 
   test.each<[string, Situation, string | null]>([
     ['ends at the seal', { endOfCopies: 3n }, null],
@@ -187,14 +225,17 @@ describe("the nodes' own state", () => {
       { copiesRecords: true, copies: [{ bytes: 100n }, {}] },
       null,
     ],
-  ])('whether a later seal contradicts an active segment that %s', (_, situation, detail) => {
-    const active = { snapshot: listing(activeJson(0)), own: minority(sealed()), ...situation };
-    expect(reasonOf(active)).toBe(detail === null ? null : 'contradicted');
-    if (detail !== null) expect(messageOf(active)).toContain(detail);
-  });
+  ])(
+    '[sealed-since] whether a later seal contradicts an active segment that %s',
+    (_, situation, detail) => {
+      const active = { snapshot: listing(activeJson(0)), own: minority(sealed()), ...situation };
+      expect(reasonOf(active)).toBe(detail === null ? null : 'contradicted');
+      if (detail !== null) expect(messageOf(active)).toContain(detail);
+    },
+  );
 });
 
-describe('the offsets after the seal', () => {
+describe('[wrong-seal] the offsets after the seal', () => {
   const next = (base: bigint): Copy => ({ segment: S1, base });
   const withGap = listing(sealed(), activeJson(2, { start_offset: 9 }));
   const deleting = (startOffset: bigint, snapshot = withGap): Snapshot => ({
@@ -298,7 +339,7 @@ describe('the offsets after the seal', () => {
   });
 });
 
-describe('copies with two histories', () => {
+describe('[wrong-seal] copies with two histories', () => {
   const old: Copy = { node: N2, base: 0n, end: 3n, bytes: 100n, time: 10 };
   const live = (node: string, changes: Copy = {}): Copy => ({
     ...OVERRUN,
@@ -413,7 +454,7 @@ describe('copies with two histories', () => {
   });
 });
 
-test('a deleted segment is not repaired, but a remaining overrun can be settled', () => {
+test('[deleted] a deleted segment is not repaired, but a remaining overrun can be settled', () => {
   const deleted = new Map([
     [S0, [{ ...SEAL, name: S0, replicaSet: NODES, sealedAt: BigInt(SEALED_AT) }]],
   ]);
@@ -424,7 +465,7 @@ test('a deleted segment is not repaired, but a remaining overrun can be settled'
   expect(reasonOf({ isRepair: true })).toBeNull();
 });
 
-describe('a reused name', () => {
+describe('[wrong-seal] a reused name', () => {
   const LIMIT = SEALED_AT + 60_000;
   const later: Copy = { ...OVERRUN, time: LIMIT + 1 };
   const current = (changedAt: number | null, entry = sealed()): Snapshot => ({
@@ -505,7 +546,7 @@ describe('a reused name', () => {
   });
 });
 
-describe('a batch with metadata', () => {
+describe('[outdated-batch] a batch with metadata', () => {
   test.each<[Json, string]>([
     [sealedJson(1), 'does not list the segment'],
     [activeJson(0), 'lists it as active'],
@@ -533,7 +574,7 @@ test.each<[NonNullable<Change['ignores']>[number], Situation, boolean]>([
   ['rolled', { snapshot: listing(activeJson(0)), copies: [{ segment: S1 }] }, true],
   ['expired', { missing: [N1, N2] }, true],
   ['uncertain', { snapshot: listing(sealed({ uncertain: 'uncommitted' })) }, false],
-])('whether trust overrides the doubt %s', (reason, situation, isOverridden) => {
+])('[trusted] whether trust overrides the doubt %s', (reason, situation, isOverridden) => {
   expect(reasonOf({ ...situation, trusted: [S1] })).toBe(reason);
   expect(reasonOf({ ...situation, trusted: [S0] })).toBe(isOverridden ? null : reason);
   expect(reasonOf({ ...situation, ignores: [reason] })).toBeNull();
@@ -544,7 +585,7 @@ test('an ignored doubt does not hide a later one', () => {
   expect(reasonOf({ ...situation, ignores: ['expired'] })).toBe('unowned');
 });
 
-test('reports a legal hold from either source', () => {
+test('[no-doubt] reports a legal hold from either source', () => {
   const onHold = snapshotOf({ ...topicJson('t', [sealed()]), legal_hold: true });
   expect(verdictOf({ snapshot: onHold })).toMatchObject({ legalHold: 't' });
   expect(verdictOf({ own: { kind: 'minority', snapshot: onHold } })).toMatchObject({
@@ -552,7 +593,7 @@ test('reports a legal hold from either source', () => {
   });
 });
 
-describe('fences on an active segment', () => {
+describe('[fenced] fences on an active segment', () => {
   const fence = (node: string, end = 3n): Copy => ({ node, end, fenced: true });
   const failover = [{ end: 4n }, fence(N2), fence(N3)];
 
@@ -599,7 +640,7 @@ test.each<[string, OwnState, string]>([
   ['a majority does not know it', majority(), 'Refresh'],
   ['a majority agrees', majority(activeJson(0)), 'Refresh'],
   ['a minority has sealed it', minority(sealed()), 'Refresh'],
-])('the advice about a rolled segment if %s', (_, own, advice) => {
+])('[rolled] the advice about a rolled segment if %s', (_, own, advice) => {
   expect(messageOf({ snapshot: listing(activeJson(0)), copies: [{ segment: S1 }], own })).toContain(
     advice,
   );
@@ -609,13 +650,16 @@ test.each([
   [SEALED_AT - 1, 'refused'],
   [SEALED_AT, 'authorized'],
   [null, 'authorized'],
-])('a missing segment sealed at %s may have expired before its predecessor: %s', (time, kind) => {
-  const snapshot = listing(sealed(), sealedJson(1, { start_offset: 3, sealed_at: time }));
-  const evidence = evidenceOf({ snapshot, own: { kind: 'absent' } }, probedFiles(SEALED_PEERS));
-  expect(authorize(evidence, { segment: S1 }).kind).toBe(kind);
-});
+])(
+  '[oldest] a missing segment sealed at %s may have expired before its predecessor: %s',
+  (time, kind) => {
+    const snapshot = listing(sealed(), sealedJson(1, { start_offset: 3, sealed_at: time }));
+    const evidence = evidenceOf({ snapshot, own: { kind: 'absent' } }, probedFiles(SEALED_PEERS));
+    expect(authorize(evidence, { segment: S1 }).kind).toBe(kind);
+  },
+);
 
-describe('a seal below every replica', () => {
+describe('[wrong-seal] a seal below every replica', () => {
   const longer = (node: string, facts: Copy = {}): Copy => ({
     node,
     end: 4n,
@@ -724,7 +768,7 @@ describe('corruption lifts no refusal', () => {
   });
 });
 
-describe('a seal that is older than the first record', () => {
+describe('[wrong-seal] a seal that is older than the first record', () => {
   const time = SEALED_AT + 3_600_000;
   const newer = { ...OVERRUN, time };
 
@@ -748,7 +792,7 @@ describe('a seal that is older than the first record', () => {
   });
 });
 
-test('a plan compares a seal with a successor that is not staged', () => {
+test('[wrong-seal] a plan compares a seal with a successor that is not staged', () => {
   const unstagedCopiesOf = probedFiles(
     NODES.map((node) => ({ node, segment: S1, base: 5n })),
   ).copiesOf;
