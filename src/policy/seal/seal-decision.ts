@@ -1,4 +1,4 @@
-import { sumOf, itemAt } from '../../basics/lists.js';
+import { sumOf } from '../../basics/lists.js';
 import { endOffset as endOf, type SealedSegment } from '../../control-plane/listed-segment.js';
 import type { FormatName } from '../../format/frame-format.js';
 import type { TailClass } from '../../format/scan/tail.js';
@@ -81,6 +81,28 @@ export interface SealDecision {
  * Example: the primary n1 wrote offsets 0 to 32 and failed, and the failover sealed at 30, where n2 and n3
  * end. The next segment has other records at offsets 30 to 32, so n1 is truncated to 30.
  *
+ * The files are read in order, and the first case that applies decides. The code and the tests use the same labels.
+ *
+ * | Case              | Condition                                        | Outcome   | Fence | Removes            |
+ * | ----------------- | ------------------------------------------------ | --------- | ----- | ------------------ |
+ * | [inverted-seal]   | The seal ends before it starts                   | refused   | no    | nothing            |
+ * | [no-files]        | The copy has no log file                         | stale     | no    | nothing            |
+ * | [wrong-start]     | The first file starts at another offset          | damaged   | no    | nothing            |
+ * | In each file, up to the sealed end:                                                                           |
+ * | [discontinuous]   | It does not start where the previous file ends   | damaged   | yes   | nothing            |
+ * | [out-of-sequence] | A record has an unexpected offset                | damaged   | yes   | nothing            |
+ * | [undecodable]     | A frame verifies, but cannot be decoded          | damaged   | yes   | nothing            |
+ * | [corrupt]         | Rot, or a torn frame before more data            | damaged   | yes   | nothing            |
+ * | If the records reach the sealed end:                                                                          |
+ * | [overlap]         | A later file starts before the sealed end        | damaged   | yes   | nothing            |
+ * | [wrong-size]      | The sealed records do not have the sealed size   | damaged   | no    | nothing            |
+ * | [overrun]         | More records follow                              | trimmed   | yes   | all after the seal |
+ * | [rot-after-seal]  | Rot follows, and `dropRot` is not set            | confirmed | yes   | nothing            |
+ * | [exact]           | Otherwise                                        | fenced    | yes   | all after the seal |
+ * | If the records end earlier:                                                                                   |
+ * | [short-but-full]  | They already have the sealed size, or more       | damaged   | no    | nothing            |
+ * | [short]           | Otherwise                                        | short     | yes   | torn or blank tail |
+ *
  * @param files the copy's fully scanned log files, sorted by base offset.
  * @param dropRot also remove rot after the sealed end.
  */
@@ -90,41 +112,62 @@ export function decideSeal(
   dropRot: boolean,
 ): SealDecision {
   const { startOffset, endOffset } = seal;
+
+  // [inverted-seal]
   if (endOffset < startOffset) {
-    return untouched(
-      'refused',
-      files,
-      `the end offset ${endOffset} is below the start offset ${startOffset}`,
-    );
+    const reason = `the end offset ${endOffset} is below the start offset ${startOffset}`;
+    return untouched('refused', files, reason);
   }
-  if (files.length === 0) return untouched('stale', files, 'the copy no longer has a log file');
+
+  // [no-files] Retention can delete a copy after it was chosen.
+  const [first] = files;
+  if (!first) return untouched('stale', files, 'the copy no longer has a log file');
+
+  // [wrong-start] The log may belong to another segment, so it is not fenced. Example: the sealed s0 starts
+  // at offset 0, and this s0 at 500. A fence could stop the writes to a live segment of the same name.
+  if (first.baseOffset !== startOffset) {
+    return untouched('damaged', files, misplacedText(first, startOffset));
+  }
 
   let nextOffset = startOffset;
   for (const [at, file] of files.entries()) {
-    if (file.baseOffset !== nextOffset) return misplaced(files, at, nextOffset);
-    const { firstOutOfSequencePosition: other = Infinity } = file;
-    if (other < file.bytesBelowEnd) {
-      // Truncating by record count would keep a duplicate and remove real records.
-      const reason = `${file.name} has out-of-sequence records from byte ${other} onward`;
+    const { name, classification, validBytes, bytesBelowEnd } = file;
+
+    // [discontinuous] A sequential read ends with the previous file.
+    if (file.baseOffset !== nextOffset) {
+      return damaged(files, at - 1, misplacedText(file, nextOffset));
+    }
+
+    // [out-of-sequence] The position of the seal is found by counting records. Example: the seal ends at offset 3,
+    // and the file has offsets 0, 1, 1 and 2. Keeping three records would keep the duplicate and remove offset 2.
+    const { firstOutOfSequencePosition: outOfSequence = Infinity } = file;
+    if (outOfSequence < bytesBelowEnd) {
+      const reason = `${name} has out-of-sequence records from byte ${outOfSequence} onward`;
       return damaged(files, at, reason);
     }
-    const { firstUnreadablePosition: unreadable = Infinity } = file;
+
     nextOffset += BigInt(file.recordsBelowEnd);
-    if (unreadable < (nextOffset === endOffset ? file.bytesBelowEnd : Infinity)) {
-      return damaged(
-        files,
-        at,
-        `${file.name} has undecodable records from byte ${unreadable} onward`,
-      );
+    const reachesEnd = nextOffset === endOffset;
+
+    // [undecodable] Such a frame is harmless only after the sealed end, where it is removed with the overrun.
+    const { firstUnreadablePosition: undecodable = Infinity } = file;
+    const sealedBytes = reachesEnd ? bytesBelowEnd : Infinity;
+    if (undecodable < sealedBytes) {
+      const reason = `${name} has undecodable records from byte ${undecodable} onward`;
+      return damaged(files, at, reason);
     }
-    if (nextOffset === endOffset) return decideAtEnd(files, at, seal, dropRot);
+
+    if (reachesEnd) return decideAtEnd(files, at, seal, dropRot);
+
+    // [corrupt] Sealed records can follow the corruption, and a repair needs them. Example: the seal ends at
+    // offset 30, and offset 12 has a flipped bit. Truncating there would also remove the intact offsets 13 to 29.
     const isLast = at === files.length - 1;
     if (isDamaged(file, isLast)) {
-      const { name, classification, validBytes } = file;
       const reason = `${name} is corrupt (${classification}) at byte ${validBytes}, before the sealed end`;
       return damaged(files, at, reason);
     }
   }
+
   return decideShort(files, seal);
 }
 
@@ -142,52 +185,59 @@ function decideAtEnd(
 ): SealDecision {
   const keptFiles = files.slice(0, at + 1);
   const laterFiles = files.slice(at + 1);
-  const early = laterFiles.find((file) => file.baseOffset < seal.endOffset);
-  if (early) return misplaced(files, files.indexOf(early), seal.endOffset);
 
-  const keptBytes = sumOf(keptFiles, (file) => file.logicalBytesBelowEnd);
-  const keptRecords = Number(seal.endOffset - seal.startOffset);
+  // [overlap] The later files would be deleted, so they must have no sealed offset. Example: the seal ends at
+  // offset 10, one file has offsets 0 to 9, and the next has 5 to 9. Either version could be the acknowledged one.
+  const overlapping = laterFiles.find((file) => file.baseOffset < seal.endOffset);
+  if (overlapping) {
+    const previous = files.indexOf(overlapping) - 1;
+    return damaged(files, previous, misplacedText(overlapping, seal.endOffset));
+  }
+
+  // [wrong-size] The size ties the seal to these records. If it says 30 records in 1,520 bytes, and offsets 0 to 29
+  // on n1 take 2,000, the seal may be that of an earlier segment of this name, and offset 30 a live record.
   const heldRecords = sumOf(files, (file) => file.records);
-  // The size ties the seal to these records. If it says 30 records in 1,520 bytes, and offsets 0 to 29 on
-  // n1 take 2,000, the seal may be that of an earlier segment of this name, and offset 30 a live record.
+  const keptBytes = sumOf(keptFiles, (file) => file.logicalBytesBelowEnd);
   if (BigInt(keptBytes) !== seal.byteSize) {
     const reason = `the records up to the sealed end total ${keptBytes} bytes, but the sealed size is ${seal.byteSize}`;
     return { ...untouched('damaged', files, reason), heldRecords, keptBytes, sizeMismatch: true };
   }
-  const droppedRecords = heldRecords - keptRecords;
-  const decisionFor = (
-    outcome: SealOutcome,
-    keep: SealDecision['keep'],
-    remove: SealDecision['remove'],
-  ): SealDecision => ({
-    heldRecords,
-    droppedRecords,
-    keptBytes,
-    fence: true,
-    reason: null,
-    outcome,
-    keep,
-    remove,
-  });
+
+  const droppedRecords = heldRecords - Number(seal.endOffset - seal.startOffset);
+  const settled = { heldRecords, droppedRecords, keptBytes, fence: true, reason: null };
+  const upToSeal = keptFiles.map((file) => ({ file, sizeBytes: file.bytesBelowEnd }));
+
+  // [overrun] Any rot after the seal is removed with the records.
+  if (droppedRecords > 0) {
+    return { ...settled, outcome: 'trimmed', keep: upToSeal, remove: laterFiles };
+  }
+
+  // [rot-after-seal] Every sealed record is intact, and the rot may hide records that no check has counted.
+  // Example: the seal ends at offset 30, offset 30 has a flipped bit, and offsets 31 and 32 follow it.
   const hasRot = files.slice(at).some((file) => file.classification === 'rot');
   if (droppedRecords === 0 && hasRot && !dropRot) {
-    return decisionFor('confirmed', withCurrentSizes(files), []);
+    return { ...settled, outcome: 'confirmed', keep: withCurrentSizes(files), remove: [] };
   }
-  const cut = keptFiles.map((file) => ({ file, sizeBytes: file.bytesBelowEnd }));
-  return decisionFor(droppedRecords > 0 ? 'trimmed' : 'fenced', cut, laterFiles);
+
+  // [exact] No readable record follows the seal, but a tail or an empty file may.
+  return { ...settled, outcome: 'fenced', keep: upToSeal, remove: laterFiles };
 }
 
+/** Handles a copy whose records end before the sealed end. */
 function decideShort(files: readonly ScannedLogFile[], seal: Seal): SealDecision {
   const heldRecords = sumOf(files, (file) => file.records);
   const keptBytes = sumOf(files, (file) => file.logicalBytes);
   const length = seal.endOffset - seal.startOffset;
+
+  // [short-but-full] A part of the sealed records is smaller than all of them. If the seal has 30 records in
+  // 1,520 bytes, and the copy has 20 in 1,600, then the seal is wrong or describes other records.
   if (BigInt(keptBytes) >= seal.byteSize) {
     const reason = `the copy has ${heldRecords} records in ${keptBytes} bytes, but the seal has ${length} records in ${seal.byteSize} bytes`;
     return { ...untouched('damaged', files, reason), heldRecords, keptBytes, sizeMismatch: true };
   }
 
-  // A torn tail is removed unless it may be a record. Example: the last sealed record has a flipped bit before
-  // blank space, and so looks torn. A plan can correct that bit, but only while the record is there.
+  // [short] A torn tail is removed unless it may be a record. Example: the last sealed record has a flipped bit
+  // before blank space, and so looks torn. A plan can correct that bit, but only while the record is there.
   const keep = files.map((file) => ({
     file,
     sizeBytes: file.mayBeRecord ? file.sizeBytes : file.validBytes,
@@ -210,19 +260,15 @@ function isDamaged({ classification, framesBeyond }: ScannedLogFile, isLast: boo
   return classification === 'rot';
 }
 
-function misplaced(
-  files: readonly ScannedLogFile[],
-  at: number,
-  expectedOffset: bigint,
-): SealDecision {
-  const { name } = itemAt(files, at);
-  const reason = `${name} does not start at the expected offset ${expectedOffset}`;
-  // A log with the wrong start offset belongs to another segment, so do not fence it.
-  if (at === 0) return untouched('damaged', files, reason);
-  return damaged(files, at - 1, reason);
+function misplacedText({ name }: ScannedLogFile, expectedOffset: bigint): string {
+  return `${name} does not start at the expected offset ${expectedOffset}`;
 }
 
-/** @param last index of the last file that a sequential read reaches. */
+/**
+ * Fences a copy that cannot be settled, and removes nothing.
+ *
+ * @param last index of the last file that a sequential read reaches.
+ */
 function damaged(files: readonly ScannedLogFile[], last: number, reason: string): SealDecision {
   const readableFiles = files.slice(0, last + 1);
   return {
@@ -233,6 +279,7 @@ function damaged(files: readonly ScannedLogFile[], last: number, reason: string)
   };
 }
 
+/** Neither fences nor changes the copy. */
 function untouched(
   outcome: 'damaged' | 'refused' | 'stale',
   files: readonly ScannedLogFile[],
