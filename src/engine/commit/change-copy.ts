@@ -16,7 +16,6 @@ import { isExpected } from '../../errors.js';
 import {
   orderChanges,
   undoSteps,
-  type ChangeStep,
   type FileChange,
   type FileUndo,
 } from '../../policy/changes/copy-change.js';
@@ -45,8 +44,8 @@ type ListedCopy = Pick<CopyToBackUp, 'logRoot' | 'directory' | 'presentFiles'>;
 
 export type CopyChange = CopyToBackUp &
   Intent & {
-    /** An interrupted change. If it is resumed, its quarantine entry is reused. */
-    readonly begun?: { readonly entry: string; readonly outcome: 'finished' | 'dropped' } | null;
+    /** The quarantine entry of the interrupted change that this one resumes. No new backup is made. */
+    readonly resumedEntry?: string | null;
     /** The change writes batch frames, so the log directory's format must allow them. */
     readonly bringsBatches?: boolean;
   };
@@ -97,28 +96,54 @@ export function changeCopy(
   options: ChangeOptions,
   verify?: () => void,
 ): string | null {
-  const { directory, logRoot, changes, begun } = copy;
+  const { directory, logRoot, changes, resumedEntry = null } = copy;
+  const { run } = options;
+  const hasChanges = changes.length > 0;
+  const quarantine = hasChanges && resumedEntry === null ? options.quarantine : null;
+  let newEntry: string | null = null;
+
   if ('permit' in copy) requirePermit(copy);
-  let entry = begun?.outcome === 'finished' ? begun.entry : null;
+
   try {
     requireWritableSteps(disk, directory, changes);
-    const quarantine = entry === null && changes.length > 0 ? options.quarantine : null;
-    requireSpace(
-      disk,
-      spaceForChange(disk, copy, changes.map(writeOf), { ...options, quarantine }),
-    );
-    if (quarantine !== null) entry = backUp(disk, volume, copy, quarantine, options.run);
-    else requireUntouched(disk, volume, copy);
-    if (begun?.outcome === 'finished') options.run?.resume(disk, begun.entry);
+    const space = spaceForChange(disk, copy, changes.map(writeOf), { ...options, quarantine });
+    requireSpace(disk, space);
+
+    // 1. Back up the data to be removed.
+    if (quarantine !== null) {
+      checkBeforeBackup(disk, volume, copy);
+      newEntry = backUp(disk, volume, copy, quarantine, run);
+    }
+
+    // 2. Check that the files are unused and unchanged. If they are not, the new backup may be outdated.
+    try {
+      requireUntouched(disk, volume, copy);
+    } catch (error) {
+      if (newEntry !== null && isExpected(error)) discardEntry(disk, newEntry);
+      throw error;
+    }
+
+    // The change will proceed, so the run's undo needs the entry, and the node must accept the new frames.
+    if (newEntry !== null) run?.add(newEntry);
+    if (resumedEntry !== null) run?.resume(disk, resumedEntry);
     if (copy.bringsBatches === true) allowBatches(disk, logRoot);
-    if (changes.length > 0) writeIntentMarker(disk, directory, copy, entry);
+
+    // 3. Write the intent marker.
+    if (hasChanges) writeIntentMarker(disk, directory, copy, newEntry ?? resumedEntry);
   } catch (error) {
-    const hasReadyFiles = changes.some(({ kind }) => kind === 'replace' || kind === 'append');
-    if (hasReadyFiles && isExpected(error)) discardPreparedFiles(disk, directory);
+    const hasPreparedFiles = changes.some(({ kind }) => kind === 'replace' || kind === 'append');
+    if (hasPreparedFiles && isExpected(error)) discardPreparedFiles(disk, directory);
     throw error;
   }
-  finish(disk, directory, orderChanges(changes), verify);
-  return entry;
+
+  // 4. Apply and verify the changes. From here on, a failure leaves everything that a rerun needs.
+  applyFileChanges(disk, directory, orderChanges(changes));
+  verify?.();
+
+  // 5. Remove the intent marker.
+  markComplete(disk, directory);
+
+  return newEntry ?? resumedEntry;
 }
 
 /** Best effort. Keeps the files if a repair's intent marker exists, because resuming needs them. */
@@ -134,7 +159,7 @@ export function discardPreparedFiles(disk: Disk, directory: string): void {
  * @param entry the backup that is reused, if any.
  * @param verify checks the changed copy. If it throws, the intent marker stays in place.
  */
-export function finishChange(
+export function resumeChange(
   disk: Disk,
   volume: LockedVolume,
   copy: ListedCopy & Permitted,
@@ -146,7 +171,11 @@ export function finishChange(
   requirePermit(copy);
   requireUntouched(disk, volume, copy);
   if (entry !== null) run?.resume(disk, entry);
-  finish(disk, copy.directory, orderChanges(changes), verify);
+
+  applyFileChanges(disk, copy.directory, orderChanges(changes));
+  verify?.();
+
+  markComplete(disk, copy.directory);
 }
 
 /**
@@ -174,9 +203,12 @@ export function undoChange(
   undoing: readonly FileUndo[],
 ): void {
   requireUntouched(disk, volume, copy);
+
   if (undoing.length > 0)
     writeIntentMarker(disk, copy.directory, { operation: 'restore' }, disk.realPath(entry));
-  finish(disk, copy.directory, undoSteps(undoing));
+  applyFileChanges(disk, copy.directory, undoSteps(undoing));
+
+  markComplete(disk, copy.directory);
 }
 
 function requirePermit({ segment, permit, seal }: Permitted): void {
@@ -186,18 +218,19 @@ function requirePermit({ segment, permit, seal }: Permitted): void {
     throw new RangeError(`${segment} has no permit to end at offset ${seal.endOffset}`);
 }
 
-function finish(
-  disk: Disk,
-  directory: string,
-  steps: readonly ChangeStep[],
-  verify?: () => void,
-): void {
-  applyFileChanges(disk, directory, steps);
-  verify?.();
+/** Removes the temporary files, and then the intent marker. A crash in between leaves the marker for a rerun. */
+function markComplete(disk: Disk, directory: string): void {
   removeTemporaryFiles(disk, directory);
   removeIntentMarkers(disk, directory);
 }
 
+/** Avoids a backup that step 2 would discard. This check does not replace that step. */
+function checkBeforeBackup(disk: Disk, volume: LockedVolume, copy: ListedCopy): void {
+  if (volume.sinceUnusedMs > RECENT_CHECK_MS) requireUntouched(disk, volume, copy);
+  else requireSameListing(listedCopy(disk, copy));
+}
+
+/** @returns the new quarantine entry. */
 function backUp(
   disk: Disk,
   volume: LockedVolume,
@@ -205,25 +238,9 @@ function backUp(
   quarantine: string,
   run: CurrentRun | undefined,
 ): string {
-  if (volume.sinceUnusedMs > RECENT_CHECK_MS) requireUntouched(disk, volume, copy);
-  else requireSameListing(listedCopy(disk, copy));
-  let entry: string | null = null;
-  try {
-    const marks = { ...volume.marks(disk), copyStamp: copyStampToRecord(disk, copy.directory) };
-    entry = quarantineCopy(
-      disk,
-      quarantine,
-      { ...copy, walPaths: volume.walPaths, volume: marks },
-      new Date(),
-      run?.record,
-    );
-    requireUntouched(disk, volume, copy);
-    run?.add(entry);
-    return entry;
-  } catch (error) {
-    if (entry !== null && isExpected(error)) discardEntry(disk, entry);
-    throw error;
-  }
+  const marks = { ...volume.marks(disk), copyStamp: copyStampToRecord(disk, copy.directory) };
+  const markedCopy = { ...copy, walPaths: volume.walPaths, volume: marks };
+  return quarantineCopy(disk, quarantine, markedCopy, new Date(), run?.record);
 }
 
 /**

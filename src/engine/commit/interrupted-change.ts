@@ -33,7 +33,7 @@ import {
 import { isEntryName } from '../quarantine/quarantine-name.js';
 import { resolveQuarantine } from '../quarantine/quarantine-place.js';
 import {
-  finishChange,
+  resumeChange,
   type ChangeOptions,
   type Clearance,
   type CopyChange,
@@ -49,10 +49,10 @@ import { entryInMarker, readRepairIntent } from './intent-markers.js';
  */
 
 /** Whether to resume or abandon an interrupted change. `entry` comes from the intent marker. */
-export type InterruptedChange = Resumable | Dropped;
+export type InterruptedChange = Resumable | Abandoned;
 
 interface Resumable {
-  readonly outcome: 'finished';
+  readonly action: 'resume';
   readonly entry: string;
   /** The files that the entry lists; none without a quarantine. */
   readonly files: readonly ManifestFile[];
@@ -61,8 +61,8 @@ interface Resumable {
 }
 
 /** The intent marker is removed and the copy is assessed in its current state. */
-interface Dropped {
-  readonly outcome: 'dropped';
+interface Abandoned {
+  readonly action: 'abandon';
   readonly entry: string;
   readonly reason: string;
 }
@@ -112,10 +112,10 @@ export function resumeInterruptedRepair(
     checkResumable(disk, copy, isInvalidEntryError, (_, states) =>
       changesLeftIn(disk, directory, states),
     );
-  const { changes = [], entry = NO_ENTRY } = work?.outcome === 'finished' ? work : {};
+  const { changes = [], entry = NO_ENTRY } = work?.action === 'resume' ? work : {};
   if (clearance) {
     const { volume, permit } = clearance;
-    finishChange(
+    resumeChange(
       disk,
       volume,
       { ...copy, permit },
@@ -146,10 +146,10 @@ function checkRepairIntent(
     const names = new Set(changes.map(({ name }) => name));
     if (wantsBackup && presentFiles.some(({ kind, name }) => kind === 'log' && names.has(name)))
       throw cannotResume('resuming would replace log files without a backup');
-    return { outcome: 'finished', entry: NO_ENTRY, files: [], changes };
+    return { action: 'resume', entry: NO_ENTRY, files: [], changes };
   } catch (error) {
     if (!isInvalidEntryError(error)) throw error;
-    return { outcome: 'dropped', entry: NO_ENTRY, reason: error.message };
+    return { action: 'abandon', entry: NO_ENTRY, reason: error.message };
   }
 }
 
@@ -170,10 +170,10 @@ function checkResumable(
     const manifest = ownManifest(disk, entry, copy);
     requireIntactEntry(disk, entry, manifest);
     const changes = changesLeft(entry, fileStates(disk, entry, manifest, copy.presentFiles, true));
-    return { outcome: 'finished', entry, files: manifest.files, changes };
+    return { action: 'resume', entry, files: manifest.files, changes };
   } catch (error) {
     if (!shouldAbandon(error)) throw error;
-    return { outcome: 'dropped', entry, reason: error.message };
+    return { action: 'abandon', entry, reason: error.message };
   }
 }
 

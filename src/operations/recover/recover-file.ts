@@ -45,7 +45,11 @@ export type RecoveryRuleOptions = RecoveryOptions & Pick<InspectFileOptions, 'ru
 
 export type RecoverOptions = RecoveryRuleOptions & ChangeOptions & WriteOptions;
 
-export type InterruptedRecovery = Pick<InterruptedChange, 'entry' | 'outcome'>;
+export interface InterruptedRecovery {
+  readonly entry: string;
+  /** `finished` if this run resumes the recovery, and `dropped` if it abandons it. */
+  readonly outcome: 'finished' | 'dropped';
+}
 
 /** The planned or applied recovery of a log's last file. Sizes are in bytes. */
 export interface RecoveredFileReport extends Pick<FileReport, 'format' | 'otherRules'> {
@@ -122,7 +126,7 @@ function describeInterruptedRecovery(
 ): Pick<RecoveredFileReport, 'begun' | 'quarantine'> & Partial<RecoveredFileReport> {
   if (!interrupted) return { begun: null, quarantine: null };
   const { entry } = interrupted;
-  const files = interrupted.outcome === 'finished' ? interrupted.files : [];
+  const files = interrupted.action === 'resume' ? interrupted.files : [];
   const [before] = logsBefore(files.filter((file) => !isUntouched(file)));
   if (!before) return { begun: { entry, outcome: 'dropped' }, quarantine: null };
   const isTruncated = outcome === 'discarded' || before.leftBytes < before.bytes;
@@ -166,9 +170,12 @@ export function recoverAsPlanned(
   { report, change }: PendingRecovery,
   options: ChangeOptions,
 ): RecoveredFileReport {
-  const { begun } = report;
-  if (change.changes.length === 0 && !begun) return report;
-  return { ...report, quarantine: changeCopy(disk, volume, { ...change, begun }, options) };
+  if (change.changes.length === 0 && !report.begun) return report;
+
+  // A planned recovery has a quarantine entry only if it resumes an interrupted one.
+  const resumedEntry = report.quarantine;
+  const quarantine = changeCopy(disk, volume, { ...change, resumedEntry }, options);
+  return { ...report, quarantine };
 }
 
 function requireLast(target: FileTarget, presentFiles: readonly PresentFile[]): void {

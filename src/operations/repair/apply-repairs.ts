@@ -122,12 +122,9 @@ export function* resumeInterruptedRepairs(
 }
 
 function describeInterruptedRepair(work: InterruptedChange): InterruptedRepair {
-  const { entry, outcome } = work;
-  return {
-    entry: entry === NO_ENTRY ? null : entry,
-    outcome,
-    reason: outcome === 'dropped' ? work.reason : null,
-  };
+  const entry = work.entry === NO_ENTRY ? null : work.entry;
+  if (work.action === 'resume') return { entry, outcome: 'finished', reason: null };
+  return { entry, outcome: 'dropped', reason: work.reason };
 }
 
 /** Applies every repair plan. A failure on one copy does not stop the others. */

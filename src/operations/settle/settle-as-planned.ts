@@ -82,8 +82,9 @@ function prepareAndChangeCopy(
 
     // The backup of an interrupted settle is reused, because it has the bytes that are already gone.
     const interrupted = hasIntentMarker ? checkInterruptedChange(disk, change) : null;
+    const resumedEntry = interrupted?.action === 'resume' ? interrupted.entry : null;
 
-    return changeCopy(disk, volume, { ...change, permit, begun: interrupted }, options);
+    return changeCopy(disk, volume, { ...change, permit, resumedEntry }, options);
   } catch (error) {
     if (rewrite && isExpected(error)) bestEffort(() => removeTemporaryFiles(disk, copy.directory));
     throw error;

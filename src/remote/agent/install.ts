@@ -84,7 +84,7 @@ export function requireResumable(disk: Disk, copy: PlannedCopy): readonly FileCh
   if (!copy.marker) return [];
   const work =
     copy.marker.operation === 'repair' ? resumeInterruptedRepair(disk, null, copy) : null;
-  if (work?.outcome === 'finished') {
+  if (work?.action === 'resume') {
     requireWritableSteps(disk, copy.directory, work.changes);
     return work.changes;
   }

@@ -43,10 +43,10 @@ test.each<[string, string | null]>([
   ['none', null],
 ])('resumes an interrupted repair of an unchanged copy in a run with %s', (_, quarantine) => {
   const copy = halfRepaired();
-  expect(look(copy)).toMatchObject({ outcome: 'finished', entry: copy.entry });
+  expect(look(copy)).toMatchObject({ action: 'resume', entry: copy.entry });
   const kept = quarantine === null ? null : join(copy.root, quarantine);
   const { begun, entry } = repairScenarioCopy(nodeDisk, copy, scenario, kept);
-  expect([begun?.outcome, entry]).toEqual(['finished', null]);
+  expect([begun?.action, entry]).toEqual(['resume', null]);
   expect(Buffer.concat([...logsOf(copy).values()]).equals(frames(0, end))).toBe(true);
 });
 
@@ -151,8 +151,8 @@ describe('abandons an interrupted repair without applying it if', () => {
     change(copy);
     const before = logsOf(copy);
     const begun = look(copy);
-    expect(begun).toMatchObject({ outcome: 'dropped' });
-    expect(begun?.outcome === 'dropped' && begun.reason).toMatch(reason);
+    expect(begun).toMatchObject({ action: 'abandon' });
+    expect(begun?.action === 'abandon' && begun.reason).toMatch(reason);
     expect(logsOf(copy)).toEqual(before);
   });
 });

@@ -32,8 +32,8 @@ test.each(Object.entries(REPAIR_SCENARIOS))(
       root: ({ root }) => root,
       work: (disk, copy) => repairScenarioCopy(disk, copy, scenario, null),
       check: (copy, where) => {
-        expect(repairScenarioCopy(nodeDisk, copy, scenario, null).begun?.outcome, where).not.toBe(
-          'dropped',
+        expect(repairScenarioCopy(nodeDisk, copy, scenario, null).begun?.action, where).not.toBe(
+          'abandon',
         );
         expect(readTree(copy.logRoot), where).toEqual(readTree(undisturbed.logRoot));
       },
@@ -75,9 +75,9 @@ test.each<[string, string, (path: string) => void]>([
   const copy = killedBeforeRename();
   change(join(copy.directory, name));
   const logs = logsOf(copy);
-  expect(
-    resumeInterruptedRepair(withoutProcesses(nodeDisk), clearanceOf(copy), copy)?.outcome,
-  ).toBe('dropped');
+  expect(resumeInterruptedRepair(withoutProcesses(nodeDisk), clearanceOf(copy), copy)?.action).toBe(
+    'abandon',
+  );
   expect(logsOf(copy)).toEqual(logs);
 });
 
