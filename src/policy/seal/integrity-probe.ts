@@ -67,19 +67,39 @@ export function probeIntegrity(
 ): ProbeAnswer {
   const { replicationFactor } = options;
   const probe = new Probe(nodes, options);
+
   for (const segment of snapshot.segments) {
-    if (segment.state === 'active') probe.skip(segment, null, 'active');
-    else if (segment.uncertain) continue;
-    else if (replicationFactor !== null && segment.replicaSet.length < replicationFactor)
-      probe.skip(segment, null, 'under_replicated');
+    if (segment.state === 'active') {
+      probe.skip(segment, null, 'active');
+      continue;
+    }
+    if (segment.uncertain) continue;
+
+    const isUnderReplicated =
+      replicationFactor !== null && segment.replicaSet.length < replicationFactor;
+    if (isUnderReplicated) probe.skip(segment, null, 'under_replicated');
     else probe.measure(segment);
   }
+
   return probe;
 }
 
 export function isUnsettled(copy: MeasuredCopy, seal: Seal): boolean {
   const { standing } = standingOfSize(copy.storedBytes, seal, copy);
   return standing === 'good_after_settle' || copy.unfinished === 'settle';
+}
+
+/** What is known about one replica's copy of a segment. */
+type Lookup = ComparableCopy | SkippedCopy;
+
+type ComparableCopy =
+  | { readonly kind: 'measured'; readonly replica: string; readonly copy: MeasuredCopy }
+  /** The node was listed completely, and has no copy. */
+  | { readonly kind: 'absent'; readonly replica: string };
+
+interface SkippedCopy {
+  readonly kind: 'skipped';
+  readonly reason: 'replica_not_supplied' | 'unreadable' | 'failed';
 }
 
 class Probe implements ProbeAnswer {
@@ -101,38 +121,53 @@ class Probe implements ProbeAnswer {
   }
 
   measure(segment: SealedSegment): void {
-    const copies: [string, MeasuredCopy | 'absent'][] = [];
-    let allLive = true;
+    const comparable: ComparableCopy[] = [];
+    let hasUnavailableReplica = false;
     for (const replica of segment.replicaSet.toSorted(compareUtf8)) {
-      const copy = this.#find(segment, replica);
-      if (typeof copy === 'object' || copy === 'absent') {
-        copies.push([replica, copy]);
+      const found = this.#lookUp(segment, replica);
+      if (found.kind === 'skipped') {
+        this.skip(segment, replica, found.reason);
+        // A failed copy is on a live node, so it does not defer the other copies.
+        if (found.reason !== 'failed') hasUnavailableReplica = true;
       } else {
-        this.skip(segment, replica, copy);
-        allLive &&= copy === 'failed';
+        comparable.push(found);
       }
     }
-    if (!allLive && !this.#options.partial) return;
-    for (const [replica, copy] of copies) this.#classify(segment, replica, copy);
+
+    // The server defers a segment until all of its replicas are live. Offline, a node that was not supplied,
+    // or whose copy is unreadable, stands for a node that is down.
+    if (hasUnavailableReplica && !this.#options.partial) return;
+
+    for (const found of comparable) this.#compareWithSeal(segment, found);
   }
 
-  #find(segment: SealedSegment, replica: string): MeasuredCopy | 'absent' | ProbeSkipReason {
+  #lookUp(segment: SealedSegment, replica: string): Lookup {
     const node = this.#nodes.get(replica);
-    if (!node) return 'replica_not_supplied';
+    if (!node) return { kind: 'skipped', reason: 'replica_not_supplied' };
+
     const { failed } = this.#options;
-    if (failed.size > 0 && failed.has(renderCopyKey({ segment, replica }))) return 'failed';
+    const isFailed = failed.size > 0 && failed.has(renderCopyKey({ segment, replica }));
+    if (isFailed) return { kind: 'skipped', reason: 'failed' };
+
     const copy = node.copies.get(segment.name);
-    if (copy === undefined) return node.complete ? 'absent' : 'unreadable';
-    return copy ?? 'unreadable';
+    if (copy) return { kind: 'measured', replica, copy };
+
+    // `null` is a copy that could not be measured. Only a complete listing proves that there is none.
+    if (copy === undefined && node.complete) return { kind: 'absent', replica };
+    return { kind: 'skipped', reason: 'unreadable' };
   }
 
-  #classify(segment: SealedSegment, replica: string, copy: MeasuredCopy | 'absent'): void {
+  #compareWithSeal(segment: SealedSegment, found: ComparableCopy): void {
+    const storedBytes = found.kind === 'measured' ? found.copy.storedBytes : 0n;
+    const measurement = { segment, replica: found.replica, storedBytes };
     this.measured += 1;
-    const storedBytes = copy === 'absent' ? 0n : copy.storedBytes;
-    const measurement = { segment, replica, storedBytes };
-    if (storedBytes < segment.byteSize) this.short.push(measurement);
-    else if (copy !== 'absent' && isUnsettled(copy, sealOf(segment)))
+
+    if (storedBytes < segment.byteSize) {
+      this.short.push(measurement);
+    } else if (found.kind === 'measured' && isUnsettled(found.copy, sealOf(segment))) {
       this.unsettled.push(measurement);
-    else if (storedBytes > segment.byteSize) this.confirmed.push(measurement);
+    } else if (storedBytes > segment.byteSize) {
+      this.confirmed.push(measurement);
+    }
   }
 }
