@@ -4,7 +4,7 @@ import type { SourceText } from './snapshot.js';
 import { InvalidInputError } from '../errors.js';
 import { isForeignUrl } from '../basics/urls.js';
 
-export const CLUSTER_SCHEMA = 'malachi.cluster/1';
+const CLUSTER_SCHEMA = 'malachi.cluster/1';
 
 /** How to run `malachi` on a node's host: through ssh, or after a command prefix. */
 export type HostAccess = ({ readonly ssh: string } | { readonly exec: readonly string[] }) & {

@@ -7,7 +7,7 @@ import { MAX_DOCUMENT_BYTES, decodeUtf8, textSource } from './document-text.js';
 import { OPEN_BRACE } from './json-bytes.js';
 
 /** An inventory with only the sizes of copies. */
-export const SIZES_SCHEMA = 'malachi.inventory/1';
+const SIZES_SCHEMA = 'malachi.inventory/1';
 /** An inventory that also describes the records in each copy. */
 export const RECORDS_SCHEMA = 'malachi.inventory/2';
 
@@ -20,7 +20,7 @@ export interface InventoryProblem {
 }
 
 /** Digest parameters. Inventories are comparable only if they used the same parameters. */
-export interface RecordsRule {
+interface RecordsRule {
   readonly algorithm: string;
   readonly rangeRecords: bigint;
   readonly rangeBytes: bigint;

@@ -26,7 +26,7 @@ export function buildVersion(disk: Disk): string {
 }
 
 /** Reads a file shipped with the package. `path` is relative to the package root. */
-export function readPackageFile(disk: Disk, path: string): string {
+function readPackageFile(disk: Disk, path: string): string {
   if (isExecutable) return embeddedText(path);
   return readSmallFile(disk, packagePath(path), 1 << 20).toString('utf8');
 }

@@ -4,7 +4,7 @@ import { firstOf, number, offsetsText, sentenceList, listOrCount } from '../basi
 export { count, firstOf, number, offsetsText, sentenceList } from '../basics/counting.js';
 
 /** Replaces the middle of a text with an ellipsis. Names usually differ at their ends. */
-export function shorten(text: string, width: number): string {
+function shorten(text: string, width: number): string {
   if (text.length <= width) return text;
   if (width < 2) return '…'.slice(0, width);
   const head = Math.ceil((width - 1) / 3);

@@ -20,7 +20,7 @@ export interface ReadLimits {
  * - `no_frame`: blank space, a write in progress or corruption; verify or recover the file to find
  *   out which
  */
-export type PageEnd = 'limit' | 'end' | 'no_frame';
+type PageEnd = 'limit' | 'end' | 'no_frame';
 
 export interface RecordPage {
   readonly records: readonly SegmentRecord[];

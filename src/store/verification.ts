@@ -25,7 +25,7 @@ export type VerifyResult =
   | { readonly kind: 'damaged'; readonly verdict: IntegrityVerdict }
   | { readonly kind: 'bad_index'; readonly verdict: BadSidecar };
 
-export type BadSidecar = Extract<SidecarVerdict, { status: 'bad' }>;
+type BadSidecar = Extract<SidecarVerdict, { status: 'bad' }>;
 
 /** The part of a store's settings that scanning a closed file needs. */
 export type ScanSettings = Pick<

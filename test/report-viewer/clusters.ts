@@ -7,7 +7,7 @@ import { tempDirectory } from '../helpers/disk/temp.js';
 export const LONG_TOPIC = 'com.example.payments.settlement.events.enriched.v2';
 
 /** Overrides of a fixture spec for one copy of ten records. */
-export const FAULTS = {
+const FAULTS = {
   corrupt: { damage: [{ step: 'flip', at: { frame: 1, part: 'crc' } }] },
   corruptLater: { damage: [{ step: 'flip', at: { frame: 7, part: 'crc' } }] },
   diverged: { damage: [{ step: 'payload', frame: 4, plus: 35, bytes: 'XX' }] },

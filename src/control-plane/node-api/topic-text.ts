@@ -18,7 +18,7 @@ export interface TopicText {
 }
 
 /** Maps each range to a count that grows when a segment is opened or sealed. */
-export type RangeHeads = ReadonlyMap<bigint, bigint>;
+type RangeHeads = ReadonlyMap<bigint, bigint>;
 
 export interface TopicResponse {
   /** Origin of the response, for error messages. */

@@ -25,7 +25,7 @@ import {
 } from './machine-state.js';
 import { recordBeginning } from './new-beginnings.js';
 
-export interface CommandContext {
+interface CommandContext {
   readonly state: MachineState;
   readonly version: number;
   readonly index: number;

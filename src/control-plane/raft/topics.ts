@@ -55,9 +55,9 @@ export interface RaftTopic {
   readonly consumerPositions?: readonly TopicPosition[];
 }
 
-export type ReplayedSegment = Omit<SegmentState, 'key' | 'range'>;
+type ReplayedSegment = Omit<SegmentState, 'key' | 'range'>;
 
-export interface ReplayedRange extends Pick<
+interface ReplayedRange extends Pick<
   RangeState,
   'seq' | 'keyStart' | 'keyEnd' | 'isActive' | 'purges' | 'beginnings'
 > {

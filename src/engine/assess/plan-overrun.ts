@@ -56,7 +56,7 @@ export interface SampledAction extends PlannedAction, SizeDetails {
   readonly afterSeal: AfterSeal;
 }
 
-export interface RefusedCopy extends CopyName, Partial<Omit<SampledAction, keyof CopyName>> {
+interface RefusedCopy extends CopyName, Partial<Omit<SampledAction, keyof CopyName>> {
   readonly reason: Refusal['reason'];
   readonly message: string;
 }

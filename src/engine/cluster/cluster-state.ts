@@ -73,7 +73,7 @@ export function readClusterState(
 }
 
 /** A node's directory beside its log directory takes precedence over a named one, which may be a backup. */
-export function ownRaftOf(disk: Disk, nodes: readonly NodeRoot[]): string[] {
+function ownRaftOf(disk: Disk, nodes: readonly NodeRoot[]): string[] {
   return nodes.flatMap((node) => {
     const beside = findRaftDirectories(disk, [node]);
     return beside.length > 0 ? beside : (node.raftDirectories ?? []);

@@ -57,7 +57,7 @@ export function changedDirectories(needs: readonly SpaceNeed[]): string[] {
   return needs.flatMap(({ path, isBackup }) => (isBackup ? [] : path));
 }
 
-export function forecastLocks(disk: Disk, roots: Iterable<string>): Problem[] {
+function forecastLocks(disk: Disk, roots: Iterable<string>): Problem[] {
   const distinct = new Set(roots);
   const problems: Problem[] = heldLocks(disk, distinct).map((lock) => ({ ...lock, exitCode: 4 }));
   for (const root of distinct) orProblem(root, problems, () => requireMountedHere(disk, root));

@@ -17,7 +17,7 @@ import type { OnInterrupt } from '../runtime/interrupt.js';
 import { requireNoInterruptedPlan } from '../copies/plan-traces.js';
 
 /** The paths at which a node's Raft WAL can be found. The real path of a log directory may lead to none. */
-export type WalPaths = Pick<WatchedFiles, 'aliases' | 'raftDirectories'>;
+type WalPaths = Pick<WatchedFiles, 'aliases' | 'raftDirectories'>;
 
 /** A log directory to write to. */
 export interface Volume extends WalPaths {

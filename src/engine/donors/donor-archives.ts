@@ -19,7 +19,7 @@ export interface ArchiveRequest {
   readonly progress?: Progress | undefined;
 }
 
-export interface ExtractedFile {
+interface ExtractedFile {
   /** The normalized name in the archive. */
   readonly member: string;
   /** The location in the scratch directory. */

@@ -17,7 +17,7 @@ import { yieldToEventLoop } from '../runtime/event-loop.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 
 /** An entry with removed records. */
-export interface RunEntry {
+interface RunEntry {
   readonly entry: string;
   readonly segment: string;
   /** The data shard of the entry's copy. */

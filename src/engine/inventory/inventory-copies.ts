@@ -39,14 +39,14 @@ import {
 import type { StrayFile } from '../../policy/model/stray-file.js';
 
 /** A summary of a copy's contents, sufficient to compare it without access to its files. */
-export type InventoriedLog = CopyHolding &
+type InventoriedLog = CopyHolding &
   Digests & {
     readonly files: readonly InventoriedFile[];
     /** Offsets between the ranges. */
     readonly missing: readonly OffsetRange[];
   };
 
-export interface InventoriedFile extends ComparedFile {
+interface InventoriedFile extends ComparedFile {
   readonly classification: TailClass;
   /** Intact frames after the first invalid byte of a torn file. */
   readonly framesBeyond: number;

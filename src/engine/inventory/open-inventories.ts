@@ -13,7 +13,7 @@ import type { Copies } from '../cluster/segment-targets.js';
 import { EntryIndex, type EntryLocation } from './entry-index.js';
 
 /** A node in an inventory taken with `--records`. */
-export interface InventoriedNode extends InventoryNode {
+interface InventoriedNode extends InventoryNode {
   readonly copies: Copies<EntryLocation>;
   /** When the inventory was taken, in Unix milliseconds. */
   readonly takenAt: bigint;

@@ -8,7 +8,7 @@ import { RAFT_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
 import { existingAncestor } from './quarantine-durability.js';
 
 /** What to do about a quarantine that cannot be used. */
-export const QUARANTINE_ADVICE = 'choose another location with --quarantine DIR';
+const QUARANTINE_ADVICE = 'choose another location with --quarantine DIR';
 
 /**
  * Validates the quarantine path and resolves its symlinks. Creates nothing.

@@ -54,7 +54,7 @@ export interface RaftState extends RaftMetadata {
   readonly uncommitted: ReadonlyMap<string, readonly string[]>;
 }
 
-export interface RaftUncertainty {
+interface RaftUncertainty {
   readonly kind: Uncertainty;
   readonly group: string;
   readonly message: string;

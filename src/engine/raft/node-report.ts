@@ -11,7 +11,7 @@ import { isIntact, type Member } from './member-directory.js';
 import type { NodeReading } from './node-directory.js';
 import { replayGroups } from './replay-members.js';
 
-export interface MemberReport extends Omit<Member, 'log' | 'snapshotPath'> {
+interface MemberReport extends Omit<Member, 'log' | 'snapshotPath'> {
   readonly log: LogSummary;
   /** `null` if the member has a fault. */
   readonly replay: ReplayResult | null;

@@ -15,7 +15,7 @@ import { nodeDirectoriesIn } from './sibling-directories.js';
 import { larger } from '../../basics/bigints.js';
 import { RAFT_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
 
-export type { RaftGroup, RaftMetadata, RaftState, RaftUncertainty } from './combine-members.js';
+export type { RaftGroup, RaftMetadata, RaftState } from './combine-members.js';
 
 /**
  * Lists the `ra/<node>` directories at a path: the path itself, those in a Raft directory, or those

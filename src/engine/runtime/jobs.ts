@@ -11,7 +11,7 @@ import { toProblem, type Problem } from './problem.js';
 import { forwardOnly, type Progress } from './progress.js';
 
 /** Processes one file or copy. Input and output must be plain data, to cross thread boundaries. */
-export type JobSteps<Input, Output> = (disk: Disk, input: Input) => Interruptible<Output>;
+type JobSteps<Input, Output> = (disk: Disk, input: Input) => Interruptible<Output>;
 
 /** A job type. Worker threads look it up by name. */
 export interface JobKind<Input, Output> {

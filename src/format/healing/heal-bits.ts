@@ -47,7 +47,7 @@ export interface HealedBit extends BitFlip {
   readonly records?: number;
 }
 
-export interface HealedFrame {
+interface HealedFrame {
   readonly kind: 'healed';
   /** The corrected frame. */
   readonly frame: Uint8Array;

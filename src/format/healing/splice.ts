@@ -15,7 +15,7 @@ import {
 export type { SpliceVersion } from './splice-search-space.js';
 
 /** Each combination tried adds a 1 in 2^32 chance of a false checksum match. */
-export const SPLICE_MAX_COMBINATIONS = 256;
+const SPLICE_MAX_COMBINATIONS = 256;
 
 /** A byte range of the spliced frame. `from` lists the indexes of the versions that match it. */
 export interface SplicedBlock {

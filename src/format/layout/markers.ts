@@ -6,7 +6,7 @@ export const BATCH_ROOT = { format: 2, requires: '0.26.0' };
 const FORMER_REQUIRES = '0.24.0';
 
 /** Parses newline-terminated `key=value` lines. Returns `null` if any line is malformed. */
-export function parseKeyValues(text: string): Map<string, string> | null {
+function parseKeyValues(text: string): Map<string, string> | null {
   const pairs = new Map<string, string>();
   if (!text.endsWith('\n')) return null;
   for (const line of text.slice(0, -1).split('\n')) {
@@ -33,9 +33,7 @@ function parseLenient(text: string): Map<string, string> | null {
 }
 
 /** Renders `key=value` lines, the format of all Malachi marker files. */
-export function renderKeyValues(
-  pairs: Iterable<readonly [string, string | number | bigint]>,
-): string {
+function renderKeyValues(pairs: Iterable<readonly [string, string | number | bigint]>): string {
   let text = '';
   for (const [key, value] of pairs) text += `${key}=${value}\n`;
   return text;

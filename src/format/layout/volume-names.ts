@@ -11,7 +11,7 @@ const DEFAULT_PAIR: DirectoryPair = { log: 'malachi_log', raft: 'malachi_ra' };
 
 /** In order of precedence. Comments elsewhere write `log/` and `ra/` for either pair. */
 export const DIRECTORY_PAIRS = [TEMPLATE_PAIR, DEFAULT_PAIR];
-export const LOG_DIRECTORY_NAMES = DIRECTORY_PAIRS.map(({ log }) => log);
+const LOG_DIRECTORY_NAMES = DIRECTORY_PAIRS.map(({ log }) => log);
 export const RAFT_DIRECTORY_NAMES = DIRECTORY_PAIRS.map(({ raft }) => raft);
 export const VOLUME_DIRECTORY_NAMES = [...LOG_DIRECTORY_NAMES, ...RAFT_DIRECTORY_NAMES];
 

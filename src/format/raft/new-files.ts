@@ -38,7 +38,7 @@ function encode(value: Term): Buffer {
 }
 
 /** Integers must be unsigned, and have at most 64 bits. */
-export function encodeTerm(value: Term): Buffer {
+function encodeTerm(value: Term): Buffer {
   return Buffer.concat([Buffer.of(TERM_VERSION), encode(value)]);
 }
 

@@ -37,7 +37,7 @@ export interface LogFileReading {
   readonly belowEnd: RecordsBelowEnd;
 }
 
-export interface RecordsBelowEnd {
+interface RecordsBelowEnd {
   readonly records: number;
   readonly logicalBytes: number;
   /** Size of the frames that are entirely below the end offset. */

@@ -76,7 +76,7 @@ export function readTailShape(
 }
 
 /** @param window the first bytes of the tail, at most 65536. */
-export function tailShape(
+function tailShape(
   window: Uint8Array,
   position: number,
   trailingBytes: number,

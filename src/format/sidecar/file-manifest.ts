@@ -14,7 +14,7 @@ import { manifestPath, parseLogName } from '../layout/names.js';
  * entries). The final CRC covers the preceding 34 bytes. In a record file, the logical size is the
  * total size of the frames. The stored bytes are the end of the frames, even if blank space follows.
  */
-export const FILE_MANIFEST_BYTES = 38;
+const FILE_MANIFEST_BYTES = 38;
 const MAGIC = 'MLMF';
 const VERSION = 1;
 const RECORD_FORMAT = 0;

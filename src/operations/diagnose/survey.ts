@@ -153,7 +153,7 @@ export interface Survey extends Pick<
   readonly tornCopies: readonly TornCopy[];
 }
 
-export interface TornCopy {
+interface TornCopy {
   readonly segment: string;
   readonly node: string;
 }

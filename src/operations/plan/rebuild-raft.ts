@@ -75,7 +75,7 @@ export interface RaftRebuild {
   ) => Error | null;
 }
 
-export interface RebuiltNode {
+interface RebuiltNode {
   readonly plan: RaftPlan;
   /** The state once the plan is applied; `null` for a node without a Raft directory. */
   readonly state: RaftNode | null;

@@ -74,7 +74,7 @@ export interface StagingRequest {
   readonly discarded: DiscardedRecords;
 }
 
-export interface StagedBatch {
+interface StagedBatch {
   readonly segments: readonly string[];
   readonly first: StagedDiagnosis;
   /** What remains after the repairs. */

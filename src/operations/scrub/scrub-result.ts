@@ -46,7 +46,7 @@ interface Extent {
   readonly oldestCheck: Time | null;
 }
 
-export interface ScrubNodeResult extends Extent {
+interface ScrubNodeResult extends Extent {
   readonly node: string;
   readonly root: string;
   /** Whether every directory was listed. Otherwise `filesKnown` is a lower bound. */

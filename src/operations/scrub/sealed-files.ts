@@ -32,7 +32,7 @@ export interface SealedCopy {
   readonly unsealed: UnsealedFile | null;
 }
 
-export interface UnsealedFile {
+interface UnsealedFile {
   readonly sizeBytes: number;
   /**
    * The metadata lists the segment as active. Otherwise the file may be sealed, because followers

@@ -11,7 +11,7 @@ import { readSettlingMarker } from '../../engine/commit/intent-markers.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 
 /** The removed bytes: from `position` in `firstFile` to the end of `lastFile`. */
-export interface TruncatedRange {
+interface TruncatedRange {
   readonly firstFile: string;
   readonly position: number;
   readonly lastFile: string;

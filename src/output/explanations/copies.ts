@@ -160,7 +160,7 @@ export const copies: ExplanationGroup = {
 };
 
 /** Skip reasons specific to batches. */
-export const SKIP_TERMS = {
+const SKIP_TERMS = {
   replica_not_supplied: {
     term: 'replica_not_supplied',
     summary: "a replica's log directory was not supplied",

@@ -17,7 +17,7 @@ import type { OffsetRange } from '../common/offset-ranges.js';
 export type ManifestStatus = 'ok' | 'absent' | 'cache' | 'bad' | 'unchecked';
 
 /** Compares the stored offsets with the expected ones (base offset + record index). */
-export interface OffsetReport {
+interface OffsetReport {
   readonly first: bigint | null;
   readonly last: bigint | null;
   readonly outOfSequence: number;
@@ -71,7 +71,7 @@ export interface FileFacts {
   readonly otherRules?: OtherVerdict;
 }
 
-export interface OtherVerdict extends Pick<
+interface OtherVerdict extends Pick<
   FileFacts,
   'halt' | 'classification' | 'action' | 'records' | 'validBytes'
 > {

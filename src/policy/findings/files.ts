@@ -10,7 +10,7 @@ import { changesIn } from './logs.js';
 import type { Flaw, SealedFacts, ExpectedEnd } from './sealed-facts.js';
 
 /** Describes where the corruption starts and which intact records follow it. */
-export function describeCorruption({ integrity, beyond, records }: FileFacts): string[] {
+function describeCorruption({ integrity, beyond, records }: FileFacts): string[] {
   if (!integrity || !beyond) return [];
   const { firstOffset, lastOffset, firstPosition } = beyond;
   const damage =
@@ -26,7 +26,7 @@ export function describeCorruption({ integrity, beyond, records }: FileFacts): s
   ];
 }
 
-export function describePreservedTail({ sealed }: FileFacts): string {
+function describePreservedTail({ sealed }: FileFacts): string {
   return `A restart of the node keeps these bytes${sealed ? ': the file is sealed' : ' and refuses appends (damaged_tail)'}.`;
 }
 
@@ -60,7 +60,7 @@ function oldVersions({ records, newFrames }: Beyond): string {
 }
 
 /** Reports each corrupt byte range of a sealed file. */
-export function damageFlaws({ damages, furtherDamages }: SealedFacts): Flaw[] {
+function damageFlaws({ damages, furtherDamages }: SealedFacts): Flaw[] {
   return damages.map(({ position, bytes, offset }, at) => {
     const more = at === damages.length - 1 && furtherDamages > 0 ? `; ${furtherDamages} more` : '';
     return { position, offset, detail: `${bytes} bytes contain no intact record${more}` };
@@ -193,7 +193,7 @@ function signOfLoss({ file, marked }: SealedFacts): string | null {
 }
 
 /** Whether the sidecars list expected records that are missing. If so, do not rebuild them. */
-export function provesLoss(file: FileFacts, end: ExpectedEnd | null = null): boolean {
+function provesLoss(file: FileFacts, end: ExpectedEnd | null = null): boolean {
   return file.lostEnd !== undefined && (end === null || file.nextOffset < end.endOffset);
 }
 
@@ -224,7 +224,7 @@ export const badIndex: FileFinding & CopyFinding = {
     'copy' in facts && hasBadIndex(facts.copy) && !goodAfterSettleCopy.appliesToCopy(facts),
 };
 
-export const ONLY_SLOWER = 'Reads are still correct, but slower.';
+const ONLY_SLOWER = 'Reads are still correct, but slower.';
 
 function faultOf({ detail, position }: IndexReport): string {
   if (detail === 'trailing_bytes') return 'ends inside an entry or is too large for this file';

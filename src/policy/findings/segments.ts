@@ -235,7 +235,7 @@ export const changedRecords: SegmentFinding = {
       .map(({ segment, differing }) => `${segment}: ${changedText(differing)}.`),
 };
 
-export function changedText(offsets: readonly OffsetRange[]): string {
+function changedText(offsets: readonly OffsetRange[]): string {
   return `the records at ${offsetRangesText(offsets)} do not match the hash in their manifest, so some have changed since their file was sealed`;
 }
 

@@ -49,7 +49,7 @@ export function compareWithRaft(supplied: Snapshot, raft: Snapshot): NewerSource
  * Returns the topics that a file omits, if it is current for all that it lists, as after `metadata --topic`.
  * Returns an empty list if any listed topic differs, or if the times suggest that the file predates the omitted topics.
  */
-export function omittedTopics(file: Snapshot, raft: Snapshot): string[] {
+function omittedTopics(file: Snapshot, raft: Snapshot): string[] {
   const listed = new Set([...file.segments, ...(file.emptyRanges ?? [])].map(({ topic }) => topic));
   const segments = raft.segments.filter(({ topic }) => listed.has(topic));
   const omitted = raft.segments.filter(({ topic }) => !listed.has(topic));

@@ -84,7 +84,7 @@ type Measure =
   'fenced' | 'records' | 'bytes' | 'firstOffset' | 'nextOffset' | 'digest' | 'trailing';
 
 /** A missing or unreadable copy: all measurements are `null` and all lists are empty. */
-export interface UnmeasuredHolding
+interface UnmeasuredHolding
   extends Omit<MeasuredHolding, 'status' | Measure>, Readonly<Record<Measure, null>> {
   readonly status: 'missing' | 'unreadable';
 }

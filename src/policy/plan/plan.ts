@@ -248,7 +248,7 @@ export interface UnresolvedSegment {
   readonly reason: (typeof UNRESOLVED_REASONS)[number];
 }
 
-export interface PlannedConsumerGap extends ConsumerGap {
+interface PlannedConsumerGap extends ConsumerGap {
   /** After the plan is applied, the range reaches the group's position. */
   readonly resolved: boolean;
 }
@@ -315,7 +315,7 @@ export interface PlanOptions extends Omit<
   readonly quick?: true | undefined;
 }
 
-export interface PlanMetadata {
+interface PlanMetadata {
   /** Metadata files or Raft directories on the controller. Empty if each host read its own. */
   readonly paths: readonly string[];
   /** The paths were not taken from a cluster file. */

@@ -13,7 +13,7 @@ import { isNamedAfter } from '../metadata/manual-copies.js';
 import { DONOR, type ByNode, type CopyEvidence, type CopyQuery } from './evidence.js';
 import type { SegmentTrace, Traces } from './traces.js';
 
-export interface SuspectedCopy {
+interface SuspectedCopy {
   readonly segment: string;
   /** The listed segments of which it may be a copy. */
   readonly originals: readonly string[];

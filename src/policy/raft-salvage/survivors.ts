@@ -35,7 +35,7 @@ export interface CommitShape {
   readonly positions: readonly PositionShape[];
 }
 
-export interface PositionShape {
+interface PositionShape {
   readonly range: number;
   /** The cursor's source; `null` if the consumer has no cursor in this range. */
   readonly source: number | null;

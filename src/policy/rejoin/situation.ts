@@ -62,7 +62,7 @@ export const NO_FAULTS: RunningFaults = {
   hasStaleMetadata: false,
 };
 
-export interface NodeStates {
+interface NodeStates {
   /** Seen or assumed to run. */
   readonly running: readonly string[];
   readonly stopped: readonly string[];

@@ -32,7 +32,7 @@ export interface CopyToRepair extends CopyToAssess {
  * - `spliced`: a record was assembled from corrupt versions
  * - `filled`: a placeholder replaces a lost record
  */
-export type RepairedOutcome = 'mended' | 'healed' | 'spliced' | 'filled';
+type RepairedOutcome = 'mended' | 'healed' | 'spliced' | 'filled';
 
 /** What a repair does with one copy. */
 export interface CopyRepair extends CopyReason {

@@ -31,7 +31,7 @@ export interface CopyAtSeal {
   readonly keepsRot: boolean;
 }
 
-export interface BestCopy {
+interface BestCopy {
   readonly replica: string;
   readonly records: bigint | null;
   readonly bytes: bigint | null;
@@ -133,7 +133,7 @@ export function standingOfSize(
 }
 
 /** Whether a `SETTLED` marker matches this seal. A marker written by a node always matches. */
-export function isSettledAt(
+function isSettledAt(
   claim: SettledClaim | null,
   { startOffset, endOffset, byteSize }: Seal,
 ): boolean {

@@ -25,7 +25,7 @@ import { hasMajority } from '../../basics/majority.js';
  */
 export type RaftCondition = 'intact' | 'damaged' | 'missing' | 'unchecked';
 
-export interface NodeCondition {
+interface NodeCondition {
   readonly node: string;
   readonly state: RaftCondition;
   /** `ra/<node>`, prefixed with `NODE:` if an agent read it; `null` if it was not found. */
@@ -33,7 +33,7 @@ export interface NodeCondition {
   readonly faults: readonly RaftFault[];
 }
 
-export type StartOrder =
+type StartOrder =
   | { readonly kind: 'together' }
   /** `later` start one at a time, after `first` are ready. */
   | {

@@ -22,7 +22,7 @@ export interface RangeEnd {
 }
 
 /** A listed segment that needs attention, so that a file without a name may be one of its own. */
-export interface DamagedSegment extends Pick<ListedSegment, 'startOffset' | 'replicaSet'> {
+interface DamagedSegment extends Pick<ListedSegment, 'startOffset' | 'replicaSet'> {
   /** The time of its first record on any replica; `null` if unknown. */
   readonly startTime: () => bigint | null;
 }

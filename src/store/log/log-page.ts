@@ -8,7 +8,7 @@ import type { SegmentFiles } from '../segment-files.js';
  * - `end`: the end of the log
  * - `gap`: the records from here to the start of the next file are corrupt or missing
  */
-export type LogPageEnd = 'limit' | 'end' | 'gap';
+type LogPageEnd = 'limit' | 'end' | 'gap';
 
 export interface LogPage {
   readonly records: readonly SegmentRecord[];

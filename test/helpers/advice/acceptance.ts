@@ -10,7 +10,7 @@ import { currentVolumesIn } from './current-volumes.js';
 import { differingPaths, type RecordsByCopy, type UnpackedCluster } from './unpacked-cluster.js';
 
 /** Their archives also have the files that the server's `seal_at` left on n1. */
-export const FAILOVER_DRILLS = ['failover', 'failover-unpreallocated', 'damaged-overruns'].map(
+const FAILOVER_DRILLS = ['failover', 'failover-unpreallocated', 'damaged-overruns'].map(
   (drill) => `drills/${drill}/failed`,
 );
 export const OUTAGES = [...currentVolumesIn('outages'), ...FAILOVER_DRILLS];

@@ -23,7 +23,7 @@ export const EXCEEDED_SEALS = [
 export const CONFIRMING_SEALS = EXCEEDED_SEALS.flatMap((segment) => ['--trust-metadata', segment]);
 
 /** The expected result of settling one copy. Every integer is a bigint. */
-export interface ExpectedCopy {
+interface ExpectedCopy {
   kind: string;
   /** The copy's directory, relative to the cluster. */
   dir: string;

@@ -34,7 +34,7 @@ export interface ExpectedRecovery {
   after_sha256: string;
 }
 
-export interface Expected {
+interface Expected {
   base_offset: bigint;
   index_interval: number;
   recover: ExpectedRecovery;

@@ -1,5 +1,5 @@
 /** `empty` is open without a record, and `fenced empty` was fenced before its first record. */
-export const REPLICA_STATES = ['open', 'fenced', 'empty', 'fenced empty', 'lost'] as const;
+const REPLICA_STATES = ['open', 'fenced', 'empty', 'fenced empty', 'lost'] as const;
 export type ReplicaState = (typeof REPLICA_STATES)[number];
 
 /** Every assignment of a state to each replica. The first replica is the primary. */

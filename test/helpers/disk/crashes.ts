@@ -14,7 +14,7 @@ export const LOSSES = {
   'unsynced truncations lost': { names: 'all', keep: ({ kind }) => kind === 'write' },
 } as const satisfies Record<string, PowerLoss | null>;
 
-export type Loss = keyof typeof LOSSES;
+type Loss = keyof typeof LOSSES;
 
 const MOMENTS: readonly CrashMoment[] = ['before'];
 const WRITE_MOMENTS: readonly CrashMoment[] = ['before', 'halfway'];

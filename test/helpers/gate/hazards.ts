@@ -16,7 +16,7 @@ const SUCCESSOR: Segment = { seq: 1, start: 8, length: null };
 const LONGER_SEAL = [{ ...SEALED, length: 8 }];
 
 /** What is wrong with the copy on n1. */
-export const DAMAGES = {
+const DAMAGES = {
   overrun: (site) => site.write(LOG, frames(0, 8)),
   'corrupt overrun': (site) => site.write(LOG, corrupt(frames(0, 8))),
   'torn tail': (site) => site.write(LOG, frames(0, 6).subarray(0, -3)),

@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { encodePlaceholders } from '../../../src/format/healing/placeholder.js';
@@ -11,7 +11,6 @@ import type { CopyRebuild } from '../../../src/policy/model/rebuild.js';
 import { NO_RECONSTRUCTION } from '../../../src/policy/model/reconstructed-record.js';
 import type { Seal } from '../../../src/policy/seal/seal-decision.js';
 import type { DamagedCluster } from '../clusters/damaged-cluster.js';
-import { naiveFrames } from '../records/naive-resync.js';
 import { SegmentReader } from '../../../src/store/segment-reader.js';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { listCopyFiles } from '../../../src/engine/copies/copy-files.js';
@@ -77,35 +76,6 @@ export function applyPlans(mends: readonly CopyRebuild[]): void {
 export function storedBytes(directory: string): Buffer {
   const names = readdirSync(directory).filter((name) => name.endsWith('.log'));
   return Buffer.concat(names.sort().map((name) => readFileSync(join(directory, name))));
-}
-
-/**
- * Reference parser that returns a file's intact frames. Offsets are positional in the valid prefix
- * and come from the frames themselves after it.
- */
-export function intactFrames(path: string): { offset: bigint; bytes: Buffer; chain: boolean }[] {
-  const file = readFileSync(path);
-  const name = basename(path);
-  const base = /^\d{20}\.log$/.test(name) ? BigInt(name.slice(0, 20)) : null;
-  const take = (at: number, length: number): Buffer => file.subarray(at, at + length);
-  const found = naiveFrames(file, 0);
-  const chain = found.filter(({ position }, n) => {
-    const before = found.slice(0, n);
-    return position === before.reduce((sum, { bytes }) => sum + bytes, 0);
-  });
-  const end = chain.reduce((sum, { bytes }) => sum + bytes, 0);
-  return [
-    ...chain.map(({ position, bytes }, n) => ({
-      offset: base === null ? file.readBigUInt64BE(position + 10) : base + BigInt(n),
-      bytes: take(position, bytes),
-      chain: true,
-    })),
-    ...naiveFrames(file, end + 1).map(({ position, bytes }) => ({
-      offset: file.readBigUInt64BE(position + 10),
-      bytes: take(position, bytes),
-      chain: false,
-    })),
-  ];
 }
 
 /** Every log file of the nodes' copies and the donors. */

@@ -72,11 +72,7 @@ export async function scrubbed(
   }
 }
 
-export function requestFor(
-  root: string,
-  statePath: string,
-  request: Partial<ScrubRequest>,
-): ScrubRequest {
+function requestFor(root: string, statePath: string, request: Partial<ScrubRequest>): ScrubRequest {
   return {
     nodes: [{ node: NODE, root }],
     snapshot: null,

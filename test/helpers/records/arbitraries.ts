@@ -17,7 +17,7 @@ export const anyRecord: fc.Arbitrary<SegmentRecord> = fc.record({
 });
 
 /** Frames of records in sequence from offset 0. */
-export const anyFrames: fc.Arbitrary<Buffer> = fc
+const anyFrames: fc.Arbitrary<Buffer> = fc
   .array(anyRecord, { maxLength: 8 })
   .map((records) =>
     Buffer.concat(records.map((record, n) => encodeFrame({ ...record, offset: BigInt(n) }))),

@@ -25,7 +25,7 @@ export interface Copy extends Partial<FileOutline> {
   readonly nextFile?: bigint;
 }
 
-export const RECORD_BYTES = 50;
+const RECORD_BYTES = 50;
 export const LIVE: Copy = { time: 2n, validBytes: 50 };
 export const OLD: Copy = { time: 1n, validBytes: 100 };
 export const SHORT: Copy = { time: 1n, validBytes: 70 };

@@ -36,17 +36,6 @@ export function plainRecords(path: string): PlainRecord[] {
   return records;
 }
 
-/** Returns every intact frame, including frames embedded in values. */
-export function framesAnywhere(path: string): Set<string> {
-  const file = readFileSync(path);
-  const frames = new Set<string>();
-  for (let at = file.indexOf('MQ'); at >= 0; at = file.indexOf('MQ', at + 1)) {
-    const frame = frameAt(file, at);
-    if (frame) frames.add(frame.toString('hex'));
-  }
-  return frames;
-}
-
 function frameAt(file: Buffer, at: number): Buffer | null {
   if (file.length - at < 39 || file.readUInt16BE(at) !== 0x4d51) return null;
   const end = at + 10 + file.readUInt32BE(at + 2);

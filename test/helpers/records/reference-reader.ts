@@ -16,7 +16,7 @@ export interface PlainFile {
   readonly bytes: Buffer;
 }
 
-export function readPlainFile(path: string): PlainFile {
+function readPlainFile(path: string): PlainFile {
   const bytes = readFileSync(path);
   const stem = path.slice(0, -'.log'.length);
   const starts: number[] = [];
