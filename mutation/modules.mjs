@@ -1,7 +1,7 @@
 /** The code that decides what is written or advised, and the tests that call it directly. */
 export const MODULES = {
   tail: { source: 'src/format/scan/tail.ts', tests: 'test/format/scan/tail.test.ts' },
-  seal: { source: 'src/policy/seal/*.ts', tests: 'test/policy/seal/' },
+  seal: { source: 'src/policy/overruns/*.ts', tests: 'test/policy/overruns/' },
   'backup-owner': {
     source: 'src/policy/changes/backup-owner.ts',
     tests: 'test/policy/changes/backup-owner.test.ts',
@@ -15,8 +15,8 @@ export const MODULES = {
     tests: 'test/policy/changes/',
   },
   'undo-removals': {
-    source: 'src/policy/plan/undo-removals.ts',
-    tests: 'test/policy/plan/undo-removals.test.ts',
+    source: 'src/policy/recovery/plan/undo-removals.ts',
+    tests: 'test/policy/recovery/plan/undo-removals.test.ts',
   },
   gate: {
     source: 'src/policy/metadata/{authorize,check-seal,contradictions}.ts',
@@ -33,16 +33,16 @@ export const MODULES = {
   },
   rejoin: {
     source:
-      'src/policy/{rejoin,metadata}/{verdicts,peer-faults,sole-fault,metadata-changes,reading-standing,future-names}.ts',
-    tests: 'test/policy/rejoin/',
+      'src/policy/{nodes/running,metadata}/{verdicts,peer-faults,sole-fault,metadata-changes,reading-standing,future-names}.ts',
+    tests: 'test/policy/nodes/running/',
   },
   'live-segment': {
-    source: 'src/policy/rejoin/{live-segment,spot-checks}.ts',
-    tests: 'test/policy/rejoin/',
+    source: 'src/policy/nodes/running/{live-segment,spot-checks}.ts',
+    tests: 'test/policy/nodes/running/',
   },
   situation: {
-    source: 'src/policy/rejoin/situation.ts',
-    tests: 'test/policy/rejoin/situation.test.ts',
+    source: 'src/policy/nodes/running/situation.ts',
+    tests: 'test/policy/nodes/running/situation.test.ts',
   },
   facts: {
     source:
@@ -60,52 +60,52 @@ export const MODULES = {
     tests: 'test/control-plane/seal-time.test.ts',
   },
   'authorize-plan': {
-    source: 'src/policy/plan/authorize-plan.ts',
-    tests: 'test/policy/plan/authorize-plan.test.ts',
+    source: 'src/policy/recovery/plan/authorize-plan.ts',
+    tests: 'test/policy/recovery/plan/authorize-plan.test.ts',
   },
   unlisted: {
     source: 'src/policy/metadata/{unlisted,deleted-copies,dangerous-leftovers}.ts',
     tests: 'test/policy/metadata/unlisted.test.ts',
   },
   'backup-offsets': {
-    source: 'src/policy/assess/backup-offsets.ts',
-    tests: 'test/policy/assess/backup-offsets.test.ts',
+    source: 'src/policy/segment/assess/backup-offsets.ts',
+    tests: 'test/policy/segment/assess/backup-offsets.test.ts',
   },
   'backup-runs': {
-    source: 'src/policy/runbook/backup-runs.ts',
-    tests: 'test/policy/runbook/backup-runs.test.ts',
+    source: 'src/policy/recovery/steps/backup-runs.ts',
+    tests: 'test/policy/recovery/steps/backup-runs.test.ts',
   },
   'earlier-backup': {
-    source: 'src/policy/runbook/earlier-backup.ts',
-    tests: 'test/policy/runbook/earlier-backup.test.ts',
+    source: 'src/policy/recovery/steps/earlier-backup.ts',
+    tests: 'test/policy/recovery/steps/earlier-backup.test.ts',
   },
   'uncovered-tails': {
-    source: 'src/policy/assess/uncovered-tails.ts',
-    tests: 'test/policy/assess/uncovered-tails.test.ts',
+    source: 'src/policy/segment/assess/uncovered-tails.ts',
+    tests: 'test/policy/segment/assess/uncovered-tails.test.ts',
   },
   'divergent-tails': {
-    source: 'src/policy/assess/divergent-tails.ts',
-    tests: 'test/policy/assess/divergent-tails.test.ts',
+    source: 'src/policy/segment/assess/divergent-tails.ts',
+    tests: 'test/policy/segment/assess/divergent-tails.test.ts',
   },
   'saved-tails': {
-    source: 'src/policy/assess/saved-tails.ts',
-    tests: 'test/policy/assess/saved-tails.test.ts',
+    source: 'src/policy/segment/assess/saved-tails.ts',
+    tests: 'test/policy/segment/assess/saved-tails.test.ts',
   },
   'compare-tails': {
-    source: 'src/policy/repair/compare-tails.ts',
-    tests: 'test/policy/repair/compare-tails.test.ts',
+    source: 'src/policy/segment/repair/compare-tails.ts',
+    tests: 'test/policy/segment/repair/compare-tails.test.ts',
   },
   'corrupt-regions': {
-    source: 'src/policy/runs/corrupt-regions.ts',
-    tests: 'test/policy/runs/corrupt-regions.test.ts',
+    source: 'src/policy/segment/frame-runs/corrupt-regions.ts',
+    tests: 'test/policy/segment/frame-runs/corrupt-regions.test.ts',
   },
   'saved-replicas': {
-    source: 'src/policy/assess/saved-replicas.ts',
-    tests: 'test/policy/assess/saved-replicas.test.ts',
+    source: 'src/policy/segment/assess/saved-replicas.ts',
+    tests: 'test/policy/segment/assess/saved-replicas.test.ts',
   },
   'check-manifests': {
-    source: 'src/policy/repair/check-manifests.ts',
-    tests: 'test/policy/repair/check-manifests.test.ts',
+    source: 'src/policy/segment/repair/check-manifests.ts',
+    tests: 'test/policy/segment/repair/check-manifests.test.ts',
   },
   'hidden-overruns': {
     source: 'src/policy/metadata/hidden-overruns.ts',
@@ -120,26 +120,26 @@ export const MODULES = {
     tests: 'test/output/refusal-text.test.ts',
   },
   'classify-directory': {
-    source: 'src/policy/naming/classify-directory.ts',
-    tests: 'test/policy/naming/',
+    source: 'src/policy/volumes/classify-directory.ts',
+    tests: 'test/policy/volumes/',
   },
   'reused-names': {
-    source: 'src/policy/membership/reused-names.ts',
-    tests: 'test/policy/membership/',
+    source: 'src/policy/segment/proof/reused-names.ts',
+    tests: 'test/policy/segment/proof/',
   },
-  start: { source: 'src/policy/start/*.ts', tests: 'test/policy/start/' },
+  start: { source: 'src/policy/nodes/start/*.ts', tests: 'test/policy/nodes/start/' },
   'raft-merge': {
-    source: 'src/policy/raft-merge/*.ts',
-    tests: 'test/policy/raft-merge/',
+    source: 'src/policy/raft/merge/*.ts',
+    tests: 'test/policy/raft/merge/',
   },
-  salvage: { source: 'src/policy/raft-salvage/*.ts', tests: 'test/policy/raft-salvage/' },
+  salvage: { source: 'src/policy/raft/salvage/*.ts', tests: 'test/policy/raft/salvage/' },
   quick: {
-    source: 'src/policy/plan/unread-segments.ts',
-    tests: 'test/policy/plan/unread-segments.test.ts',
+    source: 'src/policy/recovery/plan/unread-segments.ts',
+    tests: 'test/policy/recovery/plan/unread-segments.test.ts',
   },
-  next: { source: 'src/policy/next/*.ts', tests: 'test/policy/next/' },
+  next: { source: 'src/policy/recovery/next/*.ts', tests: 'test/policy/recovery/next/' },
   update: {
-    source: 'src/policy/common/update-case.ts',
-    tests: 'test/policy/common/update-case.test.ts',
+    source: 'src/policy/check/update-case.ts',
+    tests: 'test/policy/check/update-case.test.ts',
   },
 };

@@ -34,7 +34,7 @@ const NODES = [
   'cli/options/nodes',
   'cli/options/hosts',
   'cli/warnings',
-  'policy/common/next-calls',
+  'policy/commands/next-calls',
   'engine/cluster/volumes',
   'engine/cluster/volume-facts',
   'operations/cluster/resolve-cluster',
@@ -42,7 +42,7 @@ const NODES = [
   'engine/cluster/cluster-state',
   'engine/inventory/take-inventory',
   'engine/quarantine/quarantine-name',
-  'policy/seal/overrun-plan',
+  'policy/overruns/overrun-plan',
 ].map(source);
 /** Widely used modules, split out so that commands need not load the whole COMPARE chunk. */
 const COPIES = [
@@ -61,9 +61,9 @@ const COMPARE = [
   'operations/compare/compare-copies',
   'engine/inventory/entry-texts',
   'operations/cluster/guess-targets',
-  'policy/next/missing-nodes',
-  'policy/model/need',
-  'policy/plan/segment-options',
+  'policy/recovery/next/missing-nodes',
+  'policy/segment/model/need',
+  'policy/recovery/plan/segment-options',
   'policy/metadata/consumer-gaps',
   'output/diagnosis/actions',
 ].map(source);

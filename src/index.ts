@@ -43,9 +43,9 @@ export type { VerifyResult } from './store/verification.js';
 export type { CopyKey } from './control-plane/copy-key.js';
 export type { Snapshot, SourceText } from './control-plane/snapshot.js';
 export { readSnapshot } from './control-plane/snapshot.js';
-export * as IntegrityProbe from './policy/seal/integrity-probe.js';
-export * as OrphanedFence from './policy/seal/orphaned-fence.js';
-export * as SealedOverrun from './policy/seal/sealed-overrun.js';
+export * as IntegrityProbe from './policy/overruns/integrity-probe.js';
+export * as OrphanedFence from './policy/overruns/orphaned-fence.js';
+export * as SealedOverrun from './policy/overruns/sealed-overrun.js';
 
 export type { FileReport } from './engine/reading/inspect-file.js';
 export type {
@@ -75,8 +75,8 @@ export type { Progress } from './engine/runtime/progress.js';
 export type { Diagnosis, DiagnosisStep, DiagnoseOptions } from './library/diagnose.js';
 export type { NextCommand } from './basics/next-command.js';
 export { diagnose } from './library/diagnose.js';
-export type { CopyDiagnosis, SegmentDiagnosis } from './policy/assess/diagnose-segment.js';
-export type { ComparedSegment } from './policy/model/compare-verdict.js';
+export type { CopyDiagnosis, SegmentDiagnosis } from './policy/segment/assess/diagnose-segment.js';
+export type { ComparedSegment } from './policy/segment/model/compare-verdict.js';
 export type { Comparison, ComparisonEnd } from './operations/compare/compare.js';
 export { compare, compareStream } from './library/compare.js';
 export type {
@@ -91,8 +91,14 @@ export type { RaftRange, RaftSegment, RaftTopic } from './control-plane/raft/top
 export type { RaftGroup, RaftMetadata } from './engine/raft/read-raft.js';
 export { readRaftMetadata } from './library/raft-metadata.js';
 export type { HostOptions, RemoteHost } from './library/cluster-options.js';
-export type { ClusterPlan, CopyPlan, NodePlan, NodeRun, PlannedLoss } from './policy/plan/plan.js';
-export type { PlanRemoval } from './policy/plan/undo-removals.js';
+export type {
+  ClusterPlan,
+  CopyPlan,
+  NodePlan,
+  NodeRun,
+  PlannedLoss,
+} from './policy/recovery/plan/plan.js';
+export type { PlanRemoval } from './policy/recovery/plan/undo-removals.js';
 export type {
   CreatedPlan,
   CreatePlanOptions,

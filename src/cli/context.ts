@@ -6,7 +6,7 @@ import { autoRunner } from '../engine/runtime/auto-runner.js';
 import type { JobRunner } from '../engine/runtime/jobs.js';
 import type { Progress } from '../engine/runtime/progress.js';
 import type { Output } from '../output/output.js';
-import type { CommandCall } from '../policy/common/command-call.js';
+import type { CommandCall } from '../policy/commands/command-call.js';
 import { ProgressLine } from '../output/progress.js';
 import type { Style } from '../output/style.js';
 import type { ProgressOptions, RunnerOptions } from './options/common.js';

@@ -1,7 +1,7 @@
 import { extname } from 'node:path';
 import type { Disk } from '../disk/disk.js';
 import { freeJsonName } from '../engine/output-files/output-place.js';
-import { isPipePath, type CommandCall } from '../policy/common/command-call.js';
+import { isPipePath, type CommandCall } from '../policy/commands/command-call.js';
 import { statOf } from './context.js';
 
 /** Options that take a JSON file, with the base name to suggest if the file is piped in. */

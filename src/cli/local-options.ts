@@ -5,9 +5,9 @@ import type { Disk } from '../disk/disk.js';
 import { pathExists } from '../disk/durable.js';
 import { InvalidInputError } from '../errors.js';
 import { remoteTargetOf } from '../operations/cluster/remote-target.js';
-import type { CommandCall } from '../policy/common/command-call.js';
-import { parseRunDonor } from '../policy/common/run-donor.js';
-import { rootOfNodeValue } from '../policy/common/node-value.js';
+import type { CommandCall } from '../policy/commands/command-call.js';
+import { parseRunDonor } from '../policy/commands/run-donor.js';
+import { rootOfNodeValue } from '../policy/commands/node-value.js';
 
 const COPY_IT = 'Copy it to this machine first';
 const ADVICE: Readonly<Record<string, string>> = {

@@ -1,8 +1,8 @@
 import type { Cluster } from '../operations/cluster/cluster.js';
 import type { BatchFindings } from '../policy/metadata/batch-findings.js';
-import type { GuessedTargets } from '../policy/next/missing-nodes.js';
+import type { GuessedTargets } from '../policy/recovery/next/missing-nodes.js';
 import type { Context } from './context.js';
-import { hasNodesFromClusterFile, hasOption } from '../policy/common/command-call.js';
+import { hasNodesFromClusterFile, hasOption } from '../policy/commands/command-call.js';
 
 /** The likely targets of a batch's missing nodes; `undefined` if adding targets to the command would not help. */
 export async function missingTargets(

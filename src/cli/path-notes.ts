@@ -1,8 +1,8 @@
 /* Checks the local operands of the commands that take paths instead of nodes. */
 import { surveyPaths } from '../engine/copies/find-log-roots.js';
 import { InvalidInputError } from '../errors.js';
-import { descentNote, ignoredNotes } from '../policy/naming/layout-notes.js';
-import { descendedInto, findTooDeep, type TargetPlace } from '../policy/naming/layout.js';
+import { descentNote, ignoredNotes } from '../policy/volumes/layout-notes.js';
+import { descendedInto, findTooDeep, type TargetPlace } from '../policy/volumes/layout.js';
 import type { Context } from './context.js';
 
 /** Says which volume was chosen in a directory that has only one. */

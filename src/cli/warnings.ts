@@ -23,7 +23,7 @@ export async function warnOfUnknownNodes(
   nodes: readonly string[],
 ): Promise<void> {
   for (const node of nodes.filter((name) => !snapshot.nodes.has(name))) {
-    const { unknownNodeText } = await import('../policy/seal/overrun-plan.js');
+    const { unknownNodeText } = await import('../policy/overruns/overrun-plan.js');
     output.note(unknownNodeText(snapshot, node));
   }
 }

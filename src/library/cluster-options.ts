@@ -5,7 +5,7 @@ import { autoRunner } from '../engine/runtime/auto-runner.js';
 import type { NodeRoot } from '../engine/cluster/nodes.js';
 import type { JobRunner } from '../engine/runtime/jobs.js';
 import type { Progress } from '../engine/runtime/progress.js';
-import { DEFAULT_QUARANTINE } from '../policy/common/plan-defaults.js';
+import { DEFAULT_QUARANTINE } from '../policy/commands/plan-defaults.js';
 import { requireNoUrl } from '../operations/cluster/remote-target.js';
 
 /** One path or name, or several. */

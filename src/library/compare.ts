@@ -1,7 +1,7 @@
 import { nodeDisk } from '../disk/node-disk.js';
 import type { Comparison, ComparisonEnd } from '../operations/compare/compare.js';
 import { collectStream, type AnswerStream } from '../engine/runtime/stream.js';
-import type { ComparedSegment } from '../policy/model/compare-verdict.js';
+import type { ComparedSegment } from '../policy/segment/model/compare-verdict.js';
 import {
   parseClusterOptions,
   READING_OPTIONS,

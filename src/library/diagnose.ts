@@ -3,7 +3,7 @@ import type { NextCommand } from '../basics/next-command.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import type { Diagnosis as FullDiagnosis } from '../operations/diagnose/diagnosis.js';
 import type { DiagnoseRequest } from '../operations/diagnose/survey.js';
-import { commandArgv } from '../policy/common/command-call.js';
+import { commandArgv } from '../policy/commands/command-call.js';
 import type { FlatStep } from '../output/diagnosis/step-document.js';
 import type { ClusterFields } from '../output/diagnosis/diagnosis-document.js';
 import {

@@ -8,7 +8,7 @@ import { connect } from '../network/connection.js';
 import {
   DEFAULT_HOST_TIMEOUT_SECONDS,
   DEFAULT_PARALLEL_HOSTS,
-} from '../policy/common/plan-defaults.js';
+} from '../policy/commands/plan-defaults.js';
 import type { ClusterRequest } from '../operations/hosts/survey-hosts.js';
 import { AgentPool } from '../remote/transport/agent-pool.js';
 import type { Controller } from '../remote/transport/host.js';
@@ -35,12 +35,12 @@ import {
   type Resolver,
 } from '../operations/cluster/resolve-cluster.js';
 import type { MetadataSearch } from '../operations/cluster/metadata-search.js';
-import { optionsOf, type GivenOption } from '../policy/common/command-call.js';
+import { optionsOf, type GivenOption } from '../policy/commands/command-call.js';
 import { remoteTargetOf } from '../operations/cluster/remote-target.js';
 import { InvalidInputError, MultipleErrors } from '../errors.js';
 import { hasTerminal } from '../disk/terminal.js';
 import { withRaftDirectories } from '../engine/raft/raft-sources.js';
-import { nodeValue } from '../policy/common/node-value.js';
+import { nodeValue } from '../policy/commands/node-value.js';
 import { namesVolume } from '../operations/cluster/given-nodes.js';
 
 type Options = HostOptions & Pick<ClusterOptions, 'nodes' | 'metadata' | 'jobs' | 'progress'>;

@@ -3,7 +3,7 @@ import { parseCopyKey } from '../control-plane/copy-key.js';
 import { InvalidInputError } from '../errors.js';
 import { metadataSearch } from '../operations/cluster/metadata-search.js';
 import { PLANNING_FLAGS } from '../operations/settle/planning-flags.js';
-import { DEFAULT_BATCH_SIZE } from '../policy/common/plan-defaults.js';
+import { DEFAULT_BATCH_SIZE } from '../policy/commands/plan-defaults.js';
 import {
   listOf,
   parseClusterOptions,

@@ -8,7 +8,7 @@ import type { BatchResult } from '../operations/hosts/overruns.js';
 import { settleExitCodes } from '../operations/settle/settle-exit.js';
 import type { SettleResult } from '../operations/settle/settle.js';
 import { sessionWarnings, warnOfVolatileQuarantine } from '../output/write-warnings.js';
-import type { GivenOption } from '../policy/common/command-call.js';
+import type { GivenOption } from '../policy/commands/command-call.js';
 import { legalHoldText } from '../policy/metadata/staleness.js';
 import { atExit } from './cluster-options.js';
 import type { ResolvedCluster } from './hosts.js';

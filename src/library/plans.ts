@@ -6,9 +6,9 @@ import { nodeDisk } from '../disk/node-disk.js';
 import { libraryRunRecord } from '../engine/quarantine/run-record.js';
 import { RaftReplays } from '../engine/raft/raft-replays.js';
 import type { Problem } from '../engine/runtime/problem.js';
-import { DEFAULT_STAGING_GIB } from '../policy/common/plan-defaults.js';
-import type { ClusterPlan, NodeRun } from '../policy/plan/plan.js';
-import type { PlanRemoval } from '../policy/plan/undo-removals.js';
+import { DEFAULT_STAGING_GIB } from '../policy/commands/plan-defaults.js';
+import type { ClusterPlan, NodeRun } from '../policy/recovery/plan/plan.js';
+import type { PlanRemoval } from '../policy/recovery/plan/undo-removals.js';
 import {
   parseClusterOptions,
   listOf,
@@ -22,8 +22,8 @@ import {
 } from './cluster-options.js';
 import { withStepTexts, type Diagnosis } from './diagnose.js';
 import { requireAllHosts } from '../operations/cluster/cluster.js';
-import { renderCommand } from '../policy/common/command-call.js';
-import { parseGroupName } from '../policy/raft-salvage/group-name.js';
+import { renderCommand } from '../policy/commands/command-call.js';
+import { parseGroupName } from '../policy/raft/salvage/group-name.js';
 
 /** The options of `malachi diagnose --plan-out`, with the same defaults. */
 export interface CreatePlanOptions extends Omit<ClusterOptions, 'segments'>, HostOptions {
@@ -162,7 +162,7 @@ export async function createPlan(
       options.raftGroup === undefined
         ? null
         : parseGroupName(textOf('raftGroup', options.raftGroup));
-    const { parseRename } = await import('../policy/raft-merge/rename-nodes.js');
+    const { parseRename } = await import('../policy/raft/merge/rename-nodes.js');
     const renameNodes = Object.entries(options.renameNodes ?? {}).map(([from, to]) =>
       parseRename(`${from}=${textOf('renameNodes', to)}`),
     );

@@ -1,4 +1,4 @@
-import type { GivenOption } from '../policy/common/command-call.js';
+import type { GivenOption } from '../policy/commands/command-call.js';
 
 interface Overrides {
   readonly ignoreFormat?: boolean | undefined;

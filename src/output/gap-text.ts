@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
-import type { SegmentGap } from '../policy/model/copy-holding.js';
-import { gapText } from '../policy/findings/logs.js';
+import type { SegmentGap } from '../policy/segment/model/copy-holding.js';
+import { gapText } from '../policy/segment/findings/logs.js';
 import { safeText } from '../basics/safe-text.js';
 
 /** Describes a gap between log files on one line, prefixed with the segment directory. */

@@ -1,7 +1,7 @@
 /* Prints advice: the candidates of a page or a refusal, and the next commands of a diagnosis. */
 import type { NextCommand, Reason } from '../basics/next-command.js';
-import type { Candidate } from '../policy/common/candidate.js';
-import { renderCommand } from '../policy/common/command-call.js';
+import type { Candidate } from '../policy/commands/candidate.js';
+import { renderCommand } from '../policy/commands/command-call.js';
 import type { Note } from '../report-viewer/data/diagnosis-model.js';
 import { reasonNote, renderNotes } from './notes.js';
 import { joinSections } from './prose.js';

@@ -1,4 +1,4 @@
-import type { CommandCall } from '../policy/common/command-call.js';
+import type { CommandCall } from '../policy/commands/command-call.js';
 import type { Style } from './style.js';
 
 /** Renders a streamed result as text or JSON. Write each returned string immediately. */

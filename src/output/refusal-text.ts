@@ -2,18 +2,18 @@
  * Lays out the refusals of the write gate: the reasons first, and then each command on its own line.
  * The words are in policy/metadata/remedy-text.ts.
  */
-import type { Candidate } from '../policy/common/candidate.js';
-import { valuesOf, withoutOptions, type CommandCall } from '../policy/common/command-call.js';
-import { freshDryRun, snapshotCalls } from '../policy/common/next-calls.js';
+import type { Candidate } from '../policy/commands/candidate.js';
+import { valuesOf, withoutOptions, type CommandCall } from '../policy/commands/command-call.js';
+import { freshDryRun, snapshotCalls } from '../policy/commands/next-calls.js';
 import { groupByRemedy, stoppedNodeLast, type RefusalAdvice } from '../policy/metadata/remedies.js';
 import { terminalOffers } from '../policy/metadata/remedy-text.js';
-import { addingTargets, type GuessedTargets } from '../policy/next/missing-nodes.js';
+import { addingTargets, type GuessedTargets } from '../policy/recovery/next/missing-nodes.js';
 import type { RunView } from './page.js';
 import { paragraphs } from './prose.js';
 import { shortenedLines } from './long-lists.js';
 import { renderNext } from './next.js';
 import type { Style } from './style.js';
-import { splitNodeValue } from '../policy/common/node-value.js';
+import { splitNodeValue } from '../policy/commands/node-value.js';
 
 /**
  * Segments with the same remedy share its commands.

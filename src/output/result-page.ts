@@ -1,5 +1,5 @@
 /* The layout that all results share: the verdict, the rows, the exceptions, the undo and the next step, with blank lines between them. */
-import type { Candidate } from '../policy/common/candidate.js';
+import type { Candidate } from '../policy/commands/candidate.js';
 import { renderNext } from './next.js';
 import type { ChangeView } from './page.js';
 import { joinSections, paragraph } from './prose.js';

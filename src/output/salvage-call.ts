@@ -1,6 +1,6 @@
 import { basename, join, resolve } from 'node:path';
 import { parseLogName } from '../format/layout/names.js';
-import type { CommandCall, Command } from '../policy/common/command-call.js';
+import type { CommandCall, Command } from '../policy/commands/command-call.js';
 
 /** Makes a suggested command run on the host of its operands. */
 export type OnHost = (call: CommandCall) => Command;

@@ -1,11 +1,15 @@
 /* Lists unproven records, for `repair`, `diagnose` and plans. */
 import { count, number, offsetRangesText, sentenceList } from '../basics/counting.js';
 import { itemAt } from '../basics/lists.js';
-import type { SegmentDiagnosis } from '../policy/assess/diagnose-segment.js';
-import { renderCommand, withOptions } from '../policy/common/command-call.js';
+import type { SegmentDiagnosis } from '../policy/segment/assess/diagnose-segment.js';
+import { renderCommand, withOptions } from '../policy/commands/command-call.js';
 import { countOffsets } from '../policy/common/offset-ranges.js';
-import { unprovenBefore, unprovenOf, type SegmentUnproven } from '../policy/model/unproven.js';
-import { exportRecordsCommand } from '../policy/runbook/backups.js';
+import {
+  unprovenBefore,
+  unprovenOf,
+  type SegmentUnproven,
+} from '../policy/segment/model/unproven.js';
+import { exportRecordsCommand } from '../policy/recovery/steps/backups.js';
 import type { Losses, Note } from '../report-viewer/data/diagnosis-model.js';
 import { note, renderNotes } from './notes.js';
 import type { Style } from './style.js';

@@ -8,7 +8,7 @@ import {
   isEarlierBackup,
 } from '../../src/operations/diagnose/metadata-review.js';
 import type { LocatedSegment } from '../../src/operations/diagnose/located-segment.js';
-import type { SegmentDiagnosis } from '../../src/policy/assess/diagnose-segment.js';
+import type { SegmentDiagnosis } from '../../src/policy/segment/assess/diagnose-segment.js';
 import { NO_FILES } from '../../src/policy/metadata/cluster-files.js';
 import { frames } from '../helpers/clusters/copies.js';
 import { encodeFrame } from '../../src/format/frame/frame.js';

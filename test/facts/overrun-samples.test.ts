@@ -11,7 +11,7 @@ import { encodeFrame } from '../../src/format/frame/frame.js';
 import { upgradeFormatMarker } from '../../src/format/layout/markers.js';
 import { FORMAT_MARKER } from '../../src/format/layout/names.js';
 import { measureHosts } from '../../src/operations/hosts/measure-hosts.js';
-import type { AfterSeal } from '../../src/policy/seal/after-seal.js';
+import type { AfterSeal } from '../../src/policy/overruns/after-seal.js';
 import { frames, tornAt } from '../helpers/clusters/copies.js';
 import { logName, recordAt } from '../helpers/clusters/log-files.js';
 import {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { renderRefusals } from '../../src/output/refusal-text.js';
 import { createStyle } from '../../src/output/style.js';
-import type { CommandCall, GivenOption } from '../../src/policy/common/command-call.js';
+import type { CommandCall, GivenOption } from '../../src/policy/commands/command-call.js';
 import type { RefusalAdvice, WayOut } from '../../src/policy/metadata/remedies.js';
 import { refusalText } from '../../src/policy/metadata/remedy-text.js';
 import { snapshotOf } from '../helpers/clusters/snapshots.js';

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { undoOf } from '../../src/output/pages/follow-ups.js';
 import { unusedText } from '../../src/output/repair/repair-findings.js';
 import { renderResult } from '../../src/output/result-page.js';
-import { offer } from '../../src/policy/common/candidate.js';
+import { offer } from '../../src/policy/commands/candidate.js';
 
 const style = { chalk: new Chalk({ level: 0 }), columns: 80 };
 

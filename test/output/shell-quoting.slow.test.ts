@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { renderCommand } from '../../src/policy/common/command-call.js';
+import { renderCommand } from '../../src/policy/commands/command-call.js';
 
 /** Returns the arguments that a shell parses from a command line. */
 function shellWords(shell: string, line: string): string[] {

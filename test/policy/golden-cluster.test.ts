@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { readSnapshot } from '../../src/control-plane/snapshot.js';
-import { planBySize, type OverrunPlan } from '../../src/policy/seal/overrun-plan.js';
+import { planBySize, type OverrunPlan } from '../../src/policy/overruns/overrun-plan.js';
 import { clusterCopies, expectedCluster, metadataPath } from '../helpers/clusters/cluster.js';
 
 const text = readFileSync(metadataPath, 'utf8');

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { requireLocalOptions } from '../../src/cli/local-options.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import { parseRemoteTarget } from '../../src/operations/cluster/remote-target.js';
-import { bindHostOptions, renderCommand } from '../../src/policy/common/command-call.js';
+import { bindHostOptions, renderCommand } from '../../src/policy/commands/command-call.js';
 import { hostCommand } from '../../src/remote/transport/host-command.js';
 import { mayRejectOverrides, withAccessAdvice } from '../../src/remote/transport/host-failure.js';
 

@@ -10,7 +10,7 @@ import {
   readPlanFile,
   writePlanFile,
 } from '../../src/operations/plan/plan-file.js';
-import { appliedFileOf } from '../../src/policy/common/plan-defaults.js';
+import { appliedFileOf } from '../../src/policy/commands/plan-defaults.js';
 import { forEachCrash } from '../helpers/disk/crashes.js';
 import { MANY_SEEDS } from '../helpers/disk/reorderings.js';
 import { tempDirectory } from '../helpers/disk/temp.js';

@@ -13,7 +13,7 @@ import { itemAt } from '../../src/basics/lists.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import { combineRaftReports } from '../../src/engine/raft/node-report.js';
 import { readRaft } from '../../src/engine/raft/read-raft.js';
-import { BLOCK_BYTES } from '../../src/policy/plan/plan.js';
+import { BLOCK_BYTES } from '../../src/policy/recovery/plan/plan.js';
 import { diagnoseHosts } from '../../src/operations/hosts/diagnose-hosts.js';
 import { openHosts } from '../../src/remote/transport/hosts.js';
 import { writeMetadata } from '../helpers/clusters/faulty-cluster.js';
@@ -39,7 +39,7 @@ import {
 } from '../helpers/raft/volumes.js';
 import { MemoryHosts, hostsOf } from '../helpers/remote/memory-hosts.js';
 import { HEALTHY_VALUE, NODES, outage } from '../helpers/remote/outage.js';
-import { commandArgv } from '../../src/policy/common/command-call.js';
+import { commandArgv } from '../../src/policy/commands/command-call.js';
 import { inventoryProcedure } from '../../src/remote/agent/handlers.js';
 
 const [N1, N2, N3] = NODES;

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Diagnosis } from '../../src/operations/diagnose/diagnosis.js';
-import type { HistoryChoice } from '../../src/policy/plan/plan.js';
+import type { HistoryChoice } from '../../src/policy/recovery/plan/plan.js';
 import type { Diagnosis as DiagnosisJson } from '../helpers/cli/diagnosing.js';
 import { follow, parseLossless } from '../helpers/cli/in-process.js';
 import {
@@ -15,7 +15,7 @@ import { clusterAfter } from '../helpers/operations/both-ways.js';
 import { SINGLE_FAULTS } from '../helpers/operations/single-faults.js';
 import { randomFrom } from '../helpers/records/random.js';
 import { hostsOf } from '../helpers/remote/memory-hosts.js';
-import { commandArgv } from '../../src/policy/common/command-call.js';
+import { commandArgv } from '../../src/policy/commands/command-call.js';
 import { usesPlan } from '../../src/output/diagnosis/plan-steps.js';
 import { distinctSeeds, seeds } from '../helpers/seeds.js';
 

@@ -1,6 +1,6 @@
 import { sealWarnings } from '../../control-plane/lost-safeguards.js';
 import { InvalidInputError } from '../../errors.js';
-import { DEFAULT_STAGING_GIB } from '../../policy/common/plan-defaults.js';
+import { DEFAULT_STAGING_GIB } from '../../policy/commands/plan-defaults.js';
 import { reportProblems, printResult, completeResult } from '../print-result.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
@@ -25,11 +25,11 @@ import {
 } from '../options/nodes.js';
 import { isRemote } from '../../operations/cluster/cluster.js';
 import { DEFAULT_METADATA_GROUP } from '../../format/raft/groups.js';
-import { parseGroupName } from '../../policy/raft-salvage/group-name.js';
-import { parseRename } from '../../policy/raft-merge/rename-nodes.js';
+import { parseGroupName } from '../../policy/raft/salvage/group-name.js';
+import { parseRename } from '../../policy/raft/merge/rename-nodes.js';
 import { unlessInterrupted } from '../../operations/apply/unless-interrupted.js';
-import type { GivenOption } from '../../policy/common/command-call.js';
-import { inputsOf } from '../../policy/common/next-calls.js';
+import type { GivenOption } from '../../policy/commands/command-call.js';
+import { inputsOf } from '../../policy/commands/next-calls.js';
 
 const OPTIONS = {
   planOut: textOption('--plan-out <file>', 'write a repair plan for malachi apply'),

@@ -10,7 +10,7 @@ import { RUNNER_OPTIONS } from '../options/common.js';
 import { CLUSTER_OPTIONS } from '../options/nodes.js';
 import { isRemote } from '../../operations/cluster/cluster.js';
 import type { DiagnoseRequest } from '../../operations/diagnose/survey.js';
-import { inputsOf } from '../../policy/common/next-calls.js';
+import { inputsOf } from '../../policy/commands/next-calls.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
 
 const OPTIONS = { ...CLUSTER_OPTIONS, ...HOST_OPTIONS, ...RUNNER_OPTIONS };
@@ -99,7 +99,7 @@ async function explainSegment(context: Context, options: Options, name: string):
   if (!diagnosis.summary.isHealthy) context.raise(1);
   const { diagnosisDocument } = await import('../../output/diagnosis/diagnosis-document.js');
   const { renderSegmentDetails } = await import('../../output/diagnosis/segment-details.js');
-  const { withoutStop } = await import('../../policy/runbook/segment-advice.js');
+  const { withoutStop } = await import('../../policy/recovery/steps/segment-advice.js');
   const story = completeResult(result, renderSegmentDetails, () =>
     diagnosisDocument(withoutStop(diagnosis, inputs)),
   );

@@ -13,7 +13,7 @@ import { NODES } from '../options/nodes.js';
 import { hasRemotePath, openPlaces, requirePaths } from '../places.js';
 import { flagOption } from '../options/kinds.js';
 import { lacksRaftState, surveyOperands } from '../path-notes.js';
-import { hasNodesFromClusterFile } from '../../policy/common/command-call.js';
+import { hasNodesFromClusterFile } from '../../policy/commands/command-call.js';
 import { shortenedErrors } from '../../output/error-list.js';
 
 const OPTIONS = {

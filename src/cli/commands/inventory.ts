@@ -6,7 +6,10 @@ import { atRealRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { compareClusters } from '../../engine/cluster/one-cluster.js';
 import type { OutputPlace } from '../../engine/output-files/output-place.js';
 import { orProblem } from '../../engine/runtime/problem.js';
-import { DEFAULT_RANGE_RULE, MAX_RANGE_RECORDS } from '../../policy/model/digested-range.js';
+import {
+  DEFAULT_RANGE_RULE,
+  MAX_RANGE_RECORDS,
+} from '../../policy/segment/model/digested-range.js';
 import { jsonChunks } from '../../basics/json-output.js';
 import { ResultWriter, writeChunks, type ResultSink } from '../../output/result-writer.js';
 import { reportProblems } from '../print-result.js';

@@ -20,7 +20,7 @@ import { parseSeconds } from '../options/parsers.js';
 import { RA_DIRS } from '../options/nodes.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
 import { resolverOf } from '../resolver.js';
-import { DEFAULT_HOST_TIMEOUT_SECONDS } from '../../policy/common/plan-defaults.js';
+import { DEFAULT_HOST_TIMEOUT_SECONDS } from '../../policy/commands/plan-defaults.js';
 
 /** Time limit per response, generous enough for a large cluster on a slow link. A longer `--timeout` replaces it. */
 const RESPONSE_TIMEOUT_MS = 600_000;

@@ -16,7 +16,7 @@ import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS, requireCluster } from '../options/n
 import { requireOneOnStdout, withNewFile } from '../output-file.js';
 import { packageVersion } from '../../disk/package-files.js';
 import { isRemote, localNodes } from '../../operations/cluster/cluster.js';
-import { inputsOf } from '../../policy/common/next-calls.js';
+import { inputsOf } from '../../policy/commands/next-calls.js';
 
 const OPTIONS = {
   out: textOption('--out <file>', 'output file, or - for stdout'),

@@ -5,12 +5,12 @@ import { isRemote } from '../../operations/cluster/cluster.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
 import { PLANNING_FLAGS } from '../../operations/settle/planning-flags.js';
 import { count } from '../../output/words.js';
-import { hasOption } from '../../policy/common/command-call.js';
+import { hasOption } from '../../policy/commands/command-call.js';
 import { listenerFor } from '../change-warnings.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import type { Context } from '../context.js';
-import type { GuessedTargets } from '../../policy/next/missing-nodes.js';
+import type { GuessedTargets } from '../../policy/recovery/next/missing-nodes.js';
 import { missingTargets } from '../missing-targets.js';
 import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/changing.js';
 import { RUNNER_OPTIONS } from '../options/common.js';
@@ -21,7 +21,7 @@ import { completeResult, reportProblems } from '../print-result.js';
 import { startRun } from '../quarantine/start-run.js';
 import { resolverOf } from '../resolver.js';
 import { shortenedErrors } from '../../output/error-list.js';
-import { inputsOf } from '../../policy/common/next-calls.js';
+import { inputsOf } from '../../policy/commands/next-calls.js';
 
 const CHANGE_OPTIONS = applyOptions('change the copies');
 const OPTIONS = {

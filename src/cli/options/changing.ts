@@ -8,7 +8,7 @@ import {
   type TypedOption,
   type ValuesOf,
 } from './kinds.js';
-import { DEFAULT_QUARANTINE } from '../../policy/common/plan-defaults.js';
+import { DEFAULT_QUARANTINE } from '../../policy/commands/plan-defaults.js';
 
 /** Options for commands that default to a dry run. */
 export function confirmOptions(

@@ -1,7 +1,7 @@
 import {
   DEFAULT_HOST_TIMEOUT_SECONDS,
   DEFAULT_PARALLEL_HOSTS,
-} from '../../policy/common/plan-defaults.js';
+} from '../../policy/commands/plan-defaults.js';
 import {
   defaultOption,
   flagOption,

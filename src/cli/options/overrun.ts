@@ -1,5 +1,5 @@
 import { parseCopyKey } from '../../control-plane/copy-key.js';
-import { DEFAULT_BATCH_SIZE } from '../../policy/common/plan-defaults.js';
+import { DEFAULT_BATCH_SIZE } from '../../policy/commands/plan-defaults.js';
 import { IGNORE_FORMAT } from './common.js';
 import {
   defaultOption,

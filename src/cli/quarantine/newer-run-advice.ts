@@ -9,8 +9,8 @@ import {
   withOptions,
   withoutOptions,
   type CommandCall,
-} from '../../policy/common/command-call.js';
-import { inputsOf } from '../../policy/common/next-calls.js';
+} from '../../policy/commands/command-call.js';
+import { inputsOf } from '../../policy/commands/next-calls.js';
 
 /** The error of a `restore` beneath a newer run. Its command is the current one, for that run. */
 export function newerRunProblem(call: CommandCall, conflict: OrderConflict): Problem {

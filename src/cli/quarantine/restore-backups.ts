@@ -23,7 +23,7 @@ import {
   withoutOptions,
   type CommandCall,
   renderCommand,
-} from '../../policy/common/command-call.js';
+} from '../../policy/commands/command-call.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import type { Context } from '../context.js';
 import type { ApplyOptions } from '../options/changing.js';

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import type { OwnerOptions } from '../../engine/quarantine/present-volumes.js';
 import { isRemote, localNodes, type Cluster } from '../../operations/cluster/cluster.js';
-import { hasNodesFromClusterFile } from '../../policy/common/command-call.js';
+import { hasNodesFromClusterFile } from '../../policy/commands/command-call.js';
 import { remoteNodesError } from '../cluster-file.js';
 import type { Context } from '../context.js';
 import { namesNodes } from './host-quarantines.js';

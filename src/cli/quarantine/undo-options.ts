@@ -6,9 +6,9 @@ import {
   optionsOf,
   type CommandCall,
   type GivenOption,
-} from '../../policy/common/command-call.js';
-import { inputsOf } from '../../policy/common/next-calls.js';
-import { rootOfNodeValue } from '../../policy/common/node-value.js';
+} from '../../policy/commands/command-call.js';
+import { inputsOf } from '../../policy/commands/next-calls.js';
+import { rootOfNodeValue } from '../../policy/commands/node-value.js';
 
 /**
  * The options that `restore` needs to undo a local call. If the call has overridden the nodes of a cluster

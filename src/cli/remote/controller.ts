@@ -1,6 +1,6 @@
 import { confinement, outsideCopy } from '../../disk/confined-disk.js';
 import { connect } from '../../network/connection.js';
-import { hasOption } from '../../policy/common/command-call.js';
+import { hasOption } from '../../policy/commands/command-call.js';
 import { AgentPool } from '../../remote/transport/agent-pool.js';
 import type { Controller } from '../../remote/transport/host.js';
 import type { Context } from '../context.js';

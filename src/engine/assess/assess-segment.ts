@@ -4,20 +4,20 @@
  * Nothing here writes; rebuild/ carries out the plans.
  */
 import { resolve } from 'node:path';
-import type { CopyReason } from '../../policy/assess/copy-reason.js';
+import type { CopyReason } from '../../policy/segment/assess/copy-reason.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
 import { mapPositions } from '../../format/scan/walk.js';
-import { assess, type Assessment } from '../../policy/assess/assess.js';
-import { NO_MARKERS } from '../../policy/model/assessment-request.js';
-import { hasRecordsFrom, type Outline } from '../../policy/model/outline.js';
-import { byteEvidence } from '../../policy/repair/byte-evidence.js';
-import { planRepair, type CopyToRepair } from '../../policy/repair/plan-repair.js';
-import { findingsOf } from '../../policy/repair/span-findings.js';
-import type { Catalogue } from '../../policy/runs/catalogue.js';
-import type { Version } from '../../policy/runs/span.js';
+import { assess, type Assessment } from '../../policy/segment/assess/assess.js';
+import { NO_MARKERS } from '../../policy/segment/model/assessment-request.js';
+import { hasRecordsFrom, type Outline } from '../../policy/segment/model/outline.js';
+import { byteEvidence } from '../../policy/segment/repair/byte-evidence.js';
+import { planRepair, type CopyToRepair } from '../../policy/segment/repair/plan-repair.js';
+import { findingsOf } from '../../policy/segment/repair/span-findings.js';
+import type { Catalogue } from '../../policy/segment/frame-runs/catalogue.js';
+import type { Version } from '../../policy/segment/frame-runs/span.js';
 import { logRootOfCopy } from '../copies/log-root.js';
 import { supportsBatches } from '../copies/root-release.js';
 import { checkStrayFiles, strayFileProblems } from '../copies/stray-files.js';
@@ -29,7 +29,7 @@ import type { RepairTask } from './repair-task.js';
 import { NOTHING_TO_REBUILD, type SegmentRebuild, type AssessedCopy } from './segment-rebuild.js';
 import { searchSavedCopy } from '../copies/saved-copies.js';
 import { intersectRanges, type OffsetRange } from '../../policy/common/offset-ranges.js';
-import type { StrayFile } from '../../policy/model/stray-file.js';
+import type { StrayFile } from '../../policy/segment/model/stray-file.js';
 
 /**
  * Reads a segment's copies and donors and plans each copy's repair. Yields the total bytes read.

@@ -5,7 +5,7 @@
  */
 import type { SavedOverrun } from '../../control-plane/overrun-plan-document.js';
 import type { Disk } from '../../disk/disk.js';
-import type { CopyName } from '../../policy/seal/orphaned-fence.js';
+import type { CopyName } from '../../policy/overruns/orphaned-fence.js';
 import type { Measurement } from './measure-copies.js';
 import { withEvidence } from './observe-cluster.js';
 import type { OverrunInputs } from './overrun-inputs.js';

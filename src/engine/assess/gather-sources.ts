@@ -1,15 +1,15 @@
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { REPAIRING_MARKER } from '../../format/layout/names.js';
-import type { Source } from '../../policy/model/outline.js';
+import type { Source } from '../../policy/segment/model/outline.js';
 import {
   sourceFor,
   NO_MARKERS,
   type AssessmentRequest,
   type CopyMarkers,
-} from '../../policy/model/assessment-request.js';
-import type { Catalogue, CatalogueFile, Run } from '../../policy/runs/catalogue.js';
-import type { CopyToRepair } from '../../policy/repair/plan-repair.js';
+} from '../../policy/segment/model/assessment-request.js';
+import type { Catalogue, CatalogueFile, Run } from '../../policy/segment/frame-runs/catalogue.js';
+import type { CopyToRepair } from '../../policy/segment/repair/plan-repair.js';
 import { requireChangeable } from '../copies/copy-directory.js';
 import { isMissingLog, type CopyFiles } from '../copies/copy-files.js';
 import { requireNotInterrupted } from '../copies/copy-targets.js';

@@ -1,8 +1,8 @@
 /* The inputs that `plan-overrun` and `settle` share. */
 import { renderCopyKey, type CopyKey } from '../../control-plane/copy-key.js';
 import type { NodeCopies } from '../../control-plane/inventory.js';
-import type { Activities } from '../../policy/rejoin/situation.js';
-import type { SettlingCopy } from '../../policy/seal/select-copies.js';
+import type { Activities } from '../../policy/nodes/running/situation.js';
+import type { SettlingCopy } from '../../policy/overruns/select-copies.js';
 import type { WithFiles } from '../cluster/cluster-files.js';
 import type { StateSources } from '../cluster/cluster-state.js';
 import type { NodeRoot } from '../cluster/nodes.js';

@@ -33,15 +33,15 @@ import { hiddenBySnapshot } from '../../policy/metadata/hidden-findings.js';
 import { adviceAbout } from '../../policy/metadata/remedies.js';
 import type { ExceededSeal } from '../../policy/metadata/protected-overruns.js';
 import type { StalenessReason } from '../../policy/metadata/staleness.js';
-import { afterSealOf, type AfterSeal } from '../../policy/seal/after-seal.js';
-import type { CopyName } from '../../policy/seal/orphaned-fence.js';
+import { afterSealOf, type AfterSeal } from '../../policy/overruns/after-seal.js';
+import type { CopyName } from '../../policy/overruns/orphaned-fence.js';
 import {
   planBySize,
   type OverrunPlan,
   type OverrunPlanOptions,
-} from '../../policy/seal/overrun-plan.js';
-import { countWaitingOverruns, isWorkLeft } from '../../policy/seal/remaining-work.js';
-import { blockedByUncertainty } from '../../policy/seal/skipped-copies.js';
+} from '../../policy/overruns/overrun-plan.js';
+import { countWaitingOverruns, isWorkLeft } from '../../policy/overruns/remaining-work.js';
+import { blockedByUncertainty } from '../../policy/overruns/skipped-copies.js';
 import { advisedProblem, hiddenFindingProblems } from '../cluster/cluster-files.js';
 import type { ClusterState } from '../cluster/cluster-state.js';
 import type { Problem } from '../runtime/problem.js';

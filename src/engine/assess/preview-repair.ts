@@ -1,15 +1,15 @@
 import { join, relative } from 'node:path';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
-import { nodeToPrefer } from '../../policy/assess/copy-reason.js';
-import { repairPreviewOf, type RepairPreview } from '../../policy/assess/repair-preview.js';
-import type { GivenOption } from '../../policy/common/command-call.js';
-import type { SegmentTarget } from '../../policy/model/assessment-request.js';
+import { nodeToPrefer } from '../../policy/segment/assess/copy-reason.js';
+import { repairPreviewOf, type RepairPreview } from '../../policy/segment/assess/repair-preview.js';
+import type { GivenOption } from '../../policy/commands/command-call.js';
+import type { SegmentTarget } from '../../policy/segment/model/assessment-request.js';
 import {
   NO_RECONSTRUCTION,
   type ReconstructionOptions,
-} from '../../policy/model/reconstructed-record.js';
-import type { UnprovenChoice } from '../../policy/model/unproven.js';
+} from '../../policy/segment/model/reconstructed-record.js';
+import type { UnprovenChoice } from '../../policy/segment/model/unproven.js';
 import { resolveDonors, type Donor } from '../donors/donors.js';
 import type { OpenFiles } from '../reading/open-files.js';
 import type { CopiesRead } from '../reading/read-copies.js';

@@ -1,10 +1,10 @@
 import type { FormatName } from '../../format/frame-format.js';
-import type { SegmentTarget } from '../../policy/model/assessment-request.js';
-import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
+import type { SegmentTarget } from '../../policy/segment/model/assessment-request.js';
+import type { ReconstructionOptions } from '../../policy/segment/model/reconstructed-record.js';
 import type { CachedListing } from '../copies/copy-files.js';
 import type { Problem } from '../runtime/problem.js';
 import type { Donor } from '../donors/donors.js';
-import type { UnprovenChoice } from '../../policy/model/unproven.js';
+import type { UnprovenChoice } from '../../policy/segment/model/unproven.js';
 
 /** One node's copy of a segment, as known from the listing of its log directory. */
 export interface TaskCopy {

@@ -15,7 +15,7 @@ import {
 } from '../../policy/metadata/hidden-overruns.js';
 import { adviceToUpdate } from '../../policy/metadata/remedies.js';
 import type { StalenessReason } from '../../policy/metadata/staleness.js';
-import type { OverrunPlan } from '../../policy/seal/overrun-plan.js';
+import type { OverrunPlan } from '../../policy/overruns/overrun-plan.js';
 import { advisedProblem, metadataProblem } from '../cluster/cluster-files.js';
 import { runCooperatively } from '../runtime/event-loop.js';
 import type { Problem } from '../runtime/problem.js';

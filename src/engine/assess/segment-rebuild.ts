@@ -1,6 +1,6 @@
-import type { CopyRepair } from '../../policy/repair/plan-repair.js';
+import type { CopyRepair } from '../../policy/segment/repair/plan-repair.js';
 import type { Problem } from '../runtime/problem.js';
-import type { SpanFindings } from '../../policy/repair/span-findings.js';
+import type { SpanFindings } from '../../policy/segment/repair/span-findings.js';
 
 export interface AssessedCopy {
   readonly replica: string | null;

@@ -9,7 +9,7 @@ import { isExpected, orNull } from '../../errors.js';
 import type { KnownState } from '../../policy/metadata/authorize.js';
 import type { OwnState } from '../../policy/metadata/contradictions.js';
 import { completeMetadata } from '../../policy/metadata/complete-metadata.js';
-import { storedElsewhere } from '../../policy/start/stored-elsewhere.js';
+import { storedElsewhere } from '../../policy/nodes/start/stored-elsewhere.js';
 import { RaftReplays } from '../raft/raft-replays.js';
 import { findRaftDirectories } from '../raft/raft-sources.js';
 import { isMinority, realPathOf, type RaftState } from '../raft/read-raft.js';

@@ -4,7 +4,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { isNodeName } from '../../control-plane/copy-key.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, hasCode, isStorageError, orNull, unlessMissing } from '../../errors.js';
-import type { FoundVolume } from '../../policy/naming/name-volumes.js';
+import type { FoundVolume } from '../../policy/volumes/name-volumes.js';
 import { requireNoArchive } from '../archive/archive-kind.js';
 import {
   findVolumes,
@@ -20,8 +20,8 @@ import { readNode } from '../raft/node-directory.js';
 import { reportRaftNode } from '../raft/node-report.js';
 import { describeMembers, marksIn } from '../raft/sibling-directories.js';
 import { nodeBeside, nodeDirectoriesBeside } from './volumes.js';
-import { BEFORE_RESTORE } from '../../policy/naming/classify-directory.js';
-import { NO_VOLUME, otherRaftDirectories } from '../../policy/naming/layout.js';
+import { BEFORE_RESTORE } from '../../policy/volumes/classify-directory.js';
+import { NO_VOLUME, otherRaftDirectories } from '../../policy/volumes/layout.js';
 import { isLogDirectoryName, VOLUME_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
 import { isSegmentName } from '../../format/layout/names.js';
 import { logRootOfCopy } from '../copies/log-root.js';

@@ -15,9 +15,9 @@ import {
   logDirectoryOf,
   hasLogFiles,
   hasMarker,
-} from '../../policy/naming/classify-directory.js';
-import { layoutOf } from '../../policy/naming/layout.js';
-import { splitNodeValue } from '../../policy/common/node-value.js';
+} from '../../policy/volumes/classify-directory.js';
+import { layoutOf } from '../../policy/volumes/layout.js';
+import { splitNodeValue } from '../../policy/commands/node-value.js';
 
 /** A node's name and the path of its log directory. */
 export interface NodeRoot {

@@ -30,7 +30,7 @@ import {
   type CopyProbe,
   type SealSample,
 } from '../../policy/metadata/cluster-files.js';
-import type { Seal } from '../../policy/seal/seal-decision.js';
+import type { Seal } from '../../policy/overruns/seal-decision.js';
 import { listCopyFiles, type CopyFiles, type LogFile } from '../copies/copy-files.js';
 import { fitsSealedEnd, readFrameAtSeal } from '../reading/frame-at-seal.js';
 import { readLogEnd, type LogEnd } from '../reading/log-end.js';

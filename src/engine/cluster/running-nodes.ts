@@ -1,12 +1,12 @@
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { observeNode, type Activity } from '../../disk/in-use.js';
-import type { Activities, SituationFacts } from '../../policy/rejoin/situation.js';
+import type { Activities, SituationFacts } from '../../policy/nodes/running/situation.js';
 import { orProblem } from '../runtime/problem.js';
 import type { ClusterState } from './cluster-state.js';
 import type { NodeRoot } from './nodes.js';
-import type { NodeVolume } from '../../policy/start/assess-volumes.js';
-import { nodesBehind } from '../../policy/start/raft-groups.js';
+import type { NodeVolume } from '../../policy/nodes/start/assess-volumes.js';
+import { nodesBehind } from '../../policy/nodes/start/raft-groups.js';
 
 export function activityOn(disk: Disk, volume: NodeRoot): Activity {
   const observe = () => (pathExists(disk, volume.root) ? observeNode(disk, volume) : 'stopped');

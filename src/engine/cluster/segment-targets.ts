@@ -2,7 +2,7 @@ import { compareSegmentNames } from '../../control-plane/copy-key.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { InvalidInputError } from '../../errors.js';
 import { parseSegmentName } from '../../format/layout/names.js';
-import { misnamedNodeText, misnamedNode } from '../../policy/seal/overrun-plan.js';
+import { misnamedNodeText, misnamedNode } from '../../policy/overruns/overrun-plan.js';
 
 /**
  * Returns the nodes that are in no replica set. Each is a former replica or a mistyped name.

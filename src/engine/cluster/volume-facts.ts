@@ -1,4 +1,4 @@
-/* Describes one node's volume, for the comparison in `policy/start/assess-volumes.ts`. */
+/* Describes one node's volume, for the comparison in `policy/nodes/start/assess-volumes.ts`. */
 import { basename, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { hasCode, isStorageError, orNull, unlessMissing } from '../../errors.js';
@@ -17,7 +17,7 @@ import {
   type Mode,
   type Owner,
   type VolumeFacts,
-} from '../../policy/start/assess-volumes.js';
+} from '../../policy/nodes/start/assess-volumes.js';
 import { hasLogName, listingOf, namesIn, findVolumes } from '../copies/find-volumes.js';
 import { findUnreadLogs } from '../copies/unread-logs.js';
 import { holdsCopy } from '../copies/root-listing.js';

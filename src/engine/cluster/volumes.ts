@@ -6,8 +6,8 @@ import { nodeDirectoriesIn } from '../raft/sibling-directories.js';
 import type { NodeRoot } from './nodes.js';
 import { findVolumes, hasLogName, raftParentsOf } from '../copies/find-volumes.js';
 import { InvalidInputError } from '../../errors.js';
-import { isUsed } from '../../policy/naming/layout.js';
-import type { NodeVolume } from '../../policy/start/assess-volumes.js';
+import { isUsed } from '../../policy/volumes/layout.js';
+import type { NodeVolume } from '../../policy/nodes/start/assess-volumes.js';
 
 /** Unlike `raftDirectoriesBeside`, includes empty and unreadable directories, which still name their node. */
 export function nodeDirectoriesBeside(disk: Disk, root: string): string[] {

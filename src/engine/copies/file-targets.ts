@@ -20,7 +20,7 @@ import {
 } from '../../format/layout/names.js';
 import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
-import { ignoredPaths } from '../../policy/model/stray-file.js';
+import { ignoredPaths } from '../../policy/segment/model/stray-file.js';
 import type { Job } from '../runtime/job-queue.js';
 import { orProblem, toProblem, type Problem } from '../runtime/problem.js';
 import { listCopyFiles, type CopyFiles, type LogFile } from './copy-files.js';
@@ -32,7 +32,7 @@ import { readSettled } from './settled-marker.js';
 import { checkStrayFiles, strayFileProblems } from './stray-files.js';
 import { listingOf } from './find-volumes.js';
 import { findLogRoots, skippedVolume } from './find-log-roots.js';
-import { findLogFiles } from '../../policy/naming/other-data.js';
+import { findLogFiles } from '../../policy/volumes/other-data.js';
 import type { ScanCoverage } from './scan-coverage.js';
 import { isSavedCopy } from './saved-copies.js';
 

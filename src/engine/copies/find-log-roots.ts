@@ -9,8 +9,8 @@ import {
   raftNodes,
   type Listing,
   hasRaftState,
-} from '../../policy/naming/classify-directory.js';
-import { isUsed, layoutOf } from '../../policy/naming/layout.js';
+} from '../../policy/volumes/classify-directory.js';
+import { isUsed, layoutOf } from '../../policy/volumes/layout.js';
 import type { Problem } from '../runtime/problem.js';
 import { findVolumes, listingOf } from './find-volumes.js';
 

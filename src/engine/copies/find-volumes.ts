@@ -1,4 +1,4 @@
-/* Lists directories for the rules in `policy/naming`. This is the only search for volumes. */
+/* Lists directories for the rules in `policy/volumes`. This is the only search for volumes. */
 import { basename, join, resolve } from 'node:path';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { isStorageError, orNull } from '../../errors.js';
@@ -7,8 +7,8 @@ import {
   logIn,
   type DirectoryKind,
   type Listing,
-} from '../../policy/naming/classify-directory.js';
-import { layoutOf, type Layout } from '../../policy/naming/layout.js';
+} from '../../policy/volumes/classify-directory.js';
+import { layoutOf, type Layout } from '../../policy/volumes/layout.js';
 import {
   isLogDirectoryName,
   pairedRaftName,

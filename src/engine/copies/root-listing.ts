@@ -26,7 +26,7 @@ import { listCopyFiles, type CopyFiles } from './copy-files.js';
 import { checkFormat, readFormat } from './log-root.js';
 import { supportsBatches } from './root-release.js';
 import { kindAt } from './find-volumes.js';
-import { hasMarker } from '../../policy/naming/classify-directory.js';
+import { hasMarker } from '../../policy/volumes/classify-directory.js';
 import { hasOtherSavedFiles } from './saved-copies.js';
 import { addTo } from '../../basics/lists.js';
 

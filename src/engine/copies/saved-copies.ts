@@ -5,7 +5,7 @@
  * `diagnose` may dismiss only one that the metadata explains.
  *
  * - `isSavedCopy`, here: `recover`, `reindex` and `repair` skip any `SEG.bak`, and also a directory such as `broken`.
- * - `isSavedDirectory`, in `policy/seal/skipped-copies.ts`: `plan-overrun` treats any `SEG.bak` as a backup, but not
+ * - `isSavedDirectory`, in `policy/overruns/skipped-copies.ts`: `plan-overrun` treats any `SEG.bak` as a backup, but not
  *   `broken`.
  * - `SavedCopies`, in `operations/compare/saved-copies.ts`: `diagnose` dismisses `SEG.bak` only if `SEG` is listed or
  *   has expired, and the saved copy adds no records.
@@ -20,8 +20,8 @@ import { isLogDirectoryName } from '../../format/layout/volume-names.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
-import type { StrayFile } from '../../policy/model/stray-file.js';
-import { backupMark } from '../../policy/naming/directory-names.js';
+import type { StrayFile } from '../../policy/segment/model/stray-file.js';
+import { backupMark } from '../../policy/volumes/directory-names.js';
 import { orProblem } from '../runtime/problem.js';
 import { listCopyFiles, type CopyFiles } from './copy-files.js';
 import { raftParentsOf } from './find-volumes.js';

@@ -5,14 +5,14 @@ import { childPath } from '../../basics/paths.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
 import { isSegmentName } from '../../format/layout/names.js';
-import { renderCommand, type CommandCall } from '../../policy/common/command-call.js';
-import { raftNodes } from '../../policy/naming/classify-directory.js';
-import { hasOnlyBackups, type NodeDirectory } from '../../policy/naming/saved-volumes.js';
+import { renderCommand, type CommandCall } from '../../policy/commands/command-call.js';
+import { raftNodes } from '../../policy/volumes/classify-directory.js';
+import { hasOnlyBackups, type NodeDirectory } from '../../policy/volumes/saved-volumes.js';
 import {
   SEARCH_LIMIT,
   UnreadFolders,
   hasOnlySegments,
-} from '../../policy/naming/unread-folders.js';
+} from '../../policy/volumes/unread-folders.js';
 import { uniqueProblems, type Problem } from '../runtime/problem.js';
 import type { CopyFiles } from './copy-files.js';
 import { hasLogName, listingOf } from './find-volumes.js';

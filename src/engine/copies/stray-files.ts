@@ -13,8 +13,8 @@ import {
 } from '../../format/scan/byte-source.js';
 import { findFrames, type FoundFrame } from '../../format/scan/find-frames.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
-import type { StrayFile } from '../../policy/model/stray-file.js';
-import { framesFrom, isHealable } from '../../policy/runs/corrupt-regions.js';
+import type { StrayFile } from '../../policy/segment/model/stray-file.js';
+import { framesFrom, isHealable } from '../../policy/segment/frame-runs/corrupt-regions.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 
 /** The temporary files of the server and of `malachi`. */

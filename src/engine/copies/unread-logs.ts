@@ -7,14 +7,14 @@ import { isStorageError, orNull } from '../../errors.js';
 import { readBatchHead } from '../../format/batch/batch-head.js';
 import { readFrameHead } from '../../format/frame/frame-header.js';
 import { LOST_AND_FOUND, parseLogName } from '../../format/layout/names.js';
-import type { Listing } from '../../policy/naming/classify-directory.js';
+import type { Listing } from '../../policy/volumes/classify-directory.js';
 import {
   filesNestedIn,
   filesOutsideCopies,
   liveCopies,
   type OutsideFile,
-} from '../../policy/naming/outside-files.js';
-import type { UnreadLog, VolumeFacts } from '../../policy/start/assess-volumes.js';
+} from '../../policy/volumes/outside-files.js';
+import type { UnreadLog, VolumeFacts } from '../../policy/nodes/start/assess-volumes.js';
 import { timestampAfterCorruption } from '../cluster/probe-copy.js';
 import { hasLogName, listingOf } from './find-volumes.js';
 

@@ -21,7 +21,7 @@ import {
 import type { FileToRead } from '../reading/read-in-lockstep.js';
 import { badName } from '../runtime/problem.js';
 import { isOfAnotherHistory } from './loose-files.js';
-import { hasMarker, hasSegments } from '../../policy/naming/classify-directory.js';
+import { hasMarker, hasSegments } from '../../policy/volumes/classify-directory.js';
 import { isAboveLogRoot } from '../copies/find-volumes.js';
 
 /** A read-only source of records for a repair. */

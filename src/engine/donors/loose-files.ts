@@ -6,7 +6,10 @@ import { recordsIn } from '../../format/frame-format.js';
 import { frameChecksumMatches, readFrameHead } from '../../format/frame/frame-header.js';
 import { isPlaceholderFrame, PLACEHOLDER_PREFIX_BYTES } from '../../format/healing/placeholder.js';
 import { readBytes } from '../../format/scan/byte-source.js';
-import { startsAnotherHistory, type FirstRecord } from '../../policy/membership/first-records.js';
+import {
+  startsAnotherHistory,
+  type FirstRecord,
+} from '../../policy/segment/proof/first-records.js';
 import type { FileToRead } from '../reading/read-in-lockstep.js';
 
 /** Whether the backup's own files of a segment show that the loose file has other records. */

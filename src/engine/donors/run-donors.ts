@@ -8,7 +8,7 @@ import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { InvalidInputError } from '../../errors.js';
 import { QUARANTINE_ENTRY_SUFFIX, shardOf } from '../../format/layout/names.js';
-import { parseRunDonor } from '../../policy/common/run-donor.js';
+import { parseRunDonor } from '../../policy/commands/run-donor.js';
 import { directoriesIn } from '../copies/find-volumes.js';
 import { hasKeptPieces } from '../quarantine/kept-pieces.js';
 import { creatorOf, readManifest } from '../quarantine/quarantine-manifest.js';

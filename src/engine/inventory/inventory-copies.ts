@@ -6,13 +6,13 @@ import {
   hasInvalidFrames,
   type ComparedFile,
   type CopyHolding,
-} from '../../policy/model/copy-holding.js';
-import { areSameRuns } from '../../policy/digests/differ-by-records.js';
-import type { DigestedRange, RangeRule } from '../../policy/model/digested-range.js';
-import { digestRanges } from '../../policy/digests/digest-ranges.js';
-import { digestRuns, NO_DIGESTS, type Digests } from '../../policy/digests/digests.js';
-import { combineDigests, rangeStreamFor } from '../../policy/digests/range-hash.js';
-import type { Run } from '../../policy/runs/catalogue.js';
+} from '../../policy/segment/model/copy-holding.js';
+import { areSameRuns } from '../../policy/segment/digests/differ-by-records.js';
+import type { DigestedRange, RangeRule } from '../../policy/segment/model/digested-range.js';
+import { digestRanges } from '../../policy/segment/digests/digest-ranges.js';
+import { digestRuns, NO_DIGESTS, type Digests } from '../../policy/segment/digests/digests.js';
+import { combineDigests, rangeStreamFor } from '../../policy/segment/digests/range-hash.js';
+import type { Run } from '../../policy/segment/frame-runs/catalogue.js';
 import { subtractFromRange, type OffsetRange } from '../../policy/common/offset-ranges.js';
 import { listCopyFiles } from '../copies/copy-files.js';
 import { logRootOfCopy } from '../copies/log-root.js';
@@ -36,7 +36,7 @@ import {
   UNMEASURED,
   type CopyInventory,
 } from './take-inventory.js';
-import type { StrayFile } from '../../policy/model/stray-file.js';
+import type { StrayFile } from '../../policy/segment/model/stray-file.js';
 
 /** A summary of a copy's contents, sufficient to compare it without access to its files. */
 type InventoriedLog = CopyHolding &

@@ -14,10 +14,10 @@ import {
   type ComparedFile,
   type CopyHolding,
   type SegmentGap,
-} from '../../policy/model/copy-holding.js';
-import type { DigestedRange } from '../../policy/model/digested-range.js';
-import type { Digests } from '../../policy/digests/digests.js';
-import { sizeWithin } from '../../policy/digests/size-bounds.js';
+} from '../../policy/segment/model/copy-holding.js';
+import type { DigestedRange } from '../../policy/segment/model/digested-range.js';
+import type { Digests } from '../../policy/segment/digests/digests.js';
+import { sizeWithin } from '../../policy/segment/digests/size-bounds.js';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
 import { writtenBytesOf } from '../reading/probe-reading.js';
 import {
@@ -25,13 +25,13 @@ import {
   type LogTail,
   type SizeBounds,
   type TailFrames,
-} from '../../policy/model/evidence.js';
-import type { ScannedLogFile, Seal } from '../../policy/seal/seal-decision.js';
+} from '../../policy/segment/model/evidence.js';
+import type { ScannedLogFile, Seal } from '../../policy/overruns/seal-decision.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { oneOf } from '../runtime/json-fields.js';
 import type { EntryLocation } from './entry-index.js';
 import type { EntryTexts } from './entry-texts.js';
-import type { StrayFile } from '../../policy/model/stray-file.js';
+import type { StrayFile } from '../../policy/segment/model/stray-file.js';
 
 export interface InventoryEntry {
   /** Equivalent to the result of reading the copy's files. */

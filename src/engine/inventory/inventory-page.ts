@@ -1,8 +1,8 @@
 import { RECORDS_SCHEMA } from '../../control-plane/inventory-head.js';
 import { InventoryScan } from '../../control-plane/inventory-scan.js';
 import type { RecordsPart } from './take-records.js';
-import { algorithmOf } from '../../policy/digests/range-hash.js';
-import type { RangeRule } from '../../policy/model/digested-range.js';
+import { algorithmOf } from '../../policy/segment/digests/range-hash.js';
+import type { RangeRule } from '../../policy/segment/model/digested-range.js';
 import { jsonLine } from '../../basics/json-output.js';
 
 export interface RecordsHead extends RangeRule {

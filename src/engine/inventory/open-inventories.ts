@@ -7,7 +7,7 @@ import {
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError } from '../../errors.js';
-import { exactArguments, type RangeRule } from '../../policy/model/digested-range.js';
+import { exactArguments, type RangeRule } from '../../policy/segment/model/digested-range.js';
 import { withNamedFile } from '../cluster/metadata.js';
 import type { Copies } from '../cluster/segment-targets.js';
 import { EntryIndex, type EntryLocation } from './entry-index.js';

@@ -1,6 +1,6 @@
 import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { ruleFor, type RangeRule } from '../../policy/model/digested-range.js';
+import { ruleFor, type RangeRule } from '../../policy/segment/model/digested-range.js';
 import { RootListing, type RootOptions } from '../copies/root-listing.js';
 import { emptyRoots } from '../cluster/empty-roots.js';
 import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';

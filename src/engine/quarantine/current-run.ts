@@ -2,7 +2,7 @@ import { dirname, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { replaceFile } from '../../disk/durable.js';
 import { isStorageError } from '../../errors.js';
-import { commandArgv, optionsOf, type GivenOption } from '../../policy/common/command-call.js';
+import { commandArgv, optionsOf, type GivenOption } from '../../policy/commands/command-call.js';
 import { resumeFileName } from './quarantine-history.js';
 import { creatorOf, readManifest } from './quarantine-manifest.js';
 import { runDocument, type RunRecord } from './run-record.js';

@@ -11,7 +11,7 @@ import {
   type ListedChange,
   type OrderConflict,
 } from '../../policy/changes/run-order.js';
-import { rootOfNodeValue } from '../../policy/common/node-value.js';
+import { rootOfNodeValue } from '../../policy/commands/node-value.js';
 import { interruptedOperations } from '../commit/intent-markers.js';
 import { withoutShard } from '../copies/log-root.js';
 import { realPathOf } from '../raft/read-raft.js';

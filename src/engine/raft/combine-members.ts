@@ -13,7 +13,7 @@ import {
 } from '../../control-plane/raft/topics.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { InvalidInputError } from '../../errors.js';
-import { compareGroups } from '../../policy/start/raft-groups.js';
+import { compareGroups } from '../../policy/nodes/start/raft-groups.js';
 import { isIntact, type Member } from './member-directory.js';
 import type { NodeReading } from './node-directory.js';
 import { countSegments } from './replay-members.js';

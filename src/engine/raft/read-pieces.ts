@@ -3,7 +3,7 @@ import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
 import type { SalvageSink } from '../../format/raft/salvage-log.js';
-import type { Piece } from '../../policy/raft-merge/merge-group.js';
+import type { Piece } from '../../policy/raft/merge/merge-group.js';
 import { salvageFile } from './read-survivors.js';
 
 export interface PieceSink {

@@ -20,7 +20,7 @@ import {
   type Survivor,
   type SurvivingMember,
   type SurvivingSnapshot,
-} from '../../policy/raft-merge/histories.js';
+} from '../../policy/raft/merge/histories.js';
 import { MAX_CONFIG_BYTES, pathsIn, readRaftSnapshot } from './member-directory.js';
 import { START_MARKER } from './node-directory.js';
 import { isMetaRow, readTable, registeredGroups } from './node-tables.js';

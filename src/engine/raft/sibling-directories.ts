@@ -6,7 +6,7 @@ import { isExpected, isStorageError, orNull } from '../../errors.js';
 import { METADATA_MACHINE } from '../../format/raft/config.js';
 import { USERS_GROUP, storesTopics, uidPrefix } from '../../format/raft/groups.js';
 import { orFault, readConfig } from './member-directory.js';
-import type { RaftSibling } from '../../policy/raft-merge/rename-nodes.js';
+import type { RaftSibling } from '../../policy/raft/merge/rename-nodes.js';
 import { digestOf } from '../quarantine/file-pieces.js';
 import { registeredGroups } from './node-tables.js';
 import { digestAt } from './raft-tree.js';

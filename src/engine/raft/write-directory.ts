@@ -10,14 +10,14 @@ import {
   encodeDets,
   segmentFileName,
 } from '../../format/raft/new-files.js';
-import type { LogRewrite, MergedGroup } from '../../policy/raft-merge/merge-group.js';
+import type { LogRewrite, MergedGroup } from '../../policy/raft/merge/merge-group.js';
 import { SNAPSHOT_DIRECTORIES, pathsIn } from './member-directory.js';
 import { readPieces, type PieceSink } from './read-pieces.js';
 import { orNull } from '../../errors.js';
 import { renameAtoms } from '../../format/raft/rename-atoms.js';
 import { RaftFormatError } from '../../format/raft/term.js';
 import { uidPrefix } from '../../format/raft/groups.js';
-import { refuseRename } from '../../policy/raft-merge/rename-nodes.js';
+import { refuseRename } from '../../policy/raft/merge/rename-nodes.js';
 
 const BUFFER_BYTES = 1024 * 1024;
 

@@ -1,5 +1,5 @@
 import { KeyedHash } from '../../format/digest/keyed-hash.js';
-import { DIGEST_BLOCK_BYTES } from '../../policy/runs/file-diff.js';
+import { DIGEST_BLOCK_BYTES } from '../../policy/segment/frame-runs/file-diff.js';
 
 /** Hashes each complete block of a file while the file is scanned. */
 export class BlockDigests {

@@ -4,9 +4,9 @@ import { StorageError, isMediaError, isMissing } from '../../errors.js';
 import type { ScanState } from '../../format/kernel/scan-state.js';
 import { manifestPath } from '../../format/layout/names.js';
 import { recordsBeforeTruncation, parseManifest } from '../../format/sidecar/file-manifest.js';
-import type { ManifestStatus } from '../../policy/findings/file-facts.js';
+import type { ManifestStatus } from '../../policy/segment/findings/file-facts.js';
 import type { LogFile } from '../copies/copy-files.js';
-import type { CatalogueFile } from '../../policy/runs/catalogue.js';
+import type { CatalogueFile } from '../../policy/segment/frame-runs/catalogue.js';
 
 const LIMIT_BYTES = 65536;
 

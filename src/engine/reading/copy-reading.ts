@@ -1,11 +1,11 @@
 import type { SettledClaim } from '../../format/layout/markers.js';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
-import type { LogTail } from '../../policy/model/evidence.js';
-import { unmeasured, type CopyHolding } from '../../policy/model/copy-holding.js';
-import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
+import type { LogTail } from '../../policy/segment/model/evidence.js';
+import { unmeasured, type CopyHolding } from '../../policy/segment/model/copy-holding.js';
+import type { ScannedLogFile } from '../../policy/overruns/seal-decision.js';
 import type { Problem } from '../runtime/problem.js';
 import type { DamagedFile } from './damaged-file.js';
-import type { StrayFile } from '../../policy/model/stray-file.js';
+import type { StrayFile } from '../../policy/segment/model/stray-file.js';
 
 /** The result of reading one copy of a segment. */
 export interface CopyReading extends SettledClaim {

@@ -11,8 +11,8 @@ import {
 import { sumFrames, type Beyond, type FoundFrame } from '../../format/scan/find-frames.js';
 import { integrityVerdict, isDamage } from '../../format/scan/tail.js';
 import { mapPositions } from '../../format/scan/walk.js';
-import type { FileFacts } from '../../policy/findings/file-facts.js';
-import type { ScannedRuns } from '../../policy/runs/scan-runs.js';
+import type { FileFacts } from '../../policy/segment/findings/file-facts.js';
+import type { ScannedRuns } from '../../policy/segment/frame-runs/scan-runs.js';
 import {
   corruptRangesIn,
   endOfView,

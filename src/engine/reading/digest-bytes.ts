@@ -3,7 +3,7 @@ import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { formatOf } from '../../format/frame-format.js';
 import { readInChunks } from '../../format/scan/byte-source.js';
-import type { ByteRange } from '../../policy/model/digested-range.js';
+import type { ByteRange } from '../../policy/segment/model/digested-range.js';
 import { listCopyFiles } from '../copies/copy-files.js';
 import { orProblem } from '../runtime/problem.js';
 

@@ -10,7 +10,7 @@ import { actionFor, integrityVerdict, isDamage } from '../../format/scan/tail.js
 import type { UnreadableFrame, WalkOptions } from '../../format/scan/walk.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
 import type { SidecarBuilder } from '../../format/sidecar/sidecar.js';
-import type { FileFacts, IndexReport } from '../../policy/findings/file-facts.js';
+import type { FileFacts, IndexReport } from '../../policy/segment/findings/file-facts.js';
 import type { FileTarget } from '../copies/file-targets.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 import {

@@ -4,7 +4,7 @@ import { StorageError } from '../../errors.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { sumFrames } from '../../format/scan/find-frames.js';
 import { isDamage } from '../../format/scan/tail.js';
-import { extentOf, unreadExtent, type FileExtent } from '../../policy/findings/logs.js';
+import { extentOf, unreadExtent, type FileExtent } from '../../policy/segment/findings/logs.js';
 import type { LogFile } from '../copies/copy-files.js';
 import { withLogFile } from './scan-log-file.js';
 import { LAST_RECORD, seekRecord } from './seek-record.js';

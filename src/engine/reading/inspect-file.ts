@@ -10,7 +10,7 @@ import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import { mapPositions } from '../../format/scan/walk.js';
 import { summarizeAfterCorruption } from '../../format/scan/read-log-file.js';
-import type { FileFacts } from '../../policy/findings/file-facts.js';
+import type { FileFacts } from '../../policy/segment/findings/file-facts.js';
 import { inferRecoveryRules } from '../copies/root-release.js';
 import { readDamageView, type DamageView } from './damage-view.js';
 import { examineFile } from './examine-file.js';

@@ -6,7 +6,7 @@ import { withFileSteps } from '../../disk/file-source.js';
 import { hasNextFrame } from '../../format/scan/next-frame.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { isDamage } from '../../format/scan/tail.js';
-import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
+import type { ScannedLogFile } from '../../policy/overruns/seal-decision.js';
 import type { CopyFileReading } from './read-copy-file.js';
 
 /** Whether an intact frame now follows the last one that the scan found. */

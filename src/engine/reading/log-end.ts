@@ -16,7 +16,7 @@ import { isDamage } from '../../format/scan/tail.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { runToEnd } from '../../format/scan/walk.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
-import { framesFrom } from '../../policy/runs/corrupt-regions.js';
+import { framesFrom } from '../../policy/segment/frame-runs/corrupt-regions.js';
 
 /** These facts are defined in `COPY_FACTS`. */
 export interface LogEnd {

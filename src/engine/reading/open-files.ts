@@ -5,8 +5,8 @@ import { RecordView } from '../../format/batch/record-view.js';
 import { recordsIn, FORMATS } from '../../format/frame-format.js';
 import { BufferedSource } from '../../format/scan/buffered-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import type { CatalogueFile } from '../../policy/runs/catalogue.js';
-import type { FileBytes, KnownSource } from '../../policy/runs/run-cursor.js';
+import type { CatalogueFile } from '../../policy/segment/frame-runs/catalogue.js';
+import type { FileBytes, KnownSource } from '../../policy/segment/frame-runs/run-cursor.js';
 
 const MAX_OPEN_FILES = 64;
 

@@ -2,8 +2,12 @@ import { sumOf } from '../../basics/lists.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { recordBytesOf, type CopyProbe } from '../../policy/metadata/cluster-files.js';
 import { sampleByWrittenBytes } from '../../policy/metadata/exceeded-seals.js';
-import { intactEndOf, isMeasured, type CopyHolding } from '../../policy/model/copy-holding.js';
-import { framesEndOf, type LogTail } from '../../policy/model/evidence.js';
+import {
+  intactEndOf,
+  isMeasured,
+  type CopyHolding,
+} from '../../policy/segment/model/copy-holding.js';
+import { framesEndOf, type LogTail } from '../../policy/segment/model/evidence.js';
 import type { CopyReading } from './copy-reading.js';
 
 /** Describes a copy that has been read already, or is in an inventory. Opens no file. */

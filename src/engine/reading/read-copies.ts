@@ -17,15 +17,15 @@ import { isDamage } from '../../format/scan/tail.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { mapPositions } from '../../format/scan/walk.js';
 import { indexedEndOffset } from '../../format/sidecar/indexed-end.js';
-import { runsToList } from '../../policy/runbook/backup-runs.js';
+import { runsToList } from '../../policy/recovery/steps/backup-runs.js';
 import { subtractRanges, mergeRanges } from '../../policy/common/offset-ranges.js';
-import type { Digests } from '../../policy/digests/digests.js';
-import { disprovenRuns } from '../../policy/membership/placement.js';
-import { hasInvalidFrames } from '../../policy/model/copy-holding.js';
-import { isEmptyAndSealed, rangeOfRun, startsFile } from '../../policy/model/outline.js';
-import { bytesWrittenAfter, type Run } from '../../policy/runs/catalogue.js';
-import { measureTail } from '../../policy/runs/corrupt-regions.js';
-import { firstTimestampOf } from '../../policy/runs/run-cursor.js';
+import type { Digests } from '../../policy/segment/digests/digests.js';
+import { disprovenRuns } from '../../policy/segment/proof/placement.js';
+import { hasInvalidFrames } from '../../policy/segment/model/copy-holding.js';
+import { isEmptyAndSealed, rangeOfRun, startsFile } from '../../policy/segment/model/outline.js';
+import { bytesWrittenAfter, type Run } from '../../policy/segment/frame-runs/catalogue.js';
+import { measureTail } from '../../policy/segment/frame-runs/corrupt-regions.js';
+import { firstTimestampOf } from '../../policy/segment/frame-runs/run-cursor.js';
 import { requireChangeable } from '../copies/copy-directory.js';
 import {
   listCopyFiles,

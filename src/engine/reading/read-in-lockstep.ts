@@ -11,8 +11,12 @@ import { sidecarPath } from '../../format/layout/names.js';
 import { TappedSource } from '../../format/scan/tapped-source.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { mapPositions } from '../../format/scan/walk.js';
-import type { CatalogueFile } from '../../policy/runs/catalogue.js';
-import { areKnownEqual, type Deviation, type FileDiff } from '../../policy/runs/file-diff.js';
+import type { CatalogueFile } from '../../policy/segment/frame-runs/catalogue.js';
+import {
+  areKnownEqual,
+  type Deviation,
+  type FileDiff,
+} from '../../policy/segment/frame-runs/file-diff.js';
 import type { LogFile } from '../copies/copy-files.js';
 import { digestOf } from '../quarantine/file-pieces.js';
 import { badSectorsIn } from '../runtime/bad-sectors.js';

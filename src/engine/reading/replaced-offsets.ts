@@ -13,9 +13,9 @@ import {
   subtractRanges,
   type OffsetRange,
 } from '../../policy/common/offset-ranges.js';
-import { differByRecords } from '../../policy/digests/differ-by-records.js';
-import { rangeOfRun } from '../../policy/model/outline.js';
-import type { Run } from '../../policy/runs/catalogue.js';
+import { differByRecords } from '../../policy/segment/digests/differ-by-records.js';
+import { rangeOfRun } from '../../policy/segment/model/outline.js';
+import type { Run } from '../../policy/segment/frame-runs/catalogue.js';
 import { listCopyFiles } from '../copies/copy-files.js';
 import { orProblem } from '../runtime/problem.js';
 import { OpenFiles } from './open-files.js';

@@ -5,7 +5,7 @@ import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { summarizeAfterCorruption, type LogFileReading } from '../../format/scan/read-log-file.js';
-import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
+import type { ScannedLogFile } from '../../policy/overruns/seal-decision.js';
 
 /** Calls `read` with the open file and a pooled frame-scanning kernel. */
 export function withLogFile<T>(

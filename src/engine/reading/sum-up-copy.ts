@@ -11,18 +11,23 @@ import {
   type ComparedFile,
   type CopyStatus,
   type UnreachableRange,
-} from '../../policy/model/copy-holding.js';
-import { mayHaveSeveralRecords } from '../../policy/assess/saved-tails.js';
-import { isPossiblyEmbedded } from '../../policy/digests/possibly-embedded.js';
+} from '../../policy/segment/model/copy-holding.js';
+import { mayHaveSeveralRecords } from '../../policy/segment/assess/saved-tails.js';
+import { isPossiblyEmbedded } from '../../policy/segment/digests/possibly-embedded.js';
 import {
   mergeRanges,
   subtractRanges,
   type OffsetRange,
 } from '../../policy/common/offset-ranges.js';
-import { rangeOfRun, unfinishedWriteIn } from '../../policy/model/outline.js';
-import type { Run } from '../../policy/runs/catalogue.js';
-import { isHealable } from '../../policy/runs/corrupt-regions.js';
-import { NOT_SEARCHED, extentOf, gapsOf, type FileExtent } from '../../policy/findings/logs.js';
+import { rangeOfRun, unfinishedWriteIn } from '../../policy/segment/model/outline.js';
+import type { Run } from '../../policy/segment/frame-runs/catalogue.js';
+import { isHealable } from '../../policy/segment/frame-runs/corrupt-regions.js';
+import {
+  NOT_SEARCHED,
+  extentOf,
+  gapsOf,
+  type FileExtent,
+} from '../../policy/segment/findings/logs.js';
 import { isMissingLog, unfinishedIn, type CopyFiles } from '../copies/copy-files.js';
 import { readSettled } from '../copies/settled-marker.js';
 import { orProblem } from '../runtime/problem.js';

@@ -8,7 +8,7 @@ import {
   SIDECAR_SUFFIX,
   fileStem,
 } from '../../format/layout/names.js';
-import type { CopyRebuild } from '../../policy/model/rebuild.js';
+import type { CopyRebuild } from '../../policy/segment/model/rebuild.js';
 import { writeLogFileSteps } from './new-log-file.js';
 
 /**

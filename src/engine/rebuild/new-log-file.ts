@@ -18,7 +18,7 @@ import { readLogFile } from '../../format/scan/read-log-file.js';
 import { mapPositions } from '../../format/scan/walk.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
-import type { FileRebuild, RepairFilePart } from '../../policy/model/rebuild.js';
+import type { FileRebuild, RepairFilePart } from '../../policy/segment/model/rebuild.js';
 import type { Digested } from '../quarantine/file-pieces.js';
 import { withPaddedBackups } from '../quarantine/padded-backups.js';
 import { withLogFile } from '../reading/scan-log-file.js';

@@ -16,7 +16,7 @@ import {
 } from '../../format/layout/names.js';
 import { DEFAULT_INDEX_INTERVAL, SIDECAR_ENTRY_BYTES } from '../../format/sidecar/sidecar.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
-import type { CopyRebuild, FileRebuild, SeenFile } from '../../policy/model/rebuild.js';
+import type { CopyRebuild, FileRebuild, SeenFile } from '../../policy/segment/model/rebuild.js';
 import { PREPARED_SUFFIX, removeTemporaryFiles } from '../commit/apply-file-changes.js';
 import type { ChangeOptions } from '../commit/change-copy.js';
 import { requireSpace, spaceForChange, type SpaceNeed } from '../commit/space.js';

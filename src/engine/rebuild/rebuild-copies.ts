@@ -4,7 +4,7 @@
  * changed, because the copies take records from each other.
  */
 import type { Disk } from '../../disk/disk.js';
-import { hasBatches, type CopyRebuild } from '../../policy/model/rebuild.js';
+import { hasBatches, type CopyRebuild } from '../../policy/segment/model/rebuild.js';
 import {
   failureOf,
   changeCopy,

@@ -9,10 +9,10 @@ import { treeDigest } from '../../engine/raft/raft-tree.js';
 import { swapMark } from '../../engine/raft/sibling-directories.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { MultipleErrors, isExpected, isInvalidInput, orNull } from '../../errors.js';
-import { optionsOf, type CommandCall } from '../../policy/common/command-call.js';
-import { DEFAULT_PLAN, DEFAULT_QUARANTINE } from '../../policy/common/plan-defaults.js';
-import { adviseAfterInterruption } from '../../policy/next/after-interruption.js';
-import { losesData } from '../../policy/plan/copy-files.js';
+import { optionsOf, type CommandCall } from '../../policy/commands/command-call.js';
+import { DEFAULT_PLAN, DEFAULT_QUARANTINE } from '../../policy/commands/plan-defaults.js';
+import { adviseAfterInterruption } from '../../policy/recovery/next/after-interruption.js';
+import { losesData } from '../../policy/recovery/plan/copy-files.js';
 import {
   abandonPlan,
   absentNodes,
@@ -20,10 +20,10 @@ import {
   isInterrupted,
   type PlanMarker,
   type TracedVolume,
-} from '../../policy/plan/interrupted-plan.js';
-import type { PlanAtPath } from '../../policy/plan/earlier-salvage.js';
-import { newNameOf, type ClusterPlan } from '../../policy/plan/plan.js';
-import { NOT_EXAMINED, forbidStart } from '../../policy/start/decide-start.js';
+} from '../../policy/recovery/plan/interrupted-plan.js';
+import type { PlanAtPath } from '../../policy/recovery/plan/earlier-salvage.js';
+import { newNameOf, type ClusterPlan } from '../../policy/recovery/plan/plan.js';
+import { NOT_EXAMINED, forbidStart } from '../../policy/nodes/start/decide-start.js';
 import { tracesProcedure } from '../../remote/agent/handlers.js';
 import type { Controller } from '../../remote/transport/host.js';
 import {
@@ -42,11 +42,11 @@ import { readPlanFile } from '../plan/plan-file.js';
 import type { ClusterRequest } from '../hosts/survey-hosts.js';
 import { runPlan } from './run-plan.js';
 import { plannedClusterOf } from './check-hosts.js';
-import { does } from '../../policy/runbook/step.js';
+import { does } from '../../policy/recovery/steps/step.js';
 import { unlessLocked } from '../diagnose/locked-cluster.js';
 import { isHeldLock } from '../../engine/copies/held-locks.js';
 import { guessTargets } from '../cluster/guess-targets.js';
-import { renameNodeValue } from '../../policy/common/node-value.js';
+import { renameNodeValue } from '../../policy/commands/node-value.js';
 
 /** A rerun can get past a system error or a running node. It gets past no other refusal, and no invalid input. */
 function isTemporary({ code, exitCode }: Problem): boolean {

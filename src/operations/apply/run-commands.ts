@@ -1,7 +1,7 @@
 /* The commands that follow the application or the undo of a plan. */
 import { resolve } from 'node:path';
 import type { NextCommand } from '../../basics/next-command.js';
-import { adviseAfterRun, choicesOfPlan } from '../../policy/next/after-apply.js';
+import { adviseAfterRun, choicesOfPlan } from '../../policy/recovery/next/after-apply.js';
 import { applyCall, confirmations, planCommands } from '../plan/plan-commands.js';
 import {
   optionsOf,
@@ -9,8 +9,8 @@ import {
   withoutOptions,
   type CommandCall,
   type GivenOption,
-} from '../../policy/common/command-call.js';
-import { newNameOf } from '../../policy/plan/plan.js';
+} from '../../policy/commands/command-call.js';
+import { newNameOf } from '../../policy/recovery/plan/plan.js';
 import type { Controller } from '../../remote/transport/host.js';
 import {
   plannedClusterOf,
@@ -20,10 +20,10 @@ import {
   type PlanRunRequest,
 } from './check-hosts.js';
 import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
-import { diagnoseCall } from '../../policy/common/diagnose-call.js';
-import { oldNamesOf } from '../../policy/raft-merge/rename-nodes.js';
+import { diagnoseCall } from '../../policy/commands/diagnose-call.js';
+import { oldNamesOf } from '../../policy/raft/merge/rename-nodes.js';
 import { withNames } from '../cluster/node-names.js';
-import { nodeValue, renameNodeValue } from '../../policy/common/node-value.js';
+import { nodeValue, renameNodeValue } from '../../policy/commands/node-value.js';
 import type { PlanOutcome } from './plan-run.js';
 
 export function nextWithoutDiagnosis(

@@ -1,7 +1,7 @@
 /* Undoes a plan: checks every host, backs up the records that will be removed, and restores the files. */
 import { itemAt, nonEmptyLists } from '../../basics/lists.js';
 import { confirmations } from '../plan/plan-commands.js';
-import type { GivenOption, Command } from '../../policy/common/command-call.js';
+import type { GivenOption, Command } from '../../policy/commands/command-call.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEachHost, valuesAmong } from '../../remote/transport/hosts.js';
 import {
@@ -18,7 +18,7 @@ import {
   type KeptEntry,
   putBackOffer,
 } from '../restore/put-back.js';
-import type { UndoRemovals } from '../../policy/plan/undo-removals.js';
+import type { UndoRemovals } from '../../policy/recovery/plan/undo-removals.js';
 import { markVolumes } from './plan-markers.js';
 import {
   changePhase,

@@ -3,7 +3,7 @@ import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { isInterruptedPlan } from '../../engine/copies/plan-traces.js';
 import { isStorageError, orNull } from '../../errors.js';
-import { DEFAULT_PLAN, appliedFileOf } from '../../policy/common/plan-defaults.js';
+import { DEFAULT_PLAN, appliedFileOf } from '../../policy/commands/plan-defaults.js';
 import type { Controller } from '../../remote/transport/host.js';
 import type { Diagnosis } from '../diagnose/diagnosis.js';
 import type { ClusterRequest } from '../hosts/survey-hosts.js';

@@ -12,7 +12,7 @@ import {
   isMatch,
   updatedCaseText,
   updateObstacle,
-} from '../../policy/common/update-case.js';
+} from '../../policy/check/update-case.js';
 import { monotonicMs } from '../../engine/runtime/monotonic.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import { withProgress, type Progress } from '../../engine/runtime/progress.js';

@@ -5,7 +5,7 @@ import { realDirectory } from '../../disk/durable.js';
 import { InvalidInputError, unlessMissing } from '../../errors.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import { isLockName } from '../../disk/lock.js';
-import { renderCommand } from '../../policy/common/command-call.js';
+import { renderCommand } from '../../policy/commands/command-call.js';
 
 export const CASE_FILE = 'case.json';
 

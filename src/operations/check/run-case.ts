@@ -5,11 +5,8 @@ import { bestEffort, pathExists } from '../../disk/durable.js';
 import { SIGNAL_EXIT } from '../../disk/run-completion.js';
 import { copyTree, makeTemporaryDirectory, removeTree } from '../../disk/tree.js';
 import { InvalidInputError, MalachiError, isStorageError, orNull } from '../../errors.js';
-import {
-  explainedDifferences,
-  type ExplainedDifference,
-} from '../../policy/common/list-changes.js';
-import { unrecordedValues } from '../../policy/common/update-case.js';
+import { explainedDifferences, type ExplainedDifference } from '../../policy/check/list-changes.js';
+import { unrecordedValues } from '../../policy/check/update-case.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import type { CheckCase, CommandWrites } from './case-file.js';
 import { isFileOfCase } from './case-inputs.js';

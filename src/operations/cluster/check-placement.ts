@@ -1,7 +1,7 @@
 /* Checks the volumes that only their Raft directories identify against the replica sets. */
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { canTellApart, exchangedVolumes } from '../../policy/naming/segment-owners.js';
-import { refuseSwappedRaft, type ClaimedVolume } from '../../policy/naming/swapped-raft.js';
+import { canTellApart, exchangedVolumes } from '../../policy/volumes/segment-owners.js';
+import { refuseSwappedRaft, type ClaimedVolume } from '../../policy/volumes/swapped-raft.js';
 
 /** A node and the names of its copies; `null` if its volume cannot be listed completely. */
 export type CopyNames = readonly [node: string, names: readonly string[] | null];

@@ -7,9 +7,9 @@ import { describeTarget } from '../../engine/cluster/describe-target.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { hasLogName, kindAt, listingOf, logRootOn } from '../../engine/copies/find-volumes.js';
 import { InvalidInputError, isExpected, orNull } from '../../errors.js';
-import { isNamedLikeBackup } from '../../policy/naming/classify-directory.js';
-import type { FoundVolume, TargetVolume } from '../../policy/naming/name-volumes.js';
-import { withPeerDirectory, roleOfEmptyDirectory } from '../../policy/naming/peer-directories.js';
+import { isNamedLikeBackup } from '../../policy/volumes/classify-directory.js';
+import type { FoundVolume, TargetVolume } from '../../policy/volumes/name-volumes.js';
+import { withPeerDirectory, roleOfEmptyDirectory } from '../../policy/volumes/peer-directories.js';
 import { localNodes, type Cluster } from './cluster.js';
 
 /** Whether any local node is given by the path of its volume. */

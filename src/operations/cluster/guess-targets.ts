@@ -2,9 +2,9 @@
 import { basename, dirname, resolve } from 'node:path';
 import { pathExists } from '../../disk/durable.js';
 import { describeTarget } from '../../engine/cluster/describe-target.js';
-import { hostTarget, likelyRoot, volumePathOf } from '../../policy/naming/other-volumes.js';
-import type { GuessedTargets } from '../../policy/next/missing-nodes.js';
-import { NO_VOLUME } from '../../policy/naming/layout.js';
+import { hostTarget, likelyRoot, volumePathOf } from '../../policy/volumes/other-volumes.js';
+import type { GuessedTargets } from '../../policy/recovery/next/missing-nodes.js';
+import { NO_VOLUME } from '../../policy/volumes/layout.js';
 import type { Disk } from '../../disk/disk.js';
 import { isExpected, orNull } from '../../errors.js';
 import type { Cluster } from './cluster.js';

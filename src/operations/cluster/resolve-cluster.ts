@@ -14,7 +14,7 @@ import {
   namesakeOf,
   type Named,
   type TargetVolume,
-} from '../../policy/naming/name-volumes.js';
+} from '../../policy/volumes/name-volumes.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { requireMatchingSegments } from './check-placement.js';
 import { isRemote, localNodes, type Cluster } from './cluster.js';
@@ -23,7 +23,7 @@ import type { MetadataSearch } from './metadata-search.js';
 import { chooseMetadata, type MetadataChoice } from './metadata-source.js';
 import { labelOf, remoteTargetOf } from './remote-target.js';
 import { swapMark } from '../../engine/raft/sibling-directories.js';
-import type { NodeRename, PlanContents } from '../../policy/plan/plan.js';
+import type { NodeRename, PlanContents } from '../../policy/recovery/plan/plan.js';
 import { RaftReplays } from '../../engine/raft/raft-replays.js';
 import type { Disk } from '../../disk/disk.js';
 import {
@@ -33,16 +33,16 @@ import {
 } from '../../engine/copies/plan-traces.js';
 import { copyNamesIn } from '../../engine/copies/root-listing.js';
 import { RefusedError } from '../../errors.js';
-import { shortName } from '../../policy/naming/host-names.js';
-import { layoutNotes, hasOnlyUnusedCopies } from '../../policy/naming/layout-notes.js';
-import { withPeerDirectory } from '../../policy/naming/peer-directories.js';
+import { shortName } from '../../policy/volumes/host-names.js';
+import { layoutNotes, hasOnlyUnusedCopies } from '../../policy/volumes/layout-notes.js';
+import { withPeerDirectory } from '../../policy/volumes/peer-directories.js';
 import {
   labelVolumes,
   misnamedVolumes,
   refuseSwappedRaft,
   type ClaimedVolume,
   type LabelledVolume,
-} from '../../policy/naming/swapped-raft.js';
+} from '../../policy/volumes/swapped-raft.js';
 import { applyGivenNames, withLogDirectories } from './given-nodes.js';
 
 export interface ClusterSpec {

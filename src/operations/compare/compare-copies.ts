@@ -4,31 +4,35 @@ import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { withPaddedBackups } from '../../engine/quarantine/padded-backups.js';
 import { newHashKey } from '../../format/digest/keyed-hash.js';
-import { contentOf } from '../../policy/model/compare-verdict.js';
-import { hasIntactLogs, hasInvalidFrames, isMeasured } from '../../policy/model/copy-holding.js';
-import { differByRanges } from '../../policy/digests/differ-by-ranges.js';
-import { differByRecords } from '../../policy/digests/differ-by-records.js';
-import type { DifferingRun } from '../../policy/model/differing-run.js';
-import type { RangeRule } from '../../policy/model/digested-range.js';
-import { digestRuns, type Digests } from '../../policy/digests/digests.js';
+import { contentOf } from '../../policy/segment/model/compare-verdict.js';
+import {
+  hasIntactLogs,
+  hasInvalidFrames,
+  isMeasured,
+} from '../../policy/segment/model/copy-holding.js';
+import { differByRanges } from '../../policy/segment/digests/differ-by-ranges.js';
+import { differByRecords } from '../../policy/segment/digests/differ-by-records.js';
+import type { DifferingRun } from '../../policy/segment/model/differing-run.js';
+import type { RangeRule } from '../../policy/segment/model/digested-range.js';
+import { digestRuns, type Digests } from '../../policy/segment/digests/digests.js';
 import {
   previewRepairFromDigests,
   type RemoteCopy,
-} from '../../policy/digests/preview-from-digests.js';
-import type { ExportSource, ExportTarget } from '../../policy/digests/plan-exports.js';
-import type { RepairPreview } from '../../policy/assess/repair-preview.js';
+} from '../../policy/segment/digests/preview-from-digests.js';
+import type { ExportSource, ExportTarget } from '../../policy/segment/digests/plan-exports.js';
+import type { RepairPreview } from '../../policy/segment/assess/repair-preview.js';
 import {
   isCommittedBeyond,
   sourceFor,
   whySkipped,
   type SegmentTarget,
-} from '../../policy/model/assessment-request.js';
+} from '../../policy/segment/model/assessment-request.js';
 import { readEntries, type InventoryEntry } from '../../engine/inventory/inventory-entry.js';
 import type { EntryTexts } from '../../engine/inventory/entry-texts.js';
 import { previewRepairSteps, type RepairPreviewInput } from '../../engine/assess/preview-repair.js';
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
 import { mergeRanges, type OffsetRange } from '../../policy/common/offset-ranges.js';
-import { rangeOfRun } from '../../policy/model/outline.js';
+import { rangeOfRun } from '../../policy/segment/model/outline.js';
 import { OpenFiles } from '../../engine/reading/open-files.js';
 import {
   readCopiesSteps,

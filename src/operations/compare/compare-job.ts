@@ -9,9 +9,9 @@
  * 3. Batches are presented as record frames (`format/batch/record-view.ts`), so later stages handle one format.
  *    Intact records are tracked as runs.
  * 4. Unless the copies are clearly healthy, the same job calls `assess`. It asks an `Evidence` which copies have the
- *    same records. The evidence is either file contents (`policy/repair/byte-evidence.ts`) or inventory digests
- *    (`policy/digests/digest-evidence.ts`), which can be inconclusive.
- * 5. From the `Assessment`, `repair` plans new files (`policy/repair/plan-repair.ts`), `compare` plans exports and
+ *    same records. The evidence is either file contents (`policy/segment/repair/byte-evidence.ts`) or inventory digests
+ *    (`policy/segment/digests/digest-evidence.ts`), which can be inconclusive.
+ * 5. From the `Assessment`, `repair` plans new files (`policy/segment/repair/plan-repair.ts`), `compare` plans exports and
  *    `diagnose` derives recovery steps.
  *
  * `settle`, `plan-overrun` and `scrub` skip the assessment. Like a node, they check each copy against its seal alone.

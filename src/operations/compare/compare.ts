@@ -8,13 +8,19 @@ import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { topicDocuments, type TopicDocument } from '../../control-plane/topic-document.js';
 import type { Disk } from '../../disk/disk.js';
-import { ComparisonTally, type CompareSummary } from '../../policy/model/compare-summary.js';
-import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
-import { notKnownOf } from '../../policy/findings/segments.js';
-import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
-import type { SegmentExport } from '../../policy/digests/export-commands.js';
-import { EMPTY_REPAIR_PREVIEW, type RepairPreview } from '../../policy/assess/repair-preview.js';
-import { unreachedSegment, type UnreachedSegment } from '../../policy/seal/seal-standing.js';
+import {
+  ComparisonTally,
+  type CompareSummary,
+} from '../../policy/segment/model/compare-summary.js';
+import type { SegmentNotKnown } from '../../policy/segment/findings/segment-facts.js';
+import { notKnownOf } from '../../policy/segment/findings/segments.js';
+import type { ComparedSegment } from '../../policy/segment/model/compare-verdict.js';
+import type { SegmentExport } from '../../policy/segment/digests/export-commands.js';
+import {
+  EMPTY_REPAIR_PREVIEW,
+  type RepairPreview,
+} from '../../policy/segment/assess/repair-preview.js';
+import { unreachedSegment, type UnreachedSegment } from '../../policy/overruns/seal-standing.js';
 import { prefetchListing } from '../../engine/copies/copy-files.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
@@ -47,17 +53,17 @@ import {
   type CopyLocation,
 } from './copy-location.js';
 import { basename } from 'node:path';
-import { ruleFor } from '../../policy/model/digested-range.js';
-import { segmentTargetOf } from '../../policy/model/assessment-request.js';
-import { unprovenChoice } from '../../policy/model/unproven.js';
+import { ruleFor } from '../../policy/segment/model/digested-range.js';
+import { segmentTargetOf } from '../../policy/segment/model/assessment-request.js';
+import { unprovenChoice } from '../../policy/segment/model/unproven.js';
 import type { KnownState } from '../../policy/metadata/authorize.js';
 import { differingSegments } from '../../policy/metadata/hidden-findings.js';
 import { hiddenFindingProblems } from '../../engine/cluster/cluster-files.js';
 import { strayFileProblems } from '../../engine/copies/stray-files.js';
-import type { LocatedStrayFile } from '../../policy/model/stray-file.js';
+import type { LocatedStrayFile } from '../../policy/segment/model/stray-file.js';
 import { expiredAmong, withoutExpired, type ExpiryFindings } from '../../policy/metadata/expiry.js';
 import { excerptEntry } from './excerpt-entry.js';
-import type { SavedReplica } from '../../policy/assess/saved-replicas.js';
+import type { SavedReplica } from '../../policy/segment/assess/saved-replicas.js';
 import type { FoundFolder } from '../../policy/metadata/unlisted-folders.js';
 import { SavedCopies } from './saved-copies.js';
 

@@ -6,7 +6,7 @@ import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
 import type { Donor } from '../../engine/donors/donors.js';
 import { InvalidInputError } from '../../errors.js';
-import type { RangeRule } from '../../policy/model/digested-range.js';
+import type { RangeRule } from '../../policy/segment/model/digested-range.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { openInventories, type InventoriedNodes } from '../../engine/inventory/open-inventories.js';
 import type { EntryLocation } from '../../engine/inventory/entry-index.js';
@@ -16,7 +16,7 @@ import { requireOneCluster } from '../../engine/cluster/one-cluster.js';
 import { isUnlisted, type Copies } from '../../engine/cluster/segment-targets.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
-import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
+import type { ReconstructionOptions } from '../../policy/segment/model/reconstructed-record.js';
 
 /** One node whose copies are compared. */
 export interface ComparedNode {

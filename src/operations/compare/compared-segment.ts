@@ -5,15 +5,15 @@ import {
   passes,
   type ControlFacts,
   type ComparedSegment,
-} from '../../policy/model/compare-verdict.js';
-import { sealOf, type Seal } from '../../policy/seal/seal-decision.js';
+} from '../../policy/segment/model/compare-verdict.js';
+import { sealOf, type Seal } from '../../policy/overruns/seal-decision.js';
 import {
   standingOfScannedCopy,
   standingOfSegment,
   standingOfSize,
   UNKNOWN_COPY,
   type CopyAtSeal,
-} from '../../policy/seal/seal-standing.js';
+} from '../../policy/overruns/seal-standing.js';
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
 
 export interface SegmentFindings extends Pick<

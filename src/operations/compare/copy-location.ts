@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { unmeasured } from '../../policy/model/copy-holding.js';
+import { unmeasured } from '../../policy/segment/model/copy-holding.js';
 import type { EntryLocation } from '../../engine/inventory/entry-index.js';
 import { unreadable, type CopyReading } from '../../engine/reading/copy-reading.js';
 import type { Problem } from '../../engine/runtime/problem.js';

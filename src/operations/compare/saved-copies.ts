@@ -1,11 +1,11 @@
 /* Reports the files of a directory such as `orders-r0-s0.bak` as stray files of `orders-r0-s0`. */
 import { basename, dirname, join } from 'node:path';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
-import type { SegmentTarget } from '../../policy/model/assessment-request.js';
-import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
-import { isCorrupt, type CopyHolding } from '../../policy/model/copy-holding.js';
-import type { LocatedStrayFile } from '../../policy/model/stray-file.js';
-import type { RepairPreview } from '../../policy/assess/repair-preview.js';
+import type { SegmentTarget } from '../../policy/segment/model/assessment-request.js';
+import type { ComparedSegment } from '../../policy/segment/model/compare-verdict.js';
+import { isCorrupt, type CopyHolding } from '../../policy/segment/model/copy-holding.js';
+import type { LocatedStrayFile } from '../../policy/segment/model/stray-file.js';
+import type { RepairPreview } from '../../policy/segment/assess/repair-preview.js';
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
 import type { ListOptions } from './compared-nodes.js';
 import { itemAt } from '../../basics/lists.js';
@@ -25,13 +25,13 @@ import {
   startsLikeAnother,
   strayFilesOf,
   type SavedCopy,
-} from '../../policy/assess/stray-files.js';
-import { removedTailOf, tailMayAddRecords } from '../../policy/assess/saved-tails.js';
+} from '../../policy/segment/assess/stray-files.js';
+import { removedTailOf, tailMayAddRecords } from '../../policy/segment/assess/saved-tails.js';
 import {
   hasReplacedRecords,
   offsetsToCompare,
   type ComparedSavedCopy,
-} from '../../policy/runbook/sealed-backups.js';
+} from '../../policy/recovery/steps/sealed-backups.js';
 import type { CopiesToCompare } from './compare-copies.js';
 import type { Disk } from '../../disk/disk.js';
 import { probeCopy } from '../../engine/cluster/probe-copy.js';
@@ -40,7 +40,7 @@ import {
   savedReplicasOf,
   type CopiesOfSegment,
   type SavedReplica,
-} from '../../policy/assess/saved-replicas.js';
+} from '../../policy/segment/assess/saved-replicas.js';
 import { pathOfCopy, type CopyToCompare } from './copy-location.js';
 
 interface Original {

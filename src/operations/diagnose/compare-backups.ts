@@ -6,7 +6,10 @@ import { isMissingLog } from '../../engine/copies/copy-files.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import { MultipleErrors } from '../../errors.js';
-import { sortBackupOffsets, type ComparedBackup } from '../../policy/assess/backup-offsets.js';
+import {
+  sortBackupOffsets,
+  type ComparedBackup,
+} from '../../policy/segment/assess/backup-offsets.js';
 import {
   commonRanges,
   intersectRanges,
@@ -14,10 +17,14 @@ import {
   subtractRanges,
   type OffsetRange,
 } from '../../policy/common/offset-ranges.js';
-import { segmentTargetOf } from '../../policy/model/assessment-request.js';
-import { inSequenceRangesOf, readableRangesOf } from '../../policy/model/copy-holding.js';
-import { DEFAULT_RANGE_RULE, ruleFor, type RangeRule } from '../../policy/model/digested-range.js';
-import type { BackupRecords } from '../../policy/runbook/backups.js';
+import { segmentTargetOf } from '../../policy/segment/model/assessment-request.js';
+import { inSequenceRangesOf, readableRangesOf } from '../../policy/segment/model/copy-holding.js';
+import {
+  DEFAULT_RANGE_RULE,
+  ruleFor,
+  type RangeRule,
+} from '../../policy/segment/model/digested-range.js';
+import type { BackupRecords } from '../../policy/recovery/steps/backups.js';
 import { compareJob } from '../compare/compare-job.js';
 import type { CopyToCompare } from '../compare/copy-location.js';
 import type { LocatedSegment } from './located-segment.js';

@@ -13,26 +13,26 @@ import {
   unrecoverableIn,
   withRemovals,
   type SegmentDiagnosis,
-} from '../../policy/assess/diagnose-segment.js';
+} from '../../policy/segment/assess/diagnose-segment.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
 import { consumerGaps } from '../../policy/metadata/consumer-gaps.js';
 import { withoutPurged } from '../../policy/metadata/purges.js';
 import { mayBeRefreshed } from '../../policy/metadata/staleness.js';
-import { offeredBan } from '../../policy/runbook/rebuild-offer.js';
-import type { StepInputs } from '../../policy/runbook/step-inputs.js';
-import type { Step } from '../../policy/runbook/step.js';
-import { recoverySteps } from '../../policy/runbook/steps.js';
-import { forbidStart, nodesIn, type StartDecision } from '../../policy/start/decide-start.js';
+import { offeredBan } from '../../policy/recovery/steps/rebuild-offer.js';
+import type { StepInputs } from '../../policy/recovery/steps/step-inputs.js';
+import type { Step } from '../../policy/recovery/steps/step.js';
+import { recoverySteps } from '../../policy/recovery/steps/steps.js';
+import { forbidStart, nodesIn, type StartDecision } from '../../policy/nodes/start/decide-start.js';
 import { examine, type Examination } from './examine.js';
 import { unlessLocked } from './locked-cluster.js';
 import { awaitingMetadata } from './metadata-review.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import { hazardFields, hazardsIn } from './hazard-findings.js';
-import { rejoinSteps } from '../../policy/runbook/rejoin-steps.js';
+import { rejoinSteps } from '../../policy/recovery/steps/rejoin-steps.js';
 import { segmentFindings, withSoleFaults, type SegmentFindings } from './segment-findings.js';
 import { isHeldLock } from '../../engine/copies/held-locks.js';
-import { foreignCopiesToMove } from '../../policy/runbook/foreign-copy-steps.js';
-import { isMetadataOutdated } from '../../policy/runbook/outdated-metadata.js';
+import { foreignCopiesToMove } from '../../policy/recovery/steps/foreign-copy-steps.js';
+import { isMetadataOutdated } from '../../policy/recovery/steps/outdated-metadata.js';
 import { possibleHolders } from '../../policy/metadata/dangerous-leftovers.js';
 import { defersLoss, expiryFindings } from '../../policy/metadata/expiry.js';
 import { situationFields, withFaults } from './situation-findings.js';

@@ -20,19 +20,19 @@ import type { JobRunner } from '../../engine/runtime/jobs.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import { InvalidInputError } from '../../errors.js';
-import type { ComparedFacts } from '../../policy/assess/copy-state.js';
+import type { ComparedFacts } from '../../policy/segment/assess/copy-state.js';
 import { withoutPurged } from '../../policy/metadata/purges.js';
-import { BACKUP_DIRECTORY, type BackupRecords } from '../../policy/runbook/backups.js';
+import { BACKUP_DIRECTORY, type BackupRecords } from '../../policy/recovery/steps/backups.js';
 import {
   lacksLogDirectory,
   requireSegmentsInPlace,
   volumeFixes,
   type NodeVolume,
   type VolumeFix,
-} from '../../policy/start/assess-volumes.js';
-import type { BootFindings } from '../../policy/start/booted-state.js';
-import type { StartDecision } from '../../policy/start/decide-start.js';
-import type { RaftRemains } from '../../policy/start/offer-rebuild.js';
+} from '../../policy/nodes/start/assess-volumes.js';
+import type { BootFindings } from '../../policy/nodes/start/booted-state.js';
+import type { StartDecision } from '../../policy/nodes/start/decide-start.js';
+import type { RaftRemains } from '../../policy/nodes/start/offer-rebuild.js';
 import { MetadataReview, isEarlierBackup, type MetadataFindings } from './metadata-review.js';
 import { examineBoot, findHidden, type HiddenFindings } from './own-state-findings.js';
 import { examineStart } from './raft-findings.js';
@@ -48,8 +48,8 @@ import {
   situationFacts,
   behindIn,
 } from '../../engine/cluster/running-nodes.js';
-import type { LiveFindings } from '../../policy/rejoin/decide-rejoin.js';
-import { situationOf, type SituationFacts } from '../../policy/rejoin/situation.js';
+import type { LiveFindings } from '../../policy/nodes/running/decide-rejoin.js';
+import { situationOf, type SituationFacts } from '../../policy/nodes/running/situation.js';
 import {
   dangerousLeftovers,
   type LeftoverProof,

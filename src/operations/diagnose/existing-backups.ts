@@ -4,7 +4,7 @@ import { withFile } from '../../disk/file-source.js';
 import { listCopyFiles } from '../../engine/copies/copy-files.js';
 import { StorageError } from '../../errors.js';
 import { readInChunks } from '../../format/scan/byte-source.js';
-import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
+import type { SegmentDiagnosis } from '../../policy/segment/assess/diagnose-segment.js';
 
 /**
  * Returns the directories of copies that already have an identical backup. Backing them up on every

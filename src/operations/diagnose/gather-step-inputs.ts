@@ -7,27 +7,30 @@ import { stampOf } from '../../engine/quarantine/quarantine-name.js';
 import { isBadSector } from '../../engine/runtime/bad-sectors.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import { RESTORING_MARKER } from '../../format/layout/names.js';
-import type { SegmentDiagnosis, CopyDiagnosis } from '../../policy/assess/diagnose-segment.js';
-import { EMPTY_REPAIR_PREVIEW } from '../../policy/assess/repair-preview.js';
-import type { GivenOption } from '../../policy/common/command-call.js';
-import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
-import { neededStrayFiles } from '../../policy/model/stray-file.js';
+import type {
+  SegmentDiagnosis,
+  CopyDiagnosis,
+} from '../../policy/segment/assess/diagnose-segment.js';
+import { EMPTY_REPAIR_PREVIEW } from '../../policy/segment/assess/repair-preview.js';
+import type { GivenOption } from '../../policy/commands/command-call.js';
+import type { SegmentNotKnown } from '../../policy/segment/findings/segment-facts.js';
+import { neededStrayFiles } from '../../policy/segment/model/stray-file.js';
 import {
   RepairCounter,
   nodesPastLimit,
   countsAgainstLimit,
-} from '../../policy/repair/repair-limit.js';
-import { mayBeScannedEarlier } from '../../policy/runbook/inventory-timing.js';
-import type { InterruptedRestore, StepInputs } from '../../policy/runbook/step-inputs.js';
-import { copiesWhere } from '../../policy/runbook/target-copies.js';
-import { NOT_EXAMINED } from '../../policy/start/decide-start.js';
+} from '../../policy/segment/repair/repair-limit.js';
+import { mayBeScannedEarlier } from '../../policy/recovery/steps/inventory-timing.js';
+import type { InterruptedRestore, StepInputs } from '../../policy/recovery/steps/step-inputs.js';
+import { copiesWhere } from '../../policy/recovery/steps/target-copies.js';
+import { NOT_EXAMINED } from '../../policy/nodes/start/decide-start.js';
 import type { Examination } from './examine.js';
 import { shouldOmitMetadata } from './own-state-findings.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
-import { hiddenByPrivileges, situationOf } from '../../policy/rejoin/situation.js';
+import { hiddenByPrivileges, situationOf } from '../../policy/nodes/running/situation.js';
 import { badMarkersIn } from './segment-findings.js';
 import { alreadyBackedUp } from './existing-backups.js';
-import { nodeValue } from '../../policy/common/node-value.js';
+import { nodeValue } from '../../policy/commands/node-value.js';
 import type { Diagnosis } from './diagnosis.js';
 
 const NOTHING_CHECKED = 'no segment was found: check the paths and the mounts';

@@ -1,8 +1,8 @@
 /* Collects the facts from which `startHazards` decides. */
 import { foldersToWarnAbout, type FoundFolder } from '../../policy/metadata/unlisted-folders.js';
 import { UnlistedSegments } from '../../policy/metadata/unlisted.js';
-import { nestedLog, rangeEndsOf, type KnownSegments } from '../../policy/start/moved-logs.js';
-import { startHazards, type StartHazard } from '../../policy/start/start-hazards.js';
+import { nestedLog, rangeEndsOf, type KnownSegments } from '../../policy/nodes/start/moved-logs.js';
+import { startHazards, type StartHazard } from '../../policy/nodes/start/start-hazards.js';
 import type { Examination } from './examine.js';
 
 const NO_SEGMENTS: KnownSegments = { rangeEnds: [], damaged: [], topics: new Set() };

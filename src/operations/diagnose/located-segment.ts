@@ -1,4 +1,4 @@
-import type { ComparedFacts } from '../../policy/assess/copy-state.js';
+import type { ComparedFacts } from '../../policy/segment/assess/copy-state.js';
 import type { CopyToCompare } from '../compare/copy-location.js';
 
 /** A compared segment with the locations of its copies, so that they can be reread. */

@@ -1,7 +1,11 @@
 /* While another command holds a lock, the files are changing, so the only advice is to wait. */
 import { isHeldLock } from '../../engine/copies/held-locks.js';
-import { renumbered } from '../../policy/runbook/step-list.js';
-import { NOT_EXAMINED, forbidStart, type StartDecision } from '../../policy/start/decide-start.js';
+import { renumbered } from '../../policy/recovery/steps/step-list.js';
+import {
+  NOT_EXAMINED,
+  forbidStart,
+  type StartDecision,
+} from '../../policy/nodes/start/decide-start.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 
 interface Findings {

@@ -4,11 +4,11 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import type { ClusterState } from '../../engine/cluster/cluster-state.js';
 import { probeCopy } from '../../engine/cluster/probe-copy.js';
-import type { ComparedFacts } from '../../policy/assess/copy-state.js';
+import type { ComparedFacts } from '../../policy/segment/assess/copy-state.js';
 import {
   isMissingEverywhere,
   type SegmentDiagnosis,
-} from '../../policy/assess/diagnose-segment.js';
+} from '../../policy/segment/assess/diagnose-segment.js';
 import {
   authorize,
   evidenceOf,
@@ -24,10 +24,10 @@ import { ownEntryOf } from '../../policy/metadata/contradictions.js';
 import { findExceededSeal, majorityReason } from '../../policy/metadata/protected-overruns.js';
 import type { SealMajority, StalenessReason } from '../../policy/metadata/staleness.js';
 import type { Unlisted } from '../../policy/metadata/unlisted.js';
-import { isMeasured } from '../../policy/model/copy-holding.js';
-import type { BackupRecords } from '../../policy/runbook/backups.js';
-import { isOfEarlierSegment } from '../../policy/runbook/earlier-backup.js';
-import { sealOf } from '../../policy/seal/seal-decision.js';
+import { isMeasured } from '../../policy/segment/model/copy-holding.js';
+import type { BackupRecords } from '../../policy/recovery/steps/backups.js';
+import { isOfEarlierSegment } from '../../policy/recovery/steps/earlier-backup.js';
+import { sealOf } from '../../policy/overruns/seal-decision.js';
 import type { ExaminedSegment } from '../compare/compare.js';
 import { directoriesOf, type CopyToCompare } from '../compare/copy-location.js';
 import { endOf } from './observations.js';

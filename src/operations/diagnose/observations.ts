@@ -1,4 +1,4 @@
-import { foreignKindOf } from '../../policy/assess/repair-preview.js';
+import { foreignKindOf } from '../../policy/segment/assess/repair-preview.js';
 import { join } from 'node:path';
 import { larger } from '../../basics/bigints.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
@@ -8,13 +8,13 @@ import { hasGrown } from '../../engine/reading/live-file.js';
 import { orProblem } from '../../engine/runtime/problem.js';
 import { shardName, shardOf } from '../../format/layout/names.js';
 import { runToEnd } from '../../format/scan/walk.js';
-import { hasLogFile, type ComparedFacts } from '../../policy/assess/copy-state.js';
+import { hasLogFile, type ComparedFacts } from '../../policy/segment/assess/copy-state.js';
 import { unownedAfter } from '../../policy/metadata/check-seal.js';
-import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
-import { intactEndOf } from '../../policy/model/copy-holding.js';
-import { ShardLayout, VolumeOwners } from '../../policy/runbook/placement.js';
-import { standingOfSegment } from '../../policy/seal/seal-standing.js';
-import { nestedLog, type LocatedLog } from '../../policy/start/moved-logs.js';
+import type { ComparedSegment } from '../../policy/segment/model/compare-verdict.js';
+import { intactEndOf } from '../../policy/segment/model/copy-holding.js';
+import { ShardLayout, VolumeOwners } from '../../policy/recovery/steps/placement.js';
+import { standingOfSegment } from '../../policy/overruns/seal-standing.js';
+import { nestedLog, type LocatedLog } from '../../policy/nodes/start/moved-logs.js';
 import type { ExaminedSegment } from '../compare/compare.js';
 import { pathOfCopy } from '../compare/copy-location.js';
 

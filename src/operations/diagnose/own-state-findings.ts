@@ -1,19 +1,19 @@
 /* Compares the supplied metadata and the disks with the Raft state that the nodes would boot from. */
 import type { ClusterState } from '../../engine/cluster/cluster-state.js';
 import { compareWithRaft } from '../../policy/metadata/compare-age.js';
-import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
+import type { SegmentDiagnosis } from '../../policy/segment/assess/diagnose-segment.js';
 import {
   NO_BOOT_FINDINGS,
   checkBootedState,
   type BootFindings,
-} from '../../policy/start/booted-state.js';
-import { prefersOwnState } from '../../policy/start/choose-source.js';
+} from '../../policy/nodes/start/booted-state.js';
+import { prefersOwnState } from '../../policy/nodes/start/choose-source.js';
 import type { MetadataFindings } from './metadata-review.js';
 import { asFileless, type FilelessSegment } from './observations.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import { reread, type RereadContext } from './reread.js';
-import { hasLogFile, type ComparedFacts } from '../../policy/assess/copy-state.js';
-import { isHealthy } from '../../policy/assess/health.js';
+import { hasLogFile, type ComparedFacts } from '../../policy/segment/assess/copy-state.js';
+import { isHealthy } from '../../policy/segment/assess/health.js';
 import { isPurged } from '../../policy/metadata/check-metadata.js';
 import { differingSegments } from '../../policy/metadata/hidden-findings.js';
 

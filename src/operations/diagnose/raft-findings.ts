@@ -2,16 +2,16 @@ import { basename, resolve } from 'node:path';
 import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
 import type { ClusterState } from '../../engine/cluster/cluster-state.js';
-import { storedElsewhere } from '../../policy/start/stored-elsewhere.js';
+import { storedElsewhere } from '../../policy/nodes/start/stored-elsewhere.js';
 import { readNode, readRunningNode } from '../../engine/raft/node-directory.js';
 import { ownRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { groupsWithoutMajority, realPathOf } from '../../engine/raft/read-raft.js';
-import { combineLogFacts } from '../../policy/start/boot-checks.js';
-import { NO_BOOT_FINDINGS, type BootFindings } from '../../policy/start/booted-state.js';
-import { decideStart, type StartDecision } from '../../policy/start/decide-start.js';
-import type { RaftRemains } from '../../policy/start/offer-rebuild.js';
+import { combineLogFacts } from '../../policy/nodes/start/boot-checks.js';
+import { NO_BOOT_FINDINGS, type BootFindings } from '../../policy/nodes/start/booted-state.js';
+import { decideStart, type StartDecision } from '../../policy/nodes/start/decide-start.js';
+import type { RaftRemains } from '../../policy/nodes/start/offer-rebuild.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
-import { nodesWithoutRaftState, type NodeVolume } from '../../policy/start/assess-volumes.js';
+import { nodesWithoutRaftState, type NodeVolume } from '../../policy/nodes/start/assess-volumes.js';
 
 interface StartInputs {
   readonly state: ClusterState;

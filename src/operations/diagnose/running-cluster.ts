@@ -4,17 +4,17 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterState } from '../../engine/cluster/cluster-state.js';
-import { hasLogFile } from '../../policy/assess/copy-state.js';
-import { hasLag } from '../../policy/assess/running-copies.js';
+import { hasLogFile } from '../../policy/segment/assess/copy-state.js';
+import { hasLag } from '../../policy/segment/assess/running-copies.js';
 import type { SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
-import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
-import { offsetsToCompare } from '../../policy/rejoin/judge-segment.js';
+import type { SegmentNotKnown } from '../../policy/segment/findings/segment-facts.js';
+import { offsetsToCompare } from '../../policy/nodes/running/judge-segment.js';
 import {
   SegmentWatch,
   isHarmless,
   type WatchedSegment,
-} from '../../policy/rejoin/segment-watch.js';
-import type { SoleFault } from '../../policy/rejoin/sole-fault.js';
+} from '../../policy/nodes/running/segment-watch.js';
+import type { SoleFault } from '../../policy/nodes/running/sole-fault.js';
 import {
   PAUSES_MS,
   reread,

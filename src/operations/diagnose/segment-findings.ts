@@ -6,26 +6,26 @@ import {
   diagnoseExpired,
   diagnoseSegment,
   type SegmentDiagnosis,
-} from '../../policy/assess/diagnose-segment.js';
-import type { SegmentReading } from '../../policy/assess/running-copies.js';
-import { decideRejoin, type Rejoin } from '../../policy/rejoin/decide-rejoin.js';
-import { NO_FINDINGS } from '../../policy/rejoin/judge-segment.js';
-import { diagnoseLiveSegment } from '../../policy/rejoin/live-diagnosis.js';
-import type { SoleFault } from '../../policy/rejoin/sole-fault.js';
+} from '../../policy/segment/assess/diagnose-segment.js';
+import type { SegmentReading } from '../../policy/segment/assess/running-copies.js';
+import { decideRejoin, type Rejoin } from '../../policy/nodes/running/decide-rejoin.js';
+import { NO_FINDINGS } from '../../policy/nodes/running/judge-segment.js';
+import { diagnoseLiveSegment } from '../../policy/nodes/running/live-diagnosis.js';
+import type { SoleFault } from '../../policy/nodes/running/sole-fault.js';
 import {
   hasOnlyWrongSize,
   judgedByLength,
   replicasWithOtherSize,
-} from '../../policy/rejoin/wrong-size.js';
-import { withBackfills } from '../../policy/runbook/backfills.js';
-import type { StartHazard } from '../../policy/start/start-hazards.js';
-import { strandedNodes } from '../../policy/start/decide-start.js';
+} from '../../policy/nodes/running/wrong-size.js';
+import { withBackfills } from '../../policy/recovery/steps/backfills.js';
+import type { StartHazard } from '../../policy/nodes/start/start-hazards.js';
+import { strandedNodes } from '../../policy/nodes/start/decide-start.js';
 import type { Examination } from './examine.js';
 import { readingsOf } from './survey-updates.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
-import { hasLogFile } from '../../policy/assess/copy-state.js';
-import { hasLiveSegment } from '../../policy/runbook/outdated-metadata.js';
-import { neededStrayFiles } from '../../policy/model/stray-file.js';
+import { hasLogFile } from '../../policy/segment/assess/copy-state.js';
+import { hasLiveSegment } from '../../policy/recovery/steps/outdated-metadata.js';
+import { neededStrayFiles } from '../../policy/segment/model/stray-file.js';
 
 export interface SegmentFindings {
   /** Most severe first. */

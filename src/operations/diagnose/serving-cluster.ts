@@ -7,24 +7,24 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { jsonLine } from '../../basics/json-output.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { observeNodes, situationFacts } from '../../engine/cluster/running-nodes.js';
-import { hasLag, type SegmentReading } from '../../policy/assess/running-copies.js';
+import { hasLag, type SegmentReading } from '../../policy/segment/assess/running-copies.js';
 import type { SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
-import type { LiveFindings } from '../../policy/rejoin/decide-rejoin.js';
+import type { LiveFindings } from '../../policy/nodes/running/decide-rejoin.js';
 import {
   judgeSegment,
   offsetsToCompare,
   stoppedHolders,
   type LiveContext,
-} from '../../policy/rejoin/judge-segment.js';
-import { endOfLongest, liveSegmentOf, peersIn } from '../../policy/rejoin/live-segment.js';
+} from '../../policy/nodes/running/judge-segment.js';
+import { endOfLongest, liveSegmentOf, peersIn } from '../../policy/nodes/running/live-segment.js';
 import {
   isSuperseded,
   metadataChanges,
   pendingFailovers,
-} from '../../policy/rejoin/metadata-changes.js';
-import { situationOf, type Situation } from '../../policy/rejoin/situation.js';
-import { VERDICT_OF } from '../../policy/rejoin/verdicts.js';
-import { isInFlight } from '../../policy/rejoin/reading-standing.js';
+} from '../../policy/nodes/running/metadata-changes.js';
+import { situationOf, type Situation } from '../../policy/nodes/running/situation.js';
+import { VERDICT_OF } from '../../policy/nodes/running/verdicts.js';
+import { isInFlight } from '../../policy/nodes/running/reading-standing.js';
 import { PAUSES_MS, reread, type ClusterReading, type RereadContext } from './reread.js';
 import { NO_ACTIVITY, type RunningState } from './running-cluster.js';
 import {

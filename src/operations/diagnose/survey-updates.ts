@@ -1,7 +1,7 @@
 /* Corrects a survey with what later readings of running nodes have shown. */
-import { EMPTY_REPAIR_PREVIEW } from '../../policy/assess/repair-preview.js';
-import type { SegmentReading } from '../../policy/assess/running-copies.js';
-import { neededStrayFiles } from '../../policy/model/stray-file.js';
+import { EMPTY_REPAIR_PREVIEW } from '../../policy/segment/assess/repair-preview.js';
+import type { SegmentReading } from '../../policy/segment/assess/running-copies.js';
+import { neededStrayFiles } from '../../policy/segment/model/stray-file.js';
 import type { Survey } from './survey.js';
 
 /** The unhealthy segments, or those of them that `names` has. */

@@ -2,11 +2,11 @@
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
 import { isBadSector } from '../../engine/runtime/bad-sectors.js';
 import { isDamage } from '../../format/scan/tail.js';
-import type { ComparedFacts } from '../../policy/assess/copy-state.js';
+import type { ComparedFacts } from '../../policy/segment/assess/copy-state.js';
 import type { CopyProbe, SealSample } from '../../policy/metadata/cluster-files.js';
 import type { ReplicaCopy } from '../../policy/metadata/exceeded-seals.js';
-import { intactEndOf, type CopyHolding } from '../../policy/model/copy-holding.js';
-import type { Seal } from '../../policy/seal/seal-decision.js';
+import { intactEndOf, type CopyHolding } from '../../policy/segment/model/copy-holding.js';
+import type { Seal } from '../../policy/overruns/seal-decision.js';
 
 /** By node. */
 type Readings = ReadonlyMap<string, CopyReading>;

@@ -20,7 +20,7 @@ import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import { readStoredRecord, type StoredRecord } from '../../format/frame/stored-record.js';
 import { integrityVerdict, readTailShape, type IntegrityVerdict } from '../../format/scan/tail.js';
-import { extentOf, NOT_SEARCHED, type FileExtent } from '../../policy/findings/logs.js';
+import { extentOf, NOT_SEARCHED, type FileExtent } from '../../policy/segment/findings/logs.js';
 import { LAST_RECORD, seekRecord } from '../../engine/reading/seek-record.js';
 import type { FileTarget } from '../../engine/copies/file-targets.js';
 import { matchesFilter, type RecordFilter } from './record-filter.js';

@@ -8,8 +8,8 @@ import type { Disk } from '../../disk/disk.js';
 import { sizeOf, type FileTarget } from '../../engine/copies/file-targets.js';
 import type { StoredRecord } from '../../format/frame/stored-record.js';
 import { runToEnd } from '../../format/scan/walk.js';
-import { gapsOf, unreadExtent, type FileExtent } from '../../policy/findings/logs.js';
-import type { SegmentGap } from '../../policy/model/copy-holding.js';
+import { gapsOf, unreadExtent, type FileExtent } from '../../policy/segment/findings/logs.js';
+import type { SegmentGap } from '../../policy/segment/model/copy-holding.js';
 import { withPaddedBackups } from '../../engine/quarantine/padded-backups.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import {

@@ -14,8 +14,8 @@ import {
 } from '../../engine/raft/raft-sources.js';
 import { distinctNodeDirectories } from '../../engine/raft/read-raft.js';
 import { InvalidInputError, MultipleErrors } from '../../errors.js';
-import { NO_VOLUME } from '../../policy/naming/layout.js';
-import { layoutNotes } from '../../policy/naming/layout-notes.js';
+import { NO_VOLUME } from '../../policy/volumes/layout.js';
+import { layoutNotes } from '../../policy/volumes/layout-notes.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { findTargetVolumes, type Resolver } from '../cluster/resolve-cluster.js';
 import type { GatheredRaft } from '../metadata/save-raft-metadata.js';

@@ -12,8 +12,8 @@ import {
   type CopyProbe,
   type CopyFact,
 } from '../../policy/metadata/cluster-files.js';
-import { OVERRUN_SAMPLES } from '../../policy/seal/after-seal.js';
-import type { Seal } from '../../policy/seal/seal-decision.js';
+import { OVERRUN_SAMPLES } from '../../policy/overruns/after-seal.js';
+import type { Seal } from '../../policy/overruns/seal-decision.js';
 import type { Procedure } from '../../remote/agent/agent.js';
 import { protocolError } from '../../remote/transport/frames.js';
 import type { Controller, Host } from '../../remote/transport/host.js';

@@ -8,7 +8,7 @@ import {
   type SkippedFolder,
 } from '../../engine/copies/scan-coverage.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import { renderCommand } from '../../policy/common/command-call.js';
+import { renderCommand } from '../../policy/commands/command-call.js';
 import { ownPath, type Procedure } from '../../remote/agent/agent.js';
 import { decodeJson, encodeJson, protocolError } from '../../remote/transport/frames.js';
 import type { Controller, Host } from '../../remote/transport/host.js';

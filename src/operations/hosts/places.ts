@@ -3,7 +3,7 @@
  * `HOST:`, because hosts usually have the same layout.
  */
 import type { Problem } from '../../engine/runtime/problem.js';
-import { commandArgv, type Command, type CommandCall } from '../../policy/common/command-call.js';
+import { commandArgv, type Command, type CommandCall } from '../../policy/commands/command-call.js';
 import type { Host } from '../../remote/transport/host.js';
 import { withAccessAdvice } from '../../remote/transport/host-failure.js';
 

@@ -7,7 +7,7 @@ import { writeFully } from '../../disk/durable.js';
 import { InvalidInputError, MultipleErrors } from '../../errors.js';
 import { newHashKey } from '../../format/digest/keyed-hash.js';
 import type { DiagnoseRequest, HostFacts, SurveyScope } from '../diagnose/survey.js';
-import { algorithmOf } from '../../policy/digests/range-hash.js';
+import { algorithmOf } from '../../policy/segment/digests/range-hash.js';
 import type { Requests, Responses } from '../../remote/messages.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import {
@@ -20,7 +20,7 @@ import {
 import { selectUnread, type ReadingShortcuts, type UnreadSelection } from './unread-segments.js';
 import { loadMetadata, type ClusterMetadata } from './cluster-metadata.js';
 import { protocolError } from '../../remote/transport/frames.js';
-import { shortName } from '../../policy/naming/host-names.js';
+import { shortName } from '../../policy/volumes/host-names.js';
 import { inventoryProcedure, namesProcedure } from '../../remote/agent/handlers.js';
 import { INTERRUPTED_PLAN } from '../../engine/copies/plan-traces.js';
 import { requireMatchingSegments } from '../cluster/check-placement.js';

@@ -21,9 +21,9 @@ import {
   FILE_FINDING_KEYS,
   findingsIn,
   type FileFindingKey,
-} from '../../policy/findings/kinds.js';
-import { extentOf, GapFinder, unreadExtent } from '../../policy/findings/logs.js';
-import type { SegmentGap } from '../../policy/model/copy-holding.js';
+} from '../../policy/segment/findings/kinds.js';
+import { extentOf, GapFinder, unreadExtent } from '../../policy/segment/findings/logs.js';
+import type { SegmentGap } from '../../policy/segment/model/copy-holding.js';
 import { inspectJob } from './inspect-job.js';
 import { TopicTotals, type TopicTotal } from './topic-totals.js';
 import { ScanCoverage, type SkippedFolder } from '../../engine/copies/scan-coverage.js';

@@ -16,7 +16,7 @@ import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { InvalidInputError, isInvalidInput, isStorageError, orNull } from '../../errors.js';
 import { weaknessOf, type Weakness } from '../../policy/metadata/weaker-snapshot.js';
-import { raftFindingsOf } from '../../policy/start/decide-start.js';
+import { raftFindingsOf } from '../../policy/nodes/start/decide-start.js';
 import type { MetadataResult } from './save-metadata.js';
 import { writeMetadata } from './write-metadata.js';
 

@@ -9,7 +9,7 @@ import type { Disk } from '../../disk/disk.js';
 import { bestEffort, removeIfExists, replaceFile } from '../../disk/durable.js';
 import { readText } from '../../engine/cluster/metadata.js';
 import { isExpected, orNull } from '../../errors.js';
-import { appliedFileOf } from '../../policy/common/plan-defaults.js';
+import { appliedFileOf } from '../../policy/commands/plan-defaults.js';
 
 const SCHEMA = 'malachi.plan-applied/1';
 

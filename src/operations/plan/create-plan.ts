@@ -18,7 +18,7 @@ import { conclude } from '../diagnose/diagnose.js';
 import { inputsOfRequest } from '../diagnose/gather-step-inputs.js';
 import type { Diagnosis } from '../diagnose/diagnosis.js';
 import { examine, type Examination } from '../diagnose/examine.js';
-import { changedCopies, segmentOf, countChanges } from '../../policy/plan/copy-files.js';
+import { changedCopies, segmentOf, countChanges } from '../../policy/recovery/plan/copy-files.js';
 import {
   offersPlaceholders,
   openDecisions,
@@ -26,18 +26,18 @@ import {
   stepsWithPlan,
   withStop,
   type OpenQuestions,
-} from '../../policy/plan/plan-steps.js';
-import type { ClusterPlan, PlanChoices } from '../../policy/plan/plan.js';
-import { segmentOptions } from '../../policy/plan/segment-options.js';
-import { segmentsToBackUp } from '../../policy/plan/segment-outcome.js';
-import { refuseForbiddenResult } from '../../policy/raft-merge/check-start.js';
-import type { Remedy } from '../../policy/common/remedy.js';
-import type { StartDecision } from '../../policy/start/decide-start.js';
+} from '../../policy/recovery/plan/plan-steps.js';
+import type { ClusterPlan, PlanChoices } from '../../policy/recovery/plan/plan.js';
+import { segmentOptions } from '../../policy/recovery/plan/segment-options.js';
+import { segmentsToBackUp } from '../../policy/recovery/plan/segment-outcome.js';
+import { refuseForbiddenResult } from '../../policy/raft/merge/check-start.js';
+import type { Remedy } from '../../policy/commands/remedy.js';
+import type { StartDecision } from '../../policy/nodes/start/decide-start.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { BlockWriter } from './block-file.js';
-import { applying, keeping } from '../../policy/next/after-apply.js';
-import { combineDecisions } from '../../policy/next/decisions.js';
-import { keepsServing } from '../../policy/next/after-rejoin.js';
+import { applying, keeping } from '../../policy/recovery/next/after-apply.js';
+import { combineDecisions } from '../../policy/recovery/next/decisions.js';
+import { keepsServing } from '../../policy/recovery/next/after-rejoin.js';
 import { offeringPlan, withAdvice, withWaysOn } from './advise.js';
 import { keepingCall, planAdvice } from './plan-advice.js';
 import { applyCall, planCommands, type PlanInvocation } from './plan-commands.js';
@@ -57,17 +57,17 @@ import { stageSegments } from './stage-segments.js';
 import { dropTrustedDoubts } from './staged-repair.js';
 import { surveyHosts, withResurvey } from '../hosts/survey-hosts.js';
 import { DiscardedRecords } from './discarded-records.js';
-import type { SegmentUnproven } from '../../policy/model/unproven.js';
+import type { SegmentUnproven } from '../../policy/segment/model/unproven.js';
 import { withDirectory } from '../../disk/empty-directories.js';
 import { freeJsonName } from '../../engine/output-files/output-place.js';
 import { localNodes } from '../cluster/cluster.js';
 import { underOldNames } from '../cluster/node-names.js';
-import { truncatesCorruption } from '../../policy/findings/segments.js';
-import { neededStrayFiles } from '../../policy/model/stray-file.js';
+import { truncatesCorruption } from '../../policy/segment/findings/segments.js';
+import { neededStrayFiles } from '../../policy/segment/model/stray-file.js';
 import { afterRemoval, segmentsToRemove } from './unlisted-segments.js';
-import { withRemovals } from '../../policy/assess/diagnose-segment.js';
-import { offer } from '../../policy/common/candidate.js';
-import { rank } from '../../policy/next/candidates.js';
+import { withRemovals } from '../../policy/segment/assess/diagnose-segment.js';
+import { offer } from '../../policy/commands/candidate.js';
+import { rank } from '../../policy/recovery/next/candidates.js';
 
 export interface PlanRequest extends PlanInvocation {
   readonly stagingBytes: number;

@@ -18,15 +18,15 @@ import { recordJson } from '../../format/frame/record-json.js';
 import { readStoredRecord } from '../../format/frame/stored-record.js';
 import { readInChunks, type ByteSource } from '../../format/scan/byte-source.js';
 import { edgesOf, type OffsetRange } from '../../policy/common/offset-ranges.js';
-import { extentOfRuns } from '../../policy/digests/differ-by-records.js';
-import { embeddedRuns } from '../../policy/membership/placement.js';
-import { offsetsOf, type SpanBounds } from '../../policy/model/choice.js';
-import { isPlaceholderVersion } from '../../policy/repair/insert-placeholders.js';
-import type { Catalogue, Run } from '../../policy/runs/catalogue.js';
-import type { FileBytes, RunCursor } from '../../policy/runs/run-cursor.js';
-import { cursorAt } from '../../policy/runs/span-records.js';
-import type { Version } from '../../policy/runs/span.js';
-import { findVersions } from '../../policy/runs/versions.js';
+import { extentOfRuns } from '../../policy/segment/digests/differ-by-records.js';
+import { embeddedRuns } from '../../policy/segment/proof/placement.js';
+import { offsetsOf, type SpanBounds } from '../../policy/segment/model/choice.js';
+import { isPlaceholderVersion } from '../../policy/segment/repair/insert-placeholders.js';
+import type { Catalogue, Run } from '../../policy/segment/frame-runs/catalogue.js';
+import type { FileBytes, RunCursor } from '../../policy/segment/frame-runs/run-cursor.js';
+import { cursorAt } from '../../policy/segment/frame-runs/span-records.js';
+import type { Version } from '../../policy/segment/frame-runs/span.js';
+import { findVersions } from '../../policy/segment/frame-runs/versions.js';
 
 /** A copy of a segment in the staging area. */
 export interface StagedCopy {

@@ -2,8 +2,8 @@ import { MAX_U64 } from '../../basics/bigints.js';
 import { itemAt, sumOf } from '../../basics/lists.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
-import { EMPTY_REPAIR_PREVIEW, foreignKindOf } from '../../policy/assess/repair-preview.js';
+import { unrecoverableIn } from '../../policy/segment/assess/diagnose-segment.js';
+import { EMPTY_REPAIR_PREVIEW, foreignKindOf } from '../../policy/segment/assess/repair-preview.js';
 import {
   countOffsets,
   commonRanges,
@@ -13,12 +13,17 @@ import {
   edgesOf,
   type OffsetRange,
 } from '../../policy/common/offset-ranges.js';
-import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
-import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
-import { whyOverrunIsLoss, type SealOrigin } from '../../policy/plan/overrun-loss.js';
-import type { CopyPlan, PlannedLoss, SegmentOffsets, NodeOffsets } from '../../policy/plan/plan.js';
-import type { Taken } from '../../policy/repair/layout.js';
-import { recoveredOffsets } from '../../policy/repair/span-findings.js';
+import type { ReconstructionOptions } from '../../policy/segment/model/reconstructed-record.js';
+import { unprovenOf, type SegmentUnproven } from '../../policy/segment/model/unproven.js';
+import { whyOverrunIsLoss, type SealOrigin } from '../../policy/recovery/plan/overrun-loss.js';
+import type {
+  CopyPlan,
+  PlannedLoss,
+  SegmentOffsets,
+  NodeOffsets,
+} from '../../policy/recovery/plan/plan.js';
+import type { Taken } from '../../policy/segment/repair/layout.js';
+import { recoveredOffsets } from '../../policy/segment/repair/span-findings.js';
 import type { Diagnosis } from '../diagnose/diagnosis.js';
 import type { Examination } from '../diagnose/examine.js';
 import type { RepairResult, RepairedSegment } from '../repair/repair-result.js';

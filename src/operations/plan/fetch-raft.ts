@@ -12,19 +12,19 @@ import {
   isMediaError,
   unlessMissing,
 } from '../../errors.js';
-import { blocksOf } from '../../policy/plan/copy-files.js';
+import { blocksOf } from '../../policy/recovery/plan/copy-files.js';
 import type { Responses } from '../../remote/messages.js';
 import { raftTree, validated } from '../../remote/plan-schema.js';
 import { receiveBlock } from '../../remote/readable-parts.js';
 import { digestAt, readTree, treeDigest, unreadableIn } from '../../engine/raft/raft-tree.js';
 import { holesText } from '../../engine/runtime/bad-sectors.js';
-import type { RaftTree, UnreadableFile } from '../../policy/plan/plan.js';
+import type { RaftTree, UnreadableFile } from '../../policy/recovery/plan/plan.js';
 import { decodeJson, protocolError } from '../../remote/transport/frames.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEveryHost, openHosts } from '../../remote/transport/hosts.js';
 import type { ClusterRequest } from '../hosts/survey-hosts.js';
 import { sumOf } from '../../basics/lists.js';
-import { ROOT_USER } from '../../policy/start/assess-volumes.js';
+import { ROOT_USER } from '../../policy/nodes/start/assess-volumes.js';
 import { raftProcedure } from '../../remote/agent/handlers.js';
 
 export type FetchedRaft = Responses['raft'] & {

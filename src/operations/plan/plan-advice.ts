@@ -1,10 +1,10 @@
 import type { Diagnosis } from '../diagnose/diagnosis.js';
 import { itemAt } from '../../basics/lists.js';
-import { renderCommand, type CommandCall } from '../../policy/common/command-call.js';
-import { combineDecisions } from '../../policy/next/decisions.js';
-import { openDecisions } from '../../policy/plan/plan-steps.js';
-import type { KeepingChoice, PlanAdvice } from '../../policy/plan/plan.js';
-import { preferring, segmentOptions } from '../../policy/plan/segment-options.js';
+import { renderCommand, type CommandCall } from '../../policy/commands/command-call.js';
+import { combineDecisions } from '../../policy/recovery/next/decisions.js';
+import { openDecisions } from '../../policy/recovery/plan/plan-steps.js';
+import type { KeepingChoice, PlanAdvice } from '../../policy/recovery/plan/plan.js';
+import { preferring, segmentOptions } from '../../policy/recovery/plan/segment-options.js';
 import { planCommands, type PlanInvocation } from './plan-commands.js';
 import type { StagedCluster } from './stage-segments.js';
 

@@ -15,18 +15,18 @@ import {
   unlessMissing,
 } from '../../errors.js';
 import { jsonLine, renderJson } from '../../basics/json-output.js';
-import { isUnapplied } from '../../policy/plan/copy-files.js';
+import { isUnapplied } from '../../policy/recovery/plan/copy-files.js';
 import {
   PLAN_SCHEMA,
   PLAN_SCHEMAS,
   discardedFileOf,
   hasDiscardedFile,
   type ClusterPlan,
-} from '../../policy/plan/plan.js';
+} from '../../policy/recovery/plan/plan.js';
 import { planAdvice, planContents, validated } from '../../remote/plan-schema.js';
 import { blockFileOf, type BlockWriter } from './block-file.js';
 import type { DiscardedRecords } from './discarded-records.js';
-import { appliedFileOf } from '../../policy/common/plan-defaults.js';
+import { appliedFileOf } from '../../policy/commands/plan-defaults.js';
 import { isFinished, readAppliedPlaces } from './applied-file.js';
 import { count } from '../../basics/counting.js';
 import type { Controller } from '../../remote/transport/host.js';

@@ -18,7 +18,7 @@ import {
   type WrittenGroup,
 } from '../../engine/raft/write-directory.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
-import { blocksOf, lacksMajority } from '../../policy/plan/copy-files.js';
+import { blocksOf, lacksMajority } from '../../policy/recovery/plan/copy-files.js';
 import {
   newNameOf,
   type NodeRename,
@@ -28,24 +28,24 @@ import {
   type RaftLeftover,
   type RaftPlan,
   type RaftTree,
-} from '../../policy/plan/plan.js';
+} from '../../policy/recovery/plan/plan.js';
 import {
   refuseRebuild,
   salvageIfPossible,
   RebuildRefusal,
   type SurvivingMember,
-} from '../../policy/raft-merge/histories.js';
+} from '../../policy/raft/merge/histories.js';
 import { RefusedError } from '../../errors.js';
-import { contradictionOf, correctingCommands } from '../../policy/raft-merge/assumptions.js';
-import { historyChoices } from '../../policy/raft-merge/history-choices.js';
+import { contradictionOf, correctingCommands } from '../../policy/raft/merge/assumptions.js';
+import { historyChoices } from '../../policy/raft/merge/history-choices.js';
 import { readRaftHistory } from './history-evidence.js';
 import {
   mergeCluster,
   type MergeRequest,
   type RebuiltGroup,
-} from '../../policy/raft-merge/merge-cluster.js';
-import { hasMergedLog, type MergedGroup } from '../../policy/raft-merge/merge-group.js';
-import { forbidStart, type StartDecision } from '../../policy/start/decide-start.js';
+} from '../../policy/raft/merge/merge-cluster.js';
+import { hasMergedLog, type MergedGroup } from '../../policy/raft/merge/merge-group.js';
+import { forbidStart, type StartDecision } from '../../policy/nodes/start/decide-start.js';
 import type { HashCache } from '../../format/raft/entry-hash.js';
 import { readBlock } from '../../engine/reading/read-block.js';
 import { readTree } from '../../engine/raft/raft-tree.js';
@@ -56,7 +56,7 @@ import { fetchRaft, type FetchedRaft } from './fetch-raft.js';
 import { planCommands, type PlanInvocation } from './plan-commands.js';
 import { commandOnNode } from './advise.js';
 import { listCopiesOnHosts, salvageRaft } from './salvage-raft.js';
-import { checkRenames, leftoversOf, renamedGroup } from '../../policy/raft-merge/rename-nodes.js';
+import { checkRenames, leftoversOf, renamedGroup } from '../../policy/raft/merge/rename-nodes.js';
 import { suppliedState, type ClusterState } from '../../engine/cluster/cluster-state.js';
 import { BACKUP_LACKS } from '../../policy/common/old-raft-state.js';
 

@@ -1,4 +1,4 @@
-/* `--salvage-raft`: gathers the surviving commands and the evidence of the segments for `policy/raft-salvage`. */
+/* `--salvage-raft`: gathers the surviving commands and the evidence of the segments for `policy/raft/salvage`. */
 import { itemAt } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
@@ -11,24 +11,24 @@ import { readCopyEvidence } from '../../engine/reading/copy-evidence.js';
 import { runCooperatively } from '../../engine/runtime/event-loop.js';
 import { RefusedError, orNull } from '../../errors.js';
 import { FLAGS_GROUP, storesTopics } from '../../format/raft/groups.js';
-import type { MergeRequest, RebuiltGroup } from '../../policy/raft-merge/merge-cluster.js';
-import type { Piece } from '../../policy/raft-merge/merge-group.js';
+import type { MergeRequest, RebuiltGroup } from '../../policy/raft/merge/merge-cluster.js';
+import type { Piece } from '../../policy/raft/merge/merge-group.js';
 import {
   confirmedCopies,
   digestQueries,
   intactQueries,
   suspectedTopics,
   type SuspectedTopic,
-} from '../../policy/raft-salvage/copied-topics.js';
+} from '../../policy/raft/salvage/copied-topics.js';
 import {
   DONOR,
   type ByNode,
   type CopyEvidence,
   type CopyQuery,
   type SegmentDirectory,
-} from '../../policy/raft-salvage/evidence.js';
-import { requireNamedNodes } from '../../policy/raft-salvage/omitted-nodes.js';
-import { ObstacleRefusal, isRaftRefusal } from '../../policy/raft-salvage/refusal.js';
+} from '../../policy/raft/salvage/evidence.js';
+import { requireNamedNodes } from '../../policy/raft/salvage/omitted-nodes.js';
+import { ObstacleRefusal, isRaftRefusal } from '../../policy/raft/salvage/refusal.js';
 import {
   groupObstacle,
   hasEdits,
@@ -38,13 +38,13 @@ import {
   rewrittenGroup,
   type InferredMetadata,
   type Remains,
-} from '../../policy/raft-salvage/salvage-groups.js';
-import { salvageMetadata } from '../../policy/raft-salvage/salvage-metadata.js';
-import { setAsideCommands } from '../../policy/raft-salvage/set-aside.js';
-import { withSharedLosses, type GroupOutcome } from '../../policy/raft-salvage/shared-losses.js';
-import { Survivors } from '../../policy/raft-salvage/survivors.js';
-import { refuseTies } from '../../policy/raft-salvage/ties.js';
-import { Traces, copyQueries } from '../../policy/raft-salvage/traces.js';
+} from '../../policy/raft/salvage/salvage-groups.js';
+import { salvageMetadata } from '../../policy/raft/salvage/salvage-metadata.js';
+import { setAsideCommands } from '../../policy/raft/salvage/set-aside.js';
+import { withSharedLosses, type GroupOutcome } from '../../policy/raft/salvage/shared-losses.js';
+import { Survivors } from '../../policy/raft/salvage/survivors.js';
+import { refuseTies } from '../../policy/raft/salvage/ties.js';
+import { Traces, copyQueries } from '../../policy/raft/salvage/traces.js';
 import { copiesProcedure, evidenceProcedure } from '../../remote/agent/handlers.js';
 import type { Responses } from '../../remote/messages.js';
 import type { Controller, Host } from '../../remote/transport/host.js';

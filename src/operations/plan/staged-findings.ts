@@ -1,9 +1,9 @@
 /* Translates the findings about staged copies back to the cluster. */
 import type { Examination } from '../diagnose/examine.js';
 import type { StagedCluster } from './stage-segments.js';
-import type { RepairPreview } from '../../policy/assess/repair-preview.js';
-import { commandArgv, isCall, type Command } from '../../policy/common/command-call.js';
-import type { Step } from '../../policy/runbook/step.js';
+import type { RepairPreview } from '../../policy/segment/assess/repair-preview.js';
+import { commandArgv, isCall, type Command } from '../../policy/commands/command-call.js';
+import type { Step } from '../../policy/recovery/steps/step.js';
 import type { Staging } from './staging.js';
 
 /** Replaces the assessments that were made from digests with those made from the bytes. */

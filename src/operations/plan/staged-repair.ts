@@ -1,5 +1,5 @@
 /* Runs the recovery steps on one batch of staged segments, with the local repair engine. */
-import { extensibleSegments, needsStaging } from '../../policy/plan/plan-steps.js';
+import { extensibleSegments, needsStaging } from '../../policy/recovery/plan/plan-steps.js';
 import { basename } from 'node:path';
 import { removeTree } from '../../disk/tree.js';
 import { parseNodeRoot } from '../../engine/cluster/nodes.js';
@@ -16,10 +16,14 @@ import {
   optionsOf,
   valuesOf,
   type CommandCall,
-} from '../../policy/common/command-call.js';
-import { chosenRepair, stagedActions, type StagedAction } from '../../policy/plan/actions.js';
-import type { PlanChoices, SegmentOption } from '../../policy/plan/plan.js';
-import { repairOptions } from '../../policy/plan/segment-options.js';
+} from '../../policy/commands/command-call.js';
+import {
+  chosenRepair,
+  stagedActions,
+  type StagedAction,
+} from '../../policy/recovery/plan/actions.js';
+import type { PlanChoices, SegmentOption } from '../../policy/recovery/plan/plan.js';
+import { repairOptions } from '../../policy/recovery/plan/segment-options.js';
 import type { RepairResult } from '../repair/repair-result.js';
 import type { Effects, StagedDiagnosis } from './effects.js';
 import type { Staging } from './staging.js';

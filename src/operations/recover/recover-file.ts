@@ -35,8 +35,8 @@ import {
   gapsOf,
   type FileExtent,
   type ScannedExtent,
-} from '../../policy/findings/logs.js';
-import type { SegmentGap } from '../../policy/model/copy-holding.js';
+} from '../../policy/segment/findings/logs.js';
+import type { SegmentGap } from '../../policy/segment/model/copy-holding.js';
 import { findExtentSteps } from '../../engine/reading/find-extent.js';
 import type { FileTarget } from '../../engine/copies/file-targets.js';
 import type { LockedVolume } from '../../engine/commit/write-session.js';

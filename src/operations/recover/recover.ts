@@ -27,7 +27,7 @@ import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { inProcessRunner, runEach, type JobRunner } from '../../engine/runtime/jobs.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { AnswerStream } from '../../engine/runtime/stream.js';
-import type { SegmentGap } from '../../policy/model/copy-holding.js';
+import type { SegmentGap } from '../../policy/segment/model/copy-holding.js';
 import { recoverAsPlanned, type RecoveredFileReport, type RecoverOptions } from './recover-file.js';
 import { recoverJob } from './recover-job.js';
 

@@ -33,7 +33,7 @@ import { mapPositions } from '../../format/scan/walk.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
-import type { ManifestStatus } from '../../policy/findings/file-facts.js';
+import type { ManifestStatus } from '../../policy/segment/findings/file-facts.js';
 
 export interface ReindexOptions extends WriteOptions, Previewed {
   /**

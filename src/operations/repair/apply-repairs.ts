@@ -27,7 +27,7 @@ import type { Progress } from '../../engine/runtime/progress.js';
 import { NO_ENTRY } from '../../format/layout/markers.js';
 import { authorize, type SealEvidence, type Permit } from '../../policy/metadata/authorize.js';
 import { refuseTruncation } from '../../policy/metadata/protected-overruns.js';
-import type { CopyRebuild } from '../../policy/model/rebuild.js';
+import type { CopyRebuild } from '../../policy/segment/model/rebuild.js';
 import { exceededAmong } from './exceeded-copies.js';
 import type { RepairedCopy } from './repair-result.js';
 import type { PendingSegment } from './segment-result.js';

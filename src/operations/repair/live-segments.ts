@@ -1,4 +1,4 @@
-/* Active segments whose primary is running. `policy/repair/lagging-copies.ts` has the rule. */
+/* Active segments whose primary is running. `policy/segment/repair/lagging-copies.ts` has the rule. */
 import type { Disk } from '../../disk/disk.js';
 import { readAndAssessSteps } from '../../engine/assess/assess-segment.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
@@ -10,7 +10,7 @@ import {
   nodesThatCatchUp,
   type LiveCopy,
   type Standing,
-} from '../../policy/repair/lagging-copies.js';
+} from '../../policy/segment/repair/lagging-copies.js';
 import type { RepairedCopy, RepairedSegment } from './repair-result.js';
 
 /** What the reading of such a segment has found. */

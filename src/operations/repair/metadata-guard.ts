@@ -19,7 +19,7 @@ import {
   type RefusalAdvice,
 } from '../../policy/metadata/remedies.js';
 import { refusalText } from '../../policy/metadata/remedy-text.js';
-import { segmentTargetOf } from '../../policy/model/assessment-request.js';
+import { segmentTargetOf } from '../../policy/segment/model/assessment-request.js';
 import { awaitedReplicas, exceededAmong } from './exceeded-copies.js';
 import { chooseNames, tasksOf, type TaskInputs } from './plan-tasks.js';
 import { jobFor, repairJob } from './repair-job.js';

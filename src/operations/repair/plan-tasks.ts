@@ -15,9 +15,9 @@ import { InvalidInputError, RefusedError } from '../../errors.js';
 import { formatOf, type FormatName } from '../../format/frame-format.js';
 import { segmentName } from '../../format/layout/names.js';
 import { isAllZero, readBytes } from '../../format/scan/byte-source.js';
-import { segmentTargetOf, whySkipped } from '../../policy/model/assessment-request.js';
-import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
-import { unprovenChoice } from '../../policy/model/unproven.js';
+import { segmentTargetOf, whySkipped } from '../../policy/segment/model/assessment-request.js';
+import type { ReconstructionOptions } from '../../policy/segment/model/reconstructed-record.js';
+import { unprovenChoice } from '../../policy/segment/model/unproven.js';
 import { isSavedCopy } from '../../engine/copies/saved-copies.js';
 
 /** A node to repair, with the listing of its log directory. */

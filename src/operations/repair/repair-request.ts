@@ -1,7 +1,7 @@
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError } from '../../errors.js';
-import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
+import type { ReconstructionOptions } from '../../policy/segment/model/reconstructed-record.js';
 import type { StateSources } from '../../engine/cluster/cluster-state.js';
 import { checkNodeRoots, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { refuseMisnamed } from '../../engine/cluster/segment-targets.js';

@@ -1,16 +1,16 @@
 import type { Prediction } from '../../engine/commit/forecast.js';
-import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
+import type { ConsumerGap } from '../../policy/segment/model/consumer-gap.js';
 import { countsOf } from '../../basics/lists.js';
 import type { ExitCode } from '../../errors.js';
-import type { CopyReason } from '../../policy/assess/copy-reason.js';
-import type { Taken } from '../../policy/repair/layout.js';
-import type { NodeRepairCount } from '../../policy/repair/repair-limit.js';
-import type { CopyRepair } from '../../policy/repair/plan-repair.js';
+import type { CopyReason } from '../../policy/segment/assess/copy-reason.js';
+import type { Taken } from '../../policy/segment/repair/layout.js';
+import type { NodeRepairCount } from '../../policy/segment/repair/repair-limit.js';
+import type { CopyRepair } from '../../policy/segment/repair/plan-repair.js';
 import type { SegmentRebuild } from '../../engine/assess/segment-rebuild.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { InterruptedRepair } from '../../engine/assess/repair-task.js';
-import type { SegmentUnproven } from '../../policy/model/unproven.js';
+import type { SegmentUnproven } from '../../policy/segment/model/unproven.js';
 
 export const REPAIR_OUTCOMES = [
   'whole',

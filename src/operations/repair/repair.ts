@@ -10,13 +10,13 @@ import {
   nodesPastLimit,
   countsAgainstLimit,
   RepairCounter,
-} from '../../policy/repair/repair-limit.js';
+} from '../../policy/segment/repair/repair-limit.js';
 import type { ChangeOptions } from '../../engine/commit/change-copy.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
 import { readClusterState } from '../../engine/cluster/cluster-state.js';
 import { observeNodes } from '../../engine/cluster/running-nodes.js';
-import { nodesThatAre } from '../../policy/rejoin/situation.js';
+import { nodesThatAre } from '../../policy/nodes/running/situation.js';
 import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { runEach, type JobRunner } from '../../engine/runtime/jobs.js';
@@ -53,15 +53,19 @@ import {
   type SessionListener,
 } from '../../engine/commit/write-session.js';
 import { number } from '../../basics/counting.js';
-import { groupName } from '../../policy/findings/consumer-groups.js';
+import { groupName } from '../../policy/segment/findings/consumer-groups.js';
 import { gapsAfter } from '../../policy/metadata/consumer-gaps.js';
 import {
   MAX_PADDING_RECORDS,
   isWithinPaddingLimit,
   type ConsumerGap,
-} from '../../policy/model/consumer-gap.js';
-import type { CopyRebuild } from '../../policy/model/rebuild.js';
-import { unprovenOf, withoutSample, type SegmentUnproven } from '../../policy/model/unproven.js';
+} from '../../policy/segment/model/consumer-gap.js';
+import type { CopyRebuild } from '../../policy/segment/model/rebuild.js';
+import {
+  unprovenOf,
+  withoutSample,
+  type SegmentUnproven,
+} from '../../policy/segment/model/unproven.js';
 import { withRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { clusterFiles } from '../../engine/cluster/cluster-files.js';
 import { evidenceOf, type SealEvidence } from '../../policy/metadata/authorize.js';

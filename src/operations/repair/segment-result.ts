@@ -1,5 +1,5 @@
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
-import type { CopyRebuild } from '../../policy/model/rebuild.js';
+import type { CopyRebuild } from '../../policy/segment/model/rebuild.js';
 import type { Outcome } from '../../engine/runtime/jobs.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import {

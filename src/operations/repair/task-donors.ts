@@ -1,5 +1,5 @@
 import type { Disk } from '../../disk/disk.js';
-import { NO_RECONSTRUCTION } from '../../policy/model/reconstructed-record.js';
+import { NO_RECONSTRUCTION } from '../../policy/segment/model/reconstructed-record.js';
 import { isUnlisted } from '../../engine/cluster/segment-targets.js';
 import { runEach, type JobRunner } from '../../engine/runtime/jobs.js';
 import type { Progress } from '../../engine/runtime/progress.js';

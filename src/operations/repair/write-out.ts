@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createFile, pathExists } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { CLUSTER_MARKER, FORMAT_MARKER } from '../../format/layout/names.js';
-import { hasBatches } from '../../policy/model/rebuild.js';
+import { hasBatches } from '../../policy/segment/model/rebuild.js';
 import { makeNewDirectory } from '../../engine/commit/new-directory.js';
 import { allowBatches } from '../../engine/copies/root-release.js';
 import { writeFreshCopySteps } from '../../engine/rebuild/fresh-copy.js';

@@ -1,8 +1,8 @@
 import type { DamagedFile } from '../../engine/reading/damaged-file.js';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
-import { lostEnd, outOfSequence, unreadableFrame } from '../../policy/findings/files.js';
-import type { FileFinding } from '../../policy/findings/finding.js';
-import { readableRangesOf, type ComparedFile } from '../../policy/model/copy-holding.js';
+import { lostEnd, outOfSequence, unreadableFrame } from '../../policy/segment/findings/files.js';
+import type { FileFinding } from '../../policy/segment/findings/finding.js';
+import { readableRangesOf, type ComparedFile } from '../../policy/segment/model/copy-holding.js';
 import type { ReportedCopyDetails } from './reported-segment.js';
 
 /** A defect that a node's verification accepts, so the file's tail class does not show it. */

@@ -5,8 +5,8 @@
 import type { InventoryHead } from '../../control-plane/inventory-head.js';
 import type { Disk } from '../../disk/disk.js';
 import { isDamage } from '../../format/scan/tail.js';
-import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
-import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
+import type { ComparedSegment } from '../../policy/segment/model/compare-verdict.js';
+import type { SegmentDiagnosis } from '../../policy/segment/assess/diagnose-segment.js';
 import type { ExaminedSegment } from '../compare/compare.js';
 import { diagnose } from '../diagnose/diagnose.js';
 import type { Diagnosis } from '../diagnose/diagnosis.js';

@@ -3,7 +3,11 @@ import { basename, dirname } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { isPlanDirectory } from '../../engine/quarantine/quarantine-name.js';
 import type { RunSources } from '../../engine/quarantine/run-record.js';
-import { optionsOf, type CommandCall, type GivenOption } from '../../policy/common/command-call.js';
+import {
+  optionsOf,
+  type CommandCall,
+  type GivenOption,
+} from '../../policy/commands/command-call.js';
 import type { KeptCopy } from './put-back-inputs.js';
 import {
   existingNodes,

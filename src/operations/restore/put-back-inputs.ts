@@ -10,7 +10,7 @@ import { isPlanDirectory } from '../../engine/quarantine/quarantine-name.js';
 import type { RunSources } from '../../engine/quarantine/run-record.js';
 import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { isExpected, orNull } from '../../errors.js';
-import type { Candidate } from '../../policy/common/candidate.js';
+import type { Candidate } from '../../policy/commands/candidate.js';
 import {
   optionsOf,
   type CommandCall,
@@ -18,7 +18,7 @@ import {
   valuesOf,
   withOptions,
   type Command,
-} from '../../policy/common/command-call.js';
+} from '../../policy/commands/command-call.js';
 import { putBackLocally, putBackWithPlan, type KeptEntry, putBackOffer } from './put-back.js';
 import {
   existingNodes,

@@ -14,7 +14,7 @@ import { creatorOf, readManifest } from '../../engine/quarantine/quarantine-mani
 import { quarantineOfEntry } from '../../engine/quarantine/quarantine-name.js';
 import { isExpected, isStorageError, orNull } from '../../errors.js';
 import { shardOf } from '../../format/layout/names.js';
-import { offer, type Candidate } from '../../policy/common/candidate.js';
+import { offer, type Candidate } from '../../policy/commands/candidate.js';
 import {
   optionsOf,
   withOptions,
@@ -24,8 +24,8 @@ import {
   type GivenOption,
   type Command,
   type Pipeline,
-} from '../../policy/common/command-call.js';
-import { runDonorName } from '../../policy/common/run-donor.js';
+} from '../../policy/commands/command-call.js';
+import { runDonorName } from '../../policy/commands/run-donor.js';
 import type { Host } from '../../remote/transport/host.js';
 
 /** An entry in which an undo has backed up records. */

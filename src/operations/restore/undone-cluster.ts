@@ -15,10 +15,10 @@ import {
   type CommandCall,
   type GivenOption,
   hasOption,
-} from '../../policy/common/command-call.js';
-import { diagnoseCall } from '../../policy/common/diagnose-call.js';
-import { inputsOf } from '../../policy/common/next-calls.js';
-import { nodeValue, splitNodeValue } from '../../policy/common/node-value.js';
+} from '../../policy/commands/command-call.js';
+import { diagnoseCall } from '../../policy/commands/diagnose-call.js';
+import { inputsOf } from '../../policy/commands/next-calls.js';
+import { nodeValue, splitNodeValue } from '../../policy/commands/node-value.js';
 
 const INPUTS = ['--node', '--ignore-format', ...HOST_FLAGS];
 

@@ -9,8 +9,8 @@ import {
 import type { FoundFrame } from '../../format/scan/find-frames.js';
 import { walkSteps } from '../../format/scan/walk.js';
 import { writtenEndSteps } from '../../format/scan/written-end.js';
-import { NOT_SEARCHED, type ScannedExtent } from '../../policy/findings/logs.js';
-import type { FrameRuns } from '../../policy/sequence/frame-runs.js';
+import { NOT_SEARCHED, type ScannedExtent } from '../../policy/segment/findings/logs.js';
+import type { FrameRuns } from '../../policy/segment/salvage/frame-runs.js';
 
 /** A corrupt byte range between two valid frames or after the last valid frame. */
 export interface Damage {

@@ -4,7 +4,7 @@ import { readU32 } from '../../format/frame/frame-header.js';
 import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import { loadBytes } from '../../format/scan/loaded-bytes.js';
 import type { FoundFrame } from '../../format/scan/find-frames.js';
-import type { FrameRun } from '../../policy/sequence/frame-runs.js';
+import type { FrameRun } from '../../policy/segment/salvage/frame-runs.js';
 
 const SPAN_BYTES = 1024 * 1024;
 

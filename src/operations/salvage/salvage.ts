@@ -8,11 +8,20 @@ import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { storedPosition } from '../../format/frame-format.js';
 import { LOG_SUFFIX, fileStem } from '../../format/layout/names.js';
-import { extentOf, gapsOf, unreadExtent, type FileExtent } from '../../policy/findings/logs.js';
-import type { SegmentGap } from '../../policy/model/copy-holding.js';
-import { FrameRuns, type FrameRun } from '../../policy/sequence/frame-runs.js';
-import { keptFrames } from '../../policy/sequence/kept-frames.js';
-import { splitRun, type OffsetFilter, type RunPart } from '../../policy/sequence/split-run.js';
+import {
+  extentOf,
+  gapsOf,
+  unreadExtent,
+  type FileExtent,
+} from '../../policy/segment/findings/logs.js';
+import type { SegmentGap } from '../../policy/segment/model/copy-holding.js';
+import { FrameRuns, type FrameRun } from '../../policy/segment/salvage/frame-runs.js';
+import { keptFrames } from '../../policy/segment/salvage/kept-frames.js';
+import {
+  splitRun,
+  type OffsetFilter,
+  type RunPart,
+} from '../../policy/segment/salvage/split-run.js';
 import { sizeOf } from '../../engine/copies/file-targets.js';
 import { withPaddedBackups } from '../../engine/quarantine/padded-backups.js';
 import { runCooperatively, yieldToEventLoop } from '../../engine/runtime/event-loop.js';
@@ -30,7 +39,7 @@ import type { CorruptRegion, HealedBit } from '../../format/healing/heal-bits.js
 import { healedFirstOffset, healRegion } from '../../format/healing/heal-region.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { BufferedSource } from '../../format/scan/buffered-source.js';
-import type { AscentPart } from '../../policy/sequence/longest-ascent.js';
+import type { AscentPart } from '../../policy/segment/salvage/longest-ascent.js';
 
 export interface SalvageRequest {
   /** Also output valid frames that are out of sequence or embedded in a corrupt record. */

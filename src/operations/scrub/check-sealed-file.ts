@@ -2,9 +2,9 @@
  * Checks one sealed file. Two rules find lost records:
  *
  * - A copy is `short` if it ends before the sealed length or, without metadata, before the next segment starts
- *   (`shortCopy` in `policy/findings/copies.ts`). The copy must first have been unchanged for 5 seconds, because a
+ *   (`shortCopy` in `policy/segment/findings/copies.ts`). The copy must first have been unchanged for 5 seconds, because a
  *   backfill may be in progress.
- * - If the expected end is unknown, two signs are reported as `gaps` (`signOfLoss` in `policy/findings/files.ts`):
+ * - If the expected end is unknown, two signs are reported as `gaps` (`signOfLoss` in `policy/segment/findings/files.ts`):
  *   index entries past the end of the file, and trailing zeros in a file with a `.sealed` marker. A node removes
  *   unused space before it writes that marker.
  */
@@ -14,18 +14,18 @@ import { StorageError, isMissing, unlessMissing } from '../../errors.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { sidecarPath } from '../../format/layout/names.js';
 import { mapPositions, zerosReachEnd } from '../../format/scan/walk.js';
-import { findingsInSealed } from '../../policy/findings/in-sealed-file.js';
+import { findingsInSealed } from '../../policy/segment/findings/in-sealed-file.js';
 import {
   unreadableAt,
   instabilityOf,
   dependsOnlyOnFile,
   type SealedRead,
-} from '../../policy/findings/logs.js';
+} from '../../policy/segment/findings/logs.js';
 import type {
   Baseline,
   SealedFacts,
   CorruptByteRange,
-} from '../../policy/findings/sealed-facts.js';
+} from '../../policy/segment/findings/sealed-facts.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { Clock } from './clock.js';
 import type { SealedFile, SealedFiles } from './sealed-files.js';

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError, isInvalidInput, orNull } from '../../errors.js';
-import type { Baseline } from '../../policy/findings/sealed-facts.js';
+import type { Baseline } from '../../policy/segment/findings/sealed-facts.js';
 import { readManifest, entriesIn } from '../../engine/quarantine/quarantine-manifest.js';
 import { toProblem } from '../../engine/runtime/problem.js';
 import {

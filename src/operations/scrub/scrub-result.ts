@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { sumOf, countsOf } from '../../basics/lists.js';
-import { SCRUB_KINDS } from '../../policy/findings/in-sealed-file.js';
+import { SCRUB_KINDS } from '../../policy/segment/findings/in-sealed-file.js';
 import type { FileRow, FileTable } from '../../policy/scrub/file-table.js';
 import type { OpenFinding } from '../../policy/scrub/open-finding.js';
 import { estimatePass, type PassEstimate } from '../../policy/scrub/pass-estimate.js';

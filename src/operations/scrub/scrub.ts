@@ -33,7 +33,7 @@ import { knownRow } from './known-row.js';
 import { SealedFiles, type SealedFile } from './sealed-files.js';
 import { StateStore } from './state-store.js';
 import { ScrubScheduler, type Candidate } from './scheduler.js';
-import { invalidatesBaseline } from '../../policy/findings/in-sealed-file.js';
+import { invalidatesBaseline } from '../../policy/segment/findings/in-sealed-file.js';
 import type { FileRow } from '../../policy/scrub/file-table.js';
 
 /** Per-run budget for prioritizing files with open findings, so that other files do not starve. */

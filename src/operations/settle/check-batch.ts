@@ -16,7 +16,7 @@ import { BatchMajorities } from '../../policy/metadata/batch-majorities.js';
 import { unownedAfter } from '../../policy/metadata/check-seal.js';
 import { recordSizesOf } from '../../policy/metadata/cluster-files.js';
 import { refuseTruncation } from '../../policy/metadata/protected-overruns.js';
-import type { BatchReading } from '../../policy/seal/batch-alarms.js';
+import type { BatchReading } from '../../policy/overruns/batch-alarms.js';
 import type { BatchSource, SelectedBatch, SelectedCopy } from './selected-batch.js';
 
 export interface CheckedCopy extends SelectedCopy {

@@ -4,7 +4,7 @@ import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { isExpected, orNull } from '../../errors.js';
 import { FENCE_MARKER } from '../../format/layout/names.js';
-import type { SealOutcome } from '../../policy/seal/seal-decision.js';
+import type { SealOutcome } from '../../policy/overruns/seal-decision.js';
 import { failureOf } from '../../engine/commit/change-copy.js';
 import type { CopyToSettle, PendingSettle } from './plan-copy.js';
 import { readSettlingMarker } from '../../engine/commit/intent-markers.js';

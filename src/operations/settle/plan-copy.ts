@@ -29,14 +29,14 @@ import {
   type ExpectedSidecars,
   type PresentName,
   type PresentNames,
-} from '../../policy/seal/file-changes.js';
+} from '../../policy/overruns/file-changes.js';
 import {
   decideSeal,
   truncatesAtSeal,
   type Seal,
   type SealDecision,
   type ScannedLogFile,
-} from '../../policy/seal/seal-decision.js';
+} from '../../policy/overruns/seal-decision.js';
 import {
   isSameListing,
   listForChange,

@@ -4,7 +4,7 @@ import type { SavedOverrunPlan } from '../../control-plane/overrun-plan-document
 import { metadataProblem } from '../../engine/cluster/cluster-files.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { segmentsOf } from '../../policy/metadata/batch-findings.js';
-import { measuredNothing } from '../../policy/seal/remaining-work.js';
+import { measuredNothing } from '../../policy/overruns/remaining-work.js';
 
 type GivenNode = NodeCopies & { readonly errors: readonly Problem[] };
 

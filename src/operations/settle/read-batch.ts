@@ -15,8 +15,8 @@ import {
   transientDoubts,
   type BatchReading,
   type Doubts,
-} from '../../policy/seal/batch-alarms.js';
-import type { UnresolvedCopy } from '../../policy/seal/unresolved-copies.js';
+} from '../../policy/overruns/batch-alarms.js';
+import type { UnresolvedCopy } from '../../policy/overruns/unresolved-copies.js';
 import { checkBatch, type CheckedBatch } from './check-batch.js';
 import { selectNewBatch, type BatchOptions } from './select-new-batch.js';
 import { selectSavedBatch } from './select-saved-batch.js';

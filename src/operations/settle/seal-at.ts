@@ -20,8 +20,8 @@ import {
   probedCopies,
   refuseTruncation,
 } from '../../policy/metadata/protected-overruns.js';
-import { isFullNodeName } from '../../policy/naming/host-names.js';
-import { truncatesAtSeal, type SealDecision } from '../../policy/seal/seal-decision.js';
+import { isFullNodeName } from '../../policy/volumes/host-names.js';
+import { truncatesAtSeal, type SealDecision } from '../../policy/overruns/seal-decision.js';
 import { planCopy, type CopyToSettle } from './plan-copy.js';
 import { settleAsPlanned } from './settle-as-planned.js';
 import { failedResult, type CopyResult } from './copy-result.js';

@@ -11,10 +11,10 @@ import type { Progress } from '../../engine/runtime/progress.js';
 import { InvalidInputError } from '../../errors.js';
 import { segmentsOf } from '../../policy/metadata/batch-findings.js';
 import { unmatchedOptions } from '../../policy/metadata/unmatched-options.js';
-import type { CopyName } from '../../policy/seal/orphaned-fence.js';
-import { listOverruns } from '../../policy/seal/overrun-plan.js';
-import { interruptedCopies, plannedCopy } from '../../policy/seal/select-copies.js';
-import { unresolvedCopies } from '../../policy/seal/unresolved-copies.js';
+import type { CopyName } from '../../policy/overruns/orphaned-fence.js';
+import { listOverruns } from '../../policy/overruns/overrun-plan.js';
+import { interruptedCopies, plannedCopy } from '../../policy/overruns/select-copies.js';
+import { unresolvedCopies } from '../../policy/overruns/unresolved-copies.js';
 import type { AccessByNode, BatchCounts, SelectedBatch, SizeFindings } from './selected-batch.js';
 
 export interface BatchOptions {

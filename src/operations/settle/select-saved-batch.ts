@@ -19,13 +19,13 @@ import { InvalidInputError } from '../../errors.js';
 import { savedFindings } from '../../policy/metadata/batch-findings.js';
 import { isTrusted } from '../../policy/metadata/staleness.js';
 import { standingFindings } from '../../policy/metadata/standing-findings.js';
-import type { CopyName } from '../../policy/seal/orphaned-fence.js';
+import type { CopyName } from '../../policy/overruns/orphaned-fence.js';
 import {
   selectSaved,
   withoutCopies,
   type SavedSelection,
-} from '../../policy/seal/select-copies.js';
-import { unresolvedCopies } from '../../policy/seal/unresolved-copies.js';
+} from '../../policy/overruns/select-copies.js';
+import { unresolvedCopies } from '../../policy/overruns/unresolved-copies.js';
 import { planningProblems } from './planning-problems.js';
 import type {
   AccessByNode,

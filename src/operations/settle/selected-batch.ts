@@ -4,12 +4,12 @@ import type { OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { SavedSeal } from '../../policy/metadata/authorize.js';
 import type { BatchFindings } from '../../policy/metadata/batch-findings.js';
-import type { BatchReading } from '../../policy/seal/batch-alarms.js';
-import type { CopyName } from '../../policy/seal/orphaned-fence.js';
-import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
-import type { PendingCopy } from '../../policy/seal/select-copies.js';
-import type { SkipCounts, SkippedCopy } from '../../policy/seal/skipped-copies.js';
-import type { UnresolvedCopy } from '../../policy/seal/unresolved-copies.js';
+import type { BatchReading } from '../../policy/overruns/batch-alarms.js';
+import type { CopyName } from '../../policy/overruns/orphaned-fence.js';
+import type { UnreachedSegment } from '../../policy/overruns/seal-standing.js';
+import type { PendingCopy } from '../../policy/overruns/select-copies.js';
+import type { SkipCounts, SkippedCopy } from '../../policy/overruns/skipped-copies.js';
+import type { UnresolvedCopy } from '../../policy/overruns/unresolved-copies.js';
 
 export interface SelectedBatch extends Pick<Measurement, 'state' | 'listings' | 'supplied'> {
   readonly source: BatchSource;

@@ -1,7 +1,7 @@
 import type { ExitCode } from '../../errors.js';
-import type { SealOutcome } from '../../policy/seal/seal-decision.js';
+import type { SealOutcome } from '../../policy/overruns/seal-decision.js';
 import type { SettleResult } from './settle.js';
-import { isWorkLeft } from '../../policy/seal/remaining-work.js';
+import { isWorkLeft } from '../../policy/overruns/remaining-work.js';
 
 const CODE_OF: Readonly<Record<SealOutcome, ExitCode>> = {
   trimmed: 0,

@@ -2,13 +2,13 @@
 import { copyName } from '../../control-plane/copy-key.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { withoutExpired } from '../../policy/metadata/expiry.js';
-import { sealOf } from '../../policy/seal/seal-decision.js';
+import { sealOf } from '../../policy/overruns/seal-decision.js';
 import {
   standingOnceSettled,
   type CopyAtSeal,
   type UnreachedSegment,
-} from '../../policy/seal/seal-standing.js';
-import { findUnreached } from '../../policy/seal/unreached-segments.js';
+} from '../../policy/overruns/seal-standing.js';
+import { findUnreached } from '../../policy/overruns/unreached-segments.js';
 import type { CopyResult } from './copy-result.js';
 import type { BatchSource } from './selected-batch.js';
 

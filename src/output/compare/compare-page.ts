@@ -2,22 +2,25 @@ import { DATA_LOSS } from '../../basics/next-command.js';
 import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import { itemAt, sumOf } from '../../basics/lists.js';
 import type { ComparisonEnd, PlacedPiece } from '../../operations/compare/compare.js';
-import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
+import type { ComparedSegment } from '../../policy/segment/model/compare-verdict.js';
 import {
   metadataCall,
   renderCommand,
   optionsOf,
   valuesOf,
   type CommandCall,
-} from '../../policy/common/command-call.js';
-import { placeholderRangesIn, placeholderLines } from '../../policy/findings/placeholders.js';
+} from '../../policy/commands/command-call.js';
+import {
+  placeholderRangesIn,
+  placeholderLines,
+} from '../../policy/segment/findings/placeholders.js';
 import type { Page } from '../page.js';
 import { unreachedText } from '../pages/seal-lines.js';
 import { instructions, listEntry, type Instruction } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import { safeText } from '../../basics/safe-text.js';
-import { offer, type Candidate } from '../../policy/common/candidate.js';
-import { diagnosisAfterCall, planningAfterCall } from '../../policy/common/diagnose-call.js';
+import { offer, type Candidate } from '../../policy/commands/candidate.js';
+import { diagnosisAfterCall, planningAfterCall } from '../../policy/commands/diagnose-call.js';
 import { BufferedTable, READABLE_RECORDS, Table, type Column } from '../table.js';
 import { NeedsTable } from './needs-table.js';
 import { compareRemarks, compareVerdict, SegmentNotes } from './compare-summary.js';
@@ -38,7 +41,7 @@ import {
   stagingDirectoryOf,
   salvageCommands,
   type ExportSet,
-} from '../../policy/digests/export-commands.js';
+} from '../../policy/segment/digests/export-commands.js';
 import { expiredSentences } from '../expiry-text.js';
 
 const SEGMENT_COLUMNS: readonly Column[] = [

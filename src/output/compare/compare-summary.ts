@@ -1,13 +1,13 @@
 import { addTo } from '../../basics/lists.js';
 import type { ComparisonEnd } from '../../operations/compare/compare.js';
-import { BY_RANGES, notKnownSentences } from '../../policy/findings/segments.js';
+import { BY_RANGES, notKnownSentences } from '../../policy/segment/findings/segments.js';
 import {
   COMPARE_VERDICTS,
   passes,
   type CompareVerdict,
   type ComparedSegment,
-} from '../../policy/model/compare-verdict.js';
-import { gapText } from '../../policy/findings/logs.js';
+} from '../../policy/segment/model/compare-verdict.js';
+import { gapText } from '../../policy/segment/findings/logs.js';
 import type { State } from '../../report-viewer/data/diagnosis-model.js';
 import { shownVerdicts, type Replacement } from './shown-verdict.js';
 import { safeText } from '../../basics/safe-text.js';
@@ -20,7 +20,7 @@ import {
   firstOf,
   ignoredFilesRemarks,
 } from '../words.js';
-import { ignoredPaths } from '../../policy/model/stray-file.js';
+import { ignoredPaths } from '../../policy/segment/model/stray-file.js';
 
 /** Limit for text output. JSON output lists every name. */
 const SHOWN_NAMES = 10;

@@ -1,7 +1,7 @@
-import { comparedCopies } from '../../policy/assess/compared-copies.js';
-import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
-import { NEEDS, type Need } from '../../policy/model/need.js';
-import type { SegmentStanding } from '../../policy/seal/seal-standing.js';
+import { comparedCopies } from '../../policy/segment/assess/compared-copies.js';
+import type { ComparedSegment } from '../../policy/segment/model/compare-verdict.js';
+import { NEEDS, type Need } from '../../policy/segment/model/need.js';
+import type { SegmentStanding } from '../../policy/overruns/seal-standing.js';
 import { ACTIONS, paintNeed } from '../diagnosis/actions.js';
 import { readableRecords, stateOfCopy } from '../diagnosis/copy-states.js';
 import { listEntry } from '../prose.js';

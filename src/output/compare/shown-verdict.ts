@@ -1,17 +1,17 @@
 /* The word that `compare` prints for a segment. JSON output has the verdict, which is coarser than the states of the copies. */
 import { itemAt, sumOf } from '../../basics/lists.js';
 import type { ComparisonEnd } from '../../operations/compare/compare.js';
-import { comparedCopies } from '../../policy/assess/compared-copies.js';
+import { comparedCopies } from '../../policy/segment/assess/compared-copies.js';
 import {
   COMPARE_VERDICTS,
   passes,
   type CompareVerdict,
   type ComparedSegment,
-} from '../../policy/model/compare-verdict.js';
+} from '../../policy/segment/model/compare-verdict.js';
 import type { State } from '../../report-viewer/data/diagnosis-model.js';
 import { GOOD, SHOWN_COPY_STATES, stateOfCopy } from '../diagnosis/copy-states.js';
-import { damagedVerdict, missingCopy } from '../../policy/findings/copies.js';
-import { legendOf, type Legend } from '../../policy/findings/finding.js';
+import { damagedVerdict, missingCopy } from '../../policy/segment/findings/copies.js';
+import { legendOf, type Legend } from '../../policy/segment/findings/finding.js';
 import { VERDICT_TERMS } from '../explanations/comparing.js';
 import { labelOf } from '../labels.js';
 import type { Style } from '../style.js';

@@ -1,5 +1,5 @@
 /* The words for what a copy needs. JSON output has the `Need` value instead. */
-import type { Need } from '../../policy/model/need.js';
+import type { Need } from '../../policy/segment/model/need.js';
 import type { State } from '../../report-viewer/data/diagnosis-model.js';
 import type { Style } from '../style.js';
 

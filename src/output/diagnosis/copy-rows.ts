@@ -1,13 +1,16 @@
 /* What every format shows for a copy: its records, its state and the action that it needs. */
 import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import type { ReportedSegment } from '../../operations/report/reported-segment.js';
-import type { CopyDiagnosis, SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
+import type {
+  CopyDiagnosis,
+  SegmentDiagnosis,
+} from '../../policy/segment/assess/diagnose-segment.js';
 import {
   needsOwnBackup,
   segmentOutcome,
   type PlanEffects,
-} from '../../policy/plan/segment-outcome.js';
-import { does } from '../../policy/runbook/step.js';
+} from '../../policy/recovery/plan/segment-outcome.js';
+import { does } from '../../policy/recovery/steps/step.js';
 import type { CopyLine, State } from '../../report-viewer/data/diagnosis-model.js';
 import { recordsOfSeal } from '../words.js';
 import { ACTIONS } from './actions.js';

@@ -4,10 +4,10 @@ import {
   hasLogFile,
   shownState,
   type ShownState,
-} from '../../policy/assess/copy-state.js';
-import type { CopyDiagnosis } from '../../policy/assess/diagnose-segment.js';
-import { displayName } from '../../policy/findings/finding.js';
-import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
+} from '../../policy/segment/assess/copy-state.js';
+import type { CopyDiagnosis } from '../../policy/segment/assess/diagnose-segment.js';
+import { displayName } from '../../policy/segment/findings/finding.js';
+import { COPY_FINDINGS } from '../../policy/segment/findings/kinds.js';
 import type { State } from '../../report-viewer/data/diagnosis-model.js';
 
 const ROT_AFTER_SEAL: State = {

@@ -1,12 +1,12 @@
 import type { Tone } from '../../report-viewer/data/tone.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import { count, number } from '../../basics/counting.js';
-import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
-import { scopeOfLoss } from '../../policy/findings/segments.js';
+import { unrecoverableIn } from '../../policy/segment/assess/diagnose-segment.js';
+import { scopeOfLoss } from '../../policy/segment/findings/segments.js';
 import { hazardClause, raftVerdict, startWarning } from './start-text.js';
 import { shortList, upperFirst } from '../words.js';
-import { does, correctsLayout } from '../../policy/runbook/step.js';
-import { neededStrayFiles } from '../../policy/model/stray-file.js';
+import { does, correctsLayout } from '../../policy/recovery/steps/step.js';
+import { neededStrayFiles } from '../../policy/segment/model/stray-file.js';
 import { rejoinVerdict } from './rejoin-text.js';
 import { situationHeadline } from './situation-text.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';

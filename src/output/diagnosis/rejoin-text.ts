@@ -1,17 +1,17 @@
-/* Everything that a diagnosis says about stopped nodes whose peers run. The decision is in policy/rejoin. */
+/* Everything that a diagnosis says about stopped nodes whose peers run. The decision is in policy/nodes/running. */
 import { DATA_LOSS } from '../../basics/next-command.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
-import { obstaclesWith, type Rejoin } from '../../policy/rejoin/decide-rejoin.js';
-import { reasonsFor } from '../../policy/rejoin/reasons.js';
-import { copiesThatNeed, copiesWhere } from '../../policy/runbook/target-copies.js';
+import { obstaclesWith, type Rejoin } from '../../policy/nodes/running/decide-rejoin.js';
+import { reasonsFor } from '../../policy/nodes/running/reasons.js';
+import { copiesThatNeed, copiesWhere } from '../../policy/recovery/steps/target-copies.js';
 import type { Note, State } from '../../report-viewer/data/diagnosis-model.js';
 import { note, warning } from '../notes.js';
 import { count, sentenceList, shortList } from '../words.js';
 import { ACTIONS } from './actions.js';
 import { lossy, type StepTexts } from './step-phrases.js';
-import { VERDICT_OF, type Cause, type Verdict } from '../../policy/rejoin/verdicts.js';
-import { isFault } from '../../policy/runbook/running-faults.js';
-import { nodesIn } from '../../policy/start/decide-start.js';
+import { VERDICT_OF, type Cause, type Verdict } from '../../policy/nodes/running/verdicts.js';
+import { isFault } from '../../policy/recovery/steps/running-faults.js';
+import { nodesIn } from '../../policy/nodes/start/decide-start.js';
 
 const SHOWN = 3;
 export const FULL_STOP = 'stop all nodes together and diagnose with --plan-out';

@@ -1,13 +1,17 @@
-/* Everything that a diagnosis says about starting the nodes. The decision is in policy/start. */
+/* Everything that a diagnosis says about starting the nodes. The decision is in policy/nodes/start. */
 import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import { listOrCount } from '../../basics/counting.js';
-import type { Step } from '../../policy/runbook/step.js';
+import type { Step } from '../../policy/recovery/steps/step.js';
 import type { StepTexts } from './step-phrases.js';
-import { nodesIn, strandedNodes, type StartDecision } from '../../policy/start/decide-start.js';
+import {
+  nodesIn,
+  strandedNodes,
+  type StartDecision,
+} from '../../policy/nodes/start/decide-start.js';
 import type { Note } from '../../report-viewer/data/diagnosis-model.js';
 import { note, warning } from '../notes.js';
 import { count, firstOf, sentenceList, shortList } from '../words.js';
-import { FETCH_COMMAND } from '../../policy/common/command-call.js';
+import { FETCH_COMMAND } from '../../policy/commands/command-call.js';
 import { BACKUP_LACKS } from '../../policy/common/old-raft-state.js';
 import { RECREATE_CONTAINER } from '../../policy/common/server-settings.js';
 

@@ -6,7 +6,7 @@ import {
   type StartRisks,
   type Step,
   type StepAction,
-} from '../../policy/runbook/step.js';
+} from '../../policy/recovery/steps/step.js';
 import { countOffsets, mergeRanges } from '../../policy/common/offset-ranges.js';
 import {
   hasOption,
@@ -14,25 +14,25 @@ import {
   renderCommand,
   commandArgv,
   hostOf,
-} from '../../policy/common/command-call.js';
+} from '../../policy/commands/command-call.js';
 import { count, offsetsText, sentenceList, firstOf } from '../words.js';
 import { reasonNote } from '../notes.js';
-import { fileToCopyText } from '../../policy/digests/export-commands.js';
-import { suspectSentence } from '../../policy/findings/segments.js';
+import { fileToCopyText } from '../../policy/segment/digests/export-commands.js';
+import { suspectSentence } from '../../policy/segment/findings/segments.js';
 import { METADATA_TEXT, UNREPAIRABLE } from './metadata-text.js';
 import { PLAN_STEP_TEXT, CAUSE_TEXT, unprovenRemark } from './plan-steps.js';
 import { START_TEXT } from './start-text.js';
 import { join } from 'node:path';
 import { listOrCount, number } from '../../basics/counting.js';
-import { groupName } from '../../policy/findings/consumer-groups.js';
+import { groupName } from '../../policy/segment/findings/consumer-groups.js';
 import {
   MAX_PADDING_RECORDS,
   isWithinPaddingLimit,
   type ConsumerGap,
-} from '../../policy/model/consumer-gap.js';
+} from '../../policy/segment/model/consumer-gap.js';
 import { reasonText, type Reason } from '../../basics/next-command.js';
 import { lossy, type StepPhrases, type StepTexts } from './step-phrases.js';
-import { WAIT_FOR_LOCK } from '../../policy/next/candidates.js';
+import { WAIT_FOR_LOCK } from '../../policy/recovery/next/candidates.js';
 import { CHECK_AFTER_START, REJOIN_TEXT } from './rejoin-text.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
 import { withPrefix } from '../next.js';

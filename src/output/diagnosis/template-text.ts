@@ -1,9 +1,9 @@
 /* Places the commands that have a placeholder before the alternatives that give a worse result. */
 import type { NextCommand } from '../../basics/next-command.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
-import { renderCommand, type CommandCall } from '../../policy/common/command-call.js';
-import { suppliesMetadata } from '../../policy/next/templates.js';
-import { does, type Step } from '../../policy/runbook/step.js';
+import { renderCommand, type CommandCall } from '../../policy/commands/command-call.js';
+import { suppliesMetadata } from '../../policy/recovery/next/templates.js';
+import { does, type Step } from '../../policy/recovery/steps/step.js';
 
 const WITH_METADATA = 'Plan again with the metadata. Replace FILE with its path';
 const WITH_DONOR =

@@ -3,8 +3,8 @@
  * this view. A format may shorten a list, and then says where the rest is.
  */
 import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
-import type { CopyDiagnosis } from '../../policy/assess/diagnose-segment.js';
-import { does } from '../../policy/runbook/step.js';
+import type { CopyDiagnosis } from '../../policy/segment/assess/diagnose-segment.js';
+import { does } from '../../policy/recovery/steps/step.js';
 import type { Advice, Losses, Note } from '../../report-viewer/data/diagnosis-model.js';
 import { adviceOf } from './advice.js';
 import { CopyRows, type CopyRow } from './copy-rows.js';

@@ -1,5 +1,5 @@
-import { FETCH_COMMAND } from '../../policy/common/command-call.js';
-import type { Explanation } from '../../policy/findings/finding.js';
+import { FETCH_COMMAND } from '../../policy/commands/command-call.js';
+import type { Explanation } from '../../policy/segment/findings/finding.js';
 import type { ExplanationGroup } from './explanation.js';
 
 /** Failing verdicts that have no entry in the registry of findings. */

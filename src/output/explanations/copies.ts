@@ -1,8 +1,8 @@
 import { DATA_LOSS } from '../../basics/next-command.js';
 import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
-import type { Explanation } from '../../policy/findings/finding.js';
+import type { Explanation } from '../../policy/segment/findings/finding.js';
 import type { ExplanationGroup } from './explanation.js';
-import { FETCH_COMMAND } from '../../policy/common/command-call.js';
+import { FETCH_COMMAND } from '../../policy/commands/command-call.js';
 
 export const staleCopy: Explanation = {
   term: 'stale',

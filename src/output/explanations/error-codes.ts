@@ -1,6 +1,6 @@
 import { DATA_LOSS } from '../../basics/next-command.js';
 import { ASSUME_STOPPED_RISK, BEFORE_A_STOP } from '../../basics/stop-advice.js';
-import { FETCH_COMMAND } from '../../policy/common/command-call.js';
+import { FETCH_COMMAND } from '../../policy/commands/command-call.js';
 import { code, type ExplanationGroup } from './explanation.js';
 
 /** The error codes in JSON output. */

@@ -1,4 +1,4 @@
-import type { Explanation } from '../../policy/findings/finding.js';
+import type { Explanation } from '../../policy/segment/findings/finding.js';
 
 export interface ExplanationGroup {
   readonly title: string;

@@ -5,8 +5,8 @@ import {
   SEGMENT_FINDINGS,
   LOG_FINDINGS,
   COPY_REMARKS,
-} from '../../policy/findings/kinds.js';
-import type { Explanation } from '../../policy/findings/finding.js';
+} from '../../policy/segment/findings/kinds.js';
+import type { Explanation } from '../../policy/segment/findings/finding.js';
 import { metadataTerms } from './metadata.js';
 import { comparing } from './comparing.js';
 import { copies, skips } from './copies.js';

@@ -1,4 +1,4 @@
-import { FETCH_COMMAND } from '../../policy/common/command-call.js';
+import { FETCH_COMMAND } from '../../policy/commands/command-call.js';
 import { code, type ExplanationGroup } from './explanation.js';
 
 export const metadataTerms: ExplanationGroup = {

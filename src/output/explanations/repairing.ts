@@ -1,5 +1,5 @@
 import { DATA_LOSS } from '../../basics/next-command.js';
-import type { Explanation } from '../../policy/findings/finding.js';
+import type { Explanation } from '../../policy/segment/findings/finding.js';
 import type { ExplanationGroup } from './explanation.js';
 
 const REVIEW_ADVICE =

@@ -3,8 +3,8 @@ import type { DamagedFile } from '../../engine/reading/damaged-file.js';
 import { fileStem } from '../../format/layout/names.js';
 import { damageIn, faultsOf } from '../../operations/report/file-faults.js';
 import type { ReportedCopyDetails } from '../../operations/report/reported-segment.js';
-import { displayName } from '../../policy/findings/finding.js';
-import type { ComparedFile } from '../../policy/model/copy-holding.js';
+import { displayName } from '../../policy/segment/findings/finding.js';
+import type { ComparedFile } from '../../policy/segment/model/copy-holding.js';
 import type { DamageDetails, FileDetails } from '../../report-viewer/data/file-model.js';
 import { findExplanation } from '../explanations/index.js';
 

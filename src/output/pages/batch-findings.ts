@@ -3,19 +3,19 @@ import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import { listOrCount, namesText } from '../../basics/counting.js';
 import { sealWarningSentences } from '../../control-plane/lost-safeguards.js';
 import type { Advised } from '../../engine/runtime/problem.js';
-import { offer, type Candidate } from '../../policy/common/candidate.js';
+import { offer, type Candidate } from '../../policy/commands/candidate.js';
 import {
   hasNodesFromClusterFile,
   hasOption,
   hasSnapshotFile,
   withoutOptions,
   type CommandCall,
-} from '../../policy/common/command-call.js';
+} from '../../policy/commands/command-call.js';
 import { segmentsOf, type BatchFindings } from '../../policy/metadata/batch-findings.js';
-import { diagnosisAfterCall } from '../../policy/common/diagnose-call.js';
-import { freshDryRun, snapshotCalls, replacingOptions } from '../../policy/common/next-calls.js';
-import { addingTargets, type GuessedTargets } from '../../policy/next/missing-nodes.js';
-import type { SkippedCopy } from '../../policy/seal/skipped-copies.js';
+import { diagnosisAfterCall } from '../../policy/commands/diagnose-call.js';
+import { freshDryRun, snapshotCalls, replacingOptions } from '../../policy/commands/next-calls.js';
+import { addingTargets, type GuessedTargets } from '../../policy/recovery/next/missing-nodes.js';
+import type { SkippedCopy } from '../../policy/overruns/skipped-copies.js';
 import type { RunView } from '../page.js';
 import { count, sentenceList } from '../words.js';
 import { expiredSentences } from '../expiry-text.js';

@@ -8,9 +8,9 @@ import { quoted, safeText } from '../../basics/safe-text.js';
 import { salvageCall, type OnHost } from '../salvage-call.js';
 import type { Style } from '../style.js';
 import { count, number } from '../words.js';
-import { renderCommand } from '../../policy/common/command-call.js';
+import { renderCommand } from '../../policy/commands/command-call.js';
 import { recordJson, type ValueForm } from '../../format/frame/record-json.js';
-import { ignoredNotes } from '../../policy/naming/layout-notes.js';
+import { ignoredNotes } from '../../policy/volumes/layout-notes.js';
 
 /** `json` is the single document that `--json` selects. */
 export type DumpFormat = 'table' | 'ndjson' | 'json';

@@ -1,4 +1,4 @@
-import type { Explanation } from '../../policy/findings/finding.js';
+import type { Explanation } from '../../policy/segment/findings/finding.js';
 import type { ExplanationGroup } from '../explanations/explanation.js';
 import { jsonValuesOf } from '../labels.js';
 import type { RunView } from '../page.js';

@@ -2,11 +2,11 @@
 import { isHeldLock } from '../../engine/copies/held-locks.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import { offer, type Candidate } from '../../policy/common/candidate.js';
-import { hasOption, optionsOf, type CommandCall } from '../../policy/common/command-call.js';
-import { diagnosisAfterCall, planningAfterCall } from '../../policy/common/diagnose-call.js';
-import { applyingCall } from '../../policy/common/next-calls.js';
-import { WAIT_FOR_LOCK } from '../../policy/next/candidates.js';
+import { offer, type Candidate } from '../../policy/commands/candidate.js';
+import { hasOption, optionsOf, type CommandCall } from '../../policy/commands/command-call.js';
+import { diagnosisAfterCall, planningAfterCall } from '../../policy/commands/diagnose-call.js';
+import { applyingCall } from '../../policy/commands/next-calls.js';
+import { WAIT_FOR_LOCK } from '../../policy/recovery/next/candidates.js';
 import type { ChangeView } from '../page.js';
 
 /** Replaces all other advice while another command holds a lock. Otherwise `null`. */

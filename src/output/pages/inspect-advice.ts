@@ -8,11 +8,11 @@ import {
   parseLogName,
 } from '../../format/layout/names.js';
 import { hasFinding, type InspectionEnd } from '../../operations/inspect/inspect.js';
-import { offer, type Candidate } from '../../policy/common/candidate.js';
-import type { Command } from '../../policy/common/command-call.js';
-import { inputsOf } from '../../policy/common/next-calls.js';
-import { hasRecordsAfterCorruption } from '../../policy/findings/files.js';
-import { findingsIn } from '../../policy/findings/kinds.js';
+import { offer, type Candidate } from '../../policy/commands/candidate.js';
+import type { Command } from '../../policy/commands/command-call.js';
+import { inputsOf } from '../../policy/commands/next-calls.js';
+import { hasRecordsAfterCorruption } from '../../policy/segment/findings/files.js';
+import { findingsIn } from '../../policy/segment/findings/kinds.js';
 import { SHOWN_ITEMS } from '../long-lists.js';
 import { salvageCall, type OnHost } from '../salvage-call.js';
 import { shortList } from '../words.js';

@@ -2,11 +2,14 @@ import { basename, dirname } from 'node:path';
 import { safeText } from '../../basics/safe-text.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
 import { parseLogName } from '../../format/layout/names.js';
-import { describeOtherRules, hasRecordsAfterCorruption } from '../../policy/findings/files.js';
-import { WARNING, displayName } from '../../policy/findings/finding.js';
-import { findingsIn } from '../../policy/findings/kinds.js';
-import { gapText } from '../../policy/findings/logs.js';
-import type { SegmentGap } from '../../policy/model/copy-holding.js';
+import {
+  describeOtherRules,
+  hasRecordsAfterCorruption,
+} from '../../policy/segment/findings/files.js';
+import { WARNING, displayName } from '../../policy/segment/findings/finding.js';
+import { findingsIn } from '../../policy/segment/findings/kinds.js';
+import { gapText } from '../../policy/segment/findings/logs.js';
+import type { SegmentGap } from '../../policy/segment/model/copy-holding.js';
 import { renderHexView } from '../hex-view.js';
 import { paragraph, indented, paragraphs } from '../prose.js';
 import { proseColumns, type Style } from '../style.js';

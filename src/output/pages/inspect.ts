@@ -4,9 +4,16 @@ import { safeText } from '../../basics/safe-text.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
 import { hasFinding, type InspectionEnd } from '../../operations/inspect/inspect.js';
 import type { TopicTotal } from '../../operations/inspect/topic-totals.js';
-import { displayName } from '../../policy/findings/finding.js';
-import { FILE_FINDINGS, FILE_FINDING_KEYS, findingsIn } from '../../policy/findings/kinds.js';
-import { placeholderLines, type PlaceholderRange } from '../../policy/findings/placeholders.js';
+import { displayName } from '../../policy/segment/findings/finding.js';
+import {
+  FILE_FINDINGS,
+  FILE_FINDING_KEYS,
+  findingsIn,
+} from '../../policy/segment/findings/kinds.js';
+import {
+  placeholderLines,
+  type PlaceholderRange,
+} from '../../policy/segment/findings/placeholders.js';
 import { breakdown, paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import type { OnHost } from '../salvage-call.js';

@@ -8,13 +8,13 @@ import {
   type OverrunPlanResult,
   type SampledAction,
 } from '../../engine/assess/plan-overrun.js';
-import { offer, type Candidate } from '../../policy/common/candidate.js';
-import { valuesOf, type CommandCall } from '../../policy/common/command-call.js';
-import { diagnosisAfterCall, planningAfterCall } from '../../policy/common/diagnose-call.js';
-import { settleCall } from '../../policy/common/next-calls.js';
+import { offer, type Candidate } from '../../policy/commands/candidate.js';
+import { valuesOf, type CommandCall } from '../../policy/commands/command-call.js';
+import { diagnosisAfterCall, planningAfterCall } from '../../policy/commands/diagnose-call.js';
+import { settleCall } from '../../policy/commands/next-calls.js';
 import { TRUST_FLAG } from '../../policy/metadata/staleness.js';
-import type { AfterSeal } from '../../policy/seal/after-seal.js';
-import type { CopyName } from '../../policy/seal/orphaned-fence.js';
+import type { AfterSeal } from '../../policy/overruns/after-seal.js';
+import type { CopyName } from '../../policy/overruns/orphaned-fence.js';
 import { joinSections, paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import type { Style } from '../style.js';

@@ -9,7 +9,7 @@ import { safeText } from '../../basics/safe-text.js';
 import { renderTable, type Column } from '../table.js';
 import { bytesInUnits, count, firstOf, number } from '../words.js';
 import { failedPathsText } from './change-lines.js';
-import { valuesOf } from '../../policy/common/command-call.js';
+import { valuesOf } from '../../policy/commands/command-call.js';
 import { applyingOffers } from './follow-ups.js';
 
 const MAX_LISTED_SEGMENTS = 3;

@@ -5,9 +5,9 @@ import type {
   InterruptedRecovery,
 } from '../../operations/recover/recover-file.js';
 import type { RecoveryEnd } from '../../operations/recover/recover.js';
-import type { Candidate } from '../../policy/common/candidate.js';
-import type { CommandCall } from '../../policy/common/command-call.js';
-import { describeOtherRules } from '../../policy/findings/files.js';
+import type { Candidate } from '../../policy/commands/candidate.js';
+import type { CommandCall } from '../../policy/commands/command-call.js';
+import { describeOtherRules } from '../../policy/segment/findings/files.js';
 import { changesFiles, outcomeLabel } from '../labels.js';
 import type { ChangeView } from '../page.js';
 import { paragraph, separateParagraphs } from '../prose.js';

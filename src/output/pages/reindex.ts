@@ -1,6 +1,6 @@
 import type { ReindexedFile } from '../../operations/reindex/reindex-file.js';
 import type { ReindexResult } from '../../operations/reindex/reindex.js';
-import type { Candidate } from '../../policy/common/candidate.js';
+import type { Candidate } from '../../policy/commands/candidate.js';
 import { breakdown, separateParagraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import { FILE_COLUMNS, type Column, type Row } from '../table.js';

@@ -3,14 +3,14 @@ import type { ByteSource } from '../../format/scan/byte-source.js';
 import { readStoredRecord } from '../../format/frame/stored-record.js';
 import { framesOf, type FrameSpan } from '../../operations/salvage/frame-span.js';
 import type { Salvage } from '../../operations/salvage/salvage.js';
-import type { OutOfSequenceReason } from '../../policy/sequence/split-run.js';
+import type { OutOfSequenceReason } from '../../policy/segment/salvage/split-run.js';
 import { paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
 import { count, number, offsetsText, offsetsNote, sentenceList } from '../words.js';
 import { recordJson } from '../../format/frame/record-json.js';
-import { renderCommand } from '../../policy/common/command-call.js';
+import { renderCommand } from '../../policy/commands/command-call.js';
 
 /** Maximum number of findings of each kind in text output. JSON output has a higher limit. */
 const SHOWN = 10;

@@ -2,15 +2,15 @@ import { namesText } from '../../basics/counting.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
 import { shellWord } from '../../basics/safe-text.js';
 import type { OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
-import { hasOption, type CommandCall } from '../../policy/common/command-call.js';
+import { hasOption, type CommandCall } from '../../policy/commands/command-call.js';
 import { segmentsOf } from '../../policy/metadata/batch-findings.js';
-import type { CopyName } from '../../policy/seal/orphaned-fence.js';
-import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
+import type { CopyName } from '../../policy/overruns/orphaned-fence.js';
+import type { UnreachedSegment } from '../../policy/overruns/seal-standing.js';
 import {
   isSavedDirectory,
   type SkippedCopy,
   type SkipReason,
-} from '../../policy/seal/skipped-copies.js';
+} from '../../policy/overruns/skipped-copies.js';
 import { paragraph, paragraphs } from '../prose.js';
 import { type Style } from '../style.js';
 import { COPY_COLUMN, renderTable, type Column, type Row } from '../table.js';
@@ -23,7 +23,7 @@ import {
   leftoversText,
   sentenceList,
 } from '../words.js';
-import { measuredNothing, type Coverage } from '../../policy/seal/remaining-work.js';
+import { measuredNothing, type Coverage } from '../../policy/overruns/remaining-work.js';
 import { shortened } from '../long-lists.js';
 import { copyName } from '../../control-plane/copy-key.js';
 

@@ -2,11 +2,11 @@
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { absolutePath } from '../../basics/paths.js';
 import { isSegmentName } from '../../format/layout/names.js';
-import { offer, type Candidate } from '../../policy/common/candidate.js';
-import { HOST_FLAGS, type Command } from '../../policy/common/command-call.js';
-import { diagnoseCall } from '../../policy/common/diagnose-call.js';
-import { inputsOf } from '../../policy/common/next-calls.js';
-import { DEFAULT_PLAN } from '../../policy/common/plan-defaults.js';
+import { offer, type Candidate } from '../../policy/commands/candidate.js';
+import { HOST_FLAGS, type Command } from '../../policy/commands/command-call.js';
+import { diagnoseCall } from '../../policy/commands/diagnose-call.js';
+import { inputsOf } from '../../policy/commands/next-calls.js';
+import { DEFAULT_PLAN } from '../../policy/commands/plan-defaults.js';
 import { shortened } from '../long-lists.js';
 import type { RunView } from '../page.js';
 import { shortList } from '../words.js';

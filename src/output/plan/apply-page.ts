@@ -4,12 +4,15 @@ import { number } from '../../basics/counting.js';
 import { sumOf } from '../../basics/lists.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { PlanRun } from '../../operations/apply/plan-run.js';
-import { offer } from '../../policy/common/candidate.js';
-import { withoutOptions, type CommandCall } from '../../policy/common/command-call.js';
-import { countChanges } from '../../policy/plan/copy-files.js';
-import { findEarlierSalvage, type EarlierSalvage } from '../../policy/plan/earlier-salvage.js';
-import type { ClusterPlan } from '../../policy/plan/plan.js';
-import { nodesIn } from '../../policy/start/decide-start.js';
+import { offer } from '../../policy/commands/candidate.js';
+import { withoutOptions, type CommandCall } from '../../policy/commands/command-call.js';
+import { countChanges } from '../../policy/recovery/plan/copy-files.js';
+import {
+  findEarlierSalvage,
+  type EarlierSalvage,
+} from '../../policy/recovery/plan/earlier-salvage.js';
+import type { ClusterPlan } from '../../policy/recovery/plan/plan.js';
+import { nodesIn } from '../../policy/nodes/start/decide-start.js';
 import { diagnosisParts } from '../diagnosis/diagnosis-page.js';
 import { healthyStartSentences } from '../diagnosis/start-text.js';
 import { renderNext, renderNextCommands } from '../next.js';

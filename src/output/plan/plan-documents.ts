@@ -1,9 +1,13 @@
 /* The JSON forms of a plan, and of a run that applies or undoes it. */
 import { schemaOf } from '../../basics/json-output.js';
 import type { PlanRun } from '../../operations/apply/plan-run.js';
-import { renderCommand } from '../../policy/common/command-call.js';
-import { changedCopies, segmentOf, rebuiltNodes } from '../../policy/plan/copy-files.js';
-import { discardedFileOf, hasDiscardedFile, type ClusterPlan } from '../../policy/plan/plan.js';
+import { renderCommand } from '../../policy/commands/command-call.js';
+import { changedCopies, segmentOf, rebuiltNodes } from '../../policy/recovery/plan/copy-files.js';
+import {
+  discardedFileOf,
+  hasDiscardedFile,
+  type ClusterPlan,
+} from '../../policy/recovery/plan/plan.js';
 import { diagnosisDocument } from '../diagnosis/diagnosis-document.js';
 import { undoOfApply, type PlanRunView } from './plan-run-view.js';
 

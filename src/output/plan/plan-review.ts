@@ -6,15 +6,15 @@ import { DATA_LOSS } from '../../basics/next-command.js';
 import { safeText } from '../../basics/safe-text.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { countOffsets, mergeRanges } from '../../policy/common/offset-ranges.js';
-import { consumerSentences } from '../../policy/findings/consumer-groups.js';
-import { outsideOverrun, type SegmentUnproven } from '../../policy/model/unproven.js';
+import { consumerSentences } from '../../policy/segment/findings/consumer-groups.js';
+import { outsideOverrun, type SegmentUnproven } from '../../policy/segment/model/unproven.js';
 import {
   changedCopies,
   countChangedCopies,
   segmentOf,
   bytesToStore,
   rebuiltNodes,
-} from '../../policy/plan/copy-files.js';
+} from '../../policy/recovery/plan/copy-files.js';
 import {
   discardedFileOf,
   type ClusterPlan,
@@ -24,8 +24,8 @@ import {
   type PlannedLoss,
   type UnresolvedSegment,
   type SegmentOffsets,
-} from '../../policy/plan/plan.js';
-import { salvagedGroups } from '../../policy/plan/salvage-losses.js';
+} from '../../policy/recovery/plan/plan.js';
+import { salvagedGroups } from '../../policy/recovery/plan/salvage-losses.js';
 import { joinSections, paragraph, paragraphs } from '../prose.js';
 import type { Style } from '../style.js';
 import { renderTable, type Column } from '../table.js';

@@ -4,11 +4,15 @@ import { sumOf } from '../../basics/lists.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { PlanRun } from '../../operations/apply/plan-run.js';
 import type { AppliedPlan } from '../../operations/apply/undo-advice.js';
-import { offer, type Candidate } from '../../policy/common/candidate.js';
-import { hasOption, valuesOf, type CommandCall } from '../../policy/common/command-call.js';
-import { inputsOf, applyingCall, replacingOptions } from '../../policy/common/next-calls.js';
-import { DEFAULT_QUARANTINE, REPLACED_PLAN } from '../../policy/common/plan-defaults.js';
-import { changedCopies, countChanges, rebuiltNodes } from '../../policy/plan/copy-files.js';
+import { offer, type Candidate } from '../../policy/commands/candidate.js';
+import { hasOption, valuesOf, type CommandCall } from '../../policy/commands/command-call.js';
+import { inputsOf, applyingCall, replacingOptions } from '../../policy/commands/next-calls.js';
+import { DEFAULT_QUARANTINE, REPLACED_PLAN } from '../../policy/commands/plan-defaults.js';
+import {
+  changedCopies,
+  countChanges,
+  rebuiltNodes,
+} from '../../policy/recovery/plan/copy-files.js';
 import { afterRestore, waitingOffers } from '../pages/follow-ups.js';
 import { removalSentences } from '../pages/removed-records.js';
 import { paragraphs } from '../prose.js';

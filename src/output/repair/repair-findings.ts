@@ -2,19 +2,19 @@ import { DATA_LOSS } from '../../basics/next-command.js';
 import { itemAt } from '../../basics/lists.js';
 import { REMOVED_RECORDS_SUFFIX } from '../../engine/quarantine/quarantine-name.js';
 import type { RepairedCopy, RepairedSegment } from '../../operations/repair/repair-result.js';
-import { renderCommand } from '../../policy/common/command-call.js';
+import { renderCommand } from '../../policy/commands/command-call.js';
 import { countOffsets, mergeRanges, subtractRanges } from '../../policy/common/offset-ranges.js';
-import { consumerSentences } from '../../policy/findings/consumer-groups.js';
-import type { LostRecords } from '../../policy/findings/segment-facts.js';
-import { writtenTimes, suspectSentence } from '../../policy/findings/segments.js';
-import { isWithinPaddingLimit, type ConsumerGap } from '../../policy/model/consumer-gap.js';
+import { consumerSentences } from '../../policy/segment/findings/consumer-groups.js';
+import type { LostRecords } from '../../policy/segment/findings/segment-facts.js';
+import { writtenTimes, suspectSentence } from '../../policy/segment/findings/segments.js';
+import { isWithinPaddingLimit, type ConsumerGap } from '../../policy/segment/model/consumer-gap.js';
 import {
   recoveredOffsets,
   type Conflict,
   type HealedRecord,
   type SpanFindings,
   type SplicedRecord,
-} from '../../policy/repair/span-findings.js';
+} from '../../policy/segment/repair/span-findings.js';
 import { CAUSE_TEXT } from '../diagnosis/plan-steps.js';
 import { count, number, offsetsText, sentenceList } from '../words.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';

@@ -11,9 +11,13 @@ import {
   type RepairEnd,
   type RepairOutcome,
 } from '../../operations/repair/repair-result.js';
-import { nodeToPrefer } from '../../policy/assess/copy-reason.js';
-import { placeholderLines } from '../../policy/findings/placeholders.js';
-import { unprovenBefore, unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
+import { nodeToPrefer } from '../../policy/segment/assess/copy-reason.js';
+import { placeholderLines } from '../../policy/segment/findings/placeholders.js';
+import {
+  unprovenBefore,
+  unprovenOf,
+  type SegmentUnproven,
+} from '../../policy/segment/model/unproven.js';
 import { changesFiles, outcomeLabel } from '../labels.js';
 import type { ChangeView } from '../page.js';
 import { undoOf } from '../pages/follow-ups.js';

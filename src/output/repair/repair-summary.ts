@@ -12,18 +12,18 @@ import {
   valuesOf,
   type CommandCall,
   type GivenOption,
-} from '../../policy/common/command-call.js';
-import { carriedDonors } from '../../policy/common/carried-inputs.js';
+} from '../../policy/commands/command-call.js';
+import { carriedDonors } from '../../policy/commands/carried-inputs.js';
 import { countBlockingProblems } from '../../engine/runtime/problem.js';
 import { itemAt } from '../../basics/lists.js';
-import { offer, type Candidate } from '../../policy/common/candidate.js';
-import { applyingCall } from '../../policy/common/next-calls.js';
-import { surplus } from '../../policy/findings/copies.js';
-import { legendOf, type Legend } from '../../policy/findings/finding.js';
-import { filledRecords } from '../../policy/findings/placeholders.js';
-import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
-import { isStagedPath } from '../../policy/digests/export-commands.js';
-import { limitThatPasses } from '../../policy/repair/repair-limit.js';
+import { offer, type Candidate } from '../../policy/commands/candidate.js';
+import { applyingCall } from '../../policy/commands/next-calls.js';
+import { surplus } from '../../policy/segment/findings/copies.js';
+import { legendOf, type Legend } from '../../policy/segment/findings/finding.js';
+import { filledRecords } from '../../policy/segment/findings/placeholders.js';
+import { SEGMENT_FINDINGS } from '../../policy/segment/findings/kinds.js';
+import { isStagedPath } from '../../policy/segment/digests/export-commands.js';
+import { limitThatPasses } from '../../policy/segment/repair/repair-limit.js';
 import { staleCopy } from '../explanations/copies.js';
 import { OUTCOME_TERMS } from '../explanations/repairing.js';
 import type { ChangeView } from '../page.js';
@@ -31,7 +31,7 @@ import { separateParagraphs } from '../prose.js';
 import { count, number, sentenceList } from '../words.js';
 import { noBackupWarning, outcomesText } from '../pages/change-lines.js';
 import { labelOf } from '../labels.js';
-import type { ConflictCause } from '../../policy/model/choice.js';
+import type { ConflictCause } from '../../policy/segment/model/choice.js';
 import { applyLabel, beforeStart, waitingOffers } from '../pages/follow-ups.js';
 
 /** Explanations for the outcomes that need the operator's attention. */

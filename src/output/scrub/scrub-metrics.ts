@@ -1,5 +1,5 @@
 import type { ScrubResult } from '../../operations/scrub/scrub-result.js';
-import { SCRUB_KINDS } from '../../policy/findings/in-sealed-file.js';
+import { SCRUB_KINDS } from '../../policy/segment/findings/in-sealed-file.js';
 import { timesFound, type NodeCounters } from '../../policy/scrub/counters.js';
 
 /** Facts about a finished run that are not part of the scrub result. */

@@ -3,7 +3,7 @@ import type { ScrubResult, ScrubFindingResult } from '../../operations/scrub/scr
 import { paragraph, paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import { safeText } from '../../basics/safe-text.js';
-import { offer } from '../../policy/common/candidate.js';
+import { offer } from '../../policy/commands/candidate.js';
 import type { Style } from '../style.js';
 import { bytesInUnits, count, number, sentenceList, wrap } from '../words.js';
 

@@ -7,7 +7,7 @@
  * `decideOwnership` compares a backup with one volume. `assignBackup` chooses among the hosts that
  * share a quarantine.
  */
-import { isFullNodeName } from '../naming/host-names.js';
+import { isFullNodeName } from '../volumes/host-names.js';
 
 /**
  * What distinguishes a volume from the others. A stamp is the inode and birth time of a directory.

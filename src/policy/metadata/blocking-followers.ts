@@ -1,7 +1,7 @@
 import type { NodeCopies } from '../../control-plane/inventory.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { fencesWithOutlook } from '../seal/fence-outlook.js';
-import type { CopyName } from '../seal/orphaned-fence.js';
+import { fencesWithOutlook } from '../overruns/fence-outlook.js';
+import type { CopyName } from '../overruns/orphaned-fence.js';
 import { ownEntryOf, raftStanding, type OwnState } from './contradictions.js';
 
 /**

@@ -8,7 +8,7 @@ import type { SealContext } from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { successorOf } from '../../format/layout/names.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
-import { sealOf, type Seal } from '../seal/seal-decision.js';
+import { sealOf, type Seal } from '../overruns/seal-decision.js';
 import { recordSizesOf, type CopyProbe } from './cluster-files.js';
 import { ownEntryOf, type OwnState } from './contradictions.js';
 import type { Doubt } from './staleness.js';

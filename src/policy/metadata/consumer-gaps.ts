@@ -1,7 +1,7 @@
 import { endOffset } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import type { RepairPreview } from '../assess/repair-preview.js';
-import { isWithinPaddingLimit, type ConsumerGap } from '../model/consumer-gap.js';
+import type { RepairPreview } from '../segment/assess/repair-preview.js';
+import { isWithinPaddingLimit, type ConsumerGap } from '../segment/model/consumer-gap.js';
 import type { StalenessReason } from './staleness.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
 

@@ -11,7 +11,7 @@ import { isMajority } from '../../basics/majority.js';
 import { partitionPoint } from '../../basics/search.js';
 import type { NodeCopies } from '../../control-plane/inventory.js';
 import { parseSegmentName, rangeKey, type SegmentId } from '../../format/layout/names.js';
-import type { CopyName } from '../seal/orphaned-fence.js';
+import type { CopyName } from '../overruns/orphaned-fence.js';
 import type { SealEvidence } from './authorize.js';
 import { MetadataCheck } from './check-metadata.js';
 import { CLOCK_SKEW_MS, mayExceed } from './check-seal.js';

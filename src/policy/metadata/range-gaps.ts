@@ -1,8 +1,8 @@
 import { larger, smaller } from '../../basics/bigints.js';
 import { parseSegmentName, type SegmentId } from '../../format/layout/names.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
-import type { ComparedSegment } from '../model/compare-verdict.js';
-import { intactEndOf } from '../model/copy-holding.js';
+import type { ComparedSegment } from '../segment/model/compare-verdict.js';
+import { intactEndOf } from '../segment/model/copy-holding.js';
 
 /** Offsets between two segments of a range that no supplied copy contains. */
 export interface RangeGap extends OffsetRange {

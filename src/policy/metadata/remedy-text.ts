@@ -4,7 +4,7 @@
  */
 import { reasonText } from '../../basics/next-command.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { offer, type Candidate } from '../common/candidate.js';
+import { offer, type Candidate } from '../commands/candidate.js';
 import {
   hasOption,
   hasSnapshotFile,
@@ -14,8 +14,8 @@ import {
   withOptions,
   withoutOptions,
   type CommandCall,
-} from '../common/command-call.js';
-import { diagnosisAfterCall, planOutFor } from '../common/diagnose-call.js';
+} from '../commands/command-call.js';
+import { diagnosisAfterCall, planOutFor } from '../commands/diagnose-call.js';
 import { offersTrust, refusalsToTrust, type RefusalAdvice, type WayOut } from './remedies.js';
 import { isMajorityReason, TRUST_FLAG } from './staleness.js';
 

@@ -7,10 +7,10 @@ import { exceptCopies } from '../../control-plane/copy-key.js';
 import type { NodeCopies } from '../../control-plane/inventory.js';
 import type { SavedOverrun, SavedOverrunPlan } from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import type { CopyName } from '../seal/orphaned-fence.js';
-import { listOverruns } from '../seal/overrun-plan.js';
-import type { UnreachedSegment } from '../seal/seal-standing.js';
-import { isStillOverrun, savedSeal } from '../seal/select-copies.js';
+import type { CopyName } from '../overruns/orphaned-fence.js';
+import { listOverruns } from '../overruns/overrun-plan.js';
+import type { UnreachedSegment } from '../overruns/seal-standing.js';
+import { isStillOverrun, savedSeal } from '../overruns/select-copies.js';
 import type { KnownState } from './authorize.js';
 
 export interface StandingFindings {

@@ -5,14 +5,14 @@ import {
   segmentName,
   type SegmentId,
 } from '../../format/layout/names.js';
-import type { ComparedFacts } from '../assess/copy-state.js';
+import type { ComparedFacts } from '../segment/assess/copy-state.js';
 import {
   explainByWrites,
   endOfCopies,
   isFenced,
   type RunningVerdict,
   type SegmentReading,
-} from '../assess/running-copies.js';
+} from '../segment/assess/running-copies.js';
 import { smaller } from '../../basics/bigints.js';
 import { compareSegmentIds } from '../../control-plane/copy-key.js';
 import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';

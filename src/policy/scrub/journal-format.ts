@@ -1,5 +1,5 @@
 import { crc32 } from '../../format/frame/crc32.js';
-import { SCRUB_KINDS } from '../findings/in-sealed-file.js';
+import { SCRUB_KINDS } from '../segment/findings/in-sealed-file.js';
 import { KEY_BYTES } from './file-key.js';
 import { ROW_BYTES } from './file-table.js';
 import type { NodeCounters } from './counters.js';

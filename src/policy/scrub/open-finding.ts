@@ -1,4 +1,4 @@
-import type { ScrubFinding } from '../findings/sealed-facts.js';
+import type { ScrubFinding } from '../segment/findings/sealed-facts.js';
 
 /** An unresolved finding. Times are epoch milliseconds. */
 export interface OpenFinding extends ScrubFinding {

@@ -6,7 +6,7 @@ import { readCopyEvidence } from '../../engine/reading/copy-evidence.js';
 import { runCooperatively } from '../../engine/runtime/event-loop.js';
 import { StorageError } from '../../errors.js';
 import { isShardName } from '../../format/layout/names.js';
-import type { CopyEvidence } from '../../policy/raft-salvage/evidence.js';
+import type { CopyEvidence } from '../../policy/raft/salvage/evidence.js';
 import type { Requests, Responses } from '../messages.js';
 import type { Agent } from './agent.js';
 import { resolveRoot } from './root-state.js';

@@ -9,8 +9,8 @@ import { ownRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { raftNodeDirectories } from '../../engine/raft/read-raft.js';
 import { InvalidInputError } from '../../errors.js';
 import { InventoryPage } from '../../engine/inventory/inventory-page.js';
-import { DEFAULT_RANGE_RULE } from '../../policy/model/digested-range.js';
-import { BLOCK_BYTES } from '../../policy/plan/plan.js';
+import { DEFAULT_RANGE_RULE } from '../../policy/segment/model/digested-range.js';
+import { BLOCK_BYTES } from '../../policy/recovery/plan/plan.js';
 import type { Requests, Responses } from '../messages.js';
 import { measureCopies } from './stamps.js';
 import { requireOwnTarget, volumeOf, type Agent } from './agent.js';
@@ -18,7 +18,7 @@ import { RootState, resolveRoot } from './root-state.js';
 import { activityOn } from '../../engine/cluster/running-nodes.js';
 import { withDirectory } from '../../disk/empty-directories.js';
 import { volumeFacts } from '../../engine/cluster/volume-facts.js';
-import { ROOT_USER, type VolumeFacts } from '../../policy/start/assess-volumes.js';
+import { ROOT_USER, type VolumeFacts } from '../../policy/nodes/start/assess-volumes.js';
 import { requireNoInterruptedPlan } from '../../engine/copies/plan-traces.js';
 
 export function inventory(

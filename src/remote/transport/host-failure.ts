@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import type { ConnectionEnd } from '../../network/connection.js';
-import { renderCommand } from '../../policy/common/command-call.js';
+import { renderCommand } from '../../policy/commands/command-call.js';
 import type { LinkServices } from './link-services.js';
 import { maskCredentials } from '../../basics/urls.js';
 

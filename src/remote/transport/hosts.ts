@@ -8,7 +8,7 @@ import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { withProgress, type ProgressUnit } from '../../engine/runtime/progress.js';
 import { MultipleErrors, isExpected } from '../../errors.js';
-import { shortName } from '../../policy/naming/host-names.js';
+import { shortName } from '../../policy/volumes/host-names.js';
 import type { Agent } from '../agent/agent.js';
 import type { Target } from '../messages.js';
 import { OtherBuildError } from './agent-link.js';

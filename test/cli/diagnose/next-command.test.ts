@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { STEP_KINDS } from '../../../src/policy/runbook/step.js';
-import { writtenTimes } from '../../../src/policy/findings/segments.js';
+import { STEP_KINDS } from '../../../src/policy/recovery/steps/step.js';
+import { writtenTimes } from '../../../src/policy/segment/findings/segments.js';
 import { findExplanation } from '../../../src/output/explanations/index.js';
 import { malachi } from '../../helpers/cli/cli.js';
 import { diagnose, threeNodes } from '../../helpers/cli/diagnosing.js';

@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { REPAIR_OUTCOMES } from '../../../src/operations/repair/repair-result.js';
-import { COMPARE_VERDICTS } from '../../../src/policy/model/compare-verdict.js';
-import { COPY_STATES } from '../../../src/policy/assess/copy-state.js';
-import { NEEDS } from '../../../src/policy/model/need.js';
-import { STEP_KINDS } from '../../../src/policy/runbook/step.js';
+import { COMPARE_VERDICTS } from '../../../src/policy/segment/model/compare-verdict.js';
+import { COPY_STATES } from '../../../src/policy/segment/assess/copy-state.js';
+import { NEEDS } from '../../../src/policy/segment/model/need.js';
+import { STEP_KINDS } from '../../../src/policy/recovery/steps/step.js';
 import {
   explainedWords,
   explanations,

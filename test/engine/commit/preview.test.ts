@@ -12,7 +12,7 @@ import { reindex } from '../../../src/operations/reindex/reindex.js';
 import { repair } from '../../../src/operations/repair/repair.js';
 import { restoreEntries } from '../../../src/operations/restore/restore-entries.js';
 import { settleLocalNodes } from '../../../src/operations/settle/settle.js';
-import { NO_RECONSTRUCTION } from '../../../src/policy/model/reconstructed-record.js';
+import { NO_RECONSTRUCTION } from '../../../src/policy/segment/model/reconstructed-record.js';
 import { openHosts } from '../../../src/remote/transport/hosts.js';
 import { frameAt, framesOf, logName, writeLog } from '../../helpers/clusters/log-files.js';
 import { jsonText, sealedJson } from '../../helpers/clusters/snapshots.js';

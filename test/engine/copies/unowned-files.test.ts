@@ -14,8 +14,8 @@ import { takeInventory } from '../../../src/engine/inventory/take-inventory.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
-import { commandArgv } from '../../../src/policy/common/command-call.js';
-import { does } from '../../../src/policy/runbook/step.js';
+import { commandArgv } from '../../../src/policy/commands/command-call.js';
+import { does } from '../../../src/policy/recovery/steps/step.js';
 
 const names = ['n1', 'n2', 'n3'];
 const SEGMENT = 'orders-r0-s0';

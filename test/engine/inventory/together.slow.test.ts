@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { inventoryCopiesSteps } from '../../../src/engine/inventory/inventory-copies.js';
-import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/digested-range.js';
+import { DEFAULT_RANGE_RULE } from '../../../src/policy/segment/model/digested-range.js';
 import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { makeDamagedCluster } from '../../helpers/clusters/damaged-cluster.js';
 import { framesOf, writeLog } from '../../helpers/clusters/log-files.js';

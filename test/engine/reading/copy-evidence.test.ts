@@ -6,7 +6,7 @@ import { FORMATS } from '../../../src/format/frame-format.js';
 import { MIN_FRAME_BYTES, encodeFrame } from '../../../src/format/frame/frame.js';
 import { encodePlaceholder } from '../../../src/format/healing/placeholder.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import type { CopyQuery } from '../../../src/policy/raft-salvage/evidence.js';
+import type { CopyQuery } from '../../../src/policy/raft/salvage/evidence.js';
 import {
   TIMESTAMP,
   frameAt,

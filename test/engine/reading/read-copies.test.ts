@@ -9,7 +9,7 @@ import { runToEnd } from '../../../src/format/scan/walk.js';
 import type { CopyReading } from '../../../src/engine/reading/copy-reading.js';
 import { readCopiesSteps } from '../../../src/engine/reading/read-copies.js';
 import { sumUpCopy } from '../../../src/engine/reading/sum-up-copy.js';
-import type { CopyHolding } from '../../../src/policy/model/copy-holding.js';
+import type { CopyHolding } from '../../../src/policy/segment/model/copy-holding.js';
 import { damagedFile } from '../../helpers/records/arbitraries.js';
 import { makeDamagedCluster, SEGMENT } from '../../helpers/clusters/damaged-cluster.js';
 import { goldenCases } from '../../helpers/clusters/golden.js';

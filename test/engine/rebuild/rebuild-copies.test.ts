@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { rebuildCopies, type RebuildOutcome } from '../../../src/engine/rebuild/rebuild-copies.js';
-import type { CopyRebuild, RepairFilePart } from '../../../src/policy/model/rebuild.js';
+import type { CopyRebuild, RepairFilePart } from '../../../src/policy/segment/model/rebuild.js';
 import { frames, rotAt, type MadeCopy } from '../../helpers/clusters/copies.js';
 import {
   REPAIR_SCENARIOS,

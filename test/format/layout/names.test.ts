@@ -1,7 +1,7 @@
 import { deflateSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { isForeignName, originalSegmentOf } from '../../../src/format/layout/names.js';
-import { backupMark } from '../../../src/policy/naming/directory-names.js';
+import { backupMark } from '../../../src/policy/volumes/directory-names.js';
 
 const encoded = (...bytes: number[]) => Buffer.from([131, ...bytes]).toString('base64url');
 

@@ -2,7 +2,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync 
 import { basename, join } from 'node:path';
 import { expect } from 'vitest';
 import { isMajority } from '../../../src/basics/majority.js';
-import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/digested-range.js';
+import { DEFAULT_RANGE_RULE } from '../../../src/policy/segment/model/digested-range.js';
 import {
   survivingRecords,
   writeMetadata,

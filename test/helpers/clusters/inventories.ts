@@ -2,7 +2,10 @@ import { writeFileSync } from 'node:fs';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { takeRecords } from '../../../src/engine/inventory/take-records.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
-import { DEFAULT_RANGE_RULE, type RangeRule } from '../../../src/policy/model/digested-range.js';
+import {
+  DEFAULT_RANGE_RULE,
+  type RangeRule,
+} from '../../../src/policy/segment/model/digested-range.js';
 import { InventoryPage } from '../../../src/engine/inventory/inventory-page.js';
 
 /** Writes the output of `malachi inventory --records` for [node, log directory] pairs. */

@@ -5,7 +5,10 @@ import {
   inventoryCopiesSteps,
   type InventoriedCopy,
 } from '../../../src/engine/inventory/inventory-copies.js';
-import { DEFAULT_RANGE_RULE, type RangeRule } from '../../../src/policy/model/digested-range.js';
+import {
+  DEFAULT_RANGE_RULE,
+  type RangeRule,
+} from '../../../src/policy/segment/model/digested-range.js';
 
 /** Takes a record inventory of a single copy. */
 export function inventoryOneCopy(

@@ -2,7 +2,7 @@
 import type { MeasuredCopy, NodeCopies } from '../../../src/control-plane/inventory.js';
 import type { ListedSegment } from '../../../src/control-plane/listed-segment.js';
 import type { Snapshot } from '../../../src/control-plane/snapshot.js';
-import type { ScannedLogFile, Seal } from '../../../src/policy/seal/seal-decision.js';
+import type { ScannedLogFile, Seal } from '../../../src/policy/overruns/seal-decision.js';
 
 export const RECORD_BYTES = 41;
 

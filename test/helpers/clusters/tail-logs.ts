@@ -8,11 +8,14 @@ import { OpenFiles } from '../../../src/engine/reading/open-files.js';
 import { readCopiesSteps } from '../../../src/engine/reading/read-copies.js';
 import { packBatches } from '../../../src/format/batch/pack.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import { reachOf } from '../../../src/policy/membership/reach.js';
-import { chooseVersions, type ChosenSpan } from '../../../src/policy/model/choice.js';
-import type { Source } from '../../../src/policy/model/outline.js';
-import { byteEvidence, type ByteEvidence } from '../../../src/policy/repair/byte-evidence.js';
-import type { Version } from '../../../src/policy/runs/span.js';
+import { reachOf } from '../../../src/policy/segment/proof/reach.js';
+import { chooseVersions, type ChosenSpan } from '../../../src/policy/segment/model/choice.js';
+import type { Source } from '../../../src/policy/segment/model/outline.js';
+import {
+  byteEvidence,
+  type ByteEvidence,
+} from '../../../src/policy/segment/repair/byte-evidence.js';
+import type { Version } from '../../../src/policy/segment/frame-runs/span.js';
 import { tempDirectory } from '../disk/temp.js';
 import { frameAt, logName } from './log-files.js';
 import { flipBit } from './order-batches.js';

@@ -1,5 +1,5 @@
 import { basename, join } from 'node:path';
-import type { Listing } from '../../../src/policy/naming/classify-directory.js';
+import type { Listing } from '../../../src/policy/volumes/classify-directory.js';
 
 /**
  * A directory tree in memory.

@@ -4,17 +4,20 @@ import { diagnose } from '../../../src/operations/diagnose/diagnose.js';
 import type { Diagnosis } from '../../../src/operations/diagnose/diagnosis.js';
 import type { DiagnoseRequest } from '../../../src/operations/diagnose/survey.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
-import { DEFAULT_RANGE_RULE, type RangeRule } from '../../../src/policy/model/digested-range.js';
+import {
+  DEFAULT_RANGE_RULE,
+  type RangeRule,
+} from '../../../src/policy/segment/model/digested-range.js';
 import type { FaultyCluster, FaultySegment } from '../clusters/faulty-cluster.js';
 import { writeRecordInventory } from '../clusters/inventories.js';
 import { expect } from 'vitest';
-import { does, type StepKind } from '../../../src/policy/runbook/step.js';
-import { truncatesCorruption } from '../../../src/policy/findings/segments.js';
+import { does, type StepKind } from '../../../src/policy/recovery/steps/step.js';
+import { truncatesCorruption } from '../../../src/policy/segment/findings/segments.js';
 import { mergeRanges } from '../../../src/policy/common/offset-ranges.js';
 import type {
   CopyDiagnosis,
   SegmentDiagnosis,
-} from '../../../src/policy/assess/diagnose-segment.js';
+} from '../../../src/policy/segment/assess/diagnose-segment.js';
 import { MISHAPS, MISHAP_SEGMENT, healthyCluster, type MishapName } from '../clusters/mishaps.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
 import { tempDirectory } from '../disk/temp.js';

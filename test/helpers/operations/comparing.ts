@@ -5,7 +5,7 @@ import type { ListOptions } from '../../../src/operations/compare/compared-nodes
 import type { NodeRoot } from '../../../src/engine/cluster/nodes.js';
 import type { JobRunner } from '../../../src/engine/runtime/jobs.js';
 import { readAnswer } from '../../../src/engine/runtime/stream.js';
-import type { ComparedSegment } from '../../../src/policy/model/compare-verdict.js';
+import type { ComparedSegment } from '../../../src/policy/segment/model/compare-verdict.js';
 
 /** Compares copies as `malachi compare` does and collects the results of all segments. */
 export async function compare(

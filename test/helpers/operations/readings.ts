@@ -1,12 +1,15 @@
 /* Readings of one segment, for the tests of decisions. Every record has 10 bytes. */
-import type { ComparedFacts } from '../../../src/policy/assess/copy-state.js';
+import type { ComparedFacts } from '../../../src/policy/segment/assess/copy-state.js';
 import {
   EMPTY_REPAIR_PREVIEW,
   type CopyRepairPreview,
   type RepairPreview,
-} from '../../../src/policy/assess/repair-preview.js';
-import type { SegmentReading } from '../../../src/policy/assess/running-copies.js';
-import type { CopyHolding, MeasuredHolding } from '../../../src/policy/model/copy-holding.js';
+} from '../../../src/policy/segment/assess/repair-preview.js';
+import type { SegmentReading } from '../../../src/policy/segment/assess/running-copies.js';
+import type {
+  CopyHolding,
+  MeasuredHolding,
+} from '../../../src/policy/segment/model/copy-holding.js';
 
 /** An intact copy in one file. */
 export function holdingOf(

@@ -15,7 +15,7 @@ import type {
   FileRebuild,
   RepairFilePart,
   SeenFile,
-} from '../../../src/policy/model/rebuild.js';
+} from '../../../src/policy/segment/model/rebuild.js';
 import {
   SEGMENT,
   frameOf,

@@ -6,7 +6,7 @@ import { framesOf, rawFrames } from '../../../src/operations/salvage/frame-span.
 import type { SalvageFindings } from '../../../src/operations/salvage/ledger.js';
 import { resolveSalvageInput } from '../../../src/operations/salvage/salvage-input.js';
 import { salvage as salvageFiles } from '../../../src/operations/salvage/salvage.js';
-import type { OffsetFilter } from '../../../src/policy/sequence/split-run.js';
+import type { OffsetFilter } from '../../../src/policy/segment/salvage/split-run.js';
 import { logName, writeLog } from '../clusters/log-files.js';
 import { tempDirectory } from '../disk/temp.js';
 

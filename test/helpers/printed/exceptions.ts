@@ -1,6 +1,6 @@
 /* The reasons for which a printed command may omit an input of the call. Add general reasons only, and never a test. */
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
-import { hasOption, isPipePath, valuesOf } from '../../../src/policy/common/command-call.js';
+import { hasOption, isPipePath, valuesOf } from '../../../src/policy/commands/command-call.js';
 import { isRemote, isWithin, type Input, type Invocation } from './inputs.js';
 
 export interface Advice {

@@ -7,8 +7,8 @@ import { findUsedRoots } from '../../../src/engine/cluster/volumes.js';
 import { findVolumes } from '../../../src/engine/copies/find-volumes.js';
 import { isExpected, orNull } from '../../../src/errors.js';
 import { parseRemoteTarget } from '../../../src/operations/cluster/remote-target.js';
-import { valuesOf } from '../../../src/policy/common/command-call.js';
-import { rootOfNodeValue } from '../../../src/policy/common/node-value.js';
+import { valuesOf } from '../../../src/policy/commands/command-call.js';
+import { rootOfNodeValue } from '../../../src/policy/commands/node-value.js';
 import type { ParsedCall } from './parse-call.js';
 
 export interface Input {

@@ -7,7 +7,7 @@ import { buildFullProgram } from '../../../src/cli/program.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { MalachiError } from '../../../src/errors.js';
 import { Output } from '../../../src/output/output.js';
-import type { GivenOption } from '../../../src/policy/common/command-call.js';
+import type { GivenOption } from '../../../src/policy/commands/command-call.js';
 
 export interface ParsedCall {
   readonly name: string;

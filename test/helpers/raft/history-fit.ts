@@ -3,7 +3,7 @@ import {
   findRangeHistory,
   type RangeHistory,
   type TopicFacts,
-} from '../../../src/policy/raft-salvage/range-history.js';
+} from '../../../src/policy/raft/salvage/range-history.js';
 import { generate, replay, type Scenario } from './range-histories.js';
 
 /** Replays the history, checks it against the facts, and returns its ranges. */

@@ -3,7 +3,7 @@ import { itemAt } from '../../../src/basics/lists.js';
 import type { LogSummary } from '../../../src/control-plane/raft/member-log.js';
 import type { MemberState, RaftNode } from '../../../src/control-plane/raft/node-state.js';
 import { METADATA_MACHINE, storesTopics } from '../../../src/format/raft/groups.js';
-import type { StartFacts } from '../../../src/policy/start/decide-start.js';
+import type { StartFacts } from '../../../src/policy/nodes/start/decide-start.js';
 
 export interface MemberSpec extends Partial<Omit<MemberState, 'log'>> {
   /**

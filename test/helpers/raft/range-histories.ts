@@ -3,7 +3,7 @@ import type {
   RangeChange,
   RangeFacts,
   TopicFacts,
-} from '../../../src/policy/raft-salvage/range-history.js';
+} from '../../../src/policy/raft/salvage/range-history.js';
 
 export interface Scenario {
   readonly changes: number;

@@ -1,4 +1,4 @@
-import { RebuildRefusal } from '../../../src/policy/raft-merge/histories.js';
+import { RebuildRefusal } from '../../../src/policy/raft/merge/histories.js';
 
 /** The refusal that `rebuild` must throw. */
 export function refusalOf(rebuild: () => unknown): RebuildRefusal {

@@ -1,4 +1,4 @@
-import type { Survivor } from '../../../src/policy/raft-merge/histories.js';
+import type { Survivor } from '../../../src/policy/raft/merge/histories.js';
 
 /** Gives the surviving elections of a member these machine versions, in order. */
 export function withVersions(member: Survivor, versions: readonly number[]): Survivor {

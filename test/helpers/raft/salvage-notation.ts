@@ -13,18 +13,18 @@
 import { addTo } from '../../../src/basics/lists.js';
 import type { ListedSegment } from '../../../src/control-plane/listed-segment.js';
 import { elementsOf, nodeOf, pairsOf } from '../../../src/format/raft/term-access.js';
-import type { Insertion } from '../../../src/policy/raft-salvage/draft.js';
+import type { Insertion } from '../../../src/policy/raft/salvage/draft.js';
 import {
   DONOR,
   type CopyEvidence,
   type SegmentDirectory,
-} from '../../../src/policy/raft-salvage/evidence.js';
+} from '../../../src/policy/raft/salvage/evidence.js';
 import {
   salvageMetadata,
   type SalvageInputs,
-} from '../../../src/policy/raft-salvage/salvage-metadata.js';
-import { Survivors, seqOf } from '../../../src/policy/raft-salvage/survivors.js';
-import { Traces, rangeTraceOf, segmentTraceOf } from '../../../src/policy/raft-salvage/traces.js';
+} from '../../../src/policy/raft/salvage/salvage-metadata.js';
+import { Survivors, seqOf } from '../../../src/policy/raft/salvage/survivors.js';
+import { Traces, rangeTraceOf, segmentTraceOf } from '../../../src/policy/raft/salvage/traces.js';
 import { atom, map, term, tuple, type Value } from './encoder.js';
 
 const ALL_NODES = 'n1+n2+n3';

@@ -1,7 +1,7 @@
 /* Builds surviving Raft members in memory, for direct tests of the merge rules. */
 import { SurvivingLog, lastOf, type Run } from '../../../src/control-plane/raft/surviving-log.js';
 import { HashCache } from '../../../src/format/raft/entry-hash.js';
-import type { Survivor, SurvivingSnapshot } from '../../../src/policy/raft-merge/histories.js';
+import type { Survivor, SurvivingSnapshot } from '../../../src/policy/raft/merge/histories.js';
 
 export const VOTERS = ['n1', 'n2', 'n3'];
 

@@ -3,16 +3,16 @@ import { itemAt } from '../../../src/basics/lists.js';
 import {
   NO_MARKERS,
   type AssessmentRequest,
-} from '../../../src/policy/model/assessment-request.js';
-import type { Span, VersionOutline } from '../../../src/policy/model/choice.js';
-import type { Evidence } from '../../../src/policy/model/evidence.js';
+} from '../../../src/policy/segment/model/assessment-request.js';
+import type { Span, VersionOutline } from '../../../src/policy/segment/model/choice.js';
+import type { Evidence } from '../../../src/policy/segment/model/evidence.js';
 import {
   runContains,
   type FileOutline,
   type RunOutline,
   type Source,
-} from '../../../src/policy/model/outline.js';
-import { NO_RECONSTRUCTION } from '../../../src/policy/model/reconstructed-record.js';
+} from '../../../src/policy/segment/model/outline.js';
+import { NO_RECONSTRUCTION } from '../../../src/policy/segment/model/reconstructed-record.js';
 
 export interface Copy extends Partial<FileOutline> {
   /** The first timestamp. Copies of one time have the same records, unless `history` says otherwise. */

@@ -27,7 +27,7 @@ import {
 import { isQuarantined } from '../../helpers/ledger/ledger.js';
 import { SINGLE_FAULTS } from '../../helpers/operations/single-faults.js';
 import { randomFrom } from '../../helpers/records/random.js';
-import { commandArgv } from '../../../src/policy/common/command-call.js';
+import { commandArgv } from '../../../src/policy/commands/command-call.js';
 import { FIRST_SEED, seedCount } from '../../helpers/seeds.js';
 
 const CLUSTERS = seedCount(10);

@@ -6,7 +6,7 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { diagnose } from '../../../src/operations/diagnose/diagnose.js';
 import type { Diagnosis } from '../../../src/operations/diagnose/diagnosis.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
-import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/digested-range.js';
+import { DEFAULT_RANGE_RULE } from '../../../src/policy/segment/model/digested-range.js';
 import { remarkTexts } from '../../helpers/advice/remarks.js';
 import { kindsOf, expectSameBothWays, isKnown } from '../../helpers/operations/both-ways.js';
 import {
@@ -24,7 +24,7 @@ import { writeLog } from '../../helpers/clusters/log-files.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { randomFrom, type Random } from '../../helpers/records/random.js';
-import { commandArgv } from '../../../src/policy/common/command-call.js';
+import { commandArgv } from '../../../src/policy/commands/command-call.js';
 import { FIRST_SEED, seedCount } from '../../helpers/seeds.js';
 
 const CLUSTERS = seedCount(60);

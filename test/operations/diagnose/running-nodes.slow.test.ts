@@ -6,7 +6,7 @@ import { RECORD_BYTES, recordsOf } from '../../helpers/cli/small-cluster.js';
 import { ChangingCluster } from '../../helpers/operations/changing-cluster.js';
 import { command } from '../../helpers/raft/encoder.js';
 import { VOLUMES, nodeName, register, seal, segment } from '../../helpers/raft/volumes.js';
-import { commandArgv } from '../../../src/policy/common/command-call.js';
+import { commandArgv } from '../../../src/policy/commands/command-call.js';
 
 const HEALTHY = { segments: [], steps: [], errors: [], summary: { isHealthy: true } };
 const [S1, S2] = ['orders-r0-s1', 'orders-r0-s2'];

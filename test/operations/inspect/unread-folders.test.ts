@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { inspect, type Inspection } from '../../../src/operations/inspect/inspect.js';
-import { SEARCH_LIMIT, hasOnlySegments } from '../../../src/policy/naming/unread-folders.js';
+import { SEARCH_LIMIT, hasOnlySegments } from '../../../src/policy/volumes/unread-folders.js';
 import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
 import { logName } from '../../helpers/clusters/log-files.js';

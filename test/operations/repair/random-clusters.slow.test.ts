@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { SegmentRebuild } from '../../../src/engine/assess/segment-rebuild.js';
-import type { CopyRebuild } from '../../../src/policy/model/rebuild.js';
+import type { CopyRebuild } from '../../../src/policy/segment/model/rebuild.js';
 import { makeDamagedCluster, type DamagedCluster } from '../../helpers/clusters/damaged-cluster.js';
 import { faultStream, misdirectWrite } from '../../helpers/ledger/faults.js';
 import { checkSeed, isUnverified, offsetsInPlace } from '../../helpers/ledger/ledger.js';

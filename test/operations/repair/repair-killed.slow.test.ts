@@ -6,7 +6,7 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import type { RepairResult } from '../../../src/operations/repair/repair-result.js';
 import { repair } from '../../../src/operations/repair/repair.js';
 import { restoreEntries } from '../../../src/operations/restore/restore-entries.js';
-import { NO_RECONSTRUCTION } from '../../../src/policy/model/reconstructed-record.js';
+import { NO_RECONSTRUCTION } from '../../../src/policy/segment/model/reconstructed-record.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
 import { frames } from '../../helpers/clusters/copies.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';

@@ -4,7 +4,7 @@ import {
   putBackAfterRestore,
   type KeptCopy,
 } from '../../../src/operations/restore/put-back-inputs.js';
-import { renderCommand, type CommandCall } from '../../../src/policy/common/command-call.js';
+import { renderCommand, type CommandCall } from '../../../src/policy/commands/command-call.js';
 import { SEALED } from '../../helpers/gate/hazards.js';
 import { Site } from '../../helpers/gate/site.js';
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { readSnapshot } from '../../../src/control-plane/snapshot.js';
 import type { OverrunPlanResult } from '../../../src/engine/assess/plan-overrun.js';
 import { renderOverrunPlan } from '../../../src/output/pages/plan-overrun.js';
-import { planBySize } from '../../../src/policy/seal/overrun-plan.js';
+import { planBySize } from '../../../src/policy/overruns/overrun-plan.js';
 import { clusterCopies, metadataPath } from '../../helpers/clusters/cluster.js';
 
 const style = { chalk: new Chalk({ level: 0 }), columns: 80 };

@@ -4,7 +4,7 @@ import type { Snapshot } from '../../../src/control-plane/snapshot.js';
 import { evidenceOf } from '../../../src/policy/metadata/authorize.js';
 import { batchFindings, savedFindings } from '../../../src/policy/metadata/batch-findings.js';
 import type { OwnState } from '../../../src/policy/metadata/contradictions.js';
-import { planBySize } from '../../../src/policy/seal/overrun-plan.js';
+import { planBySize } from '../../../src/policy/overruns/overrun-plan.js';
 import { probedFiles, type ProbedCopy } from '../../helpers/clusters/probes.js';
 import { N1, N2, N3 } from '../../helpers/clusters/small-cluster.js';
 import {

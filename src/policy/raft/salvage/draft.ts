@@ -1,0 +1,90 @@
+/* The salvaged log as it grows: the strict state machine, and the edits made so far. */
+import { COMMANDS, type Arguments } from '../../../control-plane/raft/commands.js';
+import { MachineState, type SegmentState } from '../../../control-plane/raft/machine-state.js';
+import { RaftFormatError } from '../../../format/raft/term.js';
+import { refuseSalvage } from './refusal.js';
+import type { RaftCommand } from './survivors.js';
+import type { RangeTrace, SegmentTrace } from './traces.js';
+import { keyOf, pairsOf } from '../../../format/raft/term-access.js';
+
+/** A command that the log must have lost. */
+export interface Insertion extends Pick<RaftCommand, 'name' | 'args'> {
+  /** It precedes the survivor with this index. The end of the log counts as one. */
+  readonly index: number;
+  readonly time: bigint;
+  readonly topic: string;
+  /** The topic, range or segment that it changes. */
+  readonly subject: string;
+}
+
+export class DraftLog {
+  readonly state = new MachineState();
+  readonly insertions: Insertion[] = [];
+  /** The survivors that an insertion stands in for. */
+  readonly replaced: RaftCommand[] = [];
+  /** The position in the log, the time of the entry there, and the group's machine version. */
+  index = 0;
+  time: bigint;
+  version = 0;
+  /** The position of the last insertion, not counting deletions. */
+  lastAddition = 0;
+
+  constructor(time: bigint) {
+    this.time = time;
+  }
+
+  /** Applies a command by the rules of the newest release. @throws RefusedError `ERAFT` if it is malformed. */
+  apply({ name, args }: Pick<RaftCommand, 'name' | 'args'>): void {
+    const [since, handler] = COMMANDS[`${name}/${args.length}`] ?? [];
+    if (since === undefined || since > this.version) return;
+    const { state, version, index, time: timestamp } = this;
+    try {
+      handler?.({ state, version, index, timestamp, allowsEarlyRule: () => false }, args);
+    } catch (error) {
+      if (!(error instanceof RaftFormatError)) throw error;
+      throw refuseSalvage(`entry ${index} cannot be decoded: ${error.message}`);
+    }
+  }
+
+  insert(topic: string, subject: string, name: string, args: Arguments, time = this.time): void {
+    this.apply({ name, args });
+    if (name !== 'delete_segment') this.lastAddition = this.index;
+    this.insertions.push({ index: this.index, time, topic, subject, name, args });
+  }
+
+  /** Gives an earlier survivor other arguments. `state` does not change. */
+  replace(command: RaftCommand, topic: string, args: Arguments): void {
+    const { index, name, time } = command;
+    const at = this.insertions.findLastIndex((one) => one.index <= index) + 1;
+    this.insertions.splice(at, 0, {
+      index,
+      time: time ?? this.time,
+      topic,
+      subject: topic,
+      name,
+      args,
+    });
+    this.replaced.push(command);
+  }
+
+  /** Whether an applied command is a purge that has had no effect. */
+  hasRefusedPurge({ name, args, index }: RaftCommand): boolean {
+    const pairs = name === 'set_range_starts' ? (pairsOf(args[1]) ?? []) : [];
+    return pairs.some(
+      ([id]) => !this.state.ranges.get(keyOf(id))?.purges.some((purge) => purge.index === index),
+    );
+  }
+
+  has({ key }: RangeTrace): boolean {
+    return this.state.ranges.has(key);
+  }
+
+  listed({ key }: SegmentTrace): SegmentState | undefined {
+    return this.state.segments.get(key);
+  }
+
+  /** The end of a range's sealed segments; `null` if it has none. */
+  endOf({ key }: RangeTrace): bigint | null {
+    return this.state.ranges.get(key)?.sealedEnd ?? null;
+  }
+}

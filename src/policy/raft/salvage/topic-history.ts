@@ -1,0 +1,74 @@
+/* Turns a topic's traces into the facts from which its history of splits and merges is chosen. */
+import { elementsOf, textOf } from '../../../format/raft/term-access.js';
+import type { Copies } from './copies.js';
+import { findRangeHistory, type RangeHistory, type TopicFacts } from './range-history.js';
+import { seqOf, type RaftCommand } from './survivors.js';
+import {
+  commandsOf,
+  firstUseOf,
+  hasGapBetween,
+  hasSealBefore,
+  keyBitsOf,
+  mayHaveUnprovenHead,
+  rangeTraceOf,
+  type SegmentTrace,
+  type TopicTrace,
+} from './traces.js';
+
+export interface Sources {
+  readonly copies: Copies;
+  readonly gaps: readonly number[];
+  /** From each index on, the group has at least this machine version. Ascending. */
+  readonly versions: readonly { readonly index: number; readonly version: number }[];
+}
+
+/** Returns `null` if no fitting history was found. */
+export function historyOf(topic: TopicTrace, sources: Sources): RangeHistory | null {
+  const used = [...topic.ranges.values()].filter(({ proven }) => proven.length > 0);
+  const ranges = used.map((range) => {
+    const writes = range.proven.flatMap((one) => commandsOf(one, 'register_segment').slice(0, 1));
+    const lastWrite = writes.reduce((last, { index }) => Math.max(last, index), range.restartedAt);
+    return [
+      range.seq,
+      { firstUse: firstUseOf(range), lastWrite, keys: sources.copies.keysOf(range) },
+    ] as const;
+  });
+  const facts = { keyBits: keyBitsOf(topic), gaps: sources.gaps, ranges: new Map(ranges) };
+  return findRangeHistory({ ...facts, changes: changesOf(topic, sources) });
+}
+
+/** The surviving splits and merges that the server may have accepted. */
+function changesOf(topic: TopicTrace, sources: Sources): TopicFacts['changes'] {
+  return topic.changes.flatMap((command) => {
+    const { index, args } = command;
+    const parents = args.flatMap((id) =>
+      textOf(elementsOf(id)[0]) === topic.name ? (seqOf(id) ?? []) : [],
+    );
+    const unsealed = parents
+      .flatMap((seq) => topic.ranges.get(seq)?.proven.at(-1) ?? [])
+      .filter((last) => !hasSealBefore(last, index))
+      // A segment that only the files have brought back casts no doubt on a surviving command.
+      .filter(({ range, commands }) => range.restartedAt === 0 || commands.length > 0);
+    const isRefused =
+      parents.length < args.length || unsealed.some((last) => prevents(last, command, sources));
+    const isDoubtful =
+      unsealed.length > 0 ||
+      parents.some((seq) => mayHaveUnprovenHead(rangeTraceOf(topic, seq), index));
+    return isRefused ? [] : { index, parents, isDoubtful };
+  });
+}
+
+/** Whether a range's last segment, for which no earlier seal survives, made the server refuse to retire the range. */
+function prevents(
+  last: SegmentTrace,
+  { index }: RaftCommand,
+  { gaps, versions, copies }: Sources,
+): boolean {
+  // Release 0.7.8 retires a range that has an active segment. After a gap, only the files can rule that out.
+  if (versions.length === 0) return false;
+  const [registration] = commandsOf(last, 'register_segment');
+  // The records may date from a lost registration, which the surviving one only repeats.
+  const mayRepeat = copies.hasRecords(last);
+  const since = registration && !mayRepeat ? registration.index : 0;
+  return !hasGapBetween(gaps, since, index);
+}

@@ -1,0 +1,94 @@
+/* Decides from a plan what its Raft salvage can lose, and what the cluster refuses afterwards. */
+import { GENERATIONS_VERSION } from '../../../control-plane/raft/replay.js';
+import { POLICIES_GROUP, storesTopics } from '../../../format/raft/groups.js';
+import { lacksMajority } from './copy-files.js';
+import type { GroupSalvage, PlanContents, PlannedGroup } from './plan.js';
+
+export type Salvaged = PlannedGroup & GroupSalvage;
+export type RaftPart = Partial<Pick<PlanContents, 'raftGroups' | 'unresolved'>> & {
+  readonly options?: Pick<PlanContents['options'], 'without'>;
+};
+
+const FEATURES = ['bindings', 'consumerGroups', 'purges', 'holds'] as const;
+export type Feature = (typeof FEATURES)[number];
+
+/** The machine version that each feature needs. */
+const SINCE: Readonly<Record<Feature, number>> = {
+  bindings: 4,
+  consumerGroups: GENERATIONS_VERSION,
+  purges: 9,
+  holds: 11,
+};
+
+/** Plans of earlier releases do not record the lost end of a group that only a minority has kept. */
+export function salvagedGroups({ raftGroups = [] }: RaftPart): Salvaged[] {
+  const model = raftGroups.find(({ salvage }) => salvage)?.salvage;
+  if (!model) return [];
+
+  return raftGroups.flatMap((group) => {
+    if (group.salvage) return { ...group, ...group.salvage };
+    const gaps = [{ first: group.entries + 1, last: null }];
+    const edits = { inserted: [], omitted: [], omittedCommits: [] };
+    return lacksMajority(group) ? { ...group, ...model, ...edits, gaps } : [];
+  });
+}
+
+export function survivesNowhere({ raftGroups = [] }: RaftPart): boolean {
+  return raftGroups.every(({ sources }) => sources.length === 0);
+}
+
+/** The first entry of a log is an election, so its loss changes nothing. */
+export function hasLostCommands({ gaps }: Salvaged): boolean {
+  return gaps.some(({ last }) => last !== 1);
+}
+
+export function lostGroup(groups: readonly Salvaged[], name: string): Salvaged | undefined {
+  return groups.find((one) => one.group === name && hasLostCommands(one));
+}
+
+/** The highest machine version that the cluster may have reached. */
+function possibleVersion({ machineVersion, mayLackUpgrade }: GroupSalvage): number {
+  return mayLackUpgrade || machineVersion === null ? Infinity : machineVersion;
+}
+
+/** Whether the lost entries of the metadata can include commands of this feature. */
+export function mayLose(groups: readonly Salvaged[], feature: Feature): boolean {
+  return groups.some(
+    (one) =>
+      storesTopics(one.group) && hasLostCommands(one) && possibleVersion(one) >= SINCE[feature],
+  );
+}
+
+export interface StalledVersion {
+  /** The members that the plan excludes. */
+  readonly absent: readonly string[];
+  readonly version: number;
+  readonly refused: readonly Feature[];
+}
+
+/**
+ * A group raises its machine version only once every member has answered. Without one member, the metadata group
+ * therefore stays at the version of its new log. Example: if no metadata entry survives, that is version 0, even if the
+ * other groups are at 11.
+ *
+ * @returns `null` unless the cluster then refuses a feature that its release may have.
+ */
+export function stalledVersion(plan: RaftPart): StalledVersion | null {
+  const { raftGroups = [], options } = plan;
+  const metadata = raftGroups.find(({ group }) => storesTopics(group));
+  const report = raftGroups.find(({ salvage }) => salvage)?.salvage;
+  if (!metadata || !report) return null;
+
+  // Plans of earlier releases do not record the version.
+  const version = report.metadataVersion ?? (metadata.sources.length === 0 ? 0 : null);
+  if (version === null) return null;
+
+  // A release with a group for policies is above version 0, so such a cluster was already waiting for a member.
+  const wasStalled =
+    report.machineVersion === 0 && raftGroups.some(({ group }) => group === POLICIES_GROUP);
+  const release = wasStalled ? Infinity : possibleVersion(report);
+  const refused = FEATURES.filter((one) => version < SINCE[one] && SINCE[one] <= release);
+  const absent = metadata.voters.filter((node) => options?.without.includes(node));
+
+  return absent.length > 0 && refused.length > 0 ? { absent, version, refused } : null;
+}

@@ -1,0 +1,77 @@
+import { addTo } from '../../../basics/lists.js';
+import type { ListedSegment } from '../../../control-plane/listed-segment.js';
+import type { ComparedFacts } from '../../segment/assess/copy-state.js';
+
+/** A log directory that was given for `node` and holds the segments assigned to `owner`. */
+export interface SwappedVolume {
+  readonly node: string;
+  readonly owner: string;
+}
+
+/** Finds log directories that contradict their own node's assignment and match another node's. */
+export class VolumeOwners {
+  /** By node, the nodes that are replicas of every listed segment in its log directory. */
+  readonly #candidates = new Map<string, readonly string[]>();
+  /** By node, the replica sets of the non-empty segments that it lacks. */
+  readonly #lacking = new Map<string, (readonly string[])[]>();
+
+  add({ replicaSet }: ListedSegment, { copies, strays }: ComparedFacts): void {
+    const all = [...copies, ...strays];
+    if (!all.some(([, { records }]) => records !== null && records > 0)) return;
+    for (const [node, { status }] of all) {
+      const candidates = this.#candidates.get(node) ?? replicaSet;
+      if (status === 'missing') addTo(this.#lacking, node, replicaSet);
+      else
+        this.#candidates.set(
+          node,
+          candidates.filter((name) => replicaSet.includes(name)),
+        );
+    }
+  }
+
+  swapped(): SwappedVolume[] {
+    return [...this.#lacking].flatMap(([node, replicaSets]) => {
+      const candidates = this.#candidates.get(node) ?? [];
+      const owner = candidates.find(
+        (name) => this.#lacking.has(name) && !replicaSets.some((set) => set.includes(name)),
+      );
+      return owner === undefined || candidates.includes(node) ? [] : { node, owner };
+    });
+  }
+}
+
+/** A copy at the top of a sharded log directory, where the node does not look for it. */
+export interface MisplacedCopy {
+  readonly node: string;
+  readonly segment: string;
+  /** The name of its topic's shard directory. */
+  readonly shard: string;
+}
+
+/** Learns each topic's shard from the copies, and finds the copies that are outside it. */
+export class ShardLayout {
+  /** By topic and node. */
+  readonly #shards = new Map<string, Map<string, string>>();
+  readonly #shardedNodes = new Set<string>();
+  readonly #topLevel = new Map<string, ListedSegment[]>();
+
+  add(entry: ListedSegment, node: string, shard: string | null): void {
+    if (shard === null) {
+      addTo(this.#topLevel, node, entry);
+      return;
+    }
+    const byNode = this.#shards.get(entry.topic) ?? new Map<string, string>();
+    this.#shards.set(entry.topic, byNode.set(node, shard));
+    this.#shardedNodes.add(node);
+  }
+
+  misplaced(): MisplacedCopy[] {
+    return [...this.#shardedNodes].flatMap((node) =>
+      (this.#topLevel.get(node) ?? []).flatMap(({ topic, name }) => {
+        const byNode = this.#shards.get(topic);
+        const shard = byNode && (byNode.get(node) ?? [...byNode.values()][0]);
+        return shard === undefined ? [] : { node, segment: name, shard };
+      }),
+    );
+  }
+}

@@ -1,0 +1,56 @@
+import { contentOf, type ControlFacts, type SegmentCopies } from '../model/compare-verdict.js';
+import { readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
+import {
+  mergeRanges,
+  subtractFromRange,
+  intersectRanges,
+  type OffsetRange,
+} from '../../common/offset-ranges.js';
+import type { Need } from '../model/need.js';
+import { foreignKindOf, type RepairPreview } from './repair-preview.js';
+
+/**
+ * The action needed for a copy outside the replica set. No node serves the copy, so it must be backed
+ * up if it has records that no replica has. A copy with another history must leave the log directory.
+ *
+ * @param offsets the offsets readable from the replica set after repair.
+ */
+export function needOfStray(
+  [node, copy]: readonly [string, CopyHolding],
+  { control, copies }: SegmentCopies,
+  offsets: readonly OffsetRange[],
+  preview: RepairPreview,
+): Need {
+  if (foreignKindOf(preview, node) !== null) return 'keep';
+  const others = mergeRanges(offsets);
+  const isWanted = (range: OffsetRange): boolean => subtractFromRange(range, others).length > 0;
+  const seal = control?.state === 'sealed' ? control : null;
+  if (seal && !sealedRange(seal).some(isWanted)) return 'nothing';
+  if (copy.status === 'unreadable') return 'look';
+  const ownOffsets = [...readableRangesOf(copy), ...(copy.behindDamage ?? [])];
+  if (seal) return withinSeal(ownOffsets, seal).some(isWanted) ? 'keep' : 'nothing';
+  if (matchesReplicas(node, preview)) return ownOffsets.some(isWanted) ? 'keep' : 'nothing';
+  // A stray copy of an active segment may have diverged.
+  const isCopy =
+    copy.status === 'ok' &&
+    [...copies.values()].some((other) => contentOf(other) === contentOf(copy));
+  return ownOffsets.length > 0 && !isCopy ? 'keep' : 'nothing';
+}
+
+/** Whether the assessment has compared every record of a stray copy, and found no other version. */
+function matchesReplicas(node: string, preview: RepairPreview): boolean {
+  const { copies, conflictRecords, unsure, notKnown } = preview;
+  const isComplete = copies.get(node)?.unverified.length === 0;
+  return isComplete && conflictRecords === 0n && unsure.length + notKnown.length === 0;
+}
+
+type Sealed = Pick<Extract<ControlFacts, { state: 'sealed' }>, 'startOffset' | 'length'>;
+
+/** Drops the offsets after the sealed end, which belong to the next segment. */
+export function withinSeal(ranges: readonly OffsetRange[], seal: Sealed): OffsetRange[] {
+  return intersectRanges(ranges, { first: 0n, last: seal.startOffset + seal.length - 1n });
+}
+
+function sealedRange({ startOffset, length }: Sealed): OffsetRange[] {
+  return length > 0n ? [{ first: startOffset, last: startOffset + length - 1n }] : [];
+}
