@@ -25,7 +25,17 @@ const POLICY_LAYERS = [
   'scrub',
 ];
 
-const BELOW_ENGINE = ['errors.ts', 'format', 'disk', 'network', 'store', 'control-plane', 'policy'];
+const BELOW_ENGINE = [
+  'errors.ts',
+  'format',
+  'disk',
+  'network',
+  'store',
+  'json',
+  'control-plane',
+  'documents',
+  'policy',
+];
 
 /** Each module, and the modules that it may import in addition to itself and `basics`. */
 const LAYERS = [
@@ -36,8 +46,10 @@ const LAYERS = [
   ['network', ['errors.ts']],
   ['format', ['errors.ts']],
   ['store', ['errors.ts', 'format', 'disk']],
-  ['control-plane', ['errors.ts', 'format']],
-  ['policy', ['errors.ts', 'format', 'control-plane']],
+  ['json', ['errors.ts', 'format']],
+  ['control-plane', ['errors.ts', 'format', 'json']],
+  ['documents', ['errors.ts', 'format', 'json', 'control-plane']],
+  ['policy', ['errors.ts', 'format', 'json', 'control-plane', 'documents']],
   ['engine', [...BELOW_ENGINE, 'executable.ts']],
   ['remote', [...BELOW_ENGINE, 'engine']],
   ['operations', [...BELOW_ENGINE, 'engine', 'remote']],

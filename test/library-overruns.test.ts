@@ -1,7 +1,7 @@
 /* `planOverrun` and `settle` must give the result, the verdict and the files of their commands. */
 import { mkdirSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { jsonLine } from '../src/basics/json-output.js';
+import { jsonLine } from '../src/json/json-output.js';
 import {
   InvalidInputError,
   planOverrun,

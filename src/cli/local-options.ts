@@ -1,6 +1,6 @@
 /* Rejects `HOST:PATH` where only a path on this machine is allowed. */
 import { dirname, join } from 'node:path';
-import type { ClusterFile } from '../control-plane/cluster-file.js';
+import type { ClusterFile } from '../documents/cluster-file.js';
 import type { Disk } from '../disk/disk.js';
 import { pathExists } from '../disk/durable.js';
 import { InvalidInputError } from '../errors.js';

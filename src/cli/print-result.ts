@@ -1,4 +1,4 @@
-import { JsonPage, renderJson } from '../basics/json-output.js';
+import { JsonPage, renderJson } from '../json/json-output.js';
 import { withoutAdvice, type Advised } from '../engine/runtime/problem.js';
 import type { AnswerStream } from '../engine/runtime/stream.js';
 import type { ExitCode } from '../errors.js';

@@ -46,7 +46,7 @@ export async function run(argv: readonly string[]): Promise<number> {
   });
   await context.agents?.close();
   if (failure && argv.includes('--json') && output.isEmpty) {
-    const { renderJson } = await import('../basics/json-output.js');
+    const { renderJson } = await import('../json/json-output.js');
     const { code, message } = failure;
     const next = failure.exitCode === 4 ? (failure.next ?? []) : undefined;
     await output.result(renderJson('error', { errors: [{ code, message }], next }));

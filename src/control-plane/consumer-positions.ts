@@ -1,5 +1,5 @@
 import { rangeKey, segmentName } from '../format/layout/names.js';
-import type { JsonNode } from './json-node.js';
+import type { JsonNode } from '../json/json-node.js';
 import type { ListedSegment, RangeId } from './listed-segment.js';
 
 /** The next offset that a consumer group reads in a range. */

@@ -4,7 +4,7 @@
  */
 import { namesText } from '../basics/counting.js';
 import { similarNames } from '../basics/nearest.js';
-import type { JsonNode } from './json-node.js';
+import type { JsonNode } from '../json/json-node.js';
 
 export const UNDECIDED_CAUSES = ['unreadable', 'sizes_only'] as const;
 

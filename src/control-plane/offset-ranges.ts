@@ -1,6 +1,6 @@
 import { compareBigints } from '../basics/bigints.js';
 import { InvalidInputError } from '../errors.js';
-import type { JsonLocation } from './json-node.js';
+import type { JsonLocation } from '../json/json-node.js';
 import { endOffset, type ListedSegment } from './listed-segment.js';
 import { compareUtf8 } from './utf8-order.js';
 

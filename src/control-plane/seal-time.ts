@@ -1,7 +1,7 @@
 /* Reads the times of a segment in a snapshot, which a person may have typed. */
 import { LosslessNumber } from 'lossless-json';
 import { epochMsOfDate, parseIsoTime } from '../basics/timestamp.js';
-import { decimalValueOf } from './json-number.js';
+import { decimalValueOf } from '../json/json-number.js';
 
 export type SealTime =
   | { readonly kind: 'exact' | 'latest'; readonly epochMs: bigint }

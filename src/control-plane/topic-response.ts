@@ -2,7 +2,7 @@ import { MAX_U64 } from '../basics/bigints.js';
 import { isTopicName, segmentName } from '../format/layout/names.js';
 import { readPositions, type PlacedPosition } from './consumer-positions.js';
 import { isNodeName } from './copy-key.js';
-import type { JsonNode, JsonLocation } from './json-node.js';
+import type { JsonNode, JsonLocation } from '../json/json-node.js';
 import type {
   ActiveSegment,
   ForeignSegment,

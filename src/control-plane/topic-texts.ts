@@ -1,5 +1,5 @@
 import { isInvalidInput, orNull } from '../errors.js';
-import { decodeUtf8, textBytes } from './document-text.js';
+import { decodeUtf8, textBytes } from '../json/document-text.js';
 import {
   CLOSE_BRACE,
   CLOSE_BRACKET,
@@ -8,9 +8,9 @@ import {
   OPEN_BRACE,
   OPEN_BRACKET,
   QUOTE,
-} from './json-bytes.js';
-import { JsonNode, nodeAt } from './json-node.js';
-import { parseJsonText, parsePlainJson, strayTextError } from './json-text.js';
+} from '../json/json-bytes.js';
+import { JsonNode, nodeAt } from '../json/json-node.js';
+import { parseJsonText, parsePlainJson, strayTextError } from '../json/json-text.js';
 
 /**
  * Yields the `/topic` responses in a document. Accepts one response, an array, an object with

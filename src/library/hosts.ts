@@ -1,7 +1,7 @@
 import { nextEventLoopTurn } from '../engine/runtime/event-loop.js';
 import { buildVersion } from '../disk/package-files.js';
-import { readHosts } from '../control-plane/cluster-file.js';
-import { JsonNode } from '../control-plane/json-node.js';
+import { readHosts } from '../documents/cluster-file.js';
+import { JsonNode } from '../json/json-node.js';
 import { forgetFailedChecks } from '../disk/in-use.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import { connect } from '../network/connection.js';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { Context } from '../../src/cli/context.js';
 import { buildFullProgram } from '../../src/cli/program.js';
-import { readClusterFile } from '../../src/control-plane/cluster-file.js';
+import { readClusterFile } from '../../src/documents/cluster-file.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import { Output } from '../../src/output/output.js';
 import { malachi } from '../helpers/cli/cli.js';

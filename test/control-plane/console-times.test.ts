@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseJson } from '../../src/control-plane/json-node.js';
+import { parseJson } from '../../src/json/json-node.js';
 import { topicOfSegments } from '../../src/control-plane/node-api/lists.js';
 
 test.each([

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parseCopyKey } from '../../src/control-plane/copy-key.js';
-import type { FileFault } from '../../src/control-plane/inventory.js';
+import type { FileFault } from '../../src/documents/inventory.js';
 import { overlay } from '../../src/disk/overlay.js';
 import { planCheckedBatch } from '../../src/engine/assess/plan-overrun.js';
 import { packBatches } from '../../src/format/batch/pack.js';

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { copyName, parseCopyKey } from '../../src/control-plane/copy-key.js';
-import { OVERRUN_PLAN_SCHEMA } from '../../src/control-plane/overrun-plan-document.js';
+import { OVERRUN_PLAN_SCHEMA } from '../../src/documents/overrun-plan-document.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import type { OverrunInputs } from '../../src/engine/assess/overrun-inputs.js';
 import { measureNode } from '../../src/engine/assess/measure-copies.js';

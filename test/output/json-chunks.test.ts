@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { jsonChunks, renderJson } from '../../src/basics/json-output.js';
+import { jsonChunks, renderJson } from '../../src/json/json-output.js';
 
 test('chunked JSON output matches renderJson', async () => {
   const property = fc.property(fc.array(fc.jsonValue()), (someItems) => {

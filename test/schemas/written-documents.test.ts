@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { readClusterFile } from '../../src/control-plane/cluster-file.js';
+import { readClusterFile } from '../../src/documents/cluster-file.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import { readMetadata, readText } from '../../src/engine/cluster/metadata.js';
 import { readCase } from '../../src/operations/check/case-file.js';

@@ -1,5 +1,5 @@
 import { isStdinPath } from '../../basics/paths.js';
-import { documentText } from '../../control-plane/document-text.js';
+import { documentText } from '../../json/document-text.js';
 import { InvalidInputError, MalachiError } from '../../errors.js';
 import type { Credentials } from '../../operations/metadata/access.js';
 import { askLine, canPrompt } from '../confirm.js';

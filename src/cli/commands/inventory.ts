@@ -10,7 +10,7 @@ import {
   DEFAULT_RANGE_RULE,
   MAX_RANGE_RECORDS,
 } from '../../policy/segment/model/digested-range.js';
-import { jsonChunks } from '../../basics/json-output.js';
+import { jsonChunks } from '../../json/json-output.js';
 import { ResultWriter, writeChunks, type ResultSink } from '../../output/result-writer.js';
 import { reportProblems } from '../print-result.js';
 import type { CommandOptions, CommandSpec } from '../command.js';

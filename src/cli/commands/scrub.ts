@@ -2,7 +2,7 @@ import { dirname, resolve } from 'node:path';
 import { InvalidInputError, StorageError, type ExitCode } from '../../errors.js';
 import type { ScrubResult } from '../../operations/scrub/scrub-result.js';
 import { LEAST_RATE } from '../../policy/scrub/rate-limiter.js';
-import { renderJson } from '../../basics/json-output.js';
+import { renderJson } from '../../json/json-output.js';
 import { reportProblems } from '../print-result.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';

@@ -1,6 +1,6 @@
 import { Argument } from 'commander';
 import { InvalidInputError } from '../../errors.js';
-import { schemaOf } from '../../basics/json-output.js';
+import { schemaOf } from '../../json/json-output.js';
 import { count } from '../../output/words.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import { confirmAndRun } from '../confirm-and-run.js';

@@ -1,7 +1,7 @@
 import { stringify } from 'lossless-json';
 import { addTo } from '../../basics/lists.js';
-import { parseJson, type JsonNode } from '../json-node.js';
-import { decodeUtf8 } from '../document-text.js';
+import { parseJson, type JsonNode } from '../../json/json-node.js';
+import { decodeUtf8 } from '../../json/document-text.js';
 import { epochMsOfDate } from '../../basics/timestamp.js';
 
 /**

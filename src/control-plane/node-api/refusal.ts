@@ -1,5 +1,5 @@
-import { isObject } from '../json-node.js';
-import { parseJsonText } from '../json-text.js';
+import { isObject } from '../../json/json-node.js';
+import { parseJsonText } from '../../json/json-text.js';
 
 /**
  * Why a node rejected a request.

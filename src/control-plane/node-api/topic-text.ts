@@ -1,6 +1,6 @@
 import { refuseOverlaps } from '../offset-ranges.js';
-import { parseJson } from '../json-node.js';
-import { decodeUtf8 } from '../document-text.js';
+import { parseJson } from '../../json/json-node.js';
+import { decodeUtf8 } from '../../json/document-text.js';
 import { readTopics, type PlacedSegment } from '../topic-response.js';
 import { topicsOf } from '../topic-texts.js';
 

@@ -3,7 +3,7 @@
  * work: it has no records, and cannot be truncated while its node serves. If it counted, a loop that settles the
  * stopped node would never end.
  */
-import type { SavedOverrun } from '../../control-plane/overrun-plan-document.js';
+import type { SavedOverrun } from '../../documents/overrun-plan-document.js';
 import type { Disk } from '../../disk/disk.js';
 import type { CopyName } from '../../policy/overruns/orphaned-fence.js';
 import type { Measurement } from './measure-copies.js';

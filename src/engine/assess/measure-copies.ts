@@ -1,9 +1,5 @@
 /* Loads the metadata and measures the size of each copy, for `plan-overrun` and `settle`. Writes nothing. */
-import {
-  readInventory,
-  type MeasuredCopy,
-  type NodeCopies,
-} from '../../control-plane/inventory.js';
+import { readInventory, type MeasuredCopy, type NodeCopies } from '../../documents/inventory.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';

@@ -1,5 +1,5 @@
 /* Supplies facts about the files and the processes of the nodes, whether they are local or on other hosts. */
-import type { NodeCopies } from '../../control-plane/inventory.js';
+import type { NodeCopies } from '../../documents/inventory.js';
 import type { Disk } from '../../disk/disk.js';
 import { evidenceOf, type SealEvidence } from '../../policy/metadata/authorize.js';
 import { isOwnMetadata } from '../../policy/metadata/contradictions.js';

@@ -13,8 +13,8 @@ import type {
   PlannedAction,
   SavedOverrun,
   SealContext,
-} from '../../control-plane/overrun-plan-document.js';
-import type { SizeDetails } from '../../control-plane/inventory.js';
+} from '../../documents/overrun-plan-document.js';
+import type { SizeDetails } from '../../documents/inventory.js';
 import type { SealFindings } from '../../control-plane/lost-safeguards.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { MAX_DOCUMENT_BYTES, documentText } from '../../control-plane/document-text.js';
+import { MAX_DOCUMENT_BYTES, documentText } from '../../json/document-text.js';
 import { readSnapshot, type Snapshot, type SourceText } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';

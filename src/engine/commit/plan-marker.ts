@@ -1,6 +1,6 @@
 /* Writes and removes the marker of a plan that changes the Raft state. */
 import { join } from 'node:path';
-import { renderJson } from '../../basics/json-output.js';
+import { renderJson } from '../../json/json-output.js';
 import type { Disk } from '../../disk/disk.js';
 import { TEMPORARY_SUFFIX, bestEffort, removeIfExists, replaceFile } from '../../disk/durable.js';
 import type { PlanMarker } from '../../policy/recovery/plan/interrupted-plan.js';

@@ -1,4 +1,4 @@
-import { jsonLine } from '../../basics/json-output.js';
+import { jsonLine } from '../../json/json-output.js';
 import { RefusedError } from '../../errors.js';
 import { digestOf } from '../quarantine/file-pieces.js';
 

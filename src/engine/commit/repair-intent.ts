@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { parseJson, type JsonNode } from '../../control-plane/json-node.js';
+import { parseJson, type JsonNode } from '../../json/json-node.js';
 import type { Disk } from '../../disk/disk.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
 import { copyFileOf, parseCopyFileName } from '../../format/layout/names.js';

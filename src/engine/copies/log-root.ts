@@ -1,5 +1,5 @@
 import { dirname, join, basename } from 'node:path';
-import { documentText } from '../../control-plane/document-text.js';
+import { documentText } from '../../json/document-text.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';

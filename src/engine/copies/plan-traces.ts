@@ -1,14 +1,14 @@
 /* Detects a plan that was interrupted while it changed the Raft state. This needs no node name. */
 import { basename, dirname, join } from 'node:path';
-import { parseJson } from '../../control-plane/json-node.js';
+import { parseJson } from '../../json/json-node.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { RefusedError, isExpected, isStorageError, orNull } from '../../errors.js';
 import type { PlanMarker, RaftEntry } from '../../policy/recovery/plan/interrupted-plan.js';
-import { oneOf } from '../runtime/json-fields.js';
+import { oneOf } from '../../json/json-fields.js';
 import type { Problem } from '../runtime/problem.js';
-import { schemaOf } from '../../basics/json-output.js';
+import { schemaOf } from '../../json/json-output.js';
 import { heldLocks } from './held-locks.js';
 import { RAFT_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
 

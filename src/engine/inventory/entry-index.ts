@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto';
 import { itemAt } from '../../basics/lists.js';
-import { QUOTE } from '../../control-plane/json-bytes.js';
-import { parseCopy, segmentOf } from '../../control-plane/inventory.js';
-import type { TextSpan, CopyText } from '../../control-plane/inventory-scan.js';
+import { QUOTE } from '../../json/json-bytes.js';
+import { parseCopy, segmentOf } from '../../documents/inventory.js';
+import type { TextSpan, CopyText } from '../../documents/inventory-scan.js';
 
 /** The location of a copy's JSON entry in an inventory file. */
 export interface EntryLocation extends TextSpan {

@@ -1,4 +1,4 @@
-import { textSource } from '../../control-plane/document-text.js';
+import { textSource } from '../../json/document-text.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { BufferedSource } from '../../format/scan/buffered-source.js';

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
-import { readSettledClaim, type RecordsEnd } from '../../control-plane/inventory.js';
-import { readProblems } from '../../control-plane/inventory-head.js';
-import { parseJson, type JsonNode } from '../../control-plane/json-node.js';
-import { decodeUtf8 } from '../../control-plane/document-text.js';
+import { readSettledClaim, type RecordsEnd } from '../../documents/inventory.js';
+import { readProblems } from '../../documents/inventory-head.js';
+import { parseJson, type JsonNode } from '../../json/json-node.js';
+import { decodeUtf8 } from '../../json/document-text.js';
 import type { Disk } from '../../disk/disk.js';
 import { fileStem, LOG_SUFFIX, shardName } from '../../format/layout/names.js';
 import { TAIL_CLASSES } from '../../format/scan/tail.js';
@@ -28,7 +28,7 @@ import {
 } from '../../policy/segment/model/evidence.js';
 import type { ScannedLogFile, Seal } from '../../policy/overruns/seal-decision.js';
 import type { CopyReading } from '../reading/copy-reading.js';
-import { oneOf } from '../runtime/json-fields.js';
+import { oneOf } from '../../json/json-fields.js';
 import type { EntryLocation } from './entry-index.js';
 import type { EntryTexts } from './entry-texts.js';
 import type { StrayFile } from '../../policy/segment/model/stray-file.js';

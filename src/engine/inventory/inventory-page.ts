@@ -1,9 +1,9 @@
-import { RECORDS_SCHEMA } from '../../control-plane/inventory-head.js';
-import { InventoryScan } from '../../control-plane/inventory-scan.js';
+import { RECORDS_SCHEMA } from '../../documents/inventory-head.js';
+import { InventoryScan } from '../../documents/inventory-scan.js';
 import type { RecordsPart } from './take-records.js';
 import { algorithmOf } from '../../policy/segment/digests/range-hash.js';
 import type { RangeRule } from '../../policy/segment/model/digested-range.js';
-import { jsonLine } from '../../basics/json-output.js';
+import { jsonLine } from '../../json/json-output.js';
 
 export interface RecordsHead extends RangeRule {
   readonly takenAt: number;

@@ -3,7 +3,7 @@ import {
   RECORDS_SCHEMA,
   type InventoryHead,
   type InventoryNode,
-} from '../../control-plane/inventory-head.js';
+} from '../../documents/inventory-head.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError } from '../../errors.js';

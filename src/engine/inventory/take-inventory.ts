@@ -3,7 +3,7 @@
  * transferring logs. This file takes size-only inventories. take-records.ts adds digests of record
  * ranges, and open-inventories.ts reads those back.
  */
-import type { FileFault, MeasuredCopy, SizeDetails } from '../../control-plane/inventory.js';
+import type { FileFault, MeasuredCopy, SizeDetails } from '../../documents/inventory.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
 import type { SettledClaim } from '../../format/layout/markers.js';

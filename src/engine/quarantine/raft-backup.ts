@@ -4,7 +4,7 @@
  */
 import { basename, dirname, join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
-import { parseJson } from '../../control-plane/json-node.js';
+import { parseJson } from '../../json/json-node.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists, replaceFile } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { hostname, userInfo } from 'node:os';
 import { isAbsolute, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { parseJson, type JsonNode } from '../../control-plane/json-node.js';
+import { parseJson, type JsonNode } from '../../json/json-node.js';
 import { isInvalidInput, orNull } from '../../errors.js';
 
 /** The inputs of a run. Paths are absolute. */

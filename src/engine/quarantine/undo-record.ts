@@ -4,7 +4,7 @@
  */
 import { basename, dirname, join, resolve } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
-import { parseJson } from '../../control-plane/json-node.js';
+import { parseJson } from '../../json/json-node.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { bestEffort, replaceFile } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';

@@ -1,7 +1,7 @@
 /* Reads the marks by which a backup recognizes its volume, and stores them in a backup's record. */
 import { basename, resolve } from 'node:path';
 import { containsPath } from '../../basics/paths.js';
-import type { JsonNode } from '../../control-plane/json-node.js';
+import type { JsonNode } from '../../json/json-node.js';
 import type { Disk, FileStat } from '../../disk/disk.js';
 import type { WatchedFiles } from '../../disk/watched-files.js';
 import { isStorageError, orNull } from '../../errors.js';

@@ -1,5 +1,5 @@
 import { isBytes } from '../../basics/realms.js';
-import type { FileFault } from '../../control-plane/inventory.js';
+import type { FileFault } from '../../documents/inventory.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { formatOf } from '../../format/frame-format.js';

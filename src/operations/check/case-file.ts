@@ -1,10 +1,10 @@
 import { basename, isAbsolute, join, normalize, sep } from 'node:path';
-import { documentText } from '../../control-plane/document-text.js';
-import { parseJson, type JsonNode } from '../../control-plane/json-node.js';
-import { DuplicateKey } from '../../control-plane/json-text.js';
+import { documentText } from '../../json/document-text.js';
+import { parseJson, type JsonNode } from '../../json/json-node.js';
+import { DuplicateKey } from '../../json/json-text.js';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
-import { numberIn, optional } from '../../engine/runtime/json-fields.js';
+import { numberIn, optional } from '../../json/json-fields.js';
 
 /** A parsed `case.json`. */
 export interface CheckCase {

@@ -1,6 +1,6 @@
 /* Examines the files that a case reads. */
 import { basename, dirname, isAbsolute, join, resolve, sep } from 'node:path';
-import { parseJson } from '../../control-plane/json-node.js';
+import { parseJson } from '../../json/json-node.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists, realDirectory } from '../../disk/durable.js';
 import { isLockName } from '../../disk/lock.js';

@@ -1,5 +1,5 @@
 import { basename, join } from 'node:path';
-import { parseJson } from '../../control-plane/json-node.js';
+import { parseJson } from '../../json/json-node.js';
 import type { Disk } from '../../disk/disk.js';
 import { bestEffort, pathExists } from '../../disk/durable.js';
 import { SIGNAL_EXIT } from '../../disk/run-completion.js';

@@ -1,6 +1,6 @@
 /* Asks the hosts of remote targets for their volumes. */
 import { itemAt } from '../../basics/lists.js';
-import type { HostAccess } from '../../control-plane/cluster-file.js';
+import type { HostAccess } from '../../documents/cluster-file.js';
 import type { TargetVolume } from '../../policy/volumes/name-volumes.js';
 import type { Controller } from '../../remote/transport/host.js';
 import {

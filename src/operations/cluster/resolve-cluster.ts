@@ -3,7 +3,7 @@
  * directory of volumes, or one of these on another host.
  */
 import { sentenceList } from '../../basics/counting.js';
-import { parseOverrunPlan } from '../../control-plane/overrun-plan-document.js';
+import { parseOverrunPlan } from '../../documents/overrun-plan-document.js';
 import { describeTarget, knownNodes } from '../../engine/cluster/describe-target.js';
 import { readMetadata, readText } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';

@@ -1,5 +1,5 @@
 import { itemAt } from '../../basics/lists.js';
-import type { InventoryHead } from '../../control-plane/inventory-head.js';
+import type { InventoryHead } from '../../documents/inventory-head.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';

@@ -4,7 +4,7 @@
  * the metadata of its own time. Only the doubtful segments are read again.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { jsonLine } from '../../basics/json-output.js';
+import { jsonLine } from '../../json/json-output.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { observeNodes, situationFacts } from '../../engine/cluster/running-nodes.js';
 import { hasLag, type SegmentReading } from '../../policy/segment/assess/running-copies.js';

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import type { InventoryHead } from '../../control-plane/inventory-head.js';
+import type { InventoryHead } from '../../documents/inventory-head.js';
 import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { HostFailure } from '../../remote/transport/hosts.js';

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { sentenceList } from '../../basics/counting.js';
-import { jsonLine } from '../../basics/json-output.js';
+import { jsonLine } from '../../json/json-output.js';
 import { itemAt } from '../../basics/lists.js';
 import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import {

@@ -1,6 +1,6 @@
 /* Measures the copies on each host, for `plan-overrun` and `settle`. No record leaves a host. */
 import * as v from 'valibot';
-import type { MeasuredCopy } from '../../control-plane/inventory.js';
+import type { MeasuredCopy } from '../../documents/inventory.js';
 import type {
   MeasuredNode,
   OverrunInputs,

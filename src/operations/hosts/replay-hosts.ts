@@ -1,6 +1,6 @@
 /* Replays the Raft state on each host, for `metadata`. No log file is read, and only the topics leave the host. */
 import * as v from 'valibot';
-import type { HostAccess } from '../../control-plane/cluster-file.js';
+import type { HostAccess } from '../../documents/cluster-file.js';
 import type { NodeRaft } from '../../engine/raft/node-report.js';
 import { interruptedPlansOf, raftPathsOf } from '../../engine/raft/raft-sources.js';
 import { distinctNodeDirectories } from '../../engine/raft/read-raft.js';

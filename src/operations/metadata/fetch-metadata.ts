@@ -12,7 +12,7 @@ import {
   topicsPage,
   type ConsolePage,
 } from '../../control-plane/node-api/lists.js';
-import type { JsonNode } from '../../control-plane/json-node.js';
+import type { JsonNode } from '../../json/json-node.js';
 
 export interface MetadataRequest extends LoginOptions {
   /** A node's dashboard URL, including any proxy path prefix, without a trailing slash. */

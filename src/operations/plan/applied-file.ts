@@ -4,7 +4,7 @@
  * quarantine to be named, so a missing or invalid one is not an error.
  */
 import * as v from 'valibot';
-import { parseJson } from '../../control-plane/json-node.js';
+import { parseJson } from '../../json/json-node.js';
 import type { Disk } from '../../disk/disk.js';
 import { bestEffort, removeIfExists, replaceFile } from '../../disk/durable.js';
 import { readText } from '../../engine/cluster/metadata.js';

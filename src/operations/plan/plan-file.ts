@@ -1,6 +1,6 @@
 import { basename, dirname, extname } from 'node:path';
-import { isObject, parseJson } from '../../control-plane/json-node.js';
-import { OVERRUN_PLAN_SCHEMA } from '../../control-plane/overrun-plan-document.js';
+import { isObject, parseJson } from '../../json/json-node.js';
+import { OVERRUN_PLAN_SCHEMA } from '../../documents/overrun-plan-document.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists, removeIfExists, writeAndClose, writeFully } from '../../disk/durable.js';
 import { readText } from '../../engine/cluster/metadata.js';
@@ -14,7 +14,7 @@ import {
   orNull,
   unlessMissing,
 } from '../../errors.js';
-import { jsonLine, renderJson } from '../../basics/json-output.js';
+import { jsonLine, renderJson } from '../../json/json-output.js';
 import { isUnapplied } from '../../policy/recovery/plan/copy-files.js';
 import {
   PLAN_SCHEMA,

@@ -1,5 +1,5 @@
 /* Compares dry runs of `repair` on staged copies, to show what an option changes or would change. */
-import { jsonLine } from '../../basics/json-output.js';
+import { jsonLine } from '../../json/json-output.js';
 import { itemAt } from '../../basics/lists.js';
 import {
   intersectRanges,

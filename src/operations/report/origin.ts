@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import type { InventoryHead } from '../../control-plane/inventory-head.js';
+import type { InventoryHead } from '../../documents/inventory-head.js';
 import type { Disk } from '../../disk/disk.js';
 import { withNamedFile, readMetadata } from '../../engine/cluster/metadata.js';
 import { atRealRoot, type NodeRoot } from '../../engine/cluster/nodes.js';

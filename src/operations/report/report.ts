@@ -2,7 +2,7 @@
  * `malachi report` runs `diagnose` and collects per-segment details and corruption maps in the same
  * pass. Record contents are masked unless requested.
  */
-import type { InventoryHead } from '../../control-plane/inventory-head.js';
+import type { InventoryHead } from '../../documents/inventory-head.js';
 import type { Disk } from '../../disk/disk.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type { ComparedSegment } from '../../policy/segment/model/compare-verdict.js';

@@ -1,6 +1,6 @@
 /* The reasons why a saved batch may lack overruns. Each one keeps `settle --plan` from exiting 0. */
-import type { NodeCopies } from '../../control-plane/inventory.js';
-import type { SavedOverrunPlan } from '../../control-plane/overrun-plan-document.js';
+import type { NodeCopies } from '../../documents/inventory.js';
+import type { SavedOverrunPlan } from '../../documents/overrun-plan-document.js';
 import { metadataProblem } from '../../engine/cluster/cluster-files.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { segmentsOf } from '../../policy/metadata/batch-findings.js';

@@ -5,7 +5,7 @@ import {
   parseOverrunPlan,
   type SavedOverrunPlan,
   type SavedRefusal,
-} from '../../control-plane/overrun-plan-document.js';
+} from '../../documents/overrun-plan-document.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
 import { blankTailsOfPeers } from '../../engine/assess/blank-tails.js';

@@ -1,5 +1,5 @@
 /* The fields of a diagnosis that programs get. JSON output and the library have the same ones. */
-import { schemaOf } from '../../basics/json-output.js';
+import { schemaOf } from '../../json/json-output.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import type { StartDecision } from '../../policy/nodes/start/decide-start.js';
 import { stepDocument } from './step-document.js';

@@ -1,7 +1,7 @@
 import type { Report } from '../../operations/report/report.js';
 import type { ReportedSegment } from '../../operations/report/reported-segment.js';
 import { clusterDocument } from '../diagnosis/diagnosis-document.js';
-import { JsonPage } from '../../basics/json-output.js';
+import { JsonPage } from '../../json/json-output.js';
 import type { ReportFacts } from './report-file.js';
 
 /** Yields the report as JSON, in chunks. */

@@ -1,6 +1,6 @@
 import { basename, normalize, resolve } from 'node:path';
 import { LosslessNumber, stringify } from 'lossless-json';
-import { isObject } from '../../control-plane/json-node.js';
+import { isObject } from '../../json/json-node.js';
 import type { CaseReport, CheckResult } from '../../operations/check/check.js';
 import type { CommandCall } from '../../policy/commands/command-call.js';
 import { childPointer, type Difference } from '../../policy/check/json-containment.js';

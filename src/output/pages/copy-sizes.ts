@@ -1,5 +1,5 @@
 /* The sizes in the tables of `plan-overrun`. For a batch file, the size that a node counts is not the size on disk. */
-import type { FileFault, SizeDetails } from '../../control-plane/inventory.js';
+import type { FileFault, SizeDetails } from '../../documents/inventory.js';
 import type { ShortCopy } from '../../policy/overruns/overrun-plan.js';
 import type { Column } from '../table.js';
 import { count, numberOr } from '../words.js';

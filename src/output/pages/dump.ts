@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import type { DumpEnd } from '../../operations/dump/dump.js';
 import type { DumpedRecords, FileDamage } from '../../operations/dump/dump-file.js';
 import type { DumpScope } from '../../operations/dump/select-files.js';
-import { renderJson } from '../../basics/json-output.js';
+import { renderJson } from '../../json/json-output.js';
 import { recordColumns, recordLine, recordTableHead, type RecordColumns } from '../record-table.js';
 import { quoted, safeText } from '../../basics/safe-text.js';
 import { salvageCall, type OnHost } from '../salvage-call.js';

@@ -1,5 +1,5 @@
 /* The JSON forms of a plan, and of a run that applies or undoes it. */
-import { schemaOf } from '../../basics/json-output.js';
+import { schemaOf } from '../../json/json-output.js';
 import type { PlanRun } from '../../operations/apply/plan-run.js';
 import { renderCommand } from '../../policy/commands/command-call.js';
 import { changedCopies, segmentOf, rebuiltNodes } from '../../policy/recovery/plan/copy-files.js';

@@ -1,4 +1,4 @@
-import { isObject } from '../../control-plane/json-node.js';
+import { isObject } from '../../json/json-node.js';
 import { LosslessNumber } from 'lossless-json';
 
 /** A mismatch between a document and the expected pattern. */

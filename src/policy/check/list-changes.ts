@@ -1,6 +1,6 @@
 /* Explains why a list has the wrong length, by aligning its elements with the expected ones. */
 import { itemAt, sumOf } from '../../basics/lists.js';
-import { isObject } from '../../control-plane/json-node.js';
+import { isObject } from '../../json/json-node.js';
 import { missingFrom, type Difference } from './json-containment.js';
 
 /** The pointer of a removed element ends in its position in the expected list. */

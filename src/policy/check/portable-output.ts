@@ -1,5 +1,5 @@
 /* Selects the parts of a command's JSON output that a case can expect at any time and in any checkout. */
-import { isObject } from '../../control-plane/json-node.js';
+import { isObject } from '../../json/json-node.js';
 
 /** The keys whose values depend on the time, the machine or the version of `malachi`. */
 const VOLATILE_KEYS = [

@@ -1,6 +1,6 @@
 import { stringify } from 'lossless-json';
 import { itemAt } from '../../basics/lists.js';
-import { isObject } from '../../control-plane/json-node.js';
+import { isObject } from '../../json/json-node.js';
 import { childPointer, missingFrom, type Difference } from './json-containment.js';
 import { firstExpectation, portableParts } from './portable-output.js';
 

@@ -5,7 +5,7 @@
  * Records that a majority has beyond a sound seal have a further guard, in protected-overruns.ts.
  */
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
-import type { SealContext } from '../../control-plane/overrun-plan-document.js';
+import type { SealContext } from '../../documents/overrun-plan-document.js';
 import { parseSegmentName } from '../../format/layout/names.js';
 import { sealOf, type Seal } from '../overruns/seal-decision.js';
 import { isPurged, MetadataCheck } from './check-metadata.js';

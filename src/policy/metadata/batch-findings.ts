@@ -1,5 +1,5 @@
 /* What `plan-overrun` and `settle` report besides the copies to settle. Both commands derive it here. */
-import type { NodeCopies } from '../../control-plane/inventory.js';
+import type { NodeCopies } from '../../documents/inventory.js';
 import type { SealFindings } from '../../control-plane/lost-safeguards.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';

@@ -1,5 +1,5 @@
 /* Applies the rule for exceeded seals to the segments of one batch, for `plan-overrun` and `settle`. */
-import type { NodeCopies } from '../../control-plane/inventory.js';
+import type { NodeCopies } from '../../documents/inventory.js';
 import type { SealFindings, UndecidedSeal } from '../../control-plane/lost-safeguards.js';
 import type { SealEvidence } from './authorize.js';
 import { isLarger, type BlankSpace } from './exceeded-seals.js';

@@ -1,4 +1,4 @@
-import type { NodeCopies } from '../../control-plane/inventory.js';
+import type { NodeCopies } from '../../documents/inventory.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { fencesWithOutlook } from '../overruns/fence-outlook.js';
 import type { CopyName } from '../overruns/orphaned-fence.js';

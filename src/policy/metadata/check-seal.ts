@@ -4,7 +4,7 @@ import {
   type SealedSegment,
   type ListedSegment,
 } from '../../control-plane/listed-segment.js';
-import type { SealContext } from '../../control-plane/overrun-plan-document.js';
+import type { SealContext } from '../../documents/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { successorOf } from '../../format/layout/names.js';
 import type { OffsetRange } from '../common/offset-ranges.js';

@@ -4,7 +4,7 @@ import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import { isSameSegment, type Snapshot } from '../../control-plane/snapshot.js';
 import type { KnownState } from './authorize.js';
 import { UnlistedSegments } from './unlisted.js';
-import type { NodeCopies } from '../../control-plane/inventory.js';
+import type { NodeCopies } from '../../documents/inventory.js';
 import { probeIntegrity } from '../overruns/integrity-probe.js';
 import { findOrphanedFences } from '../overruns/orphaned-fence.js';
 import { blockedByUncertainty } from '../overruns/skipped-copies.js';

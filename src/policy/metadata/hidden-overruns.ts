@@ -9,7 +9,7 @@ import type { Interruptible } from '../../basics/interruptible.js';
 import { itemAt } from '../../basics/lists.js';
 import { isMajority } from '../../basics/majority.js';
 import { partitionPoint } from '../../basics/search.js';
-import type { NodeCopies } from '../../control-plane/inventory.js';
+import type { NodeCopies } from '../../documents/inventory.js';
 import { parseSegmentName, rangeKey, type SegmentId } from '../../format/layout/names.js';
 import type { CopyName } from '../overruns/orphaned-fence.js';
 import type { SealEvidence } from './authorize.js';

@@ -4,7 +4,7 @@
  */
 import { larger } from '../../basics/bigints.js';
 import { count, sentenceList } from '../../basics/counting.js';
-import type { MeasuredCopy, NodeCopies } from '../../control-plane/inventory.js';
+import type { MeasuredCopy, NodeCopies } from '../../documents/inventory.js';
 import { sealOf, type Seal } from '../overruns/seal-decision.js';
 import { refusalFor, type Change, type Refusal, type SealEvidence } from './authorize.js';
 import type { ClusterFiles } from './cluster-files.js';

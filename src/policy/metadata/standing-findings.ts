@@ -4,8 +4,8 @@
  * then has no action, but the node is not settled.
  */
 import { exceptCopies } from '../../control-plane/copy-key.js';
-import type { NodeCopies } from '../../control-plane/inventory.js';
-import type { SavedOverrun, SavedOverrunPlan } from '../../control-plane/overrun-plan-document.js';
+import type { NodeCopies } from '../../documents/inventory.js';
+import type { SavedOverrun, SavedOverrunPlan } from '../../documents/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { CopyName } from '../overruns/orphaned-fence.js';
 import { listOverruns } from '../overruns/overrun-plan.js';

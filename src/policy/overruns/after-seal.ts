@@ -1,5 +1,5 @@
 /* Says what an overrun is, from what `plan-overrun` has read anyway and from a sample. Never justifies a write. */
-import type { MeasuredCopy } from '../../control-plane/inventory.js';
+import type { MeasuredCopy } from '../../documents/inventory.js';
 import type { Seal } from './seal-decision.js';
 
 /**

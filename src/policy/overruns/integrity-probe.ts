@@ -1,5 +1,5 @@
 import { renderCopyKey, type CopyKey } from '../../control-plane/copy-key.js';
-import type { MeasuredCopy, NodeCopies } from '../../control-plane/inventory.js';
+import type { MeasuredCopy, NodeCopies } from '../../documents/inventory.js';
 import type { SealedSegment, ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';

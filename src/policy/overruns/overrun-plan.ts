@@ -1,8 +1,8 @@
 /* The rule by which `plan-overrun` and `settle` choose copies. It sees only the metadata and the measured sizes. */
 import { renderCopyKey, compareCopyKeys, type CopyKey } from '../../control-plane/copy-key.js';
-import type { NodeCopies, SizeDetails } from '../../control-plane/inventory.js';
+import type { NodeCopies, SizeDetails } from '../../documents/inventory.js';
 import { endOffset as endOf } from '../../control-plane/listed-segment.js';
-import type { PlannedAction, SavedOverrun } from '../../control-plane/overrun-plan-document.js';
+import type { PlannedAction, SavedOverrun } from '../../documents/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { InvalidInputError } from '../../errors.js';

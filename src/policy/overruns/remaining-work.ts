@@ -1,5 +1,5 @@
 /* The one decision on whether work remains, for which `plan-overrun` and `settle` exit 1. */
-import type { SavedSkip } from '../../control-plane/overrun-plan-document.js';
+import type { SavedSkip } from '../../documents/overrun-plan-document.js';
 import type { CopyName } from './orphaned-fence.js';
 import type { UnreachedSegment } from './seal-standing.js';
 import { isSavedDirectory, type SkippedCopy } from './skipped-copies.js';

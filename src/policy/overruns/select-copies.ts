@@ -1,12 +1,12 @@
 /* Selects the copies that `settle` reads. A saved batch says what to change, and the volumes say what remains. */
 import { copyName, exceptCopies } from '../../control-plane/copy-key.js';
-import type { NodeCopies } from '../../control-plane/inventory.js';
+import type { NodeCopies } from '../../documents/inventory.js';
 import type {
   PlannedAction,
   SavedOverrun,
   SavedOverrunPlan,
   SavedRefusal,
-} from '../../control-plane/overrun-plan-document.js';
+} from '../../documents/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { isUnsettled } from './integrity-probe.js';
 import type { CopyName } from './orphaned-fence.js';

@@ -1,6 +1,6 @@
 import { compareSegmentNames, type NamedSegment } from '../../control-plane/copy-key.js';
-import type { NodeCopies } from '../../control-plane/inventory.js';
-import type { SavedSkip } from '../../control-plane/overrun-plan-document.js';
+import type { NodeCopies } from '../../documents/inventory.js';
+import type { SavedSkip } from '../../documents/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { isForeignName, originalSegmentOf, parseSegmentName } from '../../format/layout/names.js';

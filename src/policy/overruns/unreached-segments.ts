@@ -1,5 +1,5 @@
 import { renderCopyKey } from '../../control-plane/copy-key.js';
-import type { NodeCopies } from '../../control-plane/inventory.js';
+import type { NodeCopies } from '../../documents/inventory.js';
 import type { SealedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { sealOf, type Seal } from './seal-decision.js';

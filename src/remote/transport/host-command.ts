@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { posixWord } from '../../basics/safe-text.js';
 import { maskCredentials } from '../../basics/urls.js';
-import type { HostAccess } from '../../control-plane/cluster-file.js';
+import type { HostAccess } from '../../documents/cluster-file.js';
 import { InvalidInputError } from '../../errors.js';
 
 /** How to run malachi on a host that has no setting of its own. */

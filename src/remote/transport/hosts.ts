@@ -1,6 +1,6 @@
 import pLimit from 'p-limit';
 import { itemAt, sumOf } from '../../basics/lists.js';
-import type { HostAccess } from '../../control-plane/cluster-file.js';
+import type { HostAccess } from '../../documents/cluster-file.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { RaftReplays } from '../../engine/raft/raft-replays.js';
 import { autoRunner } from '../../engine/runtime/auto-runner.js';

@@ -3,7 +3,7 @@
  * ssh splits its arguments again and other prefixes do not.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { HostAccess } from '../../control-plane/cluster-file.js';
+import type { HostAccess } from '../../documents/cluster-file.js';
 import { InvalidInputError, RefusedError, StorageError, type MalachiError } from '../../errors.js';
 import type { Procedure } from '../agent/agent.js';
 import { responseHead, type Target } from '../messages.js';

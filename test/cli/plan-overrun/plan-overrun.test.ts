@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { parseOverrunPlan } from '../../../src/control-plane/overrun-plan-document.js';
+import { parseOverrunPlan } from '../../../src/documents/overrun-plan-document.js';
 import { malachi } from '../../helpers/cli/cli.js';
 import { clusterRoot, expectedCluster } from '../../helpers/clusters/cluster.js';
 import { expectGolden, metadata, nodesOf, plan } from '../../helpers/cli/plan.js';

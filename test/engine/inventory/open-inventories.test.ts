@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'lossless-json';
 import { expect, test } from 'vitest';
-import { InventoryScan } from '../../../src/control-plane/inventory-scan.js';
+import { InventoryScan } from '../../../src/documents/inventory-scan.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { InvalidInputError } from '../../../src/errors.js';
 import { openInventories } from '../../../src/engine/inventory/open-inventories.js';

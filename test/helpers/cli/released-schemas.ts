@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
-import { isObject } from '../../../src/control-plane/json-node.js';
+import { isObject } from '../../../src/json/json-node.js';
 
 export const releasedSchemas = fileURLToPath(
   new URL('../../../fixtures/released/latest/schemas', import.meta.url),

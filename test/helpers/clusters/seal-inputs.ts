@@ -1,5 +1,5 @@
 /* Builds the inputs of the decisions that compare a copy with its seal. */
-import type { MeasuredCopy, NodeCopies } from '../../../src/control-plane/inventory.js';
+import type { MeasuredCopy, NodeCopies } from '../../../src/documents/inventory.js';
 import type { ListedSegment } from '../../../src/control-plane/listed-segment.js';
 import type { Snapshot } from '../../../src/control-plane/snapshot.js';
 import type { ScannedLogFile, Seal } from '../../../src/policy/overruns/seal-decision.js';

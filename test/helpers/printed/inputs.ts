@@ -1,7 +1,7 @@
 /* The inputs of a command line, in a form that does not depend on how they were written. */
 import { readFileSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, resolve } from 'node:path';
-import { readClusterFile, type ClusterFile } from '../../../src/control-plane/cluster-file.js';
+import { readClusterFile, type ClusterFile } from '../../../src/documents/cluster-file.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { findUsedRoots } from '../../../src/engine/cluster/volumes.js';
 import { findVolumes } from '../../../src/engine/copies/find-volumes.js';

@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
 import { join } from 'node:path';
 import { itemAt } from '../../../src/basics/lists.js';
-import type { HostAccess } from '../../../src/control-plane/cluster-file.js';
+import type { HostAccess } from '../../../src/documents/cluster-file.js';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { overlay } from '../../../src/disk/overlay.js';

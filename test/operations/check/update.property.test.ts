@@ -6,7 +6,7 @@ import * as fc from 'fast-check';
 import { stringify } from 'lossless-json';
 import { expect, test } from 'vitest';
 import { commandTable } from '../../../src/cli/command-table.js';
-import { isObject } from '../../../src/control-plane/json-node.js';
+import { isObject } from '../../../src/json/json-node.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { check } from '../../../src/operations/check/check.js';
 import type { ProcessResult } from '../../../src/operations/check/run-case.js';

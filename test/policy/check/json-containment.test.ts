@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseJson } from '../../../src/control-plane/json-node.js';
+import { parseJson } from '../../../src/json/json-node.js';
 import { missingFrom } from '../../../src/policy/check/json-containment.js';
 
 const pointers = (expected: string, found: string): string[] =>

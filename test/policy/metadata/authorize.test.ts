@@ -1,6 +1,6 @@
 /* The labels in the titles are those of the table in the comment of `authorize`. */
 import { describe, expect, test } from 'vitest';
-import type { SealContext } from '../../../src/control-plane/overrun-plan-document.js';
+import type { SealContext } from '../../../src/documents/overrun-plan-document.js';
 import type { Snapshot } from '../../../src/control-plane/snapshot.js';
 import {
   authorize,

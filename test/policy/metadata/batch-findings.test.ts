@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { MeasuredCopy } from '../../../src/control-plane/inventory.js';
+import type { MeasuredCopy } from '../../../src/documents/inventory.js';
 import type { Snapshot } from '../../../src/control-plane/snapshot.js';
 import { evidenceOf } from '../../../src/policy/metadata/authorize.js';
 import { batchFindings, savedFindings } from '../../../src/policy/metadata/batch-findings.js';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { MeasuredCopy, NodeCopies } from '../../../src/control-plane/inventory.js';
+import type { MeasuredCopy, NodeCopies } from '../../../src/documents/inventory.js';
 import type { Snapshot } from '../../../src/control-plane/snapshot.js';
 import { evidenceOf, type SavedSeal } from '../../../src/policy/metadata/authorize.js';
 import { BatchMajorities } from '../../../src/policy/metadata/batch-majorities.js';

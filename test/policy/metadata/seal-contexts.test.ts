@@ -1,7 +1,7 @@
 /* How the time of a seal reaches a host in a saved batch or an excerpt, and what an unreadable time needs. */
 import { expect, test } from 'vitest';
 import type { SealedSegment } from '../../../src/control-plane/listed-segment.js';
-import type { SealContext } from '../../../src/control-plane/overrun-plan-document.js';
+import type { SealContext } from '../../../src/documents/overrun-plan-document.js';
 import { authorize, evidenceOf } from '../../../src/policy/metadata/authorize.js';
 import {
   mergeSealContexts,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { NodeCopies } from '../../../src/control-plane/inventory.js';
+import type { NodeCopies } from '../../../src/documents/inventory.js';
 import type { SettledMarker } from '../../../src/format/layout/markers.js';
 import {
   probeIntegrity,

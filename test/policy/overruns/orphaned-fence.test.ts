@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { NodeCopies } from '../../../src/control-plane/inventory.js';
+import type { NodeCopies } from '../../../src/documents/inventory.js';
 import { findOrphanedFences } from '../../../src/policy/overruns/orphaned-fence.js';
 import { byNode, nodeWith } from '../../helpers/clusters/seal-inputs.js';
 import { activeJson, sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';

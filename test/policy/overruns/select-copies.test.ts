@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { copyName } from '../../../src/control-plane/copy-key.js';
-import type { MeasuredCopy, NodeCopies } from '../../../src/control-plane/inventory.js';
+import type { MeasuredCopy, NodeCopies } from '../../../src/documents/inventory.js';
 import { readSnapshot } from '../../../src/control-plane/snapshot.js';
 import { interruptedCopies, selectSaved } from '../../../src/policy/overruns/select-copies.js';
 

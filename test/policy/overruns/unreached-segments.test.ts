@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { NodeCopies } from '../../../src/control-plane/inventory.js';
+import type { NodeCopies } from '../../../src/documents/inventory.js';
 import type { CopyAtSeal } from '../../../src/policy/overruns/seal-standing.js';
 import { findUnreached } from '../../../src/policy/overruns/unreached-segments.js';
 import { byNode, nodeWith } from '../../helpers/clusters/seal-inputs.js';

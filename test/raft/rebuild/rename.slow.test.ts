@@ -1,7 +1,7 @@
 import { cpSync, readFileSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { expect, test } from 'vitest';
-import { jsonLine } from '../../../src/basics/json-output.js';
+import { jsonLine } from '../../../src/json/json-output.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { overlay } from '../../../src/disk/overlay.js';
 import { readRaft } from '../../../src/engine/raft/read-raft.js';

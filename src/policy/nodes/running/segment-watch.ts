@@ -2,7 +2,7 @@
  * Follows the unhealthy segments of running nodes through several readings, and chooses what to read next. Only the
  * latest reading of a segment is judged. The first one shows how far its copies must have come since.
  */
-import { jsonLine } from '../../../basics/json-output.js';
+import { jsonLine } from '../../../json/json-output.js';
 import type { Snapshot } from '../../../control-plane/snapshot.js';
 import { hasLogFile, type ComparedFacts } from '../../segment/assess/copy-state.js';
 import { hasGrownOn, type SegmentReading } from '../../segment/assess/running-copies.js';

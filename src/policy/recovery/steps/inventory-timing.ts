@@ -1,4 +1,4 @@
-import type { InventoryHead } from '../../../control-plane/inventory-head.js';
+import type { InventoryHead } from '../../../documents/inventory-head.js';
 
 /** Scans that start this close together can read a segment in either order. */
 const CONCURRENT_MS = 60_000n;

@@ -1,10 +1,10 @@
 import { InvalidInputError } from '../errors.js';
 import { readBytes, type ByteSource } from '../format/scan/byte-source.js';
-import { isNodeName } from './copy-key.js';
+import { isNodeName } from '../control-plane/copy-key.js';
 import { InventoryScan, type CopyText } from './inventory-scan.js';
-import { parseJson, type JsonNode } from './json-node.js';
-import { MAX_DOCUMENT_BYTES, decodeUtf8, textSource } from './document-text.js';
-import { OPEN_BRACE } from './json-bytes.js';
+import { parseJson, type JsonNode } from '../json/json-node.js';
+import { MAX_DOCUMENT_BYTES, decodeUtf8, textSource } from '../json/document-text.js';
+import { OPEN_BRACE } from '../json/json-bytes.js';
 
 /** An inventory with only the sizes of copies. */
 const SIZES_SCHEMA = 'malachi.inventory/1';

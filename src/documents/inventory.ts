@@ -2,11 +2,11 @@ import type { ByteSource } from '../format/scan/byte-source.js';
 import type { SettledClaim, SettledMarker } from '../format/layout/markers.js';
 import { readInventoryHead, readProblems, type InventoryProblem } from './inventory-head.js';
 import type { CopyText } from './inventory-scan.js';
-import { nodeAt, type JsonNode } from './json-node.js';
-import { decodeUtf8 } from './document-text.js';
-import { parseJsonText } from './json-text.js';
-import type { ListedSegment } from './listed-segment.js';
-import type { Snapshot } from './snapshot.js';
+import { nodeAt, type JsonNode } from '../json/json-node.js';
+import { decodeUtf8 } from '../json/document-text.js';
+import { parseJsonText } from '../json/json-text.js';
+import type { ListedSegment } from '../control-plane/listed-segment.js';
+import type { Snapshot } from '../control-plane/snapshot.js';
 
 /** Why a batch file fails a node's verification, and so counts as 0 bytes. */
 export const FILE_FAULTS = ['torn', 'rot', 'bad_index', 'bad_manifest'] as const;

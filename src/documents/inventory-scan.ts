@@ -3,7 +3,7 @@
  * rounds integers above 2^53, and omits the file positions that `compare` needs.
  */
 import { createHash } from 'node:crypto';
-import { ByteList } from './byte-list.js';
+import { ByteList } from '../json/byte-list.js';
 import {
   CLOSE_BRACE,
   CLOSE_BRACKET,
@@ -13,7 +13,7 @@ import {
   OPEN_BRACE,
   OPEN_BRACKET,
   QUOTE,
-} from './json-bytes.js';
+} from '../json/json-bytes.js';
 
 /** The byte range of one copy's JSON within an inventory. */
 export interface TextSpan {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readInventoryHead } from '../../src/control-plane/inventory-head.js';
+import { readInventoryHead } from '../../src/documents/inventory-head.js';
 import { InvalidInputError } from '../../src/errors.js';
 
 test.each([

@@ -1,4 +1,4 @@
-import type { JsonNode } from '../../control-plane/json-node.js';
+import type { JsonNode } from './json-node.js';
 
 /** Parses an integer within an inclusive range. */
 export function numberIn(node: JsonNode, least: number, most: number): number {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseOverrunPlan } from '../../src/control-plane/overrun-plan-document.js';
+import { parseOverrunPlan } from '../../src/documents/overrun-plan-document.js';
 import { InvalidInputError } from '../../src/errors.js';
 import { jsonText } from '../helpers/clusters/snapshots.js';
 

@@ -1,6 +1,6 @@
-import { isNodeName } from './copy-key.js';
-import { parseJson, type JsonNode } from './json-node.js';
-import type { SourceText } from './snapshot.js';
+import { isNodeName } from '../control-plane/copy-key.js';
+import { parseJson, type JsonNode } from '../json/json-node.js';
+import type { SourceText } from '../control-plane/snapshot.js';
 import { InvalidInputError } from '../errors.js';
 import { isForeignUrl } from '../basics/urls.js';
 

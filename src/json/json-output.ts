@@ -1,4 +1,4 @@
-import { quoted } from './safe-text.js';
+import { quoted } from '../basics/safe-text.js';
 
 /** Renders a `--json` document, with snake_case keys and exact 64-bit integers. */
 export function renderJson(command: string, result: object): string {

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { LosslessNumber } from 'lossless-json';
 import { expect, test } from 'vitest';
-import { JsonNode, parseJson } from '../../src/control-plane/json-node.js';
-import { parseJsonText, parsePlainJson } from '../../src/control-plane/json-text.js';
+import { JsonNode, parseJson } from '../../src/json/json-node.js';
+import { parseJsonText, parsePlainJson } from '../../src/json/json-text.js';
 import { InvalidInputError } from '../../src/errors.js';
 
 test('parses 64-bit integers exactly, regardless of whitespace', async () => {

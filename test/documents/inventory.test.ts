@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readInventory } from '../../src/control-plane/inventory.js';
+import { readInventory } from '../../src/documents/inventory.js';
 import { InvalidInputError } from '../../src/errors.js';
 import { memorySource } from '../../src/format/scan/byte-source.js';
 import { jsonText } from '../helpers/clusters/snapshots.js';

@@ -1,10 +1,10 @@
 import { shellWord } from '../basics/safe-text.js';
 import { InvalidInputError } from '../errors.js';
 import { parseSegmentName } from '../format/layout/names.js';
-import { isNodeName, parseCopyKey, copyName } from './copy-key.js';
-import { parseJson, type JsonNode } from './json-node.js';
-import { UNDECIDED_CAUSES, type UndecidedSeal } from './lost-safeguards.js';
-import type { SourceText } from './snapshot.js';
+import { isNodeName, parseCopyKey, copyName } from '../control-plane/copy-key.js';
+import { parseJson, type JsonNode } from '../json/json-node.js';
+import { UNDECIDED_CAUSES, type UndecidedSeal } from '../control-plane/lost-safeguards.js';
+import type { SourceText } from '../control-plane/snapshot.js';
 
 export const OVERRUN_PLAN_SCHEMA = 'malachi.plan-overrun/1';
 /** Starts the schema of every version of a cluster plan. */

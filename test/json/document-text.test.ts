@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { documentText, textSource } from '../../src/control-plane/document-text.js';
+import { documentText, textSource } from '../../src/json/document-text.js';
 import { InvalidInputError } from '../../src/errors.js';
 import { memorySource, readBytes } from '../../src/format/scan/byte-source.js';
 import { encodings } from '../helpers/clusters/encodings.js';
