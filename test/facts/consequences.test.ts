@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseCopyKey } from '../../src/control-plane/copy-key.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
-import type { OverrunInputs } from '../../src/engine/assess/overrun-inputs.js';
+import type { OverrunInputs } from '../../src/engine/overruns/overrun-inputs.js';
 import { inspectFileSteps } from '../../src/engine/reading/inspect-file.js';
 import { encodeFrame } from '../../src/format/frame/frame.js';
 import { renderSettlingMarker } from '../../src/format/layout/markers.js';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { copyName } from '../../src/control-plane/copy-key.js';
 import { overlay } from '../../src/disk/overlay.js';
-import { planCheckedBatch } from '../../src/engine/assess/plan-overrun.js';
+import { planCheckedBatch } from '../../src/engine/overruns/plan-overrun.js';
 import type { Codec } from '../../src/format/batch/batch-head.js';
 import { packBatches } from '../../src/format/batch/pack.js';
 import { FORMAT_MARKER } from '../../src/format/layout/names.js';

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { parseCopyKey } from '../../src/control-plane/copy-key.js';
 import type { FileFault } from '../../src/documents/inventory.js';
 import { overlay } from '../../src/disk/overlay.js';
-import { planCheckedBatch } from '../../src/engine/assess/plan-overrun.js';
+import { planCheckedBatch } from '../../src/engine/overruns/plan-overrun.js';
 import { packBatches } from '../../src/format/batch/pack.js';
 import { encodeFrame } from '../../src/format/frame/frame.js';
 import { upgradeFormatMarker } from '../../src/format/layout/markers.js';

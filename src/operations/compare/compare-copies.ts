@@ -29,7 +29,7 @@ import {
 } from '../../policy/segment/model/assessment-request.js';
 import { readEntries, type InventoryEntry } from '../../engine/inventory/inventory-entry.js';
 import type { EntryTexts } from '../../engine/inventory/entry-texts.js';
-import { previewRepairSteps, type RepairPreviewInput } from '../../engine/assess/preview-repair.js';
+import { previewRepairSteps, type RepairPreviewInput } from '../../engine/repair/preview-repair.js';
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
 import { mergeRanges, type OffsetRange } from '../../policy/common/offset-ranges.js';
 import { rangeOfRun } from '../../policy/segment/model/outline.js';

@@ -5,8 +5,8 @@ import type {
   MeasuredNode,
   OverrunInputs,
   RemoteMeasurement,
-} from '../../engine/assess/overrun-inputs.js';
-import { measureNode } from '../../engine/assess/measure-copies.js';
+} from '../../engine/overruns/overrun-inputs.js';
+import { measureNode } from '../../engine/overruns/measure-copies.js';
 import { raftStamp } from '../../engine/raft/raft-replays.js';
 import { emptyRoots, emptyRootText } from '../../engine/cluster/empty-roots.js';
 import { compareClusters, requireOneCluster } from '../../engine/cluster/one-cluster.js';

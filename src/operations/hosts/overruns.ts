@@ -1,12 +1,12 @@
 /* `plan-overrun` and `settle` on a local or remote cluster. The commands and the library both start here. */
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import type { OverrunInputs } from '../../engine/assess/overrun-inputs.js';
-import { runningNodesOf, type RunningNodes } from '../../engine/assess/observe-cluster.js';
+import type { OverrunInputs } from '../../engine/overruns/overrun-inputs.js';
+import { runningNodesOf, type RunningNodes } from '../../engine/overruns/observe-cluster.js';
 import {
   needsAttention,
   planCheckedBatch,
   type CheckedBatch,
-} from '../../engine/assess/plan-overrun.js';
+} from '../../engine/overruns/plan-overrun.js';
 import { emptyRoots, emptyRootText } from '../../engine/cluster/empty-roots.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import { InvalidInputError, type ExitCode } from '../../errors.js';

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import type { InterruptedRepair, RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
+import type { InterruptedRepair, RepairTask, TaskCopy } from '../../engine/repair/repair-task.js';
 import { refusalOf } from '../../engine/cluster/cluster-files.js';
 import type { ChangeOptions, Clearance } from '../../engine/commit/change-copy.js';
 import { entryInMarker } from '../../engine/commit/intent-markers.js';
@@ -14,12 +14,12 @@ import type { SpaceNeed } from '../../engine/commit/space.js';
 import { clearTemporaryFiles, isFromInterruptedRun } from '../../engine/commit/temporary-files.js';
 import type { LockedVolume, NodeAccess } from '../../engine/commit/write-session.js';
 import { prefetchListing } from '../../engine/copies/copy-files.js';
-import { spaceToRebuild } from '../../engine/rebuild/prepare.js';
+import { spaceToRebuild } from '../../engine/repair/prepare.js';
 import {
   rebuildCopies,
   type RebuildOptions,
   type RebuildOutcome,
-} from '../../engine/rebuild/rebuild-copies.js';
+} from '../../engine/repair/rebuild-copies.js';
 import { isBadSector } from '../../engine/runtime/bad-sectors.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';

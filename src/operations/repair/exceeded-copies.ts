@@ -1,6 +1,6 @@
 /* Applies the rule for exceeded seals to the copies that a repair rewrites, and thereby ends at the seal. */
 import { isMajority } from '../../basics/majority.js';
-import type { RepairTask } from '../../engine/assess/repair-task.js';
+import type { RepairTask } from '../../engine/repair/repair-task.js';
 import type { SealEvidence } from '../../policy/metadata/authorize.js';
 import type { ReplicaCopy } from '../../policy/metadata/exceeded-seals.js';
 import { findExceededSeal, type ExceededSeal } from '../../policy/metadata/protected-overruns.js';

@@ -1,8 +1,8 @@
 /* Active segments whose primary is running. `policy/segment/repair/lagging-copies.ts` has the rule. */
 import type { Disk } from '../../disk/disk.js';
-import { readAndAssessSteps } from '../../engine/assess/assess-segment.js';
-import type { RepairTask } from '../../engine/assess/repair-task.js';
-import type { AssessedCopy } from '../../engine/assess/segment-rebuild.js';
+import { readAndAssessSteps } from '../../engine/repair/assess-segment.js';
+import type { RepairTask } from '../../engine/repair/repair-task.js';
+import type { AssessedCopy } from '../../engine/repair/segment-rebuild.js';
 import { orProblem } from '../../engine/runtime/problem.js';
 import { FENCE_MARKER } from '../../format/layout/names.js';
 import { runToEnd } from '../../format/scan/walk.js';

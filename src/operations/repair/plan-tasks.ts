@@ -4,7 +4,7 @@ import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
-import type { RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
+import type { RepairTask, TaskCopy } from '../../engine/repair/repair-task.js';
 import { isUnlisted, segmentNames } from '../../engine/cluster/segment-targets.js';
 import type { NodeAccess } from '../../engine/commit/write-session.js';
 import { prefetchListing, listCopyFiles } from '../../engine/copies/copy-files.js';

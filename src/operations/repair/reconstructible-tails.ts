@@ -2,9 +2,9 @@
 import { count } from '../../basics/counting.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
-import { readAndAssessSteps } from '../../engine/assess/assess-segment.js';
-import type { RepairTask } from '../../engine/assess/repair-task.js';
-import type { SegmentRebuild } from '../../engine/assess/segment-rebuild.js';
+import { readAndAssessSteps } from '../../engine/repair/assess-segment.js';
+import type { RepairTask } from '../../engine/repair/repair-task.js';
+import type { SegmentRebuild } from '../../engine/repair/segment-rebuild.js';
 import { RefusedError } from '../../errors.js';
 
 /**

@@ -4,8 +4,8 @@ import type { Job } from '../../engine/runtime/job-queue.js';
 import { totalBytes } from '../../engine/runtime/progress.js';
 import { withPaddedBackups } from '../../engine/quarantine/padded-backups.js';
 import type { JobKind } from '../../engine/runtime/jobs.js';
-import type { SegmentRebuild } from '../../engine/assess/segment-rebuild.js';
-import type { RepairTask } from '../../engine/assess/repair-task.js';
+import type { SegmentRebuild } from '../../engine/repair/segment-rebuild.js';
+import type { RepairTask } from '../../engine/repair/repair-task.js';
 
 /** Reads the copies and donors of one segment and assesses the repair that each copy needs. */
 export const repairJob: JobKind<RepairTask, SegmentRebuild> = {

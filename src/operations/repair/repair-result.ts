@@ -6,10 +6,10 @@ import type { CopyReason } from '../../policy/segment/assess/copy-reason.js';
 import type { Taken } from '../../policy/segment/repair/layout.js';
 import type { NodeRepairCount } from '../../policy/segment/repair/repair-limit.js';
 import type { CopyRepair } from '../../policy/segment/repair/plan-repair.js';
-import type { SegmentRebuild } from '../../engine/assess/segment-rebuild.js';
+import type { SegmentRebuild } from '../../engine/repair/segment-rebuild.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import type { InterruptedRepair } from '../../engine/assess/repair-task.js';
+import type { InterruptedRepair } from '../../engine/repair/repair-task.js';
 import type { SegmentUnproven } from '../../policy/segment/model/unproven.js';
 
 export const REPAIR_OUTCOMES = [

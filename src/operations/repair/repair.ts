@@ -45,7 +45,7 @@ import {
   type RepairEnd,
 } from './repair-result.js';
 import { jobFor, repairJob } from './repair-job.js';
-import type { RepairTask } from '../../engine/assess/repair-task.js';
+import type { RepairTask } from '../../engine/repair/repair-task.js';
 import { pendingSegmentOf, withRefusals, type PendingSegment } from './segment-result.js';
 import {
   WriteSession,

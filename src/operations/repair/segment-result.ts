@@ -6,10 +6,10 @@ import {
   NOTHING_TO_REBUILD,
   type AssessedCopy,
   type SegmentRebuild,
-} from '../../engine/assess/segment-rebuild.js';
+} from '../../engine/repair/segment-rebuild.js';
 import { liveSegmentOf, type LiveSegment } from './live-segments.js';
 import type { RepairedCopy, RepairedSegment } from './repair-result.js';
-import type { RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
+import type { RepairTask, TaskCopy } from '../../engine/repair/repair-task.js';
 import type { Permit } from '../../policy/metadata/authorize.js';
 
 /** A segment's provisional result and the repair plans for its copies. */

@@ -8,7 +8,7 @@ import { isPartOfDonor, loadDonors } from '../../engine/donors/load-donors.js';
 import { planTasks, chooseNames, type DonorsBySegment, type TaskInputs } from './plan-tasks.js';
 import type { RepairedSegment } from './repair-result.js';
 import { jobFor, repairJob } from './repair-job.js';
-import type { RepairTask } from '../../engine/assess/repair-task.js';
+import type { RepairTask } from '../../engine/repair/repair-task.js';
 import { pendingSegmentOf } from './segment-result.js';
 
 interface DonorInputs extends TaskInputs {

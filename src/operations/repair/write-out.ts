@@ -8,7 +8,7 @@ import { CLUSTER_MARKER, FORMAT_MARKER } from '../../format/layout/names.js';
 import { hasBatches } from '../../policy/segment/model/rebuild.js';
 import { makeNewDirectory } from '../../engine/commit/new-directory.js';
 import { allowBatches } from '../../engine/copies/root-release.js';
-import { writeFreshCopySteps } from '../../engine/rebuild/fresh-copy.js';
+import { writeFreshCopySteps } from '../../engine/repair/fresh-copy.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 
 /** Markers to copy. The incarnation marker identifies one node and is never copied. */

@@ -1,8 +1,8 @@
 /* Compares a selected batch with the volumes, and asks `authorize` about the seal of each copy. Writes nothing. */
 import type { Disk } from '../../disk/disk.js';
-import { withEvidence } from '../../engine/assess/observe-cluster.js';
-import { failedCopiesOf, type OverrunInputs } from '../../engine/assess/overrun-inputs.js';
-import { reviewBatch, type BatchReview } from '../../engine/assess/review-batch.js';
+import { withEvidence } from '../../engine/overruns/observe-cluster.js';
+import { failedCopiesOf, type OverrunInputs } from '../../engine/overruns/overrun-inputs.js';
+import { reviewBatch, type BatchReview } from '../../engine/overruns/review-batch.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
 import {

@@ -7,7 +7,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Disk } from '../../disk/disk.js';
-import type { OverrunInputs } from '../../engine/assess/overrun-inputs.js';
+import type { OverrunInputs } from '../../engine/overruns/overrun-inputs.js';
 import { segmentsOf, type BatchFindings } from '../../policy/metadata/batch-findings.js';
 import { isOwnMetadata } from '../../policy/metadata/contradictions.js';
 import {

@@ -2,11 +2,11 @@
 import { copyName } from '../../control-plane/copy-key.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
-import { blankTailsOfPeers } from '../../engine/assess/blank-tails.js';
-import { measureCopies } from '../../engine/assess/measure-copies.js';
-import { runningAndPeers } from '../../engine/assess/observe-cluster.js';
-import { failedCopiesOf, type OverrunInputs } from '../../engine/assess/overrun-inputs.js';
-import { planUncheckedBatch, type OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
+import { blankTailsOfPeers } from '../../engine/overruns/blank-tails.js';
+import { measureCopies } from '../../engine/overruns/measure-copies.js';
+import { runningAndPeers } from '../../engine/overruns/observe-cluster.js';
+import { failedCopiesOf, type OverrunInputs } from '../../engine/overruns/overrun-inputs.js';
+import { planUncheckedBatch, type OverrunPlanResult } from '../../engine/overruns/plan-overrun.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import { InvalidInputError } from '../../errors.js';
 import { segmentsOf } from '../../policy/metadata/batch-findings.js';

@@ -8,10 +8,10 @@ import {
 } from '../../documents/overrun-plan-document.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
-import { blankTailsOfPeers } from '../../engine/assess/blank-tails.js';
-import { measureLocalNodes } from '../../engine/assess/measure-copies.js';
-import { runningAndPeers } from '../../engine/assess/observe-cluster.js';
-import type { OverrunInputs } from '../../engine/assess/overrun-inputs.js';
+import { blankTailsOfPeers } from '../../engine/overruns/blank-tails.js';
+import { measureLocalNodes } from '../../engine/overruns/measure-copies.js';
+import { runningAndPeers } from '../../engine/overruns/observe-cluster.js';
+import type { OverrunInputs } from '../../engine/overruns/overrun-inputs.js';
 import { readClusterState } from '../../engine/cluster/cluster-state.js';
 import { readText } from '../../engine/cluster/metadata.js';
 import type { Problem } from '../../engine/runtime/problem.js';

@@ -1,6 +1,6 @@
 /* The result of selecting a batch for `settle`, either now (select-new-batch.ts) or from a file (select-saved-batch.ts). */
-import type { Measurement } from '../../engine/assess/measure-copies.js';
-import type { OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
+import type { Measurement } from '../../engine/overruns/measure-copies.js';
+import type { OverrunPlanResult } from '../../engine/overruns/plan-overrun.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { SavedSeal } from '../../policy/metadata/authorize.js';
 import type { BatchFindings } from '../../policy/metadata/batch-findings.js';

@@ -9,7 +9,7 @@ import { countsOf } from '../../basics/lists.js';
 import { copyName } from '../../control-plane/copy-key.js';
 import { sealWarnings } from '../../control-plane/lost-safeguards.js';
 import type { Disk } from '../../disk/disk.js';
-import type { OverrunInputs } from '../../engine/assess/overrun-inputs.js';
+import type { OverrunInputs } from '../../engine/overruns/overrun-inputs.js';
 import { refusalOf } from '../../engine/cluster/cluster-files.js';
 import { checkNodeRoots } from '../../engine/cluster/nodes.js';
 import { observeNodes } from '../../engine/cluster/running-nodes.js';

@@ -7,7 +7,7 @@ import {
   doubtsMetadata,
   type OverrunPlanResult,
   type SampledAction,
-} from '../../engine/assess/plan-overrun.js';
+} from '../../engine/overruns/plan-overrun.js';
 import { offer, type Candidate } from '../../policy/commands/candidate.js';
 import { valuesOf, type CommandCall } from '../../policy/commands/command-call.js';
 import { diagnosisAfterCall, planningAfterCall } from '../../policy/commands/diagnose-call.js';

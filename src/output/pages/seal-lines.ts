@@ -1,7 +1,7 @@
 import { namesText } from '../../basics/counting.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
 import { shellWord } from '../../basics/safe-text.js';
-import type { OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
+import type { OverrunPlanResult } from '../../engine/overruns/plan-overrun.js';
 import { hasOption, type CommandCall } from '../../policy/commands/command-call.js';
 import { segmentsOf } from '../../policy/metadata/batch-findings.js';
 import type { CopyName } from '../../policy/overruns/orphaned-fence.js';

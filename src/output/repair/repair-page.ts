@@ -3,7 +3,7 @@ import { itemAt } from '../../basics/lists.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
 import { safeText } from '../../basics/safe-text.js';
 import { copyName } from '../../control-plane/copy-key.js';
-import type { InterruptedRepair } from '../../engine/assess/repair-task.js';
+import type { InterruptedRepair } from '../../engine/repair/repair-task.js';
 import {
   exitCodesOf,
   type RepairedCopy,

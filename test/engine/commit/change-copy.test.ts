@@ -15,8 +15,8 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import type { Clearance } from '../../../src/engine/commit/change-copy.js';
 import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
-import { applyRepair } from '../../../src/engine/rebuild/rebuild-copies.js';
-import { prepareRepairSteps } from '../../../src/engine/rebuild/prepare.js';
+import { applyRepair } from '../../../src/engine/repair/rebuild-copies.js';
+import { prepareRepairSteps } from '../../../src/engine/repair/prepare.js';
 import {
   planRecoverySteps,
   recoverAsPlanned,

@@ -10,7 +10,7 @@ import { resolveCopy } from '../../../src/engine/copies/resolve-copy.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { inspect } from '../../../src/operations/inspect/inspect.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
-import { planCheckedBatch } from '../../../src/engine/assess/plan-overrun.js';
+import { planCheckedBatch } from '../../../src/engine/overruns/plan-overrun.js';
 import { forwardOnly, withProgress, type Progress } from '../../../src/engine/runtime/progress.js';
 import { reindex } from '../../../src/operations/reindex/reindex.js';
 import { rawFrames } from '../../../src/operations/salvage/frame-span.js';

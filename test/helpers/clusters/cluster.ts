@@ -2,7 +2,7 @@ import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'lossless-json';
 import type { MeasuredCopy, NodeCopies } from '../../../src/documents/inventory.js';
-import type { OverrunInputs } from '../../../src/engine/assess/overrun-inputs.js';
+import type { OverrunInputs } from '../../../src/engine/overruns/overrun-inputs.js';
 import { fixtures } from './golden.js';
 import { naiveFrames } from '../records/naive-resync.js';
 

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import type { OverrunInputs } from '../../../src/engine/assess/overrun-inputs.js';
+import type { OverrunInputs } from '../../../src/engine/overruns/overrun-inputs.js';
 import { suppliedState, type ClusterState } from '../../../src/engine/cluster/cluster-state.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
 import {

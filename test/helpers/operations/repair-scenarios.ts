@@ -8,8 +8,8 @@ import {
   resumeInterruptedRepair,
   type InterruptedChange,
 } from '../../../src/engine/commit/interrupted-change.js';
-import { applyRepair } from '../../../src/engine/rebuild/rebuild-copies.js';
-import { prepareRepairSteps } from '../../../src/engine/rebuild/prepare.js';
+import { applyRepair } from '../../../src/engine/repair/rebuild-copies.js';
+import { prepareRepairSteps } from '../../../src/engine/repair/prepare.js';
 import type {
   CopyRebuild,
   FileRebuild,

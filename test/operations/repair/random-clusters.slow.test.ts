@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { SegmentRebuild } from '../../../src/engine/assess/segment-rebuild.js';
+import type { SegmentRebuild } from '../../../src/engine/repair/segment-rebuild.js';
 import type { CopyRebuild } from '../../../src/policy/segment/model/rebuild.js';
 import { makeDamagedCluster, type DamagedCluster } from '../../helpers/clusters/damaged-cluster.js';
 import { faultStream, misdirectWrite } from '../../helpers/ledger/faults.js';

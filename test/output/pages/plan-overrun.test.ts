@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { Chalk } from 'chalk';
 import { expect, test } from 'vitest';
 import { readSnapshot } from '../../../src/control-plane/snapshot.js';
-import type { OverrunPlanResult } from '../../../src/engine/assess/plan-overrun.js';
+import type { OverrunPlanResult } from '../../../src/engine/overruns/plan-overrun.js';
 import { renderOverrunPlan } from '../../../src/output/pages/plan-overrun.js';
 import { planBySize } from '../../../src/policy/overruns/overrun-plan.js';
 import { clusterCopies, metadataPath } from '../../helpers/clusters/cluster.js';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { rebuildCopies, type RebuildOutcome } from '../../../src/engine/rebuild/rebuild-copies.js';
+import { rebuildCopies, type RebuildOutcome } from '../../../src/engine/repair/rebuild-copies.js';
 import type { CopyRebuild, RepairFilePart } from '../../../src/policy/segment/model/rebuild.js';
 import { frames, rotAt, type MadeCopy } from '../../helpers/clusters/copies.js';
 import {
