@@ -30,7 +30,9 @@ describe.each(['src/README.md', 'docs/internals/architecture.md'])('%s', (file) 
 test('the call trees of src/README.md list each function beside the file that defines it', () => {
   const rows = [...read('src/README.md').matchAll(/^ *(?:or )?(\w+) {2,}(\S+\.ts) {2,}/gm)];
   const isDefined = ([, name, path]: RegExpExecArray): boolean =>
-    new RegExp(`^(export )?(async )?function\\*? ${name}\\(`, 'm').test(read(`src/${path}`));
+    new RegExp(`^(export )?(async )?(function\\*?|class) ${name}\\b`, 'm').test(
+      read(`src/${path}`),
+    );
   expect(rows.map(([, name]) => name)).toEqual(
     expect.arrayContaining(['planBySize', 'listFileChanges', 'truncateFile']),
   );
