@@ -1,7 +1,12 @@
 /* The commands that add the nodes that were not given, or go on without them. */
 import { sentenceList } from '../../../basics/counting.js';
 import type { Candidate } from '../../commands/candidate.js';
-import { optionsOf, withOptions, type CommandCall } from '../../commands/command-call.js';
+import {
+  hasNodesFromClusterFile,
+  optionsOf,
+  withOptions,
+  type CommandCall,
+} from '../../commands/command-call.js';
 
 /** Guessed targets, one for each node. A list is `null` unless every node has such a target. */
 export interface GuessedTargets {
@@ -16,6 +21,12 @@ export function addingTargets(
   { local, remote }: GuessedTargets,
   purpose: string,
 ): Candidate[] {
+  // A target replaces the nodes of a cluster file: `diagnose v/n1 --cluster peers.json` reads only n1.
+  if (hasNodesFromClusterFile(diagnose)) {
+    const reason = `${purpose} Complete the cluster file first.`;
+    return [{ commands: [diagnose], dataLoss: false, reason }];
+  }
+
   const adding = (texts: readonly string[] | null, advice: string): Candidate[] => {
     const targets = texts?.map((text) => ({ flag: '--node', target: { text, nodes: 1 } }));
     if (!targets) return [];

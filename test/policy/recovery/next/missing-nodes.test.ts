@@ -16,6 +16,14 @@ test('adds local targets as nodes, without a warning', () => {
   });
 });
 
+test('adds no target to a cluster file, whose nodes it would replace', () => {
+  const options = [{ flag: '--node', value: 'n1=v/n1/log', cluster: 'cluster.json' }];
+  const call = { ...DIAGNOSE, options };
+  expect(addingTargets(call, { local: ['v/n2'], remote: ['n2:/v'] }, 'Include n2.')).toEqual([
+    { commands: [call], dataLoss: false, reason: 'Include n2. Complete the cluster file first.' },
+  ]);
+});
+
 test.each([
   [['n2'], 'Include n2.', 'the disk of n2 is permanently lost'],
   [['n2', 'n3'], 'Include n2 and n3.', 'the disks of n2 and n3 are permanently lost'],
