@@ -3,20 +3,20 @@ export const MODULES = {
   tail: { source: 'src/format/scan/tail.ts', tests: 'test/format/scan/tail.test.ts' },
   seal: { source: 'src/policy/overruns/*.ts', tests: 'test/policy/overruns/' },
   'backup-owner': {
-    source: 'src/policy/changes/backup-owner.ts',
-    tests: 'test/policy/changes/backup-owner.test.ts',
+    source: 'src/policy/undo/backup-owner.ts',
+    tests: 'test/policy/undo/backup-owner.test.ts',
   },
   'backup-place': {
-    source: 'src/policy/changes/{backup-place,shared-backups,keeping-budget}.ts',
-    tests: 'test/policy/changes/',
+    source: 'src/policy/undo/{backup-place,shared-backups,keeping-budget}.ts',
+    tests: 'test/policy/undo/',
   },
   'run-order': {
-    source: 'src/policy/changes/{run-order,undo-order}.ts',
-    tests: 'test/policy/changes/',
+    source: 'src/policy/undo/{run-order,undo-order}.ts',
+    tests: 'test/policy/undo/',
   },
   'undo-removals': {
-    source: 'src/policy/recovery/plan/undo-removals.ts',
-    tests: 'test/policy/recovery/plan/undo-removals.test.ts',
+    source: 'src/policy/advice/plan/undo-removals.ts',
+    tests: 'test/policy/advice/plan/undo-removals.test.ts',
   },
   gate: {
     source: 'src/policy/metadata/{authorize,check-seal,contradictions}.ts',
@@ -33,16 +33,16 @@ export const MODULES = {
   },
   rejoin: {
     source:
-      'src/policy/{nodes/running,metadata}/{verdicts,peer-faults,sole-fault,metadata-changes,reading-standing,future-names}.ts',
-    tests: 'test/policy/nodes/running/',
+      'src/policy/{nodes/rejoin,metadata}/{verdicts,peer-faults,sole-fault,metadata-changes,reading-standing,future-names}.ts',
+    tests: 'test/policy/nodes/rejoin/',
   },
   'live-segment': {
-    source: 'src/policy/nodes/running/{live-segment,spot-checks}.ts',
-    tests: 'test/policy/nodes/running/',
+    source: 'src/policy/nodes/rejoin/{live-segment,spot-checks}.ts',
+    tests: 'test/policy/nodes/rejoin/',
   },
   situation: {
-    source: 'src/policy/nodes/running/situation.ts',
-    tests: 'test/policy/nodes/running/situation.test.ts',
+    source: 'src/policy/nodes/rejoin/situation.ts',
+    tests: 'test/policy/nodes/rejoin/situation.test.ts',
   },
   facts: {
     source:
@@ -60,8 +60,8 @@ export const MODULES = {
     tests: 'test/control-plane/seal-time.test.ts',
   },
   'authorize-plan': {
-    source: 'src/policy/recovery/plan/authorize-plan.ts',
-    tests: 'test/policy/recovery/plan/authorize-plan.test.ts',
+    source: 'src/policy/advice/plan/authorize-plan.ts',
+    tests: 'test/policy/advice/plan/authorize-plan.test.ts',
   },
   unlisted: {
     source: 'src/policy/metadata/{unlisted,deleted-copies,dangerous-leftovers}.ts',
@@ -72,12 +72,12 @@ export const MODULES = {
     tests: 'test/policy/segment/assess/backup-offsets.test.ts',
   },
   'backup-runs': {
-    source: 'src/policy/recovery/steps/backup-runs.ts',
-    tests: 'test/policy/recovery/steps/backup-runs.test.ts',
+    source: 'src/policy/advice/steps/backup-runs.ts',
+    tests: 'test/policy/advice/steps/backup-runs.test.ts',
   },
   'earlier-backup': {
-    source: 'src/policy/recovery/steps/earlier-backup.ts',
-    tests: 'test/policy/recovery/steps/earlier-backup.test.ts',
+    source: 'src/policy/advice/steps/earlier-backup.ts',
+    tests: 'test/policy/advice/steps/earlier-backup.test.ts',
   },
   'uncovered-tails': {
     source: 'src/policy/segment/assess/uncovered-tails.ts',
@@ -134,10 +134,10 @@ export const MODULES = {
   },
   salvage: { source: 'src/policy/raft/salvage/*.ts', tests: 'test/policy/raft/salvage/' },
   quick: {
-    source: 'src/policy/recovery/plan/unread-segments.ts',
-    tests: 'test/policy/recovery/plan/unread-segments.test.ts',
+    source: 'src/policy/advice/plan/unread-segments.ts',
+    tests: 'test/policy/advice/plan/unread-segments.test.ts',
   },
-  next: { source: 'src/policy/recovery/next/*.ts', tests: 'test/policy/recovery/next/' },
+  next: { source: 'src/policy/advice/next/*.ts', tests: 'test/policy/advice/next/' },
   update: {
     source: 'src/policy/check/update-case.ts',
     tests: 'test/policy/check/update-case.test.ts',

@@ -61,9 +61,9 @@ const COMPARE = [
   'operations/compare/compare-copies',
   'engine/inventory/entry-texts',
   'operations/cluster/guess-targets',
-  'policy/recovery/next/missing-nodes',
+  'policy/advice/next/missing-nodes',
   'policy/segment/model/need',
-  'policy/recovery/plan/segment-options',
+  'policy/advice/plan/segment-options',
   'policy/metadata/consumer-gaps',
   'output/diagnosis/actions',
 ].map(source);

@@ -97,8 +97,8 @@ export type {
   NodePlan,
   NodeRun,
   PlannedLoss,
-} from './policy/recovery/plan/plan.js';
-export type { PlanRemoval } from './policy/recovery/plan/undo-removals.js';
+} from './policy/advice/plan/plan.js';
+export type { PlanRemoval } from './policy/advice/plan/undo-removals.js';
 export type {
   CreatedPlan,
   CreatePlanOptions,

@@ -13,7 +13,7 @@ import {
 import { boundHeap } from './heap.js';
 import { resolveInputs } from './resolve-inputs.js';
 import { UsageCommand } from './usage-command.js';
-import type { PlanContents } from '../policy/recovery/plan/plan.js';
+import type { PlanContents } from '../policy/advice/plan/plan.js';
 
 /** What a command receives: the values of its options, and the cluster that they name. */
 export type CommandOptions<Table> = ValuesOf<Table> & {

@@ -7,7 +7,7 @@ import { RefusedError, type ExitCode } from '../errors.js';
 import { isRemote, type Cluster } from '../operations/cluster/cluster.js';
 import { BufferedResult } from '../output/result-writer.js';
 import { renderCommand } from '../policy/commands/command-call.js';
-import type { GuessedTargets } from '../policy/recovery/next/missing-nodes.js';
+import type { GuessedTargets } from '../policy/advice/next/missing-nodes.js';
 import { warnOfVolatileQuarantine } from '../output/write-warnings.js';
 import { ask, confirmingTerminal } from './confirm.js';
 import type { Context } from './context.js';

@@ -1,6 +1,6 @@
 import type { Cluster } from '../operations/cluster/cluster.js';
 import type { BatchFindings } from '../policy/metadata/batch-findings.js';
-import type { GuessedTargets } from '../policy/recovery/next/missing-nodes.js';
+import type { GuessedTargets } from '../policy/advice/next/missing-nodes.js';
 import type { Context } from './context.js';
 import { hasNodesFromClusterFile, hasOption } from '../policy/commands/command-call.js';
 

@@ -4,7 +4,7 @@ import type { AnswerStream } from '../engine/runtime/stream.js';
 import type { ExitCode } from '../errors.js';
 import type { Page, RunView } from '../output/page.js';
 import { ResultWriter, type ResultSink } from '../output/result-writer.js';
-import type { GuessedTargets } from '../policy/recovery/next/missing-nodes.js';
+import type { GuessedTargets } from '../policy/advice/next/missing-nodes.js';
 import type { Context } from './context.js';
 import type { QuarantineOptions } from './options/changing.js';
 import type { OutputOptions } from './options/common.js';

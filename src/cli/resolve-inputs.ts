@@ -13,7 +13,7 @@ import { HOST_OPTIONS } from './options/hosts.js';
 import { readOptions } from './options/kinds.js';
 import { resolverOf } from './resolver.js';
 import { bindHostOptions } from '../policy/commands/command-call.js';
-import type { NodeRename } from '../policy/recovery/plan/plan.js';
+import type { NodeRename } from '../policy/advice/plan/plan.js';
 
 /** The options that concern the cluster, by commander's attribute name. A command may lack any of them. */
 interface InputValues extends Readonly<Record<string, unknown>> {

@@ -7,8 +7,8 @@ import { libraryRunRecord } from '../engine/quarantine/run-record.js';
 import { RaftReplays } from '../engine/raft/raft-replays.js';
 import type { Problem } from '../engine/runtime/problem.js';
 import { DEFAULT_STAGING_GIB } from '../policy/commands/plan-defaults.js';
-import type { ClusterPlan, NodeRun } from '../policy/recovery/plan/plan.js';
-import type { PlanRemoval } from '../policy/recovery/plan/undo-removals.js';
+import type { ClusterPlan, NodeRun } from '../policy/advice/plan/plan.js';
+import type { PlanRemoval } from '../policy/advice/plan/undo-removals.js';
 import {
   parseClusterOptions,
   listOf,

@@ -7,7 +7,7 @@ import { valuesOf, withoutOptions, type CommandCall } from '../policy/commands/c
 import { freshDryRun, snapshotCalls } from '../policy/commands/next-calls.js';
 import { groupByRemedy, stoppedNodeLast, type RefusalAdvice } from '../policy/metadata/remedies.js';
 import { terminalOffers } from '../policy/metadata/remedy-text.js';
-import { addingTargets, type GuessedTargets } from '../policy/recovery/next/missing-nodes.js';
+import { addingTargets, type GuessedTargets } from '../policy/advice/next/missing-nodes.js';
 import type { RunView } from './page.js';
 import { paragraphs } from './prose.js';
 import { shortenedLines } from './long-lists.js';

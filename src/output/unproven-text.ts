@@ -9,7 +9,7 @@ import {
   unprovenOf,
   type SegmentUnproven,
 } from '../policy/segment/model/unproven.js';
-import { exportRecordsCommand } from '../policy/recovery/steps/backups.js';
+import { exportRecordsCommand } from '../policy/advice/steps/backups.js';
 import type { Losses, Note } from '../report-viewer/data/diagnosis-model.js';
 import { note, renderNotes } from './notes.js';
 import type { Style } from './style.js';

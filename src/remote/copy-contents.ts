@@ -5,7 +5,7 @@ import { unlessMissing } from '../errors.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
 import { TolerantSource } from '../format/scan/tolerant-source.js';
 import { readBlock } from '../engine/reading/read-block.js';
-import { BLOCK_BYTES, type FileContents } from '../policy/recovery/plan/plan.js';
+import { BLOCK_BYTES, type FileContents } from '../policy/advice/plan/plan.js';
 import { FileHash } from './file-hash.js';
 import { isCopyFileName } from './plan-schema.js';
 

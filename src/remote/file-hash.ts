@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { digestOf, hashZeros } from '../engine/quarantine/file-pieces.js';
 import { isAllZero } from '../format/scan/byte-source.js';
-import { BLOCK_BYTES } from '../policy/recovery/plan/plan.js';
+import { BLOCK_BYTES } from '../policy/advice/plan/plan.js';
 
 const ZEROS = Buffer.alloc(BLOCK_BYTES);
 /** The digest of a full block of zeros. Preallocated tails consist of such blocks. */

@@ -10,7 +10,7 @@ import {
   matchesLogGlob,
   parseCopyFileName,
 } from '../format/layout/names.js';
-import { supersededFiles, writtenFiles } from '../policy/recovery/plan/copy-files.js';
+import { supersededFiles, writtenFiles } from '../policy/advice/plan/copy-files.js';
 import {
   BLOCK_BYTES,
   COPY_ACTIONS,
@@ -25,7 +25,7 @@ import {
   type NodePlan,
   type PlanContents,
   type RaftTree,
-} from '../policy/recovery/plan/plan.js';
+} from '../policy/advice/plan/plan.js';
 
 type Schema<T> = v.GenericSchema<unknown, T>;
 

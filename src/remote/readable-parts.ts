@@ -1,6 +1,6 @@
 /* A host sends only the readable parts of a block. The controller stages the rest as corruption. */
 import { FILLER, type Hole } from '../format/scan/tolerant-source.js';
-import type { Block } from '../policy/recovery/plan/copy-files.js';
+import type { Block } from '../policy/advice/plan/copy-files.js';
 import { protocolError } from './transport/frames.js';
 
 type ByteRange = Omit<Block, 'sha256'>;

@@ -20,7 +20,7 @@ import { stopOrderIn } from '../helpers/stop-orders.js';
 
 /** These files word a diagnosis. */
 const DIAGNOSIS =
-  /^(output\/diagnosis\/|policy\/(nodes\/running|recovery\/steps)\/|policy\/recovery\/next\/after-(diagnosis|interruption|rejoin)\.ts|cli\/remote\/diagnose\.ts)/;
+  /^(output\/diagnosis\/|policy\/(nodes\/rejoin|advice\/steps)\/|policy\/advice\/next\/after-(diagnosis|interruption|rejoin)\.ts|cli\/remote\/diagnose\.ts)/;
 
 /** Removes the comments and the help texts, and joins concatenated strings. */
 function messagesIn(path: string): string {

@@ -4,7 +4,7 @@ import { ACLS_GROUP, POLICIES_GROUP, USERS_GROUP } from '../../src/format/raft/g
 import { instructions } from '../../src/output/prose.js';
 import { renderSalvage, salvageInstructions } from '../../src/output/plan/salvage-review.js';
 import type { Style } from '../../src/output/style.js';
-import type { GroupSalvage, PlannedGroup } from '../../src/policy/recovery/plan/plan.js';
+import type { GroupSalvage, PlannedGroup } from '../../src/policy/advice/plan/plan.js';
 
 const style: Style = { chalk: new Chalk({ level: 0 }), columns: 80 };
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { shownStep } from '../../src/output/diagnosis/step-text.js';
-import type { Draft } from '../../src/policy/recovery/steps/step.js';
+import type { Draft } from '../../src/policy/advice/steps/step.js';
 
 const BASE = { number: 3, host: null, commands: [], nodes: ['n1'], segments: ['s'], after: [] };
 

@@ -6,7 +6,7 @@ import { overlay } from '../../src/disk/overlay.js';
 import { findRaftDirectories } from '../../src/engine/raft/raft-sources.js';
 import { StorageError } from '../../src/errors.js';
 import { FILLER } from '../../src/format/scan/tolerant-source.js';
-import type { PlanChoices } from '../../src/policy/recovery/plan/plan.js';
+import type { PlanChoices } from '../../src/policy/advice/plan/plan.js';
 import { schemaViolations } from '../helpers/cli/schema.js';
 import { readTree } from '../helpers/disk/tree.js';
 import { N1, N2, N3, pathsBelow } from '../helpers/raft/real-volumes.js';

@@ -9,7 +9,7 @@ import {
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { overlay } from '../../src/disk/overlay.js';
-import { BLOCK_BYTES } from '../../src/policy/recovery/plan/plan.js';
+import { BLOCK_BYTES } from '../../src/policy/advice/plan/plan.js';
 import { frameAt, logName } from '../helpers/clusters/log-files.js';
 import { hostsOf, quietDisk } from '../helpers/remote/memory-hosts.js';
 import { outage } from '../helpers/remote/outage.js';

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { BLOCK_BYTES } from '../../src/policy/recovery/plan/plan.js';
+import { BLOCK_BYTES } from '../../src/policy/advice/plan/plan.js';
 import { borrowBuffer, releaseBuffer } from '../../src/remote/transport/block-buffers.js';
 import { BlockFlow } from '../../src/remote/transport/flow.js';
 import { FrameReader, encodeWireFrame, writeWireFrame } from '../../src/remote/transport/frames.js';

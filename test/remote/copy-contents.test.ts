@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../src/disk/node-disk.js';
-import { BLOCK_BYTES } from '../../src/policy/recovery/plan/plan.js';
+import { BLOCK_BYTES } from '../../src/policy/advice/plan/plan.js';
 import { hashCopy } from '../../src/remote/copy-contents.js';
 import { logName } from '../helpers/clusters/log-files.js';
 import { tempDirectory } from '../helpers/disk/temp.js';

@@ -16,7 +16,7 @@ import { itemAt } from '../../src/basics/lists.js';
 import type { Disk } from '../../src/disk/disk.js';
 import { overlay } from '../../src/disk/overlay.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
-import type { ClusterPlan, CopyPlan } from '../../src/policy/recovery/plan/plan.js';
+import type { ClusterPlan, CopyPlan } from '../../src/policy/advice/plan/plan.js';
 import { StorageError } from '../../src/errors.js';
 import { readPlanFile } from '../../src/operations/plan/plan-file.js';
 import { encodeWireFrame } from '../../src/remote/transport/frames.js';

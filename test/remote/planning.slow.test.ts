@@ -13,7 +13,7 @@ import { itemAt } from '../../src/basics/lists.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import { combineRaftReports } from '../../src/engine/raft/node-report.js';
 import { readRaft } from '../../src/engine/raft/read-raft.js';
-import { BLOCK_BYTES } from '../../src/policy/recovery/plan/plan.js';
+import { BLOCK_BYTES } from '../../src/policy/advice/plan/plan.js';
 import { diagnoseHosts } from '../../src/operations/hosts/diagnose-hosts.js';
 import { openHosts } from '../../src/remote/transport/hosts.js';
 import { writeMetadata } from '../helpers/clusters/faulty-cluster.js';

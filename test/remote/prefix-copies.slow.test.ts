@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { itemAt } from '../../src/basics/lists.js';
 import { overlay } from '../../src/disk/overlay.js';
-import { changedCopies } from '../../src/policy/recovery/plan/copy-files.js';
+import { changedCopies } from '../../src/policy/advice/plan/copy-files.js';
 import { runInProcess } from '../helpers/cli/in-process.js';
 import { schemaViolations } from '../helpers/cli/schema.js';
 import { frameAt, logName, writeLog } from '../helpers/clusters/log-files.js';

@@ -1,7 +1,7 @@
 import { appendFileSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { BLOCK_BYTES } from '../../src/policy/recovery/plan/plan.js';
+import { BLOCK_BYTES } from '../../src/policy/advice/plan/plan.js';
 import { FILLER } from '../../src/format/scan/tolerant-source.js';
 import { logName } from '../helpers/clusters/log-files.js';
 import { withBadRange } from '../helpers/disk/bad-range.js';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Diagnosis } from '../../src/operations/diagnose/diagnosis.js';
-import type { HistoryChoice } from '../../src/policy/recovery/plan/plan.js';
+import type { HistoryChoice } from '../../src/policy/advice/plan/plan.js';
 import type { Diagnosis as DiagnosisJson } from '../helpers/cli/diagnosing.js';
 import { follow, parseLossless } from '../helpers/cli/in-process.js';
 import {

@@ -6,7 +6,7 @@ import {
   LOSS_KINDS,
   UNRESOLVED_REASONS,
   VOLUME_DOUBTS,
-} from '../../src/policy/recovery/plan/plan.js';
+} from '../../src/policy/advice/plan/plan.js';
 import { bin, malachi } from '../helpers/cli/cli.js';
 import { schemaPath, schemaViolations, validateDocument } from '../helpers/cli/schema.js';
 import { NODES, SmallCluster, recordsOf } from '../helpers/cli/small-cluster.js';

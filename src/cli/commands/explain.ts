@@ -99,7 +99,7 @@ async function explainSegment(context: Context, options: Options, name: string):
   if (!diagnosis.summary.isHealthy) context.raise(1);
   const { diagnosisDocument } = await import('../../output/diagnosis/diagnosis-document.js');
   const { renderSegmentDetails } = await import('../../output/diagnosis/segment-details.js');
-  const { withoutStop } = await import('../../policy/recovery/steps/segment-advice.js');
+  const { withoutStop } = await import('../../policy/advice/steps/segment-advice.js');
   const story = completeResult(result, renderSegmentDetails, () =>
     diagnosisDocument(withoutStop(diagnosis, inputs)),
   );

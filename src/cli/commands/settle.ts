@@ -10,7 +10,7 @@ import { listenerFor } from '../change-warnings.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import type { Context } from '../context.js';
-import type { GuessedTargets } from '../../policy/recovery/next/missing-nodes.js';
+import type { GuessedTargets } from '../../policy/advice/next/missing-nodes.js';
 import { missingTargets } from '../missing-targets.js';
 import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/changing.js';
 import { RUNNER_OPTIONS } from '../options/common.js';

@@ -2,7 +2,7 @@ import { InvalidArgumentError } from 'commander';
 import { MAX_U64 } from '../../basics/bigints.js';
 import type { Rules } from '../../format/frame-format.js';
 import type { SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
-import type { HistoryChoice } from '../../policy/recovery/plan/plan.js';
+import type { HistoryChoice } from '../../policy/advice/plan/plan.js';
 import { parseIsoTime } from '../../basics/timestamp.js';
 
 const BYTE_UNITS: Readonly<Record<string, number>> = {

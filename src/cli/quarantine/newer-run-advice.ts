@@ -1,7 +1,7 @@
 import { newerRunRefusal } from '../../engine/quarantine/newer-runs.js';
 import { quarantineOfEntry } from '../../engine/quarantine/quarantine-name.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
-import type { OrderConflict } from '../../policy/changes/run-order.js';
+import type { OrderConflict } from '../../policy/undo/run-order.js';
 import {
   hasOption,
   optionsOf,

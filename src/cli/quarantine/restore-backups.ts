@@ -18,7 +18,7 @@ import { putBackAfterRestore, type KeptCopy } from '../../operations/restore/put
 import { restoreEntries, type RestoreResult } from '../../operations/restore/restore-entries.js';
 import { removalPrompt, warnOfUnkeptRecords } from '../../output/pages/removed-records.js';
 import { removalsOf, renderRestoration } from '../../output/pages/restore.js';
-import type { OrderConflict } from '../../policy/changes/run-order.js';
+import type { OrderConflict } from '../../policy/undo/run-order.js';
 import {
   withoutOptions,
   type CommandCall,

@@ -24,14 +24,14 @@ import { paragraphs } from '../../output/prose.js';
 import type { Style } from '../../output/style.js';
 import { unprovenWithinSeal } from '../../output/unproven-text.js';
 import type { SegmentUnproven } from '../../policy/segment/model/unproven.js';
-import { countChanges } from '../../policy/recovery/plan/copy-files.js';
-import type { PlanChoices } from '../../policy/recovery/plan/plan.js';
+import { countChanges } from '../../policy/advice/plan/copy-files.js';
+import type { PlanChoices } from '../../policy/advice/plan/plan.js';
 import type { Context } from '../context.js';
 import type { RunnerOptions } from '../options/common.js';
 import type { HostOptions } from '../options/hosts.js';
 import { controllerOf, hasExplicitMetadata } from './controller.js';
-import { keepsServing } from '../../policy/recovery/next/after-rejoin.js';
-import { does } from '../../policy/recovery/steps/step.js';
+import { keepsServing } from '../../policy/advice/next/after-rejoin.js';
+import { does } from '../../policy/advice/steps/step.js';
 
 interface ClusterOptions extends Omit<ClusterRequest, 'hosts'>, HostOptions, RunnerOptions {
   readonly cluster: Cluster;

@@ -15,7 +15,7 @@ import { changesText, countPending } from '../../output/plan/plan-run-view.js';
 import { renderUndo } from '../../output/plan/undo-page.js';
 import { inputsOf } from '../../policy/commands/next-calls.js';
 import { REPLACED_PLAN } from '../../policy/commands/plan-defaults.js';
-import { losesData } from '../../policy/recovery/plan/copy-files.js';
+import { losesData } from '../../policy/advice/plan/copy-files.js';
 import { legalHoldWarner } from '../change-warnings.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import type { Context } from '../context.js';

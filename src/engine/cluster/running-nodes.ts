@@ -1,7 +1,7 @@
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { observeNode, type Activity } from '../../disk/in-use.js';
-import type { Activities, SituationFacts } from '../../policy/nodes/running/situation.js';
+import type { Activities, SituationFacts } from '../../policy/nodes/rejoin/situation.js';
 import { orProblem } from '../runtime/problem.js';
 import type { ClusterState } from './cluster-state.js';
 import type { NodeRoot } from './nodes.js';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { renderJson } from '../../json/json-output.js';
 import type { Disk } from '../../disk/disk.js';
 import { TEMPORARY_SUFFIX, bestEffort, removeIfExists, replaceFile } from '../../disk/durable.js';
-import type { PlanMarker } from '../../policy/recovery/plan/interrupted-plan.js';
+import type { PlanMarker } from '../../policy/advice/plan/interrupted-plan.js';
 import { PLAN_MARKER, readPlanMarker } from '../copies/plan-traces.js';
 import type { LockedVolume } from './write-session.js';
 

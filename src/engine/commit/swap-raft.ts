@@ -25,7 +25,7 @@ import {
   orNull,
   unlessMissing,
 } from '../../errors.js';
-import type { UnreadableFile } from '../../policy/recovery/plan/plan.js';
+import type { UnreadableFile } from '../../policy/advice/plan/plan.js';
 import type { ListedFile } from '../copies/copy-directory.js';
 import { existingAncestor } from '../quarantine/quarantine-durability.js';
 import { digestAt, newBadSector } from '../raft/raft-tree.js';

@@ -5,7 +5,7 @@ import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { RefusedError, isExpected, isStorageError, orNull } from '../../errors.js';
-import type { PlanMarker, RaftEntry } from '../../policy/recovery/plan/interrupted-plan.js';
+import type { PlanMarker, RaftEntry } from '../../policy/advice/plan/interrupted-plan.js';
 import { oneOf } from '../../json/json-fields.js';
 import type { Problem } from '../runtime/problem.js';
 import { schemaOf } from '../../json/json-output.js';

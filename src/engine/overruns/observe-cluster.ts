@@ -3,7 +3,7 @@ import type { NodeCopies } from '../../documents/inventory.js';
 import type { Disk } from '../../disk/disk.js';
 import { evidenceOf, type SealEvidence } from '../../policy/metadata/authorize.js';
 import { isOwnMetadata } from '../../policy/metadata/contradictions.js';
-import { situationOf, type Situation } from '../../policy/nodes/running/situation.js';
+import { situationOf, type Situation } from '../../policy/nodes/rejoin/situation.js';
 import { withLocalFiles } from '../cluster/cluster-files.js';
 import type { ClusterState } from '../cluster/cluster-state.js';
 import { activityOn, observeNodes, situationFacts } from '../cluster/running-nodes.js';

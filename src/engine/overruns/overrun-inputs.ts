@@ -1,7 +1,7 @@
 /* The inputs that `plan-overrun` and `settle` share. */
 import { renderCopyKey, type CopyKey } from '../../control-plane/copy-key.js';
 import type { NodeCopies } from '../../documents/inventory.js';
-import type { Activities } from '../../policy/nodes/running/situation.js';
+import type { Activities } from '../../policy/nodes/rejoin/situation.js';
 import type { SettlingCopy } from '../../policy/overruns/select-copies.js';
 import type { WithFiles } from '../cluster/cluster-files.js';
 import type { StateSources } from '../cluster/cluster-state.js';

@@ -8,7 +8,7 @@ import { containsPath } from '../../basics/paths.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { isExpected, orNull, unlessMissing } from '../../errors.js';
-import { isOriginal } from '../../policy/changes/backup-owner.js';
+import { isOriginal } from '../../policy/undo/backup-owner.js';
 import { deviceOf, existingAncestor } from './quarantine-durability.js';
 import { MANIFEST_NAME, readManifest } from './quarantine-manifest.js';
 import { copyOfEntry, entryPrefix } from './quarantine-name.js';

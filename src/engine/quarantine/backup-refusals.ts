@@ -9,7 +9,7 @@ import {
   recordedNames,
   type BackupSource,
   type PresentVolume,
-} from '../../policy/changes/backup-owner.js';
+} from '../../policy/undo/backup-owner.js';
 import type { NodeRoot } from '../cluster/nodes.js';
 
 export type Action = 'restore' | 'prune';

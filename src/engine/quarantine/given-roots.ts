@@ -2,7 +2,7 @@
 import { dirname, resolve } from 'node:path';
 import { containsPath } from '../../basics/paths.js';
 import type { Disk } from '../../disk/disk.js';
-import type { Candidate } from '../../policy/changes/backup-place.js';
+import type { Candidate } from '../../policy/undo/backup-place.js';
 import type { NodeRoot } from '../cluster/nodes.js';
 import { hasLogName } from '../copies/find-volumes.js';
 import { withoutShard } from '../copies/log-root.js';

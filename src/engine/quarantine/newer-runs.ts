@@ -10,7 +10,7 @@ import {
   type CopyPlace,
   type ListedChange,
   type OrderConflict,
-} from '../../policy/changes/run-order.js';
+} from '../../policy/undo/run-order.js';
 import { rootOfNodeValue } from '../../policy/commands/node-value.js';
 import { interruptedOperations } from '../commit/intent-markers.js';
 import { withoutShard } from '../copies/log-root.js';

@@ -10,7 +10,7 @@ import { pathExists, replaceFile } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { removeTree } from '../../disk/tree.js';
 import { unlessMissing, isExpected, isFull, isStorageError, orNull } from '../../errors.js';
-import { isOriginal, type Rename, type VolumeMarks } from '../../policy/changes/backup-owner.js';
+import { isOriginal, type Rename, type VolumeMarks } from '../../policy/undo/backup-owner.js';
 import { namePart, isEntryName, isPlanDirectory } from './quarantine-name.js';
 import { makeQuarantine } from './quarantine-place.js';
 import { parseRunRecord, runDocument, type RunRecord } from './run-record.js';

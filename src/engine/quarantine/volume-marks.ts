@@ -5,7 +5,7 @@ import type { JsonNode } from '../../json/json-node.js';
 import type { Disk, FileStat } from '../../disk/disk.js';
 import type { WatchedFiles } from '../../disk/watched-files.js';
 import { isStorageError, orNull } from '../../errors.js';
-import type { VolumeMarks } from '../../policy/changes/backup-owner.js';
+import type { VolumeMarks } from '../../policy/undo/backup-owner.js';
 import { isFullNodeName } from '../../policy/volumes/host-names.js';
 import { nodeDirectoriesBeside } from '../cluster/volumes.js';
 import { hasLogName, raftParentsOf } from '../copies/find-volumes.js';

@@ -17,7 +17,7 @@ import { parseSnapshot } from '../../format/raft/state-files.js';
 import { MAX_TERM_BYTES, RaftFormatError } from '../../format/raft/term.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
-import { BLOCK_BYTES } from '../../policy/recovery/plan/plan.js';
+import { BLOCK_BYTES } from '../../policy/advice/plan/plan.js';
 import { readBlock } from '../reading/read-block.js';
 import { badSectorsIn } from '../runtime/bad-sectors.js';
 

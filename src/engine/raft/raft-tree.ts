@@ -12,7 +12,7 @@ import {
   type RaftFile,
   type RaftTree,
   type UnreadableFile,
-} from '../../policy/recovery/plan/plan.js';
+} from '../../policy/advice/plan/plan.js';
 import { readBlock } from '../reading/read-block.js';
 import { holesText } from '../runtime/bad-sectors.js';
 

@@ -1,6 +1,6 @@
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
-import { BLOCK_BYTES } from '../../policy/recovery/plan/plan.js';
+import { BLOCK_BYTES } from '../../policy/advice/plan/plan.js';
 
 /** Reads the block at `position` into `buffer`. The result is empty beyond the end of the file. */
 export function readBlock(source: ByteSource, position: number, buffer?: Buffer): Buffer {

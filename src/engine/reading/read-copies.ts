@@ -17,7 +17,7 @@ import { isDamage } from '../../format/scan/tail.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { mapPositions } from '../../format/scan/walk.js';
 import { indexedEndOffset } from '../../format/sidecar/indexed-end.js';
-import { runsToList } from '../../policy/recovery/steps/backup-runs.js';
+import { runsToList } from '../../policy/advice/steps/backup-runs.js';
 import { subtractRanges, mergeRanges } from '../../policy/common/offset-ranges.js';
 import type { Digests } from '../../policy/segment/digests/digests.js';
 import { disprovenRuns } from '../../policy/segment/proof/placement.js';

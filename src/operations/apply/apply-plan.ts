@@ -1,7 +1,7 @@
 /* Applies a plan: checks every host, marks the volumes, installs the files and diagnoses the result. */
 import { isExpected } from '../../errors.js';
-import { countChanges } from '../../policy/recovery/plan/copy-files.js';
-import { newNameOf } from '../../policy/recovery/plan/plan.js';
+import { countChanges } from '../../policy/advice/plan/copy-files.js';
+import { newNameOf } from '../../policy/advice/plan/plan.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEachHost, type HostOutcome } from '../../remote/transport/hosts.js';
 import { BlockReader, blockFileOf } from '../plan/block-file.js';

@@ -11,8 +11,8 @@ import type { Problem } from '../../engine/runtime/problem.js';
 import { MultipleErrors, isExpected, isInvalidInput, orNull } from '../../errors.js';
 import { optionsOf, type CommandCall } from '../../policy/commands/command-call.js';
 import { DEFAULT_PLAN, DEFAULT_QUARANTINE } from '../../policy/commands/plan-defaults.js';
-import { adviseAfterInterruption } from '../../policy/recovery/next/after-interruption.js';
-import { losesData } from '../../policy/recovery/plan/copy-files.js';
+import { adviseAfterInterruption } from '../../policy/advice/next/after-interruption.js';
+import { losesData } from '../../policy/advice/plan/copy-files.js';
 import {
   abandonPlan,
   absentNodes,
@@ -20,9 +20,9 @@ import {
   isInterrupted,
   type PlanMarker,
   type TracedVolume,
-} from '../../policy/recovery/plan/interrupted-plan.js';
-import type { PlanAtPath } from '../../policy/recovery/plan/earlier-salvage.js';
-import { newNameOf, type ClusterPlan } from '../../policy/recovery/plan/plan.js';
+} from '../../policy/advice/plan/interrupted-plan.js';
+import type { PlanAtPath } from '../../policy/advice/plan/earlier-salvage.js';
+import { newNameOf, type ClusterPlan } from '../../policy/advice/plan/plan.js';
 import { NOT_EXAMINED, forbidStart } from '../../policy/nodes/start/decide-start.js';
 import { tracesProcedure } from '../../remote/agent/handlers.js';
 import type { Controller } from '../../remote/transport/host.js';
@@ -42,7 +42,7 @@ import { readPlanFile } from '../plan/plan-file.js';
 import type { ClusterRequest } from '../hosts/survey-hosts.js';
 import { runPlan } from './run-plan.js';
 import { plannedClusterOf } from './check-hosts.js';
-import { does } from '../../policy/recovery/steps/step.js';
+import { does } from '../../policy/advice/steps/step.js';
 import { unlessLocked } from '../diagnose/locked-cluster.js';
 import { isHeldLock } from '../../engine/copies/held-locks.js';
 import { guessTargets } from '../cluster/guess-targets.js';

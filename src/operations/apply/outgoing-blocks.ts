@@ -6,8 +6,8 @@ import {
   partsToSend,
   type Block,
   type SourceRange,
-} from '../../policy/recovery/plan/copy-files.js';
-import { BLOCK_BYTES } from '../../policy/recovery/plan/plan.js';
+} from '../../policy/advice/plan/copy-files.js';
+import { BLOCK_BYTES } from '../../policy/advice/plan/plan.js';
 import { protocolError } from '../../remote/transport/frames.js';
 import { hostProblem } from '../../remote/transport/hosts.js';
 import { relay } from '../../remote/transport/relay.js';

@@ -4,7 +4,7 @@ import { nextEventLoopTurn } from '../../engine/runtime/event-loop.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Diagnosis } from '../diagnose/diagnosis.js';
 import type { NextCommand } from '../../basics/next-command.js';
-import type { ClusterPlan, NodeRun } from '../../policy/recovery/plan/plan.js';
+import type { ClusterPlan, NodeRun } from '../../policy/advice/plan/plan.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import { problemsAmong, type HostOutcome, type Phase } from '../../remote/transport/hosts.js';
 import {
@@ -17,7 +17,7 @@ import {
 } from './check-hosts.js';
 import type { Candidate } from '../../policy/commands/candidate.js';
 import { recordAppliedPlaces } from '../plan/applied-file.js';
-import type { PlanRemoval } from '../../policy/recovery/plan/undo-removals.js';
+import type { PlanRemoval } from '../../policy/advice/plan/undo-removals.js';
 import { unmarkVolumes } from './plan-markers.js';
 
 export interface PlanRun {

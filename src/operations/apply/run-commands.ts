@@ -1,7 +1,7 @@
 /* The commands that follow the application or the undo of a plan. */
 import { resolve } from 'node:path';
 import type { NextCommand } from '../../basics/next-command.js';
-import { adviseAfterRun, choicesOfPlan } from '../../policy/recovery/next/after-apply.js';
+import { adviseAfterRun, choicesOfPlan } from '../../policy/advice/next/after-apply.js';
 import { applyCall, confirmations, planCommands } from '../plan/plan-commands.js';
 import {
   optionsOf,
@@ -10,7 +10,7 @@ import {
   type CommandCall,
   type GivenOption,
 } from '../../policy/commands/command-call.js';
-import { newNameOf } from '../../policy/recovery/plan/plan.js';
+import { newNameOf } from '../../policy/advice/plan/plan.js';
 import type { Controller } from '../../remote/transport/host.js';
 import {
   plannedClusterOf,

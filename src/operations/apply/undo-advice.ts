@@ -4,7 +4,7 @@ import type { Disk } from '../../disk/disk.js';
 import { realPathOf } from '../../engine/raft/read-raft.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { REPLACED_PLAN } from '../../policy/commands/plan-defaults.js';
-import type { PlanAtPath } from '../../policy/recovery/plan/earlier-salvage.js';
+import type { PlanAtPath } from '../../policy/advice/plan/earlier-salvage.js';
 import { readAppliedPlaces, type AppliedPlace } from '../plan/applied-file.js';
 import { keptPlans } from '../plan/plan-file.js';
 import { placesHere, viaOf, type CheckedHost, type PlanRunRequest } from './check-hosts.js';

@@ -2,7 +2,7 @@
 import { sumOf } from '../../basics/lists.js';
 import { NO_BACKUP, noBackup } from '../../engine/quarantine/removal-backups.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
-import { countChanges } from '../../policy/recovery/plan/copy-files.js';
+import { countChanges } from '../../policy/advice/plan/copy-files.js';
 import {
   decideRemovals,
   needsBackup,
@@ -10,7 +10,7 @@ import {
   type HostRemovals,
   type PlanRemoval,
   type UndoRemovals,
-} from '../../policy/recovery/plan/undo-removals.js';
+} from '../../policy/advice/plan/undo-removals.js';
 import { keepProcedure, undoProcedure } from '../../remote/agent/handlers.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { onEachHost, problemsAmong } from '../../remote/transport/hosts.js';

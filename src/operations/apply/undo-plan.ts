@@ -18,7 +18,7 @@ import {
   type KeptEntry,
   putBackOffer,
 } from '../restore/put-back.js';
-import type { UndoRemovals } from '../../policy/recovery/plan/undo-removals.js';
+import type { UndoRemovals } from '../../policy/advice/plan/undo-removals.js';
 import { markVolumes } from './plan-markers.js';
 import {
   changePhase,

@@ -3,7 +3,7 @@ import { basename, dirname, resolve } from 'node:path';
 import { pathExists } from '../../disk/durable.js';
 import { describeTarget } from '../../engine/cluster/describe-target.js';
 import { hostTarget, likelyRoot, volumePathOf } from '../../policy/volumes/other-volumes.js';
-import type { GuessedTargets } from '../../policy/recovery/next/missing-nodes.js';
+import type { GuessedTargets } from '../../policy/advice/next/missing-nodes.js';
 import { NO_VOLUME } from '../../policy/volumes/layout.js';
 import type { Disk } from '../../disk/disk.js';
 import { isExpected, orNull } from '../../errors.js';

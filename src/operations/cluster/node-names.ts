@@ -1,5 +1,5 @@
 /* A plan that renames nodes knows them by their old names. Only its final diagnosis uses the new ones. */
-import type { NodeRename } from '../../policy/recovery/plan/plan.js';
+import type { NodeRename } from '../../policy/advice/plan/plan.js';
 import { oldNamesOf } from '../../policy/raft/merge/rename-nodes.js';
 import type { Cluster } from './cluster.js';
 

@@ -23,7 +23,7 @@ import type { MetadataSearch } from './metadata-search.js';
 import { chooseMetadata, type MetadataChoice } from './metadata-source.js';
 import { labelOf, remoteTargetOf } from './remote-target.js';
 import { swapMark } from '../../engine/raft/sibling-directories.js';
-import type { NodeRename, PlanContents } from '../../policy/recovery/plan/plan.js';
+import type { NodeRename, PlanContents } from '../../policy/advice/plan/plan.js';
 import { RaftReplays } from '../../engine/raft/raft-replays.js';
 import type { Disk } from '../../disk/disk.js';
 import {

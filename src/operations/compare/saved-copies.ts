@@ -31,7 +31,7 @@ import {
   hasReplacedRecords,
   offsetsToCompare,
   type ComparedSavedCopy,
-} from '../../policy/recovery/steps/sealed-backups.js';
+} from '../../policy/advice/steps/sealed-backups.js';
 import type { CopiesToCompare } from './compare-copies.js';
 import type { Disk } from '../../disk/disk.js';
 import { probeCopy } from '../../engine/cluster/probe-copy.js';

@@ -24,7 +24,7 @@ import {
   ruleFor,
   type RangeRule,
 } from '../../policy/segment/model/digested-range.js';
-import type { BackupRecords } from '../../policy/recovery/steps/backups.js';
+import type { BackupRecords } from '../../policy/advice/steps/backups.js';
 import { compareJob } from '../compare/compare-job.js';
 import type { CopyToCompare } from '../compare/copy-location.js';
 import type { LocatedSegment } from './located-segment.js';

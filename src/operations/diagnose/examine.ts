@@ -22,7 +22,7 @@ import type { Progress } from '../../engine/runtime/progress.js';
 import { InvalidInputError } from '../../errors.js';
 import type { ComparedFacts } from '../../policy/segment/assess/copy-state.js';
 import { withoutPurged } from '../../policy/metadata/purges.js';
-import { BACKUP_DIRECTORY, type BackupRecords } from '../../policy/recovery/steps/backups.js';
+import { BACKUP_DIRECTORY, type BackupRecords } from '../../policy/advice/steps/backups.js';
 import {
   lacksLogDirectory,
   requireSegmentsInPlace,
@@ -48,8 +48,8 @@ import {
   situationFacts,
   behindIn,
 } from '../../engine/cluster/running-nodes.js';
-import type { LiveFindings } from '../../policy/nodes/running/decide-rejoin.js';
-import { situationOf, type SituationFacts } from '../../policy/nodes/running/situation.js';
+import type { LiveFindings } from '../../policy/nodes/rejoin/decide-rejoin.js';
+import { situationOf, type SituationFacts } from '../../policy/nodes/rejoin/situation.js';
 import {
   dangerousLeftovers,
   type LeftoverProof,

@@ -20,14 +20,14 @@ import {
   nodesPastLimit,
   countsAgainstLimit,
 } from '../../policy/segment/repair/repair-limit.js';
-import { mayBeScannedEarlier } from '../../policy/recovery/steps/inventory-timing.js';
-import type { InterruptedRestore, StepInputs } from '../../policy/recovery/steps/step-inputs.js';
-import { copiesWhere } from '../../policy/recovery/steps/target-copies.js';
+import { mayBeScannedEarlier } from '../../policy/advice/steps/inventory-timing.js';
+import type { InterruptedRestore, StepInputs } from '../../policy/advice/steps/step-inputs.js';
+import { copiesWhere } from '../../policy/advice/steps/target-copies.js';
 import { NOT_EXAMINED } from '../../policy/nodes/start/decide-start.js';
 import type { Examination } from './examine.js';
 import { shouldOmitMetadata } from './own-state-findings.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
-import { hiddenByPrivileges, situationOf } from '../../policy/nodes/running/situation.js';
+import { hiddenByPrivileges, situationOf } from '../../policy/nodes/rejoin/situation.js';
 import { badMarkersIn } from './segment-findings.js';
 import { alreadyBackedUp } from './existing-backups.js';
 import { nodeValue } from '../../policy/commands/node-value.js';

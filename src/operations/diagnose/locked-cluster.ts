@@ -1,6 +1,6 @@
 /* While another command holds a lock, the files are changing, so the only advice is to wait. */
 import { isHeldLock } from '../../engine/copies/held-locks.js';
-import { renumbered } from '../../policy/recovery/steps/step-list.js';
+import { renumbered } from '../../policy/advice/steps/step-list.js';
 import {
   NOT_EXAMINED,
   forbidStart,

@@ -25,8 +25,8 @@ import { findExceededSeal, majorityReason } from '../../policy/metadata/protecte
 import type { SealMajority, StalenessReason } from '../../policy/metadata/staleness.js';
 import type { Unlisted } from '../../policy/metadata/unlisted.js';
 import { isMeasured } from '../../policy/segment/model/copy-holding.js';
-import type { BackupRecords } from '../../policy/recovery/steps/backups.js';
-import { isOfEarlierSegment } from '../../policy/recovery/steps/earlier-backup.js';
+import type { BackupRecords } from '../../policy/advice/steps/backups.js';
+import { isOfEarlierSegment } from '../../policy/advice/steps/earlier-backup.js';
 import { sealOf } from '../../policy/overruns/seal-decision.js';
 import type { ExaminedSegment } from '../compare/compare.js';
 import { directoriesOf, type CopyToCompare } from '../compare/copy-location.js';

@@ -12,7 +12,7 @@ import { hasLogFile, type ComparedFacts } from '../../policy/segment/assess/copy
 import { unownedAfter } from '../../policy/metadata/check-seal.js';
 import type { ComparedSegment } from '../../policy/segment/model/compare-verdict.js';
 import { intactEndOf } from '../../policy/segment/model/copy-holding.js';
-import { ShardLayout, VolumeOwners } from '../../policy/recovery/steps/placement.js';
+import { ShardLayout, VolumeOwners } from '../../policy/advice/steps/placement.js';
 import { standingOfSegment } from '../../policy/overruns/seal-standing.js';
 import { nestedLog, type LocatedLog } from '../../policy/nodes/start/moved-logs.js';
 import type { ExaminedSegment } from '../compare/compare.js';

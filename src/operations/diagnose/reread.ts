@@ -6,7 +6,7 @@ import type { JobRunner } from '../../engine/runtime/jobs.js';
 import { isExpected, orNull } from '../../errors.js';
 import type { SegmentReading } from '../../policy/segment/assess/running-copies.js';
 import { withoutPositions } from '../../policy/metadata/consumer-gaps.js';
-import type { Activities } from '../../policy/nodes/running/situation.js';
+import type { Activities } from '../../policy/nodes/rejoin/situation.js';
 import type { MetadataReview } from './metadata-review.js';
 import { factsOf } from './observations.js';
 import { survey, type DiagnoseRequest, type Survey, type SurveyScope } from './survey.js';

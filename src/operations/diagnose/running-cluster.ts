@@ -8,13 +8,13 @@ import { hasLogFile } from '../../policy/segment/assess/copy-state.js';
 import { hasLag } from '../../policy/segment/assess/running-copies.js';
 import type { SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
 import type { SegmentNotKnown } from '../../policy/segment/findings/segment-facts.js';
-import { offsetsToCompare } from '../../policy/nodes/running/judge-segment.js';
+import { offsetsToCompare } from '../../policy/nodes/rejoin/judge-segment.js';
 import {
   SegmentWatch,
   isHarmless,
   type WatchedSegment,
-} from '../../policy/nodes/running/segment-watch.js';
-import type { SoleFault } from '../../policy/nodes/running/sole-fault.js';
+} from '../../policy/nodes/rejoin/segment-watch.js';
+import type { SoleFault } from '../../policy/nodes/rejoin/sole-fault.js';
 import {
   PAUSES_MS,
   reread,

@@ -8,23 +8,23 @@ import {
   type SegmentDiagnosis,
 } from '../../policy/segment/assess/diagnose-segment.js';
 import type { SegmentReading } from '../../policy/segment/assess/running-copies.js';
-import { decideRejoin, type Rejoin } from '../../policy/nodes/running/decide-rejoin.js';
-import { NO_FINDINGS } from '../../policy/nodes/running/judge-segment.js';
-import { diagnoseLiveSegment } from '../../policy/nodes/running/live-diagnosis.js';
-import type { SoleFault } from '../../policy/nodes/running/sole-fault.js';
+import { decideRejoin, type Rejoin } from '../../policy/nodes/rejoin/decide-rejoin.js';
+import { NO_FINDINGS } from '../../policy/nodes/rejoin/judge-segment.js';
+import { diagnoseLiveSegment } from '../../policy/nodes/rejoin/live-diagnosis.js';
+import type { SoleFault } from '../../policy/nodes/rejoin/sole-fault.js';
 import {
   hasOnlyWrongSize,
   judgedByLength,
   replicasWithOtherSize,
-} from '../../policy/nodes/running/wrong-size.js';
-import { withBackfills } from '../../policy/recovery/steps/backfills.js';
+} from '../../policy/nodes/rejoin/wrong-size.js';
+import { withBackfills } from '../../policy/advice/steps/backfills.js';
 import type { StartHazard } from '../../policy/nodes/start/start-hazards.js';
 import { strandedNodes } from '../../policy/nodes/start/decide-start.js';
 import type { Examination } from './examine.js';
 import { readingsOf } from './survey-updates.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import { hasLogFile } from '../../policy/segment/assess/copy-state.js';
-import { hasLiveSegment } from '../../policy/recovery/steps/outdated-metadata.js';
+import { hasLiveSegment } from '../../policy/advice/steps/outdated-metadata.js';
 import { neededStrayFiles } from '../../policy/segment/model/stray-file.js';
 
 export interface SegmentFindings {

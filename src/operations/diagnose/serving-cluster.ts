@@ -9,22 +9,22 @@ import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { observeNodes, situationFacts } from '../../engine/cluster/running-nodes.js';
 import { hasLag, type SegmentReading } from '../../policy/segment/assess/running-copies.js';
 import type { SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
-import type { LiveFindings } from '../../policy/nodes/running/decide-rejoin.js';
+import type { LiveFindings } from '../../policy/nodes/rejoin/decide-rejoin.js';
 import {
   judgeSegment,
   offsetsToCompare,
   stoppedHolders,
   type LiveContext,
-} from '../../policy/nodes/running/judge-segment.js';
-import { endOfLongest, liveSegmentOf, peersIn } from '../../policy/nodes/running/live-segment.js';
+} from '../../policy/nodes/rejoin/judge-segment.js';
+import { endOfLongest, liveSegmentOf, peersIn } from '../../policy/nodes/rejoin/live-segment.js';
 import {
   isSuperseded,
   metadataChanges,
   pendingFailovers,
-} from '../../policy/nodes/running/metadata-changes.js';
-import { situationOf, type Situation } from '../../policy/nodes/running/situation.js';
-import { VERDICT_OF } from '../../policy/nodes/running/verdicts.js';
-import { isInFlight } from '../../policy/nodes/running/reading-standing.js';
+} from '../../policy/nodes/rejoin/metadata-changes.js';
+import { situationOf, type Situation } from '../../policy/nodes/rejoin/situation.js';
+import { VERDICT_OF } from '../../policy/nodes/rejoin/verdicts.js';
+import { isInFlight } from '../../policy/nodes/rejoin/reading-standing.js';
 import { PAUSES_MS, reread, type ClusterReading, type RereadContext } from './reread.js';
 import { NO_ACTIVITY, type RunningState } from './running-cluster.js';
 import {

@@ -1,18 +1,18 @@
-/* Applies the decision of policy/nodes/running/situation.ts to the findings of a diagnosis. */
+/* Applies the decision of policy/nodes/rejoin/situation.ts to the findings of a diagnosis. */
 import type { SegmentDiagnosis } from '../../policy/segment/assess/diagnose-segment.js';
 import {
   stoppedNodesOf,
   type Rejoin,
   type StoppedNode,
-} from '../../policy/nodes/running/decide-rejoin.js';
-import { isSuperseded } from '../../policy/nodes/running/metadata-changes.js';
+} from '../../policy/nodes/rejoin/decide-rejoin.js';
+import { isSuperseded } from '../../policy/nodes/rejoin/metadata-changes.js';
 import {
   hiddenByPrivileges,
   situationOf,
   type Situation,
-} from '../../policy/nodes/running/situation.js';
-import { runningFaults } from '../../policy/recovery/steps/running-faults.js';
-import type { StepInputs } from '../../policy/recovery/steps/step-inputs.js';
+} from '../../policy/nodes/rejoin/situation.js';
+import { runningFaults } from '../../policy/advice/steps/running-faults.js';
+import type { StepInputs } from '../../policy/advice/steps/step-inputs.js';
 import type { Examination } from './examine.js';
 
 export interface SituationFindings {

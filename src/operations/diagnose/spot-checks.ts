@@ -1,12 +1,12 @@
-/* Runs the checks of policy/nodes/running/spot-checks.ts on local or remote copies. */
+/* Runs the checks of policy/nodes/rejoin/spot-checks.ts on local or remote copies. */
 import { digestBytes } from '../../engine/reading/digest-bytes.js';
-import type { LiveContext } from '../../policy/nodes/running/judge-segment.js';
-import { liveSegmentOf } from '../../policy/nodes/running/live-segment.js';
+import type { LiveContext } from '../../policy/nodes/rejoin/judge-segment.js';
+import { liveSegmentOf } from '../../policy/nodes/rejoin/live-segment.js';
 import {
   prefixChecks,
   primaryChecks,
   type SpotCheck,
-} from '../../policy/nodes/running/spot-checks.js';
+} from '../../policy/nodes/rejoin/spot-checks.js';
 import { directoriesOf } from '../compare/copy-location.js';
 import type { RereadContext } from './reread.js';
 import { readingsOf } from './survey-updates.js';

@@ -9,7 +9,7 @@ import { mergeRanges, type SegmentOffsetRange } from '../../policy/common/offset
 import { passes } from '../../policy/segment/model/compare-verdict.js';
 import type { ComparedFacts } from '../../policy/segment/assess/copy-state.js';
 import { isHealthy } from '../../policy/segment/assess/health.js';
-import type { SuppliedNode, StepInputs } from '../../policy/recovery/steps/step-inputs.js';
+import type { SuppliedNode, StepInputs } from '../../policy/advice/steps/step-inputs.js';
 import { DEFAULT_RANGE_RULE, type ByteRange } from '../../policy/segment/model/digested-range.js';
 import type { RepairPreview } from '../../policy/segment/assess/repair-preview.js';
 import { examineStream, type ExaminedEnd, type ExaminedSegment } from '../compare/compare.js';
@@ -25,7 +25,7 @@ import { readAnswer } from '../../engine/runtime/stream.js';
 import type { LocatedSegment } from './located-segment.js';
 import { Placement, factsOf, writingNodes } from './observations.js';
 import { RangeGaps, type RangeGap } from '../../policy/metadata/range-gaps.js';
-import { nodesThatAre, type Activities } from '../../policy/nodes/running/situation.js';
+import { nodesThatAre, type Activities } from '../../policy/nodes/rejoin/situation.js';
 import type { ReconstructionOptions } from '../../policy/segment/model/reconstructed-record.js';
 import type { NodeVolume } from '../../policy/nodes/start/assess-volumes.js';
 import type { StateSources } from '../../engine/cluster/cluster-state.js';

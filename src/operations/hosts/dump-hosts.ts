@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import { readStoredRecord, type StoredRecord } from '../../format/frame/stored-record.js';
 import { memorySource, readBytes } from '../../format/scan/byte-source.js';
-import { BLOCK_BYTES } from '../../policy/recovery/plan/plan.js';
+import { BLOCK_BYTES } from '../../policy/advice/plan/plan.js';
 import { ownPath, type Agent, type Procedure } from '../../remote/agent/agent.js';
 import { decodeJson, encodeJson, protocolError } from '../../remote/transport/frames.js';
 import type { Controller, Host } from '../../remote/transport/host.js';

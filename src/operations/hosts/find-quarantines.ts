@@ -13,7 +13,7 @@ import type { NodeNames } from '../../engine/quarantine/present-volumes.js';
 import { readHistory, runIdsOf, type History } from '../../engine/quarantine/quarantine-history.js';
 import { entriesIn } from '../../engine/quarantine/quarantine-manifest.js';
 import { InvalidInputError, isStorageError, orNull } from '../../errors.js';
-import { divideEntries, type SeenEntry } from '../../policy/changes/shared-backups.js';
+import { divideEntries, type SeenEntry } from '../../policy/undo/shared-backups.js';
 import { ownPath, volumeOf, type Procedure } from '../../remote/agent/agent.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEachHost, problemsAmong, valuesAmong } from '../../remote/transport/hosts.js';

@@ -11,7 +11,7 @@ import { emptyRoots, emptyRootText } from '../../engine/cluster/empty-roots.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import { InvalidInputError, type ExitCode } from '../../errors.js';
 import { unmatchedOptions } from '../../policy/metadata/unmatched-options.js';
-import { nodesToKeepUp } from '../../policy/recovery/steps/keep-up.js';
+import { nodesToKeepUp } from '../../policy/advice/steps/keep-up.js';
 import { unknownNodeText } from '../../policy/overruns/overrun-plan.js';
 import { isRemote, type Cluster } from '../cluster/cluster.js';
 import type { Resolver } from '../cluster/resolve-cluster.js';

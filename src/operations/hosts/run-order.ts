@@ -11,7 +11,7 @@ import {
   type Change,
   type ListedChange,
   type OrderConflict,
-} from '../../policy/changes/run-order.js';
+} from '../../policy/undo/run-order.js';
 import type { Procedure } from '../../remote/agent/agent.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEachHost, problemsAmong, valuesAmong } from '../../remote/transport/hosts.js';

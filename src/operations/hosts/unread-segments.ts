@@ -1,12 +1,12 @@
 /* Selects the segments that a quick diagnosis, or the verification of a plan, does not read. */
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { segmentOptions } from '../../policy/recovery/plan/segment-options.js';
-import type { ClusterPlan, PlanChoices } from '../../policy/recovery/plan/plan.js';
+import { segmentOptions } from '../../policy/advice/plan/segment-options.js';
+import type { ClusterPlan, PlanChoices } from '../../policy/advice/plan/plan.js';
 import {
   quickCutoffs,
   segmentsOfSealedSize,
   type CopyStamp,
-} from '../../policy/recovery/plan/unread-segments.js';
+} from '../../policy/advice/plan/unread-segments.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import type { Responses } from '../../remote/messages.js';
 import type { Diagnosis } from '../diagnose/diagnosis.js';

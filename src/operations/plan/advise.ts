@@ -1,4 +1,4 @@
-/* Gathers the facts from which `policy/recovery/next` decides the next command. */
+/* Gathers the facts from which `policy/advice/next` decides the next command. */
 import type { Disk } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
 import {
@@ -11,22 +11,22 @@ import { DEFAULT_PLAN } from '../../policy/commands/plan-defaults.js';
 import {
   adviseAfterDiagnosis,
   adviseAfterRefusal,
-} from '../../policy/recovery/next/after-diagnosis.js';
-import { isChangeStep, stepsWithPlan } from '../../policy/recovery/plan/plan-steps.js';
-import type { PlanChoices } from '../../policy/recovery/plan/plan.js';
+} from '../../policy/advice/next/after-diagnosis.js';
+import { isChangeStep, stepsWithPlan } from '../../policy/advice/plan/plan-steps.js';
+import type { PlanChoices } from '../../policy/advice/plan/plan.js';
 import { RebuildRefusal } from '../../policy/raft/merge/histories.js';
 import { hostCommand, type RemoteDefaults } from '../../remote/transport/host-command.js';
 import type { Diagnosis } from '../diagnose/diagnosis.js';
 import { planCommands, type PlanInvocation } from './plan-commands.js';
 import type { ClusterRequest } from '../hosts/survey-hosts.js';
-import { takesInventory } from '../../policy/recovery/steps/step.js';
+import { takesInventory } from '../../policy/advice/steps/step.js';
 import { unlessLocked } from '../diagnose/locked-cluster.js';
 import { isRemote } from '../cluster/cluster.js';
 import { guessTargets } from '../cluster/guess-targets.js';
-import { adviseRejoin, keepsServing } from '../../policy/recovery/next/after-rejoin.js';
-import { renumbered } from '../../policy/recovery/steps/step-list.js';
+import { adviseRejoin, keepsServing } from '../../policy/advice/next/after-rejoin.js';
+import { renumbered } from '../../policy/advice/steps/step-list.js';
 import { isRaftHealthy } from '../../policy/nodes/start/decide-start.js';
-import type { NextFacts } from '../../policy/recovery/next/next-facts.js';
+import type { NextFacts } from '../../policy/advice/next/next-facts.js';
 
 type Services = RemoteDefaults & { readonly disk: Disk };
 type AnyCluster = Omit<ClusterRequest, 'hosts'> & Partial<Pick<ClusterRequest, 'hosts'>>;

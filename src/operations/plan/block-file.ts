@@ -8,7 +8,7 @@ import { FileSource } from '../../disk/file-source.js';
 import { digestOf } from '../../engine/quarantine/file-pieces.js';
 import { InvalidInputError, unlessMissing } from '../../errors.js';
 import { isAllZero, readBytes } from '../../format/scan/byte-source.js';
-import type { Block } from '../../policy/recovery/plan/copy-files.js';
+import type { Block } from '../../policy/advice/plan/copy-files.js';
 
 const DIGEST_BYTES = 32;
 const HEADER_BYTES = DIGEST_BYTES + 4;

@@ -18,7 +18,7 @@ import { conclude } from '../diagnose/diagnose.js';
 import { inputsOfRequest } from '../diagnose/gather-step-inputs.js';
 import type { Diagnosis } from '../diagnose/diagnosis.js';
 import { examine, type Examination } from '../diagnose/examine.js';
-import { changedCopies, segmentOf, countChanges } from '../../policy/recovery/plan/copy-files.js';
+import { changedCopies, segmentOf, countChanges } from '../../policy/advice/plan/copy-files.js';
 import {
   offersPlaceholders,
   openDecisions,
@@ -26,18 +26,18 @@ import {
   stepsWithPlan,
   withStop,
   type OpenQuestions,
-} from '../../policy/recovery/plan/plan-steps.js';
-import type { ClusterPlan, PlanChoices } from '../../policy/recovery/plan/plan.js';
-import { segmentOptions } from '../../policy/recovery/plan/segment-options.js';
-import { segmentsToBackUp } from '../../policy/recovery/plan/segment-outcome.js';
+} from '../../policy/advice/plan/plan-steps.js';
+import type { ClusterPlan, PlanChoices } from '../../policy/advice/plan/plan.js';
+import { segmentOptions } from '../../policy/advice/plan/segment-options.js';
+import { segmentsToBackUp } from '../../policy/advice/plan/segment-outcome.js';
 import { refuseForbiddenResult } from '../../policy/raft/merge/check-start.js';
 import type { Remedy } from '../../policy/commands/remedy.js';
 import type { StartDecision } from '../../policy/nodes/start/decide-start.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { BlockWriter } from './block-file.js';
-import { applying, keeping } from '../../policy/recovery/next/after-apply.js';
-import { combineDecisions } from '../../policy/recovery/next/decisions.js';
-import { keepsServing } from '../../policy/recovery/next/after-rejoin.js';
+import { applying, keeping } from '../../policy/advice/next/after-apply.js';
+import { combineDecisions } from '../../policy/advice/next/decisions.js';
+import { keepsServing } from '../../policy/advice/next/after-rejoin.js';
 import { offeringPlan, withAdvice, withWaysOn } from './advise.js';
 import { keepingCall, planAdvice } from './plan-advice.js';
 import { applyCall, planCommands, type PlanInvocation } from './plan-commands.js';
@@ -67,7 +67,7 @@ import { neededStrayFiles } from '../../policy/segment/model/stray-file.js';
 import { afterRemoval, segmentsToRemove } from './unlisted-segments.js';
 import { withRemovals } from '../../policy/segment/assess/diagnose-segment.js';
 import { offer } from '../../policy/commands/candidate.js';
-import { rank } from '../../policy/recovery/next/candidates.js';
+import { rank } from '../../policy/advice/next/candidates.js';
 
 export interface PlanRequest extends PlanInvocation {
   readonly stagingBytes: number;

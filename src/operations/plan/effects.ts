@@ -15,13 +15,13 @@ import {
 } from '../../policy/common/offset-ranges.js';
 import type { ReconstructionOptions } from '../../policy/segment/model/reconstructed-record.js';
 import { unprovenOf, type SegmentUnproven } from '../../policy/segment/model/unproven.js';
-import { whyOverrunIsLoss, type SealOrigin } from '../../policy/recovery/plan/overrun-loss.js';
+import { whyOverrunIsLoss, type SealOrigin } from '../../policy/advice/plan/overrun-loss.js';
 import type {
   CopyPlan,
   PlannedLoss,
   SegmentOffsets,
   NodeOffsets,
-} from '../../policy/recovery/plan/plan.js';
+} from '../../policy/advice/plan/plan.js';
 import type { Taken } from '../../policy/segment/repair/layout.js';
 import { recoveredOffsets } from '../../policy/segment/repair/span-findings.js';
 import type { Diagnosis } from '../diagnose/diagnosis.js';

@@ -12,13 +12,13 @@ import {
   isMediaError,
   unlessMissing,
 } from '../../errors.js';
-import { blocksOf } from '../../policy/recovery/plan/copy-files.js';
+import { blocksOf } from '../../policy/advice/plan/copy-files.js';
 import type { Responses } from '../../remote/messages.js';
 import { raftTree, validated } from '../../remote/plan-schema.js';
 import { receiveBlock } from '../../remote/readable-parts.js';
 import { digestAt, readTree, treeDigest, unreadableIn } from '../../engine/raft/raft-tree.js';
 import { holesText } from '../../engine/runtime/bad-sectors.js';
-import type { RaftTree, UnreadableFile } from '../../policy/recovery/plan/plan.js';
+import type { RaftTree, UnreadableFile } from '../../policy/advice/plan/plan.js';
 import { decodeJson, protocolError } from '../../remote/transport/frames.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEveryHost, openHosts } from '../../remote/transport/hosts.js';

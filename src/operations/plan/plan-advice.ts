@@ -1,10 +1,10 @@
 import type { Diagnosis } from '../diagnose/diagnosis.js';
 import { itemAt } from '../../basics/lists.js';
 import { renderCommand, type CommandCall } from '../../policy/commands/command-call.js';
-import { combineDecisions } from '../../policy/recovery/next/decisions.js';
-import { openDecisions } from '../../policy/recovery/plan/plan-steps.js';
-import type { KeepingChoice, PlanAdvice } from '../../policy/recovery/plan/plan.js';
-import { preferring, segmentOptions } from '../../policy/recovery/plan/segment-options.js';
+import { combineDecisions } from '../../policy/advice/next/decisions.js';
+import { openDecisions } from '../../policy/advice/plan/plan-steps.js';
+import type { KeepingChoice, PlanAdvice } from '../../policy/advice/plan/plan.js';
+import { preferring, segmentOptions } from '../../policy/advice/plan/segment-options.js';
 import { planCommands, type PlanInvocation } from './plan-commands.js';
 import type { StagedCluster } from './stage-segments.js';
 

@@ -5,9 +5,9 @@ import {
 } from '../../policy/commands/command-call.js';
 import { diagnoseCall } from '../../policy/commands/diagnose-call.js';
 import { inputsOfRequest } from '../diagnose/gather-step-inputs.js';
-import type { PlanCommands } from '../../policy/recovery/plan/plan-steps.js';
-import { reconstructionOptions } from '../../policy/recovery/plan/actions.js';
-import type { ClusterPlan, PlanChoices } from '../../policy/recovery/plan/plan.js';
+import type { PlanCommands } from '../../policy/advice/plan/plan-steps.js';
+import { reconstructionOptions } from '../../policy/advice/plan/actions.js';
+import type { ClusterPlan, PlanChoices } from '../../policy/advice/plan/plan.js';
 import type { ClusterRequest } from '../hosts/survey-hosts.js';
 
 /** A request for a plan, as the operator would type it. */

@@ -4,14 +4,14 @@ import { FORMAT_MARKER } from '../../format/layout/names.js';
 import type { Diagnosis } from '../diagnose/diagnosis.js';
 import type { Examination } from '../diagnose/examine.js';
 import { isMajorityReason, requiresNewerMetadata } from '../../policy/metadata/staleness.js';
-import { changedCopies } from '../../policy/recovery/plan/copy-files.js';
-import { whyUnresolved, type OpenQuestions } from '../../policy/recovery/plan/plan-steps.js';
+import { changedCopies } from '../../policy/advice/plan/copy-files.js';
+import { whyUnresolved, type OpenQuestions } from '../../policy/advice/plan/plan-steps.js';
 import type {
   NodePlan,
   PlanContents,
   UnresolvedSegment,
   PlanChoices,
-} from '../../policy/recovery/plan/plan.js';
+} from '../../policy/advice/plan/plan.js';
 import { readMarker } from '../../remote/agent/root-state.js';
 import { metadataDigest } from '../hosts/cluster-metadata.js';
 import type { PlanInvocation } from './plan-commands.js';
@@ -21,7 +21,7 @@ import type { HostSurvey } from '../hosts/survey-hosts.js';
 import type { ConsumerGap } from '../../policy/segment/model/consumer-gap.js';
 import type { StagedDiagnosis } from './effects.js';
 import { isBlank } from '../../policy/nodes/start/assess-volumes.js';
-import { does } from '../../policy/recovery/steps/step.js';
+import { does } from '../../policy/advice/steps/step.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
 
 export function planContentsOf(

@@ -2,7 +2,7 @@
 import { InvalidInputError } from '../../errors.js';
 import type { Diagnosis } from '../diagnose/diagnosis.js';
 import type { Examination } from '../diagnose/examine.js';
-import { extensibleSegments, mayNeedDonor } from '../../policy/recovery/plan/plan-steps.js';
+import { extensibleSegments, mayNeedDonor } from '../../policy/advice/plan/plan-steps.js';
 import type { Controller } from '../../remote/transport/host.js';
 import type { PlanInvocation } from './plan-commands.js';
 import { DonorArchives } from '../../engine/donors/donor-archives.js';

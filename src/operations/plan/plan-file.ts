@@ -15,14 +15,14 @@ import {
   unlessMissing,
 } from '../../errors.js';
 import { jsonLine, renderJson } from '../../json/json-output.js';
-import { isUnapplied } from '../../policy/recovery/plan/copy-files.js';
+import { isUnapplied } from '../../policy/advice/plan/copy-files.js';
 import {
   PLAN_SCHEMA,
   PLAN_SCHEMAS,
   discardedFileOf,
   hasDiscardedFile,
   type ClusterPlan,
-} from '../../policy/recovery/plan/plan.js';
+} from '../../policy/advice/plan/plan.js';
 import { planAdvice, planContents, validated } from '../../remote/plan-schema.js';
 import { blockFileOf, type BlockWriter } from './block-file.js';
 import type { DiscardedRecords } from './discarded-records.js';

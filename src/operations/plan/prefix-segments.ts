@@ -5,7 +5,7 @@ import { RootListing } from '../../engine/copies/root-listing.js';
 import { allowBatches } from '../../engine/copies/root-release.js';
 import { digestOf } from '../../engine/quarantine/file-pieces.js';
 import { shardOf } from '../../format/layout/names.js';
-import type { CopyPlan, FileContents } from '../../policy/recovery/plan/plan.js';
+import type { CopyPlan, FileContents } from '../../policy/advice/plan/plan.js';
 import {
   completedFiles,
   contentsOf,
@@ -14,7 +14,7 @@ import {
   type DigestedCopy,
   type PrefixSegment,
   type PrefixTarget,
-} from '../../policy/recovery/plan/prefix-copies.js';
+} from '../../policy/advice/plan/prefix-copies.js';
 import type { Requests } from '../../remote/messages.js';
 import { protocolError } from '../../remote/transport/frames.js';
 import type { Controller } from '../../remote/transport/host.js';

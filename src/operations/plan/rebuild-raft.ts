@@ -18,7 +18,7 @@ import {
   type WrittenGroup,
 } from '../../engine/raft/write-directory.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
-import { blocksOf, lacksMajority } from '../../policy/recovery/plan/copy-files.js';
+import { blocksOf, lacksMajority } from '../../policy/advice/plan/copy-files.js';
 import {
   newNameOf,
   type NodeRename,
@@ -28,7 +28,7 @@ import {
   type RaftLeftover,
   type RaftPlan,
   type RaftTree,
-} from '../../policy/recovery/plan/plan.js';
+} from '../../policy/advice/plan/plan.js';
 import {
   refuseRebuild,
   salvageIfPossible,

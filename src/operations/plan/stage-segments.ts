@@ -16,18 +16,18 @@ import { RefusedError } from '../../errors.js';
 import { isCopyName } from '../../format/layout/names.js';
 import { EMPTY_REPAIR_PREVIEW, foreignKindOf } from '../../policy/segment/assess/repair-preview.js';
 import { isPurged } from '../../policy/metadata/check-metadata.js';
-import { batchesOf, stagingBytes } from '../../policy/recovery/plan/batches.js';
+import { batchesOf, stagingBytes } from '../../policy/advice/plan/batches.js';
 import {
   areSameFiles,
   blocksOf,
   bytesToSend,
   ownBlocks,
   writtenFiles,
-} from '../../policy/recovery/plan/copy-files.js';
-import { needsStaging } from '../../policy/recovery/plan/plan-steps.js';
-import type { CopyPlan, KeepingChoice, SegmentOption } from '../../policy/recovery/plan/plan.js';
-import { contentsOf } from '../../policy/recovery/plan/prefix-copies.js';
-import { formatNeighbours, segmentOptions } from '../../policy/recovery/plan/segment-options.js';
+} from '../../policy/advice/plan/copy-files.js';
+import { needsStaging } from '../../policy/advice/plan/plan-steps.js';
+import type { CopyPlan, KeepingChoice, SegmentOption } from '../../policy/advice/plan/plan.js';
+import { contentsOf } from '../../policy/advice/plan/prefix-copies.js';
+import { formatNeighbours, segmentOptions } from '../../policy/advice/plan/segment-options.js';
 import { refuseSegment } from '../../policy/raft/salvage/refusal.js';
 import { listProcedure } from '../../remote/agent/handlers.js';
 import { hashCopy } from '../../remote/copy-contents.js';

@@ -3,7 +3,7 @@ import type { Examination } from '../diagnose/examine.js';
 import type { StagedCluster } from './stage-segments.js';
 import type { RepairPreview } from '../../policy/segment/assess/repair-preview.js';
 import { commandArgv, isCall, type Command } from '../../policy/commands/command-call.js';
-import type { Step } from '../../policy/recovery/steps/step.js';
+import type { Step } from '../../policy/advice/steps/step.js';
 import type { Staging } from './staging.js';
 
 /** Replaces the assessments that were made from digests with those made from the bytes. */

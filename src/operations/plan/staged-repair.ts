@@ -1,5 +1,5 @@
 /* Runs the recovery steps on one batch of staged segments, with the local repair engine. */
-import { extensibleSegments, needsStaging } from '../../policy/recovery/plan/plan-steps.js';
+import { extensibleSegments, needsStaging } from '../../policy/advice/plan/plan-steps.js';
 import { basename } from 'node:path';
 import { removeTree } from '../../disk/tree.js';
 import { parseNodeRoot } from '../../engine/cluster/nodes.js';
@@ -21,9 +21,9 @@ import {
   chosenRepair,
   stagedActions,
   type StagedAction,
-} from '../../policy/recovery/plan/actions.js';
-import type { PlanChoices, SegmentOption } from '../../policy/recovery/plan/plan.js';
-import { repairOptions } from '../../policy/recovery/plan/segment-options.js';
+} from '../../policy/advice/plan/actions.js';
+import type { PlanChoices, SegmentOption } from '../../policy/advice/plan/plan.js';
+import { repairOptions } from '../../policy/advice/plan/segment-options.js';
 import type { RepairResult } from '../repair/repair-result.js';
 import type { Effects, StagedDiagnosis } from './effects.js';
 import type { Staging } from './staging.js';

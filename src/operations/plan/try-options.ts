@@ -7,8 +7,8 @@ import {
   subtractRanges,
   type OffsetRange,
 } from '../../policy/common/offset-ranges.js';
-import type { KeepingChoice, NodeOffsets, SegmentOption } from '../../policy/recovery/plan/plan.js';
-import { preferring, repairOptions } from '../../policy/recovery/plan/segment-options.js';
+import type { KeepingChoice, NodeOffsets, SegmentOption } from '../../policy/advice/plan/plan.js';
+import { preferring, repairOptions } from '../../policy/advice/plan/segment-options.js';
 import type { RepairedSegment } from '../repair/repair-result.js';
 import type { StagedDiagnosis } from './effects.js';
 import { repairWith, runRepair, type StagedRun } from './staged-repair.js';

@@ -1,6 +1,6 @@
 /* The nodes would delete the segments that a salvage leaves unlisted, so its plan saves their records and removes them. */
 import { outlastsPurge } from '../../policy/metadata/check-metadata.js';
-import type { PlannedGroup } from '../../policy/recovery/plan/plan.js';
+import type { PlannedGroup } from '../../policy/advice/plan/plan.js';
 import type { Examination } from '../diagnose/examine.js';
 
 /**

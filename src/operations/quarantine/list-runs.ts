@@ -7,7 +7,7 @@ import {
   type StoredUndo,
 } from '../../engine/quarantine/quarantine-history.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import type { Share } from '../../policy/changes/shared-backups.js';
+import type { Share } from '../../policy/undo/shared-backups.js';
 import { selectEntries, selectUndos, type Selection } from './select-entries.js';
 import type { StoredRun } from '../../engine/quarantine/run-record.js';
 

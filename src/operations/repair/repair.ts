@@ -16,7 +16,7 @@ import { RootListing } from '../../engine/copies/root-listing.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
 import { readClusterState } from '../../engine/cluster/cluster-state.js';
 import { observeNodes } from '../../engine/cluster/running-nodes.js';
-import { nodesThatAre } from '../../policy/nodes/running/situation.js';
+import { nodesThatAre } from '../../policy/nodes/rejoin/situation.js';
 import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { runEach, type JobRunner } from '../../engine/runtime/jobs.js';

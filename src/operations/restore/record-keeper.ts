@@ -26,7 +26,7 @@ import {
   reserveFor,
   type Fit,
   type UndoSpace,
-} from '../../policy/changes/keeping-budget.js';
+} from '../../policy/undo/keeping-budget.js';
 
 /** An undo's use of the file system of its copy. */
 interface MeasuredUndo extends UndoSpace {

@@ -44,8 +44,8 @@ import {
   INTENT_MARKERS,
   parseCopyFileName,
 } from '../../format/layout/names.js';
-import { isOriginal } from '../../policy/changes/backup-owner.js';
-import { UndoOrder } from '../../policy/changes/undo-order.js';
+import { isOriginal } from '../../policy/undo/backup-owner.js';
+import { UndoOrder } from '../../policy/undo/undo-order.js';
 import { RestoredView } from './restored-view.js';
 
 export interface RestoreCopyOptions extends WriteOptions, Pick<OwnerOptions, 'names'> {

@@ -21,7 +21,7 @@ import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.j
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { Refusal } from '../../policy/metadata/authorize.js';
 import type { BatchFindings } from '../../policy/metadata/batch-findings.js';
-import { nodesThatAre } from '../../policy/nodes/running/situation.js';
+import { nodesThatAre } from '../../policy/nodes/rejoin/situation.js';
 import { SEAL_OUTCOMES, type SealOutcome } from '../../policy/overruns/seal-decision.js';
 import type { UnreachedSegment } from '../../policy/overruns/seal-standing.js';
 import type { CheckedCopy, UnownedOffsets } from './check-batch.js';

@@ -1,9 +1,9 @@
 /* What a diagnosis tells the operator to do. The steps and the next commands are decided in policy/. */
 import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import { offer } from '../../policy/commands/candidate.js';
-import { WITH_SUDO } from '../../policy/recovery/next/after-diagnosis.js';
-import { keepsServing } from '../../policy/recovery/next/after-rejoin.js';
-import { does, takesInventory, type Choice, type Step } from '../../policy/recovery/steps/step.js';
+import { WITH_SUDO } from '../../policy/advice/next/after-diagnosis.js';
+import { keepsServing } from '../../policy/advice/next/after-rejoin.js';
+import { does, takesInventory, type Choice, type Step } from '../../policy/advice/steps/step.js';
 import type { Advice, Note, Runbook, ShownStep } from '../../report-viewer/data/diagnosis-model.js';
 import { nextNotes, noteOf } from '../next.js';
 import { note, warning } from '../notes.js';

@@ -9,8 +9,8 @@ import {
   needsOwnBackup,
   segmentOutcome,
   type PlanEffects,
-} from '../../policy/recovery/plan/segment-outcome.js';
-import { does } from '../../policy/recovery/steps/step.js';
+} from '../../policy/advice/plan/segment-outcome.js';
+import { does } from '../../policy/advice/steps/step.js';
 import type { CopyLine, State } from '../../report-viewer/data/diagnosis-model.js';
 import { recordsOfSeal } from '../words.js';
 import { ACTIONS } from './actions.js';

@@ -5,7 +5,7 @@ import { unrecoverableIn } from '../../policy/segment/assess/diagnose-segment.js
 import { scopeOfLoss } from '../../policy/segment/findings/segments.js';
 import { hazardClause, raftVerdict, startWarning } from './start-text.js';
 import { shortList, upperFirst } from '../words.js';
-import { does, correctsLayout } from '../../policy/recovery/steps/step.js';
+import { does, correctsLayout } from '../../policy/advice/steps/step.js';
 import { neededStrayFiles } from '../../policy/segment/model/stray-file.js';
 import { rejoinVerdict } from './rejoin-text.js';
 import { situationHeadline } from './situation-text.js';

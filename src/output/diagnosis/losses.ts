@@ -2,13 +2,13 @@
 import { MAX_LISTED_RANGES } from '../../basics/counting.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import type { SegmentDiagnosis } from '../../policy/segment/assess/diagnose-segment.js';
-import { checkForLoss, exceedsSeal } from '../../policy/recovery/steps/loss-check.js';
+import { checkForLoss, exceedsSeal } from '../../policy/advice/steps/loss-check.js';
 import { consumerSentences } from '../../policy/segment/findings/consumer-groups.js';
 import { SEGMENT_FINDINGS } from '../../policy/segment/findings/kinds.js';
 import { lacksPrimary, suspectSentence } from '../../policy/segment/findings/segments.js';
 import type { SegmentUnproven } from '../../policy/segment/model/unproven.js';
-import { segmentOutcome, type PlanEffects } from '../../policy/recovery/plan/segment-outcome.js';
-import { does } from '../../policy/recovery/steps/step.js';
+import { segmentOutcome, type PlanEffects } from '../../policy/advice/plan/segment-outcome.js';
+import { does } from '../../policy/advice/steps/step.js';
 import type { Losses, Note } from '../../report-viewer/data/diagnosis-model.js';
 import { note } from '../notes.js';
 import { unprovenNotes, unprovenWithinSeal } from '../unproven-text.js';

@@ -1,6 +1,6 @@
 /* The text of the steps that fetch or refresh the metadata. */
 import { STALENESS_TEXT, UNKNOWN_RULES_TEXT } from '../../policy/metadata/staleness.js';
-import type { Step } from '../../policy/recovery/steps/step.js';
+import type { Step } from '../../policy/advice/steps/step.js';
 import type { StepTexts } from './step-phrases.js';
 import { BACKUP_LACKS } from '../../policy/common/old-raft-state.js';
 

@@ -1,7 +1,7 @@
 /* The text of the steps that create, extend and apply a plan. */
 import { suspectSentence } from '../../policy/segment/findings/segments.js';
 import type { ConflictCause } from '../../policy/segment/model/choice.js';
-import type { Step } from '../../policy/recovery/steps/step.js';
+import type { Step } from '../../policy/advice/steps/step.js';
 import { count } from '../words.js';
 import type { StepTexts } from './step-phrases.js';
 

@@ -1,16 +1,16 @@
-/* Everything that a diagnosis says about stopped nodes whose peers run. The decision is in policy/nodes/running. */
+/* Everything that a diagnosis says about stopped nodes whose peers run. The decision is in policy/nodes/rejoin. */
 import { DATA_LOSS } from '../../basics/next-command.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
-import { obstaclesWith, type Rejoin } from '../../policy/nodes/running/decide-rejoin.js';
-import { reasonsFor } from '../../policy/nodes/running/reasons.js';
-import { copiesThatNeed, copiesWhere } from '../../policy/recovery/steps/target-copies.js';
+import { obstaclesWith, type Rejoin } from '../../policy/nodes/rejoin/decide-rejoin.js';
+import { reasonsFor } from '../../policy/nodes/rejoin/reasons.js';
+import { copiesThatNeed, copiesWhere } from '../../policy/advice/steps/target-copies.js';
 import type { Note, State } from '../../report-viewer/data/diagnosis-model.js';
 import { note, warning } from '../notes.js';
 import { count, sentenceList, shortList } from '../words.js';
 import { ACTIONS } from './actions.js';
 import { lossy, type StepTexts } from './step-phrases.js';
-import { VERDICT_OF, type Cause, type Verdict } from '../../policy/nodes/running/verdicts.js';
-import { isFault } from '../../policy/recovery/steps/running-faults.js';
+import { VERDICT_OF, type Cause, type Verdict } from '../../policy/nodes/rejoin/verdicts.js';
+import { isFault } from '../../policy/advice/steps/running-faults.js';
 import { nodesIn } from '../../policy/nodes/start/decide-start.js';
 
 const SHOWN = 3;

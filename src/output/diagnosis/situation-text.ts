@@ -1,15 +1,15 @@
 /* What a diagnosis says about the nodes that run. `rejoin-text.ts` has the verdicts on stopped nodes. */
 import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
-import { FULL_STOP_REASONS } from '../../policy/nodes/running/reasons.js';
-import { does, type Step } from '../../policy/recovery/steps/step.js';
-import { copiesThatNeed } from '../../policy/recovery/steps/target-copies.js';
-import { hasOnlyOverruns } from '../../policy/recovery/steps/running-faults.js';
+import { FULL_STOP_REASONS } from '../../policy/nodes/rejoin/reasons.js';
+import { does, type Step } from '../../policy/advice/steps/step.js';
+import { copiesThatNeed } from '../../policy/advice/steps/target-copies.js';
+import { hasOnlyOverruns } from '../../policy/advice/steps/running-faults.js';
 import type { Tone } from '../../report-viewer/data/tone.js';
 import { sentenceList, shortList } from '../words.js';
 import { FULL_STOP, catchUpText, keepRunningText } from './rejoin-text.js';
 import type { StepTexts } from './step-phrases.js';
-import { isServingStop, mayBeServing } from '../../policy/nodes/running/situation.js';
-import { WITH_SUDO } from '../../policy/recovery/next/after-diagnosis.js';
+import { isServingStop, mayBeServing } from '../../policy/nodes/rejoin/situation.js';
+import { WITH_SUDO } from '../../policy/advice/next/after-diagnosis.js';
 
 const SHOWN = 3;
 const IN_USE = 'A copy cannot be changed while its node is running.';

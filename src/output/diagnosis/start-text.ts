@@ -1,7 +1,7 @@
 /* Everything that a diagnosis says about starting the nodes. The decision is in policy/nodes/start. */
 import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import { listOrCount } from '../../basics/counting.js';
-import type { Step } from '../../policy/recovery/steps/step.js';
+import type { Step } from '../../policy/advice/steps/step.js';
 import type { StepTexts } from './step-phrases.js';
 import {
   nodesIn,

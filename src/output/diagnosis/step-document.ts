@@ -1,7 +1,7 @@
 /* The form of a step in the JSON output and in the library: one flat object, in which flags stand for the action. */
 import { renderCommand, type Command } from '../../policy/commands/command-call.js';
 import { fileToCopyText } from '../../policy/segment/digests/export-commands.js';
-import type { Choice, Step, StepAction, StepBase } from '../../policy/recovery/steps/step.js';
+import type { Choice, Step, StepAction, StepBase } from '../../policy/advice/steps/step.js';
 import { choiceText, stepText } from './step-text.js';
 
 /** The schema has fewer values than the policy, so a finer reason is reported as the one that it refines. */

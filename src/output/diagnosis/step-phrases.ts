@@ -1,5 +1,5 @@
 import type { Reason } from '../../basics/next-command.js';
-import type { Step, StepAction } from '../../policy/recovery/steps/step.js';
+import type { Step, StepAction } from '../../policy/advice/steps/step.js';
 
 /** Phrases for a step's text. `at` names the nodes unless the step runs on a specific host. */
 export type StepPhrases = Readonly<Record<'nodes' | 'segments' | 'at', string>>;

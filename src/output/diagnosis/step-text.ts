@@ -6,7 +6,7 @@ import {
   type StartRisks,
   type Step,
   type StepAction,
-} from '../../policy/recovery/steps/step.js';
+} from '../../policy/advice/steps/step.js';
 import { countOffsets, mergeRanges } from '../../policy/common/offset-ranges.js';
 import {
   hasOption,
@@ -32,7 +32,7 @@ import {
 } from '../../policy/segment/model/consumer-gap.js';
 import { reasonText, type Reason } from '../../basics/next-command.js';
 import { lossy, type StepPhrases, type StepTexts } from './step-phrases.js';
-import { WAIT_FOR_LOCK } from '../../policy/recovery/next/candidates.js';
+import { WAIT_FOR_LOCK } from '../../policy/advice/next/candidates.js';
 import { CHECK_AFTER_START, REJOIN_TEXT } from './rejoin-text.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
 import { withPrefix } from '../next.js';

@@ -2,8 +2,8 @@
 import type { NextCommand } from '../../basics/next-command.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import { renderCommand, type CommandCall } from '../../policy/commands/command-call.js';
-import { suppliesMetadata } from '../../policy/recovery/next/templates.js';
-import { does, type Step } from '../../policy/recovery/steps/step.js';
+import { suppliesMetadata } from '../../policy/advice/next/templates.js';
+import { does, type Step } from '../../policy/advice/steps/step.js';
 
 const WITH_METADATA = 'Plan again with the metadata. Replace FILE with its path';
 const WITH_DONOR =

@@ -4,7 +4,7 @@
  */
 import type { Diagnosis } from '../../operations/diagnose/diagnosis.js';
 import type { CopyDiagnosis } from '../../policy/segment/assess/diagnose-segment.js';
-import { does } from '../../policy/recovery/steps/step.js';
+import { does } from '../../policy/advice/steps/step.js';
 import type { Advice, Losses, Note } from '../../report-viewer/data/diagnosis-model.js';
 import { adviceOf } from './advice.js';
 import { CopyRows, type CopyRow } from './copy-rows.js';

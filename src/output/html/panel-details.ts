@@ -6,7 +6,7 @@ import type { ReportedCopy, ReportedSegment } from '../../operations/report/repo
 import type { SegmentDiagnosis } from '../../policy/segment/assess/diagnose-segment.js';
 import type { LostRecords } from '../../policy/segment/findings/segment-facts.js';
 import { BY_RANGES, writtenTimes } from '../../policy/segment/findings/segments.js';
-import { does, type Step } from '../../policy/recovery/steps/step.js';
+import { does, type Step } from '../../policy/advice/steps/step.js';
 import type { CopyDetails, LostRun, SegmentDetails } from '../../report-viewer/data/model.js';
 import { ACTIONS } from '../diagnosis/actions.js';
 import { actionWithSources, type SegmentCopy } from '../diagnosis/copy-rows.js';

@@ -1,6 +1,6 @@
 /* What the HTML and the Markdown report add to the view of a diagnosis. They are read later, and on another host. */
 import type { Report } from '../../operations/report/report.js';
-import type { Step } from '../../policy/recovery/steps/step.js';
+import type { Step } from '../../policy/advice/steps/step.js';
 import type { Advice, Note, Runbook } from '../../report-viewer/data/diagnosis-model.js';
 import { adviceOf, listedSteps } from '../diagnosis/advice.js';
 import { errorsBesidePage } from '../diagnosis/remarks.js';

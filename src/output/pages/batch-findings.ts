@@ -14,7 +14,7 @@ import {
 import { segmentsOf, type BatchFindings } from '../../policy/metadata/batch-findings.js';
 import { diagnosisAfterCall } from '../../policy/commands/diagnose-call.js';
 import { freshDryRun, snapshotCalls, replacingOptions } from '../../policy/commands/next-calls.js';
-import { addingTargets, type GuessedTargets } from '../../policy/recovery/next/missing-nodes.js';
+import { addingTargets, type GuessedTargets } from '../../policy/advice/next/missing-nodes.js';
 import type { SkippedCopy } from '../../policy/overruns/skipped-copies.js';
 import type { RunView } from '../page.js';
 import { count, sentenceList } from '../words.js';

@@ -6,7 +6,7 @@ import { offer, type Candidate } from '../../policy/commands/candidate.js';
 import { hasOption, optionsOf, type CommandCall } from '../../policy/commands/command-call.js';
 import { diagnosisAfterCall, planningAfterCall } from '../../policy/commands/diagnose-call.js';
 import { applyingCall } from '../../policy/commands/next-calls.js';
-import { WAIT_FOR_LOCK } from '../../policy/recovery/next/candidates.js';
+import { WAIT_FOR_LOCK } from '../../policy/advice/next/candidates.js';
 import type { ChangeView } from '../page.js';
 
 /** Replaces all other advice while another command holds a lock. Otherwise `null`. */

@@ -6,12 +6,12 @@ import { safeText } from '../../basics/safe-text.js';
 import type { PlanRun } from '../../operations/apply/plan-run.js';
 import { offer } from '../../policy/commands/candidate.js';
 import { withoutOptions, type CommandCall } from '../../policy/commands/command-call.js';
-import { countChanges } from '../../policy/recovery/plan/copy-files.js';
+import { countChanges } from '../../policy/advice/plan/copy-files.js';
 import {
   findEarlierSalvage,
   type EarlierSalvage,
-} from '../../policy/recovery/plan/earlier-salvage.js';
-import type { ClusterPlan } from '../../policy/recovery/plan/plan.js';
+} from '../../policy/advice/plan/earlier-salvage.js';
+import type { ClusterPlan } from '../../policy/advice/plan/plan.js';
 import { nodesIn } from '../../policy/nodes/start/decide-start.js';
 import { diagnosisParts } from '../diagnosis/diagnosis-page.js';
 import { healthyStartSentences } from '../diagnosis/start-text.js';

@@ -1,6 +1,6 @@
 /* Describes what a plan does about node names. */
 import { count, sentenceList } from '../../basics/counting.js';
-import type { PlanContents } from '../../policy/recovery/plan/plan.js';
+import type { PlanContents } from '../../policy/advice/plan/plan.js';
 
 /** Empty unless the plan renames nodes. */
 export function renameSentences({ renamedNodes = [] }: PlanContents): string[] {

@@ -1,7 +1,7 @@
 /* Shows the plans that would keep dropped records, and the options that had no effect. */
-import { keepingReason } from '../../policy/recovery/next/after-apply.js';
-import type { ClusterPlan, SegmentOption } from '../../policy/recovery/plan/plan.js';
-import { asGiven } from '../../policy/recovery/plan/segment-options.js';
+import { keepingReason } from '../../policy/advice/next/after-apply.js';
+import type { ClusterPlan, SegmentOption } from '../../policy/advice/plan/plan.js';
+import { asGiven } from '../../policy/advice/plan/segment-options.js';
 import { renderNotes } from '../notes.js';
 import { paragraphs } from '../prose.js';
 import type { Style } from '../style.js';

@@ -2,12 +2,12 @@
 import { schemaOf } from '../../json/json-output.js';
 import type { PlanRun } from '../../operations/apply/plan-run.js';
 import { renderCommand } from '../../policy/commands/command-call.js';
-import { changedCopies, segmentOf, rebuiltNodes } from '../../policy/recovery/plan/copy-files.js';
+import { changedCopies, segmentOf, rebuiltNodes } from '../../policy/advice/plan/copy-files.js';
 import {
   discardedFileOf,
   hasDiscardedFile,
   type ClusterPlan,
-} from '../../policy/recovery/plan/plan.js';
+} from '../../policy/advice/plan/plan.js';
 import { diagnosisDocument } from '../diagnosis/diagnosis-document.js';
 import { undoOfApply, type PlanRunView } from './plan-run-view.js';
 

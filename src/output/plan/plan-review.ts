@@ -14,7 +14,7 @@ import {
   segmentOf,
   bytesToStore,
   rebuiltNodes,
-} from '../../policy/recovery/plan/copy-files.js';
+} from '../../policy/advice/plan/copy-files.js';
 import {
   discardedFileOf,
   type ClusterPlan,
@@ -24,8 +24,8 @@ import {
   type PlannedLoss,
   type UnresolvedSegment,
   type SegmentOffsets,
-} from '../../policy/recovery/plan/plan.js';
-import { salvagedGroups } from '../../policy/recovery/plan/salvage-losses.js';
+} from '../../policy/advice/plan/plan.js';
+import { salvagedGroups } from '../../policy/advice/plan/salvage-losses.js';
 import { joinSections, paragraph, paragraphs } from '../prose.js';
 import type { Style } from '../style.js';
 import { renderTable, type Column } from '../table.js';

@@ -1,8 +1,8 @@
 /* Describes the Raft part of a plan. It names groups and counts entries, but never shows one. */
 import { count, number, sentenceList } from '../../basics/counting.js';
 import { ACLS_GROUP, POLICIES_GROUP, USERS_GROUP, storesTopics } from '../../format/raft/groups.js';
-import { lacksMajority, rebuiltNodes } from '../../policy/recovery/plan/copy-files.js';
-import type { ClusterPlan, PlannedGroup } from '../../policy/recovery/plan/plan.js';
+import { lacksMajority, rebuiltNodes } from '../../policy/advice/plan/copy-files.js';
+import type { ClusterPlan, PlannedGroup } from '../../policy/advice/plan/plan.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
 import { paragraphs } from '../prose.js';
 import type { Style } from '../style.js';

@@ -1,5 +1,5 @@
 /* The sentences for what the check of a salvage has corrected or could not keep. */
-import type { GroupSalvage, SalvageFinding } from '../../policy/recovery/plan/plan.js';
+import type { GroupSalvage, SalvageFinding } from '../../policy/advice/plan/plan.js';
 import { listOf } from './name-list.js';
 
 const TEXT: Readonly<Record<SalvageFinding['kind'], (names: string) => string>> = {

@@ -19,7 +19,7 @@ import {
   type Feature,
   type RaftPart,
   type Salvaged,
-} from '../../policy/recovery/plan/salvage-losses.js';
+} from '../../policy/advice/plan/salvage-losses.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
 import { paragraph, paragraphs, type Instruction } from '../prose.js';
 import type { Style } from '../style.js';

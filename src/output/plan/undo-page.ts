@@ -8,11 +8,7 @@ import { offer, type Candidate } from '../../policy/commands/candidate.js';
 import { hasOption, valuesOf, type CommandCall } from '../../policy/commands/command-call.js';
 import { inputsOf, applyingCall, replacingOptions } from '../../policy/commands/next-calls.js';
 import { DEFAULT_QUARANTINE, REPLACED_PLAN } from '../../policy/commands/plan-defaults.js';
-import {
-  changedCopies,
-  countChanges,
-  rebuiltNodes,
-} from '../../policy/recovery/plan/copy-files.js';
+import { changedCopies, countChanges, rebuiltNodes } from '../../policy/advice/plan/copy-files.js';
 import { afterRestore, waitingOffers } from '../pages/follow-ups.js';
 import { removalSentences } from '../pages/removed-records.js';
 import { paragraphs } from '../prose.js';

@@ -13,7 +13,7 @@ import {
   countChanges,
   supersededFiles,
   writtenFiles,
-} from '../../policy/recovery/plan/copy-files.js';
+} from '../../policy/advice/plan/copy-files.js';
 import type { Requests, Responses } from '../messages.js';
 import { volumeOf, type Agent } from './agent.js';
 import { requireResumable } from './install.js';

@@ -20,12 +20,8 @@ import { readLogFile } from '../../format/scan/read-log-file.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
-import { BLOCK_BYTES, type FileContents } from '../../policy/recovery/plan/plan.js';
-import type {
-  DigestedFile,
-  Prefix,
-  SourceQuery,
-} from '../../policy/recovery/plan/prefix-copies.js';
+import { BLOCK_BYTES, type FileContents } from '../../policy/advice/plan/plan.js';
+import type { DigestedFile, Prefix, SourceQuery } from '../../policy/advice/plan/prefix-copies.js';
 import type { Requests, Responses } from '../messages.js';
 import { isCopyFileName } from '../plan-schema.js';
 import type { Agent } from './agent.js';

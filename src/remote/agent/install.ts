@@ -25,7 +25,7 @@ import {
   isInstalled,
   removalsOf,
   writtenFiles,
-} from '../../policy/recovery/plan/copy-files.js';
+} from '../../policy/advice/plan/copy-files.js';
 import { hashCopy } from '../copy-contents.js';
 import type { Requests, Responses } from '../messages.js';
 import type { Agent } from './agent.js';

@@ -10,7 +10,7 @@ import { raftNodeDirectories } from '../../engine/raft/read-raft.js';
 import { InvalidInputError } from '../../errors.js';
 import { InventoryPage } from '../../engine/inventory/inventory-page.js';
 import { DEFAULT_RANGE_RULE } from '../../policy/segment/model/digested-range.js';
-import { BLOCK_BYTES } from '../../policy/recovery/plan/plan.js';
+import { BLOCK_BYTES } from '../../policy/advice/plan/plan.js';
 import type { Requests, Responses } from '../messages.js';
 import { measureCopies } from './stamps.js';
 import { requireOwnTarget, volumeOf, type Agent } from './agent.js';

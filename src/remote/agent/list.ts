@@ -7,7 +7,7 @@ import { StorageError, isStorageError, orNull } from '../../errors.js';
 import { FORMAT_MARKER, isCopyName, isShardName } from '../../format/layout/names.js';
 import { prefixSource } from '../../format/scan/byte-source.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
-import { BLOCK_BYTES } from '../../policy/recovery/plan/plan.js';
+import { BLOCK_BYTES } from '../../policy/advice/plan/plan.js';
 import { hashCopy } from '../copy-contents.js';
 import { readBlock } from '../../engine/reading/read-block.js';
 import type { ListedCopy, Requests, Responses } from '../messages.js';

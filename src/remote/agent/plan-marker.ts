@@ -14,7 +14,7 @@ import { RAFT_STATE, findRaftBackups } from '../../engine/quarantine/raft-backup
 import { digestAt } from '../../engine/raft/raft-tree.js';
 import { describeMembers } from '../../engine/raft/sibling-directories.js';
 import { RefusedError, isExpected, orNull } from '../../errors.js';
-import type { PlanMarker } from '../../policy/recovery/plan/interrupted-plan.js';
+import type { PlanMarker } from '../../policy/advice/plan/interrupted-plan.js';
 import type { Requests, Responses } from '../messages.js';
 import { volumeOf, type Agent } from './agent.js';
 import { holdLock, makeNewRoot, withLock } from './planned-root.js';

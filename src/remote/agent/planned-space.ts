@@ -15,8 +15,8 @@ import { readBlock } from '../../engine/reading/read-block.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
-import { removalsOf, retainedBytes, writtenFiles } from '../../policy/recovery/plan/copy-files.js';
-import { BLOCK_BYTES, type FileContents } from '../../policy/recovery/plan/plan.js';
+import { removalsOf, retainedBytes, writtenFiles } from '../../policy/advice/plan/copy-files.js';
+import { BLOCK_BYTES, type FileContents } from '../../policy/advice/plan/plan.js';
 import type { PlannedCopy } from './planned-root.js';
 
 export function spaceToInstall(disk: Disk, copy: PlannedCopy, quarantine: string): SpaceNeed[] {

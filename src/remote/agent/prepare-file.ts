@@ -15,8 +15,8 @@ import { isAllZero, readInChunks, type ByteSource } from '../../format/scan/byte
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
-import { blocksOf, ownBlocks, retainedBytes } from '../../policy/recovery/plan/copy-files.js';
-import { BLOCK_BYTES, type FileContents } from '../../policy/recovery/plan/plan.js';
+import { blocksOf, ownBlocks, retainedBytes } from '../../policy/advice/plan/copy-files.js';
+import { BLOCK_BYTES, type FileContents } from '../../policy/advice/plan/plan.js';
 import { readBlock } from '../../engine/reading/read-block.js';
 import type { Agent } from './agent.js';
 import type { PlannedCopy } from './planned-root.js';

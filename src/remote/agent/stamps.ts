@@ -7,7 +7,7 @@ import { measureCopy } from '../../engine/inventory/take-inventory.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { isExpected, orNull } from '../../errors.js';
 import { isShardName, shardOf } from '../../format/layout/names.js';
-import type { CopyStamp } from '../../policy/recovery/plan/unread-segments.js';
+import type { CopyStamp } from '../../policy/advice/plan/unread-segments.js';
 import type { Agent } from './agent.js';
 import { latestChange, resolveRoot } from './root-state.js';
 

@@ -2,7 +2,7 @@
  * Reuses the buffers of full blocks. V8 starts a full garbage collection for every few megabytes of new
  * buffers, which would cost a large transfer more than hashing its data.
  */
-import { BLOCK_BYTES } from '../../policy/recovery/plan/plan.js';
+import { BLOCK_BYTES } from '../../policy/advice/plan/plan.js';
 
 /** A full block and its frame's header. */
 const BUFFER_BYTES = BLOCK_BYTES + 16;

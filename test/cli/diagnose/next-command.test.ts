@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { STEP_KINDS } from '../../../src/policy/recovery/steps/step.js';
+import { STEP_KINDS } from '../../../src/policy/advice/steps/step.js';
 import { writtenTimes } from '../../../src/policy/segment/findings/segments.js';
 import { findExplanation } from '../../../src/output/explanations/index.js';
 import { malachi } from '../../helpers/cli/cli.js';

@@ -6,7 +6,7 @@ import { REPAIR_OUTCOMES } from '../../../src/operations/repair/repair-result.js
 import { COMPARE_VERDICTS } from '../../../src/policy/segment/model/compare-verdict.js';
 import { COPY_STATES } from '../../../src/policy/segment/assess/copy-state.js';
 import { NEEDS } from '../../../src/policy/segment/model/need.js';
-import { STEP_KINDS } from '../../../src/policy/recovery/steps/step.js';
+import { STEP_KINDS } from '../../../src/policy/advice/steps/step.js';
 import {
   explainedWords,
   explanations,

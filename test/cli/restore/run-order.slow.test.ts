@@ -1,4 +1,4 @@
-/* An older run is not undone beneath a newer one. `test/policy/changes/run-order.test.ts` has the boundary cases. */
+/* An older run is not undone beneath a newer one. `test/policy/undo/run-order.test.ts` has the boundary cases. */
 import { basename } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { treeState } from '../../helpers/disk/tree-state.js';

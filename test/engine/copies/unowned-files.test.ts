@@ -15,7 +15,7 @@ import { fixtures } from '../../helpers/clusters/golden.js';
 import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
 import { commandArgv } from '../../../src/policy/commands/command-call.js';
-import { does } from '../../../src/policy/recovery/steps/step.js';
+import { does } from '../../../src/policy/advice/steps/step.js';
 
 const names = ['n1', 'n2', 'n3'];
 const SEGMENT = 'orders-r0-s0';

@@ -1,7 +1,7 @@
 import type { Diagnosis } from '../../../src/operations/diagnose/diagnosis.js';
-import { does } from '../../../src/policy/recovery/steps/step.js';
+import { does } from '../../../src/policy/advice/steps/step.js';
 import { expect } from 'vitest';
-import type { Cause } from '../../../src/policy/nodes/running/verdicts.js';
+import type { Cause } from '../../../src/policy/nodes/rejoin/verdicts.js';
 import type { Access, ServingCluster } from './serving-cluster.js';
 
 /**

@@ -11,7 +11,7 @@ import {
 import type { FaultyCluster, FaultySegment } from '../clusters/faulty-cluster.js';
 import { writeRecordInventory } from '../clusters/inventories.js';
 import { expect } from 'vitest';
-import { does, type StepKind } from '../../../src/policy/recovery/steps/step.js';
+import { does, type StepKind } from '../../../src/policy/advice/steps/step.js';
 import { truncatesCorruption } from '../../../src/policy/segment/findings/segments.js';
 import { mergeRanges } from '../../../src/policy/common/offset-ranges.js';
 import type {

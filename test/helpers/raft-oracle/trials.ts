@@ -9,7 +9,7 @@ import type { HashCache } from '../../../src/format/raft/entry-hash.js';
 import { storesTopics } from '../../../src/format/raft/groups.js';
 import { fetchRaft } from '../../../src/operations/plan/fetch-raft.js';
 import { salvageRaft } from '../../../src/operations/plan/salvage-raft.js';
-import type { GroupSalvage } from '../../../src/policy/recovery/plan/plan.js';
+import type { GroupSalvage } from '../../../src/policy/advice/plan/plan.js';
 import { tempCopy, tempDirectory } from '../disk/temp.js';
 import { atom, detsFile, segmentFile, tuple, walFile, type Entry } from '../raft/encoder.js';
 import { fixturePath, unpackVolumes } from '../raft/real-volumes.js';

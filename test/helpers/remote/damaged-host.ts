@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { itemAt } from '../../../src/basics/lists.js';
 import type { Disk } from '../../../src/disk/disk.js';
 import { isExpected } from '../../../src/errors.js';
-import { changedCopies } from '../../../src/policy/recovery/plan/copy-files.js';
+import { changedCopies } from '../../../src/policy/advice/plan/copy-files.js';
 import { BlockReader, blockFileOf } from '../../../src/operations/plan/block-file.js';
 import { checkHosts, withPlanHosts } from '../../../src/operations/apply/check-hosts.js';
 import { outgoingBlocks } from '../../../src/operations/apply/outgoing-blocks.js';

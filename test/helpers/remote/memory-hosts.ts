@@ -6,7 +6,7 @@ import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { overlay } from '../../../src/disk/overlay.js';
 import type { Connection } from '../../../src/network/connection.js';
-import type { PlanChoices } from '../../../src/policy/recovery/plan/plan.js';
+import type { PlanChoices } from '../../../src/policy/advice/plan/plan.js';
 import { serve } from '../../../src/remote/agent/serve.js';
 import type { PlanRunRequest } from '../../../src/operations/apply/check-hosts.js';
 import { createPlan, type PlanRequest } from '../../../src/operations/plan/create-plan.js';

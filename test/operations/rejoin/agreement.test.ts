@@ -3,7 +3,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { overlay } from '../../../src/disk/overlay.js';
 import { StorageError } from '../../../src/errors.js';
 import { headlineOf } from '../../../src/output/diagnosis/headline.js';
-import { does } from '../../../src/policy/recovery/steps/step.js';
+import { does } from '../../../src/policy/advice/steps/step.js';
 import { FRAME_BYTES, corrupt, frames } from '../../helpers/gate/metadata.js';
 import { HOSTS, logPath } from '../../helpers/gate/site.js';
 import { skipPauses } from '../../helpers/operations/busy-sweep.js';

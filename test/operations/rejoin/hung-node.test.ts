@@ -4,7 +4,7 @@ import { overlay } from '../../../src/disk/overlay.js';
 import { StorageError } from '../../../src/errors.js';
 import { headlineOf } from '../../../src/output/diagnosis/headline.js';
 import { remarkTexts } from '../../helpers/advice/remarks.js';
-import { does } from '../../../src/policy/recovery/steps/step.js';
+import { does } from '../../../src/policy/advice/steps/step.js';
 import { FRAME_BYTES, corrupt, frames } from '../../helpers/gate/metadata.js';
 import { HOSTS } from '../../helpers/gate/site.js';
 import { actionsOf, adviceOf } from '../../helpers/operations/advice.js';

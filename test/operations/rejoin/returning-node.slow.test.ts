@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { overlay } from '../../../src/disk/overlay.js';
 import { StorageError } from '../../../src/errors.js';
-import type { Cause } from '../../../src/policy/nodes/running/verdicts.js';
+import type { Cause } from '../../../src/policy/nodes/rejoin/verdicts.js';
 import { FRAME_BYTES, corrupt, frames } from '../../helpers/gate/metadata.js';
 import { HOSTS, copyPath, logPath } from '../../helpers/gate/site.js';
 import { skipPauses } from '../../helpers/operations/busy-sweep.js';

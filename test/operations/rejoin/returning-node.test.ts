@@ -4,7 +4,7 @@ import { overlay } from '../../../src/disk/overlay.js';
 import { diagnose } from '../../../src/operations/diagnose/diagnose.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
 import { withInventories } from '../../../src/operations/hosts/diagnose-hosts.js';
-import type { Cause } from '../../../src/policy/nodes/running/verdicts.js';
+import type { Cause } from '../../../src/policy/nodes/rejoin/verdicts.js';
 import { FRAME_BYTES, corrupt, frames, type Segment } from '../../helpers/gate/metadata.js';
 import { logPath } from '../../helpers/gate/site.js';
 import { expectVerdict } from '../../helpers/operations/advice.js';

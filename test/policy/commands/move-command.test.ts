@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { renderCommand, type Command } from '../../../src/policy/commands/command-call.js';
 import { moveArgv, type Move } from '../../../src/policy/commands/move-command.js';
-import { copyAsideCommands } from '../../../src/policy/recovery/steps/backups.js';
+import { copyAsideCommands } from '../../../src/policy/advice/steps/backups.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 function scratch() {

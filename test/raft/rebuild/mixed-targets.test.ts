@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { applyCall, type PlanInvocation } from '../../../src/operations/plan/plan-commands.js';
-import type { ClusterPlan } from '../../../src/policy/recovery/plan/plan.js';
+import type { ClusterPlan } from '../../../src/policy/advice/plan/plan.js';
 
 const target = { flag: '--node', value: 'malachi@n1=v/n1/log', target: { text: 'v/n1', nodes: 1 } };
 const named = { flag: '--node', value: 'malachi@n2=new/log' };

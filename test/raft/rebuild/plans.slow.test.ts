@@ -2,7 +2,7 @@ import { appendFileSync, chmodSync, cpSync, readFileSync, statSync, writeFileSyn
 import { basename, dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { entryHash } from '../../../src/format/raft/entry-hash.js';
-import { rebuiltNodes } from '../../../src/policy/recovery/plan/copy-files.js';
+import { rebuiltNodes } from '../../../src/policy/advice/plan/copy-files.js';
 import { runInProcess } from '../../helpers/cli/in-process.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';

@@ -12,7 +12,7 @@ import {
   type Command,
   type CommandCall,
 } from '../../commands/command-call.js';
-import { rank } from '../../recovery/next/candidates.js';
+import { rank } from '../../advice/next/candidates.js';
 import { hasCommands } from './histories.js';
 import type { MergeRequest } from './merge-cluster.js';
 import type { RaftVolume } from './rename-nodes.js';

@@ -14,7 +14,7 @@ import { sentenceList } from '../../../basics/counting.js';
 import { itemAt } from '../../../basics/lists.js';
 import { InvalidInputError } from '../../../errors.js';
 import { hasCompleteLog } from '../../common/log-end.js';
-import type { PlannedGroup } from '../../recovery/plan/plan.js';
+import type { PlannedGroup } from '../../advice/plan/plan.js';
 import { DATA_LOSS } from '../../../basics/next-command.js';
 import {
   SALVAGE,

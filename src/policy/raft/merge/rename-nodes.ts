@@ -13,7 +13,7 @@ import { DATA_LOSS } from '../../../basics/next-command.js';
 import { InvalidInputError, RefusedError } from '../../../errors.js';
 import { renameInConfig } from '../../../format/raft/config.js';
 import { showsSharding } from '../../../format/raft/groups.js';
-import { newNameOf, type NodeRename, type RaftLeftover } from '../../recovery/plan/plan.js';
+import { newNameOf, type NodeRename, type RaftLeftover } from '../../advice/plan/plan.js';
 import { refuseRebuild } from './histories.js';
 import type { MergedGroup } from './merge-group.js';
 

@@ -7,7 +7,7 @@ import { GENERATIONS_VERSION } from '../../../control-plane/raft/replay.js';
 import { parseSegmentName } from '../../../format/layout/names.js';
 import { pairsOf, keyOf, unsignedOf } from '../../../format/raft/term-access.js';
 import type { Term } from '../../../format/raft/term.js';
-import type { SalvageFinding } from '../../recovery/plan/plan.js';
+import type { SalvageFinding } from '../../advice/plan/plan.js';
 import type { Copies } from './copies.js';
 import type { DraftLog } from './draft.js';
 import { refuseSegment } from './refusal.js';

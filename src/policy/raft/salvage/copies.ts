@@ -10,7 +10,7 @@ import {
   type FirstRecord,
 } from '../../segment/proof/first-records.js';
 import { UNKNOWN_FACTS, type ClusterFiles } from '../../metadata/cluster-files.js';
-import type { HistoryChoice } from '../../recovery/plan/plan.js';
+import type { HistoryChoice } from '../../advice/plan/plan.js';
 import { DONOR, type ByNode, type CopyEvidence, type Extent } from './evidence.js';
 import type { RangeFacts } from './range-history.js';
 import type { TiedHistory } from './ties.js';

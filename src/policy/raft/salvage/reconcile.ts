@@ -4,7 +4,7 @@
  */
 import { itemAt } from '../../../basics/lists.js';
 import { endOffset } from '../../../control-plane/listed-segment.js';
-import type { SalvageFinding } from '../../recovery/plan/plan.js';
+import type { SalvageFinding } from '../../advice/plan/plan.js';
 import type { Copies } from './copies.js';
 import type { Losses } from './segments.js';
 import {

@@ -14,7 +14,7 @@ import {
   uidPrefix,
 } from '../../../format/raft/groups.js';
 import { commandEntry, electionEntry } from '../../../format/raft/new-files.js';
-import type { GroupSalvage } from '../../recovery/plan/plan.js';
+import type { GroupSalvage } from '../../advice/plan/plan.js';
 import { agreedConfig, derivedConfig, usualVoters, type ConfigModel } from '../merge/configs.js';
 import { hasCommands, historiesOf, nodesOf, type SurvivingMember } from '../merge/histories.js';
 import {

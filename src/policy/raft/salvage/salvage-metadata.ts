@@ -38,7 +38,7 @@ import { followsStrictRules } from '../../../control-plane/raft/release-rules.js
 import type { Snapshot } from '../../../control-plane/snapshot.js';
 import { pairsOf, unsignedOf } from '../../../format/raft/term-access.js';
 import { UnlistedSegments } from '../../metadata/unlisted.js';
-import type { HistoryChoice, SalvageFinding } from '../../recovery/plan/plan.js';
+import type { HistoryChoice, SalvageFinding } from '../../advice/plan/plan.js';
 import { checkResult } from './check-result.js';
 import { Copies } from './copies.js';
 import { DraftLog, type Insertion } from './draft.js';

@@ -5,8 +5,8 @@ import type { NextCommand } from '../../../basics/next-command.js';
 import { parseSegmentName } from '../../../format/layout/names.js';
 import type { Candidate } from '../../commands/candidate.js';
 import type { Command } from '../../commands/command-call.js';
-import { rank } from '../../recovery/next/candidates.js';
-import { BACKUP_DIRECTORY, SET_ASIDE, copyAsideCommands } from '../../recovery/steps/backups.js';
+import { rank } from '../../advice/next/candidates.js';
+import { BACKUP_DIRECTORY, SET_ASIDE, copyAsideCommands } from '../../advice/steps/backups.js';
 import { topicOf, type Obstacle } from './refusal.js';
 
 export interface SetAsideFacts {

@@ -4,8 +4,8 @@
  */
 import { sumOf } from '../../../basics/lists.js';
 import { storesTopics } from '../../../format/raft/groups.js';
-import { lacksMajority } from '../../recovery/plan/copy-files.js';
-import type { GroupSalvage } from '../../recovery/plan/plan.js';
+import { lacksMajority } from '../../advice/plan/copy-files.js';
+import type { GroupSalvage } from '../../advice/plan/plan.js';
 import { nodesOf } from '../merge/histories.js';
 import type { RebuiltGroup } from '../merge/merge-cluster.js';
 import { electionsIn } from './chain.js';

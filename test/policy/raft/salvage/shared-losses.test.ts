@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { storesTopics } from '../../../../src/format/raft/groups.js';
-import type { GroupSalvage } from '../../../../src/policy/recovery/plan/plan.js';
+import type { GroupSalvage } from '../../../../src/policy/advice/plan/plan.js';
 import {
   keptGroup,
   remainsOf,

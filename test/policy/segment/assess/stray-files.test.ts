@@ -15,7 +15,7 @@ import {
 import {
   hasReplacedRecords,
   offsetsToCompare,
-} from '../../../../src/policy/recovery/steps/sealed-backups.js';
+} from '../../../../src/policy/advice/steps/sealed-backups.js';
 import { N1, N2, N3 } from '../../../helpers/clusters/small-cluster.js';
 import {
   activeJson,
