@@ -40,7 +40,7 @@ export const PLAN_STEP_TEXT = {
   finish_plan: () => 'Finish the interrupted plan, with the nodes stopped.',
   abandon_plan: (_, { at }) => `Abandon the interrupted plan${at}, with the nodes stopped.`,
   add_nodes: (_, { nodes }) =>
-    `Add ${nodes} to the targets, as HOST:PATH for another host, or to the cluster file. ${UNCHECKED}`,
+    `Add ${nodes} to the targets, as HOST:PATH for another host. If the nodes come from a cluster file, edit that instead. ${UNCHECKED}`,
   reach_hosts: (_, { nodes }) => `Fix the error that prevents the check of ${nodes}. ${UNCHECKED}`,
 } satisfies Partial<StepTexts>;
 

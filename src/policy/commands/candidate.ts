@@ -6,6 +6,8 @@ import type { Command } from './command-call.js';
 export interface Candidate extends Omit<NextCommand, 'command'> {
   /** In order. */
   readonly commands: readonly Command[];
+  /** The operator edits an input file first, so even the command that has just run gives a new result. */
+  readonly followsEdit?: true;
 }
 
 /** Advice that loses no data. */

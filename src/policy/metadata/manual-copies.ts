@@ -22,7 +22,7 @@ export function isNamedAfter(topic: string, original: string): boolean {
 
 /**
  * Whether an unlisted segment has the offsets, the size and the first timestamp of the listed one that it is named
- * after. The result only orders the advice. A salvage compares records (`raft-salvage/copied-topics.ts`).
+ * after. The result only orders the advice. A salvage compares records (`raft/salvage/copied-topics.ts`).
  */
 export function duplicatesListedSegment(
   segment: string,

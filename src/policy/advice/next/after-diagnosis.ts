@@ -6,6 +6,7 @@ import { sentenceList } from '../../../basics/counting.js';
 import type { NextCommand } from '../../../basics/next-command.js';
 import { offer, type Candidate } from '../../commands/candidate.js';
 import {
+  hasNodesFromClusterFile,
   hasOption,
   isCall,
   isPlaceholder,
@@ -126,6 +127,9 @@ function blockedBy(absent: readonly string[], facts: NextFacts): Candidate[] | n
   }
 
   if (inventoried.length > 0) {
+    // Targets cannot replace only the inventories of a cluster file, so the steps with inventories remain.
+    if (hasNodesFromClusterFile(plan)) return [];
+
     const purpose = 'Plan the repair through SSH, instead of carrying files between the hosts.';
     const isPending = steps.some(does('create_plan')) || steps.some(takesInventory);
     const targets = { ...targetsOf([...inventoried, ...absent]), local: null };

@@ -14,8 +14,11 @@ export const WAIT_FOR_LOCK =
 export function rank(candidates: readonly Candidate[], justRun: Command | null): NextCommand[] {
   const keyOf = (commands: readonly Command[]): string =>
     [...new Set(commands.flatMap(argumentsOf))].sort().join('\n');
-  const keys = new Set(justRun ? [keyOf([justRun])] : []);
+  const isRepetition = ({ commands, followsEdit }: Candidate): boolean =>
+    justRun !== null && !followsEdit && keyOf(commands) === keyOf([justRun]);
+  const keys = new Set<string>();
   return candidates
+    .filter((candidate) => !isRepetition(candidate))
     .filter(({ commands }) => !keys.has(keyOf(commands)) && keys.add(keyOf(commands)))
     .sort((a, b) => Number(a.dataLoss) - Number(b.dataLoss))
     .map(({ commands, dataLoss, reason }) => ({ command: shellLine(commands), dataLoss, reason }));

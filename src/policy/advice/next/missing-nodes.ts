@@ -24,7 +24,7 @@ export function addingTargets(
   // A target replaces the nodes of a cluster file: `diagnose v/n1 --cluster peers.json` reads only n1.
   if (hasNodesFromClusterFile(diagnose)) {
     const reason = `${purpose} Complete the cluster file first.`;
-    return [{ commands: [diagnose], dataLoss: false, reason }];
+    return [{ commands: [diagnose], dataLoss: false, reason, followsEdit: true }];
   }
 
   const adding = (texts: readonly string[] | null, advice: string): Candidate[] => {

@@ -6,7 +6,7 @@
  *
  * `chooseRecords` in assess.ts first chooses the intact records. It then asks these questions, in this order:
  *
- * 1. Which frames does each tail have? `measureTail` (runs/corrupt-regions.ts) counts the frames whose lengths can
+ * 1. Which frames does each tail have? `measureTail` (frame-runs/corrupt-regions.ts) counts the frames whose lengths can
  *    be trusted, and a last record that ends exactly where the data does. Any bytes after them are "unidentified":
  *    they may be garbage or destroyed records. A torn write does not count, because it was never acknowledged.
  * 2. Does a longest copy end corrupt? Then `rangeOf` (copy-range.ts) sets `damage` on its range, whatever the tail

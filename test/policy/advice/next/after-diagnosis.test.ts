@@ -515,3 +515,21 @@ test.each<[string, Draft[], Partial<NextFacts>, Record<string, string>]>([
   const lineOf = (call: CommandCall | undefined) => call && commandArgv(call).join(' ');
   expect({ metadata: lineOf(metadata), donor: lineOf(donor) }).toEqual(expected);
 });
+
+const FROM_FILE = given({ flag: '--node', value: 'n1=v/n1/log', cluster: 'c.json' });
+
+test('offers to complete a cluster file before it offers to give up a node', () => {
+  const plan = 'malachi diagnose --cluster c.json --plan-out p';
+  const expected = [plan, `!${plan} --without n2`];
+  const refused = { absent: ['n2'], targets: { local: ['v/n2'], remote: null } };
+
+  expect(linesOf(advise([ADD_N2], FROM_FILE).next)).toEqual(expected);
+  expect(linesOf(advise([ADD_N2], { ...FROM_FILE, after: 'plan' }).next)).toEqual(expected);
+  expect(linesOf(adviseAfterRefusal(FROM_FILE.commands, [], refused))).toEqual(expected);
+});
+
+test('keeps the steps with inventories if a cluster file names the other nodes', () => {
+  const { next, operatorSteps } = advise([TRANSFER], { ...FROM_FILE, inventoried: ['n3'] });
+  expect(next).toEqual([]);
+  expect(operatorSteps).toEqual(renumbered([TRANSFER]));
+});
