@@ -2,7 +2,15 @@
 // the release built in CHECKOUT.
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer } from 'node:http';
 import { join, resolve } from 'node:path';
 import { root } from '../source.mjs';
@@ -18,15 +26,19 @@ mkdirSync(cwd);
 
 const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
 
+const ACTIVE = { state: 'active', length: null, byte_size: null, sealed_at: null };
+
+const run = (...args) => runWith({}, args);
+
 /** Resolves to stdout. Exit code 1 reports findings and is not a failure. */
-function run(...args) {
+function runWith(environment, args) {
   const anonymous = `--require=${root}/scripts/released/anonymous.cjs`;
   const command = [anonymous, join(checkout, 'bin/malachi.js'), ...args];
   return new Promise((succeed, fail) => {
     execFile(
       process.execPath,
       command,
-      { cwd, env: { PATH: process.env.PATH } },
+      { cwd, env: { PATH: process.env.PATH, ...environment } },
       (error, stdout) => (error && error.code !== 1 ? fail(error) : succeed(stdout)),
     );
   });
@@ -41,6 +53,12 @@ async function save(name, ...args) {
   record(name);
 }
 
+/** Takes an inventory without records, and returns the arguments that read it. */
+async function takeSizes() {
+  writeFileSync(join(cwd, 'sizes.json'), await run('inventory', ...nodes));
+  return ['--inventory', 'sizes.json'];
+}
+
 async function recordDocuments() {
   const metadata = ['--metadata', 'metadata.json'];
   await save('inventory.json', 'inventory', ...nodes);
@@ -50,13 +68,26 @@ async function recordDocuments() {
   cpSync(join(cwd, 'n1'), join(cwd, 'fenced'), { recursive: true });
   const blocked = ['n1=n2', 'n2=n1', 'n3=fenced'].flatMap((node) => ['--node', `malachi@${node}`]);
   await save('blocked-plan.json', 'plan-overrun', '--json', ...metadata, ...blocked);
+  // Without n2, the overrun of n3 is skipped. The overrun of n1 is in another segment.
+  const partial = [
+    '--node',
+    'malachi@n1=n1',
+    '--node',
+    'malachi@n3=n3',
+    '--segment',
+    'orders-r0-s1',
+  ];
+  await save('skipped-plan.json', 'plan-overrun', '--json', ...metadata, ...partial);
   await run('scrub', '--node', 'malachi@n2=n2', ...metadata, '--state', 'state');
   record('scrub.state', 'state');
   // Every replica gets the overrun of n3.
   for (const node of ['n1', 'n2'])
     cpSync(join(cwd, 'n3/orders-r0-s1'), join(cwd, node, 'orders-r0-s1'), { recursive: true });
   await save('exceeded-plan.json', 'plan-overrun', '--json', ...metadata, ...nodes);
-  await run('diagnose', ...metadata, ...nodes, '--plan-out', 'exceeded-cluster-plan.json');
+  await save('undecided-plan.json', 'plan-overrun', '--json', ...metadata, ...(await takeSizes()));
+  // A plan omits the segment unless its seal is confirmed.
+  const confirmed = [...metadata, '--trust-metadata', 'orders-r0-s1'];
+  await run('diagnose', ...confirmed, ...nodes, '--plan-out', 'exceeded-cluster-plan.json');
   record('exceeded-cluster-plan.json');
   // The orphan sweep would delete this directory, which has a segment's name but no log file.
   cpSync(join(cwd, 'n1'), join(cwd, 'cluttered'), { recursive: true });
@@ -108,11 +139,75 @@ async function recordSnapshotDocuments() {
     return save(name, command, '--json', '--metadata', 'changed.json', ...nodes);
   };
   // This snapshot predates the seal that n3 has overrun.
-  const active = { state: 'active', length: null, byte_size: null, sealed_at: null };
-  await saveWith('hidden-plan.json', 'plan-overrun', ([s0, s1]) => [s0, { ...s1, ...active }]);
+  await saveWith('hidden-plan.json', 'plan-overrun', ([s0, s1]) => [s0, { ...s1, ...ACTIVE }]);
   await saveWith('zoneless-comparison.json', 'compare', (segments) =>
     segments.map((one) => ({ ...one, sealed_at: one.sealed_at && '2023-11-14T22:13:20' })),
   );
+}
+
+/** The snapshot has a legal hold and unreadable seal times, and predates the roll from s6 to s7. */
+async function recordHeldDocuments() {
+  const snapshot = JSON.parse(readFileSync(join(cwd, 'metadata.json'), 'utf8'));
+  const [topic] = snapshot.topics;
+  const [range] = topic.ranges;
+  topic.legal_hold = true;
+  range.segments = [
+    ...range.segments.slice(0, 6).map((one) => ({ ...one, sealed_at: 'yesterday' })),
+    { ...range.segments[6], ...ACTIVE },
+  ];
+  writeFileSync(join(cwd, 'held.json'), JSON.stringify(snapshot));
+  const held = ['--json', '--metadata', 'held.json'];
+  // Sizes have no timestamps, so the batch leaves the confirmation of its seals to `settle`.
+  await save('held-plan.json', 'plan-overrun', ...held, ...(await takeSizes()));
+  await save('rolled-plan.json', 'plan-overrun', ...held, ...nodes);
+  // The overrun copy of s1 cannot confirm its seal.
+  await save('held-comparison.json', 'compare', ...held, '--node', 'malachi@n3=n3');
+}
+
+/** Records both inventories of a copy of n1 that has a different fault in each of four segments. */
+async function recordFaults() {
+  const at = (path) => join(cwd, 'faulty', path);
+  const copies = [
+    // A backup of a sealed segment has other records.
+    { path: 'orders-r0-s0.bak', records: [{ value: 'other', count: 40 }], sealed: true },
+    // A batch file is torn.
+    {
+      path: 'orders-r0-s2',
+      base_offset: 70,
+      records: [{ value: 'batched', count: 30 }],
+      batches: { records: 10, codec: 'none' },
+      damage: [{ step: 'cut', by: 5 }],
+    },
+    // The last file of the active segment was moved into a subdirectory.
+    { path: 'orders-r0-s7/moved', base_offset: 190, records: [{ value: 'moved' }] },
+  ];
+  writeFileSync(join(cwd, 'spec.json'), JSON.stringify({ copies }));
+  await run('fixture', 'spec.json', '--out', 'faults');
+  cpSync(join(cwd, 'n1'), at(''), { recursive: true });
+  for (const { path } of copies) {
+    rmSync(at(path), { recursive: true, force: true });
+    renameSync(join(cwd, 'faults', path), at(path));
+  }
+
+  // An inventory of sizes looks for batch files only in format 2.
+  const marker = at('malachi.format');
+  writeFileSync(marker, readFileSync(marker, 'utf8').replace('format=1', 'format=2'));
+
+  // A bad sector hides whether this copy has records beyond its seal.
+  rmSync(at('orders-r0-s1'), { recursive: true });
+  cpSync(join(cwd, 'n3/orders-r0-s1'), at('orders-r0-s1'), { recursive: true });
+  const { ino, mtimeMs } = statSync(at('orders-r0-s1/00000000000000000040.log'));
+  const badSector = {
+    NODE_OPTIONS: `--require=${root}/test/helpers/disk/bad-sector.cjs`,
+    BAD_FILE: `${ino}:${mtimeMs}`,
+    BAD_POSITION: '0',
+  };
+
+  const node = ['--node', 'malachi@n1=faulty'];
+  await save('faulty-inventory.json', 'inventory', ...node);
+  const records = await runWith(badSector, ['inventory', '--records', ...node]);
+  writeFileSync(join(cwd, 'faulty-records.json'), records);
+  record('faulty-records.json');
 }
 
 /** Records the documents whose keys only Raft state produces. */
@@ -187,8 +282,10 @@ async function recordPlaceholders() {
 
 try {
   cpSync(join(root, 'fixtures/incident'), cwd, { recursive: true });
-  // This comes first, because `recordDocuments` changes the copies.
+  // These come first, because `recordDocuments` changes the copies.
   await recordSnapshotDocuments();
+  await recordHeldDocuments();
+  await recordFaults();
   await recordDocuments();
   await recordSavedCopy();
   await recordSavedTail();

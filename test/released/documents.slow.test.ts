@@ -1,6 +1,6 @@
-import { cpSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { readPlan } from '../../src/index.js';
 import { unpackOutage } from '../helpers/advice/real-outages.js';
 import { malachi } from '../helpers/cli/cli.js';
@@ -24,6 +24,7 @@ const BATCHES = [
   'd0677d24',
   'ac6370ce',
   'b8c38239',
+  'd661a8a7',
 ];
 const SIZES = [...BATCHES, 'e2e5bbf4', '6f418982', '2059760c', 'b78501cc', '3eecea49'];
 const RECORDS = [
@@ -43,6 +44,7 @@ const RECORDS = [
   '2059760c',
   'b78501cc',
   '3eecea49',
+  'd661a8a7',
 ];
 const STATES = [
   ['f1a6d56', '2026-12-19T00:34'],
@@ -61,6 +63,7 @@ const STATES = [
   ['2059760c', '2027-01-03T13'],
   ['b78501cc', '2027-01-04T16'],
   ['3eecea49', '2027-01-05T13'],
+  ['d661a8a7', '2027-01-09T00'],
 ];
 
 const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
@@ -103,7 +106,7 @@ test.each(BATCHES)('applies a plan saved by %s', (commit) => {
   ]);
 });
 
-test.each(['ac6370ce', 'b8c38239'])(
+test.each(['ac6370ce', 'b8c38239', 'd661a8a7'])(
   'applies a batch with fenced followers, saved by %s',
   (commit) => {
     const cwd = prepareCluster();
@@ -120,29 +123,156 @@ test.each(['ac6370ce', 'b8c38239'])(
   },
 );
 
-test('repeats the exceeded seals of a batch saved by b8c38239', () => {
-  const cwd = prepareCluster();
-  for (const node of ['n1', 'n2'])
-    cpSync(join(cwd, 'n3/orders-r0-s1'), join(cwd, node, 'orders-r0-s1'), { recursive: true });
-  expect(runJson(cwd, 'settle', '--plan', 'b8c38239-exceeded-plan.json', ...nodes)).toMatchObject({
-    exceeded_seals: ['orders-r0-s1'],
-    errors: [],
+test.each(['b8c38239', 'd661a8a7'])(
+  'repeats the exceeded seals of a batch saved by %s',
+  (commit) => {
+    const cwd = prepareCluster();
+    for (const node of ['n1', 'n2'])
+      cpSync(join(cwd, 'n3/orders-r0-s1'), join(cwd, node, 'orders-r0-s1'), { recursive: true });
+    expect(
+      runJson(cwd, 'settle', '--plan', `${commit}-exceeded-plan.json`, ...nodes),
+    ).toMatchObject({
+      exceeded_seals: ['orders-r0-s1'],
+      errors: [],
+    });
+  },
+);
+
+test.each(['3eecea49', 'd661a8a7'])(
+  'reads the exceeded seals of a plan saved by %s',
+  async (commit) => {
+    const plan = await readPlan(
+      join(fixtures, `released/documents/${commit}-exceeded-cluster-plan.json`),
+    );
+    expect(plan.exceededSeals).toEqual(['orders-r0-s1']);
+  },
+);
+
+test.each(['3eecea49', 'd661a8a7'])(
+  'reports a folder that the sweep would delete from an inventory of %s',
+  (commit) => {
+    const inventory = ['--inventory', `${commit}-other-contents-records.json`];
+    expect(
+      runJson(prepareCluster(), 'diagnose', ...metadata, ...inventory, 'n2', 'n3'),
+    ).toMatchObject({
+      unlisted_folders: { length: 1 },
+    });
+  },
+);
+
+describe('the inventories that d661a8a7 took of a faulty node', () => {
+  const peers = ['--node', 'malachi@n2=n2', '--node', 'malachi@n3=n3'];
+  const read = <T>(command: string, kind = 'records') =>
+    runJson<T>(
+      prepareCluster(),
+      command,
+      ...metadata,
+      '--inventory',
+      `d661a8a7-faulty-${kind}.json`,
+      ...peers,
+    );
+
+  test.each(['inventory', 'records'])('show the size and the fault of a batch file: %s', (kind) => {
+    expect(read<{ short: object[] }>('plan-overrun', kind).short).toContainEqual({
+      replica: 'malachi@n1',
+      segment: 'orders-r0-s2',
+      recorded_bytes: 2220,
+      stored_bytes: 0,
+      file_bytes: 931,
+      file_fault: 'torn',
+    });
+  });
+
+  test('show that a bad sector may hide records beyond a seal', () => {
+    expect(read('plan-overrun')).toMatchObject({
+      exceeded_seals: ['orders-r0-s1'],
+      undecided_seals: [{ segment: 'orders-r0-s1', cause: 'unreadable' }],
+    });
+  });
+
+  test('show a backup with other records than its sealed segment', () => {
+    expect(read('compare')).toMatchObject({
+      stray_files: [{ segment: 'orders-r0-s0', may_have_records: true }],
+    });
+  });
+
+  test('show a log file that was moved into a subdirectory', () => {
+    const { steps } = read<{ steps: object[] }>('diagnose');
+    expect(JSON.stringify(steps)).toContain(
+      'orders-r0-s7/moved/00000000000000000190.log may have records of orders-r0-s7',
+    );
   });
 });
 
-test('reads the exceeded seals of a plan saved by 3eecea49', async () => {
-  const plan = await readPlan(
-    join(fixtures, 'released/documents/3eecea49-exceeded-cluster-plan.json'),
-  );
-  expect(plan.exceededSeals).toEqual(['orders-r0-s1']);
-});
+describe('settle, with a document of d661a8a7,', () => {
+  function settleNode(cwd: string, node: string, ...source: string[]) {
+    const args = ['settle', '--node', `malachi@${node}=${node}`, ...source, '--json'];
+    const { status, stdout, stderr } = malachi(args, { cwd });
+    expect(stdout, stderr).not.toBe('');
+    return { status, stderr, result: JSON.parse(stdout) as unknown };
+  }
 
-test('reports a folder that the sweep would delete from an inventory of 3eecea49', () => {
-  const inventory = ['--inventory', '3eecea49-other-contents-records.json'];
-  expect(
-    runJson(prepareCluster(), 'diagnose', ...metadata, ...inventory, 'n2', 'n3'),
-  ).toMatchObject({
-    unlisted_folders: { length: 1 },
+  describe.each([
+    ['batch', ['--plan', 'd661a8a7-held-plan.json']],
+    ['comparison', ['--metadata', 'd661a8a7-held-comparison.json', '--partial']],
+  ])('from a %s', (_kind, source) => {
+    test('warns of a legal hold', () => {
+      expect(settleNode(prepareCluster(), 'n3', ...source)).toMatchObject({
+        stderr: expect.stringContaining('topic orders is under legal hold') as string,
+        result: { results: [{ segment: 'orders-r0-s1', outcome: 'trimmed' }] },
+      });
+    });
+
+    test('refuses a seal with an unreadable time that no copy confirms', () => {
+      const cwd = prepareCluster();
+      // The start of the next segment would confirm the seal.
+      rmSync(join(cwd, 'n3/orders-r0-s2'), { recursive: true });
+      expect(settleNode(cwd, 'n3', ...source)).toMatchObject({
+        status: 4,
+        stderr: expect.stringMatching(/sealed_at in the \w+ is unreadable/) as string,
+        result: { results: [{ segment: 'orders-r0-s1', outcome: 'refused' }] },
+      });
+    });
+  });
+
+  test('reports a segment that had rolled since the snapshot of the batch', () => {
+    expect(settleNode(prepareCluster(), 'n3', '--plan', 'd661a8a7-rolled-plan.json')).toMatchObject(
+      {
+        status: 1,
+        result: { errors: [{ path: 'orders-r0-s6', code: 'EMETADATA' }] },
+      },
+    );
+  });
+
+  test('reports an overrun that the batch has skipped', () => {
+    expect(
+      settleNode(prepareCluster(), 'n3', '--plan', 'd661a8a7-skipped-plan.json'),
+    ).toMatchObject({
+      status: 1,
+      result: {
+        results: [],
+        unresolved_copies: [{ replica: 'malachi@n3', segment: 'orders-r0-s1', finding: 'overrun' }],
+      },
+    });
+  });
+
+  test('ignores an overrun outside the selected segments of the batch', () => {
+    const source = ['--plan', 'd661a8a7-skipped-plan.json', ...metadata];
+    expect(settleNode(prepareCluster(), 'n1', ...source)).toMatchObject({
+      status: 0,
+      result: { results: [], skipped_overruns: 0 },
+    });
+  });
+
+  test.each([
+    ['refuses an exceeded seal that records showed', 'exceeded', 'refused'],
+    ['accepts an exceeded seal that only sizes suggested', 'undecided', 'trimmed'],
+  ])('%s', (_behaviour, batch, outcome) => {
+    const { result } = settleNode(prepareCluster(), 'n3', '--plan', `d661a8a7-${batch}-plan.json`);
+    expect(result).toMatchObject({
+      exceeded_seals: ['orders-r0-s1'],
+      results: [{ segment: 'orders-r0-s1', outcome }],
+    });
   });
 });
 
@@ -162,6 +292,7 @@ test.each([
   ['snapshot', '2059760c', ['--metadata', '2059760c-minority-metadata.json', '--partial']],
   ['snapshot', 'b78501cc', ['--metadata', 'b78501cc-minority-metadata.json', '--partial']],
   ['snapshot', '3eecea49', ['--metadata', '3eecea49-minority-metadata.json', '--partial']],
+  ['snapshot', 'd661a8a7', ['--metadata', 'd661a8a7-minority-metadata.json', '--partial']],
 ])(
   'reports unverified copies from a %s that %s saved from a minority',
   (_kind, _commit, source) => {
@@ -174,7 +305,7 @@ test.each([
   },
 );
 
-test.each(['b8c38239', 'e2e5bbf4', '6f418982', '2059760c', 'b78501cc', '3eecea49'])(
+test.each(['b8c38239', 'e2e5bbf4', '6f418982', '2059760c', 'b78501cc', '3eecea49', 'd661a8a7'])(
   'reads an expired consumer position from a snapshot and a plan of %s',
   (commit) => {
     const cwd = prepareCluster();
@@ -189,18 +320,21 @@ test.each(['b8c38239', 'e2e5bbf4', '6f418982', '2059760c', 'b78501cc', '3eecea49
   },
 );
 
-test('applies a batch with expired segments, saved by e2e5bbf4', () => {
-  const cwd = prepareCluster();
-  unpackOutage('302-0', cwd, true);
-  const batch = 'e2e5bbf4-outdated-plan.json';
-  expect(JSON.parse(readFileSync(join(cwd, batch), 'utf8'))).toHaveProperty('expired_segments');
-  expect(runJson(cwd, 'settle', 'v', '--plan', batch, '--apply', '--yes')).toMatchObject({
-    results: [{ segment: 'orders-r0-s1', outcome: 'trimmed' }],
-    errors: [],
-  });
-});
+test.each(['e2e5bbf4', 'd661a8a7'])(
+  'applies a batch with expired segments, saved by %s',
+  (commit) => {
+    const cwd = prepareCluster();
+    unpackOutage('302-0', cwd, true);
+    const batch = `${commit}-outdated-plan.json`;
+    expect(JSON.parse(readFileSync(join(cwd, batch), 'utf8'))).toHaveProperty('expired_segments');
+    expect(runJson(cwd, 'settle', 'v', '--plan', batch, '--apply', '--yes')).toMatchObject({
+      results: [{ segment: 'orders-r0-s1', outcome: 'trimmed' }],
+      errors: [],
+    });
+  },
+);
 
-test.each(['e2e5bbf4', '6f418982', '2059760c', 'b78501cc', '3eecea49'])(
+test.each(['e2e5bbf4', '6f418982', '2059760c', 'b78501cc', '3eecea49', 'd661a8a7'])(
   'compares an empty sealed file in an inventory of %s like the file itself',
   (commit) => {
     const cwd = prepareCluster();
@@ -221,9 +355,11 @@ test.each([
   ['differs from the live copy', '2059760c-saved-copy', /"differs_from_live":true/],
   ['differs from the live copy', 'b78501cc-saved-copy', /"differs_from_live":true/],
   ['differs from the live copy', '3eecea49-saved-copy', /"differs_from_live":true/],
+  ['differs from the live copy', 'd661a8a7-saved-copy', /"differs_from_live":true/],
   ['has a corrupt tail', '2059760c-saved-tail', /"extends_live":true.*"frames":\{"end":4,/],
   ['has a corrupt tail', 'b78501cc-saved-tail', /"extends_live":true.*"frames":\{"end":4,/],
   ['has a corrupt tail', '3eecea49-saved-tail', /"extends_live":true.*"frames":\{"end":4,/],
+  ['has a corrupt tail', 'd661a8a7-saved-tail', /"extends_live":true.*"frames":\{"end":4,/],
 ])('reports a saved copy that %s in the inventory %s', (_finding, name, keys) => {
   const cwd = prepareCluster();
   const inventory = `${name}-records.json`;
@@ -304,6 +440,7 @@ const SINCE_METADATA = [
   '2059760c',
   'b78501cc',
   '3eecea49',
+  'd661a8a7',
 ];
 
 test.each(SINCE_METADATA)('reads a metadata file saved by %s', (commit) => {
