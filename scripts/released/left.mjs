@@ -16,7 +16,7 @@ export function putLeft(name, place) {
   renamePlace(place, PLACE, place);
 }
 
-const WITH_PATHS = /^((manifest|backup|run|undo.*)\.json|plan\.json\.applied|[A-Z]+)$/;
+const WITH_PATHS = /^((manifest|backup|run|undo.*|restored\..*)\.json|plan\.json\.applied|[A-Z]+)$/;
 
 /** Rewrites the absolute paths stored in manifests, intent markers and `PLAN.applied`. */
 export function renamePlace(directory, from, to) {

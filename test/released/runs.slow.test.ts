@@ -1,4 +1,12 @@
-import { existsSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import {
+  existsSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { PLACE, renamePlace } from '../../scripts/released/left.mjs';
@@ -44,6 +52,10 @@ const RECORDED = [
   ['local-repair', '3eecea49'],
   ['donor-plan', '3eecea49'],
   ['raft-salvage', '3eecea49'],
+  ['local-repair', 'd661a8a7'],
+  ['donor-plan', 'd661a8a7'],
+  ['expired-copies', 'd661a8a7'],
+  ['local-settle', 'd661a8a7'],
 ] as const;
 
 const LOCK = 'malachi-toolkit.lock.1';
@@ -92,6 +104,36 @@ test('reports the expired records that e2e5bbf4 counted in its plan and did not 
   const { stdout } = malachi([...apply, '--json'], { cwd });
   expect(JSON.parse(stdout)).toHaveProperty('plan.expired_records', 60);
   expect(JSON.parse(stdout)).not.toHaveProperty('plan.discarded');
+});
+
+test('reports the expired records of a plan that d661a8a7 saved without a .discarded file', () => {
+  const cwd = unpackRun('d661a8a7', 'expired-copies', 'unapplied');
+  expect(existsSync(join(cwd, 'plan.json.discarded'))).toBe(false);
+  const { apply } = RUNS['expired-copies'];
+  const review = malachi(apply, { cwd }).stdout.replace(/\s+/g, ' ');
+  expect(review).toContain('Only the quarantine has the 60 expired records');
+  const { stdout } = malachi([...apply, '--json'], { cwd });
+  expect(JSON.parse(stdout)).toHaveProperty('plan.expired_records', 60);
+  expect(JSON.parse(stdout)).not.toHaveProperty('plan.discarded');
+});
+
+test('counts the undo of a plan of d661a8a7 only for the log directory in its record', () => {
+  const cwd = unpackRun('d661a8a7', 'donor-plan', 'undone');
+  const entries = readdirSync(join(cwd, 'kept'), { recursive: true, encoding: 'utf8' });
+  const record = entries.find((path) => /@n1\.orders-r0-s0\..*\/restored\./.test(path));
+  const path = join(cwd, 'kept', String(record));
+  // The entry no longer fits its copy, which is an error unless the entry was undone.
+  truncateSync(join(cwd, 'n1/orders-r0-s0/00000000000000000000.log'), 100);
+  const restore = () => malachi(['restore', 'kept'], { cwd });
+  expect(restore()).toMatchObject({ status: 0 });
+
+  const text = readFileSync(path, 'utf8');
+  writeFileSync(path, text.replace(`"log_root": "${cwd}/n1"`, `"log_root": "${cwd}/clone"`));
+
+  expect(restore()).toMatchObject({
+    status: 4,
+    stderr: expect.stringContaining('the copy has changed') as string,
+  });
 });
 
 describe('a plan of b78501cc that gives an empty file a manifest', () => {
@@ -168,6 +210,9 @@ describe('the backups of a settle', () => {
 describe.each([
   ['local-repair', '3eecea49', 67],
   ['donor-plan', '3eecea49', 48],
+  // Since 0.14.0, a piece also has the frame that follows a corrupt record. This run repaired two such records.
+  ['local-repair', 'd661a8a7', 69],
+  ['donor-plan', 'd661a8a7', 48],
 ] as const)('the records that the undo of a %s run of %s backed up', (name, commit, records) => {
   const CLUSTER = ['--cluster', 'cluster.json'];
   const APPLY = ['--apply', '--yes'];
