@@ -23,7 +23,7 @@ export function addingTargets(
 ): Candidate[] {
   // A target replaces the nodes of a cluster file: `diagnose v/n1 --cluster peers.json` reads only n1.
   if (hasNodesFromClusterFile(diagnose)) {
-    const reason = `${purpose} Complete the cluster file first.`;
+    const reason = `${purpose} Update the cluster file first.`;
     return [{ commands: [diagnose], dataLoss: false, reason, followsEdit: true }];
   }
 

@@ -17,7 +17,7 @@ test('adds no target to a cluster file, whose nodes it would replace', () => {
   const options = [{ flag: '--node', value: 'n1=v/n1/log', cluster: 'cluster.json' }];
   const call = { ...DIAGNOSE, options };
   expect(addingTargets(call, { local: ['v/n2'], remote: ['n2:/v'] }, 'Include n2.')).toMatchObject([
-    { commands: [call], dataLoss: false, reason: 'Include n2. Complete the cluster file first.' },
+    { commands: [call], dataLoss: false, reason: 'Include n2. Update the cluster file first.' },
   ]);
 });
 
