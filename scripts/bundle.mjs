@@ -55,6 +55,13 @@ const COPIES = [
   'engine/quarantine/padded-backups',
   'engine/reading/scan-log-file',
 ].map(source);
+/** Shared by `plan-overrun` and `settle`, which then need neither of the next two chunks. */
+const OVERRUNS = [
+  'cli/commands/plan-overrun',
+  'cli/suggest-snapshot',
+  'operations/hosts/overruns',
+  'output/pages/plan-overrun',
+].map(source);
 /** Shared by `compare`, `diagnose` and `report`. */
 const COMPARE = [
   'operations/compare/compare',
@@ -165,6 +172,7 @@ await bundle(
     text: TEXT,
     nodes: NODES,
     copies: COPIES,
+    overruns: OVERRUNS,
     comparing: COMPARE,
     diagnosis: DIAGNOSIS_TEXT,
   }),

@@ -69,6 +69,14 @@ test('diagnose loads few files', () => {
   expect(files.length).toBeLessThanOrEqual(20);
 });
 
+test.each(['plan-overrun', 'settle'])('%s does not load the code of a diagnosis', (command) => {
+  const metadata = join(cluster, 'metadata.json');
+  const { files } = loadedBy(command, '--quiet', '--json', cluster, '--metadata', metadata);
+  expect(files).toContain('main-overruns.js');
+  expect(files).not.toContain('main-comparing.js');
+  expect(files).not.toContain('main-diagnosis.js');
+});
+
 test('limits the heap of even the shortest command, but not for --version', () => {
   expect(loadedBy('inspect', damaged).builtins).toContain('v8');
   expect(loadedBy('--version').builtins).not.toContain('v8');
