@@ -117,7 +117,8 @@ export async function planCheckedBatch(
   // The server measures an open copy by its records, so its plan omits the blank tails of serving peers too.
   const bySize = planWithLists(measurement, inputs, []);
   const candidates = [...bySize.overruns, ...bySize.skippedOverruns];
-  const blankTails = await findBlankTails(disk, inputs, measurement, candidates);
+  const isOneBatch = candidates.length === bySize.batch.actions.length;
+  const blankTails = await findBlankTails(disk, inputs, measurement, candidates, isOneBatch);
   const { batch, overruns, skippedOverruns } =
     blankTails.length > 0 ? planWithLists(measurement, inputs, blankTails) : bySize;
 
@@ -180,8 +181,18 @@ async function findBlankTails(
   inputs: OverrunInputs,
   measurement: Measurement,
   overruns: readonly SavedOverrun[],
+  isOneBatch: boolean,
 ): Promise<CopyName[]> {
   if (overruns.length === 0) return [];
+
+  // Finding the local nodes that run searches all processes. That costs more than sampling one batch, and is
+  // needless if no overrun is blank.
+  if (isOneBatch && !inputs.remoteMeasurement) {
+    const nodes = inputs.nodes.map(({ node }) => node);
+    const blank = await blankTailsOfPeers(disk, inputs, measurement, nodes, overruns);
+    if (blank.length === 0) return [];
+  }
+
   const { peers } = runningAndPeers(disk, inputs, measurement.state);
   return blankTailsOfPeers(disk, inputs, measurement, peers, overruns);
 }
