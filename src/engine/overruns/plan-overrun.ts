@@ -186,8 +186,8 @@ async function findBlankTails(
   if (overruns.length === 0) return [];
 
   // Finding the local nodes that run searches all processes. That costs more than sampling one batch, and is
-  // needless if no overrun is blank.
-  if (isOneBatch && !inputs.remoteMeasurement) {
+  // needless if no overrun is blank. Without Raft state, there is no search to avoid.
+  if (isOneBatch && !inputs.remoteMeasurement && measurement.state.own.kind !== 'absent') {
     const nodes = inputs.nodes.map(({ node }) => node);
     const blank = await blankTailsOfPeers(disk, inputs, measurement, nodes, overruns);
     if (blank.length === 0) return [];
