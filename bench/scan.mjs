@@ -13,7 +13,7 @@ import { withFile } from '../dist/disk/file-source.js';
 import { nodeDisk } from '../dist/disk/node-disk.js';
 import { createKernel } from '../dist/format/kernel/create-kernel.js';
 import { readLogFile } from '../dist/format/scan/read-log-file.js';
-import { FileContent } from '../dist/format/sidecar/file-manifest.js';
+import { FileContent } from '../dist/format/sidecar/file-content.js';
 import { findFrames, sumFrames } from '../dist/format/scan/find-frames.js';
 import { SidecarBuilder } from '../dist/format/sidecar/sidecar.js';
 import { runToEnd } from '../dist/format/scan/walk.js';

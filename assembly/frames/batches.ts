@@ -1,4 +1,4 @@
-import { fieldEnd, u32At, u64At } from './fields';
+import { fieldEnd, noteHeaderName, u32At, u64At } from './fields';
 import { holdTogether, lookedAt } from './together';
 
 /*
@@ -56,8 +56,10 @@ function areAsTold(frame: i32, end: i32): bool {
     for (let texts = <u64>u32At(at - 4) * 2; texts > 0; texts--) {
       const mark = load<u8>(at++);
       if (at > end || mark > 1) return false;
+      const text = at;
       if (mark == 1) at = fieldEnd(at, end);
       if (at == 0) return false;
+      if (texts % 2 == 0) noteHeaderName(text, at);
       // A record frame has no presence flag but always stores a length.
       logicalBytes += mark == 1 ? -1 : 3;
     }

@@ -6,6 +6,17 @@ export const MIN_PAYLOAD_BYTES: u32 = 29;
 /** Byte-swapped for little-endian loads. */
 export const MAGIC: u32 = 0x514d;
 
+/** The length of `malachi-expires-at-ms`, the name of an expiry stamp. */
+const STAMP_NAME_BYTES: i32 = 21;
+
+/** Set once a header name has the length of a stamp's. The host resets it, and counts the stamps only if it is set. */
+export let mayHaveStamps: i32 = 0;
+
+/** Notes the header name whose length field is at `at`, and which ends at `end`. */
+export function noteHeaderName(at: i32, end: i32): void {
+  if (end - at == 4 + STAMP_NAME_BYTES) mayHaveStamps = 1;
+}
+
 export function u32At(address: i32): u32 {
   return bswap<u32>(load<u32>(address));
 }
@@ -29,10 +40,12 @@ export function parses(at: i32, end: i32): bool {
   if (at == 0) return false;
   at = fieldEnd(at, end);
   if (at == 0 || end - at < 4) return false;
-  const fields = <u64>u32At(at) * 2;
-  at += 4;
-  for (let field: u64 = 0; field < fields; field++) {
-    at = fieldEnd(at, end);
+  let headers = u32At(at);
+  for (at += 4; headers > 0; headers--) {
+    const nameEnd = fieldEnd(at, end);
+    if (nameEnd == 0) return false;
+    noteHeaderName(at, nameEnd);
+    at = fieldEnd(nameEnd, end);
     if (at == 0) return false;
   }
   return true;

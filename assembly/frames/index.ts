@@ -10,6 +10,7 @@ import { holdTogether, lookedAt } from './together';
 export { checksum };
 export { adler32 } from './adler';
 export { plainBatchesEnd } from './batches';
+export { mayHaveStamps } from './fields';
 export { prepare } from './memory';
 
 // Results of the most recent `run`, read by the host.

@@ -120,10 +120,14 @@ describe('changes', () => {
     },
   );
 
-  test('describes all records of a file that stays overrun because its copy is corrupt', () => {
-    const files = { ...log(0, frames(0, 1), frames(0, 4)), ...manifest(1) };
-    const written = Buffer.from(writesOf(files)[MANIFEST] ?? '');
-    expect(written.readBigUInt64BE(6)).toBe(5n);
+  test.each<[string, Files]>([
+    ['repeats a record', { ...log(0, frames(0, 1), frames(0, 4)), ...manifest(1) }],
+    ['has lost a sealed record', { ...log(0, frames(0, 2), PADDING), ...manifest(3) }],
+    ['has a corrupt sealed record', { ...log(0, corrupt(RECORDS), PADDING), ...manifest(3) }],
+  ])('keeps the manifest of a file that %s, as evidence', (_, files) => {
+    const names = plan(copyOf(files)).changes.map(({ name }) => name);
+    expect(names).toContain('SEALED');
+    expect(names).not.toContain(MANIFEST);
   });
 
   test('removes the manifest of a file that retains rot, and rewrites a wrong SETTLED marker', () => {

@@ -3,7 +3,11 @@ import { readSmallFile } from '../../disk/file-source.js';
 import { StorageError, isMediaError, isMissing } from '../../errors.js';
 import type { ScanState } from '../../format/kernel/scan-state.js';
 import { manifestPath } from '../../format/layout/names.js';
-import { recordsBeforeTruncation, parseManifest } from '../../format/sidecar/file-manifest.js';
+import {
+  matchesScan,
+  parseManifest,
+  type FileSummary,
+} from '../../format/sidecar/file-manifest.js';
 import type { ManifestStatus } from '../../policy/segment/findings/file-facts.js';
 import type { LogFile } from '../copies/copy-files.js';
 import type { CatalogueFile } from '../../policy/segment/frame-runs/catalogue.js';
@@ -31,23 +35,22 @@ export function findManifest(
 /**
  * Whether an intact file has another manifest than its frames give. An absent manifest is never bad.
  *
- * @param ofFrames `null` if the file must have no manifest.
+ * @param scanned `null` if the file must have no manifest.
  */
-export function isBadManifest(onDisk: Uint8Array | null, ofFrames: Uint8Array | null): boolean {
-  if (onDisk === null) return false;
-  return ofFrames === null || Buffer.compare(onDisk, ofFrames) !== 0;
+export function isBadManifest(onDisk: Uint8Array | null, scanned: FileSummary | null): boolean {
+  return onDisk !== null && !matchesScan(parseManifest(onDisk), scanned);
 }
 
 /**
  * Describes an intact manifest. The records have changed if their frames have the recorded size and another hash.
  *
- * @param ofFrames the manifest computed from the frames; `null` if the file is corrupt or empty.
+ * @param actual the totals of the frames; `null` if the file is corrupt or empty.
  */
 export function describeManifest(
   onDisk: Uint8Array | null,
-  ofFrames: Uint8Array | null,
+  actual: FileSummary | null,
 ): CatalogueFile['manifest'] {
-  const [stored, actual] = [parseManifest(onDisk), parseManifest(ofFrames)];
+  const stored = parseManifest(onDisk);
   if (!stored) return undefined;
   return {
     ...stored,
@@ -72,6 +75,7 @@ export function endInManifest(
   { baseOffset, records }: Pick<ScanState, 'baseOffset' | 'records'>,
   validBytes: number,
 ): bigint | null {
-  const total = manifest && recordsBeforeTruncation(manifest, validBytes);
-  return total !== null && total > records ? baseOffset + total : null;
+  const sealed = parseManifest(manifest);
+  if (!sealed || sealed.storedBytes <= validBytes || sealed.records <= records) return null;
+  return baseOffset + sealed.records;
 }

@@ -8,7 +8,7 @@ import { readLogFile, type LogFileReading } from '../../format/scan/read-log-fil
 import type { Beyond } from '../../format/scan/find-frames.js';
 import { actionFor, integrityVerdict, isDamage } from '../../format/scan/tail.js';
 import type { UnreadableFrame, WalkOptions } from '../../format/scan/walk.js';
-import { FileContent } from '../../format/sidecar/file-manifest.js';
+import { FileContent } from '../../format/sidecar/file-content.js';
 import type { SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { FileFacts, IndexReport } from '../../policy/segment/findings/file-facts.js';
 import type { FileTarget } from '../copies/file-targets.js';
@@ -151,7 +151,7 @@ function checkSidecars(
   const checkedIndex =
     index && builder && checkIndex(target.path, index, builder, source, validBytes, problems);
   const isManifestBad =
-    content !== undefined && isBadManifest(manifest, content.manifest(validBytes));
+    content !== undefined && isBadManifest(manifest, content.summary(validBytes));
 
   return {
     index: checkedIndex ?? uncheckedIndex(target),

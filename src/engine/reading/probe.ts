@@ -7,7 +7,8 @@ import { withKernel } from '../../format/kernel/kernel-pool.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { runToEnd } from '../../format/scan/walk.js';
-import { FileContent, trustedLogicalBytes } from '../../format/sidecar/file-manifest.js';
+import { FileContent } from '../../format/sidecar/file-content.js';
+import { parseManifest } from '../../format/sidecar/file-manifest.js';
 import { verifySidecar } from '../../format/sidecar/sidecar.js';
 import type { LogFile } from '../copies/copy-files.js';
 import { findIndex } from './check-index.js';
@@ -33,8 +34,9 @@ export function probeFileInDetail(
 ): ProbedFile {
   // A node trusts the manifest even if the file is not sealed.
   const manifest = findManifest(disk, { path, manifested, sealed: true });
-  const bytes = manifest && trustedLogicalBytes(Buffer.from(manifest), disk.stat(path).size);
-  if (bytes !== null) return { bytes };
+  const recorded = parseManifest(manifest);
+  if (recorded && recorded.storedBytes === disk.stat(path).size)
+    return { bytes: Number(recorded.logicalBytes) };
   return withFile(disk, path, (source): ProbedFile => {
     const format = formatOf(source);
     if (format.countsBySize) return { bytes: source.size };
@@ -46,7 +48,7 @@ export function probeFileInDetail(
 
     // A node counts a file that fails verification as zero bytes.
     if (isDamage(classification)) return { bytes: 0, fault: classification };
-    if (content && isBadManifest(manifest, content.manifest(validBytes)))
+    if (content && isBadManifest(manifest, content.summary(validBytes)))
       return { bytes: 0, fault: 'bad_manifest' };
     if (isBytes(index) && verifySidecar(index, source, validBytes).status === 'bad')
       return { bytes: 0, fault: 'bad_index' };

@@ -8,7 +8,8 @@ import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
-import { FileContent } from '../../format/sidecar/file-manifest.js';
+import { FileContent } from '../../format/sidecar/file-content.js';
+import type { FileSummary } from '../../format/sidecar/file-manifest.js';
 import { unfinishedWrite, type UnfinishedWrite } from '../../policy/segment/model/outline.js';
 import type { CatalogueFile, Run } from '../../policy/segment/frame-runs/catalogue.js';
 import { scanRuns, type ScannedRuns } from '../../policy/segment/frame-runs/scan-runs.js';
@@ -57,8 +58,8 @@ export interface CopyFileReading {
   readonly readable: Omit<CatalogueFile, keyof SeenFile | 'source' | 'sealed'>;
   /** The intact records. */
   readonly runs: readonly Run[];
-  /** The expected manifest; `null` if the file is corrupt or empty, or no manifest was requested. */
-  readonly manifest: Uint8Array | null;
+  /** The totals for a manifest; `null` if the file is corrupt or empty, or no manifest was requested. */
+  readonly summary: FileSummary | null;
   readonly damage: DamageByRules | null;
   readonly digests: FileDigests | null;
 }
@@ -125,7 +126,7 @@ export function* readCopyFile(
       unfinished: unfinishedAt(source, scan),
     },
     runs,
-    manifest: !isDamaged && content ? content.manifest(stored.validBytes) : null,
+    summary: !isDamaged && content ? content.summary(stored.validBytes) : null,
     damage: drawn ? yield* drawDamage(source, kernel, path, scan) : null,
     digests: digester && (yield* digester.finish()),
   };

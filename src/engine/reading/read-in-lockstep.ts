@@ -220,7 +220,7 @@ function readFileOf(
   const { scanned, readable, runs, digests, damage } = reading;
   const { size: storedBytes, mtimeNs, identity } = source.opened;
   const hasBadManifest =
-    !isDamage(scanned.classification) && isBadManifest(manifest, reading.manifest);
+    !isDamage(scanned.classification) && isBadManifest(manifest, reading.summary);
   const file = {
     ...readable,
     path,
@@ -232,7 +232,7 @@ function readFileOf(
     // identical files gets its own family.
     diff: scanned.format === 'record' ? diff : { family: -1 - lead.number, deviations: [] },
     badIndex: (index !== null && readable.badIndex) || hasBadManifest,
-    manifest: describeManifest(manifest, reading.manifest),
+    manifest: describeManifest(manifest, reading.summary),
     namedEnd:
       endInManifest(manifest, scanned, scanned.validBytes) ??
       (index !== null && sealed ? readable.namedEnd : null),

@@ -16,7 +16,8 @@ import { encodePlaceholders } from '../../format/healing/placeholder.js';
 import { parseLogName } from '../../format/layout/names.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { mapPositions } from '../../format/scan/walk.js';
-import { FileContent } from '../../format/sidecar/file-manifest.js';
+import { FileContent } from '../../format/sidecar/file-content.js';
+import type { FileSummary } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { FileRebuild, RepairFilePart } from '../../policy/segment/model/rebuild.js';
 import type { Digested } from '../quarantine/file-pieces.js';
@@ -27,8 +28,8 @@ import { withLogFile } from '../reading/scan-log-file.js';
 export interface VerifiedFile extends Digested {
   /** The correct sidecar index for the file. */
   readonly sidecar: Uint8Array;
-  /** The correct manifest for the file, for nodes that use manifests; `null` if the file must have none. */
-  readonly manifest: Uint8Array | null;
+  /** The totals for the file's manifest; `null` if the file must have none. */
+  readonly summary: FileSummary | null;
 }
 
 /**
@@ -122,7 +123,7 @@ export function* verifyLogFileSteps(
       bytes: size,
       sha256: hash.digest('hex'),
       sidecar: sidecar.bytes(),
-      manifest: content.manifest(size),
+      summary: content.summary(size),
     };
   }
   const contents = `${state.records} records in ${validBytes} of ${size} bytes`;

@@ -14,6 +14,7 @@ import {
   parseLogName,
   shardOf,
 } from '../../format/layout/names.js';
+import { manifestToLeave } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SIDECAR_ENTRY_BYTES } from '../../format/sidecar/sidecar.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import type { CopyRebuild, FileRebuild, SeenFile } from '../../policy/segment/model/rebuild.js';
@@ -24,6 +25,7 @@ import { listForChange, presentFile, type PresentFile } from '../copies/copy-dir
 import { makeIfMissing } from '../copies/copy-place.js';
 import { digestOf, hasDigest } from '../quarantine/file-pieces.js';
 import { withPaddedBackups } from '../quarantine/padded-backups.js';
+import { findManifest } from '../reading/check-manifest.js';
 import { verifyLogFileSteps, writeLogFileSteps, type VerifiedFile } from './new-log-file.js';
 
 /** A copy whose replacement files are verified and fsynced, under names that nodes ignore. */
@@ -130,7 +132,7 @@ function* prepareFiles(
   };
   for (const file of files) {
     retained.add(file.name);
-    const { sidecar, manifest, ...digest } = yield* prepareLogFile(disk, directory, file);
+    const { sidecar, summary, ...digest } = yield* prepareLogFile(disk, directory, file);
     if (!file.kept) changes.push({ kind: 'replace', name: file.name, ...digest });
     const stem = fileStem(file.baseOffset);
     const index = stem + SIDECAR_SUFFIX;
@@ -139,7 +141,10 @@ function* prepareFiles(
     if (file.sealed) {
       prepareSmallFile(index, sidecar);
       prepareSmallFile(seal, new Uint8Array(0));
-      if (manifest && byName.has(manifestName)) prepareSmallFile(manifestName, manifest);
+      const log = { path: join(directory, file.name), sealed: true };
+      const onDisk = findManifest(disk, { ...log, manifested: byName.has(manifestName) }, true);
+      const manifest = onDisk && manifestToLeave(onDisk, summary);
+      if (manifest) prepareSmallFile(manifestName, manifest);
     } else if (file.kept) {
       retained.add(seal).add(manifestName);
       if (!file.badIndex) retained.add(index);

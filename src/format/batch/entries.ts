@@ -9,6 +9,7 @@ import {
   type SegmentRecord,
 } from '../frame/frame.js';
 import type { StoredRecord } from '../frame/stored-record.js';
+import { STAMP_NAME_BYTES } from '../sidecar/expiry-stamps.js';
 import {
   BATCH_FRONT_BYTES,
   BATCH_HEADER_BYTES,
@@ -55,6 +56,8 @@ export interface Entries extends BatchContent {
   readonly bytes: Buffer;
   /** Some record has no key and a value under 8 bytes, so it may be a placeholder. */
   readonly hasEmpty: boolean;
+  /** Some header name has the length of an expiry stamp's. */
+  readonly mayHaveStamps: boolean;
 }
 
 /**
@@ -111,6 +114,7 @@ export function parseEntries(
   let records = 0;
   let logicalBytes = 0;
   let hasEmpty = false;
+  let mayHaveStamps = false;
   let firstTimeAt = 0;
   let greatestTimeAt = 0;
   try {
@@ -130,6 +134,7 @@ export function parseEntries(
         const length = optionalFieldLength(view, at);
         at += length < 0 ? 1 : 5 + length;
         logicalBytes += 4 + Math.max(0, length);
+        mayHaveStamps ||= length === STAMP_NAME_BYTES && texts % 2 === 0;
       }
     }
   } catch (error) {
@@ -140,6 +145,7 @@ export function parseEntries(
   return {
     bytes: bytes.subarray(0, at),
     hasEmpty,
+    mayHaveStamps,
     records,
     logicalBytes,
     firstTimestamp: view.getBigUint64(firstTimeAt),

@@ -79,7 +79,10 @@ function takePlainBatches(
   { recordLimit = Infinity, sidecar, content, onValidBytes }: WalkOptions,
 ): number {
   const start = bytes.byteOffset - kernel.window.byteOffset;
-  const end = (kernel.plainBatchesEnd?.(start, start + bytes.length) ?? start) - start;
+  const plain = kernel.findPlainBatches?.(start, start + bytes.length);
+  if (!plain) return 0;
+
+  const end = plain.end - start;
   const view = new DataView(bytes.buffer, bytes.byteOffset, end);
   let at = 0;
   while (at < end && view.getBigUint64(at + BATCH_MAGIC.length) === state.nextOffset) {
@@ -90,6 +93,8 @@ function takePlainBatches(
     if (state.records + batch.records > recordLimit) break;
     sidecar?.offer(bytes, position + at, at + BATCH_MAGIC.length);
     content?.addBatch(batch);
+    if (plain.mayHaveStamps)
+      content?.stamps.addEntries(bytes.subarray(at + BATCH_FRONT_BYTES, at + batch.bytes));
     count(state, batch);
     at += batch.bytes;
   }
@@ -105,8 +110,9 @@ function takeBatch(
   options: WalkOptions,
 ): void {
   const { offset, records } = head;
+  const entries = options.onUnreadable || options.content ? decodeEntries(frame, head) : null;
+  if (entries?.mayHaveStamps) options.content?.stamps.addEntries(entries.bytes);
   if (options.onUnreadable) {
-    const entries = decodeEntries(frame, head);
     if (!entries) options.onUnreadable({ position, firstOffset: offset, records });
     else if (entries.hasEmpty) options.filled?.look(entriesAsFrames(entries, offset));
     options.filled?.endBatch(head);

@@ -35,6 +35,15 @@ export interface KernelResult {
    * False if every frame has a key or a value of at least 8 bytes, which rules out placeholders.
    */
   readonly hasEmpty?: boolean;
+  /** False if no frame has an expiry stamp. */
+  readonly mayHaveStamps?: boolean;
+}
+
+/** The batches that passed the fast path. */
+export interface PlainBatches {
+  readonly end: number;
+  /** False if no entry has an expiry stamp. */
+  readonly mayHaveStamps: boolean;
 }
 
 /**
@@ -55,12 +64,12 @@ export interface FrameKernel {
    */
   findCandidate(at: number, end: number, remainingBytes: number): number;
   /**
-   * Optional fast path. Returns the end of the consecutive batches from `at` that are uncompressed,
+   * Optional fast path. Finds the consecutive batches from `at` that are uncompressed,
    * match their checksums and declared totals, and contain no possible placeholder. Does not check
    * offsets or entry checksums. May stop early, even at `at`; the caller checks the remaining
    * batches individually.
    */
-  plainBatchesEnd?(at: number, end: number): number;
+  findPlainBatches?(at: number, end: number): PlainBatches;
   /** CRC-32 of a range of the window. */
   checksum(at: number, length: number): number;
   /** Optional fast path. Adler-32 of a range of the window. */

@@ -1,5 +1,11 @@
 import { readU64 } from '../frame/frame-header.js';
-import type { FrameKernel, KernelResult, KernelJob, KernelStop } from './frame-kernel.js';
+import type {
+  FrameKernel,
+  KernelResult,
+  KernelJob,
+  KernelStop,
+  PlainBatches,
+} from './frame-kernel.js';
 import { FRAME_HEADER_BYTES } from '../frame/frame.js';
 import { runPlain } from './plain-kernel.js';
 import { FRAME_KERNEL_WASM } from './frame-kernel-wasm.js';
@@ -40,6 +46,7 @@ interface KernelExports {
   readonly outOfSequence: WebAssembly.Global;
   readonly firstOutOfSequence: WebAssembly.Global;
   readonly hasEmpty: WebAssembly.Global;
+  readonly mayHaveStamps: WebAssembly.Global;
   readonly entriesEnd: WebAssembly.Global;
 }
 
@@ -86,6 +93,7 @@ class WasmKernel implements FrameKernel {
   run(job: KernelJob): KernelResult {
     let doneBytes = 0;
     let hasEmpty = false;
+    this.#module.mayHaveStamps.value = 0;
     for (;;) {
       // The module's 64-bit offset would wrap to zero, but no offset past 2^64-1 is in sequence.
       if (job.state.nextOffset + BigInt(this.window.length) >= U64_LIMIT) {
@@ -94,7 +102,11 @@ class WasmKernel implements FrameKernel {
       const stop = this.#runFrom(job, doneBytes);
       doneBytes = this.#module.at.value - WINDOW_AT;
       hasEmpty ||= this.#module.hasEmpty.value !== 0;
-      if (stop !== 'entries_full') return { stop, consumed: doneBytes, hasEmpty };
+      if (stop === 'entries_full') continue;
+
+      // The module sees the headers only if it parses the payloads.
+      const mayHaveStamps = !job.parse || this.#module.mayHaveStamps.value !== 0;
+      return { stop, consumed: doneBytes, hasEmpty, mayHaveStamps };
     }
   }
 
@@ -115,8 +127,10 @@ class WasmKernel implements FrameKernel {
     return this.#module.adler32(WINDOW_AT + at, length) >>> 0;
   }
 
-  plainBatchesEnd(at: number, end: number): number {
-    return this.#module.plainBatchesEnd(WINDOW_AT + at, WINDOW_AT + end) - WINDOW_AT;
+  findPlainBatches(at: number, end: number): PlainBatches {
+    this.#module.mayHaveStamps.value = 0;
+    const address = this.#module.plainBatchesEnd(WINDOW_AT + at, WINDOW_AT + end);
+    return { end: address - WINDOW_AT, mayHaveStamps: this.#module.mayHaveStamps.value !== 0 };
   }
 
   #runFrom(job: KernelJob, from: number): KernelStop | 'entries_full' {

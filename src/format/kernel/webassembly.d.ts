@@ -18,6 +18,6 @@ declare namespace WebAssembly {
   }
 
   class Global {
-    readonly value: number;
+    value: number;
   }
 }

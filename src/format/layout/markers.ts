@@ -1,5 +1,5 @@
-/** The newest supported `malachi.format` version. */
-export const KNOWN_FORMAT = 2;
+/** The newest supported `malachi.format` version. Format 3 has the files of format 2, but requires 0.30.0. */
+export const KNOWN_FORMAT = 3;
 /** The log directory format that allows batches, and the first release that reads it. */
 export const BATCH_ROOT = { format: 2, requires: '0.26.0' };
 /** The release that malachi 0.6.0 and earlier wrote into an upgraded marker. */

@@ -5,7 +5,8 @@ import { readBatch } from '../batch/record-view.js';
 import { formatOf, type FrameFormat } from '../frame-format.js';
 import type { FrameKernel } from '../kernel/frame-kernel.js';
 import type { ScanState } from '../kernel/scan-state.js';
-import { FileContent } from '../sidecar/file-manifest.js';
+import { FileContent } from '../sidecar/file-content.js';
+import type { FileSummary } from '../sidecar/file-manifest.js';
 import { memorySource, type ByteSource } from './byte-source.js';
 import type { Halt } from './halt.js';
 import { sumFrames, type Beyond, type FoundFrame } from './find-frames.js';
@@ -46,8 +47,8 @@ interface RecordsBelowEnd {
   readonly lastBatch: Uint8Array | null;
   /** Index of these records; `null` unless the `sidecar` option was given. */
   readonly index: Uint8Array | null;
-  /** Manifest for exactly these records; `null` if there are none, or without the `content` option. */
-  readonly manifest: Uint8Array | null;
+  /** The totals of exactly these records; `null` if there are none, or without the `content` option. */
+  readonly summary: FileSummary | null;
 }
 
 /**
@@ -110,7 +111,7 @@ function belowEndOf(
     bytes,
     lastBatch: null,
     index: sidecar?.bytes() ?? null,
-    manifest: content?.manifest(bytes) ?? null,
+    summary: content?.summary(bytes) ?? null,
   };
   const isInside = halt === 'limit' && state.records < recordLimit;
   const batch = isInside ? readBatch(source, bytes, state.nextOffset) : null;
@@ -121,13 +122,15 @@ function belowEndOf(
   sidecar?.offer(lastBatch, bytes, BATCH_MAGIC.length);
   const contentBelow = content && Object.assign(new FileContent(), content);
   contentBelow?.addBatch(head);
+  const summary = contentBelow?.summary(bytes + head.bytes);
   return {
     records: recordLimit,
     logicalBytes: completeFrames.logicalBytes + head.logicalBytes,
     bytes,
     lastBatch,
     index: sidecar?.bytes() ?? null,
-    manifest: contentBelow?.manifest(bytes + head.bytes) ?? null,
+    // The stamps of the shortened batch were not counted.
+    summary: summary ? { ...summary, expiry: null } : null,
   };
 }
 

@@ -18,7 +18,7 @@ import {
 import type { FrameKernel } from '../kernel/frame-kernel.js';
 import { PayloadParser } from '../frame/payload-parser.js';
 import { ScanState } from '../kernel/scan-state.js';
-import type { FileContent } from '../sidecar/file-manifest.js';
+import type { FileContent } from '../sidecar/file-content.js';
 import type { SidecarBuilder } from '../sidecar/sidecar.js';
 import type { FrameFault, Halt } from './halt.js';
 import { SlidingWindow } from './sliding-window.js';
@@ -122,7 +122,7 @@ export function* walkSteps(
       recordLimit,
       sidecar,
     };
-    const { stop, consumed, hasEmpty = true } = kernel.run(job);
+    const { stop, consumed, hasEmpty = true, mayHaveStamps = true } = kernel.run(job);
 
     // The listeners must see the valid frames now, because the next slide overwrites the window.
     if (consumed > 0) {
@@ -130,6 +130,7 @@ export function* walkSteps(
       onValidBytes?.(frames);
       options.onFrames?.(frames, position);
       options.content?.addFrames(frames);
+      if (mayHaveStamps) options.content?.stamps.addFrames(frames);
       // A placeholder is a tiny record, so a window without one needs no search.
       if (hasEmpty) options.filled?.look(frames);
     }
@@ -256,6 +257,7 @@ function* checkLargeFrame(
   options.sidecar?.offer(payload, position);
   state.account(payload, position);
   options.content?.addFrame(length, checksum);
+  options.content?.stamps.addLargeFrame(file, position, end);
   options.filled?.look(head);
   return end;
 }

@@ -1,79 +1,155 @@
-import type { BatchTotals } from '../batch/batch-head.js';
-import { crc32 } from '../frame/crc32.js';
-import { crc32OfBoth } from '../frame/crc32-combine.js';
-import { FRAME_HEADER_BYTES } from '../frame/frame.js';
-import { manifestPath, parseLogName } from '../layout/names.js';
-
 /*
- * Since 0.26, the server writes a manifest that summarizes each sealed file, to avoid scanning it:
+ * Since 0.26, the server writes a manifest that summarizes each sealed file, to avoid scanning it. Every version
+ * starts with the same fields, and ends with the CRC-32 of all preceding bytes:
  *
- *   "MLMF" | version u8 | format u8 | records u64 | logical bytes u64 | logical hash u32 |
- *   stored bytes u64 | crc u32
+ *   "MLMF" | version u8 | format u8 | records u64 | logical bytes u64 | logical hash u32 | stored bytes u64
  *
- * The logical hash is the CRC-32 of the concatenated payloads (for batches, the decompressed
- * entries). The final CRC covers the preceding 34 bytes. In a record file, the logical size is the
- * total size of the frames. The stored bytes are the end of the frames, even if blank space follows.
+ *   version 1   nothing more
+ *   version 3   stamped records u64 | latest expiry u64
+ *   version 2   base offset u64 | name length u16 | segment name | hole count u16 | holes of 25 bytes
+ *
+ * The logical hash is the CRC-32 of the concatenated payloads (for batches, the decompressed entries). In a record
+ * file, the logical size is the total size of the frames. The stored bytes are the end of the frames, even if blank
+ * space follows.
+ *
+ * Versions 2 and 3 appeared in 0.30. Version 3 is the ordinary one. Version 2 declares the holes of a file that was
+ * sealed with lost offsets: its totals omit the holes, and its stored bytes are the size of the whole file.
  */
-const FILE_MANIFEST_BYTES = 38;
+import { crc32 } from '../frame/crc32.js';
+import { manifestPath, parseLogName } from '../layout/names.js';
+import type { Expiry } from './expiry-stamps.js';
+
 const MAGIC = 'MLMF';
-const VERSION = 1;
 const RECORD_FORMAT = 0;
 const BATCH_FORMAT = 1;
+const COMMON_BYTES = 34;
+const EXPIRY_BYTES = 16;
+const CHECKSUM_BYTES = 4;
+const NAME_LENGTH_AT = COMMON_BYTES + 8;
+const HOLE_BYTES = 25;
+const BOUND_IN_HOLE = 16;
 
-/** Accumulates a file's manifest by combining frame checksums, without rereading payloads. */
-export class FileContent {
-  records = 0;
-  /** Logical size of the records. */
-  bytes = 0;
-  /** CRC-32 of the concatenated payloads. */
-  hash = 0;
-  format = RECORD_FORMAT;
+/** The totals of a log file. */
+export interface FileSummary {
+  readonly isBatch: boolean;
+  readonly records: bigint;
+  readonly logicalBytes: bigint;
+  readonly hash: number;
+  readonly storedBytes: number;
+  /** `null` if the expiry is unknown. */
+  readonly expiry: Expiry | null;
+}
 
-  /** Adds consecutive intact frames. */
-  addFrames(frames: Uint8Array): void {
-    const view = new DataView(frames.buffer, frames.byteOffset, frames.length);
-    for (let at = 0; at < frames.length;) {
-      const payloadBytes = view.getUint32(at + 2);
-      this.addFrame(payloadBytes, view.getUint32(at + 6));
-      at += FRAME_HEADER_BYTES + payloadBytes;
-    }
+/** The totals that a file had when it was sealed. */
+export interface Manifest extends FileSummary {
+  readonly version: 1 | 2 | 3;
+}
+
+/** Returns `null` unless the manifest is intact and has a known version. */
+export function parseManifest(bytes: Uint8Array | null): Manifest | null {
+  if (bytes === null || bytes.length < COMMON_BYTES + CHECKSUM_BYTES) return null;
+  const file = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  const body = file.subarray(0, -CHECKSUM_BYTES);
+  if (file.readUInt32BE(body.length) !== crc32(body)) return null;
+  if (body.toString('latin1', 0, MAGIC.length) !== MAGIC) return null;
+
+  const format = body.readUInt8(5);
+  const records = body.readBigUInt64BE(6);
+  const rest = parseRest(body, records);
+  if (!rest || format > BATCH_FORMAT) return null;
+  return {
+    version: rest.version,
+    isBatch: format === BATCH_FORMAT,
+    records,
+    logicalBytes: body.readBigUInt64BE(14),
+    hash: body.readUInt32BE(22),
+    storedBytes: Number(body.readBigUInt64BE(26)),
+    expiry: rest.expiry,
+  };
+}
+
+/** Parses the fields that depend on the version. */
+function parseRest(body: Buffer, records: bigint): Pick<Manifest, 'version' | 'expiry'> | null {
+  const version = body.readUInt8(4);
+  if (version === 1) return body.length === COMMON_BYTES ? { version, expiry: null } : null;
+  if (version === 2) return hasValidHoles(body) ? { version, expiry: null } : null;
+  if (version !== 3 || body.length !== COMMON_BYTES + EXPIRY_BYTES) return null;
+
+  const stamped = body.readBigUInt64BE(COMMON_BYTES);
+  const latest = body.readBigUInt64BE(COMMON_BYTES + 8);
+  const isPossible = stamped <= records && (stamped > 0n || latest === 0n);
+  return isPossible ? { version, expiry: { stamped, latest } } : null;
+}
+
+/** Whether the body ends with at least one hole, and the bound of each is exact (0) or an upper bound (1). */
+function hasValidHoles(body: Buffer): boolean {
+  if (body.length < NAME_LENGTH_AT + 2) return false;
+  const holesAt = NAME_LENGTH_AT + 2 + body.readUInt16BE(NAME_LENGTH_AT) + 2;
+  if (body.length <= holesAt) return false;
+  if (body.length !== holesAt + HOLE_BYTES * body.readUInt16BE(holesAt - 2)) return false;
+
+  for (let at = holesAt; at < body.length; at += HOLE_BYTES) {
+    if (body.readUInt8(at + BOUND_IN_HOLE) > 1) return false;
   }
+  return true;
+}
 
-  /** Adds one frame, given its header fields. */
-  addFrame(payloadBytes: number, checksum: number): void {
-    this.hash = crc32OfBoth(this.hash, checksum, payloadBytes);
-    this.bytes += FRAME_HEADER_BYTES + payloadBytes;
-    this.records++;
+/** Encodes a manifest of version 3, or of version 1 if the expiry is unknown. */
+export function encodeManifest(summary: FileSummary): Uint8Array {
+  const { expiry } = summary;
+  const bodyBytes = COMMON_BYTES + (expiry ? EXPIRY_BYTES : 0);
+  const bytes = Buffer.alloc(bodyBytes + CHECKSUM_BYTES);
+  bytes.write(MAGIC, 'latin1');
+  bytes.writeUInt8(expiry ? 3 : 1, 4);
+  bytes.writeUInt8(summary.isBatch ? BATCH_FORMAT : RECORD_FORMAT, 5);
+  bytes.writeBigUInt64BE(summary.records, 6);
+  bytes.writeBigUInt64BE(summary.logicalBytes, 14);
+  bytes.writeUInt32BE(summary.hash, 22);
+  bytes.writeBigUInt64BE(BigInt(summary.storedBytes), 26);
+  if (expiry) {
+    bytes.writeBigUInt64BE(expiry.stamped, COMMON_BYTES);
+    bytes.writeBigUInt64BE(expiry.latest, COMMON_BYTES + 8);
   }
+  bytes.writeUInt32BE(crc32(bytes.subarray(0, bodyBytes)), bodyBytes);
+  return bytes;
+}
 
-  addBatch({ entriesChecksum, entriesBytes, logicalBytes, records }: BatchTotals): void {
-    this.hash = crc32OfBoth(this.hash, entriesChecksum, entriesBytes);
-    this.bytes += logicalBytes;
-    this.records += records;
-    this.format = BATCH_FORMAT;
-  }
+/** Whether the manifest declares holes. No scan can rebuild it, because the log file does not record them. */
+export function declaresHoles(manifest: Manifest | null): boolean {
+  return manifest?.version === 2;
+}
 
-  /**
-   * Encodes the manifest for a file whose frames end at `storedBytes`.
-   *
-   * Returns `null` for a file without frames, which must have none. The server cannot tell the format of such a
-   * file, so it rejects any manifest, and then fails to rebuild one. Example: a copy is settled at length 0.
-   * With a manifest, it crashes the scrubber in every pass, and later segments are never checked.
-   */
-  manifest(storedBytes: number): Uint8Array | null {
-    if (storedBytes === 0) return null;
+/**
+ * Whether a manifest has the totals of a scan. An unknown expiry matches any stamps.
+ *
+ * @param scanned `null` if the file has no frames, and so must have no manifest.
+ */
+export function matchesScan(manifest: Manifest | null, scanned: FileSummary | null): boolean {
+  if (!manifest || !scanned) return false;
+  const { expiry } = manifest;
+  return (
+    manifest.isBatch === scanned.isBatch &&
+    manifest.records === scanned.records &&
+    manifest.logicalBytes === scanned.logicalBytes &&
+    manifest.hash === scanned.hash &&
+    manifest.storedBytes === scanned.storedBytes &&
+    (expiry === null ||
+      (expiry.stamped === scanned.expiry?.stamped && expiry.latest === scanned.expiry.latest))
+  );
+}
 
-    const bytes = Buffer.alloc(FILE_MANIFEST_BYTES);
-    bytes.write(MAGIC, 'latin1');
-    bytes.writeUInt8(VERSION, 4);
-    bytes.writeUInt8(this.format, 5);
-    bytes.writeBigUInt64BE(BigInt(this.records), 6);
-    bytes.writeBigUInt64BE(BigInt.asUintN(64, BigInt(this.bytes)), 14);
-    bytes.writeUInt32BE(this.hash, 22);
-    bytes.writeBigUInt64BE(BigInt(storedBytes), 26);
-    bytes.writeUInt32BE(crc32(bytes.subarray(0, 34)), 34);
-    return bytes;
-  }
+/**
+ * Returns the manifest that a command leaves beside a file; `null` if the file must have none.
+ *
+ * A correct manifest of any version stays. A new one has version 1, which every release since 0.26 accepts.
+ * Example: a node of 0.30 is rolled back to 0.29, which reports each manifest of version 3 as bad.
+ */
+export function manifestToLeave(
+  onDisk: Uint8Array | null,
+  scanned: FileSummary | null,
+): Uint8Array | null {
+  if (matchesScan(parseManifest(onDisk), scanned)) return onDisk;
+  return scanned && encodeManifest({ ...scanned, expiry: null });
 }
 
 /** The names of the manifests that the empty log files among a copy's files must not have. */
@@ -83,45 +159,4 @@ export function forbiddenManifests(
   return files
     .filter(({ name, bytes }) => bytes === 0 && parseLogName(name) !== null)
     .map(({ name }) => manifestPath(name));
-}
-
-/**
- * Returns the logical size, or `null` if the server would reject the manifest for this file size.
- */
-export function trustedLogicalBytes(manifest: Buffer, storedBytes: number): number | null {
-  const isIntact =
-    manifest.length === FILE_MANIFEST_BYTES &&
-    manifest.toString('latin1', 0, 4) === MAGIC &&
-    manifest[4] === VERSION &&
-    manifest.readUInt32BE(34) === crc32(manifest.subarray(0, 34));
-  return isIntact && manifest.readBigUInt64BE(26) === BigInt(storedBytes)
-    ? Number(manifest.readBigUInt64BE(14))
-    : null;
-}
-
-/** The records that a file had when it was sealed. */
-export interface ManifestSummary {
-  readonly records: bigint;
-  readonly hash: number;
-  readonly isBatch: boolean;
-  readonly storedBytes: number;
-}
-
-/** Returns `null` unless the manifest is intact. */
-export function parseManifest(bytes: Uint8Array | null): ManifestSummary | null {
-  if (bytes?.length !== FILE_MANIFEST_BYTES) return null;
-  const manifest = Buffer.from(bytes);
-  const storedBytes = Number(manifest.readBigUInt64BE(26));
-  if (trustedLogicalBytes(manifest, storedBytes) === null) return null;
-  const [records, hash] = [manifest.readBigUInt64BE(6), manifest.readUInt32BE(22)];
-  return { records, hash, isBatch: manifest[5] === BATCH_FORMAT, storedBytes };
-}
-
-/**
- * Returns the record count of an intact manifest that describes a file longer than `validBytes`;
- * otherwise `null`.
- */
-export function recordsBeforeTruncation(bytes: Uint8Array, validBytes: number): bigint | null {
-  const manifest = parseManifest(bytes);
-  return manifest && manifest.storedBytes > validBytes ? manifest.records : null;
 }

@@ -30,7 +30,8 @@ import { manifestPath, sidecarPath } from '../../format/layout/names.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { isDamage, type TailClass } from '../../format/scan/tail.js';
 import { mapPositions } from '../../format/scan/walk.js';
-import { FileContent } from '../../format/sidecar/file-manifest.js';
+import { FileContent } from '../../format/sidecar/file-content.js';
+import { manifestToLeave } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import type { ManifestStatus } from '../../policy/segment/findings/file-facts.js';
@@ -163,12 +164,14 @@ function* planSteps(
   const reading = yield* readLogFile(source, kernel, { baseOffset, parse: true, sidecar, content });
   requireUnchanged(source, RETRY_IF_CHANGED);
   const { classification, validBytes } = reading;
-  const isDamaged = isDamage(classification);
-  const newManifest = content?.manifest(validBytes) ?? null;
+  // A release that writes manifests also calls a repeated or skipped record corrupt.
+  const isDamaged =
+    isDamage(classification) || (oldManifest !== null && reading.state.outOfSequence > 0);
+  const summary = content?.summary(validBytes) ?? null;
   const status = manifestStatus(
     target,
     oldManifest !== null && !isDamaged,
-    isBadManifest(oldManifest, newManifest),
+    isBadManifest(oldManifest, summary),
   );
   const index = isDamaged
     ? ({ state: 'damaged', entries: null } as const)
@@ -184,6 +187,7 @@ function* planSteps(
     changes.push({ kind: 'write', name: basename(sidecarPath(path)), bytes: sidecar.bytes() });
   if (status === 'bad') {
     const name = basename(manifestPath(path));
+    const newManifest = manifestToLeave(oldManifest, summary);
     changes.push(
       newManifest ? { kind: 'write', name, bytes: newManifest } : { kind: 'remove', name },
     );

@@ -21,7 +21,7 @@ import {
   summarizeAfterCorruption,
   type ReadLogFileOptions,
 } from '../../format/scan/read-log-file.js';
-import { FileContent } from '../../format/sidecar/file-manifest.js';
+import { FileContent } from '../../format/sidecar/file-content.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import {
@@ -236,7 +236,7 @@ function* readAgainstSeal(
   const mayBeRecord = isTornEarly && reading.format.mayBeRecord(tolerant, file.validBytes);
   requireUnchanged(source);
 
-  const { bytes, lastBatch, index, manifest } = reading.belowEnd;
+  const { bytes, lastBatch, index, summary } = reading.belowEnd;
   if (!index) throw new RangeError('internal error: no index was built while reading a log file');
   return {
     ...file,
@@ -245,9 +245,9 @@ function* readAgainstSeal(
     ...(unreadable[0] !== undefined && { firstUnreadablePosition: unreadable[0] }),
     sidecars: {
       index: sidecar.bytes(),
-      manifest: options.content?.manifest(file.validBytes) ?? null,
+      summary: options.content?.summary(file.validBytes) ?? null,
     },
-    sidecarsBelowEnd: { index, manifest },
+    sidecarsBelowEnd: { index, summary },
     rewrite: lastBatch && { name, keepBytes: bytes, lastBatch },
   };
 }
@@ -258,7 +258,7 @@ function expectedSidecars(file: FileToSettle, sizeBytes: number): ExpectedSideca
   if (sizeBytes === file.validBytes) return file.sidecars;
 
   // The file keeps bytes after its records, which a manifest cannot describe.
-  return { ...file.sidecars, manifest: null };
+  return { ...file.sidecars, summary: null };
 }
 
 function storedBytesOf(presentFiles: readonly PresentFile[]): number {

@@ -9,8 +9,13 @@ import {
   fileStem,
   type CopyFileName,
 } from '../../format/layout/names.js';
+import {
+  manifestToLeave,
+  parseManifest,
+  type FileSummary,
+} from '../../format/sidecar/file-manifest.js';
 import type { FileChange } from '../changes/copy-change.js';
-import type { Seal, SealDecision } from './seal-decision.js';
+import type { ScannedLogFile, Seal, SealDecision } from './seal-decision.js';
 
 /** Indexes, manifests and `SETTLED` include their contents, or `null` if the file is too large to be valid. */
 export type PresentName = CopyFileName & { readonly bytes?: Uint8Array | null };
@@ -21,11 +26,10 @@ export type PresentNames = ReadonlyMap<string, PresentName>;
 export interface ExpectedSidecars {
   readonly index: Uint8Array;
   /** `null` if the file should have no manifest: it had none, has no records, or has bytes after them. */
-  readonly manifest: Uint8Array | null;
+  readonly summary: FileSummary | null;
 }
 
 const EMPTY = new Uint8Array(0);
-const NO_SIDECARS = { index: null, manifest: null };
 
 /** Returns the expected sidecars for the log file at index `at`, if it has the given size. */
 type SidecarsOf = (at: number, sizeBytes: number) => ExpectedSidecars;
@@ -74,7 +78,7 @@ export function listFileChanges(
   if (!fence) return changes;
 
   const wantedFiles = [
-    ...wantedSidecars(decision, sidecarsOf, plannedFiles),
+    ...wantedSidecars(decision, seal, presentFiles, sidecarsOf, plannedFiles),
     ...wantedMarkers(decision, seal, presentFiles),
   ];
   for (const { name, bytes } of wantedFiles) {
@@ -92,6 +96,8 @@ export function listFileChanges(
 /** The index, the `.sealed` marker and the manifest of each log file that stays. */
 function wantedSidecars(
   { outcome, keep }: SealDecision,
+  seal: Seal,
+  presentFiles: PresentNames,
   sidecarsOf: SidecarsOf,
   plannedFiles: readonly string[],
 ): WantedFile[] {
@@ -103,7 +109,14 @@ function wantedSidecars(
     const isRefilled = outcome === 'short' && sizeBytes === 0 && at === keep.length - 1;
     const isSealed = !isRefilled || plannedFiles.includes(stem + SEALED_SUFFIX);
 
-    const { index, manifest } = isSealed ? sidecarsOf(at, sizeBytes) : NO_SIDECARS;
+    const { index = null, summary = null } = isSealed ? sidecarsOf(at, sizeBytes) : {};
+    const onDisk = presentFiles.get(stem + MANIFEST_SUFFIX)?.bytes ?? null;
+    // A new manifest would describe the damage as the file's contents, so the old one stays until a repair.
+    const hasMisplacedRecords =
+      outcome === 'damaged' && file.firstOutOfSequencePosition !== undefined;
+    const isEvidence =
+      sizeBytes > 0 && (hasMisplacedRecords || countsMissingRecords(onDisk, file, seal));
+    const manifest = isEvidence ? onDisk : manifestToLeave(onDisk, summary);
     wanted.push(
       { name: stem + SIDECAR_SUFFIX, bytes: index },
       { name: stem + SEALED_SUFFIX, bytes: isSealed ? EMPTY : null },
@@ -111,6 +124,22 @@ function wantedSidecars(
     );
   }
   return wanted;
+}
+
+/**
+ * Whether a manifest counts sealed records that its file lacks.
+ * Example: a file of 10 records is truncated after the eighth. With a new manifest, it would verify as complete.
+ */
+function countsMissingRecords(
+  onDisk: Uint8Array | null,
+  file: ScannedLogFile,
+  seal: Seal,
+): boolean {
+  const manifest = parseManifest(onDisk);
+  const records = BigInt(file.records);
+  return (
+    manifest !== null && manifest.records > records && file.baseOffset + records < seal.endOffset
+  );
 }
 
 /** The fence, which blocks appends, and `SETTLED`, which says that a confirmed copy keeps bytes after its seal. */

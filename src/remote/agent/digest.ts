@@ -18,7 +18,8 @@ import {
 import { readInChunks } from '../../format/scan/byte-source.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
-import { FileContent } from '../../format/sidecar/file-manifest.js';
+import { FileContent } from '../../format/sidecar/file-content.js';
+import { encodeManifest, manifestToLeave } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import { BLOCK_BYTES, type FileContents } from '../../policy/advice/plan/plan.js';
 import type { DigestedFile, Prefix, SourceQuery } from '../../policy/advice/plan/prefix-copies.js';
@@ -89,10 +90,17 @@ async function digestCopy(agent: Agent, directory: string, query: SourceQuery | 
     withFile(disk, path, (file) => {
       for (const chunk of readInChunks(file, validBytes, file.size)) hash.update(chunk);
     });
-    files.push({ name, ...hash.digest(), data, prefixes: hash.prefixes });
+    const summary = content?.summary(validBytes) ?? null;
+    files.push({
+      name,
+      ...hash.digest(),
+      data,
+      prefixes: hash.prefixes,
+      ...(summary && { fullManifestSha256: digestOf(encodeManifest(summary)) }),
+    });
     const stem = fileStem(baseOffset);
     if (sidecar) derived.push(await sendFile(agent, stem + SIDECAR_SUFFIX, sidecar.bytes()));
-    const manifest = content?.manifest(validBytes);
+    const manifest = manifestToLeave(null, summary);
     if (manifest) derived.push(await sendFile(agent, stem + MANIFEST_SUFFIX, manifest));
   }
   return { files, derived };

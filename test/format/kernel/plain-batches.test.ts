@@ -8,7 +8,7 @@ import type { FrameKernel } from '../../../src/format/kernel/frame-kernel.js';
 import { createPlainKernel } from '../../../src/format/kernel/plain-kernel.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import { FileContent } from '../../../src/format/sidecar/file-manifest.js';
+import { FileContent } from '../../../src/format/sidecar/file-content.js';
 import { SidecarBuilder } from '../../../src/format/sidecar/sidecar.js';
 import { randomBytes, randomFrom } from '../../helpers/records/random.js';
 
@@ -48,7 +48,7 @@ test('the WebAssembly kernel accepts uncompressed batches', () => {
   for (let seed = 1; seed <= 50; seed++) {
     const file = Buffer.concat(batchesOf(randomFrom(seed), 8));
     kernel.window.set(file);
-    expect(kernel.plainBatchesEnd?.(0, file.length)).toBe(file.length);
+    expect(kernel.findPlainBatches?.(0, file.length).end).toBe(file.length);
   }
 });
 

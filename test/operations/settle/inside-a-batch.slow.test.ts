@@ -5,7 +5,7 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { packBatches } from '../../../src/format/batch/pack.js';
 import { RecordView, readBatch } from '../../../src/format/batch/record-view.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
-import { trustedLogicalBytes } from '../../../src/format/sidecar/file-manifest.js';
+import { parseManifest } from '../../../src/format/sidecar/file-manifest.js';
 import { frames, makeCopy, type MadeCopy } from '../../helpers/clusters/copies.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { logName, writeLog } from '../../helpers/clusters/log-files.js';
@@ -76,9 +76,10 @@ test.each([
     const before = readTree(copy.logRoot);
     expect(settle(nodeDisk, copy, quarantine)).toMatchObject({ outcome: 'trimmed', error: null });
     const storedBytes = batches(0, Number(end)).length;
-    expect(trustedLogicalBytes(readFileSync(manifestOf(copy)), storedBytes)).toBe(
-      Number(copy.seal.byteSize),
-    );
+    expect(parseManifest(readFileSync(manifestOf(copy)))).toMatchObject({
+      storedBytes,
+      logicalBytes: copy.seal.byteSize,
+    });
     const after = readTree(copy.logRoot);
     forEachCrash<MadeCopy>({
       prepare: withManifest,

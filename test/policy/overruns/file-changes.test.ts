@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { copyFileOf, fileStem } from '../../../src/format/layout/names.js';
+import { encodeManifest, type FileSummary } from '../../../src/format/sidecar/file-manifest.js';
 import { listFileChanges } from '../../../src/policy/overruns/file-changes.js';
 import { decideSeal, type ScannedLogFile } from '../../../src/policy/overruns/seal-decision.js';
 import { scannedFile as file } from '../../helpers/clusters/seal-inputs.js';
@@ -11,7 +12,12 @@ const rot = { classification: 'rot' } as const;
  * Files by name, where `2.idx` is the index for offset 2. A value is the text of the file, `null` if the file
  * is too large to be valid, or `true` if its contents are not read.
  */
-type Others = Record<string, string | null | true>;
+type Others = Record<string, string | Uint8Array | null | true>;
+
+function summaryOf(storedBytes: number): FileSummary {
+  const expiry = { stamped: 1n, latest: 5n };
+  return { isBatch: false, records: 8n, logicalBytes: 328n, hash: 7, storedBytes, expiry };
+}
 
 /** Each expected sidecar states the position and the size of its log file. */
 function changesOf(
@@ -32,7 +38,7 @@ function changesOf(
     new Map(present),
     (at, size) => ({
       index: Buffer.from(`${at}:${size}`),
-      manifest: hasManifests ? Buffer.from(`m${size}`) : null,
+      summary: hasManifests ? summaryOf(size) : null,
     }),
     plannedFiles,
   );
@@ -132,11 +138,16 @@ test.each<[string, ScannedLogFile[], Others, string[]]>([
   expect(changesOf(files, others)).toEqual(changes);
 });
 
-test('rewrites an expected manifest only if it differs', () => {
-  const changesWith = (text: string) =>
-    changesOf([file(2, 8)], { ...FENCED, '2.manifest': text }, true);
-  expect(changesWith('m369')).toEqual(['write 2.manifest m328']);
-  expect(changesWith('m328')).toEqual([]);
+const VERSION_1 = { ...summaryOf(328), expiry: null };
+const REWRITTEN = [`write 2.manifest ${Buffer.from(encodeManifest(VERSION_1)).toString()}`];
+
+test.each<[string, FileSummary, string[]]>([
+  ['keeps a correct manifest of version 1', VERSION_1, []],
+  ['keeps a correct manifest of version 3', summaryOf(328), []],
+  ['replaces a manifest of another size with version 1', summaryOf(369), REWRITTEN],
+])('%s', (_, onDisk, changes) => {
+  const others = { ...FENCED, '2.manifest': encodeManifest(onDisk) };
+  expect(changesOf([file(2, 8)], others, true)).toEqual(changes);
 });
 
 test('seals an empty file if the interrupted settle of an earlier release was going to', () => {

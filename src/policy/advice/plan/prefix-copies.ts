@@ -28,6 +28,8 @@ export interface DigestedFile extends Prefix {
   readonly data: Prefix;
   /** The prefixes that were requested. */
   readonly prefixes: readonly Prefix[];
+  /** In a source, the digest of the log file's correct manifest of version 3. `derived` has that of version 1. */
+  readonly fullManifestSha256?: string | undefined;
 }
 
 export interface DigestedCopy {
@@ -141,7 +143,7 @@ export function completedFiles(
     return null;
   if (!logsAmong(own).every((file) => isPrefix(file, logs))) return null;
   const after: FileContents[] = isSealed ? [marker(FENCE_MARKER)] : [];
-  for (const { name, data, stem } of logs) {
+  for (const { name, data, stem, fullManifestSha256 } of logs) {
     const old = ours.get(name);
     const isKept = old?.sha256 === data.sha256;
     const source = { node, path, position: old ? old.data.bytes : 0 };
@@ -155,8 +157,16 @@ export function completedFiles(
     // A node does not append to a sealed file of an active segment.
     if (!isSealed && ours.has(seal) && (!isKept || isLast)) return null;
     const names = ours.has(manifest) ? [index, manifest] : [index];
+    // As in a repair, a correct manifest of any version stays.
+    const ownIfCorrect = (sidecar: FileContents): FileContents => {
+      const present = ours.get(sidecar.name);
+      return present && present.sha256 === fullManifestSha256 ? contentsOf(present) : sidecar;
+    };
     if (isSealed || !isLast)
-      after.push(marker(seal), ...derived.filter((one) => names.includes(one.name)));
+      after.push(
+        marker(seal),
+        ...derived.filter((one) => names.includes(one.name)).map(ownIfCorrect),
+      );
     else if (isKept) after.push(...own.filter((one) => names.includes(one.name)).map(contentsOf));
   }
   return areSameFiles(own, after) ? null : after.sort((a, b) => (a.name < b.name ? -1 : 1));

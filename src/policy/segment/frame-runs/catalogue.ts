@@ -5,7 +5,7 @@ import type { OffsetRange } from '../../common/offset-ranges.js';
 import { endOf, type FileOutline, type Outline, type RunOutline } from '../model/outline.js';
 import type { FileDiff } from './file-diff.js';
 import type { SeenFile } from '../model/rebuild.js';
-import type { ManifestSummary } from '../../../format/sidecar/file-manifest.js';
+import type { Manifest } from '../../../format/sidecar/file-manifest.js';
 
 /** A seek point: the file position of one record in a run. */
 export interface Mark {
@@ -22,6 +22,11 @@ export interface Run extends RunOutline {
   readonly marks: readonly Mark[];
 }
 
+interface SealedTotals extends Pick<Manifest, 'records' | 'hash' | 'isBatch' | 'storedBytes'> {
+  /** The file is intact, but has other records. */
+  readonly isChanged: boolean;
+}
+
 /** The scan result for one log file. */
 export interface CatalogueFile extends FileOutline, SeenFile {
   readonly diff?: FileDiff | null;
@@ -29,8 +34,8 @@ export interface CatalogueFile extends FileOutline, SeenFile {
   readonly filled: readonly OffsetRange[];
   /** The timestamp of the frame at position 0, in epoch milliseconds. */
   readonly firstTimestamp: bigint | null;
-  /** An intact manifest of a sealed file. `isChanged` if the file is intact too, but has other records. */
-  readonly manifest?: (ManifestSummary & { readonly isChanged: boolean }) | undefined;
+  /** An intact manifest of a sealed file. */
+  readonly manifest?: SealedTotals | undefined;
 }
 
 /** An outline of local copies that also has the file position of each run. */

@@ -2,7 +2,7 @@
 import { framesOfBatch, packBatches } from '../../../format/batch/pack.js';
 import { readBatchHead } from '../../../format/batch/batch-head.js';
 import { memorySource, readBytes } from '../../../format/scan/byte-source.js';
-import { FileContent } from '../../../format/sidecar/file-manifest.js';
+import { FileContent } from '../../../format/sidecar/file-content.js';
 import { isDamage } from '../../../format/scan/tail.js';
 import { mergeRanges, subtractRanges } from '../../common/offset-ranges.js';
 import { isUnprovenSpan, offsetsOf, type ChosenSpan, type KnownSpan } from '../model/choice.js';

@@ -3,7 +3,7 @@ import { readBatchHead } from '../../../../src/format/batch/batch-head.js';
 import { packBatches, withTombstones } from '../../../../src/format/batch/pack.js';
 import { encodeFrame } from '../../../../src/format/frame/frame.js';
 import { memorySource } from '../../../../src/format/scan/byte-source.js';
-import { FileContent } from '../../../../src/format/sidecar/file-manifest.js';
+import { FileContent } from '../../../../src/format/sidecar/file-content.js';
 import type { ChosenSpan } from '../../../../src/policy/segment/model/choice.js';
 import { checkManifests } from '../../../../src/policy/segment/repair/check-manifests.js';
 import type { CatalogueFile, Run } from '../../../../src/policy/segment/frame-runs/catalogue.js';
