@@ -35,10 +35,7 @@ import { writtenEnd } from './scan/written-end.js';
 
 export type FormatName = 'record' | 'batch';
 
-/** Which validation rules apply to record files: Malachi before 0.26, or 0.26 and later. */
-export type Rules = 'older' | 'newer';
-
-/** A log file encoding and the rules that the server uses to validate it. */
+/** A log file encoding. */
 export interface FrameFormat {
   readonly name: FormatName;
   /** Scans consecutive frames and stops at the first invalid frame. */
@@ -74,7 +71,7 @@ export interface FrameFormat {
 }
 
 /** The rule since Malachi 0.26: the magic determines how the frame size is read. */
-const currentDeclaredSize: DeclaredSizeRule = (window, writtenBytes) => {
+export const currentDeclaredSize: DeclaredSizeRule = (window, writtenBytes) => {
   if (writtenBytes === 1 && window[0] === BATCH_MAGIC[0]) return BATCH_MAGIC.length;
   if (startsWithMagic(window))
     return writtenBytes < FRAME_HEADER_BYTES
@@ -86,7 +83,7 @@ const currentDeclaredSize: DeclaredSizeRule = (window, writtenBytes) => {
   return typeof bytes === 'number' ? bytes : 0;
 };
 
-const olderRecordFrames: FrameFormat = {
+const recordFrames: FrameFormat = {
   name: 'record',
   walk: walkSteps,
   claim: legacyDeclaredSize,
@@ -98,13 +95,6 @@ const olderRecordFrames: FrameFormat = {
   isUnfinished,
   view: (source) => source,
   pack: (frames) => frames,
-};
-
-const recordFrames: FrameFormat = {
-  ...olderRecordFrames,
-  walk: (source, kernel, options) =>
-    walkSteps(source, kernel, { ...options, parse: false, placed: true }),
-  claim: currentDeclaredSize,
 };
 
 const batchFrames: FrameFormat = {
@@ -123,9 +113,8 @@ const batchFrames: FrameFormat = {
   pack: (frames, codec = 'none') => packBatches(frames, { ...PLAIN, codec }),
 };
 
-/** Formats for writing. The differences between releases affect only reading. */
 export const FORMATS: Readonly<Record<FormatName, FrameFormat>> = {
-  record: olderRecordFrames,
+  record: recordFrames,
   batch: batchFrames,
 };
 
@@ -150,19 +139,18 @@ const SEARCHED_BYTES = 32 * 1024 * 1024;
  * Detects a file's format from its first bytes. If they are corrupt, chooses the format that
  * accounts for the most intact bytes.
  */
-export function formatOf(source: ByteSource, rules: Rules = 'older'): FrameFormat {
-  const records = rules === 'older' ? olderRecordFrames : recordFrames;
+export function formatOf(source: ByteSource): FrameFormat {
   // A buffer from Node's pool costs much less than a new one, and this runs for every file.
   const front = Buffer.allocUnsafe(Math.min(source.size, BATCH_FRONT_BYTES));
   source.readInto(front, 0);
-  if (startsWithMagic(front)) return records;
+  if (startsWithMagic(front)) return recordFrames;
   if (lengthsAgree(front)) return batchFrames;
   const part = prefixSource(source, SEARCHED_BYTES);
   const intactBytes = ({ find }: FrameFormat): number =>
     runToEnd(sumFrames(find(part, 0), 0n)).bytes;
   const batchBytes = intactBytes(batchFrames);
   const mayBeBatches = batchBytes > 0 || startsWithBatchMagic(front);
-  return mayBeBatches && batchBytes >= intactBytes(records) ? batchFrames : records;
+  return mayBeBatches && batchBytes >= intactBytes(recordFrames) ? batchFrames : recordFrames;
 }
 
 /**

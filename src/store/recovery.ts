@@ -6,6 +6,8 @@ import type { ByteSource } from '../format/scan/byte-source.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import type { ScanState } from '../format/kernel/scan-state.js';
 import type { Halt } from '../format/scan/halt.js';
+import { judgeTail } from '../format/scan/judge-tail.js';
+import { DEFAULT_RULES } from '../format/server-rules.js';
 import type { SidecarBuilder } from '../format/sidecar/sidecar.js';
 import {
   actionFor,
@@ -58,7 +60,9 @@ export function* recoveryScanSteps(
 ): Interruptible<RecoveryReport> {
   const { kernel, baseOffset, sealed, preallocates, sidecar } = options;
   const reading = yield* readLogFile(source, kernel, { baseOffset, parse: true, sidecar });
-  const { halt, validBytes, state, tail: shape, classification } = reading;
+  const { validBytes, state } = reading;
+  const verdict = judgeTail(source, reading, { rules: () => DEFAULT_RULES, sealed });
+  const { halt, tail: shape, classification } = verdict;
   const action = actionFor(classification, sealed);
   const isPartial = action === 'discard_tail' && preallocates;
   const zerosFrom = validBytes + shape.writtenBytes;
@@ -70,7 +74,7 @@ export function* recoveryScanSteps(
     shape,
     classification,
     action,
-    integrity: integrityVerdict(halt, shape, sealed, preallocates),
+    integrity: integrityVerdict(verdict, sealed, preallocates),
     sealed,
     discardLeavesData: isPartial && !(yield* zerosReachEnd(source, kernel.window, zerosFrom)),
   };

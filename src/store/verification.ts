@@ -2,6 +2,8 @@ import type { Interruptible } from '../basics/interruptible.js';
 import { replaceFile } from '../disk/durable.js';
 import { readSmallFile, withFileSteps } from '../disk/file-source.js';
 import { unlessMissing } from '../errors.js';
+import { judgeTail } from '../format/scan/judge-tail.js';
+import { DEFAULT_RULES } from '../format/server-rules.js';
 import { SidecarBuilder, verifySidecar, type SidecarVerdict } from '../format/sidecar/sidecar.js';
 import { integrityVerdict, type IntegrityVerdict } from '../format/scan/tail.js';
 import { readLogFile } from '../format/scan/read-log-file.js';
@@ -47,8 +49,10 @@ export function* verifySteps(
   return yield* withFileSteps(disk, files.logPath, function* (source) {
     const { baseOffset } = files;
     const reading = yield* readLogFile(source, settings.kernel(), { baseOffset, parse: false });
-    const { halt, validBytes, tail, state } = reading;
-    const damage = integrityVerdict(halt, tail, hasSeal, preallocBytes > 0);
+    const { validBytes, state } = reading;
+    // Verification classifies a tail as the recovery of a sealed file does.
+    const tail = judgeTail(source, reading, { rules: () => DEFAULT_RULES, sealed: true });
+    const damage = integrityVerdict(tail, hasSeal, preallocBytes > 0);
     if (damage) return { kind: 'damaged', verdict: damage };
     const bytes = unlessMissing(() => readSmallFile(disk, files.sidecarPath, MAX_SIDECAR_BYTES));
     const verdict = bytes && verifySidecar(bytes, source, validBytes);

@@ -6,6 +6,7 @@ import { nodeDisk } from '../../src/disk/node-disk.js';
 import type { FileTarget } from '../../src/engine/copies/file-targets.js';
 import { examineFile, type Examination } from '../../src/engine/reading/examine-file.js';
 import { withKernel } from '../../src/format/kernel/kernel-pool.js';
+import { DEFAULT_RULES } from '../../src/format/server-rules.js';
 import { summarizeAfterCorruption } from '../../src/format/scan/read-log-file.js';
 import { runToEnd } from '../../src/format/scan/walk.js';
 import { frames, tornAt } from '../helpers/clusters/copies.js';
@@ -47,6 +48,8 @@ function examine(files: Files, { target: changes, disk = nodeDisk, ...options }:
     runToEnd(
       withKernel((kernel) =>
         examineFile(disk, source, kernel, target, {
+          rules: () => DEFAULT_RULES,
+          checksOffsets: false,
           preallocates: false,
           listeners: {},
           searchAfterCorruption: (reading) => summarizeAfterCorruption(source, kernel, reading),

@@ -28,7 +28,7 @@ describe.each(goldenCases)('$name', ({ logPath, baseOffset, sealed, expected }) 
     const { halt, validBytes, state } = walk(true);
     const shape = readTailShape(source, validBytes);
     const classification = classifyTail(halt, shape);
-    const verdict = integrityVerdict(halt, shape, sealed, preallocates);
+    const verdict = integrityVerdict({ halt, tail: shape, classification }, sealed, preallocates);
     return {
       records: state.records,
       valid_bytes: validBytes,
@@ -97,7 +97,12 @@ describe.each(goldenCases)('$name', ({ logPath, baseOffset, sealed, expected }) 
 
   test("matches the server's verification result", () => {
     const { validBytes, state, halt } = walk(false);
-    const verdict = integrityVerdict(halt, readTailShape(source, validBytes), sealed, false);
+    const tail = readTailShape(source, validBytes);
+    const verdict = integrityVerdict(
+      { halt, tail, classification: classifyTail(halt, tail) },
+      sealed,
+      false,
+    );
     const sidecarPath = logPath.replace(/\.log$/, '.idx');
     const sidecar = existsSync(sidecarPath)
       ? verifySidecar(readFileSync(sidecarPath), source, validBytes)

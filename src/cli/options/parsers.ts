@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from 'commander';
 import { MAX_U64 } from '../../basics/bigints.js';
-import type { Rules } from '../../format/frame-format.js';
+import { isRelease } from '../../format/server-rules.js';
 import type { SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
 import type { HistoryChoice } from '../../policy/advice/plan/plan.js';
 import { parseIsoTime } from '../../basics/timestamp.js';
@@ -104,10 +104,9 @@ export function parseSegmentRange(text: string): SegmentOffsetRange {
   return { segment, first: parseOffset(first), last: parseOffset(last) };
 }
 
-export function parseRelease(text: string): Rules {
-  const release = /^v?(\d+)\.(\d+)(?:\.\d+\S*)?$/.exec(text);
-  if (!release) throw new InvalidArgumentError('Expected a release such as 0.28.');
-  return Number(release[1]) > 0 || Number(release[2]) >= 26 ? 'newer' : 'older';
+export function parseRelease(text: string): string {
+  if (!isRelease(text)) throw new InvalidArgumentError('Expected a release such as 0.30.');
+  return text;
 }
 
 /** Parses `SEGMENT=NODE`. */

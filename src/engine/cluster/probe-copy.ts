@@ -25,11 +25,7 @@ import { loadBytes } from '../../format/scan/loaded-bytes.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { TAIL_WINDOW_BYTES } from '../../format/scan/tail.js';
 import { runToEnd } from '../../format/scan/walk.js';
-import {
-  recordBytesOf,
-  type CopyProbe,
-  type SealSample,
-} from '../../policy/metadata/cluster-files.js';
+import { type CopyProbe, type SealSample } from '../../policy/metadata/cluster-files.js';
 import type { Seal } from '../../policy/overruns/seal-decision.js';
 import { listCopyFiles, type CopyFiles, type LogFile } from '../copies/copy-files.js';
 import { fitsSealedEnd, readFrameAtSeal } from '../reading/frame-at-seal.js';
@@ -223,7 +219,7 @@ function recordBytesIn(disk: Disk, { path, baseOffset }: LogFile): number {
     const reading = runToEnd(
       withKernel((kernel) => readLogFile(file, kernel, { baseOffset, parse: false })),
     );
-    return recordBytesOf({ ...reading, sizeBytes: file.size });
+    return reading.isDamaged ? file.size : reading.logicalBytes;
   });
 }
 

@@ -1,9 +1,9 @@
 import { dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { replaceFile } from '../../disk/durable.js';
-import type { Rules } from '../../format/frame-format.js';
 import { BATCH_ROOT, upgradeFormatMarker } from '../../format/layout/markers.js';
 import { FORMAT_MARKER, parseCopyFileName, parseSegmentName } from '../../format/layout/names.js';
+import { DEFAULT_RULES, rulesOf, type ServerRules } from '../../format/server-rules.js';
 import { orProblem } from '../runtime/problem.js';
 import { logRootOfCopy, readFormat } from './log-root.js';
 
@@ -33,7 +33,7 @@ export function allowBatches(disk: Disk, root: string): void {
 }
 
 /** Chooses the newer recovery rules if the log directory allows batches or has a manifest. */
-export function inferRecoveryRules(disk: Disk, directory: string): Rules {
+export function inferRecoveryRules(disk: Disk, directory: string): ServerRules {
   const root = logRootOfCopy(resolve(directory));
   const parent = dirname(resolve(directory));
   // An unreadable neighbor gives no hint about the release, and must not fail the read of this copy.
@@ -46,5 +46,7 @@ export function inferRecoveryRules(disk: Disk, directory: string): Rules {
     disk
       .someNames(parent, MAX_NEIGHBOURS)
       .some((name) => parseSegmentName(name) !== null && hasManifest(join(parent, name)));
-  return hasManifest(directory) || orProblem(root, [], isNewer) === true ? 'newer' : 'older';
+  return hasManifest(directory) || orProblem(root, [], isNewer) === true
+    ? rulesOf(BATCH_ROOT.requires)
+    : DEFAULT_RULES;
 }

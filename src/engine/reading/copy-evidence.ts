@@ -24,7 +24,6 @@ import { isPlaceholderFrame, PLACEHOLDER_PREFIX_BYTES } from '../../format/heali
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { BufferedSource } from '../../format/scan/buffered-source.js';
 import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
-import { isDamage } from '../../format/scan/tail.js';
 import { mapPositions } from '../../format/scan/walk.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import type { Run } from '../../policy/segment/frame-runs/catalogue.js';
@@ -141,7 +140,7 @@ function* readFile(
       yield* mapPositions(walkRun(view, run, before, tally), () => source.size);
     else tally.add(run.firstOffset, run.records, before + position);
   }
-  const isDamaged = isDamage(scan.shown.classification);
+  const { isDamaged } = scan.shown;
   if (isDamaged || position < scan.shown.validBytes) countCorrupt(null);
   tally.unassignedBytes = isDamaged ? writtenEnd(view, position) - position : 0;
   yield source.size;

@@ -1,15 +1,15 @@
 import type { Interruptible } from '../../basics/interruptible.js';
-import { formatOf, type Rules } from '../../format/frame-format.js';
-import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import {
   readLogFile,
+  scanChecks,
   summarizeAfterCorruption,
   type LogFileReading,
 } from '../../format/scan/read-log-file.js';
 import { sumFrames, type Beyond, type FoundFrame } from '../../format/scan/find-frames.js';
-import { integrityVerdict, isDamage } from '../../format/scan/tail.js';
+import { judgeTail, type TailContext } from '../../format/scan/judge-tail.js';
+import { integrityVerdict, isDamage, type TailVerdict } from '../../format/scan/tail.js';
 import { mapPositions } from '../../format/scan/walk.js';
 import type { FileFacts } from '../../policy/segment/findings/file-facts.js';
 import type { ScannedRuns } from '../../policy/segment/frame-runs/scan-runs.js';
@@ -31,65 +31,54 @@ export interface DamagedFile extends Pick<
   readonly hex: DamageView & { readonly corruptRanges: readonly ByteRange[] };
 }
 
-/** A file's damage under the rules of each server version; `null` where the rules accept the file. */
-export type DamageByRules = Readonly<Record<Rules, DamagedFile | null>>;
-
 /**
  * Builds a corrupt file's map and hex dump. Yields the position while searching for frames.
  *
- * @returns `null` if every server version accepts the file.
+ * @returns `null` if the file's node accepts it.
  */
 export function* drawDamage(
   source: ByteSource,
   kernel: FrameKernel,
   path: string,
   scan: ScannedRuns,
-): Interruptible<DamageByRules | null> {
-  if (dependsOnRules(scan)) {
-    const { baseOffset } = scan.stored.state;
-    const byRules = (rules: Rules) =>
-      mapPositions(drawByRules(source, kernel, path, baseOffset, rules), () => source.size);
-    return { older: yield* byRules('older'), newer: yield* byRules('newer') };
+  context: TailContext,
+): Interruptible<DamagedFile | null> {
+  const { stored, view, runs, unreadablePosition } = scan;
+
+  // The scan of a copy accepts every frame that any release accepts, so such a file needs its node's own scan.
+  const hasDoubtfulRecord = unreadablePosition !== null || stored.state.outOfSequence > 0;
+  if (stored.format.name === 'record' && hasDoubtfulRecord) {
+    const steps = drawAsNode(source, kernel, path, stored, context);
+    return yield* mapPositions(steps, () => source.size);
   }
-  const { stored, view, runs } = scan;
-  if (!isDamage(stored.classification)) return null;
+
+  if (!stored.isDamaged) return null;
+  const verdict = judgeTail(source, stored, context);
+  if (!isDamage(verdict.classification)) return null;
 
   const finds = runs.flatMap((run) =>
     run.position > stored.validBytes ? { ...run, offset: run.firstOffset } : [],
   );
   // In a batch file, run positions refer to the decoded view, so the file must be searched again.
-  const file = yield* draw(source, path, stored, function* (onFrame) {
+  return yield* draw(source, path, stored, verdict, function* (onFrame) {
     if (view !== source) return yield* summarizeAfterCorruption(source, kernel, stored, onFrame);
     const beyond = yield* sumFrames(finds, stored.state.nextOffset, onFrame);
     return { ...beyond, frames: beyond.records };
   });
-  return { older: file, newer: file };
 }
 
-/**
- * The scan of a copy accepts every frame that any server version accepts. The versions differ on
- * unparsable or out-of-sequence records, and on partial headers.
- */
-function dependsOnRules({ stored, unreadablePosition }: ScannedRuns): boolean {
-  const { format, state, classification, tail } = stored;
-  const isShortTail = isDamage(classification) && tail.writtenBytes < FRAME_HEADER_BYTES;
-  return (
-    format.name === 'record' &&
-    (unreadablePosition !== null || state.outOfSequence > 0 || isShortTail)
-  );
-}
-
-function* drawByRules(
+function* drawAsNode(
   source: ByteSource,
   kernel: FrameKernel,
   path: string,
-  baseOffset: bigint,
-  rules: Rules,
+  { format, state: { baseOffset } }: LogFileReading,
+  context: TailContext,
 ): Interruptible<DamagedFile | null> {
-  const format = formatOf(source, rules);
-  const reading = yield* readLogFile(source, kernel, { format, baseOffset, parse: true });
-  if (!isDamage(reading.classification)) return null;
-  return yield* draw(source, path, reading, (onFrame) =>
+  const options = { format, baseOffset, ...scanChecks(context.rules()) };
+  const reading = yield* readLogFile(source, kernel, options);
+  const verdict = judgeTail(source, reading, context);
+  if (!isDamage(verdict.classification)) return null;
+  return yield* draw(source, path, reading, verdict, (onFrame) =>
     summarizeAfterCorruption(source, kernel, reading, onFrame),
   );
 }
@@ -98,9 +87,11 @@ function* drawByRules(
 function* draw(
   source: ByteSource,
   path: string,
-  { validBytes, halt, tail, classification, state }: LogFileReading,
+  { validBytes, state }: LogFileReading,
+  verdict: TailVerdict,
   search: (onFrame: (frame: FoundFrame) => void) => Interruptible<Beyond>,
 ): Interruptible<DamagedFile> {
+  const { classification } = verdict;
   const builder = new FileMapBuilder(source.size, validBytes);
   const hex = readDamageView(source, validBytes);
   const framesInView: FoundFrame[] = [];
@@ -114,7 +105,7 @@ function* draw(
     baseOffset: state.baseOffset,
     classification,
     records: state.records,
-    integrity: integrityVerdict(halt, tail, false, false),
+    integrity: integrityVerdict(verdict, false, false),
     beyond,
     map,
     hex: {

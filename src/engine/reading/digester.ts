@@ -75,9 +75,9 @@ export class Digester {
     if (this.#records !== this.#file) this.#records?.update(frames);
   }
 
-  beginTail({ validBytes, classification }: LogFileReading): void {
+  beginTail({ validBytes, halt }: LogFileReading): void {
     if (this.#records === this.#file) this.#records = this.#records?.copy() ?? null;
-    if (classification === 'blank') this.#blankBytes = this.source.size - validBytes;
+    if (halt === 'blank') this.#blankBytes = this.source.size - validBytes;
     else this.source.reached = validBytes;
   }
 

@@ -1,13 +1,15 @@
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
-import { formatOf, hasMagic, type Rules } from '../../format/frame-format.js';
+import { formatOf, hasMagic } from '../../format/frame-format.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { manifestPath, sidecarPath } from '../../format/layout/names.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import { readLogFile, type LogFileReading } from '../../format/scan/read-log-file.js';
+import { judgeTail } from '../../format/scan/judge-tail.js';
+import { readLogFile, scanChecks, type LogFileReading } from '../../format/scan/read-log-file.js';
 import type { Beyond } from '../../format/scan/find-frames.js';
 import { actionFor, integrityVerdict, isDamage } from '../../format/scan/tail.js';
 import type { UnreadableFrame, WalkOptions } from '../../format/scan/walk.js';
+import type { RulesChoice } from '../../format/server-rules.js';
 import { FileContent } from '../../format/sidecar/file-content.js';
 import type { SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { FileFacts, IndexReport } from '../../policy/segment/findings/file-facts.js';
@@ -24,8 +26,10 @@ import { endInManifest, findManifest, isBadManifest, manifestStatus } from './ch
 import type { ScanState } from '../../format/kernel/scan-state.js';
 
 export interface Examination {
-  /** The recovery rules to apply (default: those of older Malachi versions). */
-  readonly rules?: Rules | undefined;
+  /** The rules that classify the tail. */
+  readonly rules: RulesChoice;
+  /** Scan as a release with this property does. Otherwise a record with an unexpected offset is only counted. */
+  readonly checksOffsets: boolean;
   /** The node preallocates its log files. */
   readonly preallocates: boolean;
   /** Called for valid frames during the scan. */
@@ -36,12 +40,19 @@ export interface Examination {
   searchAfterCorruption(reading: LogFileReading): Interruptible<Beyond>;
 }
 
+export interface ExaminedFile {
+  readonly facts: FileFacts;
+  /** A problem for each sidecar that could not be read. */
+  readonly problems: readonly Problem[];
+  /** The scan, for judging its tail by other rules. */
+  readonly reading: LogFileReading;
+}
+
 /**
  * Scans a log file as a node's recovery would and validates its sidecars. All findings about a file
  * derive from this result. The caller must check for concurrent writes. Periodically yields the
  * position reached.
  *
- * @returns the facts, and a problem for each sidecar that could not be read.
  * @throws StorageError if the log file cannot be read.
  */
 export function* examineFile(
@@ -50,7 +61,7 @@ export function* examineFile(
   kernel: FrameKernel,
   target: FileTarget,
   options: Examination,
-): Interruptible<{ readonly facts: FileFacts; readonly problems: readonly Problem[] }> {
+): Interruptible<ExaminedFile> {
   const { baseOffset, sealed } = target;
   const problems: Problem[] = [];
 
@@ -60,7 +71,7 @@ export function* examineFile(
   const manifest = orProblem(manifestPath(target.path), problems, () => findManifest(disk, target));
   const content = manifest ? new FileContent() : undefined;
 
-  const format = formatOf(source, options.rules);
+  const format = formatOf(source);
   const { maxUnreadable = Infinity } = options;
   const unreadable: UnreadableFrame[] = [];
   const reading = yield* readLogFile(source, kernel, {
@@ -69,12 +80,14 @@ export function* examineFile(
       if (unreadable.length < maxUnreadable) unreadable.push(frame);
     },
     baseOffset,
-    parse: true,
+    ...scanChecks(options),
     content,
     ...options.listeners,
     ...(builder && { sidecar: builder }),
   });
-  const { halt, validBytes, state, tail, classification } = reading;
+  const { validBytes, state } = reading;
+  const verdict = judgeTail(source, reading, { rules: options.rules, sealed });
+  const { halt, tail, classification } = verdict;
 
   // The sidecars of a damaged file describe records that the scan did not reach, so they cannot be checked.
   const isDamaged = isDamage(classification);
@@ -105,7 +118,7 @@ export function* examineFile(
     action: actionFor(classification, sealed),
     tail,
     mayBeRecord: classification === 'torn' && format.mayBeRecord(source, validBytes),
-    integrity: integrityVerdict(halt, tail, sealed, options.preallocates),
+    integrity: integrityVerdict(verdict, sealed, options.preallocates),
     beyond,
     offsets: offsetFacts(state),
     index: sidecars.index,
@@ -113,7 +126,7 @@ export function* examineFile(
     unreadableBatches: unreadable,
     ...(sidecars.lostEnd && { lostEnd: sidecars.lostEnd }),
   };
-  return { facts, problems };
+  return { facts, problems, reading };
 }
 
 /** The sidecars on disk, each with its counterpart from the scan. A sidecar that does not exist has no counterpart. */

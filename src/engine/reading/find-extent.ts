@@ -3,7 +3,6 @@ import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { sumFrames } from '../../format/scan/find-frames.js';
-import { isDamage } from '../../format/scan/tail.js';
 import { extentOf, unreadExtent, type FileExtent } from '../../policy/segment/findings/logs.js';
 import type { LogFile } from '../copies/copy-files.js';
 import { withLogFile } from './scan-log-file.js';
@@ -22,10 +21,10 @@ export function* findExtentSteps(
     return yield* withLogFile(disk, path, function* (source, kernel) {
       const start = seekRecord(disk, file, source, LAST_RECORD);
       const reading = yield* readLogFile(source, kernel, { baseOffset, from: start, parse: true });
-      const { format, validBytes, state, classification } = reading;
+      const { format, validBytes, state, isDamaged } = reading;
       const { lastOffset } = state;
       const nextOffset = lastOffset === null ? baseOffset : lastOffset + 1n;
-      const beyond = isDamage(classification)
+      const beyond = isDamaged
         ? yield* sumFrames(format.find(source, validBytes + 1, kernel), nextOffset)
         : null;
       return extentOf({

@@ -3,21 +3,25 @@ import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { concurrentWriteError, withFileSteps, type FileSource } from '../../disk/file-source.js';
-import type { Rules } from '../../format/frame-format.js';
-import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { PlaceholderCollector } from '../../format/healing/placeholder-collector.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
+import { judgeTailBy } from '../../format/scan/judge-tail.js';
 import { mapPositions } from '../../format/scan/walk.js';
-import { summarizeAfterCorruption } from '../../format/scan/read-log-file.js';
+import {
+  dependsOnChecks,
+  summarizeAfterCorruption,
+  type LogFileReading,
+} from '../../format/scan/read-log-file.js';
+import { namedRules, SERVER_RULES, type ServerRules } from '../../format/server-rules.js';
 import type { FileFacts } from '../../policy/segment/findings/file-facts.js';
 import { inferRecoveryRules } from '../copies/root-release.js';
 import { readDamageView, type DamageView } from './damage-view.js';
-import { examineFile } from './examine-file.js';
+import { examineFile, type Examination } from './examine-file.js';
 import { FileMapBuilder, type FileMap } from './file-map.js';
 import type { FileTarget } from '../copies/file-targets.js';
 import type { Problem } from '../runtime/problem.js';
-import { isDamage } from '../../format/scan/tail.js';
+import { actionFor, isDamage } from '../../format/scan/tail.js';
 
 /** How a node would classify a file, which records are recoverable, and optional diagrams. */
 export interface FileReport extends FileFacts {
@@ -26,8 +30,8 @@ export interface FileReport extends FileFacts {
 }
 
 export interface InspectFileOptions {
-  /** The recovery rules to apply (default: inferred from the log directory). */
-  readonly rules?: Rules | undefined;
+  /** The server's release, such as `'0.30'`, or a name from `otherRules`. Default: the release that the log directory proves. */
+  readonly rules?: string | undefined;
   /** Preallocation size that the node runs with, in bytes; 0 for none. */
   readonly preallocBytes: number;
   /** Include a map of the file. */
@@ -55,45 +59,56 @@ export function inspectFileSteps(
   options: InspectFileOptions,
 ): Interruptible<InspectedFile> {
   return withFileSteps(disk, target.path, (source) =>
-    withKernel((kernel) => inspectByBothRules(disk, source, kernel, target, options)),
+    withKernel((kernel) => inspectByAllRules(disk, source, kernel, target, options)),
   );
 }
 
 /** Not inline: V8 gives each generator closure its own prototype, which is costly once per file. */
-function* inspectByBothRules(
+function* inspectByAllRules(
   disk: Disk,
   source: FileSource,
   kernel: FrameKernel,
   target: FileTarget,
   options: InspectFileOptions,
 ): Interruptible<InspectedFile> {
-  const byRules = (rules: Rules) =>
-    inspectSource(disk, source, kernel, target, { ...options, rules });
-  const olderReading = yield* byRules('older');
-  if (!rulesMayDiffer(olderReading.report)) return olderReading;
-  const newerReading = yield* mapPositions(byRules('newer'), () => source.size);
-  const isNewer = (options.rules ?? inferRecoveryRules(disk, dirname(target.path))) === 'newer';
-  return isNewer
-    ? withOther(newerReading, olderReading.report, 'older')
-    : withOther(olderReading, newerReading.report, 'newer');
+  const rules = (): ServerRules =>
+    options.rules === undefined
+      ? inferRecoveryRules(disk, dirname(target.path))
+      : namedRules(options.rules);
+  const scan = (checksOffsets: boolean) =>
+    inspectSource(disk, source, kernel, target, options, { rules, checksOffsets });
+
+  const lenient = yield* scan(false);
+  const needsBothScans = dependsOnChecks(lenient.reading);
+  if (!needsBothScans && !lenient.reading.isDamaged) return lenient.file;
+
+  const strict = needsBothScans ? yield* mapPositions(scan(true), () => source.size) : lenient;
+  const scanBy = ({ checksOffsets }: ServerRules) => (checksOffsets ? strict : lenient);
+  const { file } = needsBothScans ? scanBy(rules()) : lenient;
+
+  const otherRules = SERVER_RULES.map((row) =>
+    verdictBy(row, source, scanBy(row).reading, target.sealed),
+  ).findLast(
+    ({ classification, validBytes }) =>
+      classification !== file.report.classification || validBytes !== file.report.validBytes,
+  );
+  return otherRules ? { ...file, report: { ...file.report, otherRules } } : file;
 }
 
-/** Server versions differ on unparsable or out-of-sequence records, and on partial headers. */
-function rulesMayDiffer({ batches, halt, offsets, integrity, tail }: FileReport): boolean {
-  const isShortTail = integrity !== null && tail.writtenBytes < FRAME_HEADER_BYTES;
-  return batches === 0 && (halt === 'bad_payload' || offsets.outOfSequence > 0 || isShortTail);
-}
-
-function withOther(file: InspectedFile, other: FileReport, rules: Rules): InspectedFile {
-  const { halt, classification, action, records, validBytes } = other;
-  if (classification === file.report.classification && validBytes === file.report.validBytes)
-    return file;
+function verdictBy(
+  rules: ServerRules,
+  source: FileSource,
+  reading: LogFileReading,
+  sealed: boolean,
+): NonNullable<FileReport['otherRules']> {
+  const { halt, classification } = judgeTailBy(source, reading, rules, sealed);
   return {
-    ...file,
-    report: {
-      ...file.report,
-      otherRules: { rules, halt, classification, action, records, validBytes },
-    },
+    rules: rules.name,
+    halt,
+    classification,
+    action: actionFor(classification, sealed),
+    records: reading.state.records,
+    validBytes: reading.validBytes,
   };
 }
 
@@ -103,18 +118,19 @@ function* inspectSource(
   kernel: FrameKernel,
   target: FileTarget,
   options: InspectFileOptions,
-): Interruptible<InspectedFile> {
+  checks: Pick<Examination, 'rules' | 'checksOffsets'>,
+): Interruptible<{ readonly file: InspectedFile; readonly reading: LogFileReading }> {
   const filled = new PlaceholderCollector();
   const newMap = (validBytes: number) =>
     options.map === true ? new FileMapBuilder(source.size, validBytes) : null;
   let map: FileMapBuilder | null | undefined;
-  const { facts, problems } = yield* examineFile(disk, source, kernel, target, {
-    rules: options.rules,
+  const { facts, problems, reading } = yield* examineFile(disk, source, kernel, target, {
+    ...checks,
     preallocates: options.preallocBytes > 0,
     listeners: { filled },
-    searchAfterCorruption: (reading) => {
-      map = newMap(reading.validBytes);
-      return summarizeAfterCorruption(source, kernel, reading, (frame) => map?.recoverable(frame));
+    searchAfterCorruption: (damaged) => {
+      map = newMap(damaged.validBytes);
+      return summarizeAfterCorruption(source, kernel, damaged, (frame) => map?.recoverable(frame));
     },
   });
   const { classification, validBytes, index, manifest } = facts;
@@ -129,5 +145,5 @@ function* inspectSource(
     ...(map && { map: map.finish(classification, source) }),
     ...(options.hex === true && isDamaged && { hex: readDamageView(source, validBytes) }),
   });
-  return { report, problems };
+  return { file: { report, problems }, reading };
 }

@@ -12,7 +12,6 @@ import {
 } from '../../format/scan/byte-source.js';
 import { sumFrames } from '../../format/scan/find-frames.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
-import { isDamage } from '../../format/scan/tail.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { runToEnd } from '../../format/scan/walk.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
@@ -40,10 +39,10 @@ function* findEnd(
   { baseOffset, sealed }: FileStart,
 ): Interruptible<LogEnd> {
   const reading = yield* readLogFile(file, kernel, { baseOffset, parse: false });
-  const { format, validBytes, classification, state } = reading;
+  const { format, validBytes, isDamaged, state } = reading;
   const endOffset = baseOffset + BigInt(state.records);
   const intactEnd = { endOffset, corruptTailOffset: null, framesEndOffset: endOffset };
-  if (!isDamage(classification)) return intactEnd;
+  if (!isDamaged) return intactEnd;
 
   const later = format.findAfterCorruption(file, validBytes, endOffset, kernel);
   const { lastOffset, endPosition } = yield* sumFrames(later, endOffset);

@@ -4,9 +4,11 @@ import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { formatOf } from '../../format/frame-format.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
+import { classOfTail } from '../../format/scan/judge-tail.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { runToEnd } from '../../format/scan/walk.js';
+import { DEFAULT_RULES } from '../../format/server-rules.js';
 import { FileContent } from '../../format/sidecar/file-content.js';
 import { parseManifest } from '../../format/sidecar/file-manifest.js';
 import { verifySidecar } from '../../format/sidecar/sidecar.js';
@@ -40,11 +42,15 @@ export function probeFileInDetail(
   return withFile(disk, path, (source): ProbedFile => {
     const format = formatOf(source);
     if (format.countsBySize) return { bytes: source.size };
+    const rules = () => DEFAULT_RULES;
     const content = sealed && manifest ? new FileContent() : undefined;
     const options = { baseOffset, format, parse: false, content };
     const reading = runToEnd(withKernel((kernel) => readLogFile(source, kernel, options)));
     const index = indexed ? findIndex(disk, path, source.size) : null;
-    const { classification, validBytes, logicalBytes, state } = reading;
+    const { validBytes, logicalBytes, state } = reading;
+
+    // Verification classifies a tail as the recovery of a sealed file does.
+    const classification = classOfTail(source, reading, { rules, sealed: true });
 
     // A node counts a file that fails verification as zero bytes.
     if (isDamage(classification)) return { bytes: 0, fault: classification };

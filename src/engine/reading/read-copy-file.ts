@@ -6,8 +6,10 @@ import { readU64 } from '../../format/frame/frame-header.js';
 import { TIMESTAMP_AT } from '../../format/frame/frame.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import { isDamage } from '../../format/scan/tail.js';
+import { classOfTail, judgeTailBy, type TailContext } from '../../format/scan/judge-tail.js';
+import { isDamage, type TailClass } from '../../format/scan/tail.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
+import { DEFAULT_RULES } from '../../format/server-rules.js';
 import { FileContent } from '../../format/sidecar/file-content.js';
 import type { FileSummary } from '../../format/sidecar/file-manifest.js';
 import { unfinishedWrite, type UnfinishedWrite } from '../../policy/segment/model/outline.js';
@@ -16,12 +18,12 @@ import { scanRuns, type ScannedRuns } from '../../policy/segment/frame-runs/scan
 import type { ScannedLogFile } from '../../policy/overruns/seal-decision.js';
 import type { SeenFile } from '../../policy/segment/model/rebuild.js';
 import { builderLike, endInIndex, validateIndex, type FoundIndex } from './check-index.js';
-import { drawDamage, type DamageByRules } from './damaged-file.js';
+import { drawDamage, type DamagedFile } from './damaged-file.js';
 import { Digester, type FileDigests, type Hashing, type RunningDigest } from './digester.js';
 import { scannedOf } from './scan-log-file.js';
 
 /** The parameters for scanning one file of a copy or donor. */
-export interface CopyFileToRead {
+export interface CopyFileToRead extends TailContext {
   readonly path: string;
   /** `null` if the file name has no base offset. */
   readonly baseOffset: bigint | null;
@@ -60,7 +62,7 @@ export interface CopyFileReading {
   readonly runs: readonly Run[];
   /** The totals for a manifest; `null` if the file is corrupt or empty, or no manifest was requested. */
   readonly summary: FileSummary | null;
-  readonly damage: DamageByRules | null;
+  readonly damage: DamagedFile | null;
   readonly digests: FileDigests | null;
 }
 
@@ -98,7 +100,8 @@ export function* readCopyFile(
     },
   });
   const { stored, shown, view, runs, filled, unreadablePosition } = scan;
-  const isDamaged = isDamage(stored.classification);
+  const storedClass = classOfTail(source, stored, { ...request, rules: () => DEFAULT_RULES });
+  const isDamaged = isDamage(storedClass);
   // An unreadable index is rebuilt like a corrupt one.
   const badIndex =
     index !== null &&
@@ -106,10 +109,15 @@ export function* readCopyFile(
     !isDamaged &&
     (index instanceof StorageError ||
       validateIndex(index, sidecar, source, stored.validBytes).status === 'bad');
-  const { state, logicalBytes, classification } = unreadablePosition === null ? stored : shown;
+  const { state, logicalBytes } = unreadablePosition === null ? stored : shown;
+  // Only the oldest rules stop at a frame that cannot be decoded.
+  const classification =
+    unreadablePosition === null
+      ? storedClass
+      : judgeTailBy(view, shown, DEFAULT_RULES, request.sealed).classification;
   return {
     scanned: {
-      ...(yield* scannedOf(source, kernel, basename(path), stored)),
+      ...(yield* scannedOf(source, kernel, basename(path), stored, storedClass)),
       ...(unreadablePosition !== null && { firstUnreadablePosition: unreadablePosition }),
     },
     readable: {
@@ -123,11 +131,11 @@ export function* readCopyFile(
       firstTimestamp,
       badIndex,
       namedEnd: endInIndex(index, stored),
-      unfinished: unfinishedAt(source, scan),
+      unfinished: unfinishedAt(source, scan, storedClass),
     },
     runs,
     summary: !isDamaged && content ? content.summary(stored.validBytes) : null,
-    damage: drawn ? yield* drawDamage(source, kernel, path, scan) : null,
+    damage: drawn ? yield* drawDamage(source, kernel, path, scan, request) : null,
     digests: digester && (yield* digester.finish()),
   };
 }
@@ -136,8 +144,9 @@ export function* readCopyFile(
 function unfinishedAt(
   source: ByteSource,
   { runs, stored, unreadablePosition }: ScannedRuns,
+  classification: TailClass,
 ): UnfinishedWrite | null {
-  const { format, validBytes, logicalBytes, classification } = stored;
+  const { format, validBytes, logicalBytes } = stored;
   const isLast =
     unreadablePosition === null &&
     runs.every(({ position, bytes }) => position + bytes <= logicalBytes);

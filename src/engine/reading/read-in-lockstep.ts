@@ -11,6 +11,7 @@ import { sidecarPath } from '../../format/layout/names.js';
 import { TappedSource } from '../../format/scan/tapped-source.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { mapPositions } from '../../format/scan/walk.js';
+import type { ServerRules } from '../../format/server-rules.js';
 import type { CatalogueFile } from '../../policy/segment/frame-runs/catalogue.js';
 import {
   areKnownEqual,
@@ -26,7 +27,7 @@ import { findManifest, isBadManifest, endInManifest, describeManifest } from './
 import { withoutPendingAppend } from './live-file.js';
 import { readCopyFile, type CopyFileReading, type CopyFileToRead } from './read-copy-file.js';
 import { inferRecoveryRules } from '../copies/root-release.js';
-import type { DamageByRules, DamagedFile } from './damaged-file.js';
+import type { DamagedFile } from './damaged-file.js';
 import { BlockDigests } from './block-digests.js';
 
 export interface FileToRead extends Omit<LogFile, 'baseOffset'> {
@@ -179,8 +180,11 @@ function* scanLead(
   const onFrames = [lead, ...others].find((file) => file.onFrames)?.onFrames ?? null;
   const manifested = [lead, ...others].some(({ manifest }) => manifest !== null);
   const mayGrow = live && endOffset === null && !lead.sealed;
+  const asked: { rules?: ServerRules } = {};
+  const rules = () => (asked.rules ??= inferRecoveryRules(disk, dirname(path)));
+  const request = { ...lead, manifested, endOffset, mayGrow, drawn, onFrames, rules };
   let reading: CopyFileReading | null = yield* withKernel((kernel) =>
-    readCopyFile(kernel, inStep, { ...lead, manifested, endOffset, mayGrow, drawn, onFrames }),
+    readCopyFile(kernel, inStep, request),
   );
   if (blocks) lead.diff = { family: lead.number, deviations: [], blocks: blocks.digests };
   else yield* inStep.finish();
@@ -197,21 +201,23 @@ function* scanLead(
   // Never trust a record that overlaps a bad sector, even if the filler passes the checksum.
   if (unread && isStored && runs.some((run) => tolerantSource.hasHole(run.position, run.bytes)))
     throw unread;
+  // Identical files can belong to nodes of different releases. Such a file is then scanned separately.
+  const hasSameVerdict = (other: OpenedFile): boolean =>
+    !asked.rules || asked.rules === inferRecoveryRules(disk, dirname(other.path));
   const twins = others.filter(
     (other) =>
       !unread &&
       reading === asRead &&
       areKnownEqual(lead.diff, other.diff, 0, source.size) &&
-      !other.source.changed(),
+      !other.source.changed() &&
+      hasSameVerdict(other),
   );
-  for (const file of [lead, ...twins])
-    file.onRead(readFileOf(disk, file, lead, reading, tolerantSource));
+  for (const file of [lead, ...twins]) file.onRead(readFileOf(file, lead, reading, tolerantSource));
   return twins;
 }
 
 /** Applies the reading of the lead to a file with the same contents. Their sidecars may differ. */
 function readFileOf(
-  disk: Disk,
   { path, sealed, index, manifest, diff, source }: OpenedFile,
   lead: OpenedFile,
   reading: CopyFileReading,
@@ -242,7 +248,7 @@ function readFileOf(
     scanned,
     runs,
     digests,
-    damage: damage && damageOfFile(disk, damage, path, sealed),
+    damage: damage && damageOfFile(damage, path, sealed),
     unread: tolerantSource && badSectorsIn(path, tolerantSource),
     unreadIndex:
       index instanceof StorageError && readable.badIndex
@@ -254,16 +260,8 @@ function readFileOf(
   };
 }
 
-/** Identical files can belong to nodes that run different server versions. */
-function damageOfFile(
-  disk: Disk,
-  damage: DamageByRules,
-  path: string,
-  sealed: boolean,
-): DamagedFile | null {
-  const file =
-    damage.older === damage.newer ? damage.older : damage[inferRecoveryRules(disk, dirname(path))];
-  return file && { ...file, path, integrity: file.integrity && { ...file.integrity, sealed } };
+function damageOfFile(damage: DamagedFile, path: string, sealed: boolean): DamagedFile {
+  return { ...damage, path, integrity: damage.integrity && { ...damage.integrity, sealed } };
 }
 
 /** Compares a follower with a chunk of the lead file and records any difference. */

@@ -5,6 +5,7 @@ import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { summarizeAfterCorruption, type LogFileReading } from '../../format/scan/read-log-file.js';
+import type { TailClass } from '../../format/scan/tail.js';
 import type { ScannedLogFile } from '../../policy/overruns/seal-decision.js';
 
 /** Calls `read` with the open file and a pooled frame-scanning kernel. */
@@ -22,8 +23,9 @@ export function* scannedOf(
   kernel: FrameKernel,
   name: string,
   reading: LogFileReading,
+  classification: TailClass,
 ): Interruptible<ScannedLogFile> {
-  const { validBytes, logicalBytes, classification, belowEnd } = reading;
+  const { validBytes, logicalBytes, belowEnd } = reading;
   const { baseOffset, records, firstOutOfSequencePosition } = reading.state;
   return {
     name,

@@ -109,16 +109,17 @@ export function* verifyLogFileSteps(
   const options = { baseOffset, parse: true, sidecar, content, onValidBytes };
   const steps = withLogFile(disk, path, (source, kernel) => readLogFile(source, kernel, options));
   let lastPosition = 0;
-  const { validBytes, logicalBytes, classification, state, tail } = yield* mapPositions(
-    steps,
-    (position) => {
-      const stepBytes = position - lastPosition;
-      lastPosition = position;
-      return stepBytes;
-    },
-  );
-  const size = validBytes + tail.trailingBytes;
-  if (classification === 'clean' && logicalBytes === bytes && state.records === records) {
+  const {
+    validBytes,
+    logicalBytes,
+    state,
+    fileBytes: size,
+  } = yield* mapPositions(steps, (position) => {
+    const stepBytes = position - lastPosition;
+    lastPosition = position;
+    return stepBytes;
+  });
+  if (validBytes === size && logicalBytes === bytes && state.records === records) {
     return {
       bytes: size,
       sha256: hash.digest('hex'),

@@ -5,24 +5,26 @@ import { readBatch } from '../batch/record-view.js';
 import { formatOf, type FrameFormat } from '../frame-format.js';
 import type { FrameKernel } from '../kernel/frame-kernel.js';
 import type { ScanState } from '../kernel/scan-state.js';
+import type { ServerRules } from '../server-rules.js';
 import { FileContent } from '../sidecar/file-content.js';
 import type { FileSummary } from '../sidecar/file-manifest.js';
 import { memorySource, type ByteSource } from './byte-source.js';
 import type { Halt } from './halt.js';
 import { sumFrames, type Beyond, type FoundFrame } from './find-frames.js';
-import { classifyTail, readTailShape, type TailClass, type TailShape } from './tail.js';
+import { isDamagedEnd } from './tail.js';
 import type { WalkOptions, WalkResult } from './walk.js';
 
 export interface ReadLogFileOptions extends Omit<WalkOptions, 'recordLimit' | 'state'> {
   /** The segment's sealed end offset, if it has one. */
   readonly endOffset?: bigint | null;
-  /** Default: detected from the file, with the validation rules of Malachi before 0.26. */
+  /** Default: detected from the file. */
   readonly format?: FrameFormat;
 }
 
-/** The result of scanning a log file: its valid prefix and its tail. Sizes are in bytes. */
+/** The result of scanning a log file: its valid prefix, and why that ends. Sizes are in bytes. */
 export interface LogFileReading {
   readonly format: FrameFormat;
+  readonly fileBytes: number;
   /**
    * Size of the records as record frames. Seals and replicas are compared by this, not file size.
    */
@@ -32,8 +34,8 @@ export interface LogFileReading {
   readonly halt: Halt;
   /** Record count and offsets. */
   readonly state: ScanState;
-  readonly tail: TailShape;
-  readonly classification: TailClass;
+  /** The rest of the file is neither empty nor blank. `judgeTail` says whether it is torn or rot. */
+  readonly isDamaged: boolean;
   /** The records below the sealed end offset, or all records if there is no seal. */
   readonly belowEnd: RecordsBelowEnd;
 }
@@ -52,8 +54,8 @@ interface RecordsBelowEnd {
 }
 
 /**
- * Scans a log file's valid frames in one pass and classifies the remaining bytes. Every integrity
- * verdict is based on this reader. Yields the current position periodically.
+ * Scans a log file's valid frames in one pass. Every integrity verdict is based on this reader.
+ * Yields the current position periodically.
  * @throws StorageError if a read fails. Read errors are never reported as corruption.
  */
 export function* readLogFile(
@@ -71,18 +73,29 @@ export function* readLogFile(
       ? yield* format.walk(source, kernel, { ...options, from: front.validBytes, state })
       : front;
   if (halt === 'limit') throw new RangeError('an unlimited scan stopped at a record limit');
-  const tail = readTailShape(source, validBytes, format.claim);
   const logicalBytes = logicalBytesOf(state, validBytes);
   return {
     format,
+    fileBytes: source.size,
     logicalBytes,
     validBytes,
     halt,
     state,
-    tail,
-    classification: classifyTail(halt, tail),
+    isDamaged: isDamagedEnd({ halt, validBytes }, source.size),
     belowEnd,
   };
+}
+
+/** The options with which a scan accepts the same frames as the recovery of a release. */
+export function scanChecks({
+  checksOffsets,
+}: Pick<ServerRules, 'checksOffsets'>): Pick<WalkOptions, 'parse' | 'placed'> {
+  return { parse: !checksOffsets, placed: checksOffsets };
+}
+
+/** Whether `scanChecks` matters to a file: it has a record that does not parse, or one with an unexpected offset. */
+export function dependsOnChecks({ halt, state }: Pick<LogFileReading, 'halt' | 'state'>): boolean {
+  return state.batches === 0 && (halt === 'bad_payload' || state.outOfSequence > 0);
 }
 
 /** Summarizes the intact frames after the corruption. Yields the current position. */

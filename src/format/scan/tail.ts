@@ -40,8 +40,23 @@ export function isDamage<T extends string | null | undefined>(
   return verdict === 'torn' || verdict === 'rot';
 }
 
+/** Whether a scan stopped at bytes that are neither frames nor blank space. */
+export function isDamagedEnd(
+  { halt, validBytes }: { readonly halt: Halt; readonly validBytes: number },
+  fileBytes: number,
+): boolean {
+  return halt !== 'blank' && validBytes < fileBytes;
+}
+
 /** What recovery may do about a tail. */
 export type TailAction = 'none' | 'discard_tail' | 'preserve';
+
+/** What a node makes of a tail. */
+export interface TailVerdict {
+  readonly halt: Halt;
+  readonly tail: TailShape;
+  readonly classification: TailClass;
+}
 
 /** An integrity error in the form that the server reports. */
 export interface IntegrityVerdict {
@@ -122,12 +137,10 @@ export function actionFor(tail: TailClass, isSealed: boolean): TailAction {
  * @param preallocates with preallocation, trailing zeros do not count as unreadable bytes.
  */
 export function integrityVerdict(
-  halt: Halt,
-  shape: TailShape,
+  { halt, tail: shape, classification: tail }: TailVerdict,
   isSealed: boolean,
   preallocates: boolean,
 ): IntegrityVerdict | null {
-  const tail = classifyTail(halt, shape);
   if (tail === 'clean' || tail === 'blank') return null;
   return {
     reason: tail === 'torn' || halt === 'eof' || halt === 'blank' ? 'incomplete' : halt,

@@ -19,7 +19,9 @@ import { createKernel } from '../../format/kernel/create-kernel.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import { readStoredRecord, type StoredRecord } from '../../format/frame/stored-record.js';
-import { integrityVerdict, readTailShape, type IntegrityVerdict } from '../../format/scan/tail.js';
+import { judgeTail } from '../../format/scan/judge-tail.js';
+import { integrityVerdict, type IntegrityVerdict } from '../../format/scan/tail.js';
+import { DEFAULT_RULES } from '../../format/server-rules.js';
 import { extentOf, NOT_SEARCHED, type FileExtent } from '../../policy/segment/findings/logs.js';
 import { LAST_RECORD, seekRecord } from '../../engine/reading/seek-record.js';
 import type { FileTarget } from '../../engine/copies/file-targets.js';
@@ -196,8 +198,9 @@ function* endSteps(
   maxSearchBytes: number,
 ): Generator<DumpStep, void> {
   const nextOffset = nextAfter(lastOffset, baseOffset);
-  const tail = readTailShape(file, validBytes, format.claim);
-  const verdict = integrityVerdict(halt, tail, sealed, false);
+  const scanEnd = { format, halt, validBytes, state: { nextOffset } };
+  const tail = judgeTail(file, scanEnd, { rules: () => DEFAULT_RULES, sealed });
+  const verdict = integrityVerdict(tail, sealed, false);
   let beyond: Beyond | null = null;
   if (verdict) {
     const end = shownFrom ?? file.size;

@@ -35,7 +35,7 @@ export const inspectProcedure: Procedure<InspectOptions, InspectionEnd> = {
     v.object({
       ...v.entriesFromList(['map', 'hex', 'byTopic', 'ignoreFormat'], v.optional(flag)),
       preallocBytes: v.optional(amount),
-      rules: v.optional(v.picklist(['older', 'newer'])),
+      rules: v.optional(text),
     }),
   ),
   response: shaped(

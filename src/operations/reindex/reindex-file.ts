@@ -27,9 +27,11 @@ import { withLogFile } from '../../engine/reading/scan-log-file.js';
 import { StorageError, isMissing } from '../../errors.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { manifestPath, sidecarPath } from '../../format/layout/names.js';
+import { classOfTail } from '../../format/scan/judge-tail.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { isDamage, type TailClass } from '../../format/scan/tail.js';
 import { mapPositions } from '../../format/scan/walk.js';
+import { DEFAULT_RULES } from '../../format/server-rules.js';
 import { FileContent } from '../../format/sidecar/file-content.js';
 import { manifestToLeave } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
@@ -163,7 +165,9 @@ function* planSteps(
   const content = oldManifest ? new FileContent() : undefined;
   const reading = yield* readLogFile(source, kernel, { baseOffset, parse: true, sidecar, content });
   requireUnchanged(source, RETRY_IF_CHANGED);
-  const { classification, validBytes } = reading;
+  const { validBytes } = reading;
+  const rules = () => DEFAULT_RULES;
+  const classification = classOfTail(source, reading, { rules, sealed: target.sealed });
   // A release that writes manifests also calls a repeated or skipped record corrupt.
   const isDamaged =
     isDamage(classification) || (oldManifest !== null && reading.state.outOfSequence > 0);

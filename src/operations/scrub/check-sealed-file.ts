@@ -14,6 +14,7 @@ import { StorageError, isMissing, unlessMissing } from '../../errors.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { sidecarPath } from '../../format/layout/names.js';
 import { mapPositions, zerosReachEnd } from '../../format/scan/walk.js';
+import { DEFAULT_RULES } from '../../format/server-rules.js';
 import { findingsInSealed } from '../../policy/segment/findings/in-sealed-file.js';
 import {
   unreadableAt,
@@ -257,6 +258,8 @@ function* scanSealedFile(
   const damages: CorruptByteRange[] = [];
   let furtherDamages = 0;
   const { facts, problems } = yield* examineFile(disk, source, kernel, target, {
+    rules: () => DEFAULT_RULES,
+    checksOffsets: false,
     preallocates: false,
     listeners: { onValidBytes: (bytes) => hash.update(bytes) },
     maxUnreadable: MAX_CORRUPT_RANGES,

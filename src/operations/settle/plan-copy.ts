@@ -15,12 +15,14 @@ import {
   REPAIRING_MARKER,
   manifestPath,
 } from '../../format/layout/names.js';
+import { classOfTail, type TailContext } from '../../format/scan/judge-tail.js';
 import { isDamage } from '../../format/scan/tail.js';
 import {
   readLogFile,
   summarizeAfterCorruption,
   type ReadLogFileOptions,
 } from '../../format/scan/read-log-file.js';
+import { DEFAULT_RULES } from '../../format/server-rules.js';
 import { FileContent } from '../../format/sidecar/file-content.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
@@ -176,14 +178,18 @@ function* readLogFiles(
   // A log file gets a manifest only if it had one. An interrupted settle lists those that it has deleted.
   const names = new Set([...(marker?.manifests ?? []), ...presentFiles.map(({ name }) => name)]);
 
+  const rules = () => DEFAULT_RULES;
   const files: FileToSettle[] = [];
   for (const { kind, name, baseOffset } of presentFiles) {
     if (kind !== 'log') continue;
 
     const content = names.has(manifestPath(name)) ? new FileContent() : undefined;
     const options = { baseOffset, endOffset: seal.endOffset, content };
+    const sealed = presentFiles.some(
+      (one) => one.kind === 'sealed' && one.baseOffset === baseOffset,
+    );
     const file = yield* withLogFile(disk, join(directory, name), (source, kernel) =>
-      readAgainstSeal(source, kernel, options),
+      readAgainstSeal(source, kernel, options, { rules, sealed }),
     );
     files.push(file);
   }
@@ -212,6 +218,7 @@ function* readAgainstSeal(
   source: FileSource,
   kernel: FrameKernel,
   options: Pick<ReadLogFileOptions, 'baseOffset' | 'content'> & Pick<Seal, 'endOffset'>,
+  context: TailContext,
 ): Interruptible<FileToSettle> {
   const name = basename(source.path);
   const sidecar = new SidecarBuilder(DEFAULT_INDEX_INTERVAL);
@@ -224,7 +231,8 @@ function* readAgainstSeal(
     sidecar,
     onUnreadable: ({ position }) => void unreadable.push(position),
   });
-  const file = yield* scannedOf(tolerant, kernel, name, reading);
+  const classification = classOfTail(tolerant, reading, context);
+  const file = yield* scannedOf(tolerant, kernel, name, reading, classification);
   const beyond = isDamage(file.classification)
     ? yield* summarizeAfterCorruption(tolerant, kernel, reading)
     : null;

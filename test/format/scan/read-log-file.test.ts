@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { createKernel } from '../../../src/format/kernel/create-kernel.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
 import { readLogFile } from '../../../src/format/scan/read-log-file.js';
-import { classifyTail, readTailShape } from '../../../src/format/scan/tail.js';
+import { classifyTail, isDamage, readTailShape } from '../../../src/format/scan/tail.js';
 import { runToEnd, walkSteps } from '../../../src/format/scan/walk.js';
 import { SidecarBuilder } from '../../../src/format/sidecar/sidecar.js';
 import { damagedFile } from '../../helpers/records/arbitraries.js';
@@ -31,8 +31,8 @@ test('one pass matches separate scans to the sealed end and to the last valid fr
 
       const { halt, validBytes, state } = whole;
       const tail = readTailShape(source, validBytes);
-      expect(reading).toMatchObject({ halt, validBytes, state, tail });
-      expect(reading.classification).toBe(classifyTail(halt as 'eof', tail));
+      expect(reading).toMatchObject({ halt, validBytes, state });
+      expect(reading.isDamaged).toBe(isDamage(classifyTail(halt as 'eof', tail)));
       expect(sidecar.hasBytes(whole.index)).toBe(true);
       const { records, bytes, index: indexBelowEnd } = reading.belowEnd;
       expect({ records, bytes }).toEqual({

@@ -86,7 +86,7 @@ test.each<[string, Halt, Buffer[], TailClass, IntegrityVerdict['reason'] | null]
 ])('classifies %s as the server does', (_, halt, tail, tailClass, reason) => {
   const shape = shapeOf(...tail);
   expect(classifyTail(halt, shape)).toBe(tailClass);
-  expect(integrityVerdict(halt, shape, false, false)).toEqual(
+  expect(integrityVerdict({ halt, tail: shape, classification: tailClass }, false, false)).toEqual(
     reason && {
       reason,
       position: VALID_BYTES,
@@ -97,7 +97,8 @@ test.each<[string, Halt, Buffer[], TailClass, IntegrityVerdict['reason'] | null]
 });
 
 test('does not count preallocated zeros as unreadable', () => {
-  const verdict = integrityVerdict('bad_crc', shapeOf(frame(50), zeros(30)), true, true);
+  const tail = shapeOf(frame(50), zeros(30));
+  const verdict = integrityVerdict({ halt: 'bad_crc', tail, classification: 'rot' }, true, true);
   expect(verdict).toMatchObject({ unreadableBytes: 50, sealed: true });
 });
 

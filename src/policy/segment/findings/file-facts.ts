@@ -1,4 +1,4 @@
-import type { FormatName, Rules } from '../../../format/frame-format.js';
+import type { FormatName } from '../../../format/frame-format.js';
 import type { Halt } from '../../../format/scan/halt.js';
 import type { Beyond } from '../../../format/scan/find-frames.js';
 import type {
@@ -8,6 +8,7 @@ import type {
   TailShape,
 } from '../../../format/scan/tail.js';
 import type { UnreadableFrame } from '../../../format/scan/walk.js';
+import type { RulesName } from '../../../format/server-rules.js';
 import type { OffsetRange } from '../../common/offset-ranges.js';
 
 /**
@@ -80,5 +81,5 @@ interface OtherVerdict extends Pick<
   FileFacts,
   'halt' | 'classification' | 'action' | 'records' | 'validBytes'
 > {
-  readonly rules: Rules;
+  readonly rules: RulesName;
 }

@@ -14,7 +14,6 @@ import { findFrames } from '../../../format/scan/find-frames.js';
 import { mapPositions, type UnreadableFrame } from '../../../format/scan/walk.js';
 import type { OffsetRange } from '../../common/offset-ranges.js';
 import { RunCollector, type Mark, type Run } from './catalogue.js';
-import { isDamage } from '../../../format/scan/tail.js';
 import { hasNextFrame } from '../../../format/scan/next-frame.js';
 
 /** A file's verification result and its intact records. */
@@ -107,7 +106,7 @@ export function* scanRuns(
     yield* mapPositions(collectMisplaced(view, kernel, baseOffset, bytes, collector), inFile);
   else if (records > 0)
     collector.runs.push({ file, chain: true, firstOffset, records, position: 0, bytes, marks });
-  if (isDamage(shown.classification)) {
+  if (shown.isDamaged) {
     // Without a base offset or a preceding record, any offset may come first.
     const afterLast = state.lastOffset === null ? 0n : state.lastOffset + 1n;
     const expectedOffset = baseOffset === null ? afterLast : state.nextOffset;
@@ -133,10 +132,10 @@ function* beforeAppend(
   walked: LogFileReading,
   baseOffset: bigint,
 ): Interruptible<LogFileReading> {
-  const { format, state, validBytes, classification } = walked;
+  const { format, state, validBytes, isDamaged } = walked;
   const prefix = { format: format.name, baseOffset, records: state.records, validBytes };
-  const hasGrown = isDamage(classification) && (yield* hasNextFrame(source, prefix));
-  return hasGrown ? { ...walked, halt: 'blank', classification: 'blank' } : walked;
+  const hasGrown = isDamaged && (yield* hasNextFrame(source, prefix));
+  return hasGrown ? { ...walked, halt: 'blank', isDamaged: false } : walked;
 }
 
 /** Collects a valid prefix that has out-of-sequence frames, using each frame's stored offset. */

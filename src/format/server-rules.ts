@@ -1,0 +1,79 @@
+/*
+ * What differs between releases of the Malachi server. Code asks for a property of a row, and never
+ * compares release numbers. To follow a new release, add a row with the properties that it changes.
+ */
+
+/** The behaviour of the releases from `since` up to the next row. */
+export interface ServerRules {
+  /** The first release with these rules. */
+  readonly since: string;
+  /** The name in `other_rules`. Rows that differ only in details share a name. */
+  readonly name: RulesName;
+  /** The scan of a record file rejects an unexpected offset, and no longer parses the payloads. */
+  readonly checksOffsets: boolean;
+  /** The magic decides how a tail's frame size is read, and a partial header counts as the start of a frame. */
+  readonly knowsBatches: boolean;
+}
+
+export const RULES_NAMES = ['older', 'newer'] as const;
+export type RulesName = (typeof RULES_NAMES)[number];
+
+/** The rules that apply without any evidence of the release. */
+export const DEFAULT_RULES: ServerRules = {
+  since: '0.0.0',
+  name: 'older',
+  checksOffsets: false,
+  knowsBatches: false,
+};
+
+const SINCE_0_26: ServerRules = {
+  ...DEFAULT_RULES,
+  since: '0.26.0',
+  name: 'newer',
+  checksOffsets: true,
+  knowsBatches: true,
+};
+
+/** Oldest first. */
+export const SERVER_RULES: readonly ServerRules[] = [DEFAULT_RULES, SINCE_0_26];
+
+/** Returns a node's rules. Finding them can take I/O, so call it only if the releases differ on the case at hand. */
+export type RulesChoice = () => ServerRules;
+
+const RELEASE = /^v?(\d+)\.(\d+)(?:\.(\d+)\S*)?$/;
+
+export function isRelease(text: string): boolean {
+  return RELEASE.test(text);
+}
+
+/**
+ * Chooses the row of the newest of these releases. A release without a patch number, such as `0.28`, stands
+ * for the last one of its series. Text that is no release proves nothing.
+ */
+export function rulesOf(...releases: readonly string[]): ServerRules {
+  const isReached = ({ since }: ServerRules): boolean =>
+    releases.some((release) => isRelease(release) && isAtLeast(release, since));
+  return SERVER_RULES.findLast(isReached) ?? DEFAULT_RULES;
+}
+
+/**
+ * Chooses the row that a caller names: a release, or a name from `other_rules`.
+ * @throws RangeError for any other text.
+ */
+export function namedRules(text: string): ServerRules {
+  if (isRelease(text)) return rulesOf(text);
+  const rules = SERVER_RULES.find(({ name }) => name === text);
+  if (!rules) throw new RangeError(`rules must be a release such as 0.30, found ${text}`);
+  return rules;
+}
+
+function isAtLeast(release: string, least: string): boolean {
+  const [ours, theirs] = [numbersOf(release), numbersOf(least)];
+  const part = (['major', 'minor', 'patch'] as const).find((key) => ours[key] !== theirs[key]);
+  return part === undefined || ours[part] > theirs[part];
+}
+
+function numbersOf(release: string): Record<'major' | 'minor' | 'patch', number> {
+  const [, major, minor, patch = Infinity] = RELEASE.exec(release) ?? [];
+  return { major: Number(major), minor: Number(minor), patch: Number(patch) };
+}
