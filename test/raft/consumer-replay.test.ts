@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { NEWEST_MACHINE_VERSION } from '../../src/control-plane/raft/command-shapes.js';
 import { readSnapshot } from '../../src/control-plane/snapshot.js';
 import { readRaftMetadata } from '../../src/library/raft-metadata.js';
 import { commit, realCluster } from '../helpers/raft/consumers.js';
@@ -149,7 +150,11 @@ test('keeps thousands of similar group names apart', () => {
 });
 
 test('a commit of an unknown shape is an unknown command', () => {
-  const entries = numbered([noop(13), CREATE, command('commit_offset', 'a', 'orders', {}, 1, 2)]);
+  const entries = numbered([
+    noop(NEWEST_MACHINE_VERSION + 1),
+    CREATE,
+    command('commit_offset', 'a', 'orders', {}, 1, 2),
+  ]);
   const { uncertainties } = readRaftMetadata(writeMember('n1', entries));
   expect(uncertainties).toMatchObject([{ kind: 'unknown_rules' }]);
 });

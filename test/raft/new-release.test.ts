@@ -1,5 +1,6 @@
 import { cpSync, rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { NEWEST_MACHINE_VERSION } from '../../src/control-plane/raft/command-shapes.js';
 import { schemaViolations } from '../helpers/cli/schema.js';
 import { readTree } from '../helpers/disk/tree.js';
 import { cluster } from '../helpers/raft/cluster.js';
@@ -7,7 +8,8 @@ import { command, noop, tuple } from '../helpers/raft/encoder.js';
 import { VOLUMES, nodeName, register, replicas, seal, segment } from '../helpers/raft/volumes.js';
 
 const NODES = VOLUMES.map((volume) => `--node ${nodeName(volume)}=${volume}/log`).join(' ');
-const WARNING = 'Warning: the Raft state has machine version 13';
+const UNKNOWN_VERSION = NEWEST_MACHINE_VERSION + 1;
+const WARNING = `Warning: the Raft state has machine version ${UNKNOWN_VERSION}`;
 const COPY = 'n2/log/orders-r0-s1';
 
 interface Metadata {
@@ -24,7 +26,7 @@ interface Metadata {
   }[];
 }
 
-/** The golden cluster, whose Raft log continues at machine version 13. */
+/** The golden cluster, whose Raft log continues at an unknown machine version. */
 function upgraded(...commands: Buffer[]) {
   const volumes = cluster('clean');
   const { topics } = JSON.parse(volumes.text('expected.json')) as Metadata;
@@ -40,13 +42,13 @@ function upgraded(...commands: Buffer[]) {
     ...history,
     command('create_topic', 'audit.v2', 8),
     command('register_segment', audit, tuple(audit, 0), replicas(), 0),
-    noop(13),
+    noop(UNKNOWN_VERSION),
     ...commands,
   );
   return volumes;
 }
 
-test('warns about machine version 13 and repairs as usual', () => {
+test('warns about an unknown machine version and repairs as usual', () => {
   const { at, run } = upgraded();
   const original = readTree(at(COPY));
   const saved = run('metadata --ra-dir n1/ra --ra-dir n2/ra --ra-dir n3/ra --out saved.json');

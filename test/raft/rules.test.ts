@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { NEWEST_MACHINE_VERSION } from '../../src/control-plane/raft/command-shapes.js';
 import { readRaftMetadata } from '../../src/library/raft-metadata.js';
 import {
   TIME,
@@ -39,6 +40,7 @@ const purge = (offset: number, ...more: [Value, Value][]) =>
 const hold = (fields: Value) => command('set_topic_hold', 'orders', fields);
 const move = (from?: string[]) =>
   command('set_segment_replicas', segment(0), replicas(['n2']), replicas(from));
+const UNKNOWN_VERSION = NEWEST_MACHINE_VERSION + 1;
 const OPEN = register(1, 10);
 const SPLIT = command('split_range', range());
 const DELETE = command('delete_segment', segment(0));
@@ -153,8 +155,12 @@ test.each(
 });
 
 test.each<[string, number, Buffer[]]>([
-  ['an unknown command at version 13', 13, [command('compact_segment', segment(0))]],
-  ['an unknown format at version 13', 13, [register(1, 10, atom('other'))]],
+  [
+    'an unknown command at an unknown version',
+    UNKNOWN_VERSION,
+    [command('compact_segment', segment(0))],
+  ],
+  ['an unknown format at an unknown version', UNKNOWN_VERSION, [register(1, 10, atom('other'))]],
   ['an unknown command', 12, [command('compact_segment', segment(0))]],
   ['an unknown argument count', 12, [command('seal_segment', segment(0))]],
   [
@@ -183,7 +189,7 @@ test.each<[string, number, Buffer[]]>([
 
 test('replays known commands of a newer machine version like version 12', () => {
   const commands = [OPEN, purge(5), move(), HOLD];
-  const { topics, uncertainties } = replay(13, commands);
+  const { topics, uncertainties } = replay(UNKNOWN_VERSION, commands);
   expect(topics).toEqual(replay(12, commands).topics);
   expect(uncertainties).toEqual([]);
 });

@@ -5,17 +5,15 @@
  */
 import { larger, smaller } from '../../basics/bigints.js';
 import { isTopicName } from '../../format/layout/names.js';
+import { asUnsigned, fieldOf, keyOf, type MaybeTerm } from '../../format/raft/term-access.js';
 import {
-  asUnsigned,
-  elementsOf,
-  fieldOf,
-  keyOf,
-  pairsOf,
-  textOf,
-  unsignedOf,
-  type MaybeTerm,
-} from '../../format/raft/term-access.js';
-import { loadFences, loadPositions, markInherited } from './consumer-groups.js';
+  FEATURE_VERSIONS,
+  NEWEST_MACHINE_VERSION,
+  topicOfRange,
+  type CommandOf,
+  type MetadataCommand,
+} from './command-shapes.js';
+import { loadFences, loadPositions, markInherited, nameOf, openGroup } from './consumer-groups.js';
 import {
   segmentSeq,
   type MachineState,
@@ -37,45 +35,61 @@ interface CommandContext {
   readonly allowsEarlyRule: () => boolean;
 }
 
-export type Arguments = readonly MaybeTerm[];
-export type Handler = (context: CommandContext, args: Arguments) => void;
+/**
+ * Applies a command that the group's machine version admits.
+ *
+ * @throws RaftFormatError if the server would store a malformed argument.
+ */
+export function applyCommand(context: CommandContext, command: MetadataCommand): void {
+  switch (command.kind) {
+    case 'create_topic':
+      return createTopic(context, command);
+    case 'seal_topic':
+      return sealTopic(context, command);
+    case 'delete_topic':
+      return deleteTopic(context, command);
+    case 'set_topic_hold':
+      return setHold(context, command);
+    case 'set_range_starts':
+      return setRangeStarts(context, command);
+    case 'split_range':
+      return splitRange(context, command);
+    case 'merge_ranges':
+      return mergeRanges(context, command);
+    case 'register_segment':
+      return registerSegment(context, command);
+    case 'seal_segment':
+      return sealSegment(context, command);
+    case 'delete_segment':
+      return deleteSegment(context, command);
+    case 'set_segment_replicas':
+      return setReplicas(context, command);
+    case 'open_group':
+      if (command.topic !== null) openGroup(context.state, command.topic, nameOf(command.group));
+      return;
+    case 'begin_migration':
+    case 'end_migration':
+      return fenceTopic(context, command);
+    case 'extract_topic':
+      return extractTopic(context, command);
+    case 'insert_topic':
+      return insertTopic(context, command);
+    // The replay applies commits with `commitOffsets`, and the state has no policies.
+    case 'commit_offset':
+    case 'bind_topic_policy':
+    case 'no_effect':
+    case 'unknown':
+      return;
+    default:
+      return command satisfies never;
+  }
+}
 
-/** Later versions are replayed by the same rules, because existing commands keep their meaning. */
-export const NEWEST_MACHINE_VERSION = 12;
-
-const FIRST_EXPORT_WITH_FENCES = 8;
-
-/** These commands affect neither segments nor consumer groups. */
-export const IGNORED_COMMANDS = ['bind_topic_policy', 'define_policy', 'set_topic_policy'];
-
-/** By `name/argument count`: the machine version that introduced the command, and its handler. */
-export const COMMANDS: Readonly<Record<string, readonly [since: number, handler: Handler]>> = {
-  'create_topic/2': [0, createTopic],
-  'seal_topic/1': [0, sealTopic],
-  'delete_topic/1': [0, deleteTopic],
-  'set_topic_hold/2': [11, setHold],
-  'set_range_starts/2': [9, setRangeStarts],
-  'split_range/1': [0, splitRange],
-  'merge_ranges/2': [0, mergeRanges],
-  'register_segment/4': [0, registerSegment],
-  'register_segment/5': [10, registerSegment],
-  'seal_segment/4': [0, sealSegment],
-  'seal_segment/5': [10, sealSegment],
-  'delete_segment/1': [0, deleteSegment],
-  'set_segment_replicas/2': [0, setReplicas],
-  'set_segment_replicas/3': [7, setReplicas],
-  'begin_migration/1': [0, migration((state, { name }) => state.migrating.add(name))],
-  'end_migration/1': [0, migration((state, { name }) => state.migrating.delete(name))],
-  'extract_topic/1': [0, migration(extractTopic)],
-  'insert_topic/1': [0, insertTopic],
-};
-
-function findTopic(state: MachineState, term: MaybeTerm): TopicState | undefined {
-  const name = textOf(term);
+function findTopic(state: MachineState, name: string | null): TopicState | undefined {
   return name === null ? undefined : state.topics.get(name);
 }
 
-function writableTopic(state: MachineState, name: MaybeTerm): TopicState | null {
+function writableTopic(state: MachineState, name: string | null): TopicState | null {
   const topic = findTopic(state, name);
   return topic && !state.migrating.has(topic.name) ? topic : null;
 }
@@ -98,26 +112,20 @@ function passesLaterRule(isMet: boolean, topic: TopicState, allowsEarly: () => b
   return true;
 }
 
-function migration(change: (state: MachineState, topic: TopicState) => unknown): Handler {
-  return ({ state }, [name]) => {
-    const topic = findTopic(state, name);
-    if (topic) change(state, topic);
-  };
+function createTopic(
+  { state }: CommandContext,
+  { topic: name, keyBits }: CommandOf<'create_topic'>,
+): void {
+  if (name === null || keyBits === null || !isTopicName(name) || state.topics.has(name)) return;
+  state.addRange(state.addTopic(name), 0n, 1n << BigInt(keyBits), []);
 }
 
-function createTopic({ state }: CommandContext, [term, bits]: Arguments): void {
-  const name = textOf(term);
-  if (name === null || !isTopicName(name) || state.topics.has(name)) return;
-  if (typeof bits === 'bigint' && bits >= 1n && bits <= 32n)
-    state.addRange(state.addTopic(name), 0n, 1n << bits, []);
+function sealTopic({ state }: CommandContext, command: CommandOf<'seal_topic'>): void {
+  writableTopic(state, command.topic)?.ranges.forEach((range) => (range.isActive = false));
 }
 
-function sealTopic({ state }: CommandContext, [name]: Arguments): void {
-  writableTopic(state, name)?.ranges.forEach((range) => (range.isActive = false));
-}
-
-function deleteTopic({ state, index }: CommandContext, [name]: Arguments): void {
-  const topic = writableTopic(state, name);
+function deleteTopic({ state, index }: CommandContext, command: CommandOf<'delete_topic'>): void {
+  const topic = writableTopic(state, command.topic);
   if (!topic || topic.isHeld) return;
   for (const { segments } of topic.ranges.values())
     for (const segment of segments) state.recordDeletion(segment, index);
@@ -125,58 +133,69 @@ function deleteTopic({ state, index }: CommandContext, [name]: Arguments): void 
   markInherited(state, topic.name);
 }
 
-function extractTopic(state: MachineState, topic: TopicState): void {
+function fenceTopic(
+  { state }: CommandContext,
+  command: CommandOf<'begin_migration' | 'end_migration'>,
+): void {
+  const topic = findTopic(state, command.topic);
+  if (!topic) return;
+  if (command.kind === 'begin_migration') state.migrating.add(topic.name);
+  else state.migrating.delete(topic.name);
+}
+
+function extractTopic({ state }: CommandContext, command: CommandOf<'extract_topic'>): void {
+  const topic = findTopic(state, command.topic);
+  if (!topic) return;
   state.removeTopic(topic);
   state.consumers.delete(topic.name);
 }
 
-function insertTopic({ state, version, index }: CommandContext, [exported]: Arguments): void {
+function insertTopic(
+  { state, version, index }: CommandContext,
+  { exported }: CommandOf<'insert_topic'>,
+): void {
   const format = fieldOf(exported, 'export_format');
   if (format === undefined || asUnsigned(format) <= version) {
     state.load(exported, index);
     loadPositions(state, exported, index);
-    if (format !== undefined && asUnsigned(format) >= FIRST_EXPORT_WITH_FENCES)
+    if (format !== undefined && asUnsigned(format) >= FEATURE_VERSIONS.consumerGroups)
       loadFences(state, exported);
   }
 }
 
-function setHold({ state, index }: CommandContext, [name, hold]: Arguments): void {
+function setHold(
+  { state, index }: CommandContext,
+  { topic: name, request }: CommandOf<'set_topic_hold'>,
+): void {
   const topic = writableTopic(state, name);
-  const isValid = (key: string): boolean => {
-    const text = textOf(fieldOf(hold, key));
-    return (
-      text !== null &&
-      Buffer.byteLength(text) <= 1024 &&
-      /^[^\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+$/u.test(text)
-    );
-  };
-  if (topic?.isHeld && hold === 'nil') topic.releasedAt = index;
-  if (
-    topic &&
-    (hold === 'nil' || (pairsOf(hold)?.length === 2 && isValid('reason') && isValid('actor')))
-  )
-    topic.isHeld = hold !== 'nil';
+  if (!topic || request === 'invalid') return;
+  if (topic.isHeld && request === 'release') topic.releasedAt = index;
+  topic.isHeld = request === 'place';
 }
 
-function setRangeStarts({ state, index }: CommandContext, [name, starts]: Arguments): void {
+function setRangeStarts(
+  { state, index }: CommandContext,
+  { topic: name, starts }: CommandOf<'set_range_starts'>,
+): void {
   const topic = writableTopic(state, name);
-  const pairs = pairsOf(starts);
-  if (!topic || topic.isHeld || !pairs) return;
-  const purges = pairs.flatMap(([id, start]) => {
-    const range = topic.ranges.get(keyOf(id));
-    const offset = unsignedOf(start);
+  if (!topic || topic.isHeld || !starts) return;
+  const purges = starts.flatMap(({ rangeId, offset }) => {
+    const range = topic.ranges.get(keyOf(rangeId));
     if (!range || offset === null) return [];
     const newStart = larger(range.purges.at(-1)?.offset ?? offset, offset);
     const passesEnd =
       range.activeSegments === 0 && range.sealedEnd !== null && newStart > range.sealedEnd;
     return passesEnd ? [] : { range, offset: newStart };
   });
-  if (purges.length === pairs.length)
+  if (purges.length === starts.length)
     for (const { range, offset } of purges) range.purges.push({ offset, index });
 }
 
-function splitRange({ state, allowsEarlyRule }: CommandContext, [id]: Arguments): void {
-  const range = activeRange(state, id);
+function splitRange(
+  { state, allowsEarlyRule }: CommandContext,
+  command: CommandOf<'split_range'>,
+): void {
+  const range = activeRange(state, command.parents[0]);
   if (!range || range.keyEnd - range.keyStart < 2n) return;
   const { topic, keyStart, keyEnd } = range;
   if (!passesLaterRule(range.activeSegments === 0, topic, allowsEarlyRule)) return;
@@ -187,8 +206,11 @@ function splitRange({ state, allowsEarlyRule }: CommandContext, [id]: Arguments)
   state.addRange(topic, middle, keyEnd, parents);
 }
 
-function mergeRanges({ state, allowsEarlyRule }: CommandContext, ids: Arguments): void {
-  const [a, b] = ids.map((id) => activeRange(state, id));
+function mergeRanges(
+  { state, allowsEarlyRule }: CommandContext,
+  command: CommandOf<'merge_ranges'>,
+): void {
+  const [a, b] = command.parents.map((id) => activeRange(state, id));
   if (!a || !b || a.topic !== b.topic) return;
   const size = a.keyEnd - a.keyStart;
   if (b.keyEnd - b.keyStart !== size || (a.keyStart ^ size) !== b.keyStart) return;
@@ -200,12 +222,12 @@ function mergeRanges({ state, allowsEarlyRule }: CommandContext, ids: Arguments)
 
 function registerSegment(
   { state, version, index, timestamp, allowsEarlyRule }: CommandContext,
-  [rangeId, id, replicas, start, format = 'record']: Arguments,
+  { rangeId, id, replicas, startOffset: start, format }: CommandOf<'register_segment'>,
 ): void {
   const range = activeRange(state, rangeId);
   if (!range) {
     // The server had a range that the replay did not create or closed early, so it followed other rules.
-    const topic = findTopic(state, elementsOf(rangeId)[0]);
+    const topic = findTopic(state, topicOfRange(rangeId));
     if (!topic) return;
     const isUnknown = !topic.ranges.has(keyOf(rangeId));
     topic.isDisputed ||= isUnknown || topic.usedEarlyRules;
@@ -218,7 +240,7 @@ function registerSegment(
   if (existing && existing.startOffset !== start)
     range.topic.isDisputed ||= range.topic.usedEarlyRules;
   if (existing) return;
-  if (format !== 'record' && format !== 'batch') {
+  if (format === null) {
     // A newer release may accept this format.
     range.topic.isDisputed ||= version > NEWEST_MACHINE_VERSION;
     return;
@@ -243,8 +265,10 @@ function registerSegment(
   });
 }
 
-function sealSegment({ state, index, allowsEarlyRule }: CommandContext, args: Arguments): void {
-  const [id, length, bytes] = args;
+function sealSegment(
+  { state, index, allowsEarlyRule }: CommandContext,
+  { id, length, byteSize, at }: CommandOf<'seal_segment'>,
+): void {
   const segment = writableSegment(state, id);
   if (!segment) {
     // A broker seals only a segment that it could register.
@@ -252,20 +276,19 @@ function sealSegment({ state, index, allowsEarlyRule }: CommandContext, args: Ar
     return;
   }
   if (segment.seal) {
-    const isRepeated = segment.seal.length === length && segment.seal.byteSize === bytes;
+    const isRepeated = segment.seal.length === length && segment.seal.byteSize === byteSize;
     if (isRepeated || !allowsEarlyRule()) return;
     // Releases at machine version 0 disagree on which of two seals counts.
     segment.range.topic.isDisputed = true;
   }
-  const seal = {
-    length: asUnsigned(length),
-    byteSize: asUnsigned(bytes),
-    at: unsignedOf(args.at(-1)),
-  };
+  const seal = { length: asUnsigned(length), byteSize: asUnsigned(byteSize), at };
   state.putSegment({ ...segment, seal, changedAt: index });
 }
 
-function deleteSegment({ state, index }: CommandContext, [id]: Arguments): void {
+function deleteSegment(
+  { state, index }: CommandContext,
+  { id }: CommandOf<'delete_segment'>,
+): void {
   const segment = writableSegment(state, id);
   if (!segment?.seal || segment.range.topic.isHeld) return;
   const { range, startOffset, seal } = segment;
@@ -274,7 +297,10 @@ function deleteSegment({ state, index }: CommandContext, [id]: Arguments): void 
   state.removeSegment(segment);
 }
 
-function setReplicas({ state, index }: CommandContext, [id, replicas, expected]: Arguments): void {
+function setReplicas(
+  { state, index }: CommandContext,
+  { id, replicas, expected }: CommandOf<'set_segment_replicas'>,
+): void {
   const segment = writableSegment(state, id);
   if (!segment || (expected !== undefined && state.replicaSet(expected) !== segment.replicas))
     return;

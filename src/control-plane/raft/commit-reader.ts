@@ -1,5 +1,6 @@
 import { TermCache } from '../../format/raft/term-cache.js';
 import type { Term, TermReader } from '../../format/raft/term.js';
+import { COMMIT_NAME } from './command-shapes.js';
 import { nameOf, type OffsetCommit, type RangeCursor } from './consumer-groups.js';
 import type { Cursor } from './machine-state.js';
 
@@ -20,7 +21,7 @@ export class CommitReader<Key> {
    */
   read(reader: TermReader): OffsetCommit<Key> | null {
     const size = reader.smallTupleSize();
-    if ((size !== 4 && size !== 5) || !reader.enterTuple('commit_offset')) return null;
+    if ((size !== 4 && size !== 5) || !reader.enterTuple(COMMIT_NAME)) return null;
     const group = this.#groups.read(reader);
     const topic = this.#topics.read(reader);
     const pairs = reader.enterMap();

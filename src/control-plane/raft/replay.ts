@@ -8,13 +8,27 @@ import {
   keyOf,
 } from '../../format/raft/term-access.js';
 import { RaftFormatError, TermReader, decodeTerm } from '../../format/raft/term.js';
-import { COMMANDS, IGNORED_COMMANDS, type Arguments, type Handler } from './commands.js';
-import { commitOffsets, loadPositions, nameOf, openGroup, positionsIn } from './consumer-groups.js';
+import {
+  FEATURE_VERSIONS,
+  decodeCommand,
+  rawCommandOf,
+  type CommandKind,
+  type MetadataCommand,
+} from './command-shapes.js';
+import { applyCommand } from './commands.js';
+import { commitOffsets, loadPositions, positionsIn } from './consumer-groups.js';
 import { MachineState, type Deletion } from './machine-state.js';
 import type { MemberLog } from './member-log.js';
 import { followsStrictRules } from './release-rules.js';
 import { replayedTopic, type ReplayedTopic } from './topics.js';
 import { CommitReader } from './commit-reader.js';
+
+/** These commands change no range or segment, so they do not make the metadata newer. */
+const LEAVES_TOPICS: ReadonlySet<CommandKind> = new Set([
+  'open_group',
+  'bind_topic_policy',
+  'no_effect',
+]);
 
 /** The outcome of a replay, as plain data. */
 export interface ReplayResult extends Readonly<
@@ -75,7 +89,7 @@ export class Replay implements EntrySink {
   add(index: number, term: number, entry: EntryBytes): void {
     if (index !== this.index + 1 || term !== this.#log.termAt(index)) return;
     try {
-      if (!this.#applyWithoutTopicChange(entry)) this.#apply(index, sliceOf(entry));
+      if (!this.#applyCommit(entry)) this.#apply(index, sliceOf(entry));
       this.index = index;
     } catch (error) {
       if (!(error instanceof RaftFormatError)) throw error;
@@ -83,46 +97,39 @@ export class Replay implements EntrySink {
     }
   }
 
-  /** Applies an entry without fully decoding it. Returns `false` if it may change a topic. */
-  #applyWithoutTopicChange(entry: EntryBytes): boolean {
+  /** The fast path for offset commits. Returns `false` for any other entry. */
+  #applyCommit(entry: EntryBytes): boolean {
     const reader = new TermReader(entry.buffer, entry.start, entry.end);
     if (!reader.enterTuple('$usr')) return false;
     reader.skip();
-    const start = reader.position;
-    const hasGenerations = this.version >= GENERATIONS_VERSION;
     const commit = this.#commits.read(reader);
-    if (commit) {
-      if (commit.generation !== null && !hasGenerations) return true;
-      commitOffsets(this.state, commit, this.lastChange);
-      if (this.#strictState) commitOffsets(this.#strictState, commit, this.lastChange);
-      return true;
-    }
-    reader.rewind(start);
-    if (reader.smallTupleSize() === 3 && reader.enterTuple('open_group')) {
-      const [group, topic] = [nameOf(reader.read()), nameOf(reader.read())];
-      if (hasGenerations) openGroup(this.state, topic, group);
-      return true;
-    }
-    return IGNORED_COMMANDS.some((name) => reader.enterTuple(name));
+    if (!commit) return false;
+    if (commit.generation !== null && this.version < FEATURE_VERSIONS.consumerGroups) return true;
+    commitOffsets(this.state, commit, this.lastChange);
+    if (this.#strictState) commitOffsets(this.#strictState, commit, this.lastChange);
+    return true;
   }
 
   #apply(index: number, bytes: Buffer): void {
     const [kind, meta, body] = elementsOf(decodeTerm(bytes));
-    if (kind === 'noop') this.#raiseVersion(Number(asUnsigned(body)));
-    else if (kind === '$ra_cluster_change') this.voters = votersOf(body);
-    else {
-      const [name, ...args] = elementsOf(body);
-      const command =
-        kind === '$usr' && typeof name === 'string' && COMMANDS[`${name}/${args.length}`];
-      const timestamp = unsignedOf(fieldOf(meta, 'ts'));
+    if (kind === 'noop') return this.#raiseVersion(Number(asUnsigned(body)));
+    if (kind === '$ra_cluster_change') {
+      this.voters = votersOf(body);
+      return;
+    }
+
+    const command = kind === '$usr' ? decodeCommand(rawCommandOf(body)) : null;
+    const timestamp = unsignedOf(fieldOf(meta, 'ts'));
+    if (!command || !LEAVES_TOPICS.has(command.kind)) {
       this.lastChange = index;
       this.changedAt = timestamp;
-      if (kind === '$ra_cluster' && body === 'delete') {
-        this.state = new MachineState();
-        this.#strictState = null;
-      } else if (!command) this.#unknownEntry ??= index;
-      else if (command[0] <= this.version) this.#run(command[1], args, index, timestamp);
     }
+
+    if (kind === '$ra_cluster' && body === 'delete') {
+      this.state = new MachineState();
+      this.#strictState = null;
+    } else if (!command || command.kind === 'unknown') this.#unknownEntry ??= index;
+    else if (command.since <= this.version) this.#run(command, index, timestamp);
   }
 
   /** A node applies its own release's rules to its whole log, including entries of version 0. */
@@ -133,18 +140,15 @@ export class Replay implements EntrySink {
     this.#strictState = null;
   }
 
-  #run(handler: Handler, args: Arguments, index: number, timestamp: bigint | null): void {
+  #run(command: MetadataCommand, index: number, timestamp: bigint | null): void {
     const { state, version } = this;
     const entry = { version, index, timestamp };
     if (this.#strictState)
-      handler({ ...entry, state: this.#strictState, allowsEarlyRule: () => false }, args);
+      applyCommand({ ...entry, state: this.#strictState, allowsEarlyRule: () => false }, command);
     const allowsEarlyRule = (): boolean => {
       if (version === 0) this.#strictState ??= state.clone();
       return version === 0;
     };
-    handler({ ...entry, state, allowsEarlyRule }, args);
+    applyCommand({ ...entry, state, allowsEarlyRule }, command);
   }
 }
-
-/** The machine version that added generations to commits, and `open_group`. */
-export const GENERATIONS_VERSION = 8;

@@ -1,4 +1,4 @@
-import { NEWEST_MACHINE_VERSION } from './commands.js';
+import { NEWEST_MACHINE_VERSION } from './command-shapes.js';
 
 /** Warns if a release newer than any known one wrote the Raft state. Returns at most one line. */
 export function versionWarnings(groups: readonly { readonly machineVersion: number }[]): string[] {

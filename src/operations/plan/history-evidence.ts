@@ -6,7 +6,8 @@ import type { History } from '../../policy/raft/merge/histories.js';
 import type { HistoryContents } from '../../policy/raft/merge/history-choices.js';
 import { survivingPieces } from '../../policy/raft/salvage/chain.js';
 import { isRaftRefusal } from '../../policy/raft/salvage/refusal.js';
-import { Traces, commandsOf } from '../../policy/raft/salvage/traces.js';
+import { commandsOf } from '../../policy/raft/salvage/segment-trace.js';
+import { Traces } from '../../policy/raft/salvage/traces.js';
 import { readCommands } from './salvage-raft.js';
 
 /** Returns `null` for a group without topics, and if a snapshot or an unknown command hides some. */

@@ -24,7 +24,8 @@ import {
   type SalvageInputs,
 } from '../../../src/policy/raft/salvage/salvage-metadata.js';
 import { Survivors, seqOf } from '../../../src/policy/raft/salvage/survivors.js';
-import { Traces, rangeTraceOf, segmentTraceOf } from '../../../src/policy/raft/salvage/traces.js';
+import { rangeTraceOf, segmentTraceOf } from '../../../src/policy/raft/salvage/segment-trace.js';
+import { Traces } from '../../../src/policy/raft/salvage/traces.js';
 import { atom, map, term, tuple, type Value } from './encoder.js';
 
 const ALL_NODES = 'n1+n2+n3';
@@ -63,6 +64,8 @@ function commandOf(entry: string): [name: string, ...args: Value[]] {
       return ['delete_topic', 'orders'];
     case 'hold':
       return ['set_topic_hold', 'orders', { reason: 'audit', actor: 'legal' }];
+    case 'release':
+      return ['set_topic_hold', 'orders', atom('nil')];
     case 'bind':
       return ['bind_topic_policy', 'orders', 'year'];
     case 'open':

@@ -1,5 +1,5 @@
 /* Decides from a plan what its Raft salvage can lose, and what the cluster refuses afterwards. */
-import { GENERATIONS_VERSION } from '../../../control-plane/raft/replay.js';
+import { FEATURE_VERSIONS } from '../../../control-plane/raft/command-shapes.js';
 import { POLICIES_GROUP, storesTopics } from '../../../format/raft/groups.js';
 import { lacksMajority } from './copy-files.js';
 import type { GroupSalvage, PlanContents, PlannedGroup } from './plan.js';
@@ -11,14 +11,6 @@ export type RaftPart = Partial<Pick<PlanContents, 'raftGroups' | 'unresolved'>> 
 
 const FEATURES = ['bindings', 'consumerGroups', 'purges', 'holds'] as const;
 export type Feature = (typeof FEATURES)[number];
-
-/** The machine version that each feature needs. */
-const SINCE: Readonly<Record<Feature, number>> = {
-  bindings: 4,
-  consumerGroups: GENERATIONS_VERSION,
-  purges: 9,
-  holds: 11,
-};
 
 /** Plans of earlier releases do not record the lost end of a group that only a minority has kept. */
 export function salvagedGroups({ raftGroups = [] }: RaftPart): Salvaged[] {
@@ -55,7 +47,9 @@ function possibleVersion({ machineVersion, mayLackUpgrade }: GroupSalvage): numb
 export function mayLose(groups: readonly Salvaged[], feature: Feature): boolean {
   return groups.some(
     (one) =>
-      storesTopics(one.group) && hasLostCommands(one) && possibleVersion(one) >= SINCE[feature],
+      storesTopics(one.group) &&
+      hasLostCommands(one) &&
+      possibleVersion(one) >= FEATURE_VERSIONS[feature],
   );
 }
 
@@ -87,7 +81,9 @@ export function stalledVersion(plan: RaftPart): StalledVersion | null {
   const wasStalled =
     report.machineVersion === 0 && raftGroups.some(({ group }) => group === POLICIES_GROUP);
   const release = wasStalled ? Infinity : possibleVersion(report);
-  const refused = FEATURES.filter((one) => version < SINCE[one] && SINCE[one] <= release);
+  const refused = FEATURES.filter(
+    (one) => version < FEATURE_VERSIONS[one] && FEATURE_VERSIONS[one] <= release,
+  );
   const absent = metadata.voters.filter((node) => options?.without.includes(node));
 
   return absent.length > 0 && refused.length > 0 ? { absent, version, refused } : null;

@@ -3,22 +3,20 @@
  * A violation is corrected if that is safe, named in the review if nothing can be done, and otherwise fails its range.
  */
 import type { RangeState } from '../../../control-plane/raft/machine-state.js';
-import { GENERATIONS_VERSION } from '../../../control-plane/raft/replay.js';
+import {
+  FEATURE_VERSIONS,
+  newCommand,
+  type RangeStart,
+} from '../../../control-plane/raft/command-shapes.js';
 import { parseSegmentName } from '../../../format/layout/names.js';
-import { pairsOf, keyOf, unsignedOf } from '../../../format/raft/term-access.js';
+import { keyOf } from '../../../format/raft/term-access.js';
 import type { Term } from '../../../format/raft/term.js';
 import type { SalvageFinding } from '../../advice/plan/plan.js';
 import type { Copies } from './copies.js';
 import type { DraftLog } from './draft.js';
 import { refuseSegment } from './refusal.js';
 import { FIRST_OFFSET, type Losses } from './segments.js';
-import {
-  BINDINGS,
-  seqOf,
-  type RaftCommand,
-  type Consumer,
-  type ConsumerProgress,
-} from './survivors.js';
+import { seqOf, type RaftCommand, type Consumer, type ConsumerProgress } from './survivors.js';
 import {
   deletionsOf,
   hasGapBetween,
@@ -29,8 +27,8 @@ import {
   NEVER,
   type RangeTrace,
   type SegmentTrace,
-  type Traces,
-} from './traces.js';
+} from './segment-trace.js';
+import type { Traces } from './traces.js';
 import { isMajority } from '../../../basics/majority.js';
 
 export interface SalvageResult extends Pick<Losses, 'gaps'> {
@@ -90,7 +88,7 @@ function checkDirectory(result: SalvageResult, segment: SegmentTrace): SalvageFi
     isExceeded && needsConfirmation(result, segment, replicas, end)
       ? copies.holdingReplicas(segment, replicas)
       : copies.betterReplicas(segment, replicas, end);
-  if (better) draft.insert(range.topic.name, name, 'set_segment_replicas', [id, better]);
+  if (better) draft.insert(range.topic.name, name, newCommand.setReplicas(id, better));
   // After a gap, nothing shows whether the server accepted a purge.
   const isHidden =
     end > startOffset &&
@@ -246,11 +244,7 @@ function rewind(
     return first ? [[range.id, { tuple: [BigInt(first.source), first.offset] }] as const] : [];
   });
   if (positions.length === 0) return [];
-  draft.insert(topic, group, 'commit_offset', [
-    { text: group },
-    { text: topic },
-    { pairs: positions },
-  ]);
+  draft.insert(topic, group, newCommand.commitOffsets(topic, group, positions));
   return [{ kind: 'rewound', topic, subject: group }];
 }
 
@@ -282,28 +276,29 @@ function parentOffset(
 
 /** A commit fences all lower generations, so a group whose openings are lost could never commit again. */
 function reopenGroups({ draft, consumers }: SalvageResult): void {
-  if (draft.version < GENERATIONS_VERSION) return;
+  if (draft.version < FEATURE_VERSIONS.consumerGroups) return;
   for (const { topic, group, epoch, opened } of consumers)
     for (let openings = opened; openings < epoch; openings++)
-      draft.insert(topic, group, 'open_group', [{ text: group }, { text: topic }]);
+      draft.insert(topic, group, newCommand.openGroup(topic, group));
 }
 
 /** A purge beyond the offset at which its range resumes would hide the next records. It is made to end there. */
 function shortenPurge(result: SalvageResult, command: RaftCommand): SalvageFinding[] {
-  const { name, topic, index, args } = command;
-  if (name !== 'set_range_starts' || topic === null) return [];
+  const { kind, topic, index } = command;
+  if (kind !== 'set_range_starts' || topic === null) return [];
   const findings: SalvageFinding[] = [];
-  const pairs = (pairsOf(args[1]) ?? []).map(([id, offset]) => {
-    const state = result.draft.state.ranges.get(keyOf(id));
-    if (!state?.isActive || !state.purges.some((one) => one.index === index))
-      return [id, offset] as const;
-    const range = rangeTraceOf(result.traces.topic(topic), Number(seqOf(id)));
+  const starts = (command.starts ?? []).map((start): RangeStart => {
+    const { rangeId, offset } = start;
+    const state = result.draft.state.ranges.get(keyOf(rangeId));
+    if (!state?.isActive || !state.purges.some((one) => one.index === index)) return start;
+    const range = rangeTraceOf(result.traces.topic(topic), Number(seqOf(rangeId)));
     const end = nextOffset(state, range, result.copies);
-    if ((unsignedOf(offset) ?? end) <= end) return [id, offset] as const;
+    if ((offset ?? end) <= end) return start;
     findings.push({ kind: 'shortened_purge', topic, subject: `${topic}-r${range.seq}` });
-    return [id, end] as const;
+    return { rangeId, offset: end };
   });
-  if (findings.length > 0) result.draft.replace(command, topic, [args[0], { pairs }]);
+  if (findings.length > 0)
+    result.draft.replace(command, topic, newCommand.setRangeStarts(topic, starts));
   return findings;
 }
 
@@ -318,16 +313,17 @@ function checkSetting(
   { draft, traces, lastCertain }: SalvageResult,
   command: RaftCommand,
 ): SalvageFinding[] {
-  const { name, index, topic, args } = command;
+  const { index, topic } = command;
   if (topic === null || !traces.isCurrent(command)) return [];
   // The fallback can shorten a range, so that a purge from before the first gap passes its end.
-  const isRebuilt = ([id]: readonly [Term, Term]): boolean =>
-    traces.topics.get(topic)?.ranges.get(Number(seqOf(id)))?.restartedAt === NEVER;
-  const purged = name === 'set_range_starts' ? (pairsOf(args[1]) ?? []) : [];
+  const isRebuilt = ({ rangeId }: RangeStart): boolean =>
+    traces.topics.get(topic)?.ranges.get(Number(seqOf(rangeId)))?.restartedAt === NEVER;
+  const purged = command.kind === 'set_range_starts' ? (command.starts ?? []) : [];
   if (index <= lastCertain && !purged.some(isRebuilt)) return [];
   const finding = (kind: SalvageFinding['kind']) => [{ kind, topic, subject: topic }];
   const listed = draft.state.topics.get(topic);
-  if (name === 'set_topic_hold' && !listed && args[1] !== 'nil') return finding('hold');
-  if (BINDINGS.includes(name) && !listed) return finding('binding');
+  if (command.kind === 'set_topic_hold' && !listed && command.request !== 'release')
+    return finding('hold');
+  if (command.kind === 'bind_topic_policy' && !listed) return finding('binding');
   return draft.hasRefusedPurge(command) ? finding('purge') : [];
 }

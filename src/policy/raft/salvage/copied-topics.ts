@@ -11,7 +11,8 @@ import { itemAt } from '../../../basics/lists.js';
 import { containsOffset, type OffsetRange } from '../../common/offset-ranges.js';
 import { isNamedAfter } from '../../metadata/manual-copies.js';
 import { DONOR, type ByNode, type CopyEvidence, type CopyQuery } from './evidence.js';
-import type { SegmentTrace, Traces } from './traces.js';
+import type { SegmentTrace } from './segment-trace.js';
+import type { Traces } from './traces.js';
 
 interface SuspectedCopy {
   readonly segment: string;

@@ -14,7 +14,7 @@ import type { HistoryChoice } from '../../advice/plan/plan.js';
 import { DONOR, type ByNode, type CopyEvidence, type Extent } from './evidence.js';
 import type { RangeFacts } from './range-history.js';
 import type { TiedHistory } from './ties.js';
-import type { RangeTrace, SegmentTrace } from './traces.js';
+import type { RangeTrace, SegmentTrace } from './segment-trace.js';
 import { isMajority, overlapsEveryMajority } from '../../../basics/majority.js';
 
 const REPLICA_SERVER = 'Elixir.Malachi.LogReplication';

@@ -1,14 +1,21 @@
 /* The salvaged log as it grows: the strict state machine, and the edits made so far. */
-import { COMMANDS, type Arguments } from '../../../control-plane/raft/commands.js';
+import {
+  decodeCommand,
+  type CommandKind,
+  type MetadataCommand,
+  type RawCommand,
+} from '../../../control-plane/raft/command-shapes.js';
+import { applyCommand } from '../../../control-plane/raft/commands.js';
 import { MachineState, type SegmentState } from '../../../control-plane/raft/machine-state.js';
 import { RaftFormatError } from '../../../format/raft/term.js';
 import { refuseSalvage } from './refusal.js';
 import type { RaftCommand } from './survivors.js';
-import type { RangeTrace, SegmentTrace } from './traces.js';
-import { keyOf, pairsOf } from '../../../format/raft/term-access.js';
+import type { RangeTrace, SegmentTrace } from './segment-trace.js';
+import { keyOf } from '../../../format/raft/term-access.js';
 
 /** A command that the log must have lost. */
-export interface Insertion extends Pick<RaftCommand, 'name' | 'args'> {
+export interface Insertion extends RawCommand {
+  readonly kind: CommandKind;
   /** It precedes the survivor with this index. The end of the log counts as one. */
   readonly index: number;
   readonly time: bigint;
@@ -34,45 +41,46 @@ export class DraftLog {
   }
 
   /** Applies a command by the rules of the newest release. @throws RefusedError `ERAFT` if it is malformed. */
-  apply({ name, args }: Pick<RaftCommand, 'name' | 'args'>): void {
-    const [since, handler] = COMMANDS[`${name}/${args.length}`] ?? [];
-    if (since === undefined || since > this.version) return;
+  apply(command: MetadataCommand): void {
+    if (command.since > this.version) return;
     const { state, version, index, time: timestamp } = this;
     try {
-      handler?.({ state, version, index, timestamp, allowsEarlyRule: () => false }, args);
+      applyCommand({ state, version, index, timestamp, allowsEarlyRule: () => false }, command);
     } catch (error) {
       if (!(error instanceof RaftFormatError)) throw error;
       throw refuseSalvage(`entry ${index} cannot be decoded: ${error.message}`);
     }
   }
 
-  insert(topic: string, subject: string, name: string, args: Arguments, time = this.time): void {
-    this.apply({ name, args });
-    if (name !== 'delete_segment') this.lastAddition = this.index;
-    this.insertions.push({ index: this.index, time, topic, subject, name, args });
+  insert(topic: string, subject: string, raw: RawCommand, time = this.time): void {
+    const command = decodeCommand(raw);
+    this.apply(command);
+    if (command.kind !== 'delete_segment') this.lastAddition = this.index;
+    this.insertions.push({ index: this.index, time, topic, subject, kind: command.kind, ...raw });
   }
 
-  /** Gives an earlier survivor other arguments. `state` does not change. */
-  replace(command: RaftCommand, topic: string, args: Arguments): void {
-    const { index, name, time } = command;
+  /** Replaces an earlier survivor with a command of the same kind. `state` does not change. */
+  replace(command: RaftCommand, topic: string, raw: RawCommand): void {
+    const { index, kind, time } = command;
     const at = this.insertions.findLastIndex((one) => one.index <= index) + 1;
     this.insertions.splice(at, 0, {
       index,
       time: time ?? this.time,
       topic,
       subject: topic,
-      name,
-      args,
+      kind,
+      ...raw,
     });
     this.replaced.push(command);
   }
 
   /** Whether an applied command is a purge that has had no effect. */
-  hasRefusedPurge({ name, args, index }: RaftCommand): boolean {
-    const pairs = name === 'set_range_starts' ? (pairsOf(args[1]) ?? []) : [];
-    return pairs.some(
-      ([id]) => !this.state.ranges.get(keyOf(id))?.purges.some((purge) => purge.index === index),
-    );
+  hasRefusedPurge(command: RaftCommand): boolean {
+    if (command.kind !== 'set_range_starts' || !command.starts) return false;
+    return command.starts.some(({ rangeId }) => {
+      const range = this.state.ranges.get(keyOf(rangeId));
+      return !range?.purges.some(({ index }) => index === command.index);
+    });
   }
 
   has({ key }: RangeTrace): boolean {

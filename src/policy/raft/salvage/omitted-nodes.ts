@@ -11,7 +11,8 @@ import { RebuildRefusal } from '../merge/histories.js';
 import type { ByNode, SegmentDirectory } from './evidence.js';
 import { refuseSalvage } from './refusal.js';
 import type { RaftCommand } from './survivors.js';
-import { Traces, deletionsOf } from './traces.js';
+import { deletionsOf } from './segment-trace.js';
+import { Traces } from './traces.js';
 
 type Assignment = Pick<ListedSegment, 'name' | 'replicaSet'>;
 
@@ -88,7 +89,7 @@ function assignmentsIn(commands: readonly RaftCommand[]): Assignment[] {
 }
 
 /** Empty for a command that assigns no replicas. */
-function replicaSetIn({ name, args }: RaftCommand): string[] {
-  const replicas = { register_segment: args[2], set_segment_replicas: args[1] }[name];
+function replicaSetIn(command: RaftCommand): string[] {
+  const replicas = 'replicas' in command ? command.replicas : null;
   return Array.isArray(replicas) ? replicas.flatMap((replica) => nodeOf(replica) ?? []) : [];
 }

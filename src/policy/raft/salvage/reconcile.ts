@@ -15,8 +15,8 @@ import {
   deletionsOf,
   type RangeTrace,
   type SegmentTrace,
-  type Traces,
-} from './traces.js';
+} from './segment-trace.js';
+import type { Traces } from './traces.js';
 
 export interface Reconciled extends Pick<Losses, 'gaps'> {
   readonly findings: readonly SalvageFinding[];
@@ -46,7 +46,7 @@ export function reconcile(
     for (const segment of unconfirmedDeletions(range, copies)) {
       findings.push({ kind: 'reused', topic, subject: segment.name });
       segment.isSpared = true;
-      traces.omit(segment, ({ name }) => name === 'delete_segment');
+      traces.omit(segment, ({ kind }) => kind === 'delete_segment');
     }
     correctStarts(range, copies);
     followChosenHistory(range, copies);
@@ -120,7 +120,7 @@ function dropLeftovers(range: RangeTrace, copies: Copies): void {
     const { commands, diskStart, holders } = segment;
     // A registration at another offset says nothing about this directory.
     const isNamed = commands.some(
-      ({ name, args }) => name !== 'register_segment' || args[3] === diskStart,
+      (command) => command.kind !== 'register_segment' || command.startOffset === diskStart,
     );
     if (previous && diskStart !== null && !isNamed && holders.length > 0) {
       const lead = copies.countLonger(previous, diskStart) - holders.length;

@@ -1,8 +1,6 @@
 /* Decides which Raft groups a salvaged cluster has, and turns each group's survivors into a complete log. */
 import { sentenceList } from '../../../basics/counting.js';
 import { itemAt, sumOf } from '../../../basics/lists.js';
-import { COMMANDS } from '../../../control-plane/raft/commands.js';
-import { GENERATIONS_VERSION } from '../../../control-plane/raft/replay.js';
 import { orNull } from '../../../errors.js';
 import {
   DEFAULT_METADATA_GROUP,
@@ -221,22 +219,15 @@ export function groupObstacle({ group, chosen, pieces, model }: Remains): Error 
   return model ? null : refuseSalvage(`group ${group} is unknown, and has no usable config file`);
 }
 
-/** The machine versions of the commands that change no segment. */
-const VERSIONS_OF_IGNORED: Readonly<Record<string, number>> = {
-  bind_topic_policy: 4,
-  open_group: GENERATIONS_VERSION,
-};
-
 /** A surviving command proves the machine version that introduced it, even if every election is lost. */
 export function provenVersions(
   { pieces, report }: Remains,
   commands: readonly RaftCommand[],
 ): Remains['versions'] {
-  let highest = Number(report.machineVersion);
-  for (const { name, args } of commands) {
-    const since = VERSIONS_OF_IGNORED[name] ?? COMMANDS[`${name}/${args.length}`]?.[0];
-    if (since) highest = Math.max(highest, since);
-  }
+  const highest = commands.reduce(
+    (version, { since }) => Math.max(version, since),
+    Number(report.machineVersion),
+  );
   return versionSteps(pieces, highest);
 }
 

@@ -3,7 +3,7 @@
  * later commands or the log directories prove that it was lost. See docs/internals/raft.md#salvaging.
  *
  * - `chain.ts` finds the surviving entries and the gaps.
- * - `traces.ts` and `reconcile.ts` collect the evidence, and resolve its contradictions.
+ * - `traces.ts`, `segment-trace.ts` and `reconcile.ts` collect the evidence, and resolve its contradictions.
  * - `omitted-nodes.ts` and `copied-topics.ts` keep the result from lacking a node, or gaining a topic.
  * - `range-history.ts` chooses each topic's history of splits and merges.
  * - `segments.ts` infers lost registrations, seals and deletions.
@@ -34,9 +34,9 @@
  * The cost of these rules is that expired and unacknowledged records can be served.
  */
 import { itemAt } from '../../../basics/lists.js';
+import { newCommand } from '../../../control-plane/raft/command-shapes.js';
 import { followsStrictRules } from '../../../control-plane/raft/release-rules.js';
 import type { Snapshot } from '../../../control-plane/snapshot.js';
-import { pairsOf, unsignedOf } from '../../../format/raft/term-access.js';
 import { UnlistedSegments } from '../../metadata/unlisted.js';
 import type { HistoryChoice, SalvageFinding } from '../../advice/plan/plan.js';
 import { checkResult } from './check-result.js';
@@ -48,8 +48,8 @@ import { reconcile } from './reconcile.js';
 import { ObstacleRefusal, refuseTopic, topicOf } from './refusal.js';
 import { SegmentInference, type Losses, type CommandVerdict } from './segments.js';
 import {
-  BINDINGS,
-  RANGE_COMMANDS,
+  isRangeCommand,
+  type SurvivorOf,
   seqOf,
   type RaftCommand,
   type CommitShape,
@@ -58,14 +58,13 @@ import {
 import type { Tie } from './ties.js';
 import { historyOf, type Sources } from './topic-history.js';
 import {
-  isGivenUp,
   keyBitsOf,
   rangeTraceOf,
   NEVER,
   type RangeTrace,
   type TopicTrace,
-  type Traces,
-} from './traces.js';
+} from './segment-trace.js';
+import { isGivenUp, type Traces } from './traces.js';
 
 export interface SalvageInputs extends Losses, Pick<Sources, 'versions'> {
   readonly commands: readonly RaftCommand[];
@@ -159,12 +158,12 @@ function refusedChanges(inputs: SalvageInputs): Set<number> {
   const refused = new Set<number>();
   const log = new DraftLog(now);
   for (const command of commands.filter(({ index }) => index <= itemAt(gaps, 0))) {
-    const { name, index } = command;
+    const { index } = command;
     const rangesBefore = log.state.ranges.size;
     log.index = index;
     log.version = versions.findLast((since) => since.index <= index)?.version ?? log.version;
     log.apply(command);
-    const isRefused = RANGE_COMMANDS.includes(name) && log.state.ranges.size === rangesBefore;
+    const isRefused = isRangeCommand(command) && log.state.ranges.size === rangesBefore;
     if (isRefused && index <= lastSure) refused.add(index);
   }
   // Release 0.7.8 retires a range that has an active segment.
@@ -272,7 +271,7 @@ class MetadataSalvage {
   /** Inserts what a survivor needs, and applies it unless it must be left out. */
   #process(command: RaftCommand): CommandVerdict {
     const { traces, lastSure } = this.#inputs;
-    const { name, index } = command;
+    const { kind, index } = command;
     const topic =
       traces.isCurrent(command) && command.topic !== null && traces.topics.get(command.topic);
     const isDoubtful = index > Math.min(this.#firstGap, lastSure);
@@ -287,15 +286,15 @@ class MetadataSalvage {
       // Deleting a segment implies that all older ones were deleted. Insert their deletions now,
       // because a later hold would reject them.
       const precedesHold = index < Number(segment.range.topic.holds.at(-1)?.index);
-      if (isDoubtful && precedesHold && name === 'delete_segment')
+      if (isDoubtful && precedesHold && kind === 'delete_segment')
         this.#segments.expire(segment.range, 'early');
       return 'keep';
     }
-    if (topic && RANGE_COMMANDS.includes(name)) {
+    if (topic && isRangeCommand(command)) {
       if (!this.#prepareChange(topic, index)) return 'refused';
-    } else if (topic && isDoubtful && name === 'set_range_starts') {
+    } else if (topic && isDoubtful && kind === 'set_range_starts') {
       if (!this.#preparePurge(command, topic)) return 'omit';
-    } else if (topic && isDoubtful && name !== 'create_topic') this.#prepareOther(command, topic);
+    } else if (topic && isDoubtful && kind !== 'create_topic') this.#prepareOther(command, topic);
     this.#draft.apply(command);
     return 'keep';
   }
@@ -326,10 +325,10 @@ class MetadataSalvage {
     return true;
   }
 
-  #preparePurge({ args }: RaftCommand, topic: TopicTrace): boolean {
+  #preparePurge({ starts }: SurvivorOf<'set_range_starts'>, topic: TopicTrace): boolean {
     this.#create(topic, false);
-    return (pairsOf(args[1]) ?? []).every(([id, term]) => {
-      const [seq, offset] = [seqOf(id), unsignedOf(term)];
+    return (starts ?? []).every(({ rangeId, offset }) => {
+      const seq = seqOf(rangeId);
       const range = seq === null ? null : rangeTraceOf(topic, seq);
       if (!range || offset === null) return true;
       if (!this.#reach(range, this.#segments.countReached(range, offset) > 0)) return true;
@@ -337,9 +336,9 @@ class MetadataSalvage {
     });
   }
 
-  #prepareOther({ name, commit }: RaftCommand, topic: TopicTrace): void {
+  #prepareOther({ kind, commit }: RaftCommand, topic: TopicTrace): void {
     // A later creation may be a refused duplicate, and the topic would then lose its hold or policy.
-    this.#create(topic, name === 'set_topic_hold' || BINDINGS.includes(name));
+    this.#create(topic, kind === 'set_topic_hold' || kind === 'bind_topic_policy');
     if (!commit) return;
     for (const { range: seq, source } of commit.positions) {
       const range = rangeTraceOf(topic, seq);
@@ -367,7 +366,7 @@ class MetadataSalvage {
     const { name, ranges, createdBits } = topic;
     if (this.#draft.state.topics.has(name) || (!isNeeded && createdBits !== null)) return;
     if (createdBits !== null || [...ranges.values()].some(({ proven }) => proven.length > 0))
-      this.#draft.insert(name, name, 'create_topic', [{ text: name }, BigInt(keyBitsOf(topic))]);
+      this.#draft.insert(name, name, newCommand.createTopic(name, keyBitsOf(topic)));
   }
 
   /** Inserts the lost splits and merges that lead to a range. Returns whether it then exists. */
@@ -395,8 +394,7 @@ class MetadataSalvage {
     this.#draft.insert(
       topic.name,
       parents.map(({ seq }) => `${topic.name}-r${seq}`).join(' and '),
-      parents.length === 1 ? 'split_range' : 'merge_ranges',
-      parents.map(({ id }) => id),
+      newCommand.changeRanges(parents.map(({ id }) => id)),
     );
   }
 

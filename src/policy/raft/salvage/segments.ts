@@ -1,11 +1,11 @@
 /* Decides which surviving segment commands to keep, and inserts the registrations, seals and deletions that were lost. */
 import { larger, smaller } from '../../../basics/bigints.js';
 import { endOffset } from '../../../control-plane/listed-segment.js';
-import type { Arguments } from '../../../control-plane/raft/commands.js';
+import { newCommand, type RawCommand } from '../../../control-plane/raft/command-shapes.js';
 import type { Copies } from './copies.js';
 import type { DraftLog } from './draft.js';
 import { UNVERIFIABLE_REASON, refuseSalvage, refuseSegment } from './refusal.js';
-import type { RaftCommand } from './survivors.js';
+import type { RaftCommand, SurvivorOf } from './survivors.js';
 import type { Tie } from './ties.js';
 import {
   commandsOf,
@@ -17,7 +17,7 @@ import {
   provenSuccessorOf,
   type RangeTrace,
   type SegmentTrace,
-} from './traces.js';
+} from './segment-trace.js';
 import { isMajority } from '../../../basics/majority.js';
 
 export interface Losses {
@@ -65,17 +65,17 @@ export class SegmentInference {
 
   /** Inserts what a survivor needs, if it follows a gap or may never have been committed. */
   prepare(command: RaftCommand, segment: SegmentTrace): CommandVerdict {
-    const { name, index, args } = command;
+    const { kind, index } = command;
     const { range, rank } = segment;
     if (rank === null) {
       if (range.proven.every((one) => this.#registered.has(one))) return 'keep';
       return this.#progressOf(range).active ? 'refused' : 'omit';
     }
     const registrations = commandsOf(segment, 'register_segment');
-    if (name === 'register_segment') {
+    if (kind === 'register_segment') {
       const start = startOf(segment);
       if (this.#registered.has(segment)) return 'keep';
-      if (args[3] !== start) return 'omit';
+      if (start === null || command.startOffset !== start) return 'omit';
       this.catchUp(range, rank);
       // This attempt may have been refused if a retry follows, or the seal of the previous segment does.
       const { active } = this.#progressOf(range);
@@ -88,8 +88,8 @@ export class SegmentInference {
     const mayLackSeal = this.#mayLackSeal(segment);
     if (!mayLackSeal && index <= this.#losses.lastSure) return 'keep';
     // Only deletions that the files confirm remain, and the server deletes only sealed segments.
-    if (name === 'delete_segment' && mayLackSeal) this.#seal(segment, null);
-    return name !== 'seal_segment' || this.#sealFits(segment, command) ? 'keep' : 'omit';
+    if (kind === 'delete_segment' && mayLackSeal) this.#seal(segment, null);
+    return kind !== 'seal_segment' || this.#sealFits(segment, command) ? 'keep' : 'omit';
   }
 
   /**
@@ -126,11 +126,11 @@ export class SegmentInference {
   apply(command: RaftCommand, segment: SegmentTrace): boolean {
     // The seal that a split or merge needs may have been inserted before the server's own.
     const wasActive = () => !hasSealBefore(segment, command.index) && !this.#mayLackSeal(segment);
-    if (command.name === 'delete_segment' && wasActive()) return false;
+    if (command.kind === 'delete_segment' && wasActive()) return false;
     const isAccepted = this.#track(segment, () => this.#draft.apply(command));
-    if (isAccepted && command.name === 'register_segment')
+    if (isAccepted && command.kind === 'register_segment')
       this.#registeredAt.set(segment, command.index);
-    if (isAccepted && command.name === 'seal_segment') this.#sealedAt.set(segment, command.index);
+    if (isAccepted && command.kind === 'seal_segment') this.#sealedAt.set(segment, command.index);
     return isAccepted;
   }
 
@@ -172,7 +172,7 @@ export class SegmentInference {
       const isGone = occasion === 'at_end' && !isOnDisk && this.#copies.haveVolumes(replicas);
       if (!seal || !this.#isLossAfterSeal(segment) || !(isGone || segment.seq < newestDeleted))
         return;
-      this.#insert(segment, 'delete_segment', [segment.id]);
+      this.#insert(segment, newCommand.deleteSegment(segment.id));
     }
   }
 
@@ -235,18 +235,18 @@ export class SegmentInference {
     if (this.#copies.isBatch(segment) || segment.saved?.format === 'batch')
       throw batchRefusal(segment, 'registration');
     const size = this.#progressOf(range).replicas ?? this.#replicas;
-    const args = [range.id, id, this.#copies.replicasOf(segment, size), start];
+    const replicas = this.#copies.replicasOf(segment, size);
     // A repair distrusts a donor whose records are much older than the registration.
     const { time } = this.#draft;
     const openedAt = smaller(time, this.#copies.earliestDonatedOf(segment) ?? time);
-    this.#insert(segment, 'register_segment', args, openedAt);
+    this.#insert(segment, newCommand.registerSegment(range.id, id, replicas, start), openedAt);
   }
 
   /** Inserts a seal: a later survivor that fits, else the saved one, else at the successor's start, else at the end of the longest copy. */
   #seal(segment: SegmentTrace, nextStart: bigint | null): void {
     const draft = this.#draft;
     const later = this.#laterSeal(segment);
-    if (later) return this.#insert(segment, 'seal_segment', later.args);
+    if (later) return this.#insert(segment, { name: later.name, args: later.args });
     const { startOffset: start, isBatch, replicas } = this.#listed(segment);
     if (isBatch) throw batchRefusal(segment, 'seal');
     const { saved } = segment;
@@ -255,8 +255,11 @@ export class SegmentInference {
       saved.startOffset === start &&
       endOffset(saved) <= (nextStart ?? endOffset(saved))
     ) {
-      const args = [segment.id, saved.length, saved.byteSize, saved.sealedAt ?? draft.time];
-      return this.#insert(segment, 'seal_segment', args);
+      const at = saved.sealedAt ?? draft.time;
+      return this.#insert(
+        segment,
+        newCommand.sealSegment(segment.id, saved.length, saved.byteSize, at),
+      );
     }
     const next = provenSuccessorOf(segment);
     const limit = nextStart ?? (next ? startOf(next) : null);
@@ -267,7 +270,7 @@ export class SegmentInference {
     const bytes = this.#copies.sizeOf(segment, start, end, replicas);
     const histories = this.#copies.tiedAt(segment, end, replicas);
     if (histories.length > 0) this.ties.set(segment, { segment: segment.name, histories });
-    this.#insert(segment, 'seal_segment', [segment.id, end - start, bytes, draft.time]);
+    this.#insert(segment, newCommand.sealSegment(segment.id, end - start, bytes, draft.time));
   }
 
   #laterSeal(segment: SegmentTrace): RaftCommand | undefined {
@@ -277,7 +280,7 @@ export class SegmentInference {
   }
 
   /** Whether the directories agree with a surviving seal. If not, it was refused or never committed. */
-  #sealFits(segment: SegmentTrace, seal: RaftCommand): boolean {
+  #sealFits(segment: SegmentTrace, seal: SurvivorOf<'seal_segment'>): boolean {
     const { startOffset, replicas } = this.#listed(segment);
     const extent = sealedExtentOf(seal, startOffset);
     if (!extent || !this.#copies.sizeFits(segment, extent)) return false;
@@ -298,13 +301,12 @@ export class SegmentInference {
     return state;
   }
 
-  #insert(segment: SegmentTrace, name: string, args: Arguments, time?: bigint): void {
-    const insert = () =>
-      this.#draft.insert(segment.range.topic.name, segment.name, name, args, time);
+  #insert(segment: SegmentTrace, command: RawCommand, time?: bigint): void {
+    const insert = () => this.#draft.insert(segment.range.topic.name, segment.name, command, time);
     if (!this.#track(segment, insert))
       throw refuseSegment(
         segment.name,
-        `needs a ${name} command that contradicts the surviving log`,
+        `needs a ${command.name} command that contradicts the surviving log`,
       );
   }
 

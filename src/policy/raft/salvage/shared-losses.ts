@@ -18,14 +18,14 @@ export interface GroupOutcome {
   /** The points at which the log of `rebuilt` raises the machine version. */
   readonly versions: Remains['versions'];
   /** The commands that the salvage has inferred, in order; absent if it kept the log. */
-  readonly insertions?: readonly Pick<Insertion, 'name' | 'index'>[] | undefined;
+  readonly insertions?: readonly Pick<Insertion, 'kind' | 'index'>[] | undefined;
 }
 
 /**
  * The commands that the cluster commits before it writes a file. On its own, no other insertion shows that an entry was lost:
  * a fence precedes its seal, and the salvage itself rewinds consumers and corrects replica sets.
  */
-const PROVEN_BY_FILES: ReadonlySet<string> = new Set([
+const PROVEN_BY_FILES: ReadonlySet<Insertion['kind']> = new Set([
   'create_topic',
   'split_range',
   'merge_ranges',
@@ -85,10 +85,10 @@ function withLostEnd(gaps: GroupSalvage['gaps'], end: number): GroupSalvage['gap
  */
 function isOlderThanSegments({ remains, insertions = [] }: GroupOutcome): boolean {
   // A successor proves that the seal before it was committed too.
-  const lastProven = insertions.findLastIndex(({ name }) => PROVEN_BY_FILES.has(name));
+  const lastProven = insertions.findLastIndex(({ kind }) => PROVEN_BY_FILES.has(kind));
   const inferred = insertions
     .slice(0, lastProven + 1)
-    .filter(({ name }) => PROVEN_BY_FILES.has(name) || name === 'seal_segment');
+    .filter(({ kind }) => PROVEN_BY_FILES.has(kind) || kind === 'seal_segment');
 
   const wentOn = inferred.at(-1)?.index === endOf(remains);
   const lostEntries = sumOf(remains.report.gaps, ({ first, last }) =>

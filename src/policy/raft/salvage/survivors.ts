@@ -4,10 +4,13 @@
  */
 import { addTo } from '../../../basics/lists.js';
 import {
-  COMMANDS,
-  IGNORED_COMMANDS,
-  type Arguments,
-} from '../../../control-plane/raft/commands.js';
+  decodeCommand,
+  newCommand,
+  rawCommandOf,
+  type CommandKind,
+  type MetadataCommand,
+  type RawCommand,
+} from '../../../control-plane/raft/command-shapes.js';
 import { CommitReader } from '../../../control-plane/raft/commit-reader.js';
 import type { OffsetCommit } from '../../../control-plane/raft/consumer-groups.js';
 import {
@@ -21,13 +24,17 @@ import { RaftFormatError, TermReader } from '../../../format/raft/term.js';
 import { refuseSalvage } from './refusal.js';
 import { BACKUP_LACKS } from '../../common/old-raft-state.js';
 
-export interface RaftCommand {
+/** A surviving command. Its raw form serves only to report it, and to write it again. */
+export type RaftCommand = MetadataCommand & RawCommand & LogPosition;
+export type SurvivorOf<Kind extends CommandKind> = Extract<RaftCommand, { kind: Kind }>;
+export type SegmentCommand = SurvivorOf<
+  'register_segment' | 'seal_segment' | 'delete_segment' | 'set_segment_replicas'
+>;
+export type RangeCommand = SurvivorOf<'split_range' | 'merge_ranges'>;
+
+interface LogPosition {
   readonly index: number;
   readonly time: bigint | null;
-  readonly name: string;
-  readonly args: Arguments;
-  /** `null` if the command concerns no topic, or is malformed. */
-  readonly topic: string | null;
   /** Set for offset commits. Only the first of each shape after another command or a gap is listed. */
   readonly commit?: CommitShape;
 }
@@ -66,15 +73,19 @@ export interface ConsumerProgress {
   generation: number | bigint | null;
 }
 
-export const SEGMENT_COMMANDS = [
-  'register_segment',
-  'seal_segment',
-  'delete_segment',
-  'set_segment_replicas',
-];
-export const RANGE_COMMANDS = ['split_range', 'merge_ranges'];
-export const BINDINGS = ['bind_topic_policy', 'set_topic_policy'];
-const MIGRATIONS = ['begin_migration', 'extract_topic', 'insert_topic'];
+export function isSegmentCommand(command: RaftCommand): command is SegmentCommand {
+  const { kind } = command;
+  return (
+    kind === 'register_segment' ||
+    kind === 'seal_segment' ||
+    kind === 'delete_segment' ||
+    kind === 'set_segment_replicas'
+  );
+}
+
+export function isRangeCommand(command: RaftCommand): command is RangeCommand {
+  return command.kind === 'split_range' || command.kind === 'merge_ranges';
+}
 
 /** The number in a range's or segment's ID; `null` if the term is no such ID. */
 export function seqOf(id: MaybeTerm): number | null {
@@ -83,16 +94,36 @@ export function seqOf(id: MaybeTerm): number | null {
   return seq !== null && seq <= Number.MAX_SAFE_INTEGER ? Number(seq) : null;
 }
 
-export function segmentIdOf({ name, args }: Pick<RaftCommand, 'name' | 'args'>): MaybeTerm {
-  return args[name === 'register_segment' ? 1 : 0];
-}
-
-function topicOf(command: Pick<RaftCommand, 'name' | 'args'>): string | null {
-  const { name, args } = command;
-  if (name === 'define_policy') return null;
-  if (name === 'open_group') return textOf(args[1]);
-  const range = SEGMENT_COMMANDS.includes(name) ? elementsOf(segmentIdOf(command))[0] : args[0];
-  return textOf(elementsOf(range)[0] ?? range);
+/** Why a log with this command cannot be salvaged; `null` if it can. */
+function refusalOf(command: MetadataCommand, index: number): Error | null {
+  switch (command.kind) {
+    case 'begin_migration':
+    case 'extract_topic':
+    case 'insert_topic':
+      return refuseSalvage(`entry ${index} moves a topic between the groups of a sharded cluster`);
+    case 'unknown':
+      return refuseSalvage(
+        `entry ${index} is an unknown command`,
+        `Upgrade malachi, or restore ra/ from a backup. ${BACKUP_LACKS}`,
+      );
+    case 'create_topic':
+    case 'seal_topic':
+    case 'delete_topic':
+    case 'set_topic_hold':
+    case 'bind_topic_policy':
+    case 'set_range_starts':
+    case 'split_range':
+    case 'merge_ranges':
+    case 'register_segment':
+    case 'seal_segment':
+    case 'delete_segment':
+    case 'set_segment_replicas':
+    case 'open_group':
+    case 'commit_offset':
+    case 'end_migration':
+    case 'no_effect':
+      return null;
+  }
 }
 
 /**
@@ -144,7 +175,7 @@ export class Survivors {
       const start = reader.position;
       if (this.#addCommit(index, bytes, reader)) return;
       reader.rewind(start);
-      this.#addCommand(index, bytes, elementsOf(reader.read()));
+      this.#addCommand(index, bytes, rawCommandOf(reader.read()));
     } catch (error) {
       if (!(error instanceof RaftFormatError)) throw error;
       throw refuseSalvage(`entry ${index} cannot be decoded: ${error.message}`);
@@ -169,7 +200,8 @@ export class Survivors {
     if (this.#listed.has(shape)) return true;
     this.#listed.add(shape);
     const time = entryTime(bytes);
-    this.commands.push({ index, time, name: 'commit_offset', args: [], topic, commit: shape });
+    const raw = newCommand.commitOffsets(topic, group, []);
+    this.commands.push({ ...decodeCommand(raw), ...raw, index, time, commit: shape });
     return true;
   }
 
@@ -211,19 +243,14 @@ export class Survivors {
     return consumer;
   }
 
-  #addCommand(index: number, bytes: Buffer, [head, ...args]: Arguments): void {
-    const name = typeof head === 'string' ? head : '';
-    if (MIGRATIONS.includes(name))
-      throw refuseSalvage(`entry ${index} moves a topic between the groups of a sharded cluster`);
-    if (!COMMANDS[`${name}/${args.length}`] && ![...IGNORED_COMMANDS, 'open_group'].includes(name))
-      throw refuseSalvage(
-        `entry ${index} is an unknown command`,
-        `Upgrade malachi, or restore ra/ from a backup. ${BACKUP_LACKS}`,
-      );
+  #addCommand(index: number, bytes: Buffer, raw: RawCommand): void {
+    const command = decodeCommand(raw);
+    const refusal = refusalOf(command, index);
+    if (refusal) throw refusal;
+
     this.#listed.clear();
-    const topic = topicOf({ name, args });
-    const group = name === 'open_group' ? textOf(args[0]) : null;
-    if (topic !== null && group !== null) this.#consumerOf(topic, group).opened++;
-    this.commands.push({ index, time: entryTime(bytes), name, args, topic });
+    const group = command.kind === 'open_group' ? textOf(command.group) : null;
+    if (command.topic !== null && group !== null) this.#consumerOf(command.topic, group).opened++;
+    this.commands.push({ ...command, ...raw, index, time: entryTime(bytes) });
   }
 }

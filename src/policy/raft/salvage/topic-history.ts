@@ -1,5 +1,5 @@
 /* Turns a topic's traces into the facts from which its history of splits and merges is chosen. */
-import { elementsOf, textOf } from '../../../format/raft/term-access.js';
+import { topicOfRange } from '../../../control-plane/raft/command-shapes.js';
 import type { Copies } from './copies.js';
 import { findRangeHistory, type RangeHistory, type TopicFacts } from './range-history.js';
 import { seqOf, type RaftCommand } from './survivors.js';
@@ -13,7 +13,7 @@ import {
   rangeTraceOf,
   type SegmentTrace,
   type TopicTrace,
-} from './traces.js';
+} from './segment-trace.js';
 
 export interface Sources {
   readonly copies: Copies;
@@ -40,17 +40,15 @@ export function historyOf(topic: TopicTrace, sources: Sources): RangeHistory | n
 /** The surviving splits and merges that the server may have accepted. */
 function changesOf(topic: TopicTrace, sources: Sources): TopicFacts['changes'] {
   return topic.changes.flatMap((command) => {
-    const { index, args } = command;
-    const parents = args.flatMap((id) =>
-      textOf(elementsOf(id)[0]) === topic.name ? (seqOf(id) ?? []) : [],
-    );
+    const { index, parents: ids } = command;
+    const parents = ids.flatMap((id) => (topicOfRange(id) === topic.name ? (seqOf(id) ?? []) : []));
     const unsealed = parents
       .flatMap((seq) => topic.ranges.get(seq)?.proven.at(-1) ?? [])
       .filter((last) => !hasSealBefore(last, index))
       // A segment that only the files have brought back casts no doubt on a surviving command.
       .filter(({ range, commands }) => range.restartedAt === 0 || commands.length > 0);
     const isRefused =
-      parents.length < args.length || unsealed.some((last) => prevents(last, command, sources));
+      parents.length < ids.length || unsealed.some((last) => prevents(last, command, sources));
     const isDoubtful =
       unsealed.length > 0 ||
       parents.some((seq) => mayHaveUnprovenHead(rangeTraceOf(topic, seq), index));

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { decodeCommand, newCommand } from '../../../../src/control-plane/raft/command-shapes.js';
 import { DraftLog } from '../../../../src/policy/raft/salvage/draft.js';
 import { survivorsOf } from '../../../helpers/raft/salvage-notation.js';
 
@@ -32,10 +33,10 @@ test('a replacement has the place and the time of its survivor, after the insert
   const draft = new DraftLog(0n);
   for (const index of [1, 2, 3, 4]) {
     draft.index = index;
-    draft.insert('orders', `before ${index}`, 'open_group', []);
+    draft.insert('orders', `before ${index}`, newCommand.openGroup('orders', 'billing'));
   }
-  const purge = { index: 3, time: 7n, name: 'set_range_starts', args: [], topic: 'orders' };
-  draft.replace(purge, 'orders', []);
+  const raw = newCommand.setRangeStarts('orders', []);
+  draft.replace({ ...decodeCommand(raw), ...raw, index: 3, time: 7n }, 'orders', raw);
   expect(draft.insertions.map(({ subject, time }) => [subject, time])).toEqual([
     ['before 1', 0n],
     ['before 2', 0n],

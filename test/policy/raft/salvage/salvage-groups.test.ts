@@ -201,8 +201,8 @@ describe('the machine version after a gap', () => {
   });
 
   test.each([
-    ['create, define_policy', 3],
-    ['open_group', 8],
+    ['create, define_policy short nil', 3],
+    ['open', 8],
     ['hold, purge', 11],
   ])('is at least the one that introduced %s', (log, version) => {
     const { commands } = survivorsOf(log);

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import type { CommandKind } from '../../../../src/control-plane/raft/command-shapes.js';
 import { storesTopics } from '../../../../src/format/raft/groups.js';
 import type { GroupSalvage } from '../../../../src/policy/advice/plan/plan.js';
 import {
@@ -21,7 +22,7 @@ function salvage(
   metadata: Log,
   users: Log,
   inferred: readonly number[],
-  names: readonly string[] = [],
+  names: readonly CommandKind[] = [],
 ) {
   const members = Object.entries({ log: metadata, [USERS]: users }).map(([group, given], at) => {
     const spec = typeof given === 'string' ? { log: given } : given;
@@ -40,6 +41,7 @@ function salvage(
         ? inferred.map((index, at) => ({
             ...command,
             index,
+            kind: names[at] ?? 'register_segment',
             name: names[at] ?? 'register_segment',
           }))
         : [];
@@ -86,14 +88,14 @@ test.each<[string, Log, Log, number[], string | undefined, boolean]>([
   expect([gapsOf(ofUsers), ofMetadata?.mayLackUpgrade === true]).toEqual([gaps, upgrade]);
 });
 
-test.each(['seal_segment', 'commit_offset', 'open_group', 'set_segment_replicas'])(
+test.each<CommandKind>(['seal_segment', 'commit_offset', 'open_group', 'set_segment_replicas'])(
   'does not take an inserted %s for a sign of a backup',
   (name) => {
     expect(salvage('Aa', 'Aa', [3], [name]).ofUsers).toBeUndefined();
   },
 );
 
-test.each([
+test.each<[string, CommandKind[], string | undefined]>([
   ['before an inferred segment', ['seal_segment', 'register_segment'], '3-'],
   ['after it', ['register_segment', 'seal_segment'], undefined],
 ])(

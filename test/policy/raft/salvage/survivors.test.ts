@@ -27,6 +27,9 @@ test('lists commands with their index and time, and skips elections', () => {
     {
       index: 3,
       time: BigInt(TIME),
+      kind: 'create_topic',
+      since: 0,
+      keyBits: 8,
       name: 'create_topic',
       args: [{ text: 'orders' }, 8n],
       topic: 'orders',
@@ -102,8 +105,10 @@ test('the shape of a commit has its positions in valid ranges', () => {
     {
       index: 2,
       time: BigInt(TIME),
+      kind: 'commit_offset',
+      since: 0,
       name: 'commit_offset',
-      args: [],
+      args: [{ text: 'billing' }, { text: 'orders' }, { pairs: [] }],
       topic: 'orders',
       commit: {
         group: 'billing',

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
+import { decodeCommand, newCommand } from '../../../../src/control-plane/raft/command-shapes.js';
 import {
   DONOR,
   type CopyQuery,
   type SegmentDirectory,
 } from '../../../../src/policy/raft/salvage/evidence.js';
+import { copyQueries } from '../../../../src/policy/raft/salvage/copy-queries.js';
 import {
-  Traces,
-  copyQueries,
   firstUseOf,
   isHeldAt,
   keyBitsOf,
@@ -14,7 +14,8 @@ import {
   mayHaveUnprovenHead,
   startOf,
   provenSuccessorOf,
-} from '../../../../src/policy/raft/salvage/traces.js';
+} from '../../../../src/policy/raft/salvage/segment-trace.js';
+import { Traces } from '../../../../src/policy/raft/salvage/traces.js';
 import {
   evidenceOf,
   inputsOf,
@@ -48,7 +49,9 @@ test('a directory or any command but a registration proves a segment', () => {
 });
 
 test('only splits and merges are changes, and only segment commands name segments', () => {
-  const traces = tracesOf('create, split r0, merge r1 r2, split s0, define_policy, delete r0');
+  const traces = tracesOf(
+    'create, split r0, merge r1 r2, split s0, define_policy short nil, delete r0',
+  );
   expect([...traces.topics.keys()]).toEqual(['orders']);
   expect(traces.topic('orders').changes.map(({ index }) => index)).toEqual([2, 3]);
   expect(traces.ranges()).toEqual([]);
@@ -120,8 +123,8 @@ test.each<[string, number, boolean]>([
 });
 
 test('ignores a segment ID without a number', () => {
-  const args = [{ tuple: [{ tuple: [{ text: 'orders' }, 0n] }, 'nil'] }];
-  const deletion = { index: 1, time: null, name: 'delete_segment', args, topic: 'orders' };
+  const raw = newCommand.deleteSegment({ tuple: [{ tuple: [{ text: 'orders' }, 0n] }, 'nil'] });
+  const deletion = { ...decodeCommand(raw), ...raw, index: 1, time: null };
   expect(new Traces([deletion], evidenceOf('')).ranges()).toEqual([]);
 });
 
@@ -190,11 +193,7 @@ test('probes the end of a saved seal, but not of a saved active segment', () => 
 });
 
 test('a hold protects the segments until it is released', () => {
-  const hold = (index: number, value: string) => {
-    const args = [{ text: 'orders' }, value];
-    return { index, time: null, name: 'set_topic_hold', args, topic: 'orders' };
-  };
-  const { range } = segmentIn(new Traces([hold(2, 'audit'), hold(4, 'nil')], evidenceOf('')), 's0');
+  const { range } = segmentIn(tracesOf('create, hold, gap, release'), 's0');
   expect([1, 3, 5].map((index) => isHeldAt(range, index))).toEqual([false, true, false]);
 });
 

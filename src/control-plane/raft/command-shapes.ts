@@ -1,0 +1,282 @@
+/*
+ * The names, argument positions and machine versions of the server's metadata commands. A shape is a name with a
+ * number of arguments, and several shapes can decode to one kind of command. To follow a new release, add its shapes
+ * to `SHAPES`, and raise `NEWEST_MACHINE_VERSION`.
+ *
+ * The log also contains malformed commands, so a field is `null` if its argument has the wrong type.
+ */
+import {
+  elementsOf,
+  fieldOf,
+  pairsOf,
+  textOf,
+  unsignedOf,
+  type MaybeTerm,
+} from '../../format/raft/term-access.js';
+import type { Term } from '../../format/raft/term.js';
+
+/** Later versions are replayed by the same rules, because existing commands keep their meaning. */
+export const NEWEST_MACHINE_VERSION = 12;
+
+/** The machine version that each feature needs. */
+export const FEATURE_VERSIONS = { bindings: 4, consumerGroups: 8, purges: 9, holds: 11 } as const;
+
+/** Most entries have this name, so `commit-reader.ts` reads them without building their terms. */
+export const COMMIT_NAME = 'commit_offset';
+
+type Arguments = readonly MaybeTerm[];
+
+/** A command as the log stores it. */
+export interface RawCommand {
+  readonly name: string;
+  readonly args: Arguments;
+}
+
+/** The records of the range below `offset` are purged. */
+export interface RangeStart {
+  readonly rangeId: Term;
+  readonly offset: bigint | null;
+}
+
+type Meaning =
+  | { kind: 'create_topic'; keyBits: number | null }
+  | { kind: 'seal_topic' }
+  | { kind: 'delete_topic' }
+  | { kind: 'set_topic_hold'; request: 'place' | 'release' | 'invalid' }
+  | { kind: 'bind_topic_policy' }
+  | { kind: 'set_range_starts'; starts: readonly RangeStart[] | null }
+  | { kind: 'split_range'; parents: Arguments }
+  | { kind: 'merge_ranges'; parents: Arguments }
+  | {
+      kind: 'register_segment';
+      id: MaybeTerm;
+      rangeId: MaybeTerm;
+      replicas: MaybeTerm;
+      startOffset: bigint | null;
+      format: 'record' | 'batch' | null;
+    }
+  | {
+      kind: 'seal_segment';
+      id: MaybeTerm;
+      length: bigint | null;
+      byteSize: bigint | null;
+      at: bigint | null;
+    }
+  | { kind: 'delete_segment'; id: MaybeTerm }
+  /** `expected` is `undefined` if the change is unconditional. */
+  | { kind: 'set_segment_replicas'; id: MaybeTerm; replicas: MaybeTerm; expected: MaybeTerm }
+  | { kind: 'open_group'; group: MaybeTerm }
+  | { kind: 'commit_offset' }
+  | { kind: 'begin_migration' }
+  | { kind: 'end_migration' }
+  | { kind: 'extract_topic' }
+  | { kind: 'insert_topic'; exported: MaybeTerm }
+  /** It affects no topic. */
+  | { kind: 'no_effect' }
+  /** No known release accepts its shape, or one of its arguments. */
+  | { kind: 'unknown' };
+
+/** `topic` is `null` if the command concerns no topic, or is malformed. */
+type Decoded = Meaning & { topic: string | null };
+
+/** `since` is the machine version that introduced the shape. A group at a lower version refuses the command. */
+export type MetadataCommand = Readonly<Decoded & { since: number }>;
+export type CommandKind = MetadataCommand['kind'];
+export type CommandOf<Kind extends CommandKind> = Extract<MetadataCommand, { kind: Kind }>;
+
+interface Shape {
+  readonly since: number;
+  readonly decode: (args: Arguments) => Decoded;
+}
+
+const UNKNOWN = { kind: 'unknown', topic: null } as const;
+const MAX_KEY_BITS = 32n;
+const MAX_HOLD_TEXT_BYTES = 1024;
+
+/** By `name/number of arguments`. */
+export const SHAPES: Readonly<Record<string, Shape>> = {
+  'create_topic/2': { since: 0, decode: creation },
+  'seal_topic/1': { since: 0, decode: onTopic('seal_topic') },
+  'delete_topic/1': { since: 0, decode: onTopic('delete_topic') },
+  'set_topic_hold/2': { since: FEATURE_VERSIONS.holds, decode: hold },
+  'bind_topic_policy/2': { since: FEATURE_VERSIONS.bindings, decode: onTopic('bind_topic_policy') },
+
+  'split_range/1': { since: 0, decode: rangeChange('split_range') },
+  'merge_ranges/2': { since: 0, decode: rangeChange('merge_ranges') },
+  'set_range_starts/2': { since: FEATURE_VERSIONS.purges, decode: purge },
+
+  'register_segment/4': { since: 0, decode: registration },
+  'register_segment/5': { since: 10, decode: registration },
+  'seal_segment/4': {
+    since: 0,
+    decode: ([id, length, bytes, at]) => seal({ id, length, bytes, at }),
+  },
+  'seal_segment/5': {
+    since: 10,
+    decode: ([id, length, bytes, , at]) => seal({ id, length, bytes, at }),
+  },
+  'delete_segment/1': { since: 0, decode: deletion },
+  'set_segment_replicas/2': { since: 0, decode: replicaChange },
+  'set_segment_replicas/3': { since: 7, decode: replicaChange },
+
+  'open_group/2': { since: FEATURE_VERSIONS.consumerGroups, decode: opening },
+  'commit_offset/3': { since: 0, decode: commit },
+  'commit_offset/4': { since: FEATURE_VERSIONS.consumerGroups, decode: commit },
+
+  'begin_migration/1': { since: 0, decode: onTopic('begin_migration') },
+  'end_migration/1': { since: 0, decode: onTopic('end_migration') },
+  'extract_topic/1': { since: 0, decode: onTopic('extract_topic') },
+  'insert_topic/1': { since: 0, decode: insertion },
+
+  // Early releases wrote these, before policies had their own group.
+  'define_policy/2': { since: 0, decode: () => ({ kind: 'no_effect', topic: null }) },
+  'set_topic_policy/2': { since: 0, decode: onTopic('bind_topic_policy') },
+};
+
+/** @param body the command of a `$usr` entry. */
+export function rawCommandOf(body: MaybeTerm): RawCommand {
+  const [head, ...args] = elementsOf(body);
+  return { name: typeof head === 'string' ? head : '', args };
+}
+
+export function decodeCommand({ name, args }: RawCommand): MetadataCommand {
+  const shape = SHAPES[`${name}/${args.length}`];
+  if (!shape) return { ...UNKNOWN, since: 0 };
+  return Object.assign(shape.decode(args), { since: shape.since });
+}
+
+/** The commands that a salvage writes. Each has the oldest shape of its kind, which most releases accept. */
+export const newCommand = {
+  createTopic: (topic: string, keyBits: number): RawCommand => ({
+    name: 'create_topic',
+    args: [{ text: topic }, BigInt(keyBits)],
+  }),
+  /** Splits one range, or merges two. */
+  changeRanges: (parents: readonly Term[]): RawCommand => ({
+    name: parents.length === 1 ? 'split_range' : 'merge_ranges',
+    args: parents,
+  }),
+  setRangeStarts: (topic: string, starts: readonly RangeStart[]): RawCommand => ({
+    name: 'set_range_starts',
+    args: [{ text: topic }, { pairs: starts.map(({ rangeId, offset }) => [rangeId, offset]) }],
+  }),
+  registerSegment: (rangeId: Term, id: Term, replicas: Term, start: bigint): RawCommand => ({
+    name: 'register_segment',
+    args: [rangeId, id, replicas, start],
+  }),
+  sealSegment: (id: Term, length: bigint, byteSize: bigint, at: bigint): RawCommand => ({
+    name: 'seal_segment',
+    args: [id, length, byteSize, at],
+  }),
+  deleteSegment: (id: Term): RawCommand => ({ name: 'delete_segment', args: [id] }),
+  setReplicas: (id: Term, replicas: Term): RawCommand => ({
+    name: 'set_segment_replicas',
+    args: [id, replicas],
+  }),
+  openGroup: (topic: string, group: string): RawCommand => ({
+    name: 'open_group',
+    args: [{ text: group }, { text: topic }],
+  }),
+  commitOffsets: (
+    topic: string,
+    group: string,
+    positions: readonly (readonly [rangeId: Term, cursor: Term])[],
+  ): RawCommand => ({
+    name: COMMIT_NAME,
+    args: [{ text: group }, { text: topic }, { pairs: positions }],
+  }),
+};
+
+/** A range's ID is `{topic, number}`. */
+export function topicOfRange(id: MaybeTerm): string | null {
+  return textOf(elementsOf(id)[0]);
+}
+
+/** A segment's ID is `{range ID, number}`. */
+function topicOfSegment(id: MaybeTerm): string | null {
+  return topicOfRange(elementsOf(id)[0]);
+}
+
+/** For a command of which only the first argument matters: the name of a topic. */
+function onTopic<Kind extends CommandKind>(kind: Kind) {
+  return ([name]: Arguments) => ({ kind, topic: textOf(name) });
+}
+
+function creation([name, bits]: Arguments): Decoded {
+  const isValid = typeof bits === 'bigint' && bits >= 1n && bits <= MAX_KEY_BITS;
+  return { kind: 'create_topic', topic: textOf(name), keyBits: isValid ? Number(bits) : null };
+}
+
+function hold([name, request]: Arguments): Decoded {
+  const command = { kind: 'set_topic_hold', topic: textOf(name) } as const;
+  if (request === 'nil') return { ...command, request: 'release' };
+
+  const texts = [fieldOf(request, 'reason'), fieldOf(request, 'actor')];
+  const isValid = pairsOf(request)?.length === texts.length && texts.every(isHoldText);
+  return { ...command, request: isValid ? 'place' : 'invalid' };
+}
+
+function isHoldText(term: MaybeTerm): boolean {
+  const text = textOf(term);
+  return (
+    text !== null &&
+    Buffer.byteLength(text) <= MAX_HOLD_TEXT_BYTES &&
+    /^[^\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+$/u.test(text)
+  );
+}
+
+function rangeChange(kind: 'split_range' | 'merge_ranges'): Shape['decode'] {
+  return (parents) => ({ kind, topic: topicOfRange(parents[0]), parents });
+}
+
+function purge([name, offsets]: Arguments): Decoded {
+  const starts = pairsOf(offsets)?.map(([rangeId, offset]) => ({
+    rangeId,
+    offset: unsignedOf(offset),
+  }));
+  return { kind: 'set_range_starts', topic: textOf(name), starts: starts ?? null };
+}
+
+function registration([rangeId, id, replicas, start, format = 'record']: Arguments): Decoded {
+  return {
+    kind: 'register_segment',
+    topic: topicOfSegment(id),
+    id,
+    rangeId,
+    replicas,
+    startOffset: unsignedOf(start),
+    format: format === 'record' || format === 'batch' ? format : null,
+  };
+}
+
+function seal(terms: Record<'id' | 'length' | 'bytes' | 'at', MaybeTerm>): Decoded {
+  return {
+    kind: 'seal_segment',
+    topic: topicOfSegment(terms.id),
+    id: terms.id,
+    length: unsignedOf(terms.length),
+    byteSize: unsignedOf(terms.bytes),
+    at: unsignedOf(terms.at),
+  };
+}
+
+function deletion([id]: Arguments): Decoded {
+  return { kind: 'delete_segment', topic: topicOfSegment(id), id };
+}
+
+function replicaChange([id, replicas, expected]: Arguments): Decoded {
+  return { kind: 'set_segment_replicas', topic: topicOfSegment(id), id, replicas, expected };
+}
+
+function opening([group, topic]: Arguments): Decoded {
+  return { kind: 'open_group', topic: textOf(topic), group };
+}
+
+function commit([, topic, positions]: Arguments): Decoded {
+  return pairsOf(positions) ? { kind: 'commit_offset', topic: textOf(topic) } : UNKNOWN;
+}
+
+function insertion([exported]: Arguments): Decoded {
+  const topic = textOf(fieldOf(fieldOf(exported, 'topic'), 'name'));
+  return { kind: 'insert_topic', topic, exported };
+}
