@@ -2,19 +2,20 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { NEWEST_MACHINE_VERSION } from '../../src/control-plane/raft/command-shapes.js';
 import { currentVolumesIn } from '../helpers/advice/current-volumes.js';
 import { contentState } from '../helpers/disk/tree-state.js';
 import { CurrentCluster, type TopicState } from '../helpers/raft/current-cluster.js';
 
-const SPECIAL = /killed-busy|start-race|sharded|version-13/;
+const UNKNOWN_VERSION = NEWEST_MACHINE_VERSION + 1;
+const SPECIAL = /killed-busy|start-race|\/sharded/;
 
-test.each(currentVolumesIn('raft').filter((name) => !SPECIAL.test(name)))(
-  'reads the state of %s',
-  (name) => {
-    const cluster = new CurrentCluster(name);
-    expect(cluster.state()).toEqual(cluster.expected);
-  },
-);
+const RECORDINGS = [...currentVolumesIn('raft'), ...currentVolumesIn('raft-0.30')];
+
+test.each(RECORDINGS.filter((name) => !SPECIAL.test(name)))('reads the state of %s', (name) => {
+  const cluster = new CurrentCluster(name);
+  expect(cluster.state()).toEqual(cluster.expected);
+});
 
 test('omits an uncommitted purge, and positions that were committed before their topic existed', () => {
   const cluster = new CurrentCluster('raft/killed-busy');
@@ -51,17 +52,27 @@ test('reads moved topics and a snapshot, which lacks the commit generations', ()
   );
 });
 
+/** Relabels the recorded machine version 13 as one that is not known yet. */
+function atUnknownVersion(name: string): CurrentCluster {
+  const cluster = new CurrentCluster(name);
+  cluster.changeEntries((entry) => {
+    const isUpgrade = entry.subarray(0, 12).includes('noop') && entry.at(-1) === 13;
+    if (isUpgrade) entry.writeUInt8(UNKNOWN_VERSION, entry.length - 1);
+  });
+  return cluster;
+}
+
 test('only warns about a newer machine version', () => {
-  const cluster = new CurrentCluster('raft/version-13');
+  const cluster = atUnknownVersion('raft/version-13');
   expect(cluster.saveMetadata()).toMatchObject({
     status: 0,
-    text: expect.stringContaining('machine version 13') as string,
+    text: expect.stringContaining(`machine version ${UNKNOWN_VERSION}`) as string,
   });
   expect(cluster.savedState()).toEqual(cluster.expected);
 });
 
-test('marks every segment as uncertain after an unknown command', () => {
-  const cluster = new CurrentCluster('raft/version-13-unknown');
+test('marks every segment as uncertain after an unknown command at a newer machine version', () => {
+  const cluster = atUnknownVersion('raft/version-13-unknown');
   expect(cluster.saveMetadata().status).toBe(1);
   expect(cluster.savedState()).toEqual(cluster.expected);
 

@@ -161,8 +161,17 @@ test.each<[string, number, Buffer[]]>([
     [command('compact_segment', segment(0))],
   ],
   ['an unknown format at an unknown version', UNKNOWN_VERSION, [register(1, 10, atom('other'))]],
-  ['an unknown command', 12, [command('compact_segment', segment(0))]],
-  ['an unknown argument count', 12, [command('seal_segment', segment(0))]],
+  [
+    'an unknown argument count at an unknown version',
+    UNKNOWN_VERSION,
+    [command('seal_segment', segment(0))],
+  ],
+  [
+    'an unknown kind of deletion at an unknown version',
+    UNKNOWN_VERSION,
+    [command('delete_segment', segment(0), atom('quota'))],
+  ],
+  ['an unknown command at version 0', 0, [command('compact_segment', segment(0))]],
   [
     'a segment of an unknown range',
     12,
@@ -185,6 +194,18 @@ test.each<[string, number, Buffer[]]>([
   const result = replay(version, commands);
   expect(kindsOf(result)).toEqual(['unknown_rules']);
   expect(segmentsOf(result)[0]?.uncertain).toBe('unknown_rules');
+});
+
+test.each<[string, number, Buffer[]]>([
+  ['at version 1', 1, []],
+  ['at the newest known version', NEWEST_MACHINE_VERSION, []],
+  ['at version 0, if the log is upgraded later', 0, [noop(NEWEST_MACHINE_VERSION)]],
+  ['before an upgrade to an unknown version', NEWEST_MACHINE_VERSION, [noop(UNKNOWN_VERSION)]],
+])('skips unknown commands %s, because the server has refused them', (_, version, later) => {
+  const unknown = [command('compact_segment', segment(0)), command('seal_segment', segment(0))];
+  const { topics, uncertainties } = replay(version, [...unknown, ...later]);
+  expect(topics).toEqual(replay(version, []).topics);
+  expect(uncertainties).toEqual([]);
 });
 
 test('replays known commands of a newer machine version like version 12', () => {

@@ -3,7 +3,8 @@
  * number of arguments, and several shapes can decode to one kind of command. To follow a new release, add its shapes
  * to `SHAPES`, and raise `NEWEST_MACHINE_VERSION`.
  *
- * The log also contains malformed commands, so a field is `null` if its argument has the wrong type.
+ * The log also contains malformed commands, so a field is `null` if its argument has the wrong type. If a later
+ * release may give such an argument a meaning, as with a new kind of expiry, the command is `unknown` instead.
  */
 import {
   elementsOf,
@@ -14,9 +15,11 @@ import {
   type MaybeTerm,
 } from '../../format/raft/term-access.js';
 import type { Term } from '../../format/raft/term.js';
+import { arcOf, type Arc } from './ceded-arcs.js';
+import { NO_LOSSES, expiryOf, lossesOf, type DeclaredLoss, type SealExpiry } from './seal-terms.js';
 
 /** Later versions are replayed by the same rules, because existing commands keep their meaning. */
-export const NEWEST_MACHINE_VERSION = 12;
+export const NEWEST_MACHINE_VERSION = 21;
 
 /** The machine version that each feature needs. */
 export const FEATURE_VERSIONS = { bindings: 4, consumerGroups: 8, purges: 9, holds: 11 } as const;
@@ -42,6 +45,9 @@ type Meaning =
   | { kind: 'create_topic'; keyBits: number | null }
   | { kind: 'seal_topic' }
   | { kind: 'delete_topic' }
+  /** `firstRange`, if given, must be the topic's lowest range number. */
+  | { kind: 'retire_topic'; firstRange: bigint | null | undefined }
+  | { kind: 'raise_floors'; rangeSeq: bigint; groupEpoch: number }
   | { kind: 'set_topic_hold'; request: 'place' | 'release' | 'invalid' }
   | { kind: 'bind_topic_policy' }
   | { kind: 'set_range_starts'; starts: readonly RangeStart[] | null }
@@ -61,8 +67,24 @@ type Meaning =
       length: bigint | null;
       byteSize: bigint | null;
       at: bigint | null;
+      lost: readonly DeclaredLoss[];
+      expiry: SealExpiry;
+    }
+  /** An operator's seal without a quorum. The records end at `accepted`, and the next segment starts at `next`. */
+  | {
+      kind: 'seal_blocked_segment';
+      id: MaybeTerm;
+      expected: MaybeTerm;
+      primary: MaybeTerm;
+      accepted: bigint;
+      next: bigint;
+      byteSize: bigint;
+      at: bigint | null;
+      expiry: SealExpiry;
     }
   | { kind: 'delete_segment'; id: MaybeTerm }
+  /** The TTLs of all its records have passed. Unlike other retention, this can delete a segment before an older one. */
+  | { kind: 'expire_segment'; id: MaybeTerm }
   /** `expected` is `undefined` if the change is unconditional. */
   | { kind: 'set_segment_replicas'; id: MaybeTerm; replicas: MaybeTerm; expected: MaybeTerm }
   | { kind: 'open_group'; group: MaybeTerm }
@@ -71,6 +93,8 @@ type Meaning =
   | { kind: 'end_migration' }
   | { kind: 'extract_topic' }
   | { kind: 'insert_topic'; exported: MaybeTerm }
+  | { kind: 'cede_arc'; arc: Arc }
+  | { kind: 'reclaim_arc'; arc: Arc }
   /** It affects no topic. */
   | { kind: 'no_effect' }
   /** No known release accepts its shape, or one of its arguments. */
@@ -98,8 +122,12 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
   'create_topic/2': { since: 0, decode: creation },
   'seal_topic/1': { since: 0, decode: onTopic('seal_topic') },
   'delete_topic/1': { since: 0, decode: onTopic('delete_topic') },
+  'retire_topic/1': { since: 14, decode: retirement },
+  'retire_topic/2': { since: 20, decode: retirement },
+  'raise_floors/2': { since: 14, decode: floors },
   'set_topic_hold/2': { since: FEATURE_VERSIONS.holds, decode: hold },
   'bind_topic_policy/2': { since: FEATURE_VERSIONS.bindings, decode: onTopic('bind_topic_policy') },
+  'bind_topic_policy/3': { since: 17, decode: onTopic('bind_topic_policy') },
 
   'split_range/1': { since: 0, decode: rangeChange('split_range') },
   'merge_ranges/2': { since: 0, decode: rangeChange('merge_ranges') },
@@ -107,6 +135,7 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
 
   'register_segment/4': { since: 0, decode: registration },
   'register_segment/5': { since: 10, decode: registration },
+  'register_segment/6': { since: 18, decode: registration },
   'seal_segment/4': {
     since: 0,
     decode: ([id, length, bytes, at]) => seal({ id, length, bytes, at }),
@@ -115,7 +144,16 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
     since: 10,
     decode: ([id, length, bytes, , at]) => seal({ id, length, bytes, at }),
   },
+  'seal_segment/6': { since: 15, decode: sealWithLosses },
+  'seal_segment/7': {
+    since: 21,
+    decode: ([id, length, bytes, , at, lost, expiry]) =>
+      seal({ id, length, bytes, at, lost, expiry }),
+  },
+  'seal_blocked_segment/7': { since: 18, decode: blockedSeal },
+  'seal_blocked_segment/8': { since: 21, decode: blockedSeal },
   'delete_segment/1': { since: 0, decode: deletion },
+  'delete_segment/2': { since: 21, decode: ttlDeletion },
   'set_segment_replicas/2': { since: 0, decode: replicaChange },
   'set_segment_replicas/3': { since: 7, decode: replicaChange },
 
@@ -127,6 +165,8 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
   'end_migration/1': { since: 0, decode: onTopic('end_migration') },
   'extract_topic/1': { since: 0, decode: onTopic('extract_topic') },
   'insert_topic/1': { since: 0, decode: insertion },
+  'cede_arc/1': { since: 13, decode: arcChange('cede_arc') },
+  'reclaim_arc/1': { since: 13, decode: arcChange('reclaim_arc') },
 
   // Early releases wrote these, before policies had their own group.
   'define_policy/2': { since: 0, decode: () => ({ kind: 'no_effect', topic: null }) },
@@ -207,6 +247,20 @@ function creation([name, bits]: Arguments): Decoded {
   return { kind: 'create_topic', topic: textOf(name), keyBits: isValid ? Number(bits) : null };
 }
 
+function retirement([name, firstRange]: Arguments): Decoded {
+  return {
+    kind: 'retire_topic',
+    topic: textOf(name),
+    firstRange: firstRange === undefined ? undefined : unsignedOf(firstRange),
+  };
+}
+
+function floors(args: Arguments): Decoded {
+  const [rangeSeq = null, epoch = null] = args.map(unsignedOf);
+  if (rangeSeq === null || epoch === null) return UNKNOWN;
+  return { kind: 'raise_floors', topic: null, rangeSeq, groupEpoch: Number(epoch) };
+}
+
 function hold([name, request]: Arguments): Decoded {
   const command = { kind: 'set_topic_hold', topic: textOf(name) } as const;
   if (request === 'nil') return { ...command, request: 'release' };
@@ -237,7 +291,10 @@ function purge([name, offsets]: Arguments): Decoded {
   return { kind: 'set_range_starts', topic: textOf(name), starts: starts ?? null };
 }
 
-function registration([rangeId, id, replicas, start, format = 'record']: Arguments): Decoded {
+function registration(args: Arguments): Decoded {
+  const [rangeId, id, replicas, start, format = 'record', openedBy = 'nil'] = args;
+  if (openedBy !== 'nil' && textOf(openedBy) === null) return UNKNOWN;
+
   return {
     kind: 'register_segment',
     topic: topicOfSegment(id),
@@ -249,7 +306,16 @@ function registration([rangeId, id, replicas, start, format = 'record']: Argumen
   };
 }
 
-function seal(terms: Record<'id' | 'length' | 'bytes' | 'at', MaybeTerm>): Decoded {
+interface SealTerms extends Record<'id' | 'length' | 'bytes' | 'at', MaybeTerm> {
+  readonly lost?: MaybeTerm;
+  readonly expiry?: MaybeTerm;
+}
+
+function seal(terms: SealTerms): Decoded {
+  const lost = terms.lost === undefined ? NO_LOSSES : lossesOf(terms.lost);
+  const expiry = terms.expiry === undefined ? 'some' : expiryOf(terms.expiry);
+  if (lost === null || expiry === null) return UNKNOWN;
+
   return {
     kind: 'seal_segment',
     topic: topicOfSegment(terms.id),
@@ -257,11 +323,51 @@ function seal(terms: Record<'id' | 'length' | 'bytes' | 'at', MaybeTerm>): Decod
     length: unsignedOf(terms.length),
     byteSize: unsignedOf(terms.bytes),
     at: unsignedOf(terms.at),
+    lost,
+    expiry,
   };
+}
+
+/** This shape exists only to declare a loss, so the server refuses an empty list. */
+function sealWithLosses([id, length, bytes, , at, lost]: Arguments): Decoded {
+  const isEmpty = Array.isArray(lost) && lost.length === 0;
+  return isEmpty ? UNKNOWN : seal({ id, length, bytes, at, lost });
+}
+
+function blockedSeal(args: Arguments): Decoded {
+  const [id, expected, primary, acceptedTerm, nextTerm, sizes, at, expiryTerm = 'some'] = args;
+  const accepted = unsignedOf(acceptedTerm);
+  const next = unsignedOf(nextTerm);
+  const byteSize = logicalSizeOf(sizes);
+  const expiry = expiryOf(expiryTerm);
+  if (accepted === null || next === null || byteSize === null || expiry === null) return UNKNOWN;
+
+  return {
+    kind: 'seal_blocked_segment',
+    topic: topicOfSegment(id),
+    id,
+    expected,
+    primary,
+    accepted,
+    next,
+    byteSize,
+    at: unsignedOf(at),
+    expiry,
+  };
+}
+
+/** `sizes` is one number, or a map of the logical size and the size on disk. */
+function logicalSizeOf(sizes: MaybeTerm): bigint | null {
+  const isMap = typeof fieldOf(sizes, 'stored') === 'bigint';
+  return unsignedOf(isMap ? fieldOf(sizes, 'logical') : sizes);
 }
 
 function deletion([id]: Arguments): Decoded {
   return { kind: 'delete_segment', topic: topicOfSegment(id), id };
+}
+
+function ttlDeletion([id, reason]: Arguments): Decoded {
+  return reason === 'ttl' ? { kind: 'expire_segment', topic: topicOfSegment(id), id } : UNKNOWN;
 }
 
 function replicaChange([id, replicas, expected]: Arguments): Decoded {
@@ -274,6 +380,13 @@ function opening([group, topic]: Arguments): Decoded {
 
 function commit([, topic, positions]: Arguments): Decoded {
   return pairsOf(positions) ? { kind: 'commit_offset', topic: textOf(topic) } : UNKNOWN;
+}
+
+function arcChange(kind: 'cede_arc' | 'reclaim_arc'): Shape['decode'] {
+  return ([term]) => {
+    const arc = arcOf(term);
+    return arc ? { kind, topic: null, arc } : UNKNOWN;
+  };
 }
 
 function insertion([exported]: Arguments): Decoded {

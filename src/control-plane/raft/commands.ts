@@ -4,8 +4,17 @@
  * `release-rules.ts` decides whether the looser rules of release 0.7.8 apply.
  */
 import { larger, smaller } from '../../basics/bigints.js';
+import { itemAt } from '../../basics/lists.js';
 import { isTopicName } from '../../format/layout/names.js';
-import { asUnsigned, fieldOf, keyOf, type MaybeTerm } from '../../format/raft/term-access.js';
+import {
+  asUnsigned,
+  elementsOf,
+  fieldOf,
+  keyOf,
+  unsignedOf,
+  type MaybeTerm,
+} from '../../format/raft/term-access.js';
+import { arcKey } from './ceded-arcs.js';
 import {
   FEATURE_VERSIONS,
   NEWEST_MACHINE_VERSION,
@@ -13,8 +22,16 @@ import {
   type CommandOf,
   type MetadataCommand,
 } from './command-shapes.js';
-import { loadFences, loadPositions, markInherited, nameOf, openGroup } from './consumer-groups.js';
 import {
+  epochAfter,
+  loadFences,
+  loadPositions,
+  markInherited,
+  nameOf,
+  openGroup,
+} from './consumer-groups.js';
+import {
+  firstRangeOf,
   segmentSeq,
   type MachineState,
   type RangeState,
@@ -22,6 +39,7 @@ import {
   type TopicState,
 } from './machine-state.js';
 import { recordBeginning } from './new-beginnings.js';
+import { NO_LOSSES, areLossesValid, type DeclaredLoss } from './seal-terms.js';
 
 interface CommandContext {
   readonly state: MachineState;
@@ -48,6 +66,10 @@ export function applyCommand(context: CommandContext, command: MetadataCommand):
       return sealTopic(context, command);
     case 'delete_topic':
       return deleteTopic(context, command);
+    case 'retire_topic':
+      return retireTopic(context, command);
+    case 'raise_floors':
+      return context.state.raiseFloors(command.rangeSeq, command.groupEpoch);
     case 'set_topic_hold':
       return setHold(context, command);
     case 'set_range_starts':
@@ -60,8 +82,12 @@ export function applyCommand(context: CommandContext, command: MetadataCommand):
       return registerSegment(context, command);
     case 'seal_segment':
       return sealSegment(context, command);
+    case 'seal_blocked_segment':
+      return sealBlockedSegment(context, command);
     case 'delete_segment':
-      return deleteSegment(context, command);
+      return deleteSegment(context, command.id);
+    case 'expire_segment':
+      return expireSegment(context, command);
     case 'set_segment_replicas':
       return setReplicas(context, command);
     case 'open_group':
@@ -74,6 +100,12 @@ export function applyCommand(context: CommandContext, command: MetadataCommand):
       return extractTopic(context, command);
     case 'insert_topic':
       return insertTopic(context, command);
+    case 'cede_arc':
+      context.state.cededArcs.set(arcKey(command.arc), command.arc);
+      return;
+    case 'reclaim_arc':
+      context.state.cededArcs.delete(arcKey(command.arc));
+      return;
     // The replay applies commits with `commitOffsets`, and the state has no policies.
     case 'commit_offset':
     case 'bind_topic_policy':
@@ -116,8 +148,11 @@ function createTopic(
   { state }: CommandContext,
   { topic: name, keyBits }: CommandOf<'create_topic'>,
 ): void {
-  if (name === null || keyBits === null || !isTopicName(name) || state.topics.has(name)) return;
-  state.addRange(state.addTopic(name), 0n, 1n << BigInt(keyBits), []);
+  if (name === null || keyBits === null || !isTopicName(name)) return;
+  if (state.topics.has(name) || state.isCeded(name)) return;
+  const topic = state.addTopic(name);
+  topic.nextRangeSeq = state.rangeSeqFloor;
+  state.addRange(topic, 0n, 1n << BigInt(keyBits), []);
 }
 
 function sealTopic({ state }: CommandContext, command: CommandOf<'seal_topic'>): void {
@@ -127,10 +162,27 @@ function sealTopic({ state }: CommandContext, command: CommandOf<'seal_topic'>):
 function deleteTopic({ state, index }: CommandContext, command: CommandOf<'delete_topic'>): void {
   const topic = writableTopic(state, command.topic);
   if (!topic || topic.isHeld) return;
+  dropTopic(state, topic, index);
+  markInherited(state, topic.name);
+}
+
+/** Unlike `delete_topic`, this drops the consumer groups, and no later topic reuses a range number or an epoch. */
+function retireTopic(
+  { state, index }: CommandContext,
+  { topic: name, firstRange }: CommandOf<'retire_topic'>,
+): void {
+  const topic = writableTopic(state, name);
+  if (!topic || topic.isHeld) return;
+  if (firstRange !== undefined && firstRange !== firstRangeOf(topic)) return;
+  state.raiseFloors(topic.nextRangeSeq, epochAfter(state, topic.name));
+  dropTopic(state, topic, index);
+  state.consumers.delete(topic.name);
+}
+
+function dropTopic(state: MachineState, topic: TopicState, index: number): void {
   for (const { segments } of topic.ranges.values())
     for (const segment of segments) state.recordDeletion(segment, index);
   state.removeTopic(topic);
-  markInherited(state, topic.name);
 }
 
 function fenceTopic(
@@ -228,7 +280,7 @@ function registerSegment(
   if (!range) {
     // The server had a range that the replay did not create or closed early, so it followed other rules.
     const topic = findTopic(state, topicOfRange(rangeId));
-    if (!topic) return;
+    if (!topic || isRetiredRange(topic, rangeId)) return;
     const isUnknown = !topic.ranges.has(keyOf(rangeId));
     topic.isDisputed ||= isUnknown || topic.usedEarlyRules;
     state.contradictsStrictRules ||= isUnknown;
@@ -265,9 +317,15 @@ function registerSegment(
   });
 }
 
+/** A broker with an old cache can name a range of an earlier topic of the same name. */
+function isRetiredRange(topic: TopicState, rangeId: MaybeTerm): boolean {
+  const seq = unsignedOf(elementsOf(rangeId)[1]);
+  return seq !== null && seq < firstRangeOf(topic);
+}
+
 function sealSegment(
   { state, index, allowsEarlyRule }: CommandContext,
-  { id, length, byteSize, at }: CommandOf<'seal_segment'>,
+  { id, length, byteSize, at, lost, expiry }: CommandOf<'seal_segment'>,
 ): void {
   const segment = writableSegment(state, id);
   if (!segment) {
@@ -281,14 +339,66 @@ function sealSegment(
     // Releases at machine version 0 disagree on which of two seals counts.
     segment.range.topic.isDisputed = true;
   }
-  const seal = { length: asUnsigned(length), byteSize: asUnsigned(byteSize), at };
+  const seal = {
+    length: asUnsigned(length),
+    byteSize: asUnsigned(byteSize),
+    at,
+    lost,
+    canExpire: expiry === 'all',
+  };
+  if (lost.length > 0) {
+    // With more replicas, the server repairs the copy instead of declaring a loss.
+    const { replicas, startOffset } = segment;
+    if (replicas.length !== 1 || seal.canExpire) return;
+    if (!areLossesValid(lost, startOffset, startOffset + seal.length)) return;
+  }
   state.putSegment({ ...segment, seal, changedAt: index });
 }
 
-function deleteSegment(
+/** The offsets between `accepted` and `next` become lost, and the replica that has the accepted records becomes the primary. */
+function sealBlockedSegment(
   { state, index }: CommandContext,
-  { id }: CommandOf<'delete_segment'>,
+  command: CommandOf<'seal_blocked_segment'>,
 ): void {
+  const { id, expected, primary, accepted, next, byteSize, at, expiry } = command;
+  const segment = writableSegment(state, id);
+  if (!segment || segment.seal || segment.range.topic.isHeld) return;
+  if (accepted < segment.startOffset || next < accepted) return;
+
+  if (!Array.isArray(expected) || state.replicaSet(expected) !== segment.replicas) return;
+  const position = expected.findIndex((replica) => keyOf(replica) === keyOf(primary));
+  if (position < 0) return;
+
+  const lost: readonly DeclaredLoss[] =
+    next > accepted
+      ? [{ from: accepted, count: next - accepted, bound: 'upper_bound' }]
+      : NO_LOSSES;
+  const canExpire = expiry === 'all';
+  if (canExpire && lost.length > 0) return;
+
+  state.putSegment({
+    ...segment,
+    replicas: state.replicaSet([itemAt(expected, position), ...expected.toSpliced(position, 1)]),
+    seal: { length: next - segment.startOffset, byteSize, at, lost, canExpire },
+    changedAt: index,
+  });
+}
+
+/** A TTL never deletes the only segment that marks the end of an active range, so it never makes offsets repeat. */
+function expireSegment(context: CommandContext, { id }: CommandOf<'expire_segment'>): void {
+  const segment = writableSegment(context.state, id);
+  if (!segment?.seal?.canExpire) return;
+
+  const { range, startOffset, seal } = segment;
+  const reachesAsFar = (other: SegmentState): boolean =>
+    other !== segment &&
+    other.seal !== null &&
+    other.startOffset + other.seal.length >= startOffset + seal.length;
+  if (!range.isActive || range.activeSegments > 0 || range.segments.values().some(reachesAsFar))
+    deleteSegment(context, id);
+}
+
+function deleteSegment({ state, index }: CommandContext, id: MaybeTerm): void {
   const segment = writableSegment(state, id);
   if (!segment?.seal || segment.range.topic.isHeld) return;
   const { range, startOffset, seal } = segment;

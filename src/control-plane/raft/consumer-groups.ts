@@ -41,13 +41,19 @@ function cursorOf(term: MaybeTerm): Cursor | null {
 function groupState({ consumers }: MachineState, topic: string, group: string): GroupState {
   const existing = consumers.get(topic)?.get(group);
   if (existing) return existing;
-  const created: GroupState = { opens: 0, positions: new Map(), prunedAt: null };
+  const created: GroupState = { epoch: null, positions: new Map(), prunedAt: null };
   consumers.set(topic, (consumers.get(topic) ?? new Map<string, GroupState>()).set(group, created));
   return created;
 }
 
 export function openGroup(state: MachineState, topic: string, group: string): void {
-  if (!state.migrating.has(topic)) groupState(state, topic, group).opens++;
+  if (isMoved(state, topic)) return;
+  const consumer = groupState(state, topic, group);
+  consumer.epoch = (consumer.epoch ?? state.groupEpochFloor) + 1;
+}
+
+function isMoved(state: MachineState, topic: string): boolean {
+  return state.migrating.has(topic) || state.isCeded(topic);
 }
 
 /** @param lastChange the index of the last entry that could have changed a range. */
@@ -56,9 +62,13 @@ export function commitOffsets(
   { group, topic, cursors, generation }: OffsetCommit,
   lastChange: number,
 ): void {
-  if (state.migrating.has(topic)) return;
+  if (isMoved(state, topic)) return;
   const consumer = groupState(state, topic, group);
-  if (generation !== null && isFenced(consumer, cursors, generation)) return;
+  if (generation !== null) {
+    const epoch = consumer.epoch ?? state.groupEpochFloor;
+    if (isFenced(consumer, epoch, cursors, generation)) return;
+    consumer.epoch = epoch;
+  }
   const { positions } = consumer;
   for (const { key, cursor } of cursors) {
     const position = positions.get(key);
@@ -89,13 +99,14 @@ function isSameCursor(a: Cursor | null, b: Cursor | null): boolean {
 }
 
 function isFenced(
-  { opens, positions }: GroupState,
+  { positions }: GroupState,
+  epoch: number,
   cursors: OffsetCommit['cursors'],
   generation: number | bigint,
 ): boolean {
   // `open_group` increments the upper 32 bits of the generation, which fences earlier coordinators.
   return (
-    generation < opens * 2 ** 32 ||
+    generation < epoch * 2 ** 32 ||
     cursors.some(({ key }) => (positions.get(key)?.generation ?? generation) > generation)
   );
 }
@@ -105,7 +116,13 @@ function isActiveRange({ ranges }: MachineState, topic: string, key: string): bo
   return range?.isActive === true && range.topic.name === topic;
 }
 
-/** Deleting a topic keeps its positions, and a new topic of the same name inherits them. */
+/** The lowest epoch that fences every coordinator of the topic. */
+export function epochAfter({ consumers }: MachineState, topic: string): number {
+  const epochs = [...(consumers.get(topic)?.values() ?? [])].flatMap(({ epoch }) => epoch ?? []);
+  return epochs.reduce((lowest, epoch) => Math.max(lowest, epoch + 1), 0);
+}
+
+/** `delete_topic` keeps the topic's positions, and a new topic of the same name inherits them. */
 export function markInherited({ consumers }: MachineState, topic: string): void {
   for (const { positions } of consumers.get(topic)?.values() ?? [])
     for (const position of positions.values()) position.isInherited = true;
@@ -139,7 +156,8 @@ export function loadFences(state: MachineState, exported: MaybeTerm): void {
   const topic = nameOf(fieldOf(fieldOf(exported, 'topic'), 'name'));
   for (const [group, fence] of pairsOf(fieldOf(exported, 'fences')) ?? []) {
     const consumer = groupState(state, topic, nameOf(group));
-    consumer.opens = Number(unsignedOf(fieldOf(fence, 'epoch')) ?? consumer.opens);
+    const epoch = unsignedOf(fieldOf(fence, 'epoch'));
+    if (epoch !== null) consumer.epoch = Number(epoch);
     for (const [range, generation] of pairsOf(fieldOf(fence, 'generations')) ?? []) {
       const position = consumer.positions.get(keyOf(range));
       if (position) position.generation = unsignedOf(generation) ?? position.generation;

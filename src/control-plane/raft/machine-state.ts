@@ -1,4 +1,4 @@
-import { larger } from '../../basics/bigints.js';
+import { larger, smaller } from '../../basics/bigints.js';
 import {
   asList,
   asNode,
@@ -15,6 +15,8 @@ import {
 import { RaftFormatError } from '../../format/raft/term.js';
 import { segmentName } from '../../format/layout/names.js';
 import type { DeletedSegment } from '../listed-segment.js';
+import { arcContains, arcKey, arcOf, type Arc } from './ceded-arcs.js';
+import { NO_LOSSES, expiryOf, lossesOf, type DeclaredLoss } from './seal-terms.js';
 
 export interface TopicState {
   readonly name: string;
@@ -55,6 +57,16 @@ export interface RangeState {
   sealedEnd: bigint | null;
 }
 
+interface SealState {
+  /** The span of offsets, including the lost ones. */
+  readonly length: bigint;
+  readonly byteSize: bigint;
+  readonly at: bigint | null;
+  readonly lost: readonly DeclaredLoss[];
+  /** Every record has a TTL, so the segment can be deleted before older ones. */
+  readonly canExpire: boolean;
+}
+
 export interface SegmentState {
   readonly key: string;
   readonly range: RangeState;
@@ -63,7 +75,7 @@ export interface SegmentState {
   readonly openedAt: bigint | null;
   readonly isBatch: boolean;
   replicas: readonly string[];
-  seal: { readonly length: bigint; readonly byteSize: bigint; readonly at: bigint | null } | null;
+  seal: SealState | null;
   /** The indexes of the entry that registered it, and of the last one that changed it. */
   readonly registeredAt: number;
   changedAt: number;
@@ -90,8 +102,8 @@ interface Position {
 
 /** One group's state in one topic. */
 export interface GroupState {
-  /** The number of `open_group` commands. It fences the commits of earlier coordinators. */
-  opens: number;
+  /** Fences the commits of earlier coordinators. `null` until the first opening or fenced commit. */
+  epoch: number | null;
   /** By range key. */
   readonly positions: Map<string, Position>;
   /** The value of `lastChange` when the positions in inactive ranges were last dropped. */
@@ -108,6 +120,12 @@ export class MachineState {
   readonly consumers = new Map<string, Map<string, GroupState>>();
   readonly replicaSets = new Map<string, readonly string[]>();
   readonly deleted: Deletion[] = [];
+  /** The number of a new topic's first range. It rises past each retired topic, so no directory name is reused. */
+  rangeSeqFloor = 0n;
+  /** The epoch at which a new consumer group starts. It fences the coordinators of retired topics. */
+  groupEpochFloor = 0;
+  /** By `arcKey`. */
+  readonly cededArcs = new Map<string, Arc>();
   /** The keys of the segments whose last registration only the earliest releases accept. */
   readonly earlySegments = new Set<string>();
   /** A command uses a range or a segment that the strict rules did not create. */
@@ -116,6 +134,17 @@ export class MachineState {
   /** Returns a deep copy. Every field must therefore be public, plain data. */
   clone(): MachineState {
     return Object.assign(new MachineState(), structuredClone<MachineState>(this));
+  }
+
+  /** Whether the topic belongs to another group since a reshard. A topic that is still here has yet to move. */
+  isCeded(topic: string): boolean {
+    if (this.cededArcs.size === 0 || this.topics.has(topic)) return false;
+    return this.cededArcs.values().some((arc) => arcContains(arc, topic));
+  }
+
+  raiseFloors(rangeSeq: bigint, groupEpoch: number): void {
+    this.rangeSeqFloor = larger(this.rangeSeqFloor, rangeSeq);
+    this.groupEpochFloor = Math.max(this.groupEpochFloor, groupEpoch);
   }
 
   addTopic(name: string): TopicState {
@@ -233,6 +262,18 @@ export class MachineState {
     for (const item of valuesOf('ranges')) this.#loadRange((name) => fieldOf(item, name), index);
     for (const item of valuesOf('segments'))
       this.#loadSegment((name) => fieldOf(item, name), index);
+    if (!exported) this.#loadGroupFields(state);
+  }
+
+  /** Snapshots of earlier releases lack some of these fields. */
+  #loadGroupFields(state: MaybeTerm): void {
+    this.raiseFloors(
+      unsignedOf(fieldOf(state, 'range_seq_floor')) ?? this.rangeSeqFloor,
+      Number(unsignedOf(fieldOf(state, 'group_epoch_floor')) ?? this.groupEpochFloor),
+    );
+    for (const arc of asList(fieldOf(state, 'ceded_arcs') ?? []).map(arcOf))
+      if (arc) this.cededArcs.set(arcKey(arc), arc);
+
     const migrating = fieldOf(state, 'migrating');
     // An Elixir MapSet wraps its members in the field `map`.
     if (migrating)
@@ -271,11 +312,18 @@ export class MachineState {
               length: asUnsigned(field('length')),
               byteSize: asUnsigned(field('byte_size')),
               at: unsignedOf(field('sealed_at')),
+              lost: lossesOf(field('lost')) ?? NO_LOSSES,
+              canExpire: expiryOf(field('expiry')) === 'all',
             },
       registeredAt: index,
       changedAt: index,
     });
   }
+}
+
+/** The lowest range number of a topic. All lower numbers belong to retired topics, or were never used. */
+export function firstRangeOf({ ranges, nextRangeSeq }: TopicState): bigint {
+  return ranges.values().reduce((first, { seq }) => smaller(first, seq ?? first), nextRangeSeq);
 }
 
 /** Returns `null` for an id that is not `{range id, number}`, because it names no directory. */

@@ -10,6 +10,7 @@ import {
 import { RaftFormatError, TermReader, decodeTerm } from '../../format/raft/term.js';
 import {
   FEATURE_VERSIONS,
+  NEWEST_MACHINE_VERSION,
   decodeCommand,
   rawCommandOf,
   type CommandKind,
@@ -50,7 +51,10 @@ export class Replay implements EntrySink {
   changedAt: bigint | null = null;
   /** Why an entry could not be decoded. The replay stops before it. */
   fault: string | null = null;
+  /** The first entry that the server may have applied, but that the replay cannot. */
   #unknownEntry: number | null = null;
+  /** The first unknown command, while the group is at version 0. */
+  #unknownAtVersion0: number | null = null;
   /** The state under the rules of later releases, once it differs from `state`. */
   #strictState: MachineState | null = null;
   readonly #commits = new CommitReader(keyOf);
@@ -64,7 +68,8 @@ export class Replay implements EntrySink {
 
   /** Why the server may have reached another state; `null` if all rules are known. */
   get unknownRules(): string | null {
-    return this.#unknownEntry === null ? null : `entry ${this.#unknownEntry} is an unknown command`;
+    const entry = this.#unknownEntry ?? this.#unknownAtVersion0;
+    return entry === null ? null : `entry ${entry} is an unknown command`;
   }
 
   /** @param hasFlagsGroup whether the member's node has the group of the cluster flags. */
@@ -128,19 +133,32 @@ export class Replay implements EntrySink {
     if (kind === '$ra_cluster' && body === 'delete') {
       this.state = new MachineState();
       this.#strictState = null;
-    } else if (!command || command.kind === 'unknown') this.#unknownEntry ??= index;
+    } else if (!command) this.#unknownEntry ??= index;
     else if (command.since <= this.version) this.#run(command, index, timestamp);
+  }
+
+  /**
+   * A group accepts only the commands of its machine version, so at a known version the server has refused an unknown
+   * command. Example: a newer release that is pinned at version 21 logs each new shape, and then an older one.
+   * Version 0 proves nothing until the log leaves it, because releases without versions have it too.
+   */
+  #skipUnknown(index: number): void {
+    if (this.version === 0) this.#unknownAtVersion0 ??= index;
+    else if (this.version > NEWEST_MACHINE_VERSION) this.#unknownEntry ??= index;
   }
 
   /** A node applies its own release's rules to its whole log, including entries of version 0. */
   #raiseVersion(version: number): void {
     if (version <= this.version) return;
     this.version = version;
+    this.#unknownAtVersion0 = null;
     this.state = this.#strictState ?? this.state;
     this.#strictState = null;
   }
 
   #run(command: MetadataCommand, index: number, timestamp: bigint | null): void {
+    if (command.kind === 'unknown') return this.#skipUnknown(index);
+
     const { state, version } = this;
     const entry = { version, index, timestamp };
     if (this.#strictState)

@@ -5,6 +5,7 @@ import { segmentName } from '../../format/layout/names.js';
 import type { TopicPosition } from '../consumer-positions.js';
 import type { RangeState, SegmentState, TopicState } from './machine-state.js';
 import { predatesBeginning } from './new-beginnings.js';
+import type { DeclaredLoss } from './seal-terms.js';
 
 /**
  * Why a segment's entry may differ after a restart:
@@ -27,6 +28,8 @@ export interface RaftSegment {
   readonly primary: string | null;
   readonly replicaSet: readonly string[];
   readonly format?: 'batch';
+  /** The offsets within `length` that have no records, ascending. Absent if there are none. */
+  readonly lost?: readonly DeclaredLoss[];
   readonly uncertain?: Uncertainty;
 }
 
@@ -175,6 +178,7 @@ function describeSegment(segment: ReplayedSegment, uncertain: Uncertainty | null
     primary: replicas[0] ?? null,
     replicaSet: replicas,
     ...(isBatch && { format: 'batch' }),
+    ...(seal && seal.lost.length > 0 && { lost: seal.lost }),
     ...(uncertain && { uncertain }),
   };
 }

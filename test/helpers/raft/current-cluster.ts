@@ -1,6 +1,7 @@
 /* A cluster of `fixtures/golden-current/raft`, with the state that its running metadata machine reported. */
 import { cpSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import adler32 from 'adler-32';
 import { expect } from 'vitest';
 import { unpackCurrent } from '../advice/current-volumes.js';
 import { malachi } from '../cli/cli.js';
@@ -18,6 +19,8 @@ export interface TopicState {
 interface TopicDocument {
   readonly name: string;
   readonly legal_hold?: boolean;
+  /** Only in `expected.json`. */
+  readonly positions?: readonly unknown[];
   readonly consumer_positions?: readonly { group: string; range: number; offset: number }[];
   readonly ranges: readonly (Fields & { seq: number; segments: readonly Fields[] })[];
 }
@@ -31,11 +34,17 @@ const SEGMENT_KEYS = [
 const pick = (fields: Fields, keys: readonly string[]): Fields =>
   Object.fromEntries(keys.map((key) => [key, fields[key]]));
 
-/** In the form of `expected.json`. */
-function stateOf({ legal_hold, consumer_positions = [], ranges }: TopicDocument): TopicState {
+/** Keeps the fields that both `expected.json` and a saved topic have, and fills in their defaults. */
+function stateOf({
+  legal_hold,
+  positions,
+  consumer_positions = [],
+  ranges,
+}: TopicDocument): TopicState {
+  const saved = consumer_positions.map(({ group, range, offset }) => [group, range, offset]);
   return {
     legal_hold: legal_hold === true,
-    positions: consumer_positions.map(({ group, range, offset }) => [group, range, offset]).sort(),
+    positions: (positions ?? saved).toSorted(),
     ranges: ranges.map((range) => ({
       ...pick(range, RANGE_KEYS),
       seq: range.seq,
@@ -43,9 +52,33 @@ function stateOf({ legal_hold, consumer_positions = [], ranges }: TopicDocument)
       segments: range.segments.map((segment) => ({
         ...pick(segment, SEGMENT_KEYS),
         format: segment['format'] ?? 'record',
+        lost: segment['lost'] ?? [],
       })),
     })),
   };
+}
+
+const WAL_HEADER_BYTES = 5;
+/** The checksum, the length, the index and the term. */
+const RECORD_HEADER_BYTES = 24;
+const IS_KNOWN_WRITER = 1 << 22;
+
+/** Where the entries of an intact WAL are. A writer's first record has its uid. */
+export function* entriesOfWal(wal: Buffer): Generator<{ uid: string; start: number; end: number }> {
+  const uids = new Map<number, string>();
+  for (let at = WAL_HEADER_BYTES; at + 3 + RECORD_HEADER_BYTES < wal.length;) {
+    const head = wal.readUIntBE(at, 3);
+    const writer = head % IS_KNOWN_WRITER;
+    at += 3;
+    if (!(head & IS_KNOWN_WRITER)) {
+      const uidEnd = at + 2 + wal.readUInt16BE(at);
+      uids.set(writer, wal.toString('latin1', at + 2, uidEnd));
+      at = uidEnd;
+    }
+    const start = at + RECORD_HEADER_BYTES;
+    at = start + wal.readUInt32BE(at + 4);
+    yield { uid: String(uids.get(writer)), start, end: at };
+  }
 }
 
 export class CurrentCluster {
@@ -55,8 +88,10 @@ export class CurrentCluster {
   /** @param name such as `raft/records`. */
   constructor(name: string) {
     this.cwd = unpackCurrent(name);
-    for (const [topic, state] of Object.entries(this.json<typeof this.expected>('expected.json')))
-      this.expected[topic] = { ...state, positions: state.positions.toSorted() };
+    for (const [topic, state] of Object.entries(
+      this.json<Record<string, TopicDocument>>('expected.json'),
+    ))
+      this.expected[topic] = stateOf(state);
   }
 
   get nodes(): string[] {
@@ -120,6 +155,19 @@ export class CurrentCluster {
       this.remove(`${node}/ra`);
       cpSync(join(this.cwd, 'backup', node), join(this.cwd, 'v', node, 'ra'), { recursive: true });
     }
+  }
+
+  /** Lets `change` edit each entry of every node's WAL in place, and corrects the checksums. */
+  changeEntries(change: (entry: Buffer) => void): void {
+    for (const node of this.nodes)
+      this.changeWal(node, (wal) => {
+        for (const { start, end } of entriesOfWal(wal)) {
+          change(wal.subarray(start, end));
+          // The checksum covers the index and the term too, and precedes the length.
+          wal.writeInt32BE(adler32.buf(wal.subarray(start - 16, end)), start - 24);
+        }
+        return wal;
+      });
   }
 
   /** Changes the only WAL of a node. */

@@ -11,6 +11,14 @@ export function refuseSalvage(reason: string, advice = RESTORE_RAFT): RefusedErr
   return new RefusedError('ERAFT', `refused to salvage the Raft state: ${reason}. ${advice}`);
 }
 
+/** For a state that the server creates in ordinary operation, but that a salvage would misjudge. */
+export function refuseUnsupported(finding: string): RefusedError {
+  return refuseSalvage(
+    `${finding}. This malachi cannot salvage such a cluster`,
+    `Keep the nodes stopped, and add any volume that still has its ra/. Otherwise upgrade malachi, or restore ra/ from a backup. malachi dump can read the records without it. ${BACKUP_LACKS}`,
+  );
+}
+
 /** The copies that a salvage cannot list. Without them, the rest may be salvaged. */
 export type Obstacle = { readonly topic: string } | { readonly segment: string };
 

@@ -21,7 +21,7 @@ import {
   type MaybeTerm,
 } from '../../../format/raft/term-access.js';
 import { RaftFormatError, TermReader } from '../../../format/raft/term.js';
-import { refuseSalvage } from './refusal.js';
+import { refuseSalvage, refuseUnsupported } from './refusal.js';
 import { BACKUP_LACKS } from '../../common/old-raft-state.js';
 
 /** A surviving command. Its raw form serves only to report it, and to write it again. */
@@ -101,6 +101,23 @@ function refusalOf(command: MetadataCommand, index: number): Error | null {
     case 'extract_topic':
     case 'insert_topic':
       return refuseSalvage(`entry ${index} moves a topic between the groups of a sharded cluster`);
+    case 'cede_arc':
+    case 'reclaim_arc':
+    case 'raise_floors':
+      return refuseUnsupported(`entry ${index} belongs to a reshard`);
+    case 'retire_topic':
+      return refuseUnsupported(
+        `entry ${index} deletes topic ${command.topic}, which renumbers the ranges of later topics`,
+      );
+    case 'expire_segment':
+      return refuseUnsupported(
+        `entry ${index} deletes a segment of topic ${command.topic} by its TTL`,
+      );
+    case 'seal_blocked_segment':
+      return refuseUnsupported(`entry ${index} seals a blocked segment of topic ${command.topic}`);
+    case 'seal_segment':
+      if (command.lost.length === 0) return null;
+      return refuseUnsupported(`entry ${index} declares lost offsets in topic ${command.topic}`);
     case 'unknown':
       return refuseSalvage(
         `entry ${index} is an unknown command`,
@@ -115,7 +132,6 @@ function refusalOf(command: MetadataCommand, index: number): Error | null {
     case 'split_range':
     case 'merge_ranges':
     case 'register_segment':
-    case 'seal_segment':
     case 'delete_segment':
     case 'set_segment_replicas':
     case 'open_group':
