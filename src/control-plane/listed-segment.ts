@@ -57,6 +57,8 @@ export interface DeletedSegment extends Pick<SegmentFacts, 'name' | 'startOffset
   readonly sealedAt?: bigint;
   /** The records below this offset had been purged. */
   readonly logicalStart?: bigint;
+  /** Its topic was retired, so no later segment can have this name. */
+  readonly isRetired?: true;
   /** An election could still undo the deletion. */
   readonly isUncommitted?: true;
 }

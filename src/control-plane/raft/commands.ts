@@ -162,7 +162,7 @@ function sealTopic({ state }: CommandContext, command: CommandOf<'seal_topic'>):
 function deleteTopic({ state, index }: CommandContext, command: CommandOf<'delete_topic'>): void {
   const topic = writableTopic(state, command.topic);
   if (!topic || topic.isHeld) return;
-  dropTopic(state, topic, index);
+  dropTopic(state, topic, index, false);
   markInherited(state, topic.name);
 }
 
@@ -175,13 +175,18 @@ function retireTopic(
   if (!topic || topic.isHeld) return;
   if (firstRange !== undefined && firstRange !== firstRangeOf(topic)) return;
   state.raiseFloors(topic.nextRangeSeq, epochAfter(state, topic.name));
-  dropTopic(state, topic, index);
+  dropTopic(state, topic, index, true);
   state.consumers.delete(topic.name);
 }
 
-function dropTopic(state: MachineState, topic: TopicState, index: number): void {
+function dropTopic(
+  state: MachineState,
+  topic: TopicState,
+  index: number,
+  isRetired: boolean,
+): void {
   for (const { segments } of topic.ranges.values())
-    for (const segment of segments) state.recordDeletion(segment, index);
+    for (const segment of segments) state.recordDeletion(segment, index, isRetired);
   state.removeTopic(topic);
 }
 

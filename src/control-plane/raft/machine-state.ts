@@ -223,7 +223,11 @@ export class MachineState {
     }
   }
 
-  recordDeletion({ range, seq, startOffset, replicas, seal }: SegmentState, index: number): void {
+  recordDeletion(
+    { range, seq, startOffset, replicas, seal }: SegmentState,
+    index: number,
+    isRetired = false,
+  ): void {
     if (range.seq === null || seq === null) return;
     const name = segmentName({ topic: range.topic.name, range: range.seq, segment: seq });
     const purge = range.purges.at(-1);
@@ -235,6 +239,7 @@ export class MachineState {
       ...(seal && { endOffset: startOffset + seal.length }),
       ...(seal && seal.at !== null && { sealedAt: seal.at }),
       ...(purge && { logicalStart: purge.offset }),
+      ...(isRetired && { isRetired }),
       index,
     });
   }

@@ -13,6 +13,9 @@ export function countOtherExtents(
   copies: readonly CopyProbe[],
   deletions: readonly DeletedSegment[],
 ): number {
+  // The extent serves to detect a reused name. A retired topic has none, and its active segments have no known extent.
+  if (deletions.at(-1)?.isRetired) return 0;
+
   // Without replication one copy is a majority, so the end must identify the rest of a deleted copy.
   const isRest = (copy: CopyProbe, deletion: DeletedSegment): boolean =>
     copies.length === 1 &&
