@@ -21,6 +21,8 @@ export interface MemberState extends MemberConfig {
   readonly isRegistered: boolean;
   /** Whether `voters` was read from the log or a snapshot instead of the `config` file. */
   readonly hasChangedVoters: boolean;
+  /** The highest version of an election that could be read; 0 if there is none. */
+  readonly machineVersion: number;
   readonly applied: number;
   readonly log: LogSummary;
   /** Why `log` has no more entries. Intact ones may follow a `gap` or a `corrupt_wal`. */

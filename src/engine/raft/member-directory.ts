@@ -9,6 +9,7 @@ import { StorageError, hasCode, isMediaError, unlessMissing } from '../../errors
 import { parseConfig, type MemberConfig } from '../../format/raft/config.js';
 import {
   MAX_RAFT_FILE_BYTES,
+  isBlankSegment,
   scanSegment,
   scanWal,
   type EntrySink,
@@ -37,6 +38,7 @@ export interface Member extends MemberConfig, MemberProgress {
 
 export const isIntact = ({ faults }: Member): boolean => faults.length === 0;
 
+export const BLANK_HEADER = 'the file has only a header of zeros';
 export const MAX_CONFIG_BYTES = 64 * 1024;
 export const SNAPSHOT_DIRECTORIES = ['snapshots', 'checkpoints', 'recovery_checkpoint'];
 
@@ -150,6 +152,7 @@ export function scanMembers(
       orFault(path, faults, () =>
         scanLogFile(disk, path, (source) => {
           if (source.size === 0) onCorrupt(Infinity, 'the file is empty');
+          else if (isBlankSegment(source)) onCorrupt(Infinity, BLANK_HEADER);
           else scanSegment(source, sink, log.base, verifies || hasTornEntries, onCorrupt);
         }),
       );

@@ -10,6 +10,7 @@ import type { Disk } from '../../disk/disk.js';
 import { METADATA_MACHINE, isMisspelling } from '../../format/raft/config.js';
 import { FLAGS_GROUP } from '../../format/raft/groups.js';
 import {
+  BLANK_HEADER,
   findSnapshot,
   isAccessFault,
   orFault,
@@ -26,7 +27,15 @@ import { countSegments, replayGroups } from './replay-members.js';
 import { isMetaRow, isNamesRow, readTable } from './node-tables.js';
 import { siblingsOf } from './sibling-directories.js';
 import { pathExists } from '../../disk/durable.js';
-import { entryKind, sliceOf, type EntryBytes } from '../../format/raft/log-files.js';
+import { withBoundedFile } from '../../disk/file-source.js';
+import {
+  MAX_RAFT_FILE_BYTES,
+  SEGMENT_HEADER_BYTES,
+  entryKind,
+  isBlankSegment,
+  sliceOf,
+  type EntryBytes,
+} from '../../format/raft/log-files.js';
 import { votersOf } from '../../format/raft/state-files.js';
 import { elementsOf, entryTime, textOf, type MaybeTerm } from '../../format/raft/term-access.js';
 import { decodeTerm } from '../../format/raft/term.js';
@@ -41,6 +50,7 @@ class LogCheck implements MemberSink {
   /** The time of the last entry. Only recorded if `needsTime` is set, because it takes decoding. */
   writtenAt: bigint | null = null;
   needsTime = false;
+  machineVersion = 0;
   readonly #snapshot: MemberSnapshot;
   #changes: { readonly index: number; readonly voters: readonly string[] }[] = [];
   #file = '';
@@ -79,8 +89,12 @@ class LogCheck implements MemberSink {
     this.#cause = null;
     if (index <= log.base) return;
     if (this.needsTime) this.writtenAt = entryTime(sliceOf(entry));
-    if (entryKind(entry.buffer, entry.start, entry.end) === 'membership')
-      this.#changes.push({ index, voters: votersOf(elementsOf(decodeTerm(sliceOf(entry)))[2]) });
+    const kind = entryKind(entry.buffer, entry.start, entry.end);
+    if (kind !== 'membership' && kind !== 'noop') return;
+    const [, , body] = elementsOf(decodeTerm(sliceOf(entry)));
+    if (kind === 'membership') this.#changes.push({ index, voters: votersOf(body) });
+    else if (typeof body === 'bigint')
+      this.machineVersion = Math.max(this.machineVersion, Number(body));
   }
 
   addCorrupt(index: number, fault: RaftFault): void {
@@ -180,7 +194,8 @@ class NodeReader {
     const sinks = new Map(checks.map((check) => [check.member, check]));
     const wal = scanMembers(disk, directory, sinks, true);
     const inUse = groups.map((rivals) => this.#choose(rivals));
-    for (const check of inUse) this.#checkLog(check, wal.faults.length > 0);
+    const version = Math.max(0, ...inUse.map(({ machineVersion }) => machineVersion));
+    for (const check of inUse) this.#checkLog(check, wal.faults.length > 0, version);
     const withoutWalEntries = inUse.filter((check) => !check.hasWalEntries).map(uidOf);
     const lostWal = walFaults(disk, directory, withoutWalEntries, wal.otherUids);
     const walEnd = wal.faults.length > 0 ? 'corrupt_wal' : lostWal.length > 0 ? 'lost_wal' : 'end';
@@ -260,7 +275,8 @@ class NodeReader {
     return this.#tables.groups.get(uidOf(check)) === check.member.group;
   }
 
-  #checkLog(check: LogCheck, isWalCorrupt: boolean): void {
+  /** @param version the highest machine version of the node's groups. */
+  #checkLog(check: LogCheck, isWalCorrupt: boolean, version: number): void {
     const { member } = check;
     if (member.faults.length === 0) {
       const [gap, end] = [check.gapFault(), check.endFault()];
@@ -273,7 +289,7 @@ class NodeReader {
     }
     this.#bootFaults.push(...member.faults);
     if (!isWalCorrupt && member.faults.length === 0)
-      this.#bootFaults.push(...emptySegmentFaults(this.#disk, member.directory));
+      this.#bootFaults.push(...emptySegmentFaults(this.#disk, member.directory, version));
   }
 
   #state(check: LogCheck, isInUse: boolean, walEnd: MemberState['readUntil']): MemberState {
@@ -287,6 +303,7 @@ class NodeReader {
       machine,
       voters: changedVoters ?? voters,
       hasChangedVoters: changedVoters !== null,
+      machineVersion: check.machineVersion,
       directory,
       isRegistered: this.#isRegistered(check),
       applied,
@@ -340,14 +357,35 @@ function walFaults(
   ];
 }
 
-/** `ra` replaces an empty segment file only if it is the newest one. */
-function emptySegmentFaults(disk: Disk, member: string): RaftFault[] {
-  const paths = pathsIn(disk, member, '.segment');
-  const isEmpty = (path: string): boolean => disk.stat(path).size === 0;
-  return paths
-    .slice(0, paths.findLastIndex((path) => !isEmpty(path)) + 1)
-    .filter(isEmpty)
-    .map((path) => faultAt(path, 'the file is empty'));
+/** A node that has reached this machine version needs release 0.29.2 or later, which has `ra` 3.3.0. */
+const IGNORES_BLANK_HEADER_SINCE = 13;
+
+/**
+ * `ra` replaces an empty segment file only if no file with entries follows it. Since 3.3.0, a header of zeros counts
+ * as empty. At a lower machine version the node may have an older `ra`, whose member would not start.
+ */
+function emptySegmentFaults(disk: Disk, member: string, machineVersion: number): RaftFault[] {
+  const files = pathsIn(disk, member, '.segment').map((path) => ({
+    path,
+    contents: segmentContents(disk, path),
+  }));
+  const lastWritten = files.findLastIndex(({ contents }) => contents === 'entries');
+
+  return files.flatMap(({ path, contents }, at) => {
+    if (contents === 'entries') return [];
+    if (contents === 'nothing') return at < lastWritten ? faultAt(path, 'the file is empty') : [];
+    const isIgnored = at > lastWritten && machineVersion >= IGNORES_BLANK_HEADER_SINCE;
+    return isIgnored ? [] : faultAt(path, BLANK_HEADER);
+  });
+}
+
+function segmentContents(disk: Disk, path: string): 'nothing' | 'zeros' | 'entries' {
+  const { size } = disk.stat(path);
+  if (size === 0) return 'nothing';
+  const isBlank =
+    size === SEGMENT_HEADER_BYTES &&
+    withBoundedFile(disk, path, MAX_RAFT_FILE_BYTES, isBlankSegment);
+  return isBlank ? 'zeros' : 'entries';
 }
 
 function strayFilesIn(disk: Disk, directory: string, members: readonly string[]): string[] {

@@ -286,3 +286,9 @@ export function entryKind(bytes: Buffer, start = 0, end = bytes.length): EntryKi
   if (bytes[name - 1] === 4) return name < end && bytes[name] === DOLLAR ? 'command' : 'noop';
   return bytes[name - 1] === '$ra_cluster_change'.length ? 'membership' : 'unknown';
 }
+
+/** Whether a segment file has only a header of zeros, as a power cut can leave it just after its creation. */
+export function isBlankSegment(source: ByteSource): boolean {
+  if (source.size !== SEGMENT_HEADER_BYTES) return false;
+  return new Window(source).slice(0, SEGMENT_HEADER_BYTES).every((byte) => byte === 0);
+}

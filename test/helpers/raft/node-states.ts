@@ -52,6 +52,7 @@ function memberOf(node: string, voters: readonly string[], spec: MemberSpec): Me
     directory: `ra/${node}/${group}`,
     isRegistered: true,
     hasChangedVoters: false,
+    machineVersion: 0,
     applied: Math.max(1, itemAt(log.terms, 0).index),
     readUntil: 'end',
     hasTerm: true,
