@@ -22,7 +22,13 @@ import { NO_LOSSES, expiryOf, lossesOf, type DeclaredLoss, type SealExpiry } fro
 export const NEWEST_MACHINE_VERSION = 21;
 
 /** The machine version that each feature needs. */
-export const FEATURE_VERSIONS = { bindings: 4, consumerGroups: 8, purges: 9, holds: 11 } as const;
+export const FEATURE_VERSIONS = {
+  bindings: 4,
+  consumerGroups: 8,
+  purges: 9,
+  holds: 11,
+  retirement: 14,
+} as const;
 
 /** Most entries have this name, so `commit-reader.ts` reads them without building their terms. */
 export const COMMIT_NAME = 'commit_offset';
@@ -110,6 +116,8 @@ export type CommandOf<Kind extends CommandKind> = Extract<MetadataCommand, { kin
 
 interface Shape {
   readonly since: number;
+  /** The server logs this shape at any version, and an older shape if the group refuses it. */
+  readonly hasFallback?: true;
   readonly decode: (args: Arguments) => Decoded;
 }
 
@@ -122,12 +130,12 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
   'create_topic/2': { since: 0, decode: creation },
   'seal_topic/1': { since: 0, decode: onTopic('seal_topic') },
   'delete_topic/1': { since: 0, decode: onTopic('delete_topic') },
-  'retire_topic/1': { since: 14, decode: retirement },
+  'retire_topic/1': { since: FEATURE_VERSIONS.retirement, decode: retirement },
   'retire_topic/2': { since: 20, decode: retirement },
-  'raise_floors/2': { since: 14, decode: floors },
+  'raise_floors/2': { since: FEATURE_VERSIONS.retirement, decode: floors },
   'set_topic_hold/2': { since: FEATURE_VERSIONS.holds, decode: hold },
   'bind_topic_policy/2': { since: FEATURE_VERSIONS.bindings, decode: onTopic('bind_topic_policy') },
-  'bind_topic_policy/3': { since: 17, decode: onTopic('bind_topic_policy') },
+  'bind_topic_policy/3': { since: 17, hasFallback: true, decode: onTopic('bind_topic_policy') },
 
   'split_range/1': { since: 0, decode: rangeChange('split_range') },
   'merge_ranges/2': { since: 0, decode: rangeChange('merge_ranges') },
@@ -135,7 +143,7 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
 
   'register_segment/4': { since: 0, decode: registration },
   'register_segment/5': { since: 10, decode: registration },
-  'register_segment/6': { since: 18, decode: registration },
+  'register_segment/6': { since: 18, hasFallback: true, decode: registration },
   'seal_segment/4': {
     since: 0,
     decode: ([id, length, bytes, at]) => seal({ id, length, bytes, at }),
@@ -147,6 +155,7 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
   'seal_segment/6': { since: 15, decode: sealWithLosses },
   'seal_segment/7': {
     since: 21,
+    hasFallback: true,
     decode: ([id, length, bytes, , at, lost, expiry]) =>
       seal({ id, length, bytes, at, lost, expiry }),
   },
@@ -179,10 +188,20 @@ export function rawCommandOf(body: MaybeTerm): RawCommand {
   return { name: typeof head === 'string' ? head : '', args };
 }
 
-export function decodeCommand({ name, args }: RawCommand): MetadataCommand {
-  const shape = SHAPES[`${name}/${args.length}`];
+function shapeOf({ name, args }: RawCommand): Shape | undefined {
+  return SHAPES[`${name}/${args.length}`];
+}
+
+/** The machine version that a group has probably reached if its log has this command. */
+export function suggestedVersion(command: RawCommand): number {
+  const shape = shapeOf(command);
+  return shape && !shape.hasFallback ? shape.since : 0;
+}
+
+export function decodeCommand(command: RawCommand): MetadataCommand {
+  const shape = shapeOf(command);
   if (!shape) return { ...UNKNOWN, since: 0 };
-  return Object.assign(shape.decode(args), { since: shape.since });
+  return Object.assign(shape.decode(command.args), { since: shape.since });
 }
 
 /** The commands that a salvage writes. Each has the oldest shape of its kind, which most releases accept. */

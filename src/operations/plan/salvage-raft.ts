@@ -28,8 +28,13 @@ import {
   type SegmentDirectory,
 } from '../../policy/raft/salvage/evidence.js';
 import { requireNamedNodes } from '../../policy/raft/salvage/omitted-nodes.js';
-import { ObstacleRefusal, isRaftRefusal } from '../../policy/raft/salvage/refusal.js';
 import {
+  ObstacleRefusal,
+  isRaftRefusal,
+  requireNoHoles,
+} from '../../policy/raft/salvage/refusal.js';
+import {
+  admittedCommands,
   groupObstacle,
   hasEdits,
   keptGroup,
@@ -235,7 +240,11 @@ async function infer(
   now: bigint,
 ): Promise<InferredMetadata | Error> {
   try {
-    const { commands, commits, consumers } = readCommands(controller.disk, remains.pieces);
+    const survivors = readCommands(controller.disk, remains.pieces);
+    requireNoHoles(listingsOf(hosts));
+    const { commits, consumers } = survivors;
+    const versions = provenVersions(remains, survivors.commands);
+    const commands = admittedCommands(survivors.commands, versions);
     const donated = await listDonorSegments(
       controller.disk,
       request.donors ?? [],
@@ -257,7 +266,6 @@ async function infer(
     const unheld = [...queries.values()].filter(
       ({ segment }) => !onNodes.has(segment) && inDonors.has(segment),
     );
-    const versions = provenVersions(remains, commands);
     return {
       ...salvageMetadata({
         ...remains,

@@ -16,9 +16,9 @@ const TEXT: Readonly<Record<SalvageFinding['kind'], (names: string) => string>> 
     `Consumer groups that are moved back, because they would skip new records: ${names}. ` +
     'The records that they had read beyond that point have expired or are lost.',
   hold: (names) =>
-    `The legal hold of ${names} is not in effect, because nothing else remains of the topic.`,
+    `The legal hold of ${names} is not in effect, because nothing else remains of the topic, or the new Raft log's machine version is too low for holds.`,
   binding: (names) =>
-    `The policy of ${names} is not bound, because nothing else remains of the topic.`,
+    `The policy of ${names} is not bound, because nothing else remains of the topic, or the new Raft log's machine version is too low for the binding.`,
   purge: (names) =>
     `A surviving purge of ${names} is not in effect. Unless the server refused it too, repeat it.`,
   early_purge: (names) =>

@@ -3,7 +3,7 @@
  *
  * A log: `create 8, register s0 0, gap, +seal s0 5, split r0`. `s1` is a segment of range 0, `r2s1` one of range 2,
  * and `n1+n2` a replica set. A registration is on n1 to n3, a record has 10 bytes, and an entry's time is its index.
- * `other2` is a range of another topic, and any other word an atom.
+ * `seal21` is a seal in the shape of machine version 21. `other2` is a range of another topic, and any other word an atom.
  * Marks give the result of a salvage: `+` is inserted, `-` is omitted, and `!` is left out as refused.
  *
  * Copies: `s0 0-5, r1s0 0-2 n1+n4 keys=0-127 time=7 batch`. The end is exclusive, and `time` is the first record's.
@@ -89,6 +89,10 @@ function commandOf(entry: string): [name: string, ...args: Value[]] {
     }
     case 'seal':
       return ['seal_segment', arg(0), arg(1), arg(2, RECORD_BYTES * Number(words[1])), 0];
+    case 'seal21': {
+      const bytes = RECORD_BYTES * Number(words[1]);
+      return ['seal_segment', arg(0), arg(1), bytes, bytes, 0, [], atom('none')];
+    }
     case 'delete':
       return ['delete_segment', ...args];
     case 'replicas':

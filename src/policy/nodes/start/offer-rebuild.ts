@@ -4,6 +4,7 @@
  */
 import { basename } from 'node:path';
 import { itemAt } from '../../../basics/lists.js';
+import { FEATURE_VERSIONS } from '../../../control-plane/raft/command-shapes.js';
 import type { MemberState, RaftNode } from '../../../control-plane/raft/node-state.js';
 import { RING_GROUP, areGroupsSharded, storesTopics } from '../../../format/raft/groups.js';
 import { hasCompleteLog } from '../../common/log-end.js';
@@ -96,6 +97,17 @@ export function decideRebuild(facts: OfferFacts): RebuildOffer {
   if (groups.some(({ outlook }) => outlook === 'open'))
     return { kind: 'salvage', reason: 'unknown_end' };
   return { kind: 'rebuild' };
+}
+
+/** Whether the cluster may have used a feature that a salvage refuses. A diagnosis does not read far enough to know. */
+export function maySalvageBeRefused({ directories }: RaftRemains): boolean {
+  const members = directories.flatMap((directory) => directory.members);
+  // A fault can hide the election that raised the version.
+  const isVersionKnown = members.some(({ readUntil }) => readUntil === 'end');
+  return (
+    !isVersionKnown ||
+    members.some(({ machineVersion }) => machineVersion >= FEATURE_VERSIONS.retirement)
+  );
 }
 
 /** The pairs of node names, if volumes were also started under exactly one other name each. */

@@ -9,6 +9,7 @@ import {
 import { RefusedError } from '../../../errors.js';
 import { showsSharding } from '../../../format/raft/groups.js';
 import type { Remedy } from '../../commands/remedy.js';
+import { SALVAGE_REFUSES } from '../../common/old-raft-state.js';
 
 export interface SurvivingSnapshot {
   readonly index: number;
@@ -51,8 +52,7 @@ export function floorOf(snapshot: SurvivingSnapshot | null): number {
 export const SALVAGE: Remedy = {
   options: [{ flag: '--salvage-raft' }],
   dataLoss: true,
-  reason:
-    'Plan a salvage. It infers the missing metadata from the segments, and the plan lists what can be lost.',
+  reason: `Plan a salvage. It infers the missing metadata from the segments, and the plan lists what can be lost. ${SALVAGE_REFUSES}.`,
 };
 
 /** A salvage refuses sharded clusters, and cannot renumber a log with a snapshot or a membership change. */

@@ -321,9 +321,10 @@ function checkSetting(
   const purged = command.kind === 'set_range_starts' ? (command.starts ?? []) : [];
   if (index <= lastCertain && !purged.some(isRebuilt)) return [];
   const finding = (kind: SalvageFinding['kind']) => [{ kind, topic, subject: topic }];
-  const listed = draft.state.topics.get(topic);
-  if (command.kind === 'set_topic_hold' && !listed && command.request !== 'release')
+  // The salvage raises no machine version on the word of a command.
+  const isInEffect = draft.state.topics.has(topic) && command.since <= draft.version;
+  if (command.kind === 'set_topic_hold' && !isInEffect && command.request !== 'release')
     return finding('hold');
-  if (command.kind === 'bind_topic_policy' && !listed) return finding('binding');
+  if (command.kind === 'bind_topic_policy' && !isInEffect) return finding('binding');
   return draft.hasRefusedPurge(command) ? finding('purge') : [];
 }

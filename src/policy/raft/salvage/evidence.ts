@@ -11,6 +11,8 @@ export interface SegmentDirectory {
   readonly start: bigint | null;
   /** It has the `SEALED` marker. Only a node's listing sets this. */
   readonly isFenced?: boolean;
+  /** One of its manifests declares lost offsets. Only a node's listing sets this. */
+  readonly hasHoles?: boolean;
 }
 
 /** The size of a copy up to an offset. */

@@ -1,6 +1,7 @@
 import { RefusedError } from '../../../errors.js';
 import { parseSegmentName } from '../../../format/layout/names.js';
 import { BACKUP_LACKS } from '../../common/old-raft-state.js';
+import type { ByNode, SegmentDirectory } from './evidence.js';
 
 const RESTORE_RAFT = `Restore ra/ from a backup. malachi dump can read the records without it. ${BACKUP_LACKS}`;
 
@@ -15,8 +16,21 @@ export function refuseSalvage(reason: string, advice = RESTORE_RAFT): RefusedErr
 export function refuseUnsupported(finding: string): RefusedError {
   return refuseSalvage(
     `${finding}. This malachi cannot salvage such a cluster`,
-    `Keep the nodes stopped, and add any volume that still has its ra/. Otherwise upgrade malachi, or restore ra/ from a backup. malachi dump can read the records without it. ${BACKUP_LACKS}`,
+    `Keep the nodes stopped. Add any other volume that has its ra/, upgrade malachi, or restore ra/ from a backup. malachi dump can read the records without it. ${BACKUP_LACKS}`,
   );
+}
+
+/**
+ * The seal of a copy with declared holes cannot be inferred yet. An ordinary seal would turn the holes into corruption.
+ *
+ * @throws RefusedError `ERAFT`
+ */
+export function requireNoHoles(listings: ByNode<SegmentDirectory>): void {
+  for (const [node, copies] of listings) {
+    const copy = copies.find(({ hasHoles }) => hasHoles);
+    if (copy)
+      throw refuseUnsupported(`a manifest of ${copy.segment} on ${node} declares lost offsets`);
+  }
 }
 
 /** The copies that a salvage cannot list. Without them, the rest may be salvaged. */

@@ -1,6 +1,7 @@
 /* Decides which Raft groups a salvaged cluster has, and turns each group's survivors into a complete log. */
 import { sentenceList } from '../../../basics/counting.js';
 import { itemAt, sumOf } from '../../../basics/lists.js';
+import { suggestedVersion } from '../../../control-plane/raft/command-shapes.js';
 import { orNull } from '../../../errors.js';
 import {
   DEFAULT_METADATA_GROUP,
@@ -29,7 +30,7 @@ import { electionsIn, gapsIn, survivingPieces, versionSteps } from './chain.js';
 import { UNVERIFIABLE_REASON, isRaftRefusal, refuseSalvage } from './refusal.js';
 import type { MetadataEdits } from './salvage-metadata.js';
 import type { Losses } from './segments.js';
-import type { RaftCommand, Survivors } from './survivors.js';
+import { isSegmentCommand, type RaftCommand, type Survivors } from './survivors.js';
 import { isMajority } from '../../../basics/majority.js';
 
 export interface RaftSalvageRequest extends MergeRequest {
@@ -219,16 +220,31 @@ export function groupObstacle({ group, chosen, pieces, model }: Remains): Error 
   return model ? null : refuseSalvage(`group ${group} is unknown, and has no usable config file`);
 }
 
-/** A surviving command proves the machine version that introduced it, even if every election is lost. */
+/**
+ * The machine versions of the salvaged metadata log. They never exceed the highest surviving election of any group,
+ * because the log also has the commands that a pinned group refused, and a node whose pin is below its log never
+ * becomes ready. Only if no election survives do the commands decide, so that holds and purges keep their effect.
+ */
 export function provenVersions(
-  { pieces, report }: Remains,
+  { pieces, report, versions }: Remains,
   commands: readonly RaftCommand[],
 ): Remains['versions'] {
-  const highest = commands.reduce(
-    (version, { since }) => Math.max(version, since),
-    Number(report.machineVersion),
-  );
+  if (report.machineVersion !== null) return versions;
+  const highest = commands.reduce((version, one) => Math.max(version, suggestedVersion(one)), 0);
   return versionSteps(pieces, highest);
+}
+
+/**
+ * Drops the segment commands that the group refuses for its machine version. They are no evidence, and have no effect in
+ * the new log. Example: a node of 0.30 that is pinned at version 13 logs each seal twice, and only the second counts.
+ */
+export function admittedCommands(
+  commands: readonly RaftCommand[],
+  versions: Remains['versions'],
+): RaftCommand[] {
+  const isAdmitted = ({ index, since }: RaftCommand): boolean =>
+    since === 0 || versions.some((step) => step.index <= index && step.version >= since);
+  return commands.filter((command) => !isSegmentCommand(command) || isAdmitted(command));
 }
 
 export const NO_EDITS = { inserted: [], omitted: [], omittedCommits: [] };

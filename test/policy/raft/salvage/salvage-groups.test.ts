@@ -6,6 +6,7 @@ import {
   groupObstacle,
   hasEdits,
   keptGroup,
+  admittedCommands,
   provenVersions,
   remainsOf,
   rewrittenGroup,
@@ -200,14 +201,37 @@ describe('the machine version after a gap', () => {
     expect(remains(everywhere({ log: '.a' })).report.machineVersion).toBeNull();
   });
 
-  test.each([
-    ['create, define_policy short nil', 3],
-    ['open', 8],
-    ['hold, purge', 11],
-  ])('is at least the one that introduced %s', (log, version) => {
-    const { commands } = survivorsOf(log);
-    expect(provenVersions(remains(survivors()), commands)).toEqual([{ index: 1, version }]);
+  test('is never above that of a surviving election', () => {
+    const { commands } = survivorsOf('hold, purge, open');
+    expect(provenVersions(remains(survivors()), commands)).toEqual([{ index: 1, version: 3 }]);
   });
+
+  test.each([
+    ['create, define_policy short nil', []],
+    ['open', [8]],
+    ['hold, purge', [11]],
+    ['register s0 0 n1 record nil, seal21 s0 5', []],
+  ])('without any election, is the one that %s suggests', (log, versions) => {
+    const { commands } = survivorsOf(log);
+    const steps = provenVersions(remains(everywhere({ log: '.a' })), commands);
+    expect(steps).toEqual(versions.map((version) => ({ index: 1, version })));
+  });
+});
+
+test.each([
+  [0, [2, 4, 5]],
+  [17, [2, 4, 5]],
+  [18, [1, 2, 4, 5]],
+  [21, [1, 2, 3, 4, 5]],
+])('at machine version %i, only the admitted segment commands are evidence', (version, indexes) => {
+  const log = 'register s0 0 n1 record nil, register s0 0, seal21 s0 5, seal s0 5, hold';
+  const versions = [
+    { index: 1, version },
+    { index: 6, version: 21 },
+  ];
+  expect(admittedCommands(survivorsOf(log).commands, versions).map(({ index }) => index)).toEqual(
+    indexes,
+  );
 });
 
 test.each<[string, Spec]>([

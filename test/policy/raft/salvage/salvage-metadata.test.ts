@@ -3,6 +3,7 @@ import { salvageMetadata } from '../../../../src/policy/raft/salvage/salvage-met
 import { Traces } from '../../../../src/policy/raft/salvage/traces.js';
 import {
   NOW,
+  findingsOf,
   inputsOf,
   salvaged,
   segmentIn,
@@ -312,4 +313,22 @@ test('the corrections of a consumer name its group and its topic', () => {
     ['commit_offset', names],
     ['open_group', names],
   ]);
+});
+
+test.each([
+  'create, register s0 0 n1+n2+n3 record nil, gap, +seal s0 5, register s1 5 n1+n2+n3 record nil',
+  'create, gap, +register s0 0, seal21 s0 5, register s1 5 n1+n2+n3 record nil',
+  // The gap takes the version of a later election, which admits both attempts of a pinned node.
+  'create, gap, register s0 0 n1+n2+n3 record nil, !register s0 0, seal21 s0 5, !seal s0 5, register s1 5',
+])('salvages the shapes of machine version 21: %s', (log) => {
+  expect(salvaged(log, 's0 0-5, s1 5-8', { versions: [{ index: 0, version: 21 }] })).toBe(log);
+});
+
+test.each([
+  [3, ['hold orders', 'binding orders']],
+  [10, ['hold orders']],
+  [11, []],
+])('reports the settings after a gap that machine version %i refuses', (version, findings) => {
+  const versions = [{ index: 0, version }];
+  expect(findingsOf('create, register s0 0, gap, hold, bind', ONE, { versions })).toEqual(findings);
 });
