@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 
 /** What each benchmark measures, and the arguments of its tiny runs. */
 const BENCHMARKS = {
+  against: ['inspect, plan-overrun and settle, beside another build', 'self 2 2 1'],
   archives: ['Repairing from a backup archive, beside tar', '0.015625'],
   'blank-tails': ['Planning the blank tails of a crash, beside settle', '1 1 1'],
   core: ['inspect, plan-overrun and settle on many small copies, beside find', '10 1'],
@@ -31,6 +32,7 @@ const BENCHMARKS = {
   scrub: ['False positives of scrub beside a writer', '0'],
   segments: ['Time and memory of each command on many segments', '10'],
   speed: ['diagnose and inspect with a warm and a cold cache, beside cat', '0.1 1'],
+  stamps: ['inspect on manifests of version 3, beside version 1', '0.1'],
   undo: ['The growth of restore, its put-back and the quarantine commands', '1 2'],
 };
 

@@ -6,8 +6,8 @@ import { holdTogether, lookedAt } from './together';
  * every batch that is not accepted here.
  */
 const MAGIC: u32 = 0x424d;
-const HEADER_BYTES: i32 = 18;
-const FRONT_BYTES: i32 = 62;
+export const BATCH_HEADER_BYTES: i32 = 18;
+export const BATCH_FRONT_BYTES: i32 = 62;
 /** Version 1, no attributes and no codec, as a little-endian load reads them. */
 const PLAIN: u32 = 1;
 const MIN_ENTRY_BYTES: i32 = 18;
@@ -19,10 +19,10 @@ const MIN_FRAME_BYTES: i32 = 39;
  */
 export function plainBatchesEnd(from: i32, end: i32): i32 {
   let frame = from;
-  while (holdTogether(frame, end, MAGIC, HEADER_BYTES, 14, 10)) {
+  while (holdTogether(frame, end, MAGIC, BATCH_HEADER_BYTES, 14, 10)) {
     while (frame < lookedAt) {
-      const next = frame + HEADER_BYTES + <i32>u32At(frame + 14);
-      const bytes = next - frame - FRONT_BYTES;
+      const next = frame + BATCH_HEADER_BYTES + <i32>u32At(frame + 14);
+      const bytes = next - frame - BATCH_FRONT_BYTES;
       if (bytes < 0 || load<u32>(frame, 18) != PLAIN) return frame;
       if (u32At(frame + 42) != <u32>bytes || u32At(frame + 58) != <u32>bytes) return frame;
       if (!areAsTold(frame, next)) return frame;
@@ -37,7 +37,7 @@ export function plainBatchesEnd(from: i32, end: i32): i32 {
  * value under 8 bytes, because it may be a placeholder.
  */
 function areAsTold(frame: i32, end: i32): bool {
-  let at = frame + FRONT_BYTES;
+  let at = frame + BATCH_FRONT_BYTES;
   let records: u32 = 0;
   let logicalBytes = 0;
   let greatest: u64 = 0;

@@ -7,7 +7,7 @@ export const MIN_PAYLOAD_BYTES: u32 = 29;
 export const MAGIC: u32 = 0x514d;
 
 /** The length of `malachi-expires-at-ms`, the name of an expiry stamp. */
-const STAMP_NAME_BYTES: i32 = 21;
+export const STAMP_NAME_BYTES: i32 = 21;
 
 /** Set once a header name has the length of a stamp's. The host resets it, and counts the stamps only if it is set. */
 export let mayHaveStamps: i32 = 0;

@@ -12,6 +12,7 @@ export { adler32 } from './adler';
 export { plainBatchesEnd } from './batches';
 export { mayHaveStamps } from './fields';
 export { prepare } from './memory';
+export { countBatchStamps, countRecordStamps, latestStamp, stamped } from './stamps';
 
 // Results of the most recent `run`, read by the host.
 /** End of the last valid frame; `lastFrame` is its start. */

@@ -80,7 +80,7 @@ function takePlainBatches(
 ): number {
   const start = bytes.byteOffset - kernel.window.byteOffset;
   const plain = kernel.findPlainBatches?.(start, start + bytes.length);
-  if (!plain) return 0;
+  if (!plain || !kernel.countStamps) return 0;
 
   const end = plain.end - start;
   const view = new DataView(bytes.buffer, bytes.byteOffset, end);
@@ -93,11 +93,10 @@ function takePlainBatches(
     if (state.records + batch.records > recordLimit) break;
     sidecar?.offer(bytes, position + at, at + BATCH_MAGIC.length);
     content?.addBatch(batch);
-    if (plain.mayHaveStamps)
-      content?.stamps.addEntries(bytes.subarray(at + BATCH_FRONT_BYTES, at + batch.bytes));
     count(state, batch);
     at += batch.bytes;
   }
+  if (plain.mayHaveStamps) content?.stamps.add(kernel.countStamps('batch', start, start + at));
   if (at > 0) onValidBytes?.(bytes.subarray(0, at));
   return at;
 }

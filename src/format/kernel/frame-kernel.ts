@@ -1,4 +1,5 @@
 import type { ScanState } from './scan-state.js';
+import type { StampCount } from '../sidecar/expiry-stamps.js';
 import type { SidecarBuilder } from '../sidecar/sidecar.js';
 
 /**
@@ -70,6 +71,8 @@ export interface FrameKernel {
    * batches individually.
    */
   findPlainBatches?(at: number, end: number): PlainBatches;
+  /** Optional fast path. Counts the expiry stamps in a range that `run` or `findPlainBatches` has accepted. */
+  countStamps?(format: 'record' | 'batch', at: number, end: number): StampCount;
   /** CRC-32 of a range of the window. */
   checksum(at: number, length: number): number;
   /** Optional fast path. Adler-32 of a range of the window. */

@@ -7,6 +7,7 @@ import type {
   PlainBatches,
 } from './frame-kernel.js';
 import { FRAME_HEADER_BYTES } from '../frame/frame.js';
+import type { StampCount } from '../sidecar/expiry-stamps.js';
 import { runPlain } from './plain-kernel.js';
 import { FRAME_KERNEL_WASM } from './frame-kernel-wasm.js';
 
@@ -40,6 +41,10 @@ interface KernelExports {
   checksum(at: number, length: number): number;
   adler32(at: number, length: number): number;
   plainBatchesEnd(at: number, end: number): number;
+  countRecordStamps(at: number, end: number): void;
+  countBatchStamps(at: number, end: number): void;
+  readonly stamped: WebAssembly.Global;
+  readonly latestStamp: WebAssembly.Global;
   readonly at: WebAssembly.Global;
   readonly records: WebAssembly.Global;
   readonly lastFrame: WebAssembly.Global;
@@ -131,6 +136,13 @@ class WasmKernel implements FrameKernel {
     this.#module.mayHaveStamps.value = 0;
     const address = this.#module.plainBatchesEnd(WINDOW_AT + at, WINDOW_AT + end);
     return { end: address - WINDOW_AT, mayHaveStamps: this.#module.mayHaveStamps.value !== 0 };
+  }
+
+  countStamps(format: 'record' | 'batch', at: number, end: number): StampCount {
+    const module = this.#module;
+    if (format === 'record') module.countRecordStamps(WINDOW_AT + at, WINDOW_AT + end);
+    else module.countBatchStamps(WINDOW_AT + at, WINDOW_AT + end);
+    return { stamped: module.stamped.value, latest: module.latestStamp.value };
   }
 
   #runFrom(job: KernelJob, from: number): KernelStop | 'entries_full' {

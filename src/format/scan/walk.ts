@@ -130,7 +130,7 @@ export function* walkSteps(
       onValidBytes?.(frames);
       options.onFrames?.(frames, position);
       options.content?.addFrames(frames);
-      if (mayHaveStamps) options.content?.stamps.addFrames(frames);
+      if (options.content && mayHaveStamps) countStamps(kernel, frames, options.content);
       // A placeholder is a tiny record, so a window without one needs no search.
       if (hasEmpty) options.filled?.look(frames);
     }
@@ -174,6 +174,12 @@ export function* walkSteps(
   }
 
   return endWith('eof');
+}
+
+/** @param frames the start of the kernel's window. */
+function countStamps(kernel: FrameKernel, frames: Uint8Array, { stamps }: FileContent): void {
+  if (kernel.countStamps) stamps.add(kernel.countStamps('record', 0, frames.length));
+  else stamps.addFrames(frames);
 }
 
 /** Runs a generator to completion and returns its result. */

@@ -8,11 +8,7 @@ import { readU32 } from '../frame/frame-header.js';
 import { readBytes, type ByteSource } from '../scan/byte-source.js';
 
 const STAMP_NAME = Buffer.from('malachi-expires-at-ms');
-/** assembly/frames/fields.ts has the same number. */
 export const STAMP_NAME_BYTES = STAMP_NAME.length;
-/** The name is compared in 32-bit words, of which the last overlaps its predecessor. */
-const WORD_POSITIONS = [0, 4, 8, 12, 16, STAMP_NAME_BYTES - 4];
-const WORDS = WORD_POSITIONS.map((at) => STAMP_NAME.readInt32LE(at));
 const MAX_DIGITS = 15;
 const DIGIT_ZERO = 0x30;
 const NO_STAMP = -1;
@@ -27,14 +23,25 @@ export interface Expiry {
   readonly latest: bigint;
 }
 
-/** Counts the valid stamps in frames whose checksums were verified. */
+/** `Expiry` for a part of a file. A stamp of 15 digits is less than 2^53, so a number is exact. */
+export interface StampCount {
+  readonly stamped: number;
+  readonly latest: number;
+}
+
+/** Counts the valid stamps in frames whose checksums were verified. The WebAssembly kernel has a faster count. */
 export class StampCounter {
   #stamped = 0;
-  /** 15 digits are less than 2^53, so a number is exact. */
   #latest = 0;
 
   get expiry(): Expiry {
     return { stamped: BigInt(this.#stamped), latest: BigInt(this.#latest) };
+  }
+
+  /** Adds stamps that were counted elsewhere. */
+  add({ stamped, latest }: StampCount): void {
+    this.#stamped += stamped;
+    this.#latest = Math.max(this.#latest, latest);
   }
 
   /** Counts consecutive record frames. A malformed payload has no stamp. */
@@ -97,10 +104,7 @@ export class StampCounter {
       }
     }
 
-    if (occurrences === 1 && stamp !== NO_STAMP) {
-      this.#stamped++;
-      if (stamp > this.#latest) this.#latest = stamp;
-    }
+    if (occurrences === 1 && stamp !== NO_STAMP) this.add({ stamped: 1, latest: stamp });
     return at;
   }
 }
@@ -115,7 +119,10 @@ function fieldEnd(view: DataView, at: number, end: number): number {
 }
 
 function isStampName(view: DataView, at: number): boolean {
-  return WORD_POSITIONS.every((position, n) => view.getInt32(at + position, true) === WORDS[n]);
+  for (let n = 0; n < STAMP_NAME_BYTES; n++) {
+    if (view.getUint8(at + n) !== STAMP_NAME[n]) return false;
+  }
+  return true;
 }
 
 function parseDigits(view: DataView, from: number, end: number): number {

@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { packBatches } from '../../../src/format/batch/pack.js';
 import { FORMATS, type FormatName } from '../../../src/format/frame-format.js';
@@ -5,8 +6,7 @@ import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { createKernel } from '../../../src/format/kernel/create-kernel.js';
 import { createPlainKernel } from '../../../src/format/kernel/plain-kernel.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
-import { runToEnd } from '../../../src/format/scan/walk.js';
-import { StampCounter } from '../../../src/format/sidecar/expiry-stamps.js';
+import { runToEnd, walkSteps } from '../../../src/format/scan/walk.js';
 import { FileContent } from '../../../src/format/sidecar/file-content.js';
 
 const STAMP = 'malachi-expires-at-ms';
@@ -27,8 +27,8 @@ function framesOf(records: readonly Headers[], value = 'x'.repeat(100)): Uint8Ar
   );
 }
 
-/** The window of 128 bytes is smaller than a frame, so the frames are streamed. */
-const KERNELS = [createKernel(4096), createPlainKernel(4096), createKernel(128)];
+/** The window of 64 bytes is smaller than a frame, so the frames are streamed. */
+const KERNELS = [createKernel(4096), createPlainKernel(4096), createKernel(64)];
 
 const ENCODINGS: [string, FormatName, (frames: Uint8Array[]) => Iterable<Uint8Array>][] = [
   ['records', 'record', (frames) => frames],
@@ -126,10 +126,11 @@ test.each([
   const frames = framesOf([[[STAMP, '9']], [[STAMP, '5']]], '');
   const bytes = Buffer.concat(frames);
   bytes.writeUInt32BE(0xffff_ffff, at);
+  bytes.writeUInt32BE(crc32(bytes.subarray(10, 10 + bytes.readUInt32BE(2))), 6);
 
-  const counter = new StampCounter();
-  counter.addFrames(bytes);
-  counter.addLargeFrame(memorySource(bytes), 0, bytes.readUInt32BE(2) + 10);
-
-  expect(counter.expiry).toEqual({ stamped: 1n, latest: 5n });
+  for (const kernel of KERNELS) {
+    const content = new FileContent();
+    runToEnd(walkSteps(memorySource(bytes), kernel, { baseOffset: 0n, parse: false, content }));
+    expect(content.stamps.expiry).toEqual({ stamped: 1n, latest: 5n });
+  }
 });
