@@ -1,4 +1,5 @@
 import type { SegmentId } from '../format/layout/names.js';
+import type { LostStretch } from './lost-offsets.js';
 
 export type RangeId = Pick<SegmentId, 'topic' | 'range'>;
 
@@ -26,10 +27,12 @@ interface SegmentFacts extends SegmentId, RaftFacts {
 
 export interface SealedSegment extends SegmentFacts {
   readonly state: 'sealed';
-  /** The sealed length, in records. `startOffset + length` fits in 64 bits. */
+  /** The sealed length, in offsets, of which `lost` have no record. `startOffset + length` fits in 64 bits. */
   readonly length: bigint;
   /** The sealed size: total bytes of the records' frames. */
   readonly byteSize: bigint;
+  /** Absent if there are none. */
+  readonly lost?: readonly LostStretch[];
   /** Milliseconds since the Unix epoch, if known. */
   readonly sealedAt?: bigint | null;
   /**

@@ -42,6 +42,7 @@ function segmentDocument(entry: ListedSegment): object {
   const {
     length = null,
     byteSize = null,
+    lost,
     sealedAt = null,
     sealedBefore,
     isTimeUnreadable,
@@ -52,6 +53,7 @@ function segmentDocument(entry: ListedSegment): object {
     startOffset,
     length,
     byteSize,
+    ...(lost && { lost }),
     ...(openedAt !== null && { openedAt }),
     ...(sealedAt !== null && { sealedAt }),
     ...(sealedBefore !== undefined && { sealedBefore }),

@@ -10,6 +10,7 @@ import type {
   RaftFacts,
   RangeId,
 } from './listed-segment.js';
+import { readLostStretches } from './lost-offsets.js';
 import { SealTimeWarnings } from './lost-safeguards.js';
 import { exactTimeOf, sealTimeOf, type SealTime } from './seal-time.js';
 
@@ -168,6 +169,8 @@ function readSegment(node: JsonNode, context: SegmentContext): void {
   const time = seal.state === 'sealed' ? readSealTime(node, answers.warnings) : NO_TIME;
   const raftFacts = readRaftFacts(node, startOffset, context);
   const entry = Object.assign(entryOf(facts, seal, time), raftFacts);
+  const lost = seal.state === 'sealed' ? readLostStretches(node) : [];
+  if (lost.length > 0) Object.assign(entry, { lost });
   answers.segments.push({ entry, place: node.placed });
 }
 
@@ -310,7 +313,7 @@ function readPrimary(node: JsonNode, [first = '']: readonly string[]): string {
 /** The keys that a node writes in a range or a segment. */
 const RESPONSE_KEYS = [
   ...['seq', 'state', 'key_start', 'key_end', 'parents', 'segments', 'start_offset', 'length'],
-  ...['byte_size', 'opened_at', 'sealed_at', 'primary', 'replica_set'],
+  ...['byte_size', 'opened_at', 'sealed_at', 'primary', 'replica_set', 'lost'],
 ];
 
 /**

@@ -10,6 +10,7 @@ import { RootListing } from '../copies/root-listing.js';
 import type { Problem } from '../runtime/problem.js';
 import type { NodeRoot } from './nodes.js';
 import { probeCopy } from './probe-copy.js';
+import { LOST_OFFSETS } from '../../policy/metadata/lost-offsets.js';
 
 /** Runs a check on the nodes' files. The check must be pure, because it may be repeated. */
 export type WithFiles = <T>(check: (files: ClusterFiles) => T | Promise<T>) => Promise<T>;
@@ -71,6 +72,7 @@ export function clusterFiles(disk: Disk, listings: ReadonlyMap<string, RootListi
 }
 
 export function refusalOf({ reason, message }: Refusal): RefusedError {
+  if (reason === 'lost_offsets') return new RefusedError(LOST_OFFSETS, message);
   return new RefusedError(reason === 'outdated' ? 'EOUTDATED' : 'EMETADATA', message);
 }
 

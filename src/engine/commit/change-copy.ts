@@ -38,6 +38,7 @@ import {
 import { requireSpace, spaceForChange, writeOf } from './space.js';
 import { requireWritableSteps } from './writable.js';
 import type { LockedVolume } from './write-session.js';
+import { requireNoDeclaredHoles } from '../copies/declared-holes.js';
 
 /** A copy and its file listing at the time of the assessment. */
 type ListedCopy = Pick<CopyToBackUp, 'logRoot' | 'directory' | 'presentFiles'>;
@@ -105,6 +106,7 @@ export function changeCopy(
   if ('permit' in copy) requirePermit(copy);
 
   try {
+    requireNoDeclaredHoles(disk, directory, copy.presentFiles);
     requireWritableSteps(disk, directory, changes);
     const space = spaceForChange(disk, copy, changes.map(writeOf), { ...options, quarantine });
     requireSpace(disk, space);

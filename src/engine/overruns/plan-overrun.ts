@@ -41,7 +41,10 @@ import {
   type OverrunPlanOptions,
 } from '../../policy/overruns/overrun-plan.js';
 import { countWaitingOverruns, isWorkLeft } from '../../policy/overruns/remaining-work.js';
-import { blockedByUncertainty } from '../../policy/overruns/skipped-copies.js';
+import {
+  blockedByLostOffsets,
+  blockedByUncertainty,
+} from '../../policy/overruns/skipped-copies.js';
 import { advisedProblem, hiddenFindingProblems } from '../cluster/cluster-files.js';
 import type { ClusterState } from '../cluster/cluster-state.js';
 import type { Problem } from '../runtime/problem.js';
@@ -51,6 +54,7 @@ import { measureCopies, type Measurement } from './measure-copies.js';
 import { runningAndPeers, withEvidence } from './observe-cluster.js';
 import { failedCopiesOf, type OverrunInputs } from './overrun-inputs.js';
 import { refusalProblem, reviewBatch } from './review-batch.js';
+import { lostOffsetsProblem } from '../copies/declared-holes.js';
 
 export interface SampledAction extends PlannedAction, SizeDetails {
   readonly afterSeal: AfterSeal;
@@ -220,13 +224,17 @@ export function planUncheckedBatch(
   const hidden = hiddenBySnapshot(state, inputs.segments, supplied, failed);
   const hiddenErrors = hiddenFindingProblems(hidden, state);
 
+  const lostOffsetErrors = blockedByLostOffsets(selectedMetadata, supplied, failed).map((segment) =>
+    lostOffsetsProblem(segment, selectedMetadata.byName.get(segment)),
+  );
+
   // The nodes delete the copies of an expired segment. Those are not short.
   return {
     ...batch,
     short: withoutExpired(batch.short, state),
     unreached: withoutExpired(batch.unreached, state),
     ...expiredAmong([...batch.short, ...batch.unreached], state),
-    errors: [...errors, ...uncertainErrors, ...hiddenErrors],
+    errors: [...errors, ...uncertainErrors, ...hiddenErrors, ...lostOffsetErrors],
   };
 }
 

@@ -4,6 +4,8 @@ import { StorageError, isMediaError, isMissing } from '../../errors.js';
 import type { ScanState } from '../../format/kernel/scan-state.js';
 import { manifestPath } from '../../format/layout/names.js';
 import {
+  MAX_MANIFEST_BYTES,
+  declaresHoles,
   matchesScan,
   parseManifest,
   type FileSummary,
@@ -11,8 +13,6 @@ import {
 import type { ManifestStatus } from '../../policy/segment/findings/file-facts.js';
 import type { LogFile } from '../copies/copy-files.js';
 import type { CatalogueFile } from '../../policy/segment/frame-runs/catalogue.js';
-
-const LIMIT_BYTES = 65536;
 
 /** Reads a file's manifest; `null` if it has none or is not sealed. @throws StorageError */
 export function findManifest(
@@ -22,7 +22,7 @@ export function findManifest(
 ): Uint8Array | null {
   if (!sealed || !manifested) return null;
   try {
-    return readSmallFile(disk, manifestPath(path), LIMIT_BYTES);
+    return readSmallFile(disk, manifestPath(path), MAX_MANIFEST_BYTES);
   } catch (error) {
     if (isMissing(error)) return null;
     // Treat an oversized manifest as empty, which is also invalid.
@@ -58,15 +58,22 @@ export function describeManifest(
   };
 }
 
-/** @param isChecked the manifest was read and the frames are intact, so `isBad` is meaningful. */
+/**
+ * @param onDisk `null` if the manifest could not be read.
+ * @param scanned the totals of the frames, `null` if there are none, or `damaged` if the scan did not reach them all.
+ */
 export function manifestStatus(
   { sealed, manifested }: Pick<LogFile, 'sealed' | 'manifested'>,
-  isChecked: boolean,
-  isBad: boolean,
+  onDisk: Uint8Array | null,
+  scanned: FileSummary | null | 'damaged',
 ): ManifestStatus {
   if (!manifested) return 'absent';
   if (!sealed) return 'cache';
-  return !isChecked ? 'unchecked' : isBad ? 'bad' : 'ok';
+
+  const manifest = parseManifest(onDisk);
+  if (declaresHoles(manifest)) return 'holes';
+  if (onDisk === null || scanned === 'damaged') return 'unchecked';
+  return matchesScan(manifest, scanned) ? 'ok' : 'bad';
 }
 
 /** If the manifest counts more records than the log file has, returns the offset after the last. */

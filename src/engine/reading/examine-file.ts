@@ -22,7 +22,7 @@ import {
   validateIndex,
   type FoundIndex,
 } from './check-index.js';
-import { endInManifest, findManifest, isBadManifest, manifestStatus } from './check-manifest.js';
+import { endInManifest, findManifest, manifestStatus } from './check-manifest.js';
 import type { ScanState } from '../../format/kernel/scan-state.js';
 
 export interface Examination {
@@ -93,7 +93,7 @@ export function* examineFile(
   const isDamaged = isDamage(classification);
   const beyond = isDamaged ? yield* options.searchAfterCorruption(reading) : null;
   const sidecars = isDamaged
-    ? uncheckedSidecars(target)
+    ? uncheckedSidecars(target, manifest)
     : checkSidecars(target, source, reading, { index, builder, manifest, content }, problems);
 
   // A file without any sign of a frame has no format.
@@ -139,10 +139,10 @@ interface Sidecars {
 
 type SidecarFacts = Pick<FileFacts, 'index' | 'manifest' | 'lostEnd'>;
 
-function uncheckedSidecars(target: FileTarget): SidecarFacts {
+function uncheckedSidecars(target: FileTarget, manifest: Sidecars['manifest']): SidecarFacts {
   return {
     index: uncheckedIndex(target),
-    manifest: { status: manifestStatus(target, false, false) },
+    manifest: { status: manifestStatus(target, manifest, 'damaged') },
   };
 }
 
@@ -163,12 +163,11 @@ function checkSidecars(
 
   const checkedIndex =
     index && builder && checkIndex(target.path, index, builder, source, validBytes, problems);
-  const isManifestBad =
-    content !== undefined && isBadManifest(manifest, content.summary(validBytes));
+  const summary = content?.summary(validBytes) ?? null;
 
   return {
     index: checkedIndex ?? uncheckedIndex(target),
-    manifest: { status: manifestStatus(target, manifest !== null, isManifestBad) },
+    manifest: { status: manifestStatus(target, manifest, summary) },
     ...(listedEnd !== null && { lostEnd: { first: state.nextOffset, last: listedEnd - 1n } }),
   };
 }

@@ -47,6 +47,8 @@ import {
   type LockstepOptions,
   type ReadFile,
 } from './read-in-lockstep.js';
+import { declaresHoles } from '../../format/sidecar/file-manifest.js';
+import { lostOffsetsProblem } from '../copies/declared-holes.js';
 
 export interface CopiesToRead extends LockstepOptions {
   /** The segment directories. */
@@ -77,7 +79,8 @@ export interface CopiesRead {
 }
 
 /**
- * Reads the copies of a segment. A read error is recorded and does not affect other files.
+ * Reads the copies of a segment. A read error is recorded and does not affect other files. A file with declared
+ * holes counts as such an error, because its readers would take the holes for corruption.
  * Periodically yields the total bytes read.
  */
 export function* readCopiesSteps(
@@ -93,6 +96,10 @@ export function* readCopiesSteps(
       if (!file) return [];
       const number = at * copies.length + place;
       const onRead = (reading: ReadFile): void => {
+        if (declaresHoles(reading.file.manifest)) {
+          copy.failures.push(lostOffsetsProblem(basename(copy.path)));
+          return;
+        }
         const { listing } = copy;
         copy.files.push(
           listing?.logFiles.at(-1) === file ? withLostFiles(disk, listing, reading) : reading,

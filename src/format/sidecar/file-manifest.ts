@@ -19,6 +19,9 @@ import { crc32 } from '../frame/crc32.js';
 import { manifestPath, parseLogName } from '../layout/names.js';
 import type { Expiry } from './expiry-stamps.js';
 
+/** Far more than a manifest with the 64 holes that a seal can declare. */
+export const MAX_MANIFEST_BYTES = 65536;
+
 const MAGIC = 'MLMF';
 const RECORD_FORMAT = 0;
 const BATCH_FORMAT = 1;
@@ -114,8 +117,16 @@ export function encodeManifest(summary: FileSummary): Uint8Array {
   return bytes;
 }
 
+/** Whether a manifest of this size can have version 2, which is longer than the others. */
+export function mayDeclareHoles(manifestBytes: number): boolean {
+  return (
+    manifestBytes > COMMON_BYTES + EXPIRY_BYTES + CHECKSUM_BYTES &&
+    manifestBytes <= MAX_MANIFEST_BYTES
+  );
+}
+
 /** Whether the manifest declares holes. No scan can rebuild it, because the log file does not record them. */
-export function declaresHoles(manifest: Manifest | null): boolean {
+export function declaresHoles(manifest: Pick<Manifest, 'version'> | null | undefined): boolean {
   return manifest?.version === 2;
 }
 

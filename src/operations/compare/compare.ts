@@ -30,7 +30,7 @@ import {
   unknownNodes,
   segmentNames,
 } from '../../engine/cluster/segment-targets.js';
-import type { CopyReading } from '../../engine/reading/copy-reading.js';
+import { unreadable, type CopyReading } from '../../engine/reading/copy-reading.js';
 import type { Job } from '../../engine/runtime/job-queue.js';
 import { runEach, runEachInProcess, type JobRunner } from '../../engine/runtime/jobs.js';
 import { withoutAdvice, type Problem } from '../../engine/runtime/problem.js';
@@ -66,6 +66,8 @@ import { excerptEntry } from './excerpt-entry.js';
 import type { SavedReplica } from '../../policy/segment/assess/saved-replicas.js';
 import type { FoundFolder } from '../../policy/metadata/unlisted-folders.js';
 import { SavedCopies } from './saved-copies.js';
+import { hasLostOffsets, LOST_OFFSETS } from '../../policy/metadata/lost-offsets.js';
+import { lostOffsetsProblem } from '../../engine/copies/declared-holes.js';
 
 /** A range to export, with the receiving node's log directory (`null` if unknown). */
 export type PlacedPiece = SegmentExport & { readonly logRoot: string | null };
@@ -198,7 +200,9 @@ export async function* examineStream(
   const selection = chooseSegments(cluster, snapshot, saved.including(options), skip);
   for await (const [{ entry, stray, input }, outcome] of runJobs(disk, roots, selection, runner)) {
     const { segment: name, copies, target } = input;
-    const result = outcome.ok ? outcome.value : failedComparison(input, outcome.problem);
+    const result = outcome.ok
+      ? unlessLostOffsets(input, entry, outcome.value)
+      : failedComparison(input, outcome.problem);
     const savedFiles = saved.strayFilesIn(input, result.readings);
     if (savedFiles) {
       strayFiles.push(...savedFiles);
@@ -424,6 +428,24 @@ function locate(
     return { kind: 'missing', path: nodes.placeFor(node, segment) };
   const readError = problems.find(({ path }) => basename(path) === segment) ?? problems[0] ?? null;
   return { kind: 'unreadable', readError };
+}
+
+/** If the metadata or any copy declares lost offsets, no copy of the segment is judged. */
+function unlessLostOffsets(
+  input: CopiesToCompare,
+  entry: ListedSegment | null,
+  result: CopiesCompared,
+): CopiesCompared {
+  const hasHoles = result.readings.some(({ problems }) =>
+    problems.some(({ code }) => code === LOST_OFFSETS),
+  );
+  if (!hasHoles && !hasLostOffsets(entry)) return result;
+
+  const problem = lostOffsetsProblem(input.segment, entry);
+  return {
+    readings: input.copies.map((_, at) => unreadable(at === 0 ? [problem] : [])),
+    differs: [],
+  };
 }
 
 function failedComparison({ copies }: CopiesToCompare, problem: Problem): CopiesCompared {

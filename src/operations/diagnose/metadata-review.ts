@@ -119,6 +119,7 @@ export class MetadataReview {
       if (
         verdict.kind === 'refused' &&
         verdict.reason !== 'outdated' &&
+        verdict.reason !== 'lost_offsets' &&
         !findings.staleness.has(change.segment)
       )
         findings.staleness.set(change.segment, verdict.reason);

@@ -19,7 +19,6 @@ import {
 } from '../../engine/reading/check-index.js';
 import {
   findManifest,
-  isBadManifest,
   manifestStatus,
   endInManifest,
 } from '../../engine/reading/check-manifest.js';
@@ -172,18 +171,14 @@ function* planSteps(
   const isDamaged =
     isDamage(classification) || (oldManifest !== null && reading.state.outOfSequence > 0);
   const summary = content?.summary(validBytes) ?? null;
-  const status = manifestStatus(
-    target,
-    oldManifest !== null && !isDamaged,
-    isBadManifest(oldManifest, summary),
-  );
+  const status = manifestStatus(target, oldManifest, isDamaged ? 'damaged' : summary);
   const index = isDamaged
     ? ({ state: 'damaged', entries: null } as const)
     : yield* assessSidecarSteps(disk, target, sidecar, source, kernel, validBytes);
   const file = { path, segment, baseOffset, classification, ...index, manifest: { status } };
   if (!isDamaged && endInManifest(oldManifest, reading.state, validBytes) !== null)
     file.state = 'lost_end';
-  if (isDamaged || file.state === 'lost_end')
+  if (isDamaged || file.state === 'lost_end' || status === 'holes')
     return [{ ...file, rebuiltEntries: null, rebuilt: false }, []];
 
   const changes: FileChange[] = [];

@@ -19,6 +19,7 @@ import { segmentTargetOf, whySkipped } from '../../policy/segment/model/assessme
 import type { ReconstructionOptions } from '../../policy/segment/model/reconstructed-record.js';
 import { unprovenChoice } from '../../policy/segment/model/unproven.js';
 import { isSavedCopy } from '../../engine/copies/saved-copies.js';
+import { hasLostOffsets, LOST_OFFSETS_REASON } from '../../policy/metadata/lost-offsets.js';
 
 /** A node to repair, with the listing of its log directory. */
 export interface NodeToRepair {
@@ -119,6 +120,7 @@ function taskOf(
     !inputs.segments.includes(segment);
   const leftOut =
     whySkipped(isUnlisted(segment, snapshot), false) ??
+    (hasLostOffsets(entry) ? LOST_OFFSETS_REASON : null) ??
     (isBackup ? 'the directory is a saved copy' : null);
   const placeIn = (listing: RootListing) => listing.placeFor(segment, listings, shard);
   const { runningNodes } = inputs;

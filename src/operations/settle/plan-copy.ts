@@ -53,6 +53,7 @@ import { readSettlingMarker, entryInMarker } from '../../engine/commit/intent-ma
 import { scannedOf, withLogFile } from '../../engine/reading/scan-log-file.js';
 import type { Rewrite } from './rewrite.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
+import { requireNoDeclaredHoles } from '../../engine/copies/declared-holes.js';
 
 /** A copy to compare with the seal recorded by the control plane. */
 export interface CopyToSettle {
@@ -98,6 +99,8 @@ export function* planCopy(
   const listing = unlessMissing(() => listWithIntentMarkers(disk, logRoot, directory));
   if (!listing) throw new RefusedError('EOUTDATED', `${segment}: the copy no longer exists`);
   const { presentFiles, intentMarkers } = listing;
+
+  requireNoDeclaredHoles(disk, directory, presentFiles);
 
   // An interrupted settle is resumed, but any other interrupted change must be finished first.
   requireNoInterruptedRepair(directory, intentMarkers);

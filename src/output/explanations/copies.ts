@@ -176,6 +176,16 @@ const SKIP_TERMS = {
     what: 'Its entry is not known to be committed, or the server may have applied the log differently. No command changes such a segment. A rebuild commits such entries, and counts them under UNCOMMITTED.',
     next: 'Supply the Raft directories of all nodes. For unknown_rules, upgrade malachi instead. If it is still uncertain, follow the steps of "malachi diagnose".',
   },
+  lost_offsets: {
+    term: 'lost_offsets',
+    aliases: ['lost offsets', 'declared holes'],
+    summary: 'the seal of this segment gives up some offsets',
+    what:
+      'Since 0.30, the server seals a single corrupt copy without its corrupt frames, and an operator can seal a blocked range. ' +
+      'The sealed length then includes offsets that have no record. malachi does not check such a segment, and no command changes it.',
+    node: "The node skips the lost offsets. After an operator's seal, it truncates each returning copy where they start, without a backup.",
+    next: "Leave the files as they are. After an operator's seal, copy the segment's directory out of each log directory before you start that node.",
+  },
   under_replicated: {
     term: 'under_replicated',
     summary: 'the segment has fewer replicas than it should',

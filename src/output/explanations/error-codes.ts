@@ -41,6 +41,11 @@ export const errorCodes: ExplanationGroup = {
         'pass the number with --shard.',
     ),
     code(
+      'ELOSTOFFSETS',
+      'the segment was sealed with lost offsets',
+      'No command checks or changes such a segment, and no option overrides that. See "malachi explain lost_offsets".',
+    ),
+    code(
       'EBADNAME',
       'invalid log file name',
       'A log file name is the 20-digit base offset followed by .log. Move an unrelated .log file out of the log directory. ' +

@@ -24,6 +24,7 @@ import { refusalText } from './remedy-text.js';
 import { isTrusted, type Doubt, type StalenessReason } from './staleness.js';
 import type { ExceedingMajority } from './exceeded-seals.js';
 import { ExpiryCheck } from './expiry.js';
+import { hasLostOffsets, lostOffsetsText } from './lost-offsets.js';
 
 /** Everything that is known about the volumes that are to change. */
 export interface SealEvidence extends MetadataSources {
@@ -112,10 +113,10 @@ export type Verdict =
 
 export interface Refusal {
   readonly kind: 'refused';
-  /** `outdated`: the supplied metadata differs from a saved batch. */
-  readonly reason: StalenessReason | 'outdated';
+  /** `outdated`: the supplied metadata differs from a saved batch. `lost_offsets`: the seal declares a loss. */
+  readonly reason: StalenessReason | 'outdated' | 'lost_offsets';
   readonly message: string;
-  /** The parts of `message`. Absent for an outdated batch. */
+  /** The parts of `message`. Absent for those two reasons. */
   readonly advice?: RefusalAdvice;
 }
 
@@ -129,6 +130,7 @@ export interface Refusal {
  * | Case             | Claim  | Condition                                          | Verdict                   |
  * | ---------------- | ------ | -------------------------------------------------- | ------------------------- |
  * | [outdated-batch] | any    | The metadata differs from the saved batch          | outdated                  |
+ * | [lost-offsets]   | any    | The metadata or the Raft state declares a loss     | lost_offsets              |
  * | [trusted]        | any    | `--trust-metadata` names it, and it is certain     | authorized                |
  * | [no-claim]       | none   |                                                    | authorized                |
  * | [uncertain]      | any    | A restart may record the entry differently         | uncertain                 |
@@ -149,6 +151,11 @@ export function authorize(evidence: SealEvidence, change: Change): Verdict {
   // [outdated-batch] Trust cannot override this case: it is trust in the metadata, which the batch contradicts.
   const difference = snapshot && saved && batchDifference(segment, saved, entry);
   if (difference) return { kind: 'refused', reason: 'outdated', message: difference };
+
+  // [lost-offsets] Trust cannot override this case either. A batch or a plan can omit the loss, so the Raft state counts too.
+  const withLoss = [entry, ownEntryOf(segment, own)].find(hasLostOffsets);
+  if (withLoss)
+    return { kind: 'refused', reason: 'lost_offsets', message: lostOffsetsText(segment, withLoss) };
 
   // [trusted] The operator has confirmed the entry, so no check runs and no file is read.
   const doubts = isTrusted(segment, trusted, snapshot) ? [] : doubtsAbout(evidence, change, entry);

@@ -16,6 +16,7 @@ export interface MeasuredAgainstSeal extends CopyKey {
  * Why a copy was not compared with its seal:
  *
  * - `active`: the segment has no sealed length yet
+ * - `lost_offsets`: the seal declares offsets lost, so sizes do not show an overrun
  * - `under_replicated`: the replica set is smaller than the replication factor
  * - `replica_not_supplied`: the node was not supplied
  * - `unreadable`: the copy may exist but could not be measured
@@ -24,7 +25,7 @@ export interface MeasuredAgainstSeal extends CopyKey {
  * Unless `partial` is set, an unsupplied or unreadable replica also defers the other replicas.
  */
 export type ProbeSkipReason =
-  'active' | 'under_replicated' | 'replica_not_supplied' | 'unreadable' | 'failed';
+  'active' | 'lost_offsets' | 'under_replicated' | 'replica_not_supplied' | 'unreadable' | 'failed';
 
 export interface ProbeSkip {
   readonly segment: ListedSegment;
@@ -74,6 +75,10 @@ export function probeIntegrity(
       continue;
     }
     if (segment.uncertain) continue;
+    if (segment.lost) {
+      probe.skip(segment, null, 'lost_offsets');
+      continue;
+    }
 
     const isUnderReplicated =
       replicationFactor !== null && segment.replicaSet.length < replicationFactor;

@@ -4,7 +4,14 @@ import type { SavedSkip } from '../../documents/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { isForeignName, originalSegmentOf, parseSegmentName } from '../../format/layout/names.js';
-import { probeIntegrity, type ProbeSkip, type ProbeSkipReason } from './integrity-probe.js';
+import {
+  probeIntegrity,
+  type MeasuredAgainstSeal,
+  type ProbeAnswer,
+  type ProbeSkip,
+  type ProbeSkipReason,
+} from './integrity-probe.js';
+import { isSealedByOperator } from '../metadata/lost-offsets.js';
 
 /**
  * - `foreign_id`: the segment ID cannot be mapped to a directory
@@ -81,13 +88,50 @@ export function blockedByUncertainty(
     delete committed.uncertain;
     return committed;
   });
-  const { unsettled, short } = probeIntegrity(
-    { ...snapshot, segments },
-    new Map(nodes.map((copies) => [copies.node, copies])),
-    { replicationFactor: null, partial: true, failed },
+  const { unsettled, short } = probeAll({ ...snapshot, segments }, nodes, failed);
+  return segmentsAmong(segments, [...unsettled, ...short]);
+}
+
+/**
+ * Lists the segments with lost offsets that have a short copy, or one that the server would truncate. It truncates
+ * only after an operator's seal. Any other copy may be larger than the seal, because it keeps its corrupt frames.
+ *
+ * @param failed the `SEGMENT/NODE` keys of copies to ignore.
+ */
+export function blockedByLostOffsets(
+  snapshot: Snapshot,
+  nodes: readonly NodeCopies[],
+  failed: ReadonlySet<string>,
+): string[] {
+  const segments = snapshot.segments.flatMap((segment) => {
+    if (segment.state === 'active' || !segment.lost) return [];
+    const ordinary = { ...segment };
+    delete ordinary.lost;
+    return ordinary;
+  });
+  const { unsettled, short } = probeAll({ ...snapshot, segments }, nodes, failed);
+  const truncated = unsettled.filter(({ segment }) =>
+    isSealedByOperator(snapshot.byName.get(segment.name)),
   );
-  const blocked = new Set([...unsettled, ...short].map(({ segment }) => segment.name));
-  return segments.flatMap(({ name }) => (blocked.has(name) ? name : []));
+  return segmentsAmong(segments, [...truncated, ...short]);
+}
+
+function probeAll(
+  snapshot: Snapshot,
+  nodes: readonly NodeCopies[],
+  failed: ReadonlySet<string>,
+): ProbeAnswer {
+  const byName = new Map(nodes.map((copies) => [copies.node, copies]));
+  return probeIntegrity(snapshot, byName, { replicationFactor: null, partial: true, failed });
+}
+
+/** The names of the segments that have one of the copies, in the order of `segments`. */
+function segmentsAmong(
+  segments: readonly { readonly name: string }[],
+  copies: readonly MeasuredAgainstSeal[],
+): string[] {
+  const names = new Set(copies.map(({ segment }) => segment.name));
+  return segments.flatMap(({ name }) => (names.has(name) ? name : []));
 }
 
 /** The copies on a node that the metadata does not assign to it. */

@@ -57,8 +57,9 @@ interface Runbook {
   readonly deferred: ReadonlySet<SegmentDiagnosis>;
 }
 
-function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): Step[] {
+function listSteps(findings: readonly SegmentDiagnosis[], inputs: StepInputs): Step[] {
   const steps = new StepList();
+  const diagnoses = findings.filter(({ segment }) => !needsOnlyStart(segment, inputs));
   const newerSegments = diagnoses.filter(({ segment }) => inputs.unlisted.get(segment) === 'newer');
   const runbook = { steps, inputs, diagnoses, deferred: deferredSegments(diagnoses, inputs) };
   const { failedHosts = [] } = inputs;
@@ -129,6 +130,7 @@ function addRecovery(
   const { situation } = inputs;
   if (
     diagnoses.length + steps.all.length + situation.down.length === 0 &&
+    !hasOnlyStartLeft(inputs) &&
     isRaftHealthy(inputs.start)
   ) {
     if (inputs.unverifiedEnds.length > 0) return addDiagnosis(runbook, 'check', ['--running']);
@@ -261,6 +263,20 @@ function conditionsOf(steps: StepList, inputs: StepInputs): StartConditions {
     ['unread', 'unobserved', 'unwritable', 'stale_metadata'].includes(situation.kind) ||
     steps.all.some(does('reach_hosts'));
   return isUndecided && running.length > 0 ? { keepRunning: running } : {};
+}
+
+/** No step can change a segment with lost offsets. Waiting for one would keep a stopped cluster down. */
+function needsOnlyStart(segment: string, { sealedWithLoss, running }: StepInputs): boolean {
+  return running.length === 0 && sealedWithLoss?.has(segment) === true;
+}
+
+/** Whether such segments are the only other findings. Each is one finding. */
+function hasOnlyStartLeft({ sealedWithLoss, otherFindings, running }: StepInputs): boolean {
+  return (
+    running.length === 0 &&
+    otherFindings.length > 0 &&
+    otherFindings.length === sealedWithLoss?.size
+  );
 }
 
 function isForbidden({ start }: StepInputs): boolean {

@@ -26,7 +26,15 @@ function describeCorruption({ integrity, beyond, records }: FileFacts): string[]
   ];
 }
 
-function describePreservedTail({ sealed }: FileFacts): string {
+/** The server has sealed the file with its damage, so a repair could only make it unreadable. */
+function hasDeclaredHoles({ manifest }: FileFacts): boolean {
+  return manifest.status === 'holes';
+}
+
+function describePreservedTail(file: FileFacts): string {
+  if (hasDeclaredHoles(file))
+    return 'Its manifest declares lost offsets, which the node skips. Leave the file as it is: see "malachi explain lost_offsets".';
+  const { sealed } = file;
   return `A restart of the node keeps these bytes${sealed ? ': the file is sealed' : ' and refuses appends (damaged_tail)'}.`;
 }
 
@@ -84,10 +92,11 @@ export const torn: FileFinding = {
     'If there is no other copy, export the intact records with "malachi salvage" (see salvage).',
   holds: ({ classification }) => classification === 'torn',
   describe: (file) => [...describeCorruption(file), ...describeRestart(file)],
-  remedy: (file) =>
-    hasRecordsAfterCorruption(file) || (file.sealed ? !file.settled : file.mayBeRecord)
-      ? 'repair'
-      : null,
+  remedy: (file) => {
+    if (hasDeclaredHoles(file)) return null;
+    const mayLackRecords = file.sealed ? !file.settled : file.mayBeRecord;
+    return hasRecordsAfterCorruption(file) || mayLackRecords ? 'repair' : null;
+  },
   spoilsFrames: true,
   flaws: (facts) => (torn.holds(facts.file) ? damageFlaws(facts).slice(0, 1) : []),
 };
@@ -126,7 +135,7 @@ export const rot: FileFinding = {
     'is corrupt at a different position. If there is no other copy, export the intact records with "malachi salvage" (see salvage).',
   holds: ({ classification }) => classification === 'rot',
   describe: (file) => [...describeCorruption(file), describePreservedTail(file)],
-  remedy: ({ settled }) => (settled ? null : 'repair'),
+  remedy: (file) => (file.settled || hasDeclaredHoles(file) ? null : 'repair'),
   spoilsFrames: true,
   // In a torn file, the first corrupt range is reported as the tear.
   flaws: (facts) => damageFlaws(facts).slice(rot.holds(facts.file) ? 0 : 1),

@@ -22,7 +22,10 @@ export interface Run extends RunOutline {
   readonly marks: readonly Mark[];
 }
 
-interface SealedTotals extends Pick<Manifest, 'records' | 'hash' | 'isBatch' | 'storedBytes'> {
+interface SealedTotals extends Pick<
+  Manifest,
+  'version' | 'records' | 'hash' | 'isBatch' | 'storedBytes'
+> {
   /** The file is intact, but has other records. */
   readonly isChanged: boolean;
 }

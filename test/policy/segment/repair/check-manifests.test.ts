@@ -31,7 +31,7 @@ function recordManifest(): Manifest {
   const content = new FileContent();
   content.addFrames(frames(10, 16));
   const { hash, bytes } = content;
-  return { records: 6n, hash, isBatch: false, storedBytes: bytes, isChanged: false };
+  return { version: 1, records: 6n, hash, isBatch: false, storedBytes: bytes, isChanged: false };
 }
 
 function batchManifest(tombstones: readonly bigint[]): Manifest {

@@ -1,0 +1,35 @@
+/* Since 0.30, a seal can declare offsets lost. Its `length` then counts offsets, and no longer records. */
+import type { JsonNode } from '../json/json-node.js';
+
+/** Consecutive offsets that a seal gives up. An `upper_bound` counts skipped offsets, which need not have had records. */
+export interface LostStretch {
+  readonly from: bigint;
+  readonly count: bigint;
+  readonly bound: 'exact' | 'upper_bound';
+}
+
+/** The offsets that an operator's seal of a blocked range skips. The bound for a corrupt tail is never this number. */
+const OPERATOR_SEAL_OFFSETS = 2n ** 40n;
+
+/** Whether an operator declared the loss. The server then truncates each replica where the stretch starts. */
+export function isOperatorSeal(lost: readonly LostStretch[]): boolean {
+  return lost.length === 1 && lost[0]?.count === OPERATOR_SEAL_OFFSETS;
+}
+
+/** Reads the `lost` of a segment in a snapshot. It is absent before 0.30, and empty for an ordinary seal. */
+export function readLostStretches(segment: JsonNode): LostStretch[] {
+  const list = segment.field('lost');
+  if (list.value === undefined || list.value === null) return [];
+
+  return [...list.elements('an array of lost offsets')].map((stretch) => {
+    stretch.object('an object with "from", "count" and "bound"');
+    const bound = stretch.field('bound');
+    if (bound.value !== 'exact' && bound.value !== 'upper_bound')
+      throw bound.error('"exact" or "upper_bound"');
+    return {
+      from: stretch.field('from').u64(),
+      count: stretch.field('count').u64(),
+      bound: bound.value,
+    };
+  });
+}
