@@ -6,9 +6,7 @@
 import type { Interruptible } from '../basics/interruptible.js';
 import {
   BATCH_FRONT_BYTES,
-  BATCH_HEADER_BYTES,
   BATCH_MAGIC,
-  declaredBatchBytes,
   lengthsAgree,
   readBatchHead,
   startsWithBatchMagic,
@@ -20,11 +18,17 @@ import { MAX_RECORDS_PER_BYTE } from './batch/placed-batches.js';
 import { RecordView } from './batch/record-view.js';
 import { walkBatches } from './batch/walk-batches.js';
 import { startsWithMagic } from './frame/frame-header.js';
-import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from './frame/frame.js';
+import { MIN_FRAME_BYTES } from './frame/frame.js';
 import { isUnfinished, mayBeRecord } from './frame/rotted-record.js';
 import { healBatch } from './healing/heal-batch.js';
 import type { FrameKernel } from './kernel/frame-kernel.js';
 import { prefixSource, readBytes, readInChunks, type ByteSource } from './scan/byte-source.js';
+import {
+  currentDeclaredSize,
+  isProvenFrame,
+  provenFormat,
+  type FormatName,
+} from './scan/frame-extents.js';
 import { findFramesAfterCorruption } from './scan/frames-after-corruption.js';
 import type { Halt } from './scan/halt.js';
 import { findFrames, sumFrames, type FoundFrame } from './scan/find-frames.js';
@@ -32,8 +36,9 @@ import { legacyDeclaredSize, readTailShape, type DeclaredSizeRule } from './scan
 import { TolerantSource } from './scan/tolerant-source.js';
 import { runToEnd, walkSteps, type WalkOptions, type WalkResult } from './scan/walk.js';
 import { writtenEnd } from './scan/written-end.js';
+import type { RulesChoice } from './server-rules.js';
 
-export type FormatName = 'record' | 'batch';
+export type { FormatName };
 
 /** A log file encoding. */
 export interface FrameFormat {
@@ -69,19 +74,6 @@ export interface FrameFormat {
   /** Encodes record frames in this format. `codec` applies to batches. Default: `none`. */
   readonly pack: (frames: Iterable<Uint8Array>, codec?: Codec) => Iterable<Uint8Array>;
 }
-
-/** The rule since Malachi 0.26: the magic determines how the frame size is read. */
-export const currentDeclaredSize: DeclaredSizeRule = (window, writtenBytes) => {
-  if (writtenBytes === 1 && window[0] === BATCH_MAGIC[0]) return BATCH_MAGIC.length;
-  if (startsWithMagic(window))
-    return writtenBytes < FRAME_HEADER_BYTES
-      ? FRAME_HEADER_BYTES
-      : legacyDeclaredSize(window, writtenBytes);
-  if (!startsWithBatchMagic(window)) return 0;
-  if (writtenBytes < BATCH_HEADER_BYTES) return BATCH_HEADER_BYTES;
-  const bytes = declaredBatchBytes(window.subarray(0, writtenBytes));
-  return typeof bytes === 'number' ? bytes : 0;
-};
 
 const recordFrames: FrameFormat = {
   name: 'record',
@@ -122,6 +114,7 @@ export const FORMATS: Readonly<Record<FormatName, FrameFormat>> = {
 const MAX_TRAILING_ZEROS = 8;
 
 function mayBeBatch(source: ByteSource, validBytes: number): boolean {
+  if (isProvenFrame(source, validBytes, 'batch')) return true;
   const head = readBatchHead(source, validBytes);
   if (head === null) return false;
   if (writtenEnd(source, validBytes) >= validBytes + head.bytes - MAX_TRAILING_ZEROS) return true;
@@ -140,10 +133,11 @@ const SEARCHED_BYTES = 32 * 1024 * 1024;
  * accounts for the most intact bytes.
  */
 export function formatOf(source: ByteSource): FrameFormat {
-  // A buffer from Node's pool costs much less than a new one, and this runs for every file.
-  const front = Buffer.allocUnsafe(Math.min(source.size, BATCH_FRONT_BYTES));
-  source.readInto(front, 0);
-  if (startsWithMagic(front)) return recordFrames;
+  const front = readFront(source);
+  if (startsWithMagic(front)) {
+    // One changed byte gives a batch this magic. The two lengths of a batch rarely agree in a record.
+    return lengthsAgree(front) && provenFormat(source) === 'batch' ? batchFrames : recordFrames;
+  }
   if (lengthsAgree(front)) return batchFrames;
   const part = prefixSource(source, SEARCHED_BYTES);
   const intactBytes = ({ find }: FrameFormat): number =>
@@ -151,6 +145,29 @@ export function formatOf(source: ByteSource): FrameFormat {
   const batchBytes = intactBytes(batchFrames);
   const mayBeBatches = batchBytes > 0 || startsWithBatchMagic(front);
   return mayBeBatches && batchBytes >= intactBytes(recordFrames) ? batchFrames : recordFrames;
+}
+
+/**
+ * The format in which a node's size probe measures a file. It differs from `formatOf` only if the first frame is
+ * damaged. Example: a batch with a zeroed magic counts by its size before 0.30, and as a corrupt batch file since.
+ */
+export function probedFormat(source: ByteSource, rules: RulesChoice): FrameFormat {
+  const front = readFront(source);
+  const isPlainRecord = startsWithMagic(front) && !lengthsAgree(front);
+  if (isPlainRecord) return recordFrames;
+  const isPlainBatch = startsWithBatchMagic(front) && lengthsAgree(front);
+  if (isPlainBatch) return batchFrames;
+
+  const named = startsWithBatchMagic(front) ? 'batch' : 'record';
+  const proven = provenFormat(source) ?? 'record';
+  return FORMATS[proven !== named && rules().provesFormat ? proven : named];
+}
+
+function readFront(source: ByteSource): Buffer {
+  // A buffer from Node's pool costs much less than a new one, and this runs for every file.
+  const front = Buffer.allocUnsafe(Math.min(source.size, BATCH_FRONT_BYTES));
+  source.readInto(front, 0);
+  return front;
 }
 
 /**

@@ -9,33 +9,83 @@ export interface ServerRules {
   readonly since: string;
   /** The name in `other_rules`. Rows that differ only in details share a name. */
   readonly name: RulesName;
+  /** A rest that is shorter than a header and starts with a zero is blank space or corruption, and not a torn write. */
+  readonly knowsShortBlanks: boolean;
   /** The scan of a record file rejects an unexpected offset, and no longer parses the payloads. */
   readonly checksOffsets: boolean;
   /** The magic decides how a tail's frame size is read, and a partial header counts as the start of a frame. */
   readonly knowsBatches: boolean;
+  /** Recovery extends an unsealed file to the preallocation size. */
+  readonly extendsInRecovery: boolean;
+  /** A checksum that matches in another format overrules the file's first magic. */
+  readonly provesFormat: boolean;
+  /** The shape of a tail covers all of a frame that is larger than the tail window. */
+  readonly readsLargeFrames: boolean;
+  /** A tail that looks torn is rot if its first frame was provably written completely. */
+  readonly provesRot: boolean;
 }
 
-export const RULES_NAMES = ['older', 'newer'] as const;
+export const RULES_NAMES = ['older', 'newer', '0.30'] as const;
 export type RulesName = (typeof RULES_NAMES)[number];
 
 /** The rules that apply without any evidence of the release. */
 export const DEFAULT_RULES: ServerRules = {
   since: '0.0.0',
   name: 'older',
+  knowsShortBlanks: false,
   checksOffsets: false,
   knowsBatches: false,
+  extendsInRecovery: true,
+  provesFormat: false,
+  readsLargeFrames: false,
+  provesRot: false,
 };
 
+const SINCE_0_9_1: ServerRules = { ...DEFAULT_RULES, since: '0.9.1', knowsShortBlanks: true };
+
 const SINCE_0_26: ServerRules = {
-  ...DEFAULT_RULES,
+  ...SINCE_0_9_1,
   since: '0.26.0',
   name: 'newer',
   checksOffsets: true,
   knowsBatches: true,
 };
 
+const SINCE_0_28_3: ServerRules = { ...SINCE_0_26, since: '0.28.3', extendsInRecovery: false };
+
+const SINCE_0_30: ServerRules = {
+  ...SINCE_0_28_3,
+  since: '0.30.0',
+  name: '0.30',
+  provesFormat: true,
+  readsLargeFrames: true,
+  provesRot: true,
+};
+
+export const NEWEST_RULES = SINCE_0_30;
+
 /** Oldest first. */
-export const SERVER_RULES: readonly ServerRules[] = [DEFAULT_RULES, SINCE_0_26];
+export const SERVER_RULES: readonly ServerRules[] = [
+  DEFAULT_RULES,
+  SINCE_0_9_1,
+  SINCE_0_26,
+  SINCE_0_28_3,
+  SINCE_0_30,
+];
+
+/** One row for each name. `other_rules` reports the first that gives another result. */
+export const COMPARED_RULES: readonly ServerRules[] = [SINCE_0_28_3, SINCE_0_9_1, SINCE_0_30];
+
+/** The first release that starts on a log directory of this format. */
+export function releaseOfFormat(format: number): string {
+  if (format >= 3) return '0.30.0';
+  return format === 2 ? '0.26.0' : '0.12.0';
+}
+
+/** The first release that writes a manifest of this version. A corrupt manifest has no version. */
+export function releaseOfManifest(version = 1): string {
+  return version >= 2 ? '0.30.0' : '0.26.0';
+}
 
 /** Returns a node's rules. Finding them can take I/O, so call it only if the releases differ on the case at hand. */
 export type RulesChoice = () => ServerRules;

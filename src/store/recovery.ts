@@ -5,10 +5,11 @@ import { formatOf } from '../format/frame-format.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import type { ScanState } from '../format/kernel/scan-state.js';
+import { isProvenFrame } from '../format/scan/frame-extents.js';
 import type { Halt } from '../format/scan/halt.js';
 import { judgeTail } from '../format/scan/judge-tail.js';
-import { DEFAULT_RULES } from '../format/server-rules.js';
-import type { SidecarBuilder } from '../format/sidecar/sidecar.js';
+import type { RulesChoice } from '../format/server-rules.js';
+import { SidecarBuilder } from '../format/sidecar/sidecar.js';
 import {
   actionFor,
   integrityVerdict,
@@ -17,8 +18,8 @@ import {
   type TailClass,
   type TailShape,
 } from '../format/scan/tail.js';
-import { readLogFile } from '../format/scan/read-log-file.js';
-import { zerosReachEnd } from '../format/scan/walk.js';
+import { dependsOnChecks, readLogFile, scanChecks } from '../format/scan/read-log-file.js';
+import { mapPositions, zerosReachEnd } from '../format/scan/walk.js';
 import { writeZeros } from './preallocation.js';
 
 /** What recovery found in a file, before it changed anything. Sizes and positions in bytes. */
@@ -36,7 +37,7 @@ export interface RecoveryReport {
   readonly integrity: IntegrityVerdict | null;
   readonly sealed: boolean;
   /**
-   * With preallocation, recovery zeroes only the tail's first 64 KiB. True if more data follows.
+   * With preallocation, recovery zeroes only `shape.writtenBytes`. True if more data follows.
    */
   readonly discardLeavesData: boolean;
 }
@@ -47,6 +48,13 @@ export interface RecoveryScanOptions {
   readonly sealed: boolean;
   /** With preallocation, trailing zeros do not count as unreadable bytes. */
   readonly preallocates: boolean;
+  readonly indexInterval: number;
+  readonly rules: RulesChoice;
+}
+
+export interface RecoveryScan {
+  readonly report: RecoveryReport;
+  /** The index of the valid frames. */
   readonly sidecar: SidecarBuilder;
 }
 
@@ -57,16 +65,21 @@ export interface RecoveryScanOptions {
 export function* recoveryScanSteps(
   source: ByteSource,
   options: RecoveryScanOptions,
-): Interruptible<RecoveryReport> {
-  const { kernel, baseOffset, sealed, preallocates, sidecar } = options;
-  const reading = yield* readLogFile(source, kernel, { baseOffset, parse: true, sidecar });
+): Interruptible<RecoveryScan> {
+  const { kernel, sealed, preallocates, rules } = options;
+  const lenient = yield* scanWithIndex(source, options, false);
+  const needsStrictScan = dependsOnChecks(lenient.reading) && rules().checksOffsets;
+  const { reading, sidecar } = needsStrictScan
+    ? yield* mapPositions(scanWithIndex(source, options, true), () => source.size)
+    : lenient;
+
   const { validBytes, state } = reading;
-  const verdict = judgeTail(source, reading, { rules: () => DEFAULT_RULES, sealed });
+  const verdict = judgeTail(source, reading, { rules, sealed });
   const { halt, tail: shape, classification } = verdict;
   const action = actionFor(classification, sealed);
   const isPartial = action === 'discard_tail' && preallocates;
   const zerosFrom = validBytes + shape.writtenBytes;
-  return {
+  const report = {
     fileBytes: source.size,
     validBytes,
     halt,
@@ -78,6 +91,17 @@ export function* recoveryScanSteps(
     sealed,
     discardLeavesData: isPartial && !(yield* zerosReachEnd(source, kernel.window, zerosFrom)),
   };
+  return { report, sidecar };
+}
+
+function* scanWithIndex(
+  source: ByteSource,
+  { kernel, baseOffset, indexInterval }: RecoveryScanOptions,
+  checksOffsets: boolean,
+) {
+  const sidecar = new SidecarBuilder(indexInterval);
+  const options = { baseOffset, sidecar, ...scanChecks({ checksOffsets }) };
+  return { reading: yield* readLogFile(source, kernel, options), sidecar };
 }
 
 /** Durably discards a torn tail. @throws StorageError */
@@ -117,7 +141,8 @@ function blankTail(disk: Disk, fd: number, position: number, writtenBytes: numbe
 
 /** @throws RefusedError `EFORMAT` for a batch file, which the store's writes would corrupt. */
 export function requireRecords(source: ByteSource, path: string): void {
-  if (formatOf(source).name === 'record') return;
+  // A damaged first frame can hide a batch from `formatOf`, although its checksum still matches.
+  if (formatOf(source).name === 'record' && !isProvenFrame(source, 0, 'batch')) return;
   throw new RefusedError(
     'EFORMAT',
     `${path}: refused, the file contains batches and the store can only write record files`,

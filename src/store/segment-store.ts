@@ -14,6 +14,7 @@ import { corruptTailRefusal, writeSeal, isSealed, removeCompanions } from './sea
 import { storeSettings, type SegmentStoreOptions, type StoreSettings } from './settings.js';
 import { rebuildIndexSteps, verifySteps, type VerifyResult } from './verification.js';
 import { statRegularFile } from '../disk/file-source.js';
+import type { RulesChoice } from '../format/server-rules.js';
 import { SidecarBuilder } from '../format/sidecar/sidecar.js';
 import { extendOrRestore } from './preallocation.js';
 
@@ -83,11 +84,12 @@ export class SegmentStore {
 
   /**
    * Recovers a file as the server would and opens it for appending after the last valid record. An
-   * unsealed file is then preallocated. Yields scan positions.
+   * unsealed file is then preallocated; by the rules since 0.28.3, only at its first write. Yields scan positions.
    *
    * If recovery preserves the tail, the file is unchanged and appends are refused with
-   * `damaged_tail`. Appends are also refused if a torn tail has data beyond the 64 KiB that
+   * `damaged_tail`. Appends are also refused if a torn tail has data beyond the bytes that
    * recovery zeroes.
+   * @throws RefusedError `EFORMAT` for a batch file.
    * @throws StorageError with the OS error code. An error during the scan changes nothing.
    */
   static *recoverSteps(
@@ -225,6 +227,16 @@ export class SegmentStore {
   #flush(): void {
     if (this.#buffer.count === 0) return;
     const segment = this.#segment;
+    if (segment.unextendedBytes !== null) {
+      extendOrRestore(
+        this.#disk,
+        segment.fd,
+        segment.unextendedBytes,
+        this.#settings.preallocBytes,
+      );
+      segment.unextendedBytes = null;
+    }
+
     const frames = this.#buffer.frames();
     writeFully(this.#disk, segment.fd, Buffer.concat(frames), segment.writePosition);
     this.#disk.sync(segment.fd);
@@ -256,6 +268,8 @@ interface OpenSegment {
   readonly inSequence: boolean;
   /** The file has a preallocated tail, which `close` truncates. */
   ownsBlankTail: boolean;
+  /** The size of a recovered file that the first flush must preallocate; otherwise `null`. */
+  unextendedBytes: number | null;
   sealed: boolean;
   /** Recovery preserved corrupt bytes that an append would overwrite. */
   readonly holdsDamage: boolean;
@@ -276,6 +290,7 @@ function createSegment(files: SegmentFiles, settings: StoreSettings): OpenSegmen
       index: new SidecarBuilder(indexInterval),
       inSequence: true,
       ownsBlankTail: preallocBytes > 0 && extendOrRestore(disk, fd, 0, preallocBytes),
+      unextendedBytes: null,
       sealed: false,
       holdsDamage: false,
     };
@@ -301,17 +316,18 @@ function* recoverSegmentSteps(
   let isHandedOver = false;
   try {
     const { size } = statRegularFile(disk, fd, files.logPath);
-    const sidecar = new SidecarBuilder(indexInterval);
     const source = new DescriptorSource(disk, fd, files.logPath, size);
     requireRecords(source, files.logPath);
-    const report = yield* recoveryScanSteps(source, {
+    const rules = settings.rulesIn(files.directory);
+    const { report, sidecar } = yield* recoveryScanSteps(source, {
       kernel: settings.kernel(),
       baseOffset: files.baseOffset,
       sealed: hasSeal,
       preallocates: preallocBytes > 0,
-      sidecar,
+      indexInterval,
+      rules,
     });
-    const segment = applyRecovery(fd, report, sidecar, settings);
+    const segment = applyRecovery(fd, report, sidecar, settings, rules);
     isHandedOver = true;
     return { report, segment };
   } finally {
@@ -324,14 +340,17 @@ function applyRecovery(
   report: RecoveryReport,
   index: SidecarBuilder,
   settings: StoreSettings,
+  rules: RulesChoice,
 ): OpenSegment {
   const { disk, preallocBytes } = settings;
   const { action, sealed, validBytes, fileBytes, state } = report;
   const preallocates = preallocBytes > 0;
   const preserves = action === 'preserve';
   if (action === 'discard_tail') discardTail(disk, fd, report, preallocates);
-  const isExtended =
-    preallocates && !sealed && !preserves && extendOrRestore(disk, fd, fileBytes, preallocBytes);
+  const needsRoom = preallocates && !sealed && !preserves;
+  const isDeferred = needsRoom && !rules().extendsInRecovery;
+  const hasBlankTail =
+    isDeferred || (needsRoom && extendOrRestore(disk, fd, fileBytes, preallocBytes));
   const holdsDamage = preserves || report.discardLeavesData;
   return {
     fd,
@@ -339,7 +358,8 @@ function applyRecovery(
     safeEnd: state.nextOffset,
     index,
     inSequence: state.outOfSequence === 0,
-    ownsBlankTail: isExtended && !holdsDamage,
+    ownsBlankTail: hasBlankTail && !holdsDamage,
+    unextendedBytes: isDeferred ? fileBytes : null,
     sealed,
     holdsDamage,
   };

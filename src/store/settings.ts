@@ -2,8 +2,10 @@ import type { Disk } from '../disk/disk.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import { createKernel } from '../format/kernel/create-kernel.js';
+import { namedRules, type RulesChoice } from '../format/server-rules.js';
 import { DEFAULT_INDEX_INTERVAL } from '../format/sidecar/sidecar.js';
 import { DEFAULT_FLUSH_BYTES, DEFAULT_FLUSH_COUNT } from './defaults.js';
+import { rulesOfCopy } from './node-release.js';
 
 export interface SegmentStoreOptions {
   readonly disk?: Disk;
@@ -15,6 +17,8 @@ export interface SegmentStoreOptions {
   readonly flushBytes?: number;
   /** Buffered records that trigger a sync, at least 1. Default 20000. */
   readonly flushCount?: number;
+  /** The server's release, such as `'0.30'`, whose recovery and verification apply. Default: the release that the log directory proves. */
+  readonly rules?: string;
   /** A kernel to reuse across scans, which must not overlap. Default: a new kernel per scan. */
   readonly kernel?: FrameKernel;
 }
@@ -26,13 +30,17 @@ export interface StoreSettings {
   readonly flushBytes: number;
   readonly flushCount: number;
   readonly kernel: () => FrameKernel;
+  /** Chooses the rules for the files in a copy's directory. */
+  readonly rulesIn: (directory: string) => RulesChoice;
 }
 
-/** @throws RangeError if a number is out of its range. */
+/** @throws RangeError if a number is out of its range, or `rules` names no release. */
 export function storeSettings(options: SegmentStoreOptions = {}): StoreSettings {
-  const { kernel, preallocBytes = 0 } = options;
+  const { disk = nodeDisk, kernel, preallocBytes = 0 } = options;
+  const rules = options.rules === undefined ? null : namedRules(options.rules);
   return {
-    disk: options.disk ?? nodeDisk,
+    disk,
+    rulesIn: (directory) => (rules ? () => rules : rulesOfCopy(disk, directory)),
     preallocBytes: atLeast(0, 'preallocBytes', preallocBytes),
     indexInterval: atLeast(1, 'indexInterval', options.indexInterval ?? DEFAULT_INDEX_INTERVAL),
     flushBytes: atLeast(1, 'flushBytes', options.flushBytes ?? DEFAULT_FLUSH_BYTES),

@@ -3,10 +3,10 @@ import { replaceFile } from '../disk/durable.js';
 import { readSmallFile, withFileSteps } from '../disk/file-source.js';
 import { unlessMissing } from '../errors.js';
 import { judgeTail } from '../format/scan/judge-tail.js';
-import { DEFAULT_RULES } from '../format/server-rules.js';
+import { mapPositions } from '../format/scan/walk.js';
 import { SidecarBuilder, verifySidecar, type SidecarVerdict } from '../format/sidecar/sidecar.js';
 import { integrityVerdict, type IntegrityVerdict } from '../format/scan/tail.js';
-import { readLogFile } from '../format/scan/read-log-file.js';
+import { dependsOnChecks, readLogFile } from '../format/scan/read-log-file.js';
 import { isSealed } from './sealing.js';
 import type { SegmentFiles } from './segment-files.js';
 import type { StoreSettings } from './settings.js';
@@ -32,7 +32,7 @@ type BadSidecar = Extract<SidecarVerdict, { status: 'bad' }>;
 /** The part of a store's settings that scanning a closed file needs. */
 export type ScanSettings = Pick<
   StoreSettings,
-  'disk' | 'kernel' | 'preallocBytes' | 'indexInterval'
+  'disk' | 'kernel' | 'preallocBytes' | 'indexInterval' | 'rulesIn'
 >;
 
 /**
@@ -48,10 +48,15 @@ export function* verifySteps(
   const hasSeal = isSealed(disk, files);
   return yield* withFileSteps(disk, files.logPath, function* (source) {
     const { baseOffset } = files;
-    const reading = yield* readLogFile(source, settings.kernel(), { baseOffset, parse: false });
+    const rules = settings.rulesIn(files.directory);
+    const scan = (placed: boolean) =>
+      readLogFile(source, settings.kernel(), { baseOffset, parse: false, placed });
+    const lenient = yield* scan(false);
+    const needsStrictScan = dependsOnChecks(lenient) && rules().checksOffsets;
+    const reading = needsStrictScan ? yield* mapPositions(scan(true), () => source.size) : lenient;
     const { validBytes, state } = reading;
     // Verification classifies a tail as the recovery of a sealed file does.
-    const tail = judgeTail(source, reading, { rules: () => DEFAULT_RULES, sealed: true });
+    const tail = judgeTail(source, reading, { rules, sealed: true });
     const damage = integrityVerdict(tail, hasSeal, preallocBytes > 0);
     if (damage) return { kind: 'damaged', verdict: damage };
     const bytes = unlessMissing(() => readSmallFile(disk, files.sidecarPath, MAX_SIDECAR_BYTES));

@@ -1,4 +1,4 @@
-import { dirname, join, basename } from 'node:path';
+import { dirname, join } from 'node:path';
 import { documentText } from '../../json/document-text.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
@@ -10,10 +10,12 @@ import {
   parseFormatMarker,
   type FormatVerdict,
 } from '../../format/layout/markers.js';
-import { FORMAT_MARKER, isShardName, mayHoldCopies } from '../../format/layout/names.js';
+import { FORMAT_MARKER, mayHoldCopies } from '../../format/layout/names.js';
 import type { Problem } from '../runtime/problem.js';
 import { MARKER_LIMIT_BYTES, bootProblem } from './boot-markers.js';
 import { isAboveLogRoot } from './find-volumes.js';
+
+export { logRootOfCopy, withoutShard } from '../../format/layout/names.js';
 
 export interface FormatMarker {
   readonly path: string;
@@ -67,16 +69,6 @@ export function checkFormat(disk: Disk, root: string, marker = readFormat(disk, 
   return fault === null
     ? []
     : [bootProblem(marker.path, fault, 'Copy the file from another node of this cluster')];
-}
-
-/** Derives a copy's log directory from the path alone: the parent, skipping any `shard_<n>`. */
-export function logRootOfCopy(copyPath: string): string {
-  return withoutShard(dirname(copyPath));
-}
-
-/** The log directory that contains a shard. Any other path is returned as is. */
-export function withoutShard(directory: string): string {
-  return isShardName(basename(directory)) ? dirname(directory) : directory;
 }
 
 /**

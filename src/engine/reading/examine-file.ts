@@ -4,7 +4,7 @@ import { formatOf, hasMagic } from '../../format/frame-format.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { manifestPath, sidecarPath } from '../../format/layout/names.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import { judgeTail } from '../../format/scan/judge-tail.js';
+import { judgeTail, mayBeComplete } from '../../format/scan/judge-tail.js';
 import { readLogFile, scanChecks, type LogFileReading } from '../../format/scan/read-log-file.js';
 import type { Beyond } from '../../format/scan/find-frames.js';
 import { actionFor, integrityVerdict, isDamage } from '../../format/scan/tail.js';
@@ -117,7 +117,7 @@ export function* examineFile(
     classification,
     action: actionFor(classification, sealed),
     tail,
-    mayBeRecord: classification === 'torn' && format.mayBeRecord(source, validBytes),
+    mayBeRecord: classification === 'torn' && mayBeComplete(source, reading),
     integrity: integrityVerdict(verdict, sealed, options.preallocates),
     beyond,
     offsets: offsetFacts(state),

@@ -13,12 +13,12 @@ import {
   summarizeAfterCorruption,
   type LogFileReading,
 } from '../../format/scan/read-log-file.js';
-import { namedRules, SERVER_RULES, type ServerRules } from '../../format/server-rules.js';
+import { COMPARED_RULES, type ServerRules } from '../../format/server-rules.js';
 import type { FileFacts } from '../../policy/segment/findings/file-facts.js';
-import { inferRecoveryRules } from '../copies/root-release.js';
 import { readDamageView, type DamageView } from './damage-view.js';
 import { examineFile, type Examination } from './examine-file.js';
 import { FileMapBuilder, type FileMap } from './file-map.js';
+import { rulesOfCopy } from '../../store/node-release.js';
 import type { FileTarget } from '../copies/file-targets.js';
 import type { Problem } from '../runtime/problem.js';
 import { actionFor, isDamage } from '../../format/scan/tail.js';
@@ -71,10 +71,7 @@ function* inspectByAllRules(
   target: FileTarget,
   options: InspectFileOptions,
 ): Interruptible<InspectedFile> {
-  const rules = (): ServerRules =>
-    options.rules === undefined
-      ? inferRecoveryRules(disk, dirname(target.path))
-      : namedRules(options.rules);
+  const rules = rulesOfCopy(disk, dirname(target.path), options.rules);
   const scan = (checksOffsets: boolean) =>
     inspectSource(disk, source, kernel, target, options, { rules, checksOffsets });
 
@@ -86,9 +83,9 @@ function* inspectByAllRules(
   const scanBy = ({ checksOffsets }: ServerRules) => (checksOffsets ? strict : lenient);
   const { file } = needsBothScans ? scanBy(rules()) : lenient;
 
-  const otherRules = SERVER_RULES.map((row) =>
+  const otherRules = COMPARED_RULES.map((row) =>
     verdictBy(row, source, scanBy(row).reading, target.sealed),
-  ).findLast(
+  ).find(
     ({ classification, validBytes }) =>
       classification !== file.report.classification || validBytes !== file.report.validBytes,
   );

@@ -46,6 +46,7 @@ export function* withoutPendingAppend(
   return {
     ...reading,
     damage: null,
+    tornBy: [],
     digests: digests && { ...digests, trailing: 0 },
     readable: { ...readable, verdict: 'blank', unfinished: null },
     scanned: { ...scanned, classification: 'blank', framesBeyond: 0 },

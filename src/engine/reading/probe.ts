@@ -1,17 +1,18 @@
+import { dirname } from 'node:path';
 import { isBytes } from '../../basics/realms.js';
 import type { FileFault } from '../../documents/inventory.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
-import { formatOf } from '../../format/frame-format.js';
+import { probedFormat } from '../../format/frame-format.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import { classOfTail } from '../../format/scan/judge-tail.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { runToEnd } from '../../format/scan/walk.js';
-import { DEFAULT_RULES } from '../../format/server-rules.js';
 import { FileContent } from '../../format/sidecar/file-content.js';
 import { parseManifest } from '../../format/sidecar/file-manifest.js';
 import { verifySidecar } from '../../format/sidecar/sidecar.js';
+import { rulesOfCopy } from '../../store/node-release.js';
 import type { LogFile } from '../copies/copy-files.js';
 import { findIndex } from './check-index.js';
 import { findManifest, isBadManifest } from './check-manifest.js';
@@ -39,10 +40,10 @@ export function probeFileInDetail(
   const recorded = parseManifest(manifest);
   if (recorded && recorded.storedBytes === disk.stat(path).size)
     return { bytes: Number(recorded.logicalBytes) };
+  const rules = rulesOfCopy(disk, dirname(path));
   return withFile(disk, path, (source): ProbedFile => {
-    const format = formatOf(source);
+    const format = probedFormat(source, rules);
     if (format.countsBySize) return { bytes: source.size };
-    const rules = () => DEFAULT_RULES;
     const content = sealed && manifest ? new FileContent() : undefined;
     const options = { baseOffset, format, parse: false, content };
     const reading = runToEnd(withKernel((kernel) => readLogFile(source, kernel, options)));

@@ -6,10 +6,15 @@ import { readU64 } from '../../format/frame/frame-header.js';
 import { TIMESTAMP_AT } from '../../format/frame/frame.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import { classOfTail, judgeTailBy, type TailContext } from '../../format/scan/judge-tail.js';
+import {
+  classOfTail,
+  isProvenComplete,
+  judgeTailBy,
+  type TailContext,
+} from '../../format/scan/judge-tail.js';
 import { isDamage, type TailClass } from '../../format/scan/tail.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
-import { DEFAULT_RULES } from '../../format/server-rules.js';
+import { DEFAULT_RULES, SERVER_RULES, type ServerRules } from '../../format/server-rules.js';
 import { FileContent } from '../../format/sidecar/file-content.js';
 import type { FileSummary } from '../../format/sidecar/file-manifest.js';
 import { unfinishedWrite, type UnfinishedWrite } from '../../policy/segment/model/outline.js';
@@ -63,6 +68,8 @@ export interface CopyFileReading {
   /** The totals for a manifest; `null` if the file is corrupt or empty, or no manifest was requested. */
   readonly summary: FileSummary | null;
   readonly damage: DamagedFile | null;
+  /** The rules by which the tail is torn. */
+  readonly tornBy: readonly ServerRules[];
   readonly digests: FileDigests | null;
 }
 
@@ -100,7 +107,7 @@ export function* readCopyFile(
     },
   });
   const { stored, shown, view, runs, filled, unreadablePosition } = scan;
-  const storedClass = classOfTail(source, stored, { ...request, rules: () => DEFAULT_RULES });
+  const storedClass = classOfTail(source, stored, request);
   const isDamaged = isDamage(storedClass);
   // An unreadable index is rebuilt like a corrupt one.
   const badIndex =
@@ -115,6 +122,8 @@ export function* readCopyFile(
     unreadablePosition === null
       ? storedClass
       : judgeTailBy(view, shown, DEFAULT_RULES, request.sealed).classification;
+  const isTornBy = (rules: ServerRules): boolean =>
+    judgeTailBy(source, stored, rules, request.sealed).classification === 'torn';
   return {
     scanned: {
       ...(yield* scannedOf(source, kernel, basename(path), stored, storedClass)),
@@ -136,6 +145,7 @@ export function* readCopyFile(
     runs,
     summary: !isDamaged && content ? content.summary(stored.validBytes) : null,
     damage: drawn ? yield* drawDamage(source, kernel, path, scan, request) : null,
+    tornBy: isDamaged ? SERVER_RULES.filter(isTornBy) : [],
     digests: digester && (yield* digester.finish()),
   };
 }
@@ -151,5 +161,7 @@ function unfinishedAt(
     unreadablePosition === null &&
     runs.every(({ position, bytes }) => position + bytes <= logicalBytes);
   if (!isDamage(classification) || !isLast || !format.isUnfinished(source, validBytes)) return null;
+  // The node may have been upgraded to a release that keeps this tail, and then refuses writes.
+  if (isProvenComplete(source, stored)) return null;
   return unfinishedWrite(classification, writtenEnd(source, validBytes) - validBytes);
 }

@@ -18,6 +18,7 @@ import {
   type Deviation,
   type FileDiff,
 } from '../../policy/segment/frame-runs/file-diff.js';
+import { possibleRules, rulesOfCopy } from '../../store/node-release.js';
 import type { LogFile } from '../copies/copy-files.js';
 import { digestOf } from '../quarantine/file-pieces.js';
 import { badSectorsIn } from '../runtime/bad-sectors.js';
@@ -26,7 +27,6 @@ import { findIndex, type FoundIndex } from './check-index.js';
 import { findManifest, isBadManifest, endInManifest, describeManifest } from './check-manifest.js';
 import { withoutPendingAppend } from './live-file.js';
 import { readCopyFile, type CopyFileReading, type CopyFileToRead } from './read-copy-file.js';
-import { inferRecoveryRules } from '../copies/root-release.js';
 import type { DamagedFile } from './damaged-file.js';
 import { BlockDigests } from './block-digests.js';
 
@@ -47,6 +47,11 @@ export interface ReadFile extends Pick<CopyFileReading, 'scanned' | 'runs' | 'di
   /** Set if the file is corrupt and `drawn` was requested. */
   readonly damage: DamagedFile | null;
   readonly file: Omit<CatalogueFile, 'source'>;
+  /**
+   * A release that can start on this log directory would discard the tail, if this is the copy's last file.
+   * Example: 0.30 keeps a tail whose length field is corrupt, but the node can still be rolled back to 0.29.
+   */
+  readonly mayBeDiscarded: boolean;
   /** The bad sectors in the log file. */
   readonly unread: Problem | null;
   /** Why the sidecar index could not be read. */
@@ -181,7 +186,7 @@ function* scanLead(
   const manifested = [lead, ...others].some(({ manifest }) => manifest !== null);
   const mayGrow = live && endOffset === null && !lead.sealed;
   const asked: { rules?: ServerRules } = {};
-  const rules = () => (asked.rules ??= inferRecoveryRules(disk, dirname(path)));
+  const rules = () => (asked.rules ??= rulesOfCopy(disk, dirname(path))());
   const request = { ...lead, manifested, endOffset, mayGrow, drawn, onFrames, rules };
   let reading: CopyFileReading | null = yield* withKernel((kernel) =>
     readCopyFile(kernel, inStep, request),
@@ -201,9 +206,10 @@ function* scanLead(
   // Never trust a record that overlaps a bad sector, even if the filler passes the checksum.
   if (unread && isStored && runs.some((run) => tolerantSource.hasHole(run.position, run.bytes)))
     throw unread;
-  // Identical files can belong to nodes of different releases. Such a file is then scanned separately.
+  // Identical files can have different verdicts: one may be sealed, or belong to a node of another release.
   const hasSameVerdict = (other: OpenedFile): boolean =>
-    !asked.rules || asked.rules === inferRecoveryRules(disk, dirname(other.path));
+    (other.sealed === lead.sealed || !isDamage(scanned.classification)) &&
+    (!asked.rules || asked.rules === rulesOfCopy(disk, dirname(other.path))());
   const twins = others.filter(
     (other) =>
       !unread &&
@@ -212,18 +218,20 @@ function* scanLead(
       !other.source.changed() &&
       hasSameVerdict(other),
   );
-  for (const file of [lead, ...twins]) file.onRead(readFileOf(file, lead, reading, tolerantSource));
+  for (const file of [lead, ...twins])
+    file.onRead(readFileOf(disk, file, lead, reading, tolerantSource));
   return twins;
 }
 
 /** Applies the reading of the lead to a file with the same contents. Their sidecars may differ. */
 function readFileOf(
+  disk: Disk,
   { path, sealed, index, manifest, diff, source }: OpenedFile,
   lead: OpenedFile,
   reading: CopyFileReading,
   tolerantSource: TolerantSource | null,
 ): ReadFile {
-  const { scanned, readable, runs, digests, damage } = reading;
+  const { scanned, readable, runs, digests, damage, tornBy } = reading;
   const { size: storedBytes, mtimeNs, identity } = source.opened;
   const hasBadManifest =
     !isDamage(scanned.classification) && isBadManifest(manifest, reading.summary);
@@ -249,6 +257,10 @@ function readFileOf(
     runs,
     digests,
     damage: damage && damageOfFile(damage, path, sealed),
+    mayBeDiscarded:
+      !sealed &&
+      tornBy.length > 0 &&
+      possibleRules(disk, dirname(path)).some((rules) => tornBy.includes(rules)),
     unread: tolerantSource && badSectorsIn(path, tolerantSource),
     unreadIndex:
       index instanceof StorageError && readable.badIndex

@@ -230,9 +230,9 @@ function extentOfFile(reading: ReadFile): FileExtent {
 }
 
 function rangesAfterCorruption(reading: ReadFile, isLast: boolean): UnreachableRange[] {
-  const { file, scanned, runs } = reading;
+  const { file, runs, mayBeDiscarded } = reading;
   // A node only runs recovery on the last file of a copy.
-  const discarded = isLast && scanned.classification === 'torn' && !file.sealed;
+  const discarded = isLast && mayBeDiscarded;
   return [false, true].flatMap((doubtful) => {
     const group = runs.filter((run) => isPossiblyEmbedded(run, file.sizeBytes) === doubtful);
     return foundFrom(nextOffsetOf(reading), group).map((range) => ({

@@ -21,6 +21,7 @@ export const BATCH_MAGIC = Buffer.from('MB');
 export const BATCH_CHECKSUM_AT = 10;
 export const BATCH_LENGTH_AT = 14;
 export const BATCH_HEADER_BYTES = 18;
+export const BATCH_CODEC_AT = 21;
 export const BATCH_COUNT_AT = 22;
 export const BATCH_ENTRIES_CHECKSUM_AT = 54;
 /** The header and the fixed fields of the body. */

@@ -1,3 +1,5 @@
+import { releaseOfFormat } from '../server-rules.js';
+
 /** The newest supported `malachi.format` version. Format 3 has the files of format 2, but requires 0.30.0. */
 export const KNOWN_FORMAT = 3;
 /** The log directory format that allows batches, and the first release that reads it. */
@@ -61,6 +63,24 @@ export function parseFormatMarker(text: string): FormatVerdict {
   const requires = pairs.get('requires') ?? null;
   if (BigInt(format) > BigInt(KNOWN_FORMAT)) return { kind: 'too_new', format, requires };
   return { kind: 'known', format: Number(format), requires };
+}
+
+/** What a `malachi.format` says about the release of its node. Each list is empty if the marker lacks that line. */
+export interface MarkerReleases {
+  /** No earlier release starts on the log directory. */
+  readonly required: readonly string[];
+  /** This release has run. An upgrade does not rewrite the line, and neither does a rollback. */
+  readonly writtenBy: readonly string[];
+}
+
+export function releasesInMarker(text: string): MarkerReleases {
+  const pairs = parseLenient(text);
+  const format = pairs && wholeNumber(pairs, 'format');
+  const writtenBy = pairs?.get('written_by');
+  return {
+    required: format === null ? [] : [releaseOfFormat(Number(format))],
+    writtenBy: writtenBy === undefined ? [] : [writtenBy],
+  };
 }
 
 /**

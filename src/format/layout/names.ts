@@ -1,3 +1,4 @@
+import { basename, dirname } from 'node:path';
 import { MAX_U64 } from '../../basics/bigints.js';
 import { TAG, TermReader, UnsupportedTypeError } from '../raft/term.js';
 
@@ -214,4 +215,14 @@ export function shardName(shard: bigint): string {
 export function shardOf(copyPath: string): bigint | null {
   const parent = copyPath.split('/').at(-2);
   return parent !== undefined && isShardName(parent) ? BigInt(parent.slice('shard_'.length)) : null;
+}
+
+/** Derives a copy's log directory from the path alone: the parent, skipping any `shard_<n>`. */
+export function logRootOfCopy(copyPath: string): string {
+  return withoutShard(dirname(copyPath));
+}
+
+/** The log directory that contains a shard. Any other path is returned as is. */
+export function withoutShard(directory: string): string {
+  return isShardName(basename(directory)) ? dirname(directory) : directory;
 }

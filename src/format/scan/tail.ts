@@ -141,11 +141,16 @@ export function integrityVerdict(
   isSealed: boolean,
   preallocates: boolean,
 ): IntegrityVerdict | null {
-  if (tail === 'clean' || tail === 'blank') return null;
+  if (!isDamage(tail) || halt === 'blank') return null;
   return {
-    reason: tail === 'torn' || halt === 'eof' || halt === 'blank' ? 'incomplete' : halt,
+    reason: tail === 'torn' ? 'incomplete' : faultOf(halt),
     position: shape.position,
     unreadableBytes: shape.trailingBytes - (preallocates ? shape.blankTailBytes : 0),
     sealed: isSealed,
   };
+}
+
+/** A complete frame that passes the end of the file has a wrong length. */
+function faultOf(halt: Exclude<Halt, 'blank'>): FrameFault {
+  return halt === 'eof' ? 'bad_length' : halt;
 }

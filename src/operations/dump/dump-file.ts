@@ -1,4 +1,4 @@
-import { basename } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { formatOf, storedPosition, type FrameFormat } from '../../format/frame-format.js';
@@ -19,9 +19,8 @@ import { createKernel } from '../../format/kernel/create-kernel.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import { readStoredRecord, type StoredRecord } from '../../format/frame/stored-record.js';
-import { judgeTail } from '../../format/scan/judge-tail.js';
+import { judgeTail, type TailContext } from '../../format/scan/judge-tail.js';
 import { integrityVerdict, type IntegrityVerdict } from '../../format/scan/tail.js';
-import { DEFAULT_RULES } from '../../format/server-rules.js';
 import { extentOf, NOT_SEARCHED, type FileExtent } from '../../policy/segment/findings/logs.js';
 import { LAST_RECORD, seekRecord } from '../../engine/reading/seek-record.js';
 import type { FileTarget } from '../../engine/copies/file-targets.js';
@@ -34,6 +33,7 @@ import { BATCH_FRONT_BYTES, parseBatchHead } from '../../format/batch/batch-head
 import { decodeEntries, someEntry, type Entries } from '../../format/batch/entries.js';
 import { walkBatches } from '../../format/batch/walk-batches.js';
 import { LoadedBytes } from '../../format/scan/loaded-bytes.js';
+import { rulesOfCopy } from '../../store/node-release.js';
 
 export interface DumpOptions {
   /** Skip records below this offset. */
@@ -87,6 +87,7 @@ export function dumpFileSteps(
   options: DumpOptions,
 ): Generator<DumpStep, void> {
   const { limit, reverse, fromOffset, filter } = options;
+  const judged = { ...target, rules: rulesOfCopy(disk, dirname(target.path)) };
   const read = (kernel: FrameKernel): Generator<DumpStep, void> =>
     withFileSteps(disk, target.path, function* (opened) {
       const storedFile = new TolerantSource(opened);
@@ -119,7 +120,7 @@ export function dumpFileSteps(
           const maxSearchBytes = Number.isFinite(limit) ? SEARCHED_BYTES : Infinity;
           const end =
             file === storedFile ? step : yield* storedEnd(storedFile, file, format, step, target);
-          for (const endStep of endSteps(target, storedFile, format, end, maxSearchBytes)) {
+          for (const endStep of endSteps(judged, storedFile, format, end, maxSearchBytes)) {
             if (typeof endStep === 'number') reachInPass(endStep);
             else if ('damage' in endStep)
               requireUnchanged(opened, `dump a copy of the file. ${BEFORE_A_STOP}`);
@@ -191,7 +192,7 @@ function* storedEnd(
 
 /** Yields the corruption report and the file extent at the end of a run of valid records. */
 function* endSteps(
-  { path, sealed, baseOffset }: FileTarget,
+  { path, sealed, baseOffset, rules }: FileTarget & TailContext,
   file: ByteSource,
   format: FrameFormat,
   { halt, validBytes, lastOffset, shownFrom }: ReadEnd,
@@ -199,7 +200,7 @@ function* endSteps(
 ): Generator<DumpStep, void> {
   const nextOffset = nextAfter(lastOffset, baseOffset);
   const scanEnd = { format, halt, validBytes, state: { nextOffset } };
-  const tail = judgeTail(file, scanEnd, { rules: () => DEFAULT_RULES, sealed });
+  const tail = judgeTail(file, scanEnd, { rules, sealed });
   const verdict = integrityVerdict(tail, sealed, false);
   let beyond: Beyond | null = null;
   if (verdict) {

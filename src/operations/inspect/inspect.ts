@@ -22,6 +22,7 @@ import {
   findingsIn,
   type FileFindingKey,
 } from '../../policy/segment/findings/kinds.js';
+import { namedRules } from '../../format/server-rules.js';
 import { extentOf, GapFinder, unreadExtent } from '../../policy/segment/findings/logs.js';
 import type { SegmentGap } from '../../policy/segment/model/copy-holding.js';
 import { inspectJob } from './inspect-job.js';
@@ -88,6 +89,8 @@ export async function* inspectStream(
   runner: JobRunner = inProcessRunner(disk),
 ): AnswerStream<FileReport, InspectionEnd> {
   const { preallocBytes = 0, map = false, hex = false, rules } = options;
+  // Reject an unknown release now. Otherwise only a damaged file would show the mistake.
+  if (rules !== undefined) namedRules(rules);
   const coverage = new ScanCoverage(disk);
   const targets = resolveTargets(disk, paths, { ...options, coverage });
   const fileOptions = { preallocBytes, map, hex, rules };

@@ -5,6 +5,7 @@ import { RefusedError } from '../../errors.js';
 import { RECOVERING_MARKER } from '../../format/layout/names.js';
 import type { Beyond } from '../../format/scan/find-frames.js';
 import type { TailAction, TailClass } from '../../format/scan/tail.js';
+import { DEFAULT_RULES } from '../../format/server-rules.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import {
   decideRecovery,
@@ -40,6 +41,7 @@ import type { SegmentGap } from '../../policy/segment/model/copy-holding.js';
 import { findExtentSteps } from '../../engine/reading/find-extent.js';
 import type { FileTarget } from '../../engine/copies/file-targets.js';
 import type { LockedVolume } from '../../engine/commit/write-session.js';
+import { rulesOfCopy } from '../../store/node-release.js';
 
 export type RecoveryRuleOptions = RecoveryOptions & Pick<InspectFileOptions, 'rules'>;
 
@@ -102,7 +104,10 @@ export function* planRecoverySteps(
   const { report } = yield* inspectFileSteps(disk, target, options);
   const { path, segment, baseOffset, sealed, classification, action, beyond, mayBeRecord } = report;
   const { format, records, validBytes, fileBytes, otherRules } = report;
-  const { outcome, afterBytes, reason, cut } = decideRecovery(report, options);
+  // Without preallocation, no release extends a file.
+  const rules =
+    options.preallocBytes > 0 ? rulesOfCopy(disk, dirname(path), options.rules)() : DEFAULT_RULES;
+  const { outcome, afterBytes, reason, cut } = decideRecovery(report, options, rules);
   const changes = cut ? toFileChanges(target, presentFiles, cut) : [];
   const change = { ...place, operation: 'recover', node: null, presentFiles, changes } as const;
   const hasIntentMarker = outcome !== 'refused' && intentMarkers.includes(RECOVERING_MARKER);

@@ -1,4 +1,4 @@
-import { basename } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { RETRY_IF_CHANGED } from '../../basics/stop-advice.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { isBytes } from '../../basics/realms.js';
@@ -30,12 +30,12 @@ import { classOfTail } from '../../format/scan/judge-tail.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { isDamage, type TailClass } from '../../format/scan/tail.js';
 import { mapPositions } from '../../format/scan/walk.js';
-import { DEFAULT_RULES } from '../../format/server-rules.js';
 import { FileContent } from '../../format/sidecar/file-content.js';
 import { manifestToLeave } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import type { ManifestStatus } from '../../policy/segment/findings/file-facts.js';
+import { rulesOfCopy } from '../../store/node-release.js';
 
 export interface ReindexOptions extends WriteOptions, Previewed {
   /**
@@ -165,7 +165,7 @@ function* planSteps(
   const reading = yield* readLogFile(source, kernel, { baseOffset, parse: true, sidecar, content });
   requireUnchanged(source, RETRY_IF_CHANGED);
   const { validBytes } = reading;
-  const rules = () => DEFAULT_RULES;
+  const rules = rulesOfCopy(disk, dirname(path));
   const classification = classOfTail(source, reading, { rules, sealed: target.sealed });
   // A release that writes manifests also calls a repeated or skipped record corrupt.
   const isDamaged =

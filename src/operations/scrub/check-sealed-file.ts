@@ -14,7 +14,6 @@ import { StorageError, isMissing, unlessMissing } from '../../errors.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { sidecarPath } from '../../format/layout/names.js';
 import { mapPositions, zerosReachEnd } from '../../format/scan/walk.js';
-import { DEFAULT_RULES } from '../../format/server-rules.js';
 import { findingsInSealed } from '../../policy/segment/findings/in-sealed-file.js';
 import {
   unreadableAt,
@@ -40,6 +39,7 @@ import { BufferedSource } from '../../format/scan/buffered-source.js';
 import type { LogFileReading } from '../../format/scan/read-log-file.js';
 import { sumFrames, type Beyond } from '../../format/scan/find-frames.js';
 import { examineFile } from '../../engine/reading/examine-file.js';
+import { rulesOfCopy } from '../../store/node-release.js';
 
 /** Delay before a recheck, to let an in-flight write finish. */
 const RECHECK_DELAY_MS = 20;
@@ -258,7 +258,7 @@ function* scanSealedFile(
   const damages: CorruptByteRange[] = [];
   let furtherDamages = 0;
   const { facts, problems } = yield* examineFile(disk, source, kernel, target, {
-    rules: () => DEFAULT_RULES,
+    rules: rulesOfCopy(disk, dirname(target.path)),
     checksOffsets: false,
     preallocates: false,
     listeners: { onValidBytes: (bytes) => hash.update(bytes) },

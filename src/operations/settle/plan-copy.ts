@@ -15,14 +15,13 @@ import {
   REPAIRING_MARKER,
   manifestPath,
 } from '../../format/layout/names.js';
-import { classOfTail, type TailContext } from '../../format/scan/judge-tail.js';
+import { classOfTail, mayBeComplete, type TailContext } from '../../format/scan/judge-tail.js';
 import { isDamage } from '../../format/scan/tail.js';
 import {
   readLogFile,
   summarizeAfterCorruption,
   type ReadLogFileOptions,
 } from '../../format/scan/read-log-file.js';
-import { DEFAULT_RULES } from '../../format/server-rules.js';
 import { FileContent } from '../../format/sidecar/file-content.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
@@ -54,6 +53,7 @@ import { scannedOf, withLogFile } from '../../engine/reading/scan-log-file.js';
 import type { Rewrite } from './rewrite.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { requireNoDeclaredHoles } from '../../engine/copies/declared-holes.js';
+import { rulesOfCopy } from '../../store/node-release.js';
 
 /** A copy to compare with the seal recorded by the control plane. */
 export interface CopyToSettle {
@@ -181,7 +181,7 @@ function* readLogFiles(
   // A log file gets a manifest only if it had one. An interrupted settle lists those that it has deleted.
   const names = new Set([...(marker?.manifests ?? []), ...presentFiles.map(({ name }) => name)]);
 
-  const rules = () => DEFAULT_RULES;
+  const rules = rulesOfCopy(disk, directory);
   const files: FileToSettle[] = [];
   for (const { kind, name, baseOffset } of presentFiles) {
     if (kind !== 'log') continue;
@@ -244,7 +244,7 @@ function* readAgainstSeal(
   const reachesEnd = reading.state.nextOffset >= options.endOffset;
   if (tolerant.firstError && !reachesEnd) throw tolerant.firstError;
   const isTornEarly = !reachesEnd && file.classification === 'torn';
-  const mayBeRecord = isTornEarly && reading.format.mayBeRecord(tolerant, file.validBytes);
+  const mayBeRecord = isTornEarly && mayBeComplete(tolerant, reading);
   requireUnchanged(source);
 
   const { bytes, lastBatch, index, summary } = reading.belowEnd;

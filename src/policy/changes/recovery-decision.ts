@@ -1,6 +1,7 @@
 import { DATA_LOSS } from '../../basics/next-command.js';
 import type { Beyond } from '../../format/scan/find-frames.js';
 import type { TailAction } from '../../format/scan/tail.js';
+import type { ServerRules } from '../../format/server-rules.js';
 
 /** The scan result for a log's last file. Sizes are in bytes. */
 export interface RecoverableFile {
@@ -26,7 +27,7 @@ export interface RecoveryOptions {
  *
  * - `none`: no change is needed
  * - `discarded`: the torn tail is removed
- * - `extended`: the file is padded with zeros to the preallocation size
+ * - `extended`: the file is padded with zeros to the preallocation size, as before Malachi 0.28.3
  * - `preserved`: the corruption is left in place and appends are refused
  * - `refused`: a node would discard the tail, but it contains intact records or a full-length frame
  */
@@ -51,14 +52,18 @@ export interface RecoveryDecision {
 const MAKE_A_PLAN = 'Run "malachi diagnose" on all volumes with --plan-out plan.json';
 
 /**
- * Decides how to recover a log's last file. Mirrors a node restart (`action_for/2`, then extension
+ * Decides how to recover a log's last file. Mirrors a node restart (`action_for/2`, then any extension
  * to the preallocation size), with two differences:
  *
  * - Intact records and full-length frames are only discarded on request.
- * - The entire torn tail is removed. A preallocating node zeroes only the first 64 KiB and reports
- *   rot on its next start.
+ * - The entire torn tail is removed. Before 0.30, a preallocating node zeroes only the first 64 KiB
+ *   and reports rot on its next start.
  */
-export function decideRecovery(file: RecoverableFile, options: RecoveryOptions): RecoveryDecision {
+export function decideRecovery(
+  file: RecoverableFile,
+  options: RecoveryOptions,
+  { extendsInRecovery }: Pick<ServerRules, 'extendsInRecovery'>,
+): RecoveryDecision {
   const { fileBytes, validBytes, action } = file;
   const { preallocBytes, discardRecoverable } = options;
   if (action === 'preserve') return unchanged('preserved', fileBytes);
@@ -67,7 +72,8 @@ export function decideRecovery(file: RecoverableFile, options: RecoveryOptions):
   if (reason !== null) return { ...unchanged('refused', fileBytes), reason };
   const truncates = discards && preallocBytes === 0;
   const keptBytes = truncates ? validBytes : fileBytes;
-  const sizeBytes = file.sealed ? keptBytes : Math.max(keptBytes, preallocBytes);
+  const sizeBytes =
+    extendsInRecovery && !file.sealed ? Math.max(keptBytes, preallocBytes) : keptBytes;
   if (!discards && sizeBytes === fileBytes) return unchanged('none', fileBytes);
   const cut = { kind: 'cut', keepBytes: discards ? validBytes : fileBytes, sizeBytes } as const;
   return { outcome: discards ? 'discarded' : 'extended', cut, afterBytes: sizeBytes, reason: null };

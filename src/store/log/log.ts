@@ -2,11 +2,12 @@ import { dirname, join } from 'node:path';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists, makeDirectoryForOwner, truncateFile } from '../../disk/durable.js';
-import { withFile } from '../../disk/file-source.js';
-import { RefusedError } from '../../errors.js';
+import { readSmallFile, withFile } from '../../disk/file-source.js';
+import { RefusedError, unlessMissing } from '../../errors.js';
 import { LOWEST_OFFSET } from '../../format/frame/frame.js';
-import { FENCE_MARKER } from '../../format/layout/names.js';
+import { FENCE_MARKER, manifestPath } from '../../format/layout/names.js';
 import { runToEnd } from '../../format/scan/walk.js';
+import { parseManifest } from '../../format/sidecar/file-manifest.js';
 import { FailureLatch } from '../failure-latch.js';
 import { requireRecords, type RecoveryReport } from '../recovery.js';
 import { buildSidecarSteps } from '../verification.js';
@@ -30,9 +31,11 @@ import {
   writeTruncatedSidecar,
 } from '../truncation.js';
 
+const MAX_MANIFEST_BYTES = 65536;
+
 /**
- * Why an append was refused. `sealed` occurs only if the last file is sealed and empty, because the
- * next file would have the same base offset.
+ * Why an append was refused. `sealed` occurs only if the last file is sealed, has no records and cannot be
+ * taken over, because the next file would have the same base offset.
  */
 export type LogRefusal = AppendRefusal | 'fenced';
 
@@ -150,7 +153,7 @@ export class Log {
 
   /**
    * Buffers a record. First rolls to a new file if the last file is sealed or has reached its size
-   * or age limit. A roll or a full buffer syncs the buffered records.
+   * or age limit. Takes over a sealed last file of 0 bytes, unless its manifest shows lost records. A roll or a full buffer syncs the buffered records.
    * @returns the record's offset, or a refusal. Check it: a refused record is not stored, and `sync`
    *   still succeeds.
    * @throws RangeError if the record cannot be encoded as a frame.
@@ -158,6 +161,7 @@ export class Log {
    */
   append(record: NewRecord): LogAppendOutcome {
     const reason = this.#latch.run(() => {
+      if (this.#mayTakeOver()) this.#takeOver();
       const refusal = this.#refusal();
       if (refusal === null && this.#mustRoll()) this.#startFile();
       return refusal;
@@ -192,6 +196,7 @@ export class Log {
 
   /**
    * Fences the log, so that appends are refused. Seals every unsealed file, then writes `SEALED`.
+   * A last file without records is truncated to 0 bytes instead of being sealed.
    * Each step is durable before the next starts. Corrupt tails of earlier files are preserved.
    * @throws RefusedError `EDAMAGED` if the log is not fenced yet and its last file has a corrupt tail.
    *   Nothing changes, and the handle stays usable.
@@ -209,7 +214,8 @@ export class Log {
           writeSeal(this.#disk, files, sidecar.bytes());
         }
       }
-      this.#last.seal();
+      if (this.#last.frameBytes > 0) this.#last.seal();
+      else this.#releaseEmptyFile();
       writeMarker(this.#disk, join(this.directory, FENCE_MARKER));
       this.#fenced = true;
     });
@@ -256,6 +262,37 @@ export class Log {
     if (this.#fenced) return 'fenced';
     if (this.#last.holdsDamage) return 'damaged_tail';
     return this.#last.frameBytes === 0 ? this.#last.appendRefusal : null;
+  }
+
+  /**
+   * An empty sealed file has the name that the next file needs. A manifest that counts records, or cannot be parsed,
+   * may be the only evidence that the file has lost them, so such a file stays as it is.
+   */
+  #mayTakeOver(): boolean {
+    const { appendRefusal, frameBytes, files } = this.#last;
+    if (this.#fenced || appendRefusal !== 'sealed' || frameBytes > 0) return false;
+    if (this.#disk.stat(files.logPath).size > 0) return false;
+
+    const path = manifestPath(files.logPath);
+    const manifest = unlessMissing(() => readSmallFile(this.#disk, path, MAX_MANIFEST_BYTES));
+    return !manifest || parseManifest(manifest)?.records === 0n;
+  }
+
+  #takeOver(): void {
+    const { files } = this.#last;
+    this.#last.close();
+    removeCompanions(this.#disk, files);
+    this.#last = SegmentStore.recover(files, this.#options).store;
+  }
+
+  /** A seal would make nothing immutable, and before 0.29.1 a node cannot refill a copy that ends in such a file. */
+  #releaseEmptyFile(): void {
+    const { appendRefusal, files } = this.#last;
+    if (appendRefusal === 'sealed') return;
+
+    this.#last.close();
+    truncateFile(this.#disk, files.logPath, 0);
+    this.#last = SegmentStore.recover(files, { ...this.#options, preallocBytes: 0 }).store;
   }
 
   #mustRoll(): boolean {

@@ -114,7 +114,7 @@ test('infers the recovery rules from the log directory and reports the alternati
   const cluster = join(tempDirectory(), 'cluster.json');
   writeFileSync(cluster, '{"release": "0.22"}');
   const { stdout } = await runInProcess(['recover', root, '--cluster', cluster]);
-  expect(stdout).toContain('before 0.26. Versions since 0.26 classify the\n  file as torn');
+  expect(stdout).toContain('Versions 0.26 to 0.29 classify');
 });
 
 test('the store refuses to write to a batch file', () => {

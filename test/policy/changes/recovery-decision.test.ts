@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { DEFAULT_RULES, rulesOf } from '../../../src/format/server-rules.js';
 import {
   decideRecovery,
   type RecoverableFile,
@@ -35,8 +36,24 @@ test.each<[string, Partial<RecoverableFile>, Partial<RecoveryOptions>, string, n
     150,
   ],
 ])('decides on %s', (_, file, options, outcome, afterBytes) => {
-  const decision = decideRecovery({ ...TORN, ...file }, { ...DEFAULTS, ...options });
+  const decision = decideRecovery({ ...TORN, ...file }, { ...DEFAULTS, ...options }, DEFAULT_RULES);
   expect(decision).toMatchObject({ outcome, afterBytes });
   expect(decision.cut !== null).toBe(outcome === 'discarded');
   expect(decision.reason !== null).toBe(outcome === 'refused');
 });
+
+test.each([
+  ['0.28.2', 'none', 'extended', 4096],
+  ['0.28.3', 'none', 'none', 150],
+  ['0.30', 'none', 'none', 150],
+  ['0.30', 'discard_tail', 'discarded', 150],
+] as const)(
+  'with preallocation, %s and the action %s, the outcome is %s',
+  (release, action, outcome, afterBytes) => {
+    const options = { ...DEFAULTS, ...PREALLOCATED };
+    expect(decideRecovery({ ...TORN, action }, options, rulesOf(release))).toMatchObject({
+      outcome,
+      afterBytes,
+    });
+  },
+);

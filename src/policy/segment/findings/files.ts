@@ -1,6 +1,7 @@
 /* Findings in a log file and its sidecars. `kinds.ts` lists them in order of precedence. */
 import { count, number, offsetsText } from '../../../basics/counting.js';
 import type { Beyond } from '../../../format/scan/find-frames.js';
+import type { RulesName } from '../../../format/server-rules.js';
 import { hasBadIndex } from '../model/copy-holding.js';
 import { goodAfterSettleCopy } from './copies.js';
 import type { CopyFinding } from './copy-facts.js';
@@ -43,18 +44,23 @@ export function hasRecordsAfterCorruption({ beyond, settled }: FileFacts): boole
   return !settled && beyond !== null && beyond.newFrames > 0;
 }
 
+const RELEASES: Readonly<Record<RulesName, string>> = {
+  older: 'before 0.26',
+  newer: '0.26 to 0.29',
+  '0.30': 'since 0.30',
+};
+
 /** Describes how other server versions treat the file, if that differs. */
 export function describeOtherRules({ otherRules }: Pick<FileFacts, 'otherRules'>): string[] {
   if (!otherRules) return [];
   const { rules, classification, records, action } = otherRules;
-  const [these, others] = rules === 'newer' ? ['before', 'since'] : ['since', 'before'];
   const actionText = {
     none: 'change nothing',
     discard_tail: 'discard the rest',
     preserve: 'keep the rest unread',
   }[action];
   return [
-    `This result applies to Malachi ${these} 0.26. Versions ${others} 0.26 classify the file as ${classification}, accept ${count(records, 'record')} and ${actionText}. Select your version with --release.`,
+    `This result depends on the Malachi version. Versions ${RELEASES[rules]} classify the file as ${classification}, accept ${count(records, 'record')} and ${actionText}. Select your version with --release.`,
   ];
 }
 

@@ -131,7 +131,7 @@ export function closedSizeOf({ files }: Pick<CopyHolding, 'files'>): number {
 
 /** A range of intact records that follow corruption in their file. */
 export interface UnreachableRange extends OffsetRange {
-  /** A node restart discards these records along with the torn tail. */
+  /** A node restart may discard these records as part of a torn tail: a release that can start on the volume does. */
   readonly discarded: boolean;
   /** The frames may be embedded in the value of a corrupt record. */
   readonly doubtful: boolean;
