@@ -23,6 +23,12 @@ export interface ServerRules {
   readonly readsLargeFrames: boolean;
   /** A tail that looks torn is rot if its first frame was provably written completely. */
   readonly provesRot: boolean;
+  /** Each sealed file gets a manifest of version 3, which counts the expiry stamps. */
+  readonly recordsExpiry: boolean;
+  /** The metadata gives each segment's format and lost offsets. */
+  readonly listsFormatAndLoss: boolean;
+  /** The `malachi.format` of a node that stores batches. */
+  readonly batchFormat: number;
 }
 
 export const RULES_NAMES = ['older', 'newer', '0.30'] as const;
@@ -39,6 +45,9 @@ export const DEFAULT_RULES: ServerRules = {
   provesFormat: false,
   readsLargeFrames: false,
   provesRot: false,
+  recordsExpiry: false,
+  listsFormatAndLoss: false,
+  batchFormat: 2,
 };
 
 const SINCE_0_9_1: ServerRules = { ...DEFAULT_RULES, since: '0.9.1', knowsShortBlanks: true };
@@ -60,6 +69,9 @@ const SINCE_0_30: ServerRules = {
   provesFormat: true,
   readsLargeFrames: true,
   provesRot: true,
+  recordsExpiry: true,
+  listsFormatAndLoss: true,
+  batchFormat: 3,
 };
 
 export const NEWEST_RULES = SINCE_0_30;
