@@ -46,6 +46,8 @@ export const recoverCommand: CommandSpec<typeof OPTIONS> = {
     'Stop the node first. Unlike the node, recover refuses to discard a tail that contains ' +
       'intact records or a full-length frame, which may be a corrupt record. It backs up the ' +
       'removed bytes to the quarantine. Use malachi restore to undo.',
+    'With --prealloc-bytes, a torn tail is zeroed and the file keeps its size. Only the rules ' +
+      'before Malachi 0.28.3 also extend an unsealed file to that size.',
   ],
   examples: [
     '$ malachi recover /var/lib/malachi/log    # dry run',

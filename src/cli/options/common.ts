@@ -51,8 +51,8 @@ export const RESTART_OPTIONS = optionGroup(GROUPS.input, {
   ),
   release: parsedOption(
     '--release <x.y>',
-    'Malachi server version; recovery rules changed in 0.26 (default: detected from the log ' +
-      'directory)',
+    'Malachi server version, such as 0.30; recovery rules changed in 0.26, 0.28.3 and 0.30 ' +
+      '(default: detected from the log directory)',
     parseRelease,
   ),
 });

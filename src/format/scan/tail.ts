@@ -112,8 +112,8 @@ function tailShape(
 
 /**
  * Classifies a tail as the server does (`classify_tail/2`). Like the server, mistakes corruption
- * for a torn write if the record ends in zeros or its length field has increased. In that case
- * `beyond` reports the frames that are still intact.
+ * for a torn write if the record ends in zeros or its length field has increased. Since 0.30, the
+ * server's recovery corrects most of these mistakes afterwards, and so does `inspect`.
  */
 export function classifyTail(halt: Halt, shape: TailShape): TailClass {
   switch (halt) {

@@ -8,7 +8,7 @@ export const tails: ExplanationGroup = {
       term: 'clean',
       summary: 'the file ends exactly after an intact record',
       what: 'Every byte belongs to an intact record. There is no tail.',
-      node: 'A restart changes nothing. With preallocation it extends a file that is not sealed.',
+      node: 'A restart changes nothing. Before Malachi 0.28.3, a node with preallocation extends a file that is not sealed.',
       next: 'Nothing.',
     },
     {
@@ -16,8 +16,8 @@ export const tails: ExplanationGroup = {
       aliases: ['blank tail', 'preallocation', 'prealloc'],
       summary: 'only zeros follow the last intact record',
       what:
-        'With preallocation, a node extends each file before it writes. The unused space (two or ' +
-        'more zero bytes up to the end of the file) is a blank tail. This is not corruption.',
+        'With preallocation, a node extends each file before it writes. The unused space (zero ' +
+        'bytes up to the end of the file) is a blank tail. This is not corruption.',
       node: 'A restart keeps the blank tail. Sealing or closing the file truncates it.',
       next:
         'Nothing while the segment is active. In a sealed segment, the tail counts as an ' +
@@ -60,8 +60,8 @@ export const tails: ExplanationGroup = {
     },
     {
       term: 'extended',
-      summary: 'a restart pads a file to the preallocation size',
-      what: 'The node appends zeros after the records. recover does the same with --prealloc-bytes.',
+      summary: 'before Malachi 0.28.3, a restart pads a file to the preallocation size',
+      what: 'The node appends zeros after the records. recover does the same with --prealloc-bytes, unless --release or the log directory shows a later release.',
     },
   ],
 };
@@ -72,7 +72,7 @@ export const halts: ExplanationGroup = {
     {
       term: 'eof',
       summary: 'the scan reached the end of the file',
-      what: 'The file is clean if it ends at a record boundary, and torn otherwise.',
+      what: 'The file is clean if it ends at a frame boundary. Otherwise it is torn, or since 0.30 rot if only the length of the frame is wrong (see bad_length).',
     },
     {
       term: 'incomplete',
@@ -114,13 +114,15 @@ export const halts: ExplanationGroup = {
     {
       term: 'bad_length',
       aliases: ['batch_too_large'],
-      summary: 'a batch header has invalid lengths',
-      what: 'The lengths are inconsistent or exceed the maximum, or the record count is zero.',
+      summary: 'a frame has an invalid length',
+      what:
+        'The lengths of a batch are inconsistent or exceed the maximum, or its record count is zero. ' +
+        'Since 0.30, a node also reports a frame whose length passes the end of the file although its checksum proves it complete.',
     },
     {
       term: 'unknown_version',
       aliases: ['bad_attributes', 'unknown_codec'],
-      summary: 'an intact batch that nodes up to 0.28 cannot read',
+      summary: 'an intact batch that nodes up to 0.30 cannot read',
       what:
         'The version, attributes or codec are unknown. If a later server release wrote the ' +
         'file, upgrade malachi.',
@@ -137,12 +139,13 @@ export const halts: ExplanationGroup = {
     },
     {
       term: 'other_rules',
-      aliases: ['rules', 'release', 'older', 'newer'],
-      summary: 'recovery differs before and since Malachi 0.26',
+      aliases: ['rules', 'release', 'older', 'newer', '0.30'],
+      summary: 'another Malachi release would recover the file differently',
       what:
-        'Newer nodes reject a record with an unexpected offset, count a record that does not ' +
-        'parse, and treat a tail shorter than a header differently. Format 2 or a manifest in ' +
-        'the log directory indicates a newer node.',
+        'Since 0.26 (newer), a node rejects a record with an unexpected offset, and counts a record that does not ' +
+        'parse. Since 0.30, it keeps most corrupt frames that look like a torn write, and recognizes a torn frame of any size. ' +
+        'malachi applies the newest release that malachi.format or a manifest proves. The node may have been upgraded or ' +
+        'rolled back since it wrote them.',
       next: 'Specify the server version with --release or in the cluster file.',
     },
     {

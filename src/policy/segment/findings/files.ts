@@ -87,8 +87,8 @@ export const torn: FileFinding = {
   summary: 'an incomplete write at the end of the file',
   what:
     'The node crashed during a write, so the last record is incomplete or ends in preallocated zeros. That record was never acknowledged. ' +
-    'A corrupt acknowledged record can resemble a torn write in three cases: its length field increased, it ends the file in zeros, ' +
-    'or it is too large for the node to check fully. Intact records may follow it; see "malachi explain beyond".',
+    'A corrupt acknowledged record can resemble a torn write. Before Malachi 0.30, that happens if its length field increased, it ends the file in zeros, ' +
+    'or it is too large for the node to check fully. Since 0.30, it happens only if its data ends in zeros, or it has a second fault. Intact records may follow it; see "malachi explain beyond".',
   node: 'On restart, the node discards the torn record and everything after it, unless the file is sealed.',
   next:
     'If inspect finds no later records and prints no warning, a restart loses no record of this file. Other replicas may still ' +
