@@ -25,6 +25,7 @@ import type { FrameKernel } from './kernel/frame-kernel.js';
 import { prefixSource, readBytes, readInChunks, type ByteSource } from './scan/byte-source.js';
 import {
   currentDeclaredSize,
+  FORMAT_NAMES,
   isProvenFrame,
   provenFormat,
   type FormatName,
@@ -139,6 +140,9 @@ export function formatOf(source: ByteSource): FrameFormat {
     return lengthsAgree(front) && provenFormat(source) === 'batch' ? batchFrames : recordFrames;
   }
   if (lengthsAgree(front)) return batchFrames;
+  const proven = FORMAT_NAMES.find((format) => isProvenFrame(source, 0, format));
+  if (proven) return FORMATS[proven];
+
   const part = prefixSource(source, SEARCHED_BYTES);
   const intactBytes = ({ find }: FrameFormat): number =>
     runToEnd(sumFrames(find(part, 0), 0n)).bytes;

@@ -141,7 +141,7 @@ function blankTail(disk: Disk, fd: number, position: number, writtenBytes: numbe
 
 /** @throws RefusedError `EFORMAT` for a batch file, which the store's writes would corrupt. */
 export function requireRecords(source: ByteSource, path: string): void {
-  // A damaged first frame can hide a batch from `formatOf`, although its checksum still matches.
+  // A batch with a record's magic and a damaged length passes for a record, although its checksum still matches.
   if (formatOf(source).name === 'record' && !isProvenFrame(source, 0, 'batch')) return;
   throw new RefusedError(
     'EFORMAT',
