@@ -81,7 +81,10 @@ function printedVerdicts(stdout: string): Map<string, Verdict> {
     files.map(({ segment, classification, action, valid_bytes, next_offset, integrity }) => [
       segment,
       {
-        ...{ classification, action, valid_bytes, next_offset },
+        classification,
+        action,
+        valid_bytes,
+        next_offset,
         reason: integrity?.reason ?? null,
         unreadable_bytes: integrity?.unreadable_bytes ?? null,
       },

@@ -10,6 +10,7 @@ import {
   classOfTail,
   isProvenComplete,
   judgeTailBy,
+  type ScanEnd,
   type TailContext,
 } from '../../format/scan/judge-tail.js';
 import { isDamage, type TailClass } from '../../format/scan/tail.js';
@@ -122,8 +123,6 @@ export function* readCopyFile(
     unreadablePosition === null
       ? storedClass
       : judgeTailBy(view, shown, DEFAULT_RULES, request.sealed).classification;
-  const isTornBy = (rules: ServerRules): boolean =>
-    judgeTailBy(source, stored, rules, request.sealed).classification === 'torn';
   return {
     scanned: {
       ...(yield* scannedOf(source, kernel, basename(path), stored, storedClass)),
@@ -145,9 +144,15 @@ export function* readCopyFile(
     runs,
     summary: !isDamaged && content ? content.summary(stored.validBytes) : null,
     damage: drawn ? yield* drawDamage(source, kernel, path, scan, request) : null,
-    tornBy: isDamaged ? SERVER_RULES.filter(isTornBy) : [],
+    tornBy: isDamaged ? rulesThatSayTorn(source, stored, request.sealed) : [],
     digests: digester && (yield* digester.finish()),
   };
+}
+
+function rulesThatSayTorn(source: ByteSource, end: ScanEnd, sealed: boolean): ServerRules[] {
+  return SERVER_RULES.filter(
+    (rules) => judgeTailBy(source, end, rules, sealed).classification === 'torn',
+  );
 }
 
 /** Classifies an incomplete write at the end of the file; `null` for any other tail. */
