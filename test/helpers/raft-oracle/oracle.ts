@@ -76,6 +76,8 @@ function isAhead(
   return position !== undefined && isBefore(end, position);
 }
 
+const HOLDS_VERSION = 11;
+
 export interface Verdict {
   readonly faults: string[];
   /** Directories that the log neither lists nor deletes. They are among the faults. */
@@ -135,10 +137,18 @@ export class Oracle {
     this.#checkRecords(served, removals, verdict);
     this.#checkDirectories(after, disks, removals, verdict);
     this.#checkConsumers(after, disks, verdict);
-    for (const [name, isHeld] of removals.holds)
+    for (const [name, isHeld] of this.#admitsHolds(lost) ? removals.holds : [])
       if (after.topics.get(name)?.isHeld === !isHeld)
         verdict.faults.push(`the last hold command of ${name} survives, but has no effect`);
     return verdict;
+  }
+
+  /** A salvage never raises the machine version above the highest surviving election, if there is one. */
+  #admitsHolds(lost: ReadonlySet<number>): boolean {
+    const versions = this.#commands.flatMap(({ name, args }, at) =>
+      name === 'noop' && !lost.has(at + 1) ? asCount(args[0]) : [],
+    );
+    return versions.length === 0 || Math.max(...versions) >= HOLDS_VERSION;
   }
 
   /**

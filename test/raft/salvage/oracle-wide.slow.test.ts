@@ -43,7 +43,7 @@ const RARE: readonly [seed: number, outages: readonly string[]][] = [
   [586, ['gaps in 19: reused', 'everything in 39: no finding']],
   [624, ['old ra/ in 36: reused, unlisted, rewound', 'old ra/ in 37: unlisted']],
   [638, ['entry in 23: early_purge', 'gaps in 43: reused, unlisted']],
-  [661, ['gaps in 25: no finding', 'everything in 30: no finding']],
+  [661, ['gaps in 25: binding', 'everything in 29: no finding']],
   [678, ['gaps in 31: reused, early_purge', 'gaps in 39: purge']],
   [699, ['entry in 21: early_purge', 'gaps in 43: reused, early_purge, shortened_purge']],
   [1180, ['gaps in 26: reused, unlisted', 'gaps in 29: no finding']],

@@ -27,7 +27,6 @@ const SOURCES = [...SEEDS, ...(SALVAGE_REAL ? REAL_LOGS : USUAL_LOGS)];
 const REGRESSIONS: readonly [title: string, seed: number, number: number][] = [
   ['a refused purge stays refused', 3, 2],
   ['a refused deletion of an active segment stays refused', 28, 2],
-  ['a hold survives the loss of every election', 8, 6],
   ['a purge survives the loss of every election', 46, 6],
   ['a hold survives a lost creation that was repeated', 39, 1],
   ['a refused split is not taken for a lost merge', 20, 4],
@@ -97,6 +96,19 @@ test.each(REGRESSIONS)('%s', async (_, seed, number) => {
   const cluster = clusterOf(seed);
   const outcome = await salvageCase(cluster, itemAt(casesOf(seed, cluster), number));
   expect(outcome).toMatchObject({ kind: 'rewritten', faults: [] });
+});
+
+test('a hold survives the loss of every election', async () => {
+  const cluster = clusterOf(8);
+  const usual = itemAt(casesOf(8, cluster), 6);
+  const elections = cluster.log.flatMap(({ bytes }, at) =>
+    commandOf(bytes).name === 'noop' ? at + 1 : [],
+  );
+  const loss = [...new Set([...usual.loss, ...elections])];
+  expect(await salvageCase(cluster, { ...usual, loss })).toMatchObject({
+    kind: 'rewritten',
+    faults: [],
+  });
 });
 
 test('a plan pads an expired segment whose seal is lost, so that no consumer skips a record', async () => {
