@@ -14,8 +14,14 @@ import { checkLabels } from '../helpers/advice/overrun-labels.js';
 import { UnpackedCluster, type Access } from '../helpers/advice/unpacked-cluster.js';
 import { select } from '../helpers/selection.js';
 
-const LOCAL = OUTAGES.filter((name) => !QUICK_OUTAGES.includes(name));
-const REMOTE = select(OUTAGES, (name) => /004-blackout|failover-unpreallocated/.test(name));
+/** Each of these kinds of outage has another case here, or among the clusters of whole nodes. */
+const REPEATED = /013-cut|020-cut|011-load|022-second|026-second|024-blackout/;
+
+const LOCAL = select(
+  OUTAGES.filter((name) => !QUICK_OUTAGES.includes(name)),
+  (name) => !REPEATED.test(name),
+);
+const REMOTE = select(OUTAGES, (name) => name.includes('failover-unpreallocated'));
 
 describe.each([
   ...LOCAL.map((name): [string, Access] => [name, 'local']),
