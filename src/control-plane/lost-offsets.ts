@@ -1,11 +1,13 @@
 /* Since 0.30, a seal can declare offsets lost. Its `length` then counts offsets, and no longer records. */
 import type { JsonNode } from '../json/json-node.js';
 
+export const LOSS_BOUNDS = ['exact', 'upper_bound'] as const;
+
 /** Consecutive offsets that a seal gives up. An `upper_bound` counts skipped offsets, which need not have had records. */
 export interface LostStretch {
   readonly from: bigint;
   readonly count: bigint;
-  readonly bound: 'exact' | 'upper_bound';
+  readonly bound: (typeof LOSS_BOUNDS)[number];
 }
 
 /** The offsets that an operator's seal of a blocked range skips. The bound for a corrupt tail is never this number. */

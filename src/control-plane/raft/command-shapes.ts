@@ -16,7 +16,8 @@ import {
 } from '../../format/raft/term-access.js';
 import type { Term } from '../../format/raft/term.js';
 import { arcOf, type Arc } from './ceded-arcs.js';
-import { NO_LOSSES, expiryOf, lossesOf, type DeclaredLoss, type SealExpiry } from './seal-terms.js';
+import { NO_LOSSES, expiryOf, lossesOf, type SealExpiry } from './seal-terms.js';
+import type { LostStretch } from '../lost-offsets.js';
 
 /** Later versions are replayed by the same rules, because existing commands keep their meaning. */
 export const NEWEST_MACHINE_VERSION = 21;
@@ -73,7 +74,7 @@ type Meaning =
       length: bigint | null;
       byteSize: bigint | null;
       at: bigint | null;
-      lost: readonly DeclaredLoss[];
+      lost: readonly LostStretch[];
       expiry: SealExpiry;
     }
   /** An operator's seal without a quorum. The records end at `accepted`, and the next segment starts at `next`. */

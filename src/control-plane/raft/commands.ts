@@ -39,7 +39,8 @@ import {
   type TopicState,
 } from './machine-state.js';
 import { recordBeginning } from './new-beginnings.js';
-import { NO_LOSSES, areLossesValid, type DeclaredLoss } from './seal-terms.js';
+import { NO_LOSSES, areLossesValid } from './seal-terms.js';
+import type { LostStretch } from '../lost-offsets.js';
 
 interface CommandContext {
   readonly state: MachineState;
@@ -374,7 +375,7 @@ function sealBlockedSegment(
   const position = expected.findIndex((replica) => keyOf(replica) === keyOf(primary));
   if (position < 0) return;
 
-  const lost: readonly DeclaredLoss[] =
+  const lost: readonly LostStretch[] =
     next > accepted
       ? [{ from: accepted, count: next - accepted, bound: 'upper_bound' }]
       : NO_LOSSES;

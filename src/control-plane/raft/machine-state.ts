@@ -16,7 +16,8 @@ import { RaftFormatError } from '../../format/raft/term.js';
 import { segmentName } from '../../format/layout/names.js';
 import type { DeletedSegment } from '../listed-segment.js';
 import { arcContains, arcKey, arcOf, type Arc } from './ceded-arcs.js';
-import { NO_LOSSES, expiryOf, lossesOf, type DeclaredLoss } from './seal-terms.js';
+import { NO_LOSSES, expiryOf, lossesOf } from './seal-terms.js';
+import type { LostStretch } from '../lost-offsets.js';
 
 export interface TopicState {
   readonly name: string;
@@ -62,7 +63,7 @@ interface SealState {
   readonly length: bigint;
   readonly byteSize: bigint;
   readonly at: bigint | null;
-  readonly lost: readonly DeclaredLoss[];
+  readonly lost: readonly LostStretch[];
   /** Every record has a TTL, so the segment can be deleted before older ones. */
   readonly canExpire: boolean;
 }

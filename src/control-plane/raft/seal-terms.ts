@@ -1,32 +1,23 @@
 /* The lost offsets and the expiry of a seal, which both commands and stored segments contain. */
 import { elementsOf, unsignedOf, type MaybeTerm } from '../../format/raft/term-access.js';
-
-export const LOSS_BOUNDS = ['exact', 'upper_bound'] as const;
-
-/** Offsets that count toward a segment's sealed length, but have no records. */
-export interface DeclaredLoss {
-  readonly from: bigint;
-  readonly count: bigint;
-  /** `upper_bound`: some of these offsets may never have been assigned. */
-  readonly bound: (typeof LOSS_BOUNDS)[number];
-}
+import type { LostStretch } from '../lost-offsets.js';
 
 /** How many records of a segment have a TTL. A seal that does not say counts as `some`. */
 export type SealExpiry = 'none' | 'some' | 'all';
 
-export const NO_LOSSES: readonly DeclaredLoss[] = [];
+export const NO_LOSSES: readonly LostStretch[] = [];
 
 const MAX_LOSSES = 64;
 
 /** Decodes a list of `{from, count, bound}`. Returns `null` if the list is malformed. */
-export function lossesOf(term: MaybeTerm): readonly DeclaredLoss[] | null {
+export function lossesOf(term: MaybeTerm): readonly LostStretch[] | null {
   if (!Array.isArray(term)) return null;
   if (term.length === 0) return NO_LOSSES;
   const losses = term.flatMap((item) => lossOf(item) ?? []);
   return losses.length === term.length ? losses : null;
 }
 
-function lossOf(term: MaybeTerm): DeclaredLoss | null {
+function lossOf(term: MaybeTerm): LostStretch | null {
   const [fromTerm, countTerm, bound, ...rest] = elementsOf(term);
   const from = unsignedOf(fromTerm);
   const count = unsignedOf(countTerm);
@@ -36,7 +27,7 @@ function lossOf(term: MaybeTerm): DeclaredLoss | null {
 
 /** Whether the losses ascend within the offsets from `start` to `end`, with a record between each two. */
 export function areLossesValid(
-  losses: readonly DeclaredLoss[],
+  losses: readonly LostStretch[],
   start: bigint,
   end: bigint,
 ): boolean {

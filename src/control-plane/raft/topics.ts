@@ -5,7 +5,7 @@ import { segmentName } from '../../format/layout/names.js';
 import type { TopicPosition } from '../consumer-positions.js';
 import type { RangeState, SegmentState, TopicState } from './machine-state.js';
 import { predatesBeginning } from './new-beginnings.js';
-import type { DeclaredLoss } from './seal-terms.js';
+import type { LostStretch } from '../lost-offsets.js';
 
 /**
  * Why a segment's entry may differ after a restart:
@@ -29,7 +29,7 @@ export interface RaftSegment {
   readonly replicaSet: readonly string[];
   readonly format?: 'batch';
   /** The offsets within `length` that have no records, ascending. Absent if there are none. */
-  readonly lost?: readonly DeclaredLoss[];
+  readonly lost?: readonly LostStretch[];
   readonly uncertain?: Uncertainty;
 }
 

@@ -32,6 +32,7 @@ import { fitsSealedEnd, readFrameAtSeal } from '../reading/frame-at-seal.js';
 import { readLogEnd, type LogEnd } from '../reading/log-end.js';
 import { probeFile } from '../reading/probe.js';
 import { orProblem } from '../runtime/problem.js';
+import { hasDeclaredHoles } from '../copies/declared-holes.js';
 
 type CopyReader<T> = (files: readonly LogFile[], isFenced: boolean) => T | null;
 
@@ -98,6 +99,8 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
             : 'unknown';
         return sample === 'next_record' ? 'records' : readFrameAtSeal(disk, files, seal);
       }) ?? 'unknown',
+    hasDeclaredHoles: () =>
+      readCopy((files) => files.some((file) => hasDeclaredHoles(disk, file))) === true,
     looksPreallocated: () => readCopy((files) => endsInBlankSpace(disk, files)) === true,
   };
 }

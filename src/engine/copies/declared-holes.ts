@@ -15,6 +15,8 @@ import {
 } from '../../policy/metadata/lost-offsets.js';
 import type { Problem } from '../runtime/problem.js';
 import type { PresentFile } from './copy-directory.js';
+import type { LogFile } from './copy-files.js';
+import { manifestPath } from '../../format/layout/names.js';
 
 /** The finding of a command that cannot check such a segment. */
 export function lostOffsetsProblem(segment: string, entry?: ListedSegment | null): Problem {
@@ -27,7 +29,7 @@ export function lostOffsetsProblem(segment: string, entry?: ListedSegment | null
 }
 
 /**
- * Refuses a change to a copy with declared holes. Reads no manifest of an ordinary size.
+ * Refuses a change to a copy with declared holes.
  *
  * @throws RefusedError `ELOSTOFFSETS`; StorageError.
  */
@@ -36,9 +38,22 @@ export function requireNoDeclaredHoles(
   directory: string,
   presentFiles: readonly PresentFile[],
 ): void {
-  for (const { kind, name, sizeBytes } of presentFiles) {
-    if (kind !== 'manifest' || !mayDeclareHoles(sizeBytes)) continue;
-    const manifest = parseManifest(readSmallFile(disk, join(directory, name), sizeBytes));
-    if (declaresHoles(manifest)) throw lostOffsetsError(basename(directory));
-  }
+  const hasHoles = presentFiles.some(
+    ({ kind, name, sizeBytes }) =>
+      kind === 'manifest' && isManifestWithHoles(disk, join(directory, name), sizeBytes),
+  );
+  if (hasHoles) throw lostOffsetsError(basename(directory));
+}
+
+/** @throws StorageError */
+export function hasDeclaredHoles(disk: Disk, { path, manifested }: LogFile): boolean {
+  const manifest = manifestPath(path);
+  return manifested && isManifestWithHoles(disk, manifest, disk.stat(manifest).size);
+}
+
+/** Reads no manifest of an ordinary size. */
+function isManifestWithHoles(disk: Disk, path: string, sizeBytes: number): boolean {
+  return (
+    mayDeclareHoles(sizeBytes) && declaresHoles(parseManifest(readSmallFile(disk, path, sizeBytes)))
+  );
 }

@@ -71,7 +71,7 @@ export function manifestStatus(
   if (!sealed) return 'cache';
 
   const manifest = parseManifest(onDisk);
-  if (declaresHoles(manifest)) return 'holes';
+  if (declaresHoles(manifest)) return 'lost_offsets';
   if (onDisk === null || scanned === 'damaged') return 'unchecked';
   return matchesScan(manifest, scanned) ? 'ok' : 'bad';
 }

@@ -29,8 +29,10 @@ export interface HostCopies {
   readonly complete: boolean;
 }
 
-/** `looksPreallocated`, or the argument of `looksBlankFrom`. The result is sent as 0 or 1. */
-type Sample = 'looksPreallocated' | bigint;
+const YES_NO_FACTS = ['looksPreallocated', 'hasDeclaredHoles'] as const;
+
+/** One of those facts, or the argument of `looksBlankFrom`. The result is sent as 0 or 1. */
+type Sample = (typeof YES_NO_FACTS)[number] | bigint;
 const SEAL_SAMPLERS = ['sampleSeal', 'sampleOverrun'] as const;
 type SealSampler = (typeof SEAL_SAMPLERS)[number];
 /** A method and its argument. The result is sent as an index into `SEAL_SAMPLES` or `OVERRUN_SAMPLES`. */
@@ -52,7 +54,8 @@ function readSubject(probe: CopyProbe | undefined, subject: Subject): bigint | n
       : BigInt(OVERRUN_SAMPLES.indexOf(probe?.sampleOverrun?.(seal) ?? 'unknown'));
   }
   if (typeof subject === 'bigint') return probe?.looksBlankFrom?.(subject) ? 1n : 0n;
-  if (subject === 'looksPreallocated') return probe?.looksPreallocated?.() ? 1n : 0n;
+  if (subject === 'looksPreallocated' || subject === 'hasDeclaredHoles')
+    return probe?.[subject]?.() ? 1n : 0n;
   return probe?.[subject]() ?? null;
 }
 
@@ -63,7 +66,7 @@ export const probeProcedure: Procedure<readonly Question[], readonly (bigint | n
     v.tuple([
       text,
       v.union([
-        v.picklist([...COPY_FACTS, 'looksPreallocated']),
+        v.picklist([...COPY_FACTS, ...YES_NO_FACTS]),
         big,
         v.tuple([v.picklist(SEAL_SAMPLERS), big, big, big]),
       ]),
@@ -170,6 +173,7 @@ function remoteProbe(
       const index = askAtSeal('sampleSeal', seal);
       return index === null ? null : (SEAL_SAMPLES[Number(index)] ?? 'undecided');
     },
+    hasDeclaredHoles: () => sample('hasDeclaredHoles'),
     looksPreallocated: () => sample('looksPreallocated'),
   };
 }

@@ -178,7 +178,7 @@ function* planSteps(
   const file = { path, segment, baseOffset, classification, ...index, manifest: { status } };
   if (!isDamaged && endInManifest(oldManifest, reading.state, validBytes) !== null)
     file.state = 'lost_end';
-  if (isDamaged || file.state === 'lost_end' || status === 'holes')
+  if (isDamaged || file.state === 'lost_end' || status === 'lost_offsets')
     return [{ ...file, rebuiltEntries: null, rebuilt: false }, []];
 
   const changes: FileChange[] = [];

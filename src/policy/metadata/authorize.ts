@@ -154,8 +154,7 @@ export function authorize(evidence: SealEvidence, change: Change): Verdict {
 
   // [lost-offsets] Trust cannot override this case either. A batch or a plan can omit the loss, so the Raft state counts too.
   const withLoss = [entry, ownEntryOf(segment, own)].find(hasLostOffsets);
-  if (withLoss)
-    return { kind: 'refused', reason: 'lost_offsets', message: lostOffsetsText(segment, withLoss) };
+  if (withLoss) return lostOffsetsRefusal(segment, withLoss);
 
   // [trusted] The operator has confirmed the entry, so no check runs and no file is read.
   const doubts = isTrusted(segment, trusted, snapshot) ? [] : doubtsAbout(evidence, change, entry);
@@ -168,6 +167,20 @@ export function authorize(evidence: SealEvidence, change: Change): Verdict {
   const isHeld = [entry, ownEntryOf(segment, own), saved?.context].some((one) => one?.legalHold);
   const legalHold = isHeld ? (parseSegmentName(segment)?.topic ?? null) : null;
   return { kind: 'authorized', permit: { segment, endOffset } as Permit, legalHold };
+}
+
+/**
+ * Refuses a segment if the manifest of any copy declares holes. A settle needs this beside `authorize`, because it
+ * reads only the copy that it changes. Example: a handwritten snapshot omits `lost`. Only n1 has such a manifest,
+ * and the copies of n2 and n3 have gaps in its place.
+ */
+export function refuseDeclaredHoles({ files }: SealEvidence, segment: string): Refusal | null {
+  const hasHoles = files.copiesOf(segment).some((copy) => copy.hasDeclaredHoles?.());
+  return hasHoles ? lostOffsetsRefusal(segment) : null;
+}
+
+function lostOffsetsRefusal(segment: string, entry?: ListedSegment): Refusal {
+  return { kind: 'refused', reason: 'lost_offsets', message: lostOffsetsText(segment, entry) };
 }
 
 export function refusalFor(

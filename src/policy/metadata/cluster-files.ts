@@ -60,6 +60,8 @@ export interface CopyProbe extends Readonly<Record<CopyFact, () => bigint | null
    * and `null` until the copy's host has responded.
    */
   readonly looksPreallocated?: () => boolean | null;
+  /** Whether a manifest declares holes. Absent if the files are not available, and `null` until the copy's host has responded. */
+  readonly hasDeclaredHoles?: () => boolean | null;
 }
 
 export const UNKNOWN_FACTS = Object.fromEntries(

@@ -51,6 +51,8 @@ function sealActions(metadata: Snapshot, copies: readonly CopyKey[]): SealAction
     previous = key;
     const segment = metadata.byName.get(segmentName(key.segment));
     if (isDuplicate || segment?.state !== 'sealed') continue;
+    // The end of such a seal is not the end of its records.
+    if (segment.lost) continue;
     actions.push({
       segment,
       replica: key.replica,

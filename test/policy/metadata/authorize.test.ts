@@ -580,6 +580,23 @@ test.each<[NonNullable<Change['ignores']>[number], Situation, boolean]>([
   expect(reasonOf({ ...situation, ignores: [reason] })).toBeNull();
 });
 
+describe('[lost-offsets]', () => {
+  const withLoss = sealed({ lost: [{ from: 1, count: 1, bound: 'exact' }] });
+
+  test.each<[string, Situation]>([
+    ['the metadata declares', { snapshot: listing(withLoss) }],
+    ['only a Raft majority declares', { own: majority(withLoss) }],
+    ['only a Raft minority declares', { own: minority(withLoss) }],
+    ['a batch omits', { ...batch(), own: majority(withLoss) }],
+  ])('refuses a loss that %s, even if the segment is trusted', (_, situation) => {
+    expect(reasonOf({ ...situation, trusted: [S0] })).toBe('lost_offsets');
+  });
+
+  test('accepts an empty list of lost offsets', () => {
+    expect(reasonOf({ snapshot: listing(sealed({ lost: [] })) })).toBeNull();
+  });
+});
+
 test('an ignored doubt does not hide a later one', () => {
   const situation = { missing: [N1, N2], snapshot: listing(sealed(), successor(4)) };
   expect(reasonOf({ ...situation, ignores: ['expired'] })).toBe('unowned');

@@ -18,10 +18,10 @@ import type { OffsetRange } from '../../common/offset-ranges.js';
  * - `absent`: does not exist, which is valid
  * - `cache`: the file is not sealed, so nodes treat the manifest only as a hint
  * - `bad`: is truncated or does not match the frames
- * - `holes`: declares lost offsets, and is not compared with the frames
+ * - `lost_offsets`: declares holes, and is not compared with the frames
  * - `unchecked`: is unreadable, or the frames are corrupt
  */
-export type ManifestStatus = 'ok' | 'absent' | 'cache' | 'bad' | 'holes' | 'unchecked';
+export type ManifestStatus = 'ok' | 'absent' | 'cache' | 'bad' | 'lost_offsets' | 'unchecked';
 
 /** Compares the stored offsets with the expected ones (base offset + record index). */
 interface OffsetReport {

@@ -29,7 +29,7 @@ function describeCorruption({ integrity, beyond, records }: FileFacts): string[]
 
 /** The server has sealed the file with its damage, so a repair could only make it unreadable. */
 function hasDeclaredHoles({ manifest }: FileFacts): boolean {
-  return manifest.status === 'holes';
+  return manifest.status === 'lost_offsets';
 }
 
 function describePreservedTail(file: FileFacts): string {

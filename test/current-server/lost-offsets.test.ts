@@ -1,0 +1,98 @@
+/* No command changes, or offers to change, a segment that Malachi 0.30.0 has sealed with lost offsets. */
+import { describe, expect, test } from 'vitest';
+import { UnpackedCluster, type Access } from '../helpers/advice/unpacked-cluster.js';
+import { WholeCluster } from '../helpers/advice/whole-nodes.js';
+
+const S0 = 'orders-r0-s0';
+const METADATA = '--metadata metadata.json';
+const APPLY = '--apply --yes';
+
+function filesOf(cluster: UnpackedCluster, segment: string): [string, string][] {
+  return [...cluster.files()].filter(([path]) => path.includes(`/${segment}/`));
+}
+
+/** Removes `lost` from the snapshot, as an operator who writes one by hand would. */
+function omitLoss(cluster: UnpackedCluster): void {
+  const topic = cluster.readJson('metadata.json');
+  cluster.write(
+    'metadata.json',
+    JSON.stringify(topic, (key, value: unknown) => (key === 'lost' ? undefined : value)),
+  );
+}
+
+describe.each<[string, 'the metadata' | 'a manifest', Access]>([
+  ['hole-record', 'a manifest', 'local'],
+  ['hole-batch', 'the metadata', 'local'],
+  ['hole-unreleased', 'the metadata', 'local'],
+  ['holes-copied-record', 'a manifest', 'local'],
+  ['holes-copied-record', 'a manifest', 'remote'],
+  ['blocked-majority-record', 'the metadata', 'local'],
+])('%s, with the loss known from %s, %s', (name, source, access) => {
+  function open(): UnpackedCluster {
+    const cluster = new UnpackedCluster(`store-0.30/${name}`, access);
+    if (source === 'a manifest') omitLoss(cluster);
+    return cluster;
+  }
+
+  test('is unchanged by every command, with every override', () => {
+    const cluster = open();
+    const { targets } = cluster;
+    const original = filesOf(cluster, S0);
+    const trust = `${METADATA} --trust-metadata ${S0}`;
+
+    cluster.run(`settle ${targets} ${trust} --all --drop-rot ${APPLY}`);
+    cluster.run(
+      `diagnose ${targets} ${trust} --plan-out plan.json --fill-lost ${S0} --discard-unproven ${S0}`,
+    );
+    if (cluster.has('plan.json')) cluster.run(`apply plan.json ${targets} ${APPLY}`);
+    cluster.run(`repair v ${trust} --segment ${S0} --fill-lost --heal-bits ${APPLY}`);
+    cluster.run(`recover v/n1 ${APPLY}`);
+    cluster.run(`reindex v/n1 ${APPLY}`);
+
+    expect(original).not.toEqual([]);
+    expect(filesOf(cluster, S0)).toEqual(original);
+  });
+
+  test('is reported as unchecked, without a loss or a change', () => {
+    const cluster = open();
+    const { status, stdout } = cluster.run(`diagnose ${cluster.targets} ${METADATA} --json`);
+    const { errors, steps, summary } = JSON.parse(stdout) as {
+      errors: { code: string; path: string }[];
+      steps: { kind: string; segments: string[] }[];
+      summary: object;
+    };
+
+    expect(status).toBe(1);
+    expect(errors).toMatchObject([{ code: 'ELOSTOFFSETS', path: S0 }]);
+    expect(summary).toMatchObject({ lost_records: 0, is_healthy: false });
+    const changes = steps.filter(({ kind, segments }) => kind !== 'look' && segments.includes(S0));
+    expect(changes).toEqual([]);
+  });
+});
+
+test('inspect says to leave a file with declared holes, and offers no repair', () => {
+  const { stdout } = new UnpackedCluster('store-0.30/hole-record').run('inspect v');
+  expect(stdout.replace(/\s+/g, ' ')).toContain('Its manifest declares lost offsets');
+  expect(stdout).not.toContain('To repair');
+});
+
+test("a loss that the server declared by itself delays neither plan-overrun nor the node's start", () => {
+  const cluster = new WholeCluster('rot-after');
+  expect(cluster.run('plan-overrun v').status).toBe(0);
+  expect(cluster.diagnose([]).text).toContain('1. Start malachi@malachi1.');
+});
+
+test.each(['plan-overrun v', `settle v ${APPLY}`, 'diagnose v'])(
+  "%s warns that a start truncates the records beyond an operator's seal",
+  (line) => {
+    const cluster = new WholeCluster('blocked-sealed');
+    const original = filesOf(cluster, 'orders-r0-s1');
+
+    const { status, stdout, stderr } = cluster.run(line);
+
+    expect(status).toBe(1);
+    expect(stderr).toContain('A node that starts truncates its copy at the seal');
+    expect(stdout).not.toMatch(/start all nodes/i);
+    expect(filesOf(cluster, 'orders-r0-s1')).toEqual(original);
+  },
+);
