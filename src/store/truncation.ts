@@ -2,9 +2,11 @@ import type { Interruptible } from '../basics/interruptible.js';
 import type { Disk } from '../disk/disk.js';
 import { pathExists, removeIfExists, replaceFile } from '../disk/durable.js';
 import { withFileSteps } from '../disk/file-source.js';
+import { RefusedError } from '../errors.js';
 import { manifestPath } from '../format/layout/names.js';
 import { SidecarBuilder } from '../format/sidecar/sidecar.js';
 import { walkSteps } from '../format/scan/walk.js';
+import { isManifestWithHoles } from './declared-holes.js';
 import { requireRecords } from './recovery.js';
 import { isSealed } from './sealing.js';
 import type { SegmentFiles } from './segment-files.js';
@@ -16,6 +18,19 @@ export interface TruncationPoint {
   /** End of the last retained frame, in bytes. */
   readonly position: number;
   readonly sidecar: Uint8Array;
+}
+
+/**
+ * Like the server, refuses to truncate a log with declared holes. A manifest declares nothing once its file has
+ * another size, so the records after the first hole would become unreadable.
+ * @throws RefusedError `ELOSTOFFSETS`; StorageError.
+ */
+export function requireNoHoles(disk: Disk, { logPath }: SegmentFiles): void {
+  if (!isManifestWithHoles(disk, manifestPath(logPath))) return;
+  throw new RefusedError(
+    'ELOSTOFFSETS',
+    `${logPath}: refused to truncate, its manifest declares lost offsets`,
+  );
 }
 
 /**

@@ -1,5 +1,6 @@
 /* No command changes, or offers to change, a segment that Malachi 0.30.0 has sealed with lost offsets. */
 import { describe, expect, test } from 'vitest';
+import { Log } from '../../src/index.js';
 import { UnpackedCluster, type Access } from '../helpers/advice/unpacked-cluster.js';
 import { WholeCluster } from '../helpers/advice/whole-nodes.js';
 
@@ -96,3 +97,26 @@ test.each(['plan-overrun v', `settle v ${APPLY}`, 'diagnose v'])(
     expect(filesOf(cluster, 'orders-r0-s1')).toEqual(original);
   },
 );
+
+test('the library does not truncate a log with declared holes', () => {
+  const cluster = new UnpackedCluster('store-0.30/hole-record');
+  const original = cluster.files();
+  const { log } = Log.open(cluster.at(`v/n1/log/${S0}`));
+
+  expect(() => log.truncate(2n)).toThrow('its manifest declares lost offsets');
+
+  log.close();
+  expect(cluster.files()).toEqual(original);
+});
+
+test('a saved batch that skips such a segment settles the other copies', () => {
+  const cluster = new UnpackedCluster('store-0.30/holes-copied-record');
+  const original = filesOf(cluster, S0);
+  cluster.write('batch.json', cluster.run(`plan-overrun v ${METADATA} --json`).stdout);
+
+  const { stdout } = cluster.run(`settle v --plan batch.json ${APPLY} --json`);
+
+  const settled = { segment: 'orders-r0-s1', error: null };
+  expect(JSON.parse(stdout)).toMatchObject({ results: [settled, settled] });
+  expect(filesOf(cluster, S0)).toEqual(original);
+});

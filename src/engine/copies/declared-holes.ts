@@ -2,12 +2,7 @@
 import { basename, join } from 'node:path';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Disk } from '../../disk/disk.js';
-import { readSmallFile } from '../../disk/file-source.js';
-import {
-  declaresHoles,
-  mayDeclareHoles,
-  parseManifest,
-} from '../../format/sidecar/file-manifest.js';
+import { isManifestWithHoles } from '../../store/declared-holes.js';
 import {
   LOST_OFFSETS,
   lostOffsetsError,
@@ -47,13 +42,5 @@ export function requireNoDeclaredHoles(
 
 /** @throws StorageError */
 export function hasDeclaredHoles(disk: Disk, { path, manifested }: LogFile): boolean {
-  const manifest = manifestPath(path);
-  return manifested && isManifestWithHoles(disk, manifest, disk.stat(manifest).size);
-}
-
-/** Reads no manifest of an ordinary size. */
-function isManifestWithHoles(disk: Disk, path: string, sizeBytes: number): boolean {
-  return (
-    mayDeclareHoles(sizeBytes) && declaresHoles(parseManifest(readSmallFile(disk, path, sizeBytes)))
-  );
+  return manifested && isManifestWithHoles(disk, manifestPath(path));
 }

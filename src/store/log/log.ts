@@ -7,7 +7,7 @@ import { RefusedError, unlessMissing } from '../../errors.js';
 import { LOWEST_OFFSET } from '../../format/frame/frame.js';
 import { FENCE_MARKER, manifestPath } from '../../format/layout/names.js';
 import { runToEnd } from '../../format/scan/walk.js';
-import { parseManifest } from '../../format/sidecar/file-manifest.js';
+import { MAX_MANIFEST_BYTES, parseManifest } from '../../format/sidecar/file-manifest.js';
 import { FailureLatch } from '../failure-latch.js';
 import { requireRecords, type RecoveryReport } from '../recovery.js';
 import { buildSidecarSteps } from '../verification.js';
@@ -28,10 +28,9 @@ import {
   findTruncationSteps,
   removeSegment,
   splitAt,
+  requireNoHoles,
   writeTruncatedSidecar,
 } from '../truncation.js';
-
-const MAX_MANIFEST_BYTES = 65536;
 
 /**
  * Why an append was refused. `sealed` occurs only if the last file is sealed, has no records and cannot be
@@ -226,6 +225,7 @@ export class Log {
    * files newest first, then truncates the last remaining file at the frame boundary, removing any
    * tail. A crash at any point leaves a readable log with every record below `endOffset`.
    * @throws RangeError if `endOffset` is before the start of the log.
+   * @throws RefusedError `ELOSTOFFSETS` if a manifest declares lost offsets.
    * @throws StorageError
    */
   truncate(endOffset: bigint): TruncateOutcome {
@@ -235,6 +235,7 @@ export class Log {
         `cannot truncate to offset ${endOffset}: the log starts at ${this.startOffset}`,
       );
     }
+    for (const files of this.#files) requireNoHoles(this.#disk, files);
     return this.#latch.run(() => {
       this.#last.sync();
       const oldEnd = this.#last.nextOffset;
