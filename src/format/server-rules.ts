@@ -17,6 +17,8 @@ export interface ServerRules {
   readonly knowsBatches: boolean;
   /** Recovery extends an unsealed file to the preallocation size. */
   readonly extendsInRecovery: boolean;
+  /** The member starts although its last Raft segment file has only a header of zeros. `ra` 3.3.0 ignores that file. */
+  readonly ignoresBlankRaftSegment: boolean;
   /** A checksum that matches in another format overrules the file's first magic. */
   readonly provesFormat: boolean;
   /** The shape of a tail covers all of a frame that is larger than the tail window. */
@@ -42,6 +44,7 @@ export const DEFAULT_RULES: ServerRules = {
   checksOffsets: false,
   knowsBatches: false,
   extendsInRecovery: true,
+  ignoresBlankRaftSegment: false,
   provesFormat: false,
   readsLargeFrames: false,
   provesRot: false,
@@ -62,8 +65,14 @@ const SINCE_0_26: ServerRules = {
 
 const SINCE_0_28_3: ServerRules = { ...SINCE_0_26, since: '0.28.3', extendsInRecovery: false };
 
-const SINCE_0_30: ServerRules = {
+const SINCE_0_29_2: ServerRules = {
   ...SINCE_0_28_3,
+  since: '0.29.2',
+  ignoresBlankRaftSegment: true,
+};
+
+const SINCE_0_30: ServerRules = {
+  ...SINCE_0_29_2,
   since: '0.30.0',
   name: '0.30',
   provesFormat: true,
@@ -82,6 +91,7 @@ export const SERVER_RULES: readonly ServerRules[] = [
   SINCE_0_9_1,
   SINCE_0_26,
   SINCE_0_28_3,
+  SINCE_0_29_2,
   SINCE_0_30,
 ];
 
@@ -97,6 +107,20 @@ export function releaseOfFormat(format: number): string {
 /** The first release that writes a manifest of this version. A corrupt manifest has no version. */
 export function releaseOfManifest(version = 1): string {
   return version >= 2 ? '0.30.0' : '0.26.0';
+}
+
+/** The first release of each machine version that starts a row, newest first. */
+const RELEASES_OF_MACHINE_VERSIONS = [
+  [14, '0.30.0'],
+  [13, '0.29.2'],
+  [10, '0.26.0'],
+] as const;
+
+/** A release that a node must at least run once its Raft groups have reached this machine version. */
+export function releaseOfMachineVersion(version: number): string {
+  return (
+    RELEASES_OF_MACHINE_VERSIONS.find(([since]) => version >= since)?.[1] ?? DEFAULT_RULES.since
+  );
 }
 
 /** Returns a node's rules. Finding them can take I/O, so call it only if the releases differ on the case at hand. */

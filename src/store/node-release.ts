@@ -17,6 +17,7 @@ import {
 import {
   namedRules,
   NEWEST_RULES,
+  releaseOfMachineVersion,
   releaseOfManifest,
   rulesOf,
   SERVER_RULES,
@@ -24,6 +25,7 @@ import {
   type ServerRules,
 } from '../format/server-rules.js';
 import { parseManifest } from '../format/sidecar/file-manifest.js';
+import { machineVersionBeside } from './machine-version.js';
 
 /** How many copies of a log directory are searched for manifests. */
 const MAX_SEARCHED_COPIES = 64;
@@ -31,8 +33,8 @@ const MAX_REMEMBERED_DIRECTORIES = 256;
 const MAX_FILE_BYTES = 65536;
 
 /**
- * Returns the choice of rules for a copy: those of `release`, or else of the newest release that the format marker or a
- * manifest proves. Nothing is read until the choice is called, and a file that cannot be read proves nothing.
+ * Returns the choice of rules for a copy: those of `release`, or else of the newest release that the format marker, a
+ * manifest or the machine version proves. Nothing is read until the choice is called, and a file that cannot be read proves nothing.
  *
  * @param release a release, or a name from `other_rules`.
  */
@@ -59,7 +61,17 @@ function provenRules(disk: Disk, directory: string): ServerRules {
     ...releasesInCopy(disk, directory),
     ...releasesBeside(disk, dirname(directory)),
   ];
-  return rulesOf(...inMarker, ...inManifests);
+  const inLog = [...inMarker, ...inManifests];
+  if (rulesOf(...inLog) === NEWEST_RULES) return NEWEST_RULES;
+
+  // This takes the most reading. Example: a node was upgraded to 0.30 today, and has sealed no file since.
+  return rulesOf(...inLog, ...releasesInRaftState(disk, logRootOfCopy(directory)));
+}
+
+function releasesInRaftState(disk: Disk, root: string): readonly string[] {
+  return remember(disk, root, 'raft', () => [
+    releaseOfMachineVersion(machineVersionBeside(disk, root)),
+  ]);
 }
 
 function readMarker(disk: Disk, directory: string): MarkerReleases {
@@ -88,23 +100,35 @@ interface Search {
 /** Each thread searches a directory once. A node creates a copy after each seal, which starts a new search. */
 const searches = new WeakMap<Disk, Map<string, Search>>();
 
-/** The releases that the manifests of the copies in `parent` prove. */
-function releasesBeside(disk: Disk, parent: string): readonly string[] {
-  const stat = unlessUnreadable(() => disk.stat(parent));
+/** Repeats the search of a directory only once a copy was added to it or removed from it. */
+function remember(
+  disk: Disk,
+  directory: string,
+  subject: 'manifests' | 'raft',
+  search: () => readonly string[],
+): readonly string[] {
+  const stat = unlessUnreadable(() => disk.stat(directory));
   if (!stat) return [];
 
+  const key = `${subject} ${directory}`;
   const stamp = `${stat.identity} ${stat.mtimeNs} ${stat.linkCount}`;
   const remembered = searches.getOrInsert(disk, new Map<string, Search>());
-  const earlier = remembered.get(parent);
+  const earlier = remembered.get(key);
   if (earlier?.stamp === stamp) return earlier.releases;
 
-  const entries = unlessUnreadable(() => disk.readDirectory(parent)) ?? [];
-  const copies = lastSealedFirst(entries.map(({ name }) => name)).slice(0, MAX_SEARCHED_COPIES);
-  const releases = [...new Set(copies.flatMap((name) => releasesInCopy(disk, join(parent, name))))];
-
+  const releases = search();
   if (remembered.size >= MAX_REMEMBERED_DIRECTORIES) remembered.clear();
-  remembered.set(parent, { stamp, releases });
+  remembered.set(key, { stamp, releases });
   return releases;
+}
+
+/** The releases that the manifests of the copies in `parent` prove. */
+function releasesBeside(disk: Disk, parent: string): readonly string[] {
+  return remember(disk, parent, 'manifests', () => {
+    const entries = unlessUnreadable(() => disk.readDirectory(parent)) ?? [];
+    const copies = lastSealedFirst(entries.map(({ name }) => name)).slice(0, MAX_SEARCHED_COPIES);
+    return [...new Set(copies.flatMap((name) => releasesInCopy(disk, join(parent, name))))];
+  });
 }
 
 /**

@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../src/disk/node-disk.js';
@@ -15,6 +15,7 @@ import { SegmentStore } from '../../src/store/segment-store.js';
 import { flipBit, orderBatch, orderFrames } from '../helpers/clusters/order-batches.js';
 import { newRecord } from '../helpers/clusters/store.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
+import { unpackCurrent } from '../helpers/advice/current-volumes.js';
 
 const STEM = '00000000000000000000';
 const marker = (format: number, release: string) =>
@@ -49,7 +50,8 @@ test.each([
   ['0.26', '0.26.0'],
   ['0.28.2', '0.26.0'],
   ['0.28', '0.28.3'],
-  ['0.29', '0.28.3'],
+  ['0.29.1', '0.28.3'],
+  ['0.29', '0.29.2'],
   ['v0.30.0-rc1', '0.30.0'],
   ['1.0', '0.30.0'],
   ['older', '0.0.0'],
@@ -174,5 +176,31 @@ describe('a last file without records', () => {
     log.close();
 
     expect(nodeDisk.readDirectory(directory)).toHaveLength(bytes ? 3 : 1);
+  });
+});
+
+describe('the machine version, without a marker or a manifest', () => {
+  function rulesIn(archive: string, change?: (wal: string) => void): string {
+    const cwd = unpackCurrent(archive);
+    const find = (pattern: string) => globSync(join(cwd, 'v/n1', pattern));
+    for (const path of [...find('log/malachi.format'), ...find('log/*/*.manifest')]) rmSync(path);
+    if (change) for (const wal of find('ra/*/*.wal')) change(wal);
+    return rulesOfCopy(nodeDisk, join(cwd, 'v/n1/log/t-r0-s0'))().since;
+  }
+
+  test.each([
+    ['whole-0.30/one-clean', '0.30.0'],
+    ['raft-0.30/pinned', '0.29.2'],
+    ['boot/single', '0.26.0'],
+  ])('of %s proves %s', (archive, release) => {
+    expect(rulesIn(archive)).toBe(release);
+  });
+
+  test('is also found in the segment files, after a restart', () => {
+    expect(rulesIn('raft-0.30/pinned', (wal) => writeFileSync(wal, ''))).toBe('0.29.2');
+  });
+
+  test('proves nothing if the Raft log is corrupt', () => {
+    expect(rulesIn('whole-0.30/one-clean', (wal) => writeFileSync(wal, 'garbage'))).toBe('0.0.0');
   });
 });

@@ -31,6 +31,7 @@ import { withBoundedFile } from '../../disk/file-source.js';
 import {
   MAX_RAFT_FILE_BYTES,
   SEGMENT_HEADER_BYTES,
+  electionVersion,
   entryKind,
   isBlankSegment,
   sliceOf,
@@ -39,6 +40,7 @@ import {
 import { votersOf } from '../../format/raft/state-files.js';
 import { elementsOf, entryTime, textOf, type MaybeTerm } from '../../format/raft/term-access.js';
 import { decodeTerm } from '../../format/raft/term.js';
+import { releaseOfMachineVersion, rulesOf } from '../../format/server-rules.js';
 
 /**
  * Builds a member's log from its entries and finds what is wrong with it. Only elections and
@@ -90,11 +92,11 @@ class LogCheck implements MemberSink {
     if (index <= log.base) return;
     if (this.needsTime) this.writtenAt = entryTime(sliceOf(entry));
     const kind = entryKind(entry.buffer, entry.start, entry.end);
-    if (kind !== 'membership' && kind !== 'noop') return;
+    if (kind === 'noop')
+      this.machineVersion = Math.max(this.machineVersion, electionVersion(entry) ?? 0);
+    if (kind !== 'membership') return;
     const [, , body] = elementsOf(decodeTerm(sliceOf(entry)));
-    if (kind === 'membership') this.#changes.push({ index, voters: votersOf(body) });
-    else if (typeof body === 'bigint')
-      this.machineVersion = Math.max(this.machineVersion, Number(body));
+    this.#changes.push({ index, voters: votersOf(body) });
   }
 
   addCorrupt(index: number, fault: RaftFault): void {
@@ -357,9 +359,6 @@ function walFaults(
   ];
 }
 
-/** A node that has reached this machine version needs release 0.29.2 or later, which has `ra` 3.3.0. */
-const IGNORES_BLANK_HEADER_SINCE = 13;
-
 /**
  * `ra` replaces an empty segment file only if no file with entries follows it. Since 3.3.0, a header of zeros counts
  * as empty. At a lower machine version the node may have an older `ra`, whose member would not start.
@@ -369,12 +368,13 @@ function emptySegmentFaults(disk: Disk, member: string, machineVersion: number):
     path,
     contents: segmentContents(disk, path),
   }));
+  const rules = rulesOf(releaseOfMachineVersion(machineVersion));
   const lastWritten = files.findLastIndex(({ contents }) => contents === 'entries');
 
   return files.flatMap(({ path, contents }, at) => {
     if (contents === 'entries') return [];
     if (contents === 'nothing') return at < lastWritten ? faultAt(path, 'the file is empty') : [];
-    const isIgnored = at > lastWritten && machineVersion >= IGNORES_BLANK_HEADER_SINCE;
+    const isIgnored = at > lastWritten && rules.ignoresBlankRaftSegment;
     return isIgnored ? [] : faultAt(path, BLANK_HEADER);
   });
 }

@@ -1,12 +1,12 @@
 /* Streams the entries of the two kinds of log file that the `ra` library writes. */
 import ADLER32 from 'adler-32';
-import CRC32 from 'crc-32';
 import { crc32 } from '../frame/crc32.js';
 import { createKernel } from '../kernel/create-kernel.js';
 import type { FrameKernel } from '../kernel/frame-kernel.js';
 import { isAllZero, type ByteSource } from '../scan/byte-source.js';
 import { writtenEnd } from '../scan/written-end.js';
-import { MAX_TERM_BYTES, RaftFormatError, UnsupportedVersionError } from './term.js';
+import { MAX_TERM_BYTES, RaftFormatError, UnsupportedVersionError, decodeTerm } from './term.js';
+import { elementsOf } from './term-access.js';
 
 /** An encoded entry inside a larger buffer. Slicing a buffer costs more than checking most entries. */
 export interface EntryBytes {
@@ -179,11 +179,6 @@ export function scanWal(
   }
 }
 
-/** Most entries are so short that a native call costs more than the checksum. */
-export function entryCrc32(bytes: Buffer): number {
-  return bytes.length < 256 ? CRC32.buf(bytes) >>> 0 : crc32(bytes);
-}
-
 export function adler32(bytes: Buffer, start: number, end: number): number {
   return ADLER32.buf(bytes.subarray(start, end)) >>> 0;
 }
@@ -285,6 +280,13 @@ export function entryKind(bytes: Buffer, start = 0, end = bytes.length): EntryKi
   if (name > end || bytes[start + 1] !== SMALL_TUPLE) return 'unknown';
   if (bytes[name - 1] === 4) return name < end && bytes[name] === DOLLAR ? 'command' : 'noop';
   return bytes[name - 1] === '$ra_cluster_change'.length ? 'membership' : 'unknown';
+}
+
+/** The machine version that an election has logged; `null` for any other entry. @throws RaftFormatError */
+export function electionVersion(entry: EntryBytes): number | null {
+  if (entryKind(entry.buffer, entry.start, entry.end) !== 'noop') return null;
+  const [, , version] = elementsOf(decodeTerm(sliceOf(entry)));
+  return typeof version === 'bigint' ? Number(version) : null;
 }
 
 /** Whether a segment file has only a header of zeros, as a power cut can leave it just after its creation. */

@@ -1,6 +1,7 @@
 /* Encodes the files of a new Raft directory. `writeNodeDirectory` lists them. See docs/internals/raft.md#rebuilding. */
 import { Md5 } from '../digest/md5.js';
-import { SEGMENT_HEADER_BYTES, entryCrc32 } from './log-files.js';
+import { entryCrc32 } from './entry-checksum.js';
+import { SEGMENT_HEADER_BYTES } from './log-files.js';
 import { TAG, TERM_VERSION, type Term } from './term.js';
 
 /** An atom is a string, and a binary is a buffer. */

@@ -3,15 +3,9 @@ import { crc32 } from '../frame/crc32.js';
 import { crc32OfBoth } from '../frame/crc32-combine.js';
 import { isAllZero, type ByteSource } from '../scan/byte-source.js';
 import { writtenEnd } from '../scan/written-end.js';
-import {
-  SEGMENT_HEADER_BYTES,
-  Window,
-  entryCrc32,
-  readIndex,
-  readU32,
-  readVersion,
-} from './log-files.js';
+import { SEGMENT_HEADER_BYTES, Window, readIndex, readU32, readVersion } from './log-files.js';
 import { MAX_TERM_BYTES } from './term.js';
+import { entryCrc32 } from './entry-checksum.js';
 
 export interface SalvageSink {
   /** `bytes` is valid only during the call. `checksum` is a CRC-32 in a segment, and an Adler-32 in a WAL. */
