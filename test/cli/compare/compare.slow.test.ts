@@ -218,11 +218,11 @@ test('reports a segment as skipped when its directory name cannot be derived', (
 
 test('refuses a log directory in a newer format unless --ignore-format is given', () => {
   const { root, nodes } = cluster(3);
-  writeFileSync(join(root, 'b', 'malachi.format'), 'format=3\nrequires=0.30.0\n');
+  writeFileSync(join(root, 'b', 'malachi.format'), 'format=4\nrequires=0.40.0\n');
   const metadata = metadataFile(root, ['a', 'b', 'c']);
   const refused = compare(nodes, '--metadata', metadata);
   expect(refused.status).toBe(4);
-  expect(refused.stderr).toContain('0.30.0');
+  expect(refused.stderr).toContain('0.40.0');
   expect(compare(nodes, '--metadata', metadata, '--ignore-format').status).toBe(0);
 });
 

@@ -197,7 +197,7 @@ describe('exit codes', () => {
 
   test('exits 4 for a newer format unless --ignore-format is given', () => {
     const directory = copyOf(framesOf(0, 2));
-    writeFileSync(join(directory, '..', 'malachi.format'), 'format=3\n');
+    writeFileSync(join(directory, '..', 'malachi.format'), 'format=4\n');
     expect(malachi(['dump', directory]).status).toBe(4);
     expect(malachi(['dump', directory, '--ignore-format']).status).toBe(0);
   });

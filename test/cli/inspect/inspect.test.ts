@@ -176,7 +176,7 @@ describe('exit codes', () => {
   });
 
   test.each([
-    ['format=3\nwritten_by=1.0.0\nrequires=1.0.0\n', /requires release 1\.0\.0/],
+    ['format=4\nwritten_by=1.0.0\nrequires=1.0.0\n', /requires release 1\.0\.0/],
     ['nonsense', /not a valid format marker/],
   ])('exits 4 for the unknown format marker %j', (marker, message) => {
     const root = tempCopy(join(fixtures, 'golden-cluster', 'n3'));

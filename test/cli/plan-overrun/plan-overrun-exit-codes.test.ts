@@ -238,7 +238,7 @@ describe('exit codes', () => {
 
   test('exits 4 for an unknown format unless --ignore-format is given', () => {
     const cluster = tempCopy(clusterRoot);
-    writeFileSync(join(cluster, 'n2/malachi.format'), 'format=3\nrequires=1.0.0\n');
+    writeFileSync(join(cluster, 'n2/malachi.format'), 'format=4\nrequires=1.0.0\n');
     const args = [...metadata, ...nodesOf(cluster), '--batch-size', '1000'];
     const { status, stderr, answer } = plan(...args);
     expect(status).toBe(4);

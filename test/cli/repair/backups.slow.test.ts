@@ -184,7 +184,7 @@ test.each<[string, () => Promise<Buffer> | Buffer, number]>([
   ['a segment being repaired, found none', () => tarOf([{ name: 'etc/hosts' }]), 2],
   ['found a symbolic link', () => tarOf([{ name: LOG, type: 'symlink', linkname: 'x' }]), 2],
   ['found "staging"', () => tarOf([GOOD, marker('cluster', 'cluster=staging\n')]), 4],
-  ['has format 3', () => tarOf([GOOD, marker('format', 'format=3\n')]), 4],
+  ['has format 4', () => tarOf([GOOD, marker('format', 'format=4\n')]), 4],
 ])('changes nothing with an unusable archive: %s', async (cause, make, code) => {
   const path = cluster.write('backup.tar', await make());
   const { exitCode, stderr } = await run(path, '--fill-lost');

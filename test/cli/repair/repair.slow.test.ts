@@ -186,11 +186,11 @@ describe('malachi repair', () => {
     const place = tempDirectory();
     const other = join(place, 'other');
     const donor = writeLog(join(other, SEGMENT), 0, frames(0, 9));
-    writeFileSync(join(other, 'malachi.format'), 'format=3\nrequires=0.29.0\n');
+    writeFileSync(join(other, 'malachi.format'), 'format=4\nrequires=0.40.0\n');
     writeCopy(join(place, 'n1'), [{ from: 0, to: 4 }]);
     const args = ['repair', ...nodeArgs(place, writeSealed(place, 0, 9)), '--donor', donor];
     const { status, stderr } = malachi(args);
-    expect([status, stderr]).toEqual([4, expect.stringContaining('requires release 0.29.0')]);
+    expect([status, stderr]).toEqual([4, expect.stringContaining('requires release 0.40.0')]);
     expect(malachi([...args, '--ignore-format']).status).toBeLessThan(2);
   });
 

@@ -186,7 +186,7 @@ describe('refusals', () => {
 
   test('refuses a newer format unless --ignore-format is given', () => {
     const { root, file } = logRoot();
-    writeFileSync(join(root, 'malachi.format'), 'format=3\n');
+    writeFileSync(join(root, 'malachi.format'), 'format=4\n');
     const args = ['salvage', file, '--out', join(tempDirectory(), LOG)];
     expect(malachi(args).status).toBe(4);
     expect(malachi([...args, '--ignore-format']).status).toBe(0);

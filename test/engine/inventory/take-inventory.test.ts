@@ -189,7 +189,7 @@ test('reports a log that is not a regular file, and a dangling copy symlink', as
 });
 
 test('rejects a log directory of unknown format and measures the other node', async () => {
-  const newer = logRoot({ 'malachi.format': 'format=3\nrequires=9.0.0\n', [`a-r0-s0/${LOG}`]: 5 });
+  const newer = logRoot({ 'malachi.format': 'format=4\nrequires=9.0.0\n', [`a-r0-s0/${LOG}`]: 5 });
   const nodes = [
     { node: 'n1', root: newer },
     { node: 'n2', root: logRoot({ [`a-r0-s0/${LOG}`]: 5 }) },

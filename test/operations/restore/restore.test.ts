@@ -175,7 +175,7 @@ describe('restore', () => {
     ['is locked', ({ logRoot }) => void lockLogRoot(nodeDisk, logRoot), 'ELOCKED'],
     [
       'has an unknown format',
-      ({ logRoot }) => writeFileSync(join(logRoot, 'malachi.format'), 'format=3\n'),
+      ({ logRoot }) => writeFileSync(join(logRoot, 'malachi.format'), 'format=4\n'),
       'EFORMAT',
     ],
   ])('refuses a copy that %s', async (_, change, code) => {

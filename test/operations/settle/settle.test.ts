@@ -88,7 +88,7 @@ describe('a run over several nodes', () => {
 
   test('refuses a log directory of unknown format and settles the others', async () => {
     const cluster = tempCopy(clusterRoot);
-    writeFileSync(join(cluster, 'n1/malachi.format'), 'format=3\nrequires=9.0.0\n');
+    writeFileSync(join(cluster, 'n1/malachi.format'), 'format=4\nrequires=9.0.0\n');
     const asked = request(cluster);
     const answer = await run(nodeDisk, { ...asked, inputs: { ...asked.inputs, partial: true } });
     expect(answer.errors).toMatchObject([{ code: 'EFORMAT', exitCode: 4 }]);
