@@ -1,5 +1,5 @@
 import type { SegmentId } from '../format/layout/names.js';
-import type { LostStretch } from './lost-offsets.js';
+import { isOperatorSeal, type LostStretch } from './lost-offsets.js';
 
 export type RangeId = Pick<SegmentId, 'topic' | 'range'>;
 
@@ -80,4 +80,13 @@ export interface ForeignSegment {
 /** The end of a sealed segment: the offset just past its last record. */
 export function endOffset(segment: Pick<SealedSegment, 'startOffset' | 'length'>): bigint {
   return segment.startOffset + segment.length;
+}
+
+export function hasLostOffsets(entry: ListedSegment | null | undefined): boolean {
+  return entry?.state === 'sealed' && entry.lost !== undefined;
+}
+
+/** Whether the server truncates the copies of the segment that are larger than its sealed size. */
+export function isSealedByOperator(entry: ListedSegment | null | undefined): boolean {
+  return entry?.state === 'sealed' && isOperatorSeal(entry.lost ?? []);
 }

@@ -25,13 +25,11 @@ export function readLostStretches(segment: JsonNode): LostStretch[] {
 
   return [...list.elements('an array of lost offsets')].map((stretch) => {
     stretch.object('an object with "from", "count" and "bound"');
-    const bound = stretch.field('bound');
-    if (bound.value !== 'exact' && bound.value !== 'upper_bound')
-      throw bound.error('"exact" or "upper_bound"');
+    const bound = stretch.field('bound').text('"exact" or "upper_bound"');
     return {
       from: stretch.field('from').u64(),
       count: stretch.field('count').u64(),
-      bound: bound.value,
+      bound: bound === 'exact' ? bound : 'upper_bound',
     };
   });
 }

@@ -33,6 +33,7 @@ const sealed = sealedJson(0, {
   is_time_unreadable: false,
   opened_at: 1,
   format: 'batch',
+  lost: [{ from: 1, count: 1, bound: 'exact' }],
   uncertain: 'uncommitted',
 });
 const topic = {

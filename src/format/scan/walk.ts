@@ -15,7 +15,7 @@ import {
   classifyNewerFrameStart,
   readU64,
 } from '../frame/frame-header.js';
-import type { FrameKernel } from '../kernel/frame-kernel.js';
+import type { FrameKernel, KernelResult } from '../kernel/frame-kernel.js';
 import { PayloadParser } from '../frame/payload-parser.js';
 import { ScanState } from '../kernel/scan-state.js';
 import type { FileContent } from '../sidecar/file-content.js';
@@ -93,7 +93,7 @@ export function* walkSteps(
   kernel: FrameKernel,
   options: WalkOptions,
 ): Interruptible<WalkResult<Halt | 'limit'>> {
-  const { state = new ScanState(options.baseOffset), placed = false, onValidBytes } = options;
+  const { state = new ScanState(options.baseOffset), placed = false } = options;
   let parse = options.parse || options.onUnreadable !== undefined;
   const { sidecar = null, recordLimit = Infinity, from = 0 } = options;
   const { window } = kernel;
@@ -122,18 +122,11 @@ export function* walkSteps(
       recordLimit,
       sidecar,
     };
-    const { stop, consumed, hasEmpty = true, mayHaveStamps = true } = kernel.run(job);
+    const result = kernel.run(job);
+    const { stop, consumed } = result;
 
     // The listeners must see the valid frames now, because the next slide overwrites the window.
-    if (consumed > 0) {
-      const frames = window.subarray(0, consumed);
-      onValidBytes?.(frames);
-      options.onFrames?.(frames, position);
-      options.content?.addFrames(frames);
-      if (options.content && mayHaveStamps) countStamps(kernel, frames, options.content);
-      // A placeholder is a tiny record, so a window without one needs no search.
-      if (hasEmpty) options.filled?.look(frames);
-    }
+    if (consumed > 0) reportFrames(kernel, result, position, options);
     position += consumed;
     options.onReached?.(state.records, position);
     yield position;
@@ -162,12 +155,12 @@ export function* walkSteps(
 
     // The file has the frame, so slide the window to it. If the window already starts there, the frame is too large for it.
     if (consumed === 0) {
-      const result = yield* checkLargeFrame(file, position, { ...options, parse }, state);
-      if (typeof result === 'string') {
-        if (toleratesFault(result)) continue;
-        return endWith(result);
+      const end = yield* checkLargeFrame(file, position, { ...options, parse }, state);
+      if (typeof end === 'string') {
+        if (toleratesFault(end)) continue;
+        return endWith(end);
       }
-      position = result;
+      position = end;
       options.onReached?.(state.records, position);
       yield position;
     }
@@ -176,10 +169,25 @@ export function* walkSteps(
   return endWith('eof');
 }
 
-/** @param frames the start of the kernel's window. */
-function countStamps(kernel: FrameKernel, frames: Uint8Array, { stamps }: FileContent): void {
-  if (kernel.countStamps) stamps.add(kernel.countStamps('record', 0, frames.length));
-  else stamps.addFrames(frames);
+/** Passes the valid frames at the start of the kernel's window to the listeners. */
+function reportFrames(
+  kernel: FrameKernel,
+  { consumed, hasEmpty = true, mayHaveStamps = true }: KernelResult,
+  position: number,
+  { onValidBytes, onFrames, content, filled }: WalkOptions,
+): void {
+  const frames = kernel.window.subarray(0, consumed);
+  onValidBytes?.(frames);
+  onFrames?.(frames, position);
+  content?.addFrames(frames);
+
+  if (content && mayHaveStamps) {
+    if (kernel.countStamps) content.stamps.add(kernel.countStamps('record', 0, consumed));
+    else content.stamps.addFrames(frames);
+  }
+
+  // A placeholder is a tiny record, so a window without one needs no search.
+  if (hasEmpty) filled?.look(frames);
 }
 
 /** Runs a generator to completion and returns its result. */

@@ -4,7 +4,7 @@
  * by record (local copies) or by range digest (inventories).
  */
 import { itemAt } from '../../basics/lists.js';
-import type { ListedSegment } from '../../control-plane/listed-segment.js';
+import { hasLostOffsets, type ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { topicDocuments, type TopicDocument } from '../../control-plane/topic-document.js';
 import type { Disk } from '../../disk/disk.js';
@@ -32,7 +32,12 @@ import {
 } from '../../engine/cluster/segment-targets.js';
 import { unreadable, type CopyReading } from '../../engine/reading/copy-reading.js';
 import type { Job } from '../../engine/runtime/job-queue.js';
-import { runEach, runEachInProcess, type JobRunner } from '../../engine/runtime/jobs.js';
+import {
+  runEach,
+  runEachInProcess,
+  type JobRunner,
+  type Outcome,
+} from '../../engine/runtime/jobs.js';
 import { withoutAdvice, type Problem } from '../../engine/runtime/problem.js';
 import { totalBytes } from '../../engine/runtime/progress.js';
 import { mapStream, type AnswerStream } from '../../engine/runtime/stream.js';
@@ -66,7 +71,7 @@ import { excerptEntry } from './excerpt-entry.js';
 import type { SavedReplica } from '../../policy/segment/assess/saved-replicas.js';
 import type { FoundFolder } from '../../policy/metadata/unlisted-folders.js';
 import { SavedCopies } from './saved-copies.js';
-import { hasLostOffsets, LOST_OFFSETS } from '../../policy/metadata/lost-offsets.js';
+import { LOST_OFFSETS } from '../../policy/metadata/lost-offsets.js';
 import { lostOffsetsProblem } from '../../engine/copies/declared-holes.js';
 
 /** A range to export, with the receiving node's log directory (`null` if unknown). */
@@ -200,9 +205,7 @@ export async function* examineStream(
   const selection = chooseSegments(cluster, snapshot, saved.including(options), skip);
   for await (const [{ entry, stray, input }, outcome] of runJobs(disk, roots, selection, runner)) {
     const { segment: name, copies, target } = input;
-    const result = outcome.ok
-      ? unlessLostOffsets(input, entry, outcome.value)
-      : failedComparison(input, outcome.problem);
+    const result = comparisonOf(input, entry, outcome);
     const savedFiles = saved.strayFilesIn(input, result.readings);
     if (savedFiles) {
       strayFiles.push(...savedFiles);
@@ -430,24 +433,20 @@ function locate(
   return { kind: 'unreadable', readError };
 }
 
-/** If the metadata or any copy declares lost offsets, no copy of the segment is judged. */
-function unlessLostOffsets(
-  input: CopiesToCompare,
+/** No copy of a segment is judged if its job has failed, or if the metadata or any copy declares lost offsets. */
+function comparisonOf(
+  { segment, copies }: CopiesToCompare,
   entry: ListedSegment | null,
-  result: CopiesCompared,
+  outcome: Outcome<CopiesCompared>,
 ): CopiesCompared {
-  const hasHoles = result.readings.some(({ problems }) =>
+  if (!outcome.ok)
+    return { readings: copies.map(({ place }) => unreadAt(place, [outcome.problem])), differs: [] };
+
+  const hasHoles = outcome.value.readings.some(({ problems }) =>
     problems.some(({ code }) => code === LOST_OFFSETS),
   );
-  if (!hasHoles && !hasLostOffsets(entry)) return result;
+  if (!hasHoles && !hasLostOffsets(entry)) return outcome.value;
 
-  const problem = lostOffsetsProblem(input.segment, entry);
-  return {
-    readings: input.copies.map((_, at) => unreadable(at === 0 ? [problem] : [])),
-    differs: [],
-  };
-}
-
-function failedComparison({ copies }: CopiesToCompare, problem: Problem): CopiesCompared {
-  return { readings: copies.map(({ place }) => unreadAt(place, [problem])), differs: [] };
+  const problem = lostOffsetsProblem(segment, entry);
+  return { readings: copies.map((_, at) => unreadable(at === 0 ? [problem] : [])), differs: [] };
 }

@@ -32,7 +32,8 @@ import { badMarkersIn } from './segment-findings.js';
 import { alreadyBackedUp } from './existing-backups.js';
 import { nodeValue } from '../../policy/commands/node-value.js';
 import type { Diagnosis } from './diagnosis.js';
-import { isSealedByOperator, LOST_OFFSETS } from '../../policy/metadata/lost-offsets.js';
+import { LOST_OFFSETS } from '../../policy/metadata/lost-offsets.js';
+import { isSealedByOperator } from '../../control-plane/listed-segment.js';
 
 const NOTHING_CHECKED = 'no segment was found: check the paths and the mounts';
 

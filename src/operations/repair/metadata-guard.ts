@@ -24,8 +24,9 @@ import { awaitedReplicas, exceededAmong } from './exceeded-copies.js';
 import { chooseNames, tasksOf, type TaskInputs } from './plan-tasks.js';
 import { jobFor, repairJob } from './repair-job.js';
 import { pendingSegmentOf, type PendingSegment } from './segment-result.js';
-import { hasLostOffsets, LOST_OFFSETS_REASON } from '../../policy/metadata/lost-offsets.js';
+import { LOST_OFFSETS_REASON } from '../../policy/metadata/lost-offsets.js';
 import { lostOffsetsProblem } from '../../engine/copies/declared-holes.js';
+import { hasLostOffsets } from '../../control-plane/listed-segment.js';
 
 export interface GuardOptions {
   /** The segments that the operator has selected. */

@@ -4,7 +4,7 @@
  * volumes here. The commit protocol accepts a settle or a repair only with the resulting `Permit`.
  * Records that a majority has beyond a sound seal have a further guard, in protected-overruns.ts.
  */
-import type { ListedSegment } from '../../control-plane/listed-segment.js';
+import { hasLostOffsets, type ListedSegment } from '../../control-plane/listed-segment.js';
 import type { SealContext } from '../../documents/overrun-plan-document.js';
 import { parseSegmentName } from '../../format/layout/names.js';
 import { sealOf, type Seal } from '../overruns/seal-decision.js';
@@ -24,7 +24,7 @@ import { refusalText } from './remedy-text.js';
 import { isTrusted, type Doubt, type StalenessReason } from './staleness.js';
 import type { ExceedingMajority } from './exceeded-seals.js';
 import { ExpiryCheck } from './expiry.js';
-import { hasLostOffsets, lostOffsetsText } from './lost-offsets.js';
+import { lostOffsetsText } from './lost-offsets.js';
 
 /** Everything that is known about the volumes that are to change. */
 export interface SealEvidence extends MetadataSources {

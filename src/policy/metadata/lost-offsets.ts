@@ -3,23 +3,13 @@
  * declares offsets lost, so no command assesses or changes such a segment. Example: a seal of length 8 gives up
  * offset 3. A repair would count a missing record, and overwrite the manifest by which the node reads past it.
  */
-import type { ListedSegment } from '../../control-plane/listed-segment.js';
-import { isOperatorSeal } from '../../control-plane/lost-offsets.js';
+import { isSealedByOperator, type ListedSegment } from '../../control-plane/listed-segment.js';
 import { RefusedError } from '../../errors.js';
 
 export const LOST_OFFSETS = 'ELOSTOFFSETS';
 
 /** Why `repair` skips the copies of such a segment. */
 export const LOST_OFFSETS_REASON = 'the seal has lost offsets';
-
-export function hasLostOffsets(entry: ListedSegment | null | undefined): boolean {
-  return entry?.state === 'sealed' && entry.lost !== undefined;
-}
-
-/** Whether the server truncates the copies of the segment that are larger than its sealed size. */
-export function isSealedByOperator(entry: ListedSegment | null | undefined): boolean {
-  return entry?.state === 'sealed' && isOperatorSeal(entry.lost ?? []);
-}
 
 /** @param entry is absent if only a manifest declares the loss. */
 export function lostOffsetsText(segment: string, entry?: ListedSegment | null): string {

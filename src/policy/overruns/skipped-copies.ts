@@ -11,7 +11,7 @@ import {
   type ProbeSkip,
   type ProbeSkipReason,
 } from './integrity-probe.js';
-import { isSealedByOperator } from '../metadata/lost-offsets.js';
+import { isSealedByOperator } from '../../control-plane/listed-segment.js';
 
 /**
  * - `foreign_id`: the segment ID cannot be mapped to a directory

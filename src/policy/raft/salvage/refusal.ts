@@ -16,7 +16,7 @@ export function refuseSalvage(reason: string, advice = RESTORE_RAFT): RefusedErr
 export function refuseUnsupported(finding: string): RefusedError {
   return refuseSalvage(
     `${finding}. This malachi cannot salvage such a cluster`,
-    `Keep the nodes stopped. Add any other volume that has its ra/, upgrade malachi, or restore ra/ from a backup. malachi dump can read the records without it. ${BACKUP_LACKS}`,
+    `Start no node yet. Add any other volume that has its ra/, upgrade malachi, or restore ra/ from a backup. malachi dump can read the records without it. ${BACKUP_LACKS}`,
   );
 }
 
