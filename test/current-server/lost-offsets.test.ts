@@ -77,6 +77,20 @@ test('inspect says to leave a file with declared holes, and offers no repair', (
   expect(stdout).not.toContain('To repair');
 });
 
+test('recover offers no repair of such a file', () => {
+  const { stdout } = new UnpackedCluster('store-0.30/hole-record').run('recover v/n1');
+  expect(stdout).toContain('preserved');
+  expect(stdout).not.toContain('To repair');
+});
+
+test('diagnose stops no running node for such a segment, and asks for no fix', () => {
+  const cluster = new WholeCluster('rot-after');
+  cluster.start(['n1']);
+  const { text } = cluster.diagnose(['n1']);
+  expect(text).toMatch(/^Do not stop a node.* 1\. events-r0-s1 was sealed with lost offsets/);
+  expect(text).not.toContain('Fix the errors');
+});
+
 test("a loss that the server declared by itself delays neither plan-overrun nor the node's start", () => {
   const cluster = new WholeCluster('rot-after');
   expect(cluster.run('plan-overrun v').status).toBe(0);

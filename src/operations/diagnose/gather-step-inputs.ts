@@ -33,7 +33,6 @@ import { alreadyBackedUp } from './existing-backups.js';
 import { nodeValue } from '../../policy/commands/node-value.js';
 import type { Diagnosis } from './diagnosis.js';
 import { LOST_OFFSETS } from '../../policy/metadata/lost-offsets.js';
-import { isSealedByOperator } from '../../control-plane/listed-segment.js';
 
 const NOTHING_CHECKED = 'no segment was found: check the paths and the mounts';
 
@@ -62,7 +61,7 @@ export function gatherStepInputs(
     raftRemains: examination.raftRemains,
     plannedRaft: plannedRaftOf(request),
     otherFindings: otherFindings(request, examination, errors),
-    sealedWithLoss: sealedWithLoss(errors, snapshot),
+    sealedWithLoss: errors.flatMap(({ code, path }) => (code === LOST_OFFSETS ? path : [])),
     hazards,
     hasAgents: hosts !== undefined,
     hasOutdatedAgent: hosts?.failures.some(({ hasOtherBuild }) => hasOtherBuild) === true,
@@ -121,15 +120,6 @@ function otherFindings(
   for (const { segment } of comparison.skipped) findings.push(`${segment} could not be checked`);
   for (const { message } of errors) findings.push(message);
   return findings;
-}
-
-/** A start may truncate copies at an operator's seal, so such a segment still delays it. */
-function sealedWithLoss(
-  errors: readonly Problem[],
-  snapshot: Examination['snapshot'],
-): Set<string> {
-  const segments = errors.flatMap(({ code, path }) => (code === LOST_OFFSETS ? path : []));
-  return new Set(segments.filter((name) => !isSealedByOperator(snapshot?.byName.get(name))));
 }
 
 function metadataFindings({ review }: Examination) {

@@ -70,6 +70,8 @@ export interface RecoveredFileReport extends Pick<FileReport, 'format' | 'otherR
   readonly beyond: Beyond | null;
   /** The torn tail spans a full record, so it may be an acknowledged record that was corrupted. */
   readonly mayBeRecord: boolean;
+  /** The file's manifest declares its damage as lost offsets, so it needs no repair. */
+  readonly hasLostOffsets?: true;
   /** The quarantine entry that contains the truncated bytes. */
   readonly quarantine: string | null;
   /** Why the recovery was refused. */
@@ -113,6 +115,7 @@ export function* planRecoverySteps(
   const hasIntentMarker = outcome !== 'refused' && intentMarkers.includes(RECOVERING_MARKER);
   const file = { path, segment, baseOffset, sealed, classification, action, beyond, mayBeRecord };
   const sizes = { format, records, validBytes, fileBytes, ...(otherRules && { otherRules }) };
+  const declared = report.manifest.status === 'lost_offsets' && { hasLostOffsets: true as const };
   const interrupted = describeInterruptedRecovery(
     hasIntentMarker ? checkInterruptedChange(disk, change) : null,
     outcome,
@@ -120,7 +123,7 @@ export function* planRecoverySteps(
   return {
     change,
     gaps: yield* gapsBefore(disk, target, presentFiles, report),
-    report: { ...file, ...sizes, outcome, afterBytes, reason, ...interrupted },
+    report: { ...file, ...sizes, ...declared, outcome, afterBytes, reason, ...interrupted },
   };
 }
 

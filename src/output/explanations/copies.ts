@@ -179,10 +179,10 @@ const SKIP_TERMS = {
   lost_offsets: {
     term: 'lost_offsets',
     aliases: ['lost offsets', 'declared holes'],
-    summary: 'the seal of this segment gives up some offsets',
+    summary: 'the seal of this segment declares some offsets lost',
     what:
       'Since 0.30, the server seals a single corrupt copy without its corrupt frames, and an operator can seal a blocked range. ' +
-      'The sealed length then includes offsets that have no record. malachi does not check such a segment, and no command changes it.',
+      "The sealed length then includes offsets that have no record: 1,099,511,627,776 of them after an operator's seal. malachi does not check such a segment, and no command changes it.",
     node: "The node skips the lost offsets. After an operator's seal, it truncates each returning copy where they start, without a backup.",
     next: "Leave the files as they are. After an operator's seal, copy the segment's directory out of each log directory before you start that node.",
   },

@@ -144,7 +144,7 @@ export const halts: ExplanationGroup = {
       what:
         'Since 0.26 (newer), a node rejects a record with an unexpected offset, and counts a record that does not ' +
         'parse. Since 0.30, it keeps most corrupt frames that look like a torn write, and recognizes a torn frame of any size. ' +
-        'malachi applies the newest release that malachi.format or a manifest proves. The node may have been upgraded or ' +
+        'malachi applies the newest release that malachi.format, a manifest or the Raft state proves. The node may have been upgraded or ' +
         'rolled back since it wrote them.',
       next: 'Specify the server version with --release or in the cluster file.',
     },

@@ -67,8 +67,8 @@ export class RecoveryPage {
 
     const isAtRisk = isRefusedForRecords(file);
     this.#hasRecordsAtRisk ||= isAtRisk;
-    if (isAtRisk || mayLoseRecord(file) || file.outcome === 'preserved')
-      this.#toRepair.add(file.segment);
+    const staysCorrupt = file.outcome === 'preserved' && !file.hasLostOffsets;
+    if (isAtRisk || mayLoseRecord(file) || staysCorrupt) this.#toRepair.add(file.segment);
     if (isAtRisk && hasIntactRecords(file))
       this.#salvages.push(salvageCall(file.path, this.#salvageDirectory));
 

@@ -14,9 +14,10 @@ import { addStartSteps } from './start-steps.js';
 import { backupLocationOn, type StepInputs } from './step-inputs.js';
 import { StepList } from './step-list.js';
 import { does, type Choice, type Step } from './step.js';
-import { copiesWhere, obstaclesTo, type TargetCopy } from './target-copies.js';
+import { copiesWhere, type TargetCopy } from './target-copies.js';
 import { addMountCheck } from './volume-steps.js';
 import { addStrayFileReview } from './stray-file-steps.js';
+import { addUnreadCopySteps } from './unread-copy-steps.js';
 
 /** Returns no steps if the cluster is healthy. */
 export function rejoinSteps(rejoin: Rejoin, inputs: StepInputs): Step[] {
@@ -85,8 +86,7 @@ function addClarifications(steps: StepList, rejoin: Rejoin, inputs: StepInputs):
   if (having('unwritable').length > 0)
     steps.add({ action: 'make_writable', ...subjectsOf(having('unwritable')) });
   const unread = copiesWhere(rejoin.segments, ({ status }) => status === 'unreadable');
-  if (having('unreadable').length > 0)
-    steps.addFor(unread, { action: 'fix_errors', obstacles: obstaclesTo(unread) });
+  if (having('unreadable').length > 0) addUnreadCopySteps(steps, unread, inputs);
   addResumeSteps(steps, copiesWith(having('interrupted'), rejoin), inputs);
   if (having('stray_files').length > 0) addStrayFileReview(steps, inputs);
   const unlisted = copiesWith(having('unlisted'), rejoin);

@@ -20,7 +20,7 @@ import { doubtsFor, guardStep, markUnknownRules } from './guard-steps.js';
 import { byHost, type StepInputs } from './step-inputs.js';
 import { does, type StartConditions, type Step } from './step.js';
 import { StepList } from './step-list.js';
-import { copiesThatNeed, copiesWhere, obstaclesTo, replicasOf } from './target-copies.js';
+import { copiesThatNeed, copiesWhere, replicasOf } from './target-copies.js';
 import { addReplaySteps, backupCommands } from './backup-steps.js';
 import { isRaftHealthy } from '../../nodes/start/decide-start.js';
 import { addFirstBootStep, addRaftSteps, addStartSteps, firstStart } from './start-steps.js';
@@ -31,6 +31,7 @@ import { addCorrections, addMoves, addResumeSteps } from './correction-steps.js'
 import { lacksLogDirectory } from '../../nodes/start/assess-volumes.js';
 import { awaitsMovedLog } from '../../nodes/start/start-hazards.js';
 import { addStrayFileSteps, awaitsStrayFile, addStrayFileReview } from './stray-file-steps.js';
+import { addUnreadCopySteps, hasOnlyStartLeft, needsOnlyStart } from './unread-copy-steps.js';
 
 /**
  * Plans the recovery steps: collect missing inputs, resume interrupted commands, back up, repair,
@@ -100,8 +101,7 @@ function listSteps(findings: readonly SegmentDiagnosis[], inputs: StepInputs): S
   const questioned = newerSegments.length > 0 ? segments : diagnoses;
   if (requestsMetadata) addMetadataSteps(steps, questioned, inputs);
   addAbsentNodeSteps(steps, questioned, inputs);
-  const unreadCopies = copiesWhere(questioned, isUnread);
-  steps.addFor(unreadCopies, { action: 'fix_errors', obstacles: obstaclesTo(unreadCopies) });
+  addUnreadCopySteps(steps, copiesWhere(questioned, isUnread), inputs);
 
   const unfinishedCopies = copiesThatNeed(segments, 'finish');
   if (unfinishedCopies.length > 0) {
@@ -263,20 +263,6 @@ function conditionsOf(steps: StepList, inputs: StepInputs): StartConditions {
     ['unread', 'unobserved', 'unwritable', 'stale_metadata'].includes(situation.kind) ||
     steps.all.some(does('reach_hosts'));
   return isUndecided && running.length > 0 ? { keepRunning: running } : {};
-}
-
-/** No step can change a segment with lost offsets. Waiting for one would keep a stopped cluster down. */
-function needsOnlyStart(segment: string, { sealedWithLoss, running }: StepInputs): boolean {
-  return running.length === 0 && sealedWithLoss?.has(segment) === true;
-}
-
-/** Whether such segments are the only other findings. Each is one finding. */
-function hasOnlyStartLeft({ sealedWithLoss, otherFindings, running }: StepInputs): boolean {
-  return (
-    running.length === 0 &&
-    otherFindings.length > 0 &&
-    otherFindings.length === sealedWithLoss?.size
-  );
 }
 
 function isForbidden({ start }: StepInputs): boolean {

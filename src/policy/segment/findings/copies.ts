@@ -165,7 +165,7 @@ export const unknownCopy: CopyFinding = {
   term: 'unknown',
   summary: 'a copy that was not supplied or could not be read',
   what:
-    'The copy was not checked. It may have records that no other replica has. As an outcome of ' +
+    'The copy was not checked. It may have records that no other replica has. The copies of a segment with lost offsets are never checked: see lost_offsets. As an outcome of ' +
     'settle, the host did not respond, and the JSON sets "outcome_unknown". In plan-overrun, see after seal.',
   next:
     'Pass its log directory with --node, or the output of "malachi inventory --records" with --inventory. ' +
