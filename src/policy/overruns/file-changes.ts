@@ -112,10 +112,11 @@ function wantedSidecars(
     const { index = null, summary = null } = isSealed ? sidecarsOf(at, sizeBytes) : {};
     const onDisk = presentFiles.get(stem + MANIFEST_SUFFIX)?.bytes ?? null;
     // A new manifest would describe the damage as the file's contents, so the old one stays until a repair.
+    // Only a file that the node refills must have none.
     const hasMisplacedRecords =
       outcome === 'damaged' && file.firstOutOfSequencePosition !== undefined;
     const isEvidence =
-      sizeBytes > 0 && (hasMisplacedRecords || countsMissingRecords(onDisk, file, seal));
+      !isRefilled && (hasMisplacedRecords || countsMissingRecords(onDisk, file, seal));
     const manifest = isEvidence ? onDisk : manifestToLeave(onDisk, summary);
     wanted.push(
       { name: stem + SIDECAR_SUFFIX, bytes: index },

@@ -169,3 +169,8 @@ test.each<[string, Others, boolean]>([
   const changes = changesOf([file(2, 8, rot)], { ...fencedAt(335), '20.idx': '', ...marker });
   expect(changes).toEqual(writes ? [`write SETTLED ${MARKER}`] : []);
 });
+
+test('keeps the manifest of an emptied file that is not the last', () => {
+  const others = { ...fencedAt(0), '2.manifest': encodeManifest(summaryOf(328)) };
+  expect(changesOf([file(2, 0), file(7, 3)], others)).not.toContain('remove 2.manifest');
+});
