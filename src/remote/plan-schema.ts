@@ -232,6 +232,7 @@ export const planContents: Schema<PlanContents> = v.object({
   expired: v.optional(v.array(v.object({ segment, nodes: names, offsets }))),
   donated: v.optional(v.array(v.object({ segment, nodes: names, offsets }))),
   discardedRecords: v.optional(u64),
+  readsManifestV3: v.optional(v.literal(true)),
   recheck: v.optional(names),
   raftGroups: v.optional(
     v.array(

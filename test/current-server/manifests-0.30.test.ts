@@ -2,6 +2,10 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { crc32 } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
+import { nodeDisk } from '../../src/disk/node-disk.js';
+import { renderJson } from '../../src/json/json-output.js';
+import { identifyPlan, readPlanFile } from '../../src/operations/plan/plan-file.js';
+import { PLAN_SCHEMA } from '../../src/policy/advice/plan/plan.js';
 import {
   UnpackedCluster,
   differingPaths,
@@ -106,6 +110,28 @@ test.each([
 
   expect(readFileSync(cluster.at(fileOn('n1', 'manifest')))[4]).toBe(1);
   expect(cluster.run('inspect v').status).toBe(0);
+});
+
+test.each([
+  ['this release', 0],
+  ['a release that could not read it', 4],
+])('a plan that replaces a manifest of version 3, from %s, exits %i', (_, status) => {
+  const cluster = new UnpackedCluster('store-0.30/ttl-record');
+  edit(cluster, fileOn('n1', 'manifest'), (manifest) => manifest.fill(0));
+  const damaged = cluster.files();
+  cluster.run(`diagnose v ${METADATA} --plan-out plan.json`);
+  if (status !== 0) {
+    const { readsManifestV3, ...earlier } = readPlanFile(nodeDisk, cluster.at('plan.json'));
+    expect(readsManifestV3).toBe(true);
+    const plan = identifyPlan('plan.json', earlier, { createdAt: earlier.createdAt });
+    cluster.write('plan.json', renderJson('plan', { schema: PLAN_SCHEMA, ...plan }));
+  }
+
+  const result = cluster.run('apply plan.json v --apply --yes');
+
+  expect(result.status).toBe(status);
+  expect(result.stderr.includes('which its release could not read')).toBe(status !== 0);
+  expect(differingPaths(cluster.files(), damaged)).toHaveLength(status === 0 ? 1 : 0);
 });
 
 test('a repair that brings batches leaves format 3 as it is', () => {

@@ -117,6 +117,11 @@ export function encodeManifest(summary: FileSummary): Uint8Array {
   return bytes;
 }
 
+/** Whether a manifest of this size can have version 3. */
+export function mayCountExpiry(manifestBytes: number): boolean {
+  return manifestBytes === COMMON_BYTES + EXPIRY_BYTES + CHECKSUM_BYTES;
+}
+
 /** Whether a manifest of this size can have version 2, which is longer than the others. */
 export function mayDeclareHoles(manifestBytes: number): boolean {
   return (

@@ -23,6 +23,7 @@ import type { StagedDiagnosis } from './effects.js';
 import { isBlank } from '../../policy/nodes/start/assess-volumes.js';
 import { does } from '../../policy/advice/steps/step.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
+import { supersedesManifestV3 } from '../../policy/advice/plan/copy-files.js';
 
 export function planContentsOf(
   request: PlanInvocation & { readonly hasExplicitMetadata: boolean },
@@ -33,6 +34,7 @@ export function planContentsOf(
   const { choices } = request;
   const { effects } = staged;
   const { without = [], backfill = false, ignoreFormat, hasExplicitMetadata } = request;
+  const nodes = nodePlans(survey, staged, diagnosis);
   return {
     metadata: {
       paths: reusablePaths(request),
@@ -61,7 +63,8 @@ export function planContentsOf(
     donated: effects.donated,
     discardedRecords: effects.discardedRecords,
     recheck: segmentsToRecheck(diagnosis, examination, staged.completed),
-    nodes: nodePlans(survey, staged, diagnosis),
+    ...(supersedesManifestV3({ nodes }) && { readsManifestV3: true }),
+    nodes,
   };
 }
 

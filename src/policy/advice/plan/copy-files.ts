@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { sumOf } from '../../../basics/lists.js';
-import { parseLogName } from '../../../format/layout/names.js';
-import { forbiddenManifests } from '../../../format/sidecar/file-manifest.js';
+import { MANIFEST_SUFFIX, parseLogName } from '../../../format/layout/names.js';
+import { forbiddenManifests, mayCountExpiry } from '../../../format/sidecar/file-manifest.js';
 import type { FileChange } from '../../changes/copy-change.js';
 import {
   BLOCK_BYTES,
@@ -78,6 +78,14 @@ export function isInstalled(files: Files, copy: BeforeAndAfter): boolean {
 /** The files that are changed or removed. */
 export function supersededFiles({ before, after }: BeforeAndAfter): FileContents[] {
   return differingFiles(before, after);
+}
+
+/** Whether a plan replaces or removes a file that can be a manifest of version 3. */
+export function supersedesManifestV3({ nodes }: Pick<PlanContents, 'nodes'>): boolean {
+  return nodes
+    .flatMap(changedCopies)
+    .flatMap(supersededFiles)
+    .some(({ name, bytes }) => name.endsWith(MANIFEST_SUFFIX) && mayCountExpiry(bytes));
 }
 
 export function removalsOf(copy: BeforeAndAfter): FileChange[] {

@@ -345,6 +345,8 @@ export interface PlanContents {
   readonly donated?: readonly NodeOffsets[] | undefined;
   /** The number of records in `<plan>.discarded`. */
   readonly discardedRecords?: bigint | undefined;
+  /** The plan replaces or removes a manifest of version 3, and its release could read that version. */
+  readonly readsManifestV3?: true | undefined;
   /** The segments with findings. The verification reads these, and any that have changed. */
   readonly recheck?: readonly string[] | undefined;
   /** Only in a plan that rebuilds the Raft state. */
