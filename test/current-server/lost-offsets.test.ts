@@ -1,4 +1,5 @@
 /* No command changes, or offers to change, a segment that Malachi 0.30.0 has sealed with lost offsets. */
+import { cpSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { Log } from '../../src/index.js';
 import { UnpackedCluster, type Access } from '../helpers/advice/unpacked-cluster.js';
@@ -111,6 +112,51 @@ test.each(['plan-overrun v', `settle v ${APPLY}`, 'diagnose v'])(
     expect(filesOf(cluster, 'orders-r0-s1')).toEqual(original);
   },
 );
+
+describe('a copy with declared holes that the metadata does not list', () => {
+  function withCopyAt(name: string, directory: string): WholeCluster {
+    const cluster = new WholeCluster(name);
+    const source = new UnpackedCluster('store-0.30/hole-record').at(`v/n1/log/${S0}`);
+    cpSync(source, cluster.at(directory), { recursive: true });
+    return cluster;
+  }
+
+  test('forbids the start if the nodes would delete it', () => {
+    const { text } = withCopyAt('three-clean', 'v/n1/log/gone-r0-s0').diagnose([]);
+    expect(text).toContain('Do not start any node: the Raft state does not list gone-r0-s0');
+    expect(text).not.toMatch(/start all nodes/i);
+  });
+
+  test('is no finding if its segment was deleted', () => {
+    expect(withCopyAt('three-retention', 'v/n1/log/again-r0-s0').diagnose([]).status).toBe(0);
+  });
+
+  test('blocks no plan if a node could serve it, and is moved by hand before the start', () => {
+    const cluster = withCopyAt('three-leftover', 'v/n3/log/logs-r1-s0');
+    const original = filesOf(cluster, 'logs-r1-s0');
+
+    cluster.run('diagnose v --plan-out plan.json');
+    expect(cluster.run(`apply plan.json v ${APPLY}`).stdout).toContain('Applied plan');
+
+    expect(filesOf(cluster, 'logs-r1-s0')).toEqual(original);
+    expect(cluster.run('diagnose v --plan-out next.json').stdout.replace(/\s+/g, ' ')).toMatch(
+      / 1\. Move the expired copies of logs-r1-s0 on malachi@malachi3 .* 2\. After step 1, start/,
+    );
+  });
+});
+
+test('plan-overrun offers no copy of a segment whose loss only a manifest declares', () => {
+  const cluster = new UnpackedCluster('store-0.30/holes-copied-record');
+  omitLoss(cluster);
+
+  const { stdout } = cluster.run(`plan-overrun v ${METADATA} --json`);
+
+  const other = { segment: 'orders-r0-s1' };
+  expect(JSON.parse(stdout)).toMatchObject({
+    actions: [other, other],
+    errors: [{ code: 'ELOSTOFFSETS' }],
+  });
+});
 
 test('the library does not truncate a log with declared holes', () => {
   const cluster = new UnpackedCluster('store-0.30/hole-record');

@@ -20,6 +20,7 @@ import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
 import {
   authorize,
+  refuseDeclaredHoles,
   evidenceOf,
   type Refusal,
   type SealEvidence,
@@ -279,7 +280,9 @@ function checkSeals(
   const checked = new Set<string>();
   for (const action of actions) {
     const { segment } = action;
-    const verdict = checked.has(segment) ? null : authorize(evidence, { segment });
+    const verdict = checked.has(segment)
+      ? null
+      : (refuseDeclaredHoles(evidence, segment) ?? authorize(evidence, { segment }));
     checked.add(segment);
     sampled.push(sampleAction(action, evidence, supplied, majorities.examine({ segment })));
     if (!verdict) continue;

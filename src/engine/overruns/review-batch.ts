@@ -20,6 +20,7 @@ import { advisedProblem, metadataProblem } from '../cluster/cluster-files.js';
 import { runCooperatively } from '../runtime/event-loop.js';
 import type { Problem } from '../runtime/problem.js';
 import type { Measurement } from './measure-copies.js';
+import { LOST_OFFSETS } from '../../policy/metadata/lost-offsets.js';
 
 export interface BatchReview {
   readonly findings: BatchFindings;
@@ -124,6 +125,7 @@ function stalenessProblems(
   return problems;
 }
 
-export function refusalProblem(segment: string, { message, advice }: Refusal): Problem {
-  return metadataProblem(segment, message, advice);
+export function refusalProblem(segment: string, { reason, message, advice }: Refusal): Problem {
+  const problem = metadataProblem(segment, message, advice);
+  return reason === 'lost_offsets' ? { ...problem, code: LOST_OFFSETS } : problem;
 }

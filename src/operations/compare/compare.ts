@@ -205,7 +205,7 @@ export async function* examineStream(
   const selection = chooseSegments(cluster, snapshot, saved.including(options), skip);
   for await (const [{ entry, stray, input }, outcome] of runJobs(disk, roots, selection, runner)) {
     const { segment: name, copies, target } = input;
-    const result = comparisonOf(input, entry, outcome);
+    const result = comparisonOf(input, snapshot, entry, outcome);
     const savedFiles = saved.strayFilesIn(input, result.readings);
     if (savedFiles) {
       strayFiles.push(...savedFiles);
@@ -436,11 +436,15 @@ function locate(
 /** No copy of a segment is judged if its job has failed, or if the metadata or any copy declares lost offsets. */
 function comparisonOf(
   { segment, copies }: CopiesToCompare,
+  snapshot: Snapshot | null,
   entry: ListedSegment | null,
   outcome: Outcome<CopiesCompared>,
 ): CopiesCompared {
   if (!outcome.ok)
     return { readings: copies.map(({ place }) => unreadAt(place, [outcome.problem])), differs: [] };
+
+  // Nothing repairs an unlisted segment, and the advice about it must know which nodes have a copy.
+  if (isUnlisted(segment, snapshot)) return outcome.value;
 
   const hasHoles = outcome.value.readings.some(({ problems }) =>
     problems.some(({ code }) => code === LOST_OFFSETS),

@@ -39,6 +39,7 @@ import { situationFields, withFaults } from './situation-findings.js';
 import { nonEmptyLists } from '../../basics/lists.js';
 import type { ClusterNotices, Diagnosis, DiagnosisSummary } from './diagnosis.js';
 import { countSegments, gatherStepInputs } from './gather-step-inputs.js';
+import { LOST_OFFSETS } from '../../policy/metadata/lost-offsets.js';
 
 /**
  * Finds the problems in a cluster's copies and plans the recovery steps. Read-only.
@@ -107,10 +108,12 @@ export function conclude(
 
 function errorsOf(
   { hosts }: DiagnoseRequest,
-  { cluster, problems, start }: Examination,
+  { cluster, problems, start, review }: Examination,
 ): Problem[] {
+  // A deleted segment needs no check.
+  const isMoot = ({ code, path }: Problem) => code === LOST_OFFSETS && review.leftovers.has(path);
   return uniqueProblems([
-    ...cluster.comparison.errors,
+    ...cluster.comparison.errors.filter((error) => !isMoot(error)),
     ...problems,
     ...cluster.problems,
     ...faultProblems(start?.findings ?? []),

@@ -54,6 +54,10 @@ import {
 import { Staging, type ListedHost, type StagedNode } from './staging.js';
 import { effectiveOptions, keepingChoices } from './try-options.js';
 import { defersLoss } from '../../policy/metadata/expiry.js';
+import type { Disk } from '../../disk/disk.js';
+import { MANIFEST_SUFFIX } from '../../format/layout/names.js';
+import type { ListedCopy } from '../../remote/messages.js';
+import { isManifestWithHoles } from '../../store/declared-holes.js';
 
 export interface StagingRequest {
   readonly survey: HostSurvey;
@@ -213,6 +217,7 @@ async function stageRemovals(
   plans: Map<string, CopyPlan[]>,
 ): Promise<string[]> {
   const expired = expiredSegments(request);
+  const remaining = new Set<string>();
   for (const segment of [...request.removed, ...expired]) {
     const holder = findUnremovable(staging, segment);
     if (holder && request.removed.has(segment))
@@ -225,7 +230,9 @@ async function stageRemovals(
       const copy = node.copies.get(segment);
       if (!copy) continue;
       // A plan also lists the copies that it leaves, because the node's fingerprint omits them.
-      if (copy.access === 'writable') removeTree(staging.disk, join(node.root, copy.path));
+      const directory = join(node.root, copy.path);
+      if (isRemovable(staging.disk, directory, copy)) removeTree(staging.disk, directory);
+      else remaining.add(segment);
       effects.addUnlisted(segment, node.node);
       for (const plan of planCopies(staging, node, [segment], effects))
         addTo(plans, node.node, plan);
@@ -233,7 +240,14 @@ async function stageRemovals(
     await saveDiscarded(request, staging, [segment], effects);
     staging.unload([segment]);
   }
-  return expired.filter((segment) => !findUnremovable(staging, segment));
+  return expired.filter((segment) => !remaining.has(segment));
+}
+
+/** `apply` refuses any change to a copy with declared holes, and with it the whole plan. */
+function isRemovable(disk: Disk, directory: string, { access, files }: ListedCopy): boolean {
+  const declaresHoles = ({ name, bytes }: ListedCopy['files'][number]): boolean =>
+    name.endsWith(MANIFEST_SUFFIX) && isManifestWithHoles(disk, join(directory, name), bytes);
+  return access === 'writable' && !files.some(declaresHoles);
 }
 
 /** Looks up the copies of unstaged segments. Checking a seal needs the successor, which may not be staged. */

@@ -23,14 +23,16 @@ export function addUnreadCopySteps(
 
 /**
  * No step can change a segment with lost offsets, so waiting for one would keep a stopped cluster down.
- * An operator's seal still delays the start, because a node that starts truncates its copy there.
+ * The start still waits for an operator's seal, at which a node truncates its copy, and for an unlisted segment,
+ * which a node may delete or serve in place of another.
  */
 export function needsOnlyStart(
   segment: string,
   { sealedWithLoss = [], running, snapshot }: StepInputs,
 ): boolean {
   if (running.length > 0 || !sealedWithLoss.includes(segment)) return false;
-  return !isSealedByOperator(snapshot?.byName.get(segment));
+  const entry = snapshot?.byName.get(segment);
+  return entry !== undefined && !isSealedByOperator(entry);
 }
 
 /** Whether segments that need only a start are the only other findings. */
