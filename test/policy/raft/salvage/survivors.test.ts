@@ -73,7 +73,7 @@ test.each<[string, Buffer, RegExp]>([
   [
     'a seal with a loss',
     command('seal_segment', segment(0), 5, 50, 50, 7, [tuple(1, 1, atom('exact'))], atom('none')),
-    /declares lost offsets in topic orders\. This malachi cannot salvage .* Keep the nodes stopped/,
+    /declares lost offsets in topic orders\. This malachi cannot salvage .* Start no node yet/,
   ],
   [
     "an operator's seal",
