@@ -26,7 +26,8 @@ export function machineVersionBeside(disk: Disk, root: string): number {
   let highest = 0;
   const sink: EntrySink = {
     add: (_index, _term, entry) => {
-      highest = Math.max(highest, electionVersion(entry) ?? 0);
+      const version = electionVersion(entry);
+      if (version !== null) highest = Math.max(highest, version);
     },
   };
   const scan = (path: string, read: (file: ByteSource) => void) =>

@@ -92,8 +92,8 @@ class LogCheck implements MemberSink {
     if (index <= log.base) return;
     if (this.needsTime) this.writtenAt = entryTime(sliceOf(entry));
     const kind = entryKind(entry.buffer, entry.start, entry.end);
-    if (kind === 'noop')
-      this.machineVersion = Math.max(this.machineVersion, electionVersion(entry) ?? 0);
+    const version = kind === 'noop' ? electionVersion(entry) : null;
+    if (version !== null) this.machineVersion = Math.max(this.machineVersion, version);
     if (kind !== 'membership') return;
     const [, , body] = elementsOf(decodeTerm(sliceOf(entry)));
     this.#changes.push({ index, voters: votersOf(body) });

@@ -4,7 +4,7 @@ import { FORMAT_MARKER } from '../../format/layout/names.js';
 import type { Diagnosis } from '../diagnose/diagnosis.js';
 import type { Examination } from '../diagnose/examine.js';
 import { isMajorityReason, requiresNewerMetadata } from '../../policy/metadata/staleness.js';
-import { changedCopies } from '../../policy/advice/plan/copy-files.js';
+import { changedCopies, supersedesManifestV3 } from '../../policy/advice/plan/copy-files.js';
 import { whyUnresolved, type OpenQuestions } from '../../policy/advice/plan/plan-steps.js';
 import type {
   NodePlan,
@@ -23,7 +23,6 @@ import type { StagedDiagnosis } from './effects.js';
 import { isBlank } from '../../policy/nodes/start/assess-volumes.js';
 import { does } from '../../policy/advice/steps/step.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
-import { supersedesManifestV3 } from '../../policy/advice/plan/copy-files.js';
 
 export function planContentsOf(
   request: PlanInvocation & { readonly hasExplicitMetadata: boolean },

@@ -13,7 +13,7 @@ import { readBlock } from '../../engine/reading/read-block.js';
 import { MIN_PARALLEL_BYTES, autoRunner } from '../../engine/runtime/auto-runner.js';
 import { runCooperatively } from '../../engine/runtime/event-loop.js';
 import { RefusedError } from '../../errors.js';
-import { isCopyName } from '../../format/layout/names.js';
+import { MANIFEST_SUFFIX, isCopyName } from '../../format/layout/names.js';
 import { EMPTY_REPAIR_PREVIEW, foreignKindOf } from '../../policy/segment/assess/repair-preview.js';
 import { isPurged } from '../../policy/metadata/check-metadata.js';
 import { batchesOf, stagingBytes } from '../../policy/advice/plan/batches.js';
@@ -55,7 +55,6 @@ import { Staging, type ListedHost, type StagedNode } from './staging.js';
 import { effectiveOptions, keepingChoices } from './try-options.js';
 import { defersLoss } from '../../policy/metadata/expiry.js';
 import type { Disk } from '../../disk/disk.js';
-import { MANIFEST_SUFFIX } from '../../format/layout/names.js';
 import type { ListedCopy } from '../../remote/messages.js';
 import { isManifestWithHoles } from '../../store/declared-holes.js';
 
