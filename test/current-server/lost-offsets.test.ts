@@ -124,7 +124,8 @@ describe('a copy with declared holes that the metadata does not list', () => {
   test('forbids the start if the nodes would delete it', () => {
     const { text } = withCopyAt('three-clean', 'v/n1/log/gone-r0-s0').diagnose([]);
     expect(text).toContain('Do not start any node: the Raft state does not list gone-r0-s0');
-    expect(text).not.toMatch(/start all nodes/i);
+    expect(text).not.toMatch(/start all nodes|serve the other records/i);
+    expect(text.match(/malachi@malachi\d +\? unknown/g)).toHaveLength(1);
   });
 
   test('is no finding if its segment was deleted', () => {
@@ -145,18 +146,28 @@ describe('a copy with declared holes that the metadata does not list', () => {
   });
 });
 
-test('plan-overrun offers no copy of a segment whose loss only a manifest declares', () => {
-  const cluster = new UnpackedCluster('store-0.30/holes-copied-record');
-  omitLoss(cluster);
+test.each(['volumes', 'inventories'])(
+  'plan-overrun on %s offers no copy whose loss only a manifest declares',
+  (source) => {
+    const cluster = new UnpackedCluster('store-0.30/holes-copied-record');
+    omitLoss(cluster);
 
-  const { stdout } = cluster.run(`plan-overrun v ${METADATA} --json`);
+    const inventoryOf = (host: string): string => {
+      const { stdout } = cluster.run(`inventory --records --node malachi@${host}=v/${host}`);
+      cluster.write(`${host}.json`, stdout);
+      return `--inventory ${host}.json`;
+    };
+    const targets = source === 'volumes' ? 'v' : cluster.hosts.map(inventoryOf).join(' ');
 
-  const other = { segment: 'orders-r0-s1' };
-  expect(JSON.parse(stdout)).toMatchObject({
-    actions: [other, other],
-    errors: [{ code: 'ELOSTOFFSETS' }],
-  });
-});
+    const { stdout } = cluster.run(`plan-overrun ${targets} ${METADATA} --json`);
+
+    const other = { segment: 'orders-r0-s1' };
+    expect(JSON.parse(stdout)).toMatchObject({
+      actions: [other, other],
+      errors: [{ code: 'ELOSTOFFSETS' }],
+    });
+  },
+);
 
 test('the library does not truncate a log with declared holes', () => {
   const cluster = new UnpackedCluster('store-0.30/hole-record');

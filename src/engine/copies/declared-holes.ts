@@ -23,6 +23,11 @@ export function lostOffsetsProblem(segment: string, entry?: ListedSegment | null
   };
 }
 
+/** The segments for which `problems` has such a finding. */
+export function segmentsWithLoss(problems: readonly Problem[]): string[] {
+  return problems.flatMap(({ code, path }) => (code === LOST_OFFSETS ? path : []));
+}
+
 /**
  * Refuses a change to a copy with declared holes.
  *

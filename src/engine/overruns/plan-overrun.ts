@@ -20,6 +20,7 @@ import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
 import {
   authorize,
+  lostOffsetsRefusal,
   refuseDeclaredHoles,
   evidenceOf,
   type Refusal,
@@ -55,7 +56,7 @@ import { measureCopies, type Measurement } from './measure-copies.js';
 import { runningAndPeers, withEvidence } from './observe-cluster.js';
 import { failedCopiesOf, type OverrunInputs } from './overrun-inputs.js';
 import { refusalProblem, reviewBatch } from './review-batch.js';
-import { lostOffsetsProblem } from '../copies/declared-holes.js';
+import { lostOffsetsProblem, segmentsWithLoss } from '../copies/declared-holes.js';
 
 export interface SampledAction extends PlannedAction, SizeDetails {
   readonly afterSeal: AfterSeal;
@@ -138,7 +139,10 @@ export async function planCheckedBatch(
   const rolledSegments = review.unreportedSegments;
 
   const { actions, refused } = separateRefused(sampled, refusals);
-  const refusalErrors = [...refusals].map(([segment, refusal]) => refusalProblem(segment, refusal));
+  const reported = segmentsWithLoss(batch.errors);
+  const refusalErrors = [...refusals]
+    .filter(([segment]) => !reported.includes(segment))
+    .map(([segment, refusal]) => refusalProblem(segment, refusal));
   const result = {
     ...batch,
     actions,
@@ -265,7 +269,7 @@ interface CheckedSeals {
  */
 function checkSeals(
   evidence: SealEvidence,
-  { metadata, supplied }: Measurement,
+  { metadata, supplied, errors }: Measurement,
   actions: readonly PlannedAction[],
 ): CheckedSeals {
   const { copiesOf } = evidence.files;
@@ -276,13 +280,18 @@ function checkSeals(
   // A host that settles this batch cannot see its peers, so the check must be that of a `settle` on all nodes.
   const majorities = new BatchMajorities(evidence, supplied, 'beside_overrun');
 
+  // An inventory has no files to probe. One of records reports declared holes as an error.
+  const withHoles = segmentsWithLoss(errors);
+  const verdictOn = (segment: string) =>
+    withHoles.includes(segment)
+      ? lostOffsetsRefusal(segment)
+      : (refuseDeclaredHoles(evidence, segment) ?? authorize(evidence, { segment }));
+
   // A batch that wraps around can return to its first segment, and each segment is checked once.
   const checked = new Set<string>();
   for (const action of actions) {
     const { segment } = action;
-    const verdict = checked.has(segment)
-      ? null
-      : (refuseDeclaredHoles(evidence, segment) ?? authorize(evidence, { segment }));
+    const verdict = checked.has(segment) ? null : verdictOn(segment);
     checked.add(segment);
     sampled.push(sampleAction(action, evidence, supplied, majorities.examine({ segment })));
     if (!verdict) continue;

@@ -179,7 +179,7 @@ export function refuseDeclaredHoles({ files }: SealEvidence, segment: string): R
   return hasHoles ? lostOffsetsRefusal(segment) : null;
 }
 
-function lostOffsetsRefusal(segment: string, entry?: ListedSegment): Refusal {
+export function lostOffsetsRefusal(segment: string, entry?: ListedSegment): Refusal {
   return { kind: 'refused', reason: 'lost_offsets', message: lostOffsetsText(segment, entry) };
 }
 

@@ -14,6 +14,8 @@ export const LOST_OFFSETS_REASON = 'the seal has lost offsets';
 /** @param entry is absent if only a manifest declares the loss. */
 export function lostOffsetsText(segment: string, entry?: ListedSegment | null): string {
   const finding = `${segment} was sealed with lost offsets, so it is neither checked nor changed`;
+  // The segment may be unlisted, so that no node serves it.
+  if (!entry) return `${finding}. Do not edit its files`;
   return isSealedByOperator(entry)
     ? `${finding}. A node that starts truncates its copy at the seal, even if the later records were acknowledged. Copy the segment's directory out of each log directory, and only then start the nodes`
     : `${finding}. Leave its files as they are: the nodes skip those offsets, and serve the other records`;
