@@ -141,7 +141,7 @@ describe('a copy with declared holes that the metadata does not list', () => {
 
     expect(filesOf(cluster, 'logs-r1-s0')).toEqual(original);
     expect(cluster.run('diagnose v --plan-out next.json').stdout.replace(/\s+/g, ' ')).toMatch(
-      / 1\. Move the expired copies of logs-r1-s0 on malachi@malachi3 .* 2\. After step 1, start/,
+      / 1\. Move the expired copies of logs-r1-s0 on malachi@malachi3 .* mv \S+\/logs-r1-s0 .* 2\. After step 1, start/,
     );
   });
 });

@@ -443,17 +443,14 @@ function comparisonOf(
   if (!outcome.ok)
     return { readings: copies.map(({ place }) => unreadAt(place, [outcome.problem])), differs: [] };
 
+  // Nothing repairs an unlisted segment, and the advice about it must know which nodes have a copy.
+  if (isUnlisted(segment, snapshot)) return outcome.value;
+
   const hasHoles = outcome.value.readings.some(({ problems }) =>
     problems.some(({ code }) => code === LOST_OFFSETS),
   );
   if (!hasHoles && !hasLostOffsets(entry)) return outcome.value;
 
-  // Nothing repairs an unlisted segment, and the advice about it must know which nodes have no copy.
-  const keepsAbsences = isUnlisted(segment, snapshot);
   const problem = lostOffsetsProblem(segment, entry);
-  const isJudged = copies.map(({ place }) => keepsAbsences && place.kind === 'missing');
-  const readings = outcome.value.readings.map((reading, at) =>
-    isJudged[at] ? reading : unreadable(at === isJudged.indexOf(false) ? [problem] : []),
-  );
-  return { readings, differs: [] };
+  return { readings: copies.map((_, at) => unreadable(at === 0 ? [problem] : [])), differs: [] };
 }
