@@ -41,9 +41,7 @@ test('the offer of a salvage states its limit, and the salvage refuses a log tha
   );
   expect(cluster.run('diagnose', 'v', '--plan-out', 'plan.json', SALVAGE)).toMatchObject({
     status: 4,
-    text: expect.stringMatching(
-      /entry \d+ deletes topic scratch.*Start no node yet/,
-    ) as string,
+    text: expect.stringMatching(/entry \d+ deletes topic scratch.*Start no node yet/) as string,
   });
 });
 
