@@ -5,7 +5,7 @@
 import { dirname, join, resolve } from 'node:path';
 import type { Disk } from '../disk/disk.js';
 import { readSmallFile } from '../disk/file-source.js';
-import { StorageError } from '../errors.js';
+import { isStorageError, orNull } from '../errors.js';
 import { releasesInMarker, type MarkerReleases } from '../format/layout/markers.js';
 import {
   FORMAT_MARKER,
@@ -76,17 +76,17 @@ function releasesInRaftState(disk: Disk, root: string): readonly string[] {
 
 function readMarker(disk: Disk, directory: string): MarkerReleases {
   const path = join(logRootOfCopy(directory), FORMAT_MARKER);
-  const bytes = unlessUnreadable(() => readSmallFile(disk, path, MAX_FILE_BYTES));
+  const bytes = orNull(() => readSmallFile(disk, path, MAX_FILE_BYTES), isStorageError);
   return releasesInMarker(bytes ? new TextDecoder().decode(bytes) : '');
 }
 
 function releasesInCopy(disk: Disk, directory: string): string[] {
-  const entries = unlessUnreadable(() => disk.readDirectory(directory)) ?? [];
+  const entries = orNull(() => disk.readDirectory(directory), isStorageError) ?? [];
   return entries
     .filter(({ name }) => parseCopyFileName(name)?.kind === 'manifest')
     .map(({ name }) => {
       const path = join(directory, name);
-      const bytes = unlessUnreadable(() => readSmallFile(disk, path, MAX_FILE_BYTES));
+      const bytes = orNull(() => readSmallFile(disk, path, MAX_FILE_BYTES), isStorageError);
       return releaseOfManifest(parseManifest(bytes)?.version);
     });
 }
@@ -107,7 +107,7 @@ function remember(
   subject: 'manifests' | 'raft',
   search: () => readonly string[],
 ): readonly string[] {
-  const stat = unlessUnreadable(() => disk.stat(directory));
+  const stat = orNull(() => disk.stat(directory), isStorageError);
   if (!stat) return [];
 
   const key = `${subject} ${directory}`;
@@ -125,7 +125,7 @@ function remember(
 /** The releases that the manifests of the copies in `parent` prove. */
 function releasesBeside(disk: Disk, parent: string): readonly string[] {
   return remember(disk, parent, 'manifests', () => {
-    const entries = unlessUnreadable(() => disk.readDirectory(parent)) ?? [];
+    const entries = orNull(() => disk.readDirectory(parent), isStorageError) ?? [];
     const copies = lastSealedFirst(entries.map(({ name }) => name)).slice(0, MAX_SEARCHED_COPIES);
     return [...new Set(copies.flatMap((name) => releasesInCopy(disk, join(parent, name))))];
   });
@@ -148,13 +148,4 @@ export function lastSealedFirst(names: readonly string[]): string[] {
         .map(({ name }, age) => ({ name, rank: age === 0 ? names.length : age })),
     );
   return [...ranked].sort((a, b) => a.rank - b.rank).map(({ name }) => name);
-}
-
-function unlessUnreadable<T>(read: () => T): T | null {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof StorageError) return null;
-    throw error;
-  }
 }
