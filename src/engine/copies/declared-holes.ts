@@ -23,7 +23,7 @@ export function lostOffsetsProblem(segment: string, entry?: ListedSegment | null
   };
 }
 
-/** The segments for which `problems` has such a finding. */
+/** Returns the segments that have an `ELOSTOFFSETS` problem. */
 export function segmentsWithLoss(problems: readonly Problem[]): string[] {
   return problems.flatMap(({ code, path }) => (code === LOST_OFFSETS ? path : []));
 }

@@ -280,7 +280,7 @@ function checkSeals(
   // A host that settles this batch cannot see its peers, so the check must be that of a `settle` on all nodes.
   const majorities = new BatchMajorities(evidence, supplied, 'beside_overrun');
 
-  // An inventory has no files to probe. One of records reports declared holes as an error.
+  // An inventory cannot be probed, but an inventory taken with `--records` reports declared holes as an error.
   const withHoles = segmentsWithLoss(errors);
   const verdictOn = (segment: string) =>
     withHoles.includes(segment)

@@ -34,7 +34,7 @@ export interface LogFileReading {
   readonly halt: Halt;
   /** Record count and offsets. */
   readonly state: ScanState;
-  /** The rest of the file is neither empty nor blank. `judgeTail` says whether it is torn or rot. */
+  /** The rest of the file is neither empty nor blank. `judgeTail` classifies that tail as torn or rot. */
   readonly isDamaged: boolean;
   /** The records below the sealed end offset, or all records if there is no seal. */
   readonly belowEnd: RecordsBelowEnd;

@@ -58,7 +58,7 @@ export function proveComplete(source: ByteSource, damaged: DamagedFrame): TailPr
   // format is tried whatever the magic says, because a damaged magic can name the other format.
   if (checksumHolds(source, position, format)) return 'checksum-holds';
 
-  // The other cases need to know where the frame ends.
+  // The remaining cases require a frame whose declared length fits in the file.
   const frame = claimedFrame(source, position);
   if (!frame) return null;
 

@@ -433,7 +433,7 @@ function locate(
   return { kind: 'unreadable', readError };
 }
 
-/** No copy of a segment is judged if its job has failed, or if the metadata or any copy declares lost offsets. */
+/** Marks every copy as unread if the job has failed, or if the segment has lost offsets. An unlisted segment keeps its readings. */
 function comparisonOf(
   { segment, copies }: CopiesToCompare,
   snapshot: Snapshot | null,
