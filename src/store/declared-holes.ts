@@ -1,7 +1,10 @@
+import { basename, dirname, resolve } from 'node:path';
 import type { Disk } from '../disk/disk.js';
 import { readSmallFile } from '../disk/file-source.js';
 import { unlessMissing } from '../errors.js';
 import { declaresHoles, mayDeclareHoles, parseManifest } from '../format/sidecar/file-manifest.js';
+import { manifestPath } from '../format/layout/names.js';
+import { NO_HOLES, validHoles, type DeclaredHole } from '../format/sidecar/holes.js';
 
 /**
  * Whether the manifest at `path` exists and declares holes. Reads no manifest of an ordinary size.
@@ -14,4 +17,36 @@ export function isManifestWithHoles(
 ): boolean {
   if (sizeBytes === null || !mayDeclareHoles(sizeBytes)) return false;
   return declaresHoles(parseManifest(readSmallFile(disk, path, sizeBytes)));
+}
+
+/** What a caller has already read of a log file. Each part saves system calls. */
+export interface KnownOfFile {
+  /** The manifest's contents; `null` if there is none. */
+  readonly manifest?: Uint8Array | null;
+  readonly fileBytes?: number;
+}
+
+/**
+ * Returns the holes that a sealed log file declares, in ascending order.
+ * @throws StorageError
+ */
+export function holesOfSealedFile(
+  disk: Disk,
+  { path, baseOffset }: { readonly path: string; readonly baseOffset: bigint },
+  { manifest = readLongManifest(disk, manifestPath(path)), fileBytes }: KnownOfFile = {},
+): readonly DeclaredHole[] {
+  if (manifest === null || !mayDeclareHoles(manifest.length)) return NO_HOLES;
+  return validHoles(parseManifest(manifest), {
+    segment: basename(resolve(dirname(path))),
+    baseOffset,
+    fileBytes: fileBytes ?? disk.stat(path).size,
+  });
+}
+
+/** Returns `null` if the manifest is missing, or if its size rules out version 2. */
+function readLongManifest(disk: Disk, path: string): Uint8Array | null {
+  return unlessMissing(() => {
+    const { size } = disk.stat(path);
+    return mayDeclareHoles(size) ? readSmallFile(disk, path, size) : null;
+  });
 }

@@ -2,7 +2,12 @@
 import { basename, join } from 'node:path';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Disk } from '../../disk/disk.js';
-import { isManifestWithHoles } from '../../store/declared-holes.js';
+import { NO_HOLES, type DeclaredHole } from '../../format/sidecar/holes.js';
+import {
+  holesOfSealedFile,
+  isManifestWithHoles,
+  type KnownOfFile,
+} from '../../store/declared-holes.js';
 import {
   LOST_OFFSETS,
   lostOffsetsError,
@@ -12,6 +17,20 @@ import type { Problem } from '../runtime/problem.js';
 import type { PresentFile } from './copy-directory.js';
 import type { LogFile } from './copy-files.js';
 import { manifestPath } from '../../format/layout/names.js';
+
+/**
+ * Returns the holes that a log file validly declares, in ascending order. An ordinary file has none.
+ *
+ * @param known with the manifest, an ordinary file costs no system call. Without it, it costs one `stat`.
+ * @throws StorageError
+ */
+export function declaredHolesOf(
+  disk: Disk,
+  file: Pick<LogFile, 'path' | 'baseOffset' | 'sealed' | 'manifested'>,
+  known?: KnownOfFile,
+): readonly DeclaredHole[] {
+  return file.sealed && file.manifested ? holesOfSealedFile(disk, file, known) : NO_HOLES;
+}
 
 /** The finding of a command that cannot check such a segment. */
 export function lostOffsetsProblem(segment: string, entry?: ListedSegment | null): Problem {

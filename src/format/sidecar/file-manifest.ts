@@ -7,6 +7,7 @@
  *   version 1   nothing more
  *   version 3   stamped records u64 | latest expiry u64
  *   version 2   base offset u64 | name length u16 | segment name | hole count u16 | holes of 25 bytes
+ *   a hole      first offset u64 | count u64 | bound u8 (0 exact, 1 upper bound) | resume position u64
  *
  * The logical hash is the CRC-32 of the concatenated payloads (for batches, the decompressed entries). In a record
  * file, the logical size is the total size of the frames. The stored bytes are the end of the frames, even if blank
@@ -18,6 +19,7 @@
 import { crc32 } from '../frame/crc32.js';
 import { manifestPath, parseLogName } from '../layout/names.js';
 import type { Expiry } from './expiry-stamps.js';
+import type { DeclaredHole, HoleDeclaration } from './holes.js';
 
 /** Far more than a manifest with the 64 holes that a seal can declare. */
 export const MAX_MANIFEST_BYTES = 65536;
@@ -30,7 +32,7 @@ const EXPIRY_BYTES = 16;
 const CHECKSUM_BYTES = 4;
 const NAME_LENGTH_AT = COMMON_BYTES + 8;
 const HOLE_BYTES = 25;
-const BOUND_IN_HOLE = 16;
+const BOUND_BY_CODE = ['exact', 'upper_bound'] as const;
 
 /** The totals of a log file. */
 export interface FileSummary {
@@ -46,6 +48,8 @@ export interface FileSummary {
 /** The totals that a file had when it was sealed. */
 export interface Manifest extends FileSummary {
   readonly version: 1 | 2 | 3;
+  /** Set for version 2. `validHoles` decides whether it applies to a file. */
+  readonly declaration?: HoleDeclaration;
 }
 
 /** Returns `null` unless the manifest is intact and has a known version. */
@@ -61,21 +65,26 @@ export function parseManifest(bytes: Uint8Array | null): Manifest | null {
   const rest = parseRest(body, records);
   if (!rest || format > BATCH_FORMAT) return null;
   return {
-    version: rest.version,
+    ...rest,
     isBatch: format === BATCH_FORMAT,
     records,
     logicalBytes: body.readBigUInt64BE(14),
     hash: body.readUInt32BE(22),
     storedBytes: Number(body.readBigUInt64BE(26)),
-    expiry: rest.expiry,
   };
 }
 
 /** Parses the fields that depend on the version. */
-function parseRest(body: Buffer, records: bigint): Pick<Manifest, 'version' | 'expiry'> | null {
+function parseRest(
+  body: Buffer,
+  records: bigint,
+): Pick<Manifest, 'version' | 'expiry' | 'declaration'> | null {
   const version = body.readUInt8(4);
   if (version === 1) return body.length === COMMON_BYTES ? { version, expiry: null } : null;
-  if (version === 2) return hasValidHoles(body) ? { version, expiry: null } : null;
+  if (version === 2) {
+    const declaration = parseDeclaration(body);
+    return declaration && { version, expiry: null, declaration };
+  }
   if (version !== 3 || body.length !== COMMON_BYTES + EXPIRY_BYTES) return null;
 
   const stamped = body.readBigUInt64BE(COMMON_BYTES);
@@ -84,17 +93,31 @@ function parseRest(body: Buffer, records: bigint): Pick<Manifest, 'version' | 'e
   return isPossible ? { version, expiry: { stamped, latest } } : null;
 }
 
-/** Whether the body ends with at least one hole, and the bound of each is exact (0) or an upper bound (1). */
-function hasValidHoles(body: Buffer): boolean {
-  if (body.length < NAME_LENGTH_AT + 2) return false;
-  const holesAt = NAME_LENGTH_AT + 2 + body.readUInt16BE(NAME_LENGTH_AT) + 2;
-  if (body.length <= holesAt) return false;
-  if (body.length !== holesAt + HOLE_BYTES * body.readUInt16BE(holesAt - 2)) return false;
+/** Returns `null` unless the body ends with at least one hole, and each has a known bound. */
+function parseDeclaration(body: Buffer): HoleDeclaration | null {
+  const nameAt = NAME_LENGTH_AT + 2;
+  if (body.length < nameAt) return null;
+  const holeCountAt = nameAt + body.readUInt16BE(NAME_LENGTH_AT);
+  const holesAt = holeCountAt + 2;
+  if (body.length <= holesAt) return null;
+  if (body.length !== holesAt + HOLE_BYTES * body.readUInt16BE(holeCountAt)) return null;
 
+  const holes: DeclaredHole[] = [];
   for (let at = holesAt; at < body.length; at += HOLE_BYTES) {
-    if (body.readUInt8(at + BOUND_IN_HOLE) > 1) return false;
+    const bound = BOUND_BY_CODE[body.readUInt8(at + 16)];
+    if (!bound) return null;
+    holes.push({
+      from: body.readBigUInt64BE(at),
+      count: body.readBigUInt64BE(at + 8),
+      bound,
+      resume: Number(body.readBigUInt64BE(at + 17)),
+    });
   }
-  return true;
+  return {
+    segment: body.toString('utf8', nameAt, holeCountAt),
+    baseOffset: body.readBigUInt64BE(COMMON_BYTES),
+    holes,
+  };
 }
 
 /** Encodes a manifest of version 3, or of version 1 if the expiry is unknown. */
