@@ -57,7 +57,7 @@ export type {
 export { inspect, inspectStream } from './library/inspect.js';
 export type { AnswerStream } from './engine/runtime/stream.js';
 export { readAnswer } from './engine/runtime/stream.js';
-export type { CopyToSettle as CopyToSeal } from './operations/settle/plan-copy.js';
+export type { CopyToSeal } from './library/seal-at.js';
 export type { SealOptions } from './library/seal-at.js';
 export type { CopyResult as SealResult } from './operations/settle/copy-result.js';
 

@@ -1,4 +1,5 @@
 /* Since 0.30, a seal can declare offsets lost. Its `length` then counts offsets, and no longer records. */
+import type { OffsetRange } from '../basics/offset-ranges.js';
 import type { JsonNode } from '../json/json-node.js';
 
 export const LOSS_BOUNDS = ['exact', 'upper_bound'] as const;
@@ -8,6 +9,10 @@ export interface LostStretch {
   readonly from: bigint;
   readonly count: bigint;
   readonly bound: (typeof LOSS_BOUNDS)[number];
+}
+
+export function rangeOfStretch({ from, count }: LostStretch): OffsetRange {
+  return { first: from, last: from + count - 1n };
 }
 
 /** The offsets that an operator's seal of a blocked range skips. The bound for a corrupt tail is never this number. */

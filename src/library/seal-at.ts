@@ -1,9 +1,15 @@
 import type { Interruptible } from '../basics/interruptible.js';
 import type { Disk } from '../disk/disk.js';
-import type { CopyToSettle as CopyToSeal } from '../operations/settle/plan-copy.js';
+import type { Seal } from '../control-plane/seal.js';
+import type { CopyToSettle } from '../operations/settle/plan-copy.js';
 import * as settle from '../operations/settle/seal-at.js';
 import type { CopyResult as SealResult } from '../operations/settle/copy-result.js';
 import { RaftReplays } from '../engine/raft/raft-replays.js';
+
+export interface CopyToSeal extends Omit<CopyToSettle, 'seal'> {
+  /** Without `lost`, the seal has no lost offsets. */
+  readonly seal: Omit<Seal, 'lost'> & Partial<Pick<Seal, 'lost'>>;
+}
 
 export interface SealOptions extends Omit<settle.SealOptions, 'assumeStopped'> {
   /** Proceed where a running node cannot be detected, as on NFS or macOS. DATA LOSS if one is running. */
@@ -29,5 +35,6 @@ export function sealAtSteps(
   options: SealOptions,
 ): Interruptible<SealResult> {
   const assumeStopped = (options.assumeStopped ?? options.assumeUnused) === true;
-  return settle.sealAtSteps(disk, copy, { ...options, assumeStopped }, replays);
+  const seal = { lost: [], ...copy.seal };
+  return settle.sealAtSteps(disk, { ...copy, seal }, { ...options, assumeStopped }, replays);
 }

@@ -3,7 +3,7 @@ import { count, number, offsetRangesText, sentenceList } from '../basics/countin
 import { itemAt } from '../basics/lists.js';
 import type { SegmentDiagnosis } from '../policy/segment/assess/diagnose-segment.js';
 import { renderCommand, withOptions } from '../policy/commands/command-call.js';
-import { countOffsets } from '../policy/common/offset-ranges.js';
+import { countOffsets } from '../basics/offset-ranges.js';
 import {
   unprovenBefore,
   unprovenOf,

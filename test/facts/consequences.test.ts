@@ -158,7 +158,7 @@ test('keeps a last sealed record that looks torn because of a flipped bit', asyn
 });
 
 test('does not resume the interrupted settle of a copy that --failed excludes', async () => {
-  const seal = { startOffset: 0n, endOffset: 3n, byteSize: BigInt(frames(0, 3).length) };
+  const seal = { startOffset: 0n, endOffset: 3n, byteSize: BigInt(frames(0, 3).length), lost: [] };
   const SETTLING = renderSettlingMarker({ ...seal, quarantine: null, manifests: [] });
   const interrupted = { ...log(0, frames(0, 5)), SETTLING };
   const cluster = smallCluster([sealedAs(0, 0, 3)], {

@@ -223,7 +223,7 @@ test.each<[string, Files, bigint, SealSample]>([
   const cluster = smallCluster([activeJson(0)], { [S0]: [copy] });
   const disk = withBadRange(nodeDisk, join(cluster.root, 'n1', S0, logName(0)), 8192, 12288);
   const { files } = await reviewMetadata(cluster, await byInventory(cluster, disk));
-  const seal = { startOffset: 0n, endOffset: 230n, byteSize };
+  const seal = { startOffset: 0n, endOffset: 230n, byteSize, lost: [] };
   expect(files.copiesOf(S0)[0]?.sampleSeal?.(seal)).toBe(expected);
 });
 
@@ -264,7 +264,7 @@ test.each<[string, Files, boolean]>([
   expect(probeCopy(nodeDisk, N1, writeCopy(files)).looksBlankFrom?.(FRAMES_BYTES)).toBe(expected);
 });
 
-const SEAL = { startOffset: 0n, byteSize: FRAMES_BYTES, endOffset: 3n };
+const SEAL = { startOffset: 0n, byteSize: FRAMES_BYTES, endOffset: 3n, lost: [] };
 const LARGE = encodeFrame({ ...recordAt(3), value: Buffer.alloc(9000, 'x') });
 
 test.each<[string, Files, SealSample]>([

@@ -32,7 +32,7 @@ import { withBadRange } from '../helpers/disk/bad-range.js';
 
 const [LOG, INDEX, MANIFEST] = [logName(0), logName(0, '.idx'), logName(0, '.manifest')];
 const RECORDS = frames(0, 3);
-const SEAL = { startOffset: 0n, endOffset: 3n, byteSize: BigInt(RECORDS.length) };
+const SEAL = { startOffset: 0n, endOffset: 3n, byteSize: BigInt(RECORDS.length), lost: [] };
 const OVERRUN = log(0, frames(0, 5));
 const FIRST_ENTRY = encodeIndex([{ offset: 0n, position: 0n }]);
 const SETTLED = { ...sealedLog(0, RECORDS), [INDEX]: FIRST_ENTRY, ...manifest(3), ...FENCE };
@@ -180,7 +180,7 @@ describe('changes', () => {
   ])(
     'accepts an empty seal, but no end before the start: start offset %s',
     (startOffset, outcome) => {
-      const seal = { startOffset, endOffset: 0n, byteSize: 0n };
+      const seal = { startOffset, endOffset: 0n, byteSize: 0n, lost: [] };
       const { decision } = plan(copyOf(OVERRUN, { seal }));
       expect(decision.outcome).toBe(outcome);
       expect(decision.keep).toHaveLength(outcome === 'refused' ? 0 : 1);

@@ -30,7 +30,7 @@ import {
 } from '../helpers/clusters/small-cluster.js';
 import { activeJson, jsonText } from '../helpers/clusters/snapshots.js';
 
-const SEAL = { startOffset: 0n, endOffset: 3n, byteSize: BigInt(frames(0, 3).length) };
+const SEAL = { startOffset: 0n, endOffset: 3n, byteSize: BigInt(frames(0, 3).length), lost: [] };
 const [SHORT, GOOD, OVERRUN] = [log(0, frames(0, 2)), log(0, frames(0, 3)), log(0, frames(0, 5))];
 const OVERRUN_BYTES = BigInt(frames(0, 5).length);
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { itemAt } from '../../src/basics/lists.js';
 import { isInvalidInput } from '../../src/errors.js';
-import { countOffsets, intersectRanges } from '../../src/policy/common/offset-ranges.js';
+import { countOffsets, intersectRanges } from '../../src/basics/offset-ranges.js';
 import type { ClusterPlan, PlanChoices } from '../../src/policy/advice/plan/plan.js';
 import { preferring } from '../../src/policy/advice/plan/segment-options.js';
 import type { Diagnosis } from '../helpers/cli/diagnosing.js';

@@ -92,7 +92,7 @@ class SharedQuarantine {
       segment,
       logRoot: this.#root,
       directory: `${this.#root}/${segment}`,
-      seal: { startOffset: 0n, endOffset: 5n, byteSize: BigInt(5 * FRAME_BYTES) },
+      seal: { startOffset: 0n, endOffset: 5n, byteSize: BigInt(5 * FRAME_BYTES), lost: [] },
       plannedBytes: null,
     };
     const run = new CurrentRun(newRunRecord('malachi settle', {}));

@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from 'commander';
 import { MAX_U64 } from '../../basics/bigints.js';
 import { isRelease } from '../../format/server-rules.js';
-import type { SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
+import type { SegmentOffsetRange } from '../../basics/offset-ranges.js';
 import type { HistoryChoice } from '../../policy/advice/plan/plan.js';
 import { parseIsoTime } from '../../basics/timestamp.js';
 

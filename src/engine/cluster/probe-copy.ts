@@ -26,7 +26,7 @@ import { readLogFile } from '../../format/scan/read-log-file.js';
 import { TAIL_WINDOW_BYTES } from '../../format/scan/tail.js';
 import { runToEnd } from '../../format/scan/walk.js';
 import { type CopyProbe, type SealSample } from '../../policy/metadata/cluster-files.js';
-import type { Seal } from '../../policy/overruns/seal-decision.js';
+import type { Seal } from '../../control-plane/seal.js';
 import { listCopyFiles, type CopyFiles, type LogFile } from '../copies/copy-files.js';
 import { fitsSealedEnd, readFrameAtSeal } from '../reading/frame-at-seal.js';
 import { readLogEnd, type LogEnd } from '../reading/log-end.js';

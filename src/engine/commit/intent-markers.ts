@@ -18,7 +18,7 @@ import {
   MANIFEST_SUFFIX,
 } from '../../format/layout/names.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
-import type { Seal } from '../../policy/overruns/seal-decision.js';
+import type { Seal } from '../../control-plane/seal.js';
 import type { PresentFile } from '../copies/copy-directory.js';
 import { isRepairIntent, renderRepairIntent } from './repair-intent.js';
 

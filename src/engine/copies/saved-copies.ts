@@ -19,7 +19,7 @@ import { FORMAT_MARKER, isMisnamed, originalSegmentOf } from '../../format/layou
 import { isLogDirectoryName } from '../../format/layout/volume-names.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
-import type { OffsetRange } from '../../policy/common/offset-ranges.js';
+import type { OffsetRange } from '../../basics/offset-ranges.js';
 import type { StrayFile } from '../../policy/segment/model/stray-file.js';
 import { backupMark } from '../../policy/volumes/directory-names.js';
 import { orProblem } from '../runtime/problem.js';

@@ -13,7 +13,7 @@ import { digestRanges } from '../../policy/segment/digests/digest-ranges.js';
 import { digestRuns, NO_DIGESTS, type Digests } from '../../policy/segment/digests/digests.js';
 import { combineDigests, rangeStreamFor } from '../../policy/segment/digests/range-hash.js';
 import type { Run } from '../../policy/segment/frame-runs/catalogue.js';
-import { subtractFromRange, type OffsetRange } from '../../policy/common/offset-ranges.js';
+import { subtractFromRange, type OffsetRange } from '../../basics/offset-ranges.js';
 import { listCopyFiles } from '../copies/copy-files.js';
 import { logRootOfCopy } from '../copies/log-root.js';
 import { supportsBatches } from '../copies/root-release.js';

@@ -18,7 +18,7 @@ import {
 import type { DigestedRange } from '../../policy/segment/model/digested-range.js';
 import type { Digests } from '../../policy/segment/digests/digests.js';
 import { sizeWithin } from '../../policy/segment/digests/size-bounds.js';
-import type { OffsetRange } from '../../policy/common/offset-ranges.js';
+import type { OffsetRange } from '../../basics/offset-ranges.js';
 import { writtenBytesOf } from '../reading/probe-reading.js';
 import {
   framesEndOf,
@@ -26,7 +26,8 @@ import {
   type SizeBounds,
   type TailFrames,
 } from '../../policy/segment/model/evidence.js';
-import type { ScannedLogFile, Seal } from '../../policy/overruns/seal-decision.js';
+import type { Seal } from '../../control-plane/seal.js';
+import type { ScannedLogFile } from '../../policy/overruns/seal-decision.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { oneOf } from '../../json/json-fields.js';
 import type { EntryLocation } from './entry-index.js';

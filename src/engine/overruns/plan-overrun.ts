@@ -323,7 +323,7 @@ function sampleAction(
   const measured = supplied.find(({ node }) => node === replica)?.copies.get(segment);
   if (!measured) throw new RangeError(`${copyName(action)} was planned but not measured`);
 
-  const seal = { startOffset, endOffset, byteSize: recordedBytes };
+  const seal = { startOffset, endOffset, byteSize: recordedBytes, lost: [] };
   const probe = files.copiesOf(segment).find(({ node }) => node === replica);
   const sample = () => probe?.sampleOverrun?.(seal) ?? 'unknown';
   const hasExcess = exceeded?.excesses.has(replica) === true;

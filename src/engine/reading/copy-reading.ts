@@ -1,5 +1,5 @@
 import type { SettledClaim } from '../../format/layout/markers.js';
-import type { OffsetRange } from '../../policy/common/offset-ranges.js';
+import type { OffsetRange } from '../../basics/offset-ranges.js';
 import type { LogTail } from '../../policy/segment/model/evidence.js';
 import { unmeasured, type CopyHolding } from '../../policy/segment/model/copy-holding.js';
 import type { ScannedLogFile } from '../../policy/overruns/seal-decision.js';

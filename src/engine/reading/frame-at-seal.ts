@@ -28,7 +28,7 @@ import {
 } from '../../format/scan/byte-source.js';
 import { decodeSidecar, SIDECAR_ENTRY_BYTES } from '../../format/sidecar/sidecar.js';
 import type { OverrunSample } from '../../policy/overruns/after-seal.js';
-import type { Seal } from '../../policy/overruns/seal-decision.js';
+import type { Seal } from '../../control-plane/seal.js';
 import type { LogFile } from '../copies/copy-files.js';
 
 const PAGE_BYTES = 4096;

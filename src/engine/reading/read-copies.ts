@@ -18,7 +18,7 @@ import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { mapPositions } from '../../format/scan/walk.js';
 import { indexedEndOffset } from '../../format/sidecar/indexed-end.js';
 import { runsToList } from '../../policy/advice/steps/backup-runs.js';
-import { subtractRanges, mergeRanges } from '../../policy/common/offset-ranges.js';
+import { subtractRanges, mergeRanges } from '../../basics/offset-ranges.js';
 import type { Digests } from '../../policy/segment/digests/digests.js';
 import { disprovenRuns } from '../../policy/segment/proof/placement.js';
 import { hasInvalidFrames } from '../../policy/segment/model/copy-holding.js';

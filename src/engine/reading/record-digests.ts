@@ -1,6 +1,6 @@
 /* Digests ranges of a copy's records, so that copies on different hosts can be compared without moving a record. */
 import { crc32 } from '../../format/frame/crc32.js';
-import type { OffsetRange } from '../../policy/common/offset-ranges.js';
+import type { OffsetRange } from '../../basics/offset-ranges.js';
 import type { CopyEvidence } from '../../policy/raft/salvage/evidence.js';
 
 export class RecordDigests {

@@ -12,7 +12,7 @@ import {
   mergeRanges,
   subtractRanges,
   type OffsetRange,
-} from '../../policy/common/offset-ranges.js';
+} from '../../basics/offset-ranges.js';
 import { differByRecords } from '../../policy/segment/digests/differ-by-records.js';
 import { rangeOfRun } from '../../policy/segment/model/outline.js';
 import type { Run } from '../../policy/segment/frame-runs/catalogue.js';

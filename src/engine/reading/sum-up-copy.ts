@@ -14,11 +14,7 @@ import {
 } from '../../policy/segment/model/copy-holding.js';
 import { mayHaveSeveralRecords } from '../../policy/segment/assess/saved-tails.js';
 import { isPossiblyEmbedded } from '../../policy/segment/digests/possibly-embedded.js';
-import {
-  mergeRanges,
-  subtractRanges,
-  type OffsetRange,
-} from '../../policy/common/offset-ranges.js';
+import { mergeRanges, subtractRanges, type OffsetRange } from '../../basics/offset-ranges.js';
 import { rangeOfRun, unfinishedWriteIn } from '../../policy/segment/model/outline.js';
 import type { Run } from '../../policy/segment/frame-runs/catalogue.js';
 import { isHealable } from '../../policy/segment/frame-runs/corrupt-regions.js';

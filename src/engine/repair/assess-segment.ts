@@ -28,7 +28,7 @@ import { gatherSourcesSteps, readablePaths } from './gather-sources.js';
 import type { RepairTask } from './repair-task.js';
 import { NOTHING_TO_REBUILD, type SegmentRebuild, type AssessedCopy } from './segment-rebuild.js';
 import { searchSavedCopy } from '../copies/saved-copies.js';
-import { intersectRanges, type OffsetRange } from '../../policy/common/offset-ranges.js';
+import { intersectRanges, type OffsetRange } from '../../basics/offset-ranges.js';
 import type { StrayFile } from '../../policy/segment/model/stray-file.js';
 import { LOST_OFFSETS, lostOffsetsError } from '../../policy/metadata/lost-offsets.js';
 

@@ -31,7 +31,7 @@ import { readEntries, type InventoryEntry } from '../../engine/inventory/invento
 import type { EntryTexts } from '../../engine/inventory/entry-texts.js';
 import { previewRepairSteps, type RepairPreviewInput } from '../../engine/repair/preview-repair.js';
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
-import { mergeRanges, type OffsetRange } from '../../policy/common/offset-ranges.js';
+import { mergeRanges, type OffsetRange } from '../../basics/offset-ranges.js';
 import { rangeOfRun } from '../../policy/segment/model/outline.js';
 import { OpenFiles } from '../../engine/reading/open-files.js';
 import {

@@ -6,7 +6,7 @@ import {
   type ControlFacts,
   type ComparedSegment,
 } from '../../policy/segment/model/compare-verdict.js';
-import { sealOf, type Seal } from '../../policy/overruns/seal-decision.js';
+import { sealOf, type Seal } from '../../control-plane/seal.js';
 import {
   standingOfScannedCopy,
   standingOfSegment,

@@ -1,6 +1,6 @@
 /* Reports the files of a directory such as `orders-r0-s0.bak` as stray files of `orders-r0-s0`. */
 import { basename, dirname, join } from 'node:path';
-import type { OffsetRange } from '../../policy/common/offset-ranges.js';
+import type { OffsetRange } from '../../basics/offset-ranges.js';
 import type { SegmentTarget } from '../../policy/segment/model/assessment-request.js';
 import type { ComparedSegment } from '../../policy/segment/model/compare-verdict.js';
 import { isCorrupt, type CopyHolding } from '../../policy/segment/model/copy-holding.js';

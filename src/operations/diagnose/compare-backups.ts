@@ -16,7 +16,7 @@ import {
   mergeRanges,
   subtractRanges,
   type OffsetRange,
-} from '../../policy/common/offset-ranges.js';
+} from '../../basics/offset-ranges.js';
 import { segmentTargetOf } from '../../policy/segment/model/assessment-request.js';
 import { inSequenceRangesOf, readableRangesOf } from '../../policy/segment/model/copy-holding.js';
 import {

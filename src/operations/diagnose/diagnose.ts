@@ -14,7 +14,7 @@ import {
   withRemovals,
   type SegmentDiagnosis,
 } from '../../policy/segment/assess/diagnose-segment.js';
-import { countOffsets } from '../../policy/common/offset-ranges.js';
+import { countOffsets } from '../../basics/offset-ranges.js';
 import { consumerGaps } from '../../policy/metadata/consumer-gaps.js';
 import { withoutPurged } from '../../policy/metadata/purges.js';
 import { mayBeRefreshed } from '../../policy/metadata/staleness.js';

@@ -27,7 +27,7 @@ import type { Unlisted } from '../../policy/metadata/unlisted.js';
 import { isMeasured } from '../../policy/segment/model/copy-holding.js';
 import type { BackupRecords } from '../../policy/advice/steps/backups.js';
 import { isOfEarlierSegment } from '../../policy/advice/steps/earlier-backup.js';
-import { sealOf } from '../../policy/overruns/seal-decision.js';
+import { sealOf } from '../../control-plane/seal.js';
 import type { ExaminedSegment } from '../compare/compare.js';
 import { directoriesOf, type CopyToCompare } from '../compare/copy-location.js';
 import { endOf } from './observations.js';

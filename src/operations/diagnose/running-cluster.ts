@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterState } from '../../engine/cluster/cluster-state.js';
 import { hasLogFile } from '../../policy/segment/assess/copy-state.js';
 import { hasLag } from '../../policy/segment/assess/running-copies.js';
-import type { SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
+import type { SegmentOffsetRange } from '../../basics/offset-ranges.js';
 import type { SegmentNotKnown } from '../../policy/segment/findings/segment-facts.js';
 import { offsetsToCompare } from '../../policy/nodes/rejoin/judge-segment.js';
 import {

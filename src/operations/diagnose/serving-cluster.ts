@@ -8,7 +8,7 @@ import { jsonLine } from '../../json/json-output.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { observeNodes, situationFacts } from '../../engine/cluster/running-nodes.js';
 import { hasLag, type SegmentReading } from '../../policy/segment/assess/running-copies.js';
-import type { SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
+import type { SegmentOffsetRange } from '../../basics/offset-ranges.js';
 import type { LiveFindings } from '../../policy/nodes/rejoin/decide-rejoin.js';
 import {
   judgeSegment,

@@ -5,7 +5,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { HostFailure } from '../../remote/transport/hosts.js';
 import type { Disk } from '../../disk/disk.js';
 import type { GivenOption } from '../../policy/commands/command-call.js';
-import { mergeRanges, type SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
+import { mergeRanges, type SegmentOffsetRange } from '../../basics/offset-ranges.js';
 import { passes } from '../../policy/segment/model/compare-verdict.js';
 import type { ComparedFacts } from '../../policy/segment/assess/copy-state.js';
 import { isHealthy } from '../../policy/segment/assess/health.js';

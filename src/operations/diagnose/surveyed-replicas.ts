@@ -6,7 +6,7 @@ import type { ComparedFacts } from '../../policy/segment/assess/copy-state.js';
 import type { CopyProbe, SealSample } from '../../policy/metadata/cluster-files.js';
 import type { ReplicaCopy } from '../../policy/metadata/exceeded-seals.js';
 import { intactEndOf, type CopyHolding } from '../../policy/segment/model/copy-holding.js';
-import type { Seal } from '../../policy/overruns/seal-decision.js';
+import type { Seal } from '../../control-plane/seal.js';
 
 /** By node. */
 type Readings = ReadonlyMap<string, CopyReading>;

@@ -13,7 +13,7 @@ import {
   type CopyFact,
 } from '../../policy/metadata/cluster-files.js';
 import { OVERRUN_SAMPLES } from '../../policy/overruns/after-seal.js';
-import type { Seal } from '../../policy/overruns/seal-decision.js';
+import type { Seal } from '../../control-plane/seal.js';
 import type { Procedure } from '../../remote/agent/agent.js';
 import { protocolError } from '../../remote/transport/frames.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
@@ -48,7 +48,7 @@ type Question = readonly [segment: string, subject: Subject];
 function readSubject(probe: CopyProbe | undefined, subject: Subject): bigint | null {
   if (typeof subject === 'object') {
     const [sampler, startOffset, endOffset, byteSize] = subject;
-    const seal = { startOffset, endOffset, byteSize };
+    const seal = { startOffset, endOffset, byteSize, lost: [] };
     return sampler === 'sampleSeal'
       ? BigInt(SEAL_SAMPLES.indexOf(probe?.sampleSeal?.(seal) ?? 'undecided'))
       : BigInt(OVERRUN_SAMPLES.indexOf(probe?.sampleOverrun?.(seal) ?? 'unknown'));

@@ -17,7 +17,7 @@ import { StorageError } from '../../errors.js';
 import { recordJson } from '../../format/frame/record-json.js';
 import { readStoredRecord } from '../../format/frame/stored-record.js';
 import { readInChunks, type ByteSource } from '../../format/scan/byte-source.js';
-import { edgesOf, type OffsetRange } from '../../policy/common/offset-ranges.js';
+import { edgesOf, type OffsetRange } from '../../basics/offset-ranges.js';
 import { extentOfRuns } from '../../policy/segment/digests/differ-by-records.js';
 import { embeddedRuns } from '../../policy/segment/proof/placement.js';
 import { offsetsOf, type SpanBounds } from '../../policy/segment/model/choice.js';

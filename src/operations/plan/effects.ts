@@ -12,7 +12,7 @@ import {
   subtractRanges,
   edgesOf,
   type OffsetRange,
-} from '../../policy/common/offset-ranges.js';
+} from '../../basics/offset-ranges.js';
 import type { ReconstructionOptions } from '../../policy/segment/model/reconstructed-record.js';
 import { unprovenOf, type SegmentUnproven } from '../../policy/segment/model/unproven.js';
 import { whyOverrunIsLoss, type SealOrigin } from '../../policy/advice/plan/overrun-loss.js';

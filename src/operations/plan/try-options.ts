@@ -6,7 +6,7 @@ import {
   mergeRanges,
   subtractRanges,
   type OffsetRange,
-} from '../../policy/common/offset-ranges.js';
+} from '../../basics/offset-ranges.js';
 import type { KeepingChoice, NodeOffsets, SegmentOption } from '../../policy/advice/plan/plan.js';
 import { preferring, repairOptions } from '../../policy/advice/plan/segment-options.js';
 import type { RepairedSegment } from '../repair/repair-result.js';

@@ -1,5 +1,5 @@
 import type { DamagedFile } from '../../engine/reading/damaged-file.js';
-import type { OffsetRange } from '../../policy/common/offset-ranges.js';
+import type { OffsetRange } from '../../basics/offset-ranges.js';
 import { lostEnd, outOfSequence, unreadableFrame } from '../../policy/segment/findings/files.js';
 import type { FileFinding } from '../../policy/segment/findings/finding.js';
 import { readableRangesOf, type ComparedFile } from '../../policy/segment/model/copy-holding.js';

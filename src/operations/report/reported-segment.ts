@@ -7,7 +7,7 @@ import type { Need } from '../../policy/segment/model/need.js';
 import type { LostRecords } from '../../policy/segment/findings/segment-facts.js';
 import { unmeasured, type CopyHolding } from '../../policy/segment/model/copy-holding.js';
 import type { DifferingRun } from '../../policy/segment/model/differing-run.js';
-import type { OffsetRange } from '../../policy/common/offset-ranges.js';
+import type { OffsetRange } from '../../basics/offset-ranges.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type { DamagedFile } from '../../engine/reading/damaged-file.js';
 

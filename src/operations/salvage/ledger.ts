@@ -1,7 +1,7 @@
 import { LOWEST_OFFSET } from '../../format/frame/frame.js';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
 import type { FoundFrame } from '../../format/scan/find-frames.js';
-import type { OffsetRange } from '../../policy/common/offset-ranges.js';
+import type { OffsetRange } from '../../basics/offset-ranges.js';
 import type { OffsetFilter, OutOfSequenceReason } from '../../policy/segment/salvage/split-run.js';
 import type { Damage } from './find-frames.js';
 

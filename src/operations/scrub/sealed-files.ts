@@ -7,7 +7,7 @@ import { unlessMissing } from '../../errors.js';
 import type { ExpectedEnd } from '../../policy/segment/findings/sealed-facts.js';
 import { copyKey, fileKey, shortDigest } from '../../policy/scrub/file-key.js';
 import { COPY_BYTES, type FileTable } from '../../policy/scrub/file-table.js';
-import { sealOf } from '../../policy/overruns/seal-decision.js';
+import { sealOf } from '../../control-plane/seal.js';
 import { listCopyFiles, type CopyFiles } from '../../engine/copies/copy-files.js';
 import type { FileTarget } from '../../engine/copies/file-targets.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';

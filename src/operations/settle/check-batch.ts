@@ -4,7 +4,7 @@ import { withEvidence } from '../../engine/overruns/observe-cluster.js';
 import { failedCopiesOf, type OverrunInputs } from '../../engine/overruns/overrun-inputs.js';
 import { reviewBatch, type BatchReview } from '../../engine/overruns/review-batch.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import type { OffsetRange } from '../../policy/common/offset-ranges.js';
+import type { OffsetRange } from '../../basics/offset-ranges.js';
 import {
   authorize,
   refuseDeclaredHoles,

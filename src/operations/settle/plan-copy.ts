@@ -31,10 +31,10 @@ import {
   type PresentName,
   type PresentNames,
 } from '../../policy/overruns/file-changes.js';
+import type { Seal } from '../../control-plane/seal.js';
 import {
   decideSeal,
   truncatesAtSeal,
-  type Seal,
   type SealDecision,
   type ScannedLogFile,
 } from '../../policy/overruns/seal-decision.js';

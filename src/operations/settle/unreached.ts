@@ -2,7 +2,7 @@
 import { copyName } from '../../control-plane/copy-key.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { withoutExpired } from '../../policy/metadata/expiry.js';
-import { sealOf } from '../../policy/overruns/seal-decision.js';
+import { sealOf } from '../../control-plane/seal.js';
 import {
   standingOnceSettled,
   type CopyAtSeal,

@@ -7,7 +7,7 @@ import {
   type Step,
   type StepAction,
 } from '../../policy/advice/steps/step.js';
-import { countOffsets, mergeRanges } from '../../policy/common/offset-ranges.js';
+import { countOffsets, mergeRanges } from '../../basics/offset-ranges.js';
 import {
   hasOption,
   isCall,

@@ -1,7 +1,7 @@
 /* Selects what the static part of the HTML report shows. */
 import { MAPPED_COPIES, type Report } from '../../operations/report/report.js';
 import { unrecoverableIn } from '../../policy/segment/assess/diagnose-segment.js';
-import { countOffsets } from '../../policy/common/offset-ranges.js';
+import { countOffsets } from '../../basics/offset-ranges.js';
 import type { Losses, Note } from '../../report-viewer/data/diagnosis-model.js';
 import type { Overview } from '../../report-viewer/data/model.js';
 import { headlineText } from '../diagnosis/headline.js';

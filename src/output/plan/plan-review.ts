@@ -5,7 +5,7 @@ import { itemAt, sumOf } from '../../basics/lists.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
 import { safeText } from '../../basics/safe-text.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
-import { countOffsets, mergeRanges } from '../../policy/common/offset-ranges.js';
+import { countOffsets, mergeRanges } from '../../basics/offset-ranges.js';
 import { consumerSentences } from '../../policy/segment/findings/consumer-groups.js';
 import { outsideOverrun, type SegmentUnproven } from '../../policy/segment/model/unproven.js';
 import {

@@ -3,7 +3,7 @@ import { itemAt } from '../../basics/lists.js';
 import { REMOVED_RECORDS_SUFFIX } from '../../engine/quarantine/quarantine-name.js';
 import type { RepairedCopy, RepairedSegment } from '../../operations/repair/repair-result.js';
 import { renderCommand } from '../../policy/commands/command-call.js';
-import { countOffsets, mergeRanges, subtractRanges } from '../../policy/common/offset-ranges.js';
+import { countOffsets, mergeRanges, subtractRanges } from '../../basics/offset-ranges.js';
 import { consumerSentences } from '../../policy/segment/findings/consumer-groups.js';
 import type { LostRecords } from '../../policy/segment/findings/segment-facts.js';
 import { writtenTimes, suspectSentence } from '../../policy/segment/findings/segments.js';

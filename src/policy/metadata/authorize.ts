@@ -7,7 +7,7 @@
 import { hasLostOffsets, type ListedSegment } from '../../control-plane/listed-segment.js';
 import type { SealContext } from '../../documents/overrun-plan-document.js';
 import { parseSegmentName } from '../../format/layout/names.js';
-import { sealOf, type Seal } from '../overruns/seal-decision.js';
+import { sealOf, type Seal } from '../../control-plane/seal.js';
 import { isPurged, MetadataCheck } from './check-metadata.js';
 import { checkSeal, mergeSealContexts, sealContextOf, checkFences } from './check-seal.js';
 import { NO_FILES, type ClusterFiles } from './cluster-files.js';

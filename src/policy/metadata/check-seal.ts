@@ -7,8 +7,8 @@ import {
 import type { SealContext } from '../../documents/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { successorOf } from '../../format/layout/names.js';
-import type { OffsetRange } from '../common/offset-ranges.js';
-import { sealOf, type Seal } from '../overruns/seal-decision.js';
+import type { OffsetRange } from '../../basics/offset-ranges.js';
+import { sealOf, type Seal } from '../../control-plane/seal.js';
 import { recordSizesOf, type CopyProbe } from './cluster-files.js';
 import { ownEntryOf, type OwnState } from './contradictions.js';
 import type { Doubt } from './staleness.js';

@@ -1,7 +1,7 @@
 /* The facts about the files on the volumes with which the metadata is compared. */
 import { isDamage, type TailClass } from '../../format/scan/tail.js';
 import type { OverrunSample } from '../overruns/after-seal.js';
-import type { Seal } from '../overruns/seal-decision.js';
+import type { Seal } from '../../control-plane/seal.js';
 
 export const COPY_FACTS = [
   'baseOffset',

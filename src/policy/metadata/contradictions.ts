@@ -1,7 +1,7 @@
 /* Compares what a file, a batch or a plan claims about a segment with better sources. */
 import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';
 import { isSameSegment, type Snapshot } from '../../control-plane/snapshot.js';
-import type { Seal } from '../overruns/seal-decision.js';
+import type { Seal } from '../../control-plane/seal.js';
 import type { Doubt, RaftStanding } from './staleness.js';
 
 /** The Raft state on the given volumes. A minority may lag. */

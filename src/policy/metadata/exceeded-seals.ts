@@ -9,7 +9,7 @@
  * itself: `protected-overruns.ts` only requires the operator to confirm it.
  */
 import { isMajority } from '../../basics/majority.js';
-import type { Seal } from '../overruns/seal-decision.js';
+import type { Seal } from '../../control-plane/seal.js';
 import type { CopyProbe, SealSample } from './cluster-files.js';
 
 /** What is known about one node's copy. */

@@ -5,7 +5,7 @@
 import { larger } from '../../basics/bigints.js';
 import { count, sentenceList } from '../../basics/counting.js';
 import type { MeasuredCopy, NodeCopies } from '../../documents/inventory.js';
-import { sealOf, type Seal } from '../overruns/seal-decision.js';
+import { sealOf, type Seal } from '../../control-plane/seal.js';
 import { refusalFor, type Change, type Refusal, type SealEvidence } from './authorize.js';
 import type { ClusterFiles } from './cluster-files.js';
 import { ownEntryOf, raftStanding } from './contradictions.js';

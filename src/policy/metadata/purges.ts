@@ -1,5 +1,5 @@
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import type { OffsetRange } from '../common/offset-ranges.js';
+import type { OffsetRange } from '../../basics/offset-ranges.js';
 
 /** Removes the offsets that were purged on purpose. They are neither lost nor to be replayed. */
 export function withoutPurged<Range extends OffsetRange>(

@@ -1,6 +1,6 @@
 import { larger, smaller } from '../../basics/bigints.js';
 import { parseSegmentName, type SegmentId } from '../../format/layout/names.js';
-import type { OffsetRange } from '../common/offset-ranges.js';
+import type { OffsetRange } from '../../basics/offset-ranges.js';
 import type { ComparedSegment } from '../segment/model/compare-verdict.js';
 import { intactEndOf } from '../segment/model/copy-holding.js';
 

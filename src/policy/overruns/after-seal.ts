@@ -1,6 +1,6 @@
 /* Says what an overrun is, from what `plan-overrun` has read anyway and from a sample. Never justifies a write. */
 import type { MeasuredCopy } from '../../documents/inventory.js';
-import type { Seal } from './seal-decision.js';
+import type { Seal } from '../../control-plane/seal.js';
 
 /**
  * - `records`: an intact record follows the seal. The rest of the overrun may be damaged

@@ -15,7 +15,8 @@ import {
   type FileSummary,
 } from '../../format/sidecar/file-manifest.js';
 import type { FileChange } from '../changes/copy-change.js';
-import type { ScannedLogFile, Seal, SealDecision } from './seal-decision.js';
+import type { Seal } from '../../control-plane/seal.js';
+import type { ScannedLogFile, SealDecision } from './seal-decision.js';
 
 /** Indexes, manifests and `SETTLED` include their contents, or `null` if the file is too large to be valid. */
 export type PresentName = CopyFileName & { readonly bytes?: Uint8Array | null };

@@ -3,7 +3,7 @@ import type { MeasuredCopy, NodeCopies } from '../../documents/inventory.js';
 import type { SealedSegment, ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
-import { sealOf, type Seal } from './seal-decision.js';
+import { sealOf, type Seal } from '../../control-plane/seal.js';
 import { standingOfSize } from './seal-standing.js';
 
 /** A copy of a sealed segment and its measured size. */

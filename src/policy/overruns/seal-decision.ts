@@ -1,20 +1,7 @@
 import { sumOf } from '../../basics/lists.js';
-import { endOffset as endOf, type SealedSegment } from '../../control-plane/listed-segment.js';
+import type { Seal } from '../../control-plane/seal.js';
 import type { FormatName } from '../../format/frame-format.js';
 import type { TailClass } from '../../format/scan/tail.js';
-
-/** A sealed segment's bounds according to the metadata. Settling truncates a copy to them. */
-export interface Seal {
-  readonly startOffset: bigint;
-  readonly endOffset: bigint;
-  /** The sealed size: the total size of the record frames in the range. */
-  readonly byteSize: bigint;
-}
-
-export function sealOf(segment: SealedSegment): Seal {
-  const { startOffset, byteSize } = segment;
-  return { startOffset, endOffset: endOf(segment), byteSize };
-}
 
 /** The scan result for one log file. Sizes are in bytes. */
 export interface ScannedLogFile {

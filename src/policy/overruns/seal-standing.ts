@@ -1,7 +1,8 @@
 import { FORMATS } from '../../format/frame-format.js';
 import type { SettledClaim } from '../../format/layout/markers.js';
 import { isDamage } from '../../format/scan/tail.js';
-import { decideSeal, type ScannedLogFile, type Seal, type SealDecision } from './seal-decision.js';
+import type { Seal } from '../../control-plane/seal.js';
+import { decideSeal, type ScannedLogFile, type SealDecision } from './seal-decision.js';
 import { isMajority } from '../../basics/majority.js';
 
 /*

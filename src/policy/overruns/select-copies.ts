@@ -10,7 +10,7 @@ import type {
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { isUnsettled } from './integrity-probe.js';
 import type { CopyName } from './orphaned-fence.js';
-import { sealOf, type Seal } from './seal-decision.js';
+import { sealOf, type Seal } from '../../control-plane/seal.js';
 
 /** A copy to settle whose directory has not been located yet. */
 export interface PendingCopy extends CopyName {
@@ -26,7 +26,7 @@ export interface SettlingCopy {
 }
 
 export function savedSeal({ startOffset, endOffset, recordedBytes }: SavedOverrun): Seal {
-  return { startOffset, endOffset, byteSize: recordedBytes };
+  return { startOffset, endOffset, byteSize: recordedBytes, lost: [] };
 }
 
 export function plannedCopy(action: PlannedAction): PendingCopy {

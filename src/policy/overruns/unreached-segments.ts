@@ -2,7 +2,7 @@ import { renderCopyKey } from '../../control-plane/copy-key.js';
 import type { NodeCopies } from '../../documents/inventory.js';
 import type { SealedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { sealOf, type Seal } from './seal-decision.js';
+import { sealOf, type Seal } from '../../control-plane/seal.js';
 import {
   standingOfSegment,
   standingOfSize,

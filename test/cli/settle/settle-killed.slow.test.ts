@@ -69,7 +69,7 @@ function halfSettled(cluster: string): string {
     segment: 'events-r0-s0',
     logRoot: join(cluster, 'n2'),
     directory: join(cluster, 'n2/shard_0/events-r0-s0'),
-    seal: { startOffset, endOffset: endOffset(listed), byteSize },
+    seal: { startOffset, endOffset: endOffset(listed), byteSize, lost: [] },
     plannedBytes: null,
   };
   const quarantine = `${cluster}-quarantine`;

@@ -100,7 +100,12 @@ export function makeCopy(root: string, spec: CopySpec): MadeCopy {
     segment: SEGMENT,
     logRoot,
     directory,
-    seal: { startOffset: BigInt(start), endOffset: BigInt(spec.end), byteSize: BigInt(byteSize) },
+    seal: {
+      startOffset: BigInt(start),
+      endOffset: BigInt(spec.end),
+      byteSize: BigInt(byteSize),
+      lost: [],
+    },
     plannedBytes: BigInt(storedBytes),
   };
 }

@@ -2,12 +2,13 @@
 import type { MeasuredCopy, NodeCopies } from '../../../src/documents/inventory.js';
 import type { ListedSegment } from '../../../src/control-plane/listed-segment.js';
 import type { Snapshot } from '../../../src/control-plane/snapshot.js';
-import type { ScannedLogFile, Seal } from '../../../src/policy/overruns/seal-decision.js';
+import type { Seal } from '../../../src/control-plane/seal.js';
+import type { ScannedLogFile } from '../../../src/policy/overruns/seal-decision.js';
 
 export const RECORD_BYTES = 41;
 
 /** Ten records, from offset 0 on. */
-export const SEAL: Seal = { startOffset: 0n, endOffset: 10n, byteSize: 410n };
+export const SEAL: Seal = { startOffset: 0n, endOffset: 10n, byteSize: 410n, lost: [] };
 
 /** A file of 41-byte records, scanned with a sealed end offset of 10. A tail has 7 bytes. */
 export function scannedFile(

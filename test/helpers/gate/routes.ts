@@ -253,7 +253,7 @@ function sealAt(site: Site): CliResult {
     segment: nameOf(SEALED),
     logRoot: site.firstLog,
     directory: `${site.firstLog}/${nameOf(SEALED)}`,
-    seal: { startOffset: 0n, endOffset: 5n, byteSize: BigInt(5 * FRAME_BYTES) },
+    seal: { startOffset: 0n, endOffset: 5n, byteSize: BigInt(5 * FRAME_BYTES), lost: [] },
     plannedBytes: null,
   };
   const options = { apply: true, dropRot: false, quarantine: QUARANTINE };

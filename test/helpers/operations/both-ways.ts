@@ -13,7 +13,7 @@ import { writeRecordInventory } from '../clusters/inventories.js';
 import { expect } from 'vitest';
 import { does, type StepKind } from '../../../src/policy/advice/steps/step.js';
 import { truncatesCorruption } from '../../../src/policy/segment/findings/segments.js';
-import { mergeRanges } from '../../../src/policy/common/offset-ranges.js';
+import { mergeRanges } from '../../../src/basics/offset-ranges.js';
 import type {
   CopyDiagnosis,
   SegmentDiagnosis,

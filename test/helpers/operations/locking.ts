@@ -7,7 +7,7 @@ import { NO_STATE } from '../../../src/engine/cluster/cluster-state.js';
 import type { Clearance } from '../../../src/engine/commit/change-copy.js';
 import { authorize, evidenceOf, type Permit } from '../../../src/policy/metadata/authorize.js';
 import { NO_FILES } from '../../../src/policy/metadata/cluster-files.js';
-import type { Seal } from '../../../src/policy/overruns/seal-decision.js';
+import type { Seal } from '../../../src/control-plane/seal.js';
 
 /** Its locks leave no file, so that a simulated crash need not be followed by a new process. */
 const unmarkedDisk: Disk = { ...nodeDisk, symbolicLink: () => undefined };

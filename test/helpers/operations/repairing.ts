@@ -9,7 +9,7 @@ import type { SegmentRebuild } from '../../../src/engine/repair/segment-rebuild.
 import { readAndAssessSteps } from '../../../src/engine/repair/assess-segment.js';
 import type { CopyRebuild } from '../../../src/policy/segment/model/rebuild.js';
 import { NO_RECONSTRUCTION } from '../../../src/policy/segment/model/reconstructed-record.js';
-import type { Seal } from '../../../src/policy/overruns/seal-decision.js';
+import type { Seal } from '../../../src/control-plane/seal.js';
 import type { DamagedCluster } from '../clusters/damaged-cluster.js';
 import { SegmentReader } from '../../../src/store/segment-reader.js';
 import { encodeFrame } from '../../../src/format/frame/frame.js';

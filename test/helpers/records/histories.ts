@@ -33,7 +33,7 @@ export const DELETED = { name: 't-r0-s0', startOffset: 0n, replicaSet: ['c', 'x'
 
 export const sealedAt = (byteSize: bigint, endOffset = 1n) => ({
   activeFrom: null,
-  seal: { startOffset: 0n, endOffset, byteSize },
+  seal: { startOffset: 0n, endOffset, byteSize, lost: [] },
 });
 
 const REQUEST: AssessmentRequest = {

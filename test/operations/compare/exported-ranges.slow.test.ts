@@ -23,7 +23,12 @@ test('exported ranges let a single host repair as much as access to all log dire
     const cluster = { ...makeDamagedCluster(randomFrom(seed), directory), donors: [] };
     const { start, truth, roots } = cluster;
     const byteSize = BigInt(Buffer.concat(truth).length);
-    const seal = { startOffset: start, endOffset: start + BigInt(truth.length), byteSize };
+    const seal = {
+      startOffset: start,
+      endOffset: start + BigInt(truth.length),
+      byteSize,
+      lost: [],
+    };
     const rule = { rangeRecords: 1 + (seed % 9), rangeBytes: 100 * (1 + (seed % 5)) };
     const inventories = [await writeRecordInventory(join(directory, 'all.json'), roots, rule)];
     const facts = { start_offset: start, length: truth.length, byte_size: byteSize };

@@ -25,6 +25,7 @@ const seal = {
   startOffset: BigInt(START),
   endOffset: BigInt(END),
   byteSize: BigInt(truth.length),
+  lost: [],
 };
 const rot = (offset: number) => ({ damage: rotIn(START, offset) });
 

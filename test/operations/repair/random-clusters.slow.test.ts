@@ -15,7 +15,7 @@ import {
   storedBytes,
 } from '../../helpers/operations/repairing.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
-import { containsOffset } from '../../../src/policy/common/offset-ranges.js';
+import { containsOffset } from '../../../src/basics/offset-ranges.js';
 import { FIRST_SEED, seedCount } from '../../helpers/seeds.js';
 
 const CLUSTERS = seedCount(200);
@@ -96,7 +96,7 @@ describe.each(VARIANTS)('random clusters of a sealed segment, with $title', (var
       const { start, truth } = cluster;
       const endOffset = start + BigInt(truth.length);
       const whole = Buffer.concat(truth);
-      const seal = { startOffset: start, endOffset, byteSize: BigInt(whole.length) };
+      const seal = { startOffset: start, endOffset, byteSize: BigInt(whole.length), lost: [] };
       const versions = versionsByOffset(cluster);
       const answer = assessCluster(cluster, seal);
       const isExcused = excusedOffsets(cluster, answer);

@@ -22,7 +22,7 @@ const frames = Array.from({ length: 60 }, (_, n) =>
   ),
 );
 const whole = Buffer.concat(frames);
-const seal = { startOffset: 0n, endOffset: 60n, byteSize: BigInt(whole.length) };
+const seal = { startOffset: 0n, endOffset: 60n, byteSize: BigInt(whole.length), lost: [] };
 
 function cluster(nodes: number, bytes = whole) {
   const directory = tempDirectory();

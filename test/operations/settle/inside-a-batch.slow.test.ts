@@ -69,7 +69,11 @@ test.each([
       const copy = prepare();
       writeFileSync(manifestOf(copy), 'of the whole file');
       const byteSize = BigInt(frames(0, Number(end)).length);
-      return { ...copy, plannedBytes: null, seal: { startOffset: 0n, endOffset: end, byteSize } };
+      return {
+        ...copy,
+        plannedBytes: null,
+        seal: { startOffset: 0n, endOffset: end, byteSize, lost: [] },
+      };
     };
     const quarantine = keeps ? undefined : null;
     const copy = withManifest();

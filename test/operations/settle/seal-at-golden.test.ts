@@ -39,7 +39,7 @@ function copyToSeal(root: string, key: string, dir: string): CopyToSettle {
   const listed = snapshot.byName.get(segment);
   if (listed?.state !== 'sealed') throw new Error(`${segment} is not sealed in the metadata`);
   const { startOffset, byteSize } = listed;
-  const seal = { startOffset, endOffset: endOffset(listed), byteSize };
+  const seal = { startOffset, endOffset: endOffset(listed), byteSize, lost: [] };
   const logRoot = join(root, dir.split('/')[0] ?? '');
   return { replica, segment, logRoot, directory: join(root, dir), seal, plannedBytes: null };
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { commonRanges, type OffsetRange } from '../../../src/policy/common/offset-ranges.js';
+import { commonRanges, type OffsetRange } from '../../../src/basics/offset-ranges.js';
 
 function rangesOf(text: string): OffsetRange[] {
   return [...text.matchAll(/(\d+)-(\d+)/g)].map(([, first = '', last = '']) => ({

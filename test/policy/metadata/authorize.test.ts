@@ -25,7 +25,7 @@ type Json = Record<string, unknown>;
 const [N1, N2, N3] = NODES as [string, string, string];
 const [S0, S1] = ['t-r0-s0', 't-r0-s1'];
 const SEALED_AT = 1_000_000;
-const SEAL = { startOffset: 0n, endOffset: 3n, byteSize: 100n };
+const SEAL = { startOffset: 0n, endOffset: 3n, byteSize: 100n, lost: [] };
 const sealed = (changes: Json = {}): Json =>
   sealedJson(0, { length: 3, byte_size: 100, sealed_at: SEALED_AT, ...changes });
 const successor = (start: number): Json => activeJson(1, { start_offset: start });

@@ -8,7 +8,7 @@ import {
   type ReplicaCopy,
 } from '../../../src/policy/metadata/exceeded-seals.js';
 
-const SEAL = { startOffset: 0n, endOffset: 3n, byteSize: 123n };
+const SEAL = { startOffset: 0n, endOffset: 3n, byteSize: 123n, lost: [] };
 
 const nodeAt = (index: number): string => `malachi@n${index + 1}`;
 

@@ -35,7 +35,7 @@ interface Given {
 function refusalOf(node: string, copies: readonly ProbedCopy[], given: Given = {}) {
   const { snapshot = SNAPSHOT, own = ABSENT, trusted } = given;
   const evidence = evidenceOf({ snapshot, own }, probedFiles(copies), trusted);
-  const seal = { startOffset: 0n, endOffset: 3n, byteSize: 123n };
+  const seal = { startOffset: 0n, endOffset: 3n, byteSize: 123n, lost: [] };
   const saved = given.saved && { replica: node, seal, context: null, ...given.saved };
   const claim = { segment: S0, saved };
   const exceeded = findExceededSeal(evidence, claim, probedCopies(evidence.files, S0));
@@ -203,7 +203,7 @@ describe('a batch from volumes', () => {
   });
 
   test('repeats the warning of a saved batch that knew only sizes', () => {
-    const seal = { startOffset: 0n, endOffset: 3n, byteSize: 123n };
+    const seal = { startOffset: 0n, endOffset: 3n, byteSize: 123n, lost: [] };
     const saved = { replica: N1, seal, context: null, majority: 'sizes_only' } as const;
     expect(findingsOf([longer(N1)], saved)).toEqual({
       exceededSeals: [S0],

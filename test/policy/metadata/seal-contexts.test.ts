@@ -14,7 +14,7 @@ import { NODES, sealedJson, snapshotOf, topicJson } from '../../helpers/clusters
 
 const S0 = 't-r0-s0';
 const [N1, N2] = NODES as [string, string];
-const SEAL = { startOffset: 0n, endOffset: 3n, byteSize: 123n };
+const SEAL = { startOffset: 0n, endOffset: 3n, byteSize: 123n, lost: [] };
 const SEALED_AT = 1_000_000;
 const AN_HOUR_LATER = SEALED_AT + 3_600_000;
 

@@ -6,7 +6,7 @@ import {
   type OverrunSample,
 } from '../../../src/policy/overruns/after-seal.js';
 
-const SEAL = { startOffset: 10n, endOffset: 20n, byteSize: 500n };
+const SEAL = { startOffset: 10n, endOffset: 20n, byteSize: 500n, lost: [] };
 
 const unread = (): never => {
   throw new Error('the copy was sampled');

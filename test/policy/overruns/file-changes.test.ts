@@ -5,7 +5,7 @@ import { listFileChanges } from '../../../src/policy/overruns/file-changes.js';
 import { decideSeal, type ScannedLogFile } from '../../../src/policy/overruns/seal-decision.js';
 import { scannedFile as file } from '../../helpers/clusters/seal-inputs.js';
 
-const seal = { startOffset: 2n, endOffset: 10n, byteSize: 328n };
+const seal = { startOffset: 2n, endOffset: 10n, byteSize: 328n, lost: [] };
 const rot = { classification: 'rot' } as const;
 
 /**

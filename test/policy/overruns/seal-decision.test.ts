@@ -132,7 +132,7 @@ describe('decideSeal', () => {
       [file(2, 7, { logicalBytes: 328 })],
     ],
   ])('[%s] gives the reason "%s"', (_, reason, files) => {
-    const later = { startOffset: 2n, endOffset: 10n, byteSize: 328n };
+    const later = { startOffset: 2n, endOffset: 10n, byteSize: 328n, lost: [] };
     expect(decideSeal(files, later, false).reason).toContain(reason);
   });
 
@@ -171,7 +171,7 @@ describe('decideSeal', () => {
   });
 
   test('a segment sealed at length 0 is settled at its start', () => {
-    const empty = { startOffset: 10n, endOffset: 10n, byteSize: 0n };
+    const empty = { startOffset: 10n, endOffset: 10n, byteSize: 0n, lost: [] };
     const decision = decideSeal([file(10, 2), file(12, 1)], empty, false);
     expect(decision).toMatchObject({ outcome: 'trimmed', heldRecords: 3, droppedRecords: 3 });
     expect(decision.keep.map(({ sizeBytes }) => sizeBytes)).toEqual([0]);

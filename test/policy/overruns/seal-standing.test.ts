@@ -1,10 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { needAtSeal } from '../../../src/policy/segment/model/need.js';
-import type {
-  ScannedLogFile,
-  Seal,
-  SealOutcome,
-} from '../../../src/policy/overruns/seal-decision.js';
+import type { Seal } from '../../../src/control-plane/seal.js';
+import type { ScannedLogFile, SealOutcome } from '../../../src/policy/overruns/seal-decision.js';
 import {
   standingOfScannedCopy,
   standingOfSegment,
@@ -18,7 +15,7 @@ import {
 } from '../../../src/policy/overruns/seal-standing.js';
 
 /** Eight records of 10 bytes, from offset 100 on. */
-const seal: Seal = { startOffset: 100n, endOffset: 108n, byteSize: 80n };
+const seal: Seal = { startOffset: 100n, endOffset: 108n, byteSize: 80n, lost: [] };
 
 function file(records: number, more: Partial<ScannedLogFile> = {}): ScannedLogFile {
   const below = Math.min(records, 8);

@@ -5,7 +5,7 @@ import { readSnapshot } from '../../../src/control-plane/snapshot.js';
 import { interruptedCopies, selectSaved } from '../../../src/policy/overruns/select-copies.js';
 
 const [SEALED, ACTIVE] = ['t-r0-s0', 't-r0-s1'];
-const SEAL = { startOffset: 2n, endOffset: 7n, byteSize: 50n };
+const SEAL = { startOffset: 2n, endOffset: 7n, byteSize: 50n, lost: [] };
 const segments = [
   { seq: 0, state: 'sealed', start_offset: 2, length: 5, byte_size: 50, replica_set: ['a', 'b'] },
   { seq: 1, state: 'active', start_offset: 7, replica_set: ['a', 'b'] },

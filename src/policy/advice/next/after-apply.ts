@@ -3,7 +3,7 @@ import { count, offsetRangesText, sentenceList } from '../../../basics/counting.
 import type { NextCommand } from '../../../basics/next-command.js';
 import type { Candidate } from '../../commands/candidate.js';
 import { withoutOptions, type CommandCall } from '../../commands/command-call.js';
-import { countOffsets } from '../../common/offset-ranges.js';
+import { countOffsets } from '../../../basics/offset-ranges.js';
 import { losesData } from '../plan/copy-files.js';
 import type { ClusterPlan, KeepingChoice, PlanChoices } from '../plan/plan.js';
 import { WAIT_FOR_LOCK, rank } from './candidates.js';

@@ -5,7 +5,7 @@
  */
 import type { Hole } from '../../../format/scan/tolerant-source.js';
 import type { Remedy } from '../../commands/remedy.js';
-import type { OffsetRange } from '../../common/offset-ranges.js';
+import type { OffsetRange } from '../../../basics/offset-ranges.js';
 import type { ConsumerGap } from '../../segment/model/consumer-gap.js';
 import type { SegmentUnproven } from '../../segment/model/unproven.js';
 

@@ -1,4 +1,4 @@
-import { mergeRanges, subtractRanges, type OffsetRange } from '../../common/offset-ranges.js';
+import { mergeRanges, subtractRanges, type OffsetRange } from '../../../basics/offset-ranges.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../../segment/assess/diagnose-segment.js';
 import type { SegmentOffsets } from './plan.js';
 

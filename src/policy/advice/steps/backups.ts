@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Command, CommandCall } from '../../commands/command-call.js';
 import { truncatesCorruption } from '../../segment/findings/segments.js';
-import type { OffsetRange } from '../../common/offset-ranges.js';
+import type { OffsetRange } from '../../../basics/offset-ranges.js';
 import { hasLogFile } from '../../segment/assess/copy-state.js';
 import type { SegmentDiagnosis } from '../../segment/assess/diagnose-segment.js';
 import type { StartLoss } from '../../nodes/start/start-losses.js';

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { isDamage } from '../../../format/scan/tail.js';
 import type { Command } from '../../commands/command-call.js';
 import { count, offsetRangesText, sentenceList } from '../../../basics/counting.js';
-import { mergeRanges, commonRanges, type OffsetRange } from '../../common/offset-ranges.js';
+import { mergeRanges, commonRanges, type OffsetRange } from '../../../basics/offset-ranges.js';
 import { stagingDirectory } from './transfer-steps.js';
 import { hasLogFile, hasAllRecords, shownState } from '../../segment/assess/copy-state.js';
 import {

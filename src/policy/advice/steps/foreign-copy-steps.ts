@@ -6,7 +6,7 @@ import { SET_ASIDE, copyAsideCommands } from './backups.js';
 import { backupLocationOn, byHost, repairPreviewFor, type StepInputs } from './step-inputs.js';
 import type { StepList } from './step-list.js';
 import { copiesThatNeed, type TargetCopy } from './target-copies.js';
-import { countOffsets } from '../../common/offset-ranges.js';
+import { countOffsets } from '../../../basics/offset-ranges.js';
 
 /** Omits the segments with a conflict, whose choices move the stray copies, and those with doubtful metadata. */
 export function foreignCopiesToMove(

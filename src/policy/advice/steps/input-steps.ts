@@ -12,7 +12,7 @@ import {
   type GivenOption,
 } from '../../commands/command-call.js';
 import { diagnoseCall } from '../../commands/diagnose-call.js';
-import { mergeRanges, subtractFromRange } from '../../common/offset-ranges.js';
+import { mergeRanges, subtractFromRange } from '../../../basics/offset-ranges.js';
 import {
   UNKNOWN_ROOT,
   safeNodeName,

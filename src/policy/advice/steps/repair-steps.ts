@@ -1,6 +1,10 @@
 import type { Command, GivenOption } from '../../commands/command-call.js';
 import { truncatesCorruption } from '../../segment/findings/segments.js';
-import { countOffsets, subtractFromRange, type OffsetRange } from '../../common/offset-ranges.js';
+import {
+  countOffsets,
+  subtractFromRange,
+  type OffsetRange,
+} from '../../../basics/offset-ranges.js';
 import { addTransferSteps, needsFullCopies } from './transfer-steps.js';
 import { hasLogFile } from '../../segment/assess/copy-state.js';
 import { addConflictStep, moveStrayCopies } from './conflict-steps.js';

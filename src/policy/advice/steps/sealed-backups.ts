@@ -4,7 +4,7 @@
  */
 import type { Snapshot } from '../../../control-plane/snapshot.js';
 import type { RepairPreview } from '../../segment/assess/repair-preview.js';
-import { commonRanges, type OffsetRange } from '../../common/offset-ranges.js';
+import { commonRanges, type OffsetRange } from '../../../basics/offset-ranges.js';
 import { fitsDeletedSegment } from '../../segment/proof/reused-names.js';
 import type { CopyProbe } from '../../metadata/cluster-files.js';
 import { withoutPurged } from '../../metadata/purges.js';

@@ -4,7 +4,7 @@ import type { Snapshot } from '../../../control-plane/snapshot.js';
 import type { CopyDiagnosis } from '../../segment/assess/diagnose-segment.js';
 import { EMPTY_REPAIR_PREVIEW, type RepairPreview } from '../../segment/assess/repair-preview.js';
 import { optionsOf, type GivenOption } from '../../commands/command-call.js';
-import type { SegmentOffsetRange } from '../../common/offset-ranges.js';
+import type { SegmentOffsetRange } from '../../../basics/offset-ranges.js';
 import { remoteOptions } from '../../segment/digests/export-commands.js';
 import type { SealMajority, StalenessReason } from '../../metadata/staleness.js';
 import type { Unlisted } from '../../metadata/unlisted.js';

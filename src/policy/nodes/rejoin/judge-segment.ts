@@ -2,7 +2,7 @@
 import type { Snapshot } from '../../../control-plane/snapshot.js';
 import { hasLogFile, type ComparedFacts } from '../../segment/assess/copy-state.js';
 import type { SegmentReading } from '../../segment/assess/running-copies.js';
-import type { SegmentOffsetRange } from '../../common/offset-ranges.js';
+import type { SegmentOffsetRange } from '../../../basics/offset-ranges.js';
 import { offsetsToDigest } from '../../segment/findings/segments.js';
 import { isPurged } from '../../metadata/check-metadata.js';
 import {

@@ -10,7 +10,7 @@ import {
   mergeRanges,
   subtractRanges,
   type OffsetRange,
-} from '../../common/offset-ranges.js';
+} from '../../../basics/offset-ranges.js';
 import { isDamaged } from '../../segment/findings/copies.js';
 import type { NotKnown } from '../../segment/findings/segment-facts.js';
 import { passes, type ControlFacts } from '../../segment/model/compare-verdict.js';

@@ -1,5 +1,5 @@
 import type { UnreachableRange } from '../../segment/model/copy-holding.js';
-import { mergeRanges, subtractFromRange, type OffsetRange } from '../../common/offset-ranges.js';
+import { mergeRanges, subtractFromRange, type OffsetRange } from '../../../basics/offset-ranges.js';
 import {
   intactOffsetsIn,
   type CopyDiagnosis,

@@ -8,7 +8,7 @@
  */
 import { compareBigints } from '../../../basics/bigints.js';
 import { itemAt } from '../../../basics/lists.js';
-import { containsOffset, type OffsetRange } from '../../common/offset-ranges.js';
+import { containsOffset, type OffsetRange } from '../../../basics/offset-ranges.js';
 import { isNamedAfter } from '../../metadata/manual-copies.js';
 import { DONOR, type ByNode, type CopyEvidence, type CopyQuery } from './evidence.js';
 import type { SegmentTrace } from './segment-trace.js';

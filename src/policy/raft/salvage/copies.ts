@@ -3,7 +3,7 @@ import { larger, smaller } from '../../../basics/bigints.js';
 import { addTo, itemAt } from '../../../basics/lists.js';
 import { MIN_FRAME_BYTES } from '../../../format/frame/frame.js';
 import type { Term } from '../../../format/raft/term.js';
-import { countOffsets, intersectRanges, mergeRanges } from '../../common/offset-ranges.js';
+import { countOffsets, intersectRanges, mergeRanges } from '../../../basics/offset-ranges.js';
 import {
   groupByHistory,
   startsAnotherHistory,

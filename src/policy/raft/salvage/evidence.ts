@@ -1,5 +1,5 @@
 /* What the log directories prove about the metadata. Each host lists its copies, and then answers a query for each. */
-import type { OffsetRange } from '../../common/offset-ranges.js';
+import type { OffsetRange } from '../../../basics/offset-ranges.js';
 
 /** Stands for the donors among the nodes. */
 export const DONOR = '';

@@ -10,7 +10,7 @@ import {
   type NamedFile,
   type Outline,
 } from '../model/outline.js';
-import type { Seal } from '../../overruns/seal-decision.js';
+import type { Seal } from '../../../control-plane/seal.js';
 import { filesInRange, type CopyRange } from './copy-range.js';
 
 /**

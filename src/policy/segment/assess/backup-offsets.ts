@@ -8,7 +8,7 @@ import {
   mergeRanges,
   subtractRanges,
   type OffsetRange,
-} from '../../common/offset-ranges.js';
+} from '../../../basics/offset-ranges.js';
 import { readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
 
 export interface ComparedBackup {

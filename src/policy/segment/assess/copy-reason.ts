@@ -2,7 +2,7 @@ import { DATA_LOSS } from '../../../basics/next-command.js';
 import { count, offsetRangesText } from '../../../basics/counting.js';
 import { sumOf, itemAt } from '../../../basics/lists.js';
 import { isDamage } from '../../../format/scan/tail.js';
-import { countOffsets, mergeRanges, subtractRanges } from '../../common/offset-ranges.js';
+import { countOffsets, mergeRanges, subtractRanges } from '../../../basics/offset-ranges.js';
 import type { ReasonCode } from '../findings/segment-facts.js';
 import type { AssessmentRequest } from '../model/assessment-request.js';
 import { offsetsOf, type KnownSpan, type VersionOutline } from '../model/choice.js';

@@ -3,7 +3,7 @@ import { orphanedFenceCopy } from '../findings/copies.js';
 import type { ReplicaFacts } from '../findings/copy-facts.js';
 import { COPY_FINDINGS } from '../findings/kinds.js';
 import type { CopyHolding, CopyStatus } from '../model/copy-holding.js';
-import type { OffsetRange } from '../../common/offset-ranges.js';
+import type { OffsetRange } from '../../../basics/offset-ranges.js';
 import { UNKNOWN_COPY } from '../../overruns/seal-standing.js';
 
 export type ShownState = keyof typeof COPY_FINDINGS;

@@ -5,7 +5,7 @@ import {
   intersectRanges,
   subtractFromRange,
   type OffsetRange,
-} from '../../common/offset-ranges.js';
+} from '../../../basics/offset-ranges.js';
 import type { CopyNeed, SegmentFacts } from '../findings/segment-facts.js';
 import { offsetsMissingOn, lacksPrimary, recordsAmong } from '../findings/segments.js';
 import type { CompareVerdict } from '../model/compare-verdict.js';

@@ -4,7 +4,7 @@ import {
   countOffsets,
   mergeRanges,
   type OffsetRange,
-} from '../../common/offset-ranges.js';
+} from '../../../basics/offset-ranges.js';
 import type { ReasonCode, SegmentLosses } from '../findings/segment-facts.js';
 import type { ForeignCopy } from '../proof/reused-names.js';
 import {

@@ -7,7 +7,7 @@ import {
   mergeRanges,
   subtractFromRange,
   type OffsetRange,
-} from '../../common/offset-ranges.js';
+} from '../../../basics/offset-ranges.js';
 import {
   offsetsOf,
   type ChosenSpan,
@@ -17,7 +17,7 @@ import {
 } from '../model/choice.js';
 import type { SizeBounds } from '../model/evidence.js';
 import type { RunOutline } from '../model/outline.js';
-import type { Seal } from '../../overruns/seal-decision.js';
+import type { Seal } from '../../../control-plane/seal.js';
 
 export interface Resolution {
   /** The values of `--prefer` that give this result. Empty for `--discard-unproven`. */

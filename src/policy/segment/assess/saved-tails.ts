@@ -6,7 +6,7 @@
 import { larger } from '../../../basics/bigints.js';
 import { isMajority } from '../../../basics/majority.js';
 import { MIN_FRAME_BYTES } from '../../../format/frame/frame.js';
-import { subtractRanges } from '../../common/offset-ranges.js';
+import { subtractRanges } from '../../../basics/offset-ranges.js';
 import type { SegmentTarget } from '../model/assessment-request.js';
 import { coversTail, intactEndOf, type CopyHolding } from '../model/copy-holding.js';
 import type { LogTail, TailFrames } from '../model/evidence.js';

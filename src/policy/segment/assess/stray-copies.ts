@@ -5,7 +5,7 @@ import {
   subtractFromRange,
   intersectRanges,
   type OffsetRange,
-} from '../../common/offset-ranges.js';
+} from '../../../basics/offset-ranges.js';
 import type { Need } from '../model/need.js';
 import { foreignKindOf, type RepairPreview } from './repair-preview.js';
 

@@ -7,7 +7,7 @@ import {
   mergeRanges,
   subtractRanges,
   type OffsetRange,
-} from '../../common/offset-ranges.js';
+} from '../../../basics/offset-ranges.js';
 import { inSequenceRangesOf, readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
 import type { ListedSegment } from '../../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../../control-plane/snapshot.js';

@@ -6,7 +6,7 @@ import {
   subtractRanges,
   edgesOf,
   type OffsetRange,
-} from '../../common/offset-ranges.js';
+} from '../../../basics/offset-ranges.js';
 import type { AssessmentRequest, CopyToAssess } from '../model/assessment-request.js';
 import {
   isUnprovenSpan,

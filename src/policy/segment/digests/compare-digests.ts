@@ -1,7 +1,7 @@
 import { itemAt } from '../../../basics/lists.js';
 import type { NotKnown } from '../findings/segment-facts.js';
 import { minorityOf } from '../../common/minority.js';
-import type { Seal } from '../../overruns/seal-decision.js';
+import type { Seal } from '../../../control-plane/seal.js';
 import { comparableRanges } from './differ-by-ranges.js';
 import { ambiguousIn, possiblyEmbeddedIn, chainOf, type DigestedCopy } from './digested-copy.js';
 import type { Digests } from './digests.js';
@@ -11,7 +11,7 @@ import {
   mergeRanges,
   intersectRanges,
   type OffsetRange,
-} from '../../common/offset-ranges.js';
+} from '../../../basics/offset-ranges.js';
 import { checksumsAgree } from './tail-checksums.js';
 
 /** A range in which a node's records differ from another node's. */

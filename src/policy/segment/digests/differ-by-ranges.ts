@@ -3,7 +3,7 @@ import { itemAt } from '../../../basics/lists.js';
 import { minorityOf } from '../../common/minority.js';
 import { DifferingRuns, type DifferingRun } from '../model/differing-run.js';
 import type { DigestedRange } from '../model/digested-range.js';
-import type { OffsetRange } from '../../common/offset-ranges.js';
+import type { OffsetRange } from '../../../basics/offset-ranges.js';
 
 /** The digested ranges of one copy, in offset order. */
 export interface CopyRanges {

@@ -11,7 +11,7 @@ import {
   type RunOutline,
   type Outline,
 } from '../model/outline.js';
-import type { Seal } from '../../overruns/seal-decision.js';
+import type { Seal } from '../../../control-plane/seal.js';
 import { ambiguousIn, outlineOf, possiblyEmbeddedIn, type DigestedCopy } from './digested-copy.js';
 import { compareDigests, incomparableRangesOf, type DivergentRange } from './compare-digests.js';
 import { ANY_SIZE, sizeAtSeal } from './size-bounds.js';
@@ -21,7 +21,7 @@ import {
   containsOffset,
   mergeRanges,
   type OffsetRange,
-} from '../../common/offset-ranges.js';
+} from '../../../basics/offset-ranges.js';
 
 export interface DigestedVersion extends VersionOutline {
   /** False if the frames may be embedded in a corrupt value, or the copy has several versions. */

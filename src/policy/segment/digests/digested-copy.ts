@@ -24,7 +24,7 @@ import {
   mergeRanges,
   commonRanges,
   type OffsetRange,
-} from '../../common/offset-ranges.js';
+} from '../../../basics/offset-ranges.js';
 
 /** A copy with digests, computed from its files or loaded from an inventory. */
 export interface DigestedCopy extends Digests, Pick<Source, 'role'> {

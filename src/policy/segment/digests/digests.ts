@@ -5,7 +5,7 @@ import { possiblyEmbeddedOffsets } from './possibly-embedded.js';
 import type { DigestedRange, RangeRule } from '../model/digested-range.js';
 import type { LogTail } from '../model/evidence.js';
 import { digestRanges } from './digest-ranges.js';
-import type { OffsetRange } from '../../common/offset-ranges.js';
+import type { OffsetRange } from '../../../basics/offset-ranges.js';
 
 /** A summary of a copy's records, which lets another host compare them without the files. */
 export interface Digests {

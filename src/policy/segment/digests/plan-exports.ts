@@ -16,7 +16,7 @@ import {
   containsOffset,
   intersectRanges,
   type OffsetRange,
-} from '../../common/offset-ranges.js';
+} from '../../../basics/offset-ranges.js';
 
 /** A copy that ranges can be exported from. */
 export interface ExportSource extends DigestedCopy {

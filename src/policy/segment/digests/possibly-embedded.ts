@@ -1,6 +1,6 @@
 import { rangeOfRun } from '../model/outline.js';
 import type { Run } from '../frame-runs/catalogue.js';
-import { mergeRanges, type OffsetRange } from '../../common/offset-ranges.js';
+import { mergeRanges, type OffsetRange } from '../../../basics/offset-ranges.js';
 
 /** The largest value that is assumed to contain embedded frames. */
 const VALUE_BYTES = 1024 * 1024;

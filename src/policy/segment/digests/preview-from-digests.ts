@@ -1,7 +1,7 @@
 import { runToEnd } from '../../../format/scan/walk.js';
 import { assess } from '../assess/assess.js';
 import { repairPreviewOf, type RepairPreview } from '../assess/repair-preview.js';
-import { mergeRanges, intersectRanges } from '../../common/offset-ranges.js';
+import { mergeRanges, intersectRanges } from '../../../basics/offset-ranges.js';
 import type { NotKnown } from '../findings/segment-facts.js';
 import { predates } from '../proof/reused-names.js';
 import { sourceFor, type CopyMarkers } from '../model/assessment-request.js';

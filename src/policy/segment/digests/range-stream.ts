@@ -3,7 +3,7 @@ import { itemAt } from '../../../basics/lists.js';
 import { FRAME_HEADER_BYTES } from '../../../format/frame/frame.js';
 import { readU32 } from '../../../format/frame/frame-header.js';
 import type { DigestedRange, RangeRule } from '../model/digested-range.js';
-import { intersectRanges } from '../../common/offset-ranges.js';
+import { intersectRanges } from '../../../basics/offset-ranges.js';
 import { TailChecksums } from './tail-checksums.js';
 
 const FIRST_BYTES = 64 * 1024;

@@ -1,9 +1,9 @@
 import { compareBigints, larger, smaller } from '../../../basics/bigints.js';
 import { MIN_FRAME_BYTES } from '../../../format/frame/frame.js';
 import type { SizeBounds } from '../model/evidence.js';
-import type { Seal } from '../../overruns/seal-decision.js';
+import type { Seal } from '../../../control-plane/seal.js';
 import type { DigestedRange } from '../model/digested-range.js';
-import type { OffsetRange } from '../../common/offset-ranges.js';
+import type { OffsetRange } from '../../../basics/offset-ranges.js';
 
 /** Bounds the size of the records in `[start, end)` using one copy's ranges. */
 export function sizeWithin(

@@ -1,6 +1,6 @@
 import { larger, smaller } from '../../../basics/bigints.js';
 import type { DigestedRange } from '../model/digested-range.js';
-import type { OffsetRange } from '../../common/offset-ranges.js';
+import type { OffsetRange } from '../../../basics/offset-ranges.js';
 
 /*
  * Copies of an active segment end at different offsets, so the digest of the shorter copy's last

@@ -10,7 +10,7 @@ import { standingOfSize } from '../../overruns/seal-standing.js';
 import type { FileFacts } from './file-facts.js';
 import { changesIn } from './logs.js';
 import type { ExpectedEnd, Flaw, SealedFacts } from './sealed-facts.js';
-import { isNamedTooFar } from '../../common/offset-ranges.js';
+import { isNamedTooFar } from '../../../basics/offset-ranges.js';
 
 /** `compare` uses "damaged" in a broader sense. */
 export const damagedVerdict: Legend = {

@@ -9,7 +9,7 @@ import type {
 } from '../../../format/scan/tail.js';
 import type { UnreadableFrame } from '../../../format/scan/walk.js';
 import type { RulesName } from '../../../format/server-rules.js';
-import type { OffsetRange } from '../../common/offset-ranges.js';
+import type { OffsetRange } from '../../../basics/offset-ranges.js';
 
 /**
  * The state of a log file's manifest:

@@ -1,5 +1,5 @@
 import type { CopyHolding } from '../model/copy-holding.js';
-import { mergeRanges, countOffsets, type OffsetRange } from '../../common/offset-ranges.js';
+import { mergeRanges, countOffsets, type OffsetRange } from '../../../basics/offset-ranges.js';
 import { count, offsetsText, sentenceList } from '../../../basics/counting.js';
 import type { Explanation } from './finding.js';
 

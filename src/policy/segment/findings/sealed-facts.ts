@@ -1,4 +1,4 @@
-import type { Seal } from '../../overruns/seal-decision.js';
+import type { Seal } from '../../../control-plane/seal.js';
 import type { FileFacts } from './file-facts.js';
 
 /** The scan result for a sealed file, with the baseline and expected end to compare it with. */

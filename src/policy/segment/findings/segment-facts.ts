@@ -1,4 +1,4 @@
-import type { OffsetRange } from '../../common/offset-ranges.js';
+import type { OffsetRange } from '../../../basics/offset-ranges.js';
 import type { ConflictCause } from '../model/choice.js';
 import type { ControlFacts } from '../model/compare-verdict.js';
 import type { CopyStatus } from '../model/copy-holding.js';

@@ -15,7 +15,7 @@ import {
   intersectRanges,
   type OffsetRange,
   type SegmentOffsetRange,
-} from '../../common/offset-ranges.js';
+} from '../../../basics/offset-ranges.js';
 import { readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
 import { exactArguments } from '../model/digested-range.js';
 import type {

@@ -1,7 +1,7 @@
 import type { ByteSource } from '../../../format/scan/byte-source.js';
 import type { FoundFrame } from '../../../format/scan/find-frames.js';
 import { writtenEnd } from '../../../format/scan/written-end.js';
-import type { OffsetRange } from '../../common/offset-ranges.js';
+import type { OffsetRange } from '../../../basics/offset-ranges.js';
 import { endOf, type FileOutline, type Outline, type RunOutline } from '../model/outline.js';
 import type { FileDiff } from './file-diff.js';
 import type { SeenFile } from '../model/rebuild.js';

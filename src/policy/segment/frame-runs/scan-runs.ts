@@ -12,7 +12,7 @@ import {
 } from '../../../format/scan/read-log-file.js';
 import { findFrames } from '../../../format/scan/find-frames.js';
 import { mapPositions, type UnreadableFrame } from '../../../format/scan/walk.js';
-import type { OffsetRange } from '../../common/offset-ranges.js';
+import type { OffsetRange } from '../../../basics/offset-ranges.js';
 import { RunCollector, type Mark, type Run } from './catalogue.js';
 import { hasNextFrame } from '../../../format/scan/next-frame.js';
 

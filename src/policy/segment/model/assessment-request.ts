@@ -1,7 +1,7 @@
 import { provesRecords, type ConsumerPosition } from '../../../control-plane/consumer-positions.js';
 import type { ListedSegment, DeletedSegment } from '../../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../../control-plane/snapshot.js';
-import { sealOf, type Seal } from '../../overruns/seal-decision.js';
+import { sealOf, type Seal } from '../../../control-plane/seal.js';
 import type { Source } from './outline.js';
 import type { ReconstructionOptions } from './reconstructed-record.js';
 import type { UnprovenChoice } from './unproven.js';

@@ -1,6 +1,6 @@
 import { compareBigints } from '../../../basics/bigints.js';
 import { itemAt } from '../../../basics/lists.js';
-import { mergeRanges, type OffsetRange } from '../../common/offset-ranges.js';
+import { mergeRanges, type OffsetRange } from '../../../basics/offset-ranges.js';
 import { endOf, ownerOf, sourceOf, type Outline, type RunOutline, type Source } from './outline.js';
 
 /** One version of a span's records. All holders have identical bytes. */

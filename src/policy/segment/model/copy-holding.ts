@@ -1,6 +1,6 @@
 import { larger } from '../../../basics/bigints.js';
 import { sumOf } from '../../../basics/lists.js';
-import { mergeRanges, type OffsetRange } from '../../common/offset-ranges.js';
+import { mergeRanges, type OffsetRange } from '../../../basics/offset-ranges.js';
 import type { TailFrames } from './evidence.js';
 
 /**

@@ -1,4 +1,4 @@
-import type { SegmentOffsetRange } from '../../common/offset-ranges.js';
+import type { SegmentOffsetRange } from '../../../basics/offset-ranges.js';
 
 /** Consecutive records of a copy, with a digest for comparison with other copies. */
 export interface DigestedRange {

@@ -2,7 +2,7 @@ import type { Interruptible } from '../../../basics/interruptible.js';
 import type { ReconstructionOptions } from './reconstructed-record.js';
 import type { ChosenSpan, KnownSpan, Span, SpanBounds, VersionOutline } from './choice.js';
 import type { Outline, RunOutline } from './outline.js';
-import type { OffsetRange } from '../../common/offset-ranges.js';
+import type { OffsetRange } from '../../../basics/offset-ranges.js';
 
 /** The queries that an assessment needs, implemented over file contents or inventory digests. */
 export interface Evidence<V extends VersionOutline> {

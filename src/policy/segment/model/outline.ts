@@ -2,7 +2,7 @@ import { compareBigints } from '../../../basics/bigints.js';
 import { itemAt } from '../../../basics/lists.js';
 import type { FormatName } from '../../../format/frame-format.js';
 import { TAIL_WINDOW_BYTES, type TailClass } from '../../../format/scan/tail.js';
-import { subtractRanges, mergeRanges, type OffsetRange } from '../../common/offset-ranges.js';
+import { subtractRanges, mergeRanges, type OffsetRange } from '../../../basics/offset-ranges.js';
 
 /** Maps a segment's offsets to sources and files. Built from a scan or from inventories. */
 export interface Outline {

@@ -1,5 +1,5 @@
 import { MAX_U64 } from '../../../basics/bigints.js';
-import { subtractRanges, type OffsetRange } from '../../common/offset-ranges.js';
+import { subtractRanges, type OffsetRange } from '../../../basics/offset-ranges.js';
 
 /** Intact records after corruption, without proof that they belong to the segment. */
 export interface UnprovenRecords {

@@ -19,7 +19,7 @@ import { larger, smaller } from '../../../basics/bigints.js';
 import type { Interruptible } from '../../../basics/interruptible.js';
 import { addTo, itemAt } from '../../../basics/lists.js';
 import { isDamage } from '../../../format/scan/tail.js';
-import { mergeRanges, subtractRanges } from '../../common/offset-ranges.js';
+import { mergeRanges, subtractRanges } from '../../../basics/offset-ranges.js';
 import { isCommittedBeyond, type AssessmentRequest } from '../model/assessment-request.js';
 import type { Span, VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';

@@ -1,5 +1,5 @@
 import { larger, smaller } from '../../../basics/bigints.js';
-import { isNamedTooFar } from '../../common/offset-ranges.js';
+import { isNamedTooFar } from '../../../basics/offset-ranges.js';
 import {
   endOf,
   filesOf,

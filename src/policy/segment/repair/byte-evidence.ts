@@ -1,6 +1,6 @@
 import { itemAt, sumOf } from '../../../basics/lists.js';
 import { TolerantSource } from '../../../format/scan/tolerant-source.js';
-import { containsOffset, edgesOf } from '../../common/offset-ranges.js';
+import { containsOffset, edgesOf } from '../../../basics/offset-ranges.js';
 import { selectRuns, type Evidence, type TailComparison } from '../model/evidence.js';
 import { endOf, runContains, ownerOf, sourceOf } from '../model/outline.js';
 import type { AssessmentRequest } from '../model/assessment-request.js';

@@ -4,7 +4,7 @@ import { readBatchHead } from '../../../format/batch/batch-head.js';
 import { memorySource, readBytes } from '../../../format/scan/byte-source.js';
 import { FileContent } from '../../../format/sidecar/file-content.js';
 import { isDamage } from '../../../format/scan/tail.js';
-import { mergeRanges, subtractRanges } from '../../common/offset-ranges.js';
+import { mergeRanges, subtractRanges } from '../../../basics/offset-ranges.js';
 import { isUnprovenSpan, offsetsOf, type ChosenSpan, type KnownSpan } from '../model/choice.js';
 import type { ManifestVerdicts } from '../model/evidence.js';
 import type { Catalogue, CatalogueFile } from '../frame-runs/catalogue.js';

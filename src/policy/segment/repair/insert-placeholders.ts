@@ -15,7 +15,7 @@ import {
   mergeRanges,
   intersectRanges,
   MAX_GAP_RECORDS,
-} from '../../common/offset-ranges.js';
+} from '../../../basics/offset-ranges.js';
 import type { Catalogue } from '../frame-runs/catalogue.js';
 import type { ChosenSpan, KnownSpan, SpanBounds, Span } from '../model/choice.js';
 import { LostRecordLocator, MAX_SPANS_SEARCHED } from './lost-record-locator.js';

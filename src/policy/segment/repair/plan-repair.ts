@@ -12,7 +12,7 @@ import type { CopyRebuild, SeenFile } from '../model/rebuild.js';
 import type { Catalogue } from '../frame-runs/catalogue.js';
 import type { FileBytes } from '../frame-runs/run-cursor.js';
 import type { Version } from '../frame-runs/span.js';
-import type { Seal } from '../../overruns/seal-decision.js';
+import type { Seal } from '../../../control-plane/seal.js';
 import { endOfLaggingCopy } from './lagging-copies.js';
 import { layOutCopy, type CopyLayout, type Taken } from './layout.js';
 

@@ -3,7 +3,7 @@ import { itemAt } from '../../../basics/lists.js';
 import type { HealedBit } from '../../../format/healing/heal-bits.js';
 import { readInChunks, readBytes } from '../../../format/scan/byte-source.js';
 import type { LostRecords } from '../findings/segment-facts.js';
-import { countOffsets, type OffsetRange } from '../../common/offset-ranges.js';
+import { countOffsets, type OffsetRange } from '../../../basics/offset-ranges.js';
 import { offsetsOf, type ChosenSpan, type ConflictCause } from '../model/choice.js';
 import { ownerOf, rangeOfRun, runContains } from '../model/outline.js';
 import type { Catalogue } from '../frame-runs/catalogue.js';

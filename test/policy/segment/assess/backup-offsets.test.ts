@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { sortBackupOffsets } from '../../../../src/policy/segment/assess/backup-offsets.js';
-import { mergeRanges } from '../../../../src/policy/common/offset-ranges.js';
+import { mergeRanges } from '../../../../src/basics/offset-ranges.js';
 import { unmeasured, type CopyHolding } from '../../../../src/policy/segment/model/copy-holding.js';
 
 /** The offsets at which a pattern has one of these characters. */

@@ -80,7 +80,7 @@ function decide(facts: Case): boolean {
   });
 }
 
-const SEALED = { seal: { startOffset: 0n, endOffset: 9n, byteSize: 900n } };
+const SEALED = { seal: { startOffset: 0n, endOffset: 9n, byteSize: 900n, lost: [] } };
 const REUSED_NAME = {
   earlier: [{ name: 't-r0-s0', startOffset: 0n, replicaSet: [], byteSize: 9n }],
 };

@@ -134,7 +134,7 @@ describe("a replica's tail", () => {
       'is in a sealed segment, whose seal gives the end',
       '..fff .... ....',
       '- - -',
-      { activeFrom: null, seal: { startOffset: 0n, endOffset: 4n, byteSize: 0n } },
+      { activeFrom: null, seal: { startOffset: 0n, endOffset: 4n, byteSize: 0n, lost: [] } },
     ],
     ['follows a missing record, without metadata', '.?|f .', 'own -', { activeFrom: null }],
     ['is in a shorter copy, without metadata', '..fff ....', 'own -', { activeFrom: null }],
@@ -229,7 +229,7 @@ test.each<[string, string, string, Options?]>([
     'a garbled record remains after a seal',
     '..fg',
     '-',
-    { activeFrom: null, seal: { startOffset: 0n, endOffset: 3n, byteSize: 0n } },
+    { activeFrom: null, seal: { startOffset: 0n, endOffset: 3n, byteSize: 0n, lost: [] } },
   ],
   ['a copy without metadata has not grown', '..fg .', 'own? -', { activeFrom: null }],
 ])('after a reconstruction, %s: %s', (_, copies, expected, options?) => {

@@ -8,7 +8,7 @@ import {
   segmentTargetOf,
 } from '../../../../src/policy/segment/model/assessment-request.js';
 
-const seal = { startOffset: 0n, endOffset: 30n, byteSize: 1500n };
+const seal = { startOffset: 0n, endOffset: 30n, byteSize: 1500n, lost: [] };
 
 /** A copy with one intact file. Each part is [first offset, last offset, digest]. */
 function copy(node: string, ...parts: [number, number, string][]): ExportSource {

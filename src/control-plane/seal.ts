@@ -1,0 +1,33 @@
+/* The records that a sealed segment must have. Every check of a copy against the metadata takes this type. */
+import { countOffsets, subtractFromRange, type OffsetRange } from '../basics/offset-ranges.js';
+import { endOffset, type SealedSegment } from './listed-segment.js';
+import { rangeOfStretch, type LostStretch } from './lost-offsets.js';
+
+export interface Seal {
+  readonly startOffset: bigint;
+  /**
+   * The offset just past the last sealed record, at which a copy is truncated. A lost stretch at the end of the
+   * segment starts here, so the next segment can start much later. Example: an operator seals 6 records with a
+   * length of 6 + 2^40. The seal ends at offset 6, and a replica with offsets 0 to 10 has an overrun of 5 records.
+   */
+  readonly endOffset: bigint;
+  /** The sealed size: the total size of the sealed records as record frames. */
+  readonly byteSize: bigint;
+  /** The offsets that the seal gives up, in ascending order. Normally empty. */
+  readonly lost: readonly LostStretch[];
+}
+
+export function sealOf(segment: SealedSegment): Seal {
+  const { startOffset, byteSize, lost = [] } = segment;
+  return { startOffset, endOffset: endOffset(segment), byteSize, lost };
+}
+
+/** The offsets of the sealed records. */
+export function expectedRanges({ startOffset, endOffset, lost }: Seal): OffsetRange[] {
+  return subtractFromRange({ first: startOffset, last: endOffset - 1n }, lost.map(rangeOfStretch));
+}
+
+export function recordCount(seal: Seal): bigint {
+  if (seal.lost.length === 0) return seal.endOffset - seal.startOffset;
+  return countOffsets(expectedRanges(seal));
+}
