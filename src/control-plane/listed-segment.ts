@@ -77,7 +77,7 @@ export interface ForeignSegment {
   readonly replicaSet: readonly string[];
 }
 
-/** The end of a sealed segment: the offset just past its last record. */
+/** The end of a sealed segment's offsets, lost or not, where the next segment starts. See `Seal` for its records. */
 export function endOffset(segment: Pick<SealedSegment, 'startOffset' | 'length'>): bigint {
   return segment.startOffset + segment.length;
 }

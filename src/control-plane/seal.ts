@@ -19,7 +19,10 @@ export interface Seal {
 
 export function sealOf(segment: SealedSegment): Seal {
   const { startOffset, byteSize, lost = [] } = segment;
-  return { startOffset, endOffset: endOffset(segment), byteSize, lost };
+  const last = lost.at(-1);
+  const spanEnd = endOffset(segment);
+  const endsLost = last !== undefined && last.from + last.count === spanEnd;
+  return { startOffset, endOffset: endsLost ? last.from : spanEnd, byteSize, lost };
 }
 
 /** The offsets of the sealed records. */
