@@ -71,10 +71,10 @@ function* drawAsNode(
   source: ByteSource,
   kernel: FrameKernel,
   path: string,
-  { format, state: { baseOffset } }: LogFileReading,
+  { format, holes, state: { baseOffset } }: LogFileReading,
   context: TailContext,
 ): Interruptible<DamagedFile | null> {
-  const options = { format, baseOffset, ...scanChecks(context.rules()) };
+  const options = { format, baseOffset, holes, ...scanChecks(context.rules()) };
   const reading = yield* readLogFile(source, kernel, options);
   const verdict = judgeTail(source, reading, context);
   if (!isDamage(verdict.classification)) return null;
@@ -87,12 +87,12 @@ function* drawAsNode(
 function* draw(
   source: ByteSource,
   path: string,
-  { validBytes, state }: LogFileReading,
+  { validBytes, state, holes }: LogFileReading,
   verdict: TailVerdict,
   search: (onFrame: (frame: FoundFrame) => void) => Interruptible<Beyond>,
 ): Interruptible<DamagedFile> {
   const { classification } = verdict;
-  const builder = new FileMapBuilder(source.size, validBytes);
+  const builder = new FileMapBuilder(source.size, validBytes, holes);
   const hex = readDamageView(source, validBytes);
   const framesInView: FoundFrame[] = [];
   const beyond = yield* search((frame) => {

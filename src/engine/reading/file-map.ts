@@ -3,6 +3,7 @@ import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { FoundFrame } from '../../format/scan/find-frames.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
+import { bytesInHoles, NO_HOLES, type CrossedHole } from '../../format/sidecar/holes.js';
 
 /** A file's byte totals by condition, and a one-line diagram of where those bytes are. */
 export interface FileMap {
@@ -10,9 +11,11 @@ export interface FileMap {
   readonly recoverableBytes: number;
   readonly goodBytes: number;
   readonly blankBytes: number;
+  /** The size of the declared holes. Absent if there are none. */
+  readonly holeBytes?: number;
   /**
    * One character for each of 48 equal parts: `*` corrupt and recoverable bytes, `!` corrupt, `+`
-   * recoverable, `#` valid, `.` blank. Empty for an empty file.
+   * recoverable, `#` valid, `.` blank or in a declared hole. Empty for an empty file.
    */
   readonly picture: string;
 }
@@ -23,11 +26,13 @@ const CELLS = 48;
 export class FileMapBuilder {
   readonly #size: number;
   readonly #validBytes: number;
+  readonly #holes: readonly CrossedHole[];
   readonly #recoverableInCell = new Float64Array(CELLS);
   #recoverableBytes = 0;
   #recoverableEnd = 0;
 
-  constructor(size: number, validBytes: number) {
+  constructor(size: number, validBytes: number, holes: readonly CrossedHole[] = NO_HOLES) {
+    this.#holes = holes;
     this.#size = size;
     this.#validBytes = validBytes;
     this.#recoverableEnd = validBytes;
@@ -44,11 +49,13 @@ export class FileMapBuilder {
     const blankFrom =
       tail === 'blank' ? this.#validBytes : writtenEnd(source, this.#recoverableEnd);
     const damagedBytes = blankFrom - this.#validBytes - this.#recoverableBytes;
+    const holeBytes = bytesInHoles(this.#holes);
     return {
       damagedBytes,
       recoverableBytes: this.#recoverableBytes,
-      goodBytes: this.#validBytes,
+      goodBytes: this.#validBytes - holeBytes,
       blankBytes: this.#size - blankFrom,
+      ...(this.#holes.length > 0 && { holeBytes }),
       picture: this.#size === 0 ? '' : this.#picture(blankFrom),
     };
   }
@@ -61,7 +68,8 @@ export class FileMapBuilder {
       const tailBytes = Math.min(end, blankFrom) - Math.max(start, this.#validBytes);
       if (tailBytes - recoverable > 1e-6) return recoverable > 0 ? '*' : '!';
       if (recoverable > 0) return '+';
-      return start < this.#validBytes ? '#' : '.';
+      const isInHole = this.#holes.some(({ position, resume }) => position < end && start < resume);
+      return start < this.#validBytes && !isInHole ? '#' : '.';
     }).join('');
   }
 

@@ -13,15 +13,23 @@ export class ScanState {
   /** Number of frames whose stored offset differs from the base offset plus their index. */
   outOfSequence = 0;
   firstOutOfSequencePosition: number | null = null;
+  /** The base offset, plus the offsets that were skipped. */
+  #origin: bigint;
 
   /** @param baseOffset offset of the file's first record, 0 to 2^64-1. */
   constructor(baseOffset: bigint) {
     this.baseOffset = baseOffset;
+    this.#origin = baseOffset;
   }
 
   /** Expected offset of the next record, based on the record count and not on stored offsets. */
   get nextOffset(): bigint {
-    return this.baseOffset + BigInt(this.records);
+    return this.#origin + BigInt(this.records);
+  }
+
+  /** Skips offsets that have no record. */
+  skip(offsets: bigint): void {
+    this.#origin += offsets;
   }
 
   /** Counts one valid frame. `payload` must contain at least the first 8 payload bytes. */

@@ -1,3 +1,4 @@
+import { smaller } from '../../basics/bigints.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { readBatchHead, BATCH_MAGIC } from '../batch/batch-head.js';
 import { sliceBatch } from '../batch/pack.js';
@@ -8,17 +9,21 @@ import type { ScanState } from '../kernel/scan-state.js';
 import type { ServerRules } from '../server-rules.js';
 import { FileContent } from '../sidecar/file-content.js';
 import type { FileSummary } from '../sidecar/file-manifest.js';
+import { bytesInHoles, NO_HOLES, type CrossedHole, type DeclaredHole } from '../sidecar/holes.js';
 import { memorySource, type ByteSource } from './byte-source.js';
 import type { Halt } from './halt.js';
 import { sumFrames, type Beyond, type FoundFrame } from './find-frames.js';
 import { isDamagedEnd } from './tail.js';
-import type { WalkOptions, WalkResult } from './walk.js';
+import { walkAcrossHoles, type WalkAcrossHoles } from './walk-across-holes.js';
+import type { WalkOptions } from './walk.js';
 
 export interface ReadLogFileOptions extends Omit<WalkOptions, 'recordLimit' | 'state'> {
   /** The segment's sealed end offset, if it has one. */
   readonly endOffset?: bigint | null;
   /** Default: detected from the file. */
   readonly format?: FrameFormat;
+  /** The holes to read across, in ascending order. Default: none. */
+  readonly holes?: readonly DeclaredHole[];
 }
 
 /** The result of scanning a log file: its valid prefix, and why that ends. Sizes are in bytes. */
@@ -29,11 +34,13 @@ export interface LogFileReading {
    * Size of the records as record frames. Seals and replicas are compared by this, not file size.
    */
   readonly logicalBytes: number;
-  /** End of the last valid frame. `halt` says why the scan stopped there. */
+  /** End of the last valid frame or hole. `halt` says why the scan stopped there. */
   readonly validBytes: number;
   readonly halt: Halt;
-  /** Record count and offsets. */
+  /** Record count and offsets. `nextOffset` also counts the offsets of `holes`. */
   readonly state: ScanState;
+  /** The holes before `validBytes`. */
+  readonly holes: readonly CrossedHole[];
   /** The rest of the file is neither empty nor blank. `judgeTail` classifies that tail as torn or rot. */
   readonly isDamaged: boolean;
   /** The records below the sealed end offset, or all records if there is no seal. */
@@ -43,7 +50,7 @@ export interface LogFileReading {
 interface RecordsBelowEnd {
   readonly records: number;
   readonly logicalBytes: number;
-  /** Size of the frames that are entirely below the end offset. */
+  /** The end of the frames that are entirely below the end offset. */
   readonly bytes: number;
   /** If the end offset splits a batch, the shortened batch to write after `bytes`. */
   readonly lastBatch: Uint8Array | null;
@@ -61,19 +68,29 @@ interface RecordsBelowEnd {
 export function* readLogFile(
   source: ByteSource,
   kernel: FrameKernel,
-  { endOffset = null, format = formatOf(source), ...options }: ReadLogFileOptions,
+  { endOffset = null, format = formatOf(source), holes = NO_HOLES, ...options }: ReadLogFileOptions,
 ): Interruptible<LogFileReading> {
   const { baseOffset } = options;
-  const recordLimit = endOffset === null ? Infinity : recordsUpTo(endOffset, baseOffset);
-  const front = yield* format.walk(source, kernel, { ...options, recordLimit });
+  const recordLimit = endOffset === null ? Infinity : recordsUpTo(endOffset, baseOffset, holes);
+  const front = yield* walkAcrossHoles(format, source, kernel, { ...options, recordLimit }, holes);
   const { state } = front;
   const belowEnd = belowEndOf(source, front, recordLimit, options);
-  const { halt, validBytes } =
-    front.halt === 'limit'
-      ? yield* format.walk(source, kernel, { ...options, from: front.validBytes, state })
-      : front;
+
+  let { halt, validBytes, holes: crossed } = front;
+  if (halt === 'limit') {
+    const resumed = { ...options, from: validBytes, state };
+    const rest = yield* walkAcrossHoles(
+      format,
+      source,
+      kernel,
+      resumed,
+      holes.slice(crossed.length),
+    );
+    ({ halt, validBytes } = rest);
+    crossed = [...crossed, ...rest.holes];
+  }
   if (halt === 'limit') throw new RangeError('an unlimited scan stopped at a record limit');
-  const logicalBytes = logicalBytesOf(state, validBytes);
+  const logicalBytes = logicalBytesOf(state, validBytes, crossed);
   return {
     format,
     fileBytes: source.size,
@@ -81,6 +98,7 @@ export function* readLogFile(
     validBytes,
     halt,
     state,
+    holes: crossed,
     isDamaged: isDamagedEnd({ halt, validBytes }, source.size),
     belowEnd,
   };
@@ -108,19 +126,23 @@ export function summarizeAfterCorruption(
   return sumFrames(format.find(source, validBytes + 1, kernel), state.nextOffset, onFrame);
 }
 
-function logicalBytesOf({ batches, batchedBytes }: ScanState, validBytes: number): number {
-  return batches > 0 ? batchedBytes : validBytes;
+function logicalBytesOf(
+  { batches, batchedBytes }: ScanState,
+  validBytes: number,
+  holes: readonly CrossedHole[],
+): number {
+  return batches > 0 ? batchedBytes : validBytes - bytesInHoles(holes);
 }
 
 function belowEndOf(
   source: ByteSource,
-  { halt, state, validBytes: bytes }: WalkResult<Halt | 'limit'>,
+  { halt, state, validBytes: bytes, holes }: WalkAcrossHoles,
   recordLimit: number,
   { sidecar, content }: Pick<WalkOptions, 'sidecar' | 'content'>,
 ): RecordsBelowEnd {
   const completeFrames = {
     records: state.records,
-    logicalBytes: logicalBytesOf(state, bytes),
+    logicalBytes: logicalBytesOf(state, bytes, holes),
     bytes,
     lastBatch: null,
     index: sidecar?.bytes() ?? null,
@@ -147,7 +169,15 @@ function belowEndOf(
   };
 }
 
-/** Number of offsets in `[baseOffset, endOffset)`. */
-function recordsUpTo(endOffset: bigint, baseOffset: bigint): number {
-  return endOffset > baseOffset ? Number(endOffset - baseOffset) : 0;
+/** Number of offsets in `[baseOffset, endOffset)` that are in no hole. */
+function recordsUpTo(
+  endOffset: bigint,
+  baseOffset: bigint,
+  holes: readonly DeclaredHole[],
+): number {
+  let records = endOffset - baseOffset;
+  for (const { from, count } of holes) {
+    if (from < endOffset) records -= smaller(count, endOffset - from);
+  }
+  return records > 0n ? Number(records) : 0;
 }

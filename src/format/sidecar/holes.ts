@@ -14,6 +14,12 @@ export interface DeclaredHole {
   readonly resume: number;
 }
 
+/** A hole that a scan has reached. */
+export interface CrossedHole extends DeclaredHole {
+  /** The end of the last readable frame before the hole. */
+  readonly position: number;
+}
+
 /** The part of a manifest that only version 2 has. */
 export interface HoleDeclaration {
   /** The name of the segment's directory. */
@@ -30,7 +36,12 @@ export interface DeclaringFile {
   readonly fileBytes: number;
 }
 
-export const NO_HOLES: readonly DeclaredHole[] = Object.freeze([]);
+export const NO_HOLES: readonly never[] = Object.freeze([]);
+
+/** The total size of the holes, in bytes. */
+export function bytesInHoles(holes: readonly CrossedHole[]): number {
+  return holes.reduce((bytes, { position, resume }) => bytes + resume - position, 0);
+}
 
 /**
  * Returns the holes that the manifest of a sealed file declares. Like the server, accepts all of them or none.
