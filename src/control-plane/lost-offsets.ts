@@ -38,3 +38,19 @@ export function readLostStretches(segment: JsonNode): LostStretch[] {
     };
   });
 }
+
+export function isSameLoss(
+  a: readonly LostStretch[] = [],
+  b: readonly LostStretch[] = [],
+): boolean {
+  const isSame = ({ from, count, bound }: LostStretch, other: LostStretch | undefined): boolean =>
+    from === other?.from && count === other.count && bound === other.bound;
+  return a.length === b.length && a.every((stretch, at) => isSame(stretch, b[at]));
+}
+
+/** Whether one of the stretches has every offset of the hole. */
+export function coversHole(lost: readonly LostStretch[], hole: LostStretch): boolean {
+  return lost.some(
+    ({ from, count }) => from <= hole.from && hole.from + hole.count <= from + count,
+  );
+}

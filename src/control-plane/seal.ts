@@ -1,7 +1,7 @@
 /* The records that a sealed segment must have. Every check of a copy against the metadata takes this type. */
 import { countOffsets, subtractFromRange, type OffsetRange } from '../basics/offset-ranges.js';
 import { endOffset, type SealedSegment } from './listed-segment.js';
-import { rangeOfStretch, type LostStretch } from './lost-offsets.js';
+import { isOperatorSeal, rangeOfStretch, type LostStretch } from './lost-offsets.js';
 
 export interface Seal {
   readonly startOffset: bigint;
@@ -33,4 +33,32 @@ export function expectedRanges({ startOffset, endOffset, lost }: Seal): OffsetRa
 export function recordCount(seal: Seal): bigint {
   if (seal.lost.length === 0) return seal.endOffset - seal.startOffset;
   return countOffsets(expectedRanges(seal));
+}
+
+/** The offset of the first sealed record. A copy that healing has written starts here, even if earlier offsets are lost. */
+export function firstRecordOffset({ startOffset, lost: [first] }: Seal): bigint {
+  return first?.from === startOffset ? first.from + first.count : startOffset;
+}
+
+/** The end of the seal's offsets, lost or not, where the next segment starts. */
+export function spanEnd({ endOffset, lost }: Seal): bigint {
+  const last = lost.at(-1);
+  return last?.from === endOffset ? last.from + last.count : endOffset;
+}
+
+/**
+ * Whether the server sealed a single copy as it was, and declared the unreadable offsets lost. Such a copy keeps its
+ * corrupt frames and its blank tail, so its size shows no overrun. Nothing truncates or fences a copy of the segment.
+ */
+export function isSealedAroundRot({ lost = [] }: Partial<Pick<Seal, 'lost'>>): boolean {
+  return lost.length > 0 && !isOperatorSeal(lost);
+}
+
+/**
+ * The first offset at which a record exceeds the seal. Example: the server gives up offsets 6 to 9 after a corrupt
+ * length field. The intact frames of offsets 7 and 8 stay in the file, and are no overrun. If an operator gives up
+ * the offsets from 6 on, a replica that has them is truncated.
+ */
+export function overrunOffset(seal: Seal): bigint {
+  return isSealedAroundRot(seal) ? spanEnd(seal) : seal.endOffset;
 }

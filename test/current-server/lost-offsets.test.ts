@@ -28,7 +28,6 @@ describe.each<[string, 'the metadata' | 'a manifest', Access]>([
   ['hole-unreleased', 'the metadata', 'local'],
   ['holes-copied-record', 'a manifest', 'local'],
   ['holes-copied-record', 'a manifest', 'remote'],
-  ['blocked-majority-record', 'the metadata', 'local'],
 ])('%s, with the loss known from %s, %s', (name, source, access) => {
   function open(): UnpackedCluster {
     const cluster = new UnpackedCluster(`store-0.30/${name}`, access);

@@ -26,13 +26,14 @@ import { readLogFile } from '../../format/scan/read-log-file.js';
 import { TAIL_WINDOW_BYTES } from '../../format/scan/tail.js';
 import { runToEnd } from '../../format/scan/walk.js';
 import { type CopyProbe, type SealSample } from '../../policy/metadata/cluster-files.js';
+import { coversHole } from '../../control-plane/lost-offsets.js';
 import type { Seal } from '../../control-plane/seal.js';
 import { listCopyFiles, type CopyFiles, type LogFile } from '../copies/copy-files.js';
+import { declaredHolesOf } from '../copies/declared-holes.js';
 import { fitsSealedEnd, readFrameAtSeal } from '../reading/frame-at-seal.js';
 import { readLogEnd, type LogEnd } from '../reading/log-end.js';
 import { probeFile } from '../reading/probe.js';
 import { orProblem } from '../runtime/problem.js';
-import { hasDeclaredHoles } from '../copies/declared-holes.js';
 
 type CopyReader<T> = (files: readonly LogFile[], isFenced: boolean) => T | null;
 
@@ -63,6 +64,7 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
   const positionOf = (files: readonly LogFile[], size: bigint) =>
     Number(size - sizeOf(files.slice(0, -1)));
   const end = probe((files) => endOf(disk, files.at(-1)));
+  const holes = probe((files) => files.flatMap((file) => declaredHolesOf(disk, file)));
   const firstTimestamp = probe(([first]) =>
     first ? withRecords(disk, first, (records) => timestampAt(records, 0)) : null,
   );
@@ -99,8 +101,7 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
             : 'unknown';
         return sample === 'next_record' ? 'records' : readFrameAtSeal(disk, files, seal);
       }) ?? 'unknown',
-    hasDeclaredHoles: () =>
-      readCopy((files) => files.some((file) => hasDeclaredHoles(disk, file))) === true,
+    hasHoleOutside: (lost) => holes()?.some((hole) => !coversHole(lost, hole)) === true,
     looksPreallocated: () => readCopy((files) => endsInBlankSpace(disk, files)) === true,
   };
 }
@@ -217,7 +218,11 @@ function countsBySize(file: ByteSource): boolean {
   return startsWithMagic(header) || isAllZero(header);
 }
 
-function recordBytesIn(disk: Disk, { path, baseOffset }: LogFile): number {
+function recordBytesIn(disk: Disk, logFile: LogFile): number {
+  // Such a manifest has the size of the readable records.
+  if (declaredHolesOf(disk, logFile).length > 0) return probeFile(disk, logFile);
+
+  const { path, baseOffset } = logFile;
   return withFile(disk, path, (file) => {
     const reading = runToEnd(
       withKernel((kernel) => readLogFile(file, kernel, { baseOffset, parse: false })),

@@ -106,7 +106,8 @@ export function changeCopy(
   if ('permit' in copy) requirePermit(copy);
 
   try {
-    requireNoDeclaredHoles(disk, directory, copy.presentFiles);
+    // A change with a permit has had its seal compared with the manifests.
+    if (!('permit' in copy)) requireNoDeclaredHoles(disk, directory, copy.presentFiles);
     requireWritableSteps(disk, directory, changes);
     const space = spaceForChange(disk, copy, changes.map(writeOf), { ...options, quarantine });
     requireSpace(disk, space);

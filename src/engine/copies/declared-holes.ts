@@ -16,7 +16,6 @@ import {
 import type { Problem } from '../runtime/problem.js';
 import type { PresentFile } from './copy-directory.js';
 import type { LogFile } from './copy-files.js';
-import { manifestPath } from '../../format/layout/names.js';
 
 /**
  * Returns the holes that a log file validly declares, in ascending order. An ordinary file has none.
@@ -62,9 +61,4 @@ export function requireNoDeclaredHoles(
       kind === 'manifest' && isManifestWithHoles(disk, join(directory, name), sizeBytes),
   );
   if (hasHoles) throw lostOffsetsError(basename(directory));
-}
-
-/** @throws StorageError */
-export function hasDeclaredHoles(disk: Disk, { path, manifested }: LogFile): boolean {
-  return manifested && isManifestWithHoles(disk, manifestPath(path));
 }

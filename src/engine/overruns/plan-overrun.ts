@@ -20,8 +20,7 @@ import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
 import {
   authorize,
-  lostOffsetsRefusal,
-  refuseDeclaredHoles,
+  omittedHolesRefusal,
   evidenceOf,
   type Refusal,
   type SealEvidence,
@@ -283,9 +282,7 @@ function checkSeals(
   // An inventory cannot be probed, but an inventory taken with `--records` reports declared holes as an error.
   const withHoles = segmentsWithLoss(errors);
   const verdictOn = (segment: string) =>
-    withHoles.includes(segment)
-      ? lostOffsetsRefusal(segment)
-      : (refuseDeclaredHoles(evidence, segment) ?? authorize(evidence, { segment }));
+    withHoles.includes(segment) ? omittedHolesRefusal(segment) : authorize(evidence, { segment });
 
   // A batch that wraps around can return to its first segment, and each segment is checked once.
   const checked = new Set<string>();

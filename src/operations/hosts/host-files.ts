@@ -13,12 +13,14 @@ import {
   type CopyFact,
 } from '../../policy/metadata/cluster-files.js';
 import { OVERRUN_SAMPLES } from '../../policy/overruns/after-seal.js';
+import type { LostStretch } from '../../control-plane/lost-offsets.js';
 import type { Seal } from '../../control-plane/seal.js';
 import type { Procedure } from '../../remote/agent/agent.js';
+import { lostStretches } from '../../remote/messages.js';
 import { protocolError } from '../../remote/transport/frames.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEveryHost } from '../../remote/transport/hosts.js';
-import { big, text } from './schemas.js';
+import { big, text, wholeSeal } from './schemas.js';
 
 export interface HostCopies {
   readonly host: Host;
@@ -29,34 +31,32 @@ export interface HostCopies {
   readonly complete: boolean;
 }
 
-const YES_NO_FACTS = ['looksPreallocated', 'hasDeclaredHoles'] as const;
-
-/** One of those facts, or the argument of `looksBlankFrom`. The result is sent as 0 or 1. */
-type Sample = (typeof YES_NO_FACTS)[number] | bigint;
 const SEAL_SAMPLERS = ['sampleSeal', 'sampleOverrun'] as const;
-type SealSampler = (typeof SEAL_SAMPLERS)[number];
-/** A method and its argument. The result is sent as an index into `SEAL_SAMPLES` or `OVERRUN_SAMPLES`. */
-type SampledSeal = readonly [
-  sampler: SealSampler,
-  startOffset: bigint,
-  endOffset: bigint,
-  byteSize: bigint,
-];
-type Subject = CopyFact | Sample | SampledSeal;
+
+/** A method of `CopyProbe`, with its argument if it has one. */
+type Subject =
+  | CopyFact
+  | 'looksPreallocated'
+  | { readonly ask: 'looksBlankFrom'; readonly size: bigint }
+  | { readonly ask: 'hasHoleOutside'; readonly lost: readonly LostStretch[] }
+  | { readonly ask: (typeof SEAL_SAMPLERS)[number]; readonly seal: Seal };
 type Question = readonly [segment: string, subject: Subject];
 
+/** A yes or no is sent as 1 or 0, and a sample as an index into `SEAL_SAMPLES` or `OVERRUN_SAMPLES`. */
 function readSubject(probe: CopyProbe | undefined, subject: Subject): bigint | null {
-  if (typeof subject === 'object') {
-    const [sampler, startOffset, endOffset, byteSize] = subject;
-    const seal = { startOffset, endOffset, byteSize, lost: [] };
-    return sampler === 'sampleSeal'
-      ? BigInt(SEAL_SAMPLES.indexOf(probe?.sampleSeal?.(seal) ?? 'undecided'))
-      : BigInt(OVERRUN_SAMPLES.indexOf(probe?.sampleOverrun?.(seal) ?? 'unknown'));
+  if (subject === 'looksPreallocated') return probe?.looksPreallocated?.() ? 1n : 0n;
+  if (typeof subject === 'string') return probe?.[subject]() ?? null;
+
+  switch (subject.ask) {
+    case 'looksBlankFrom':
+      return probe?.looksBlankFrom?.(subject.size) ? 1n : 0n;
+    case 'hasHoleOutside':
+      return probe?.hasHoleOutside?.(subject.lost) ? 1n : 0n;
+    case 'sampleSeal':
+      return BigInt(SEAL_SAMPLES.indexOf(probe?.sampleSeal?.(subject.seal) ?? 'undecided'));
+    case 'sampleOverrun':
+      return BigInt(OVERRUN_SAMPLES.indexOf(probe?.sampleOverrun?.(subject.seal) ?? 'unknown'));
   }
-  if (typeof subject === 'bigint') return probe?.looksBlankFrom?.(subject) ? 1n : 0n;
-  if (subject === 'looksPreallocated' || subject === 'hasDeclaredHoles')
-    return probe?.[subject]?.() ? 1n : 0n;
-  return probe?.[subject]() ?? null;
 }
 
 export const probeProcedure: Procedure<readonly Question[], readonly (bigint | null)[]> = {
@@ -66,9 +66,10 @@ export const probeProcedure: Procedure<readonly Question[], readonly (bigint | n
     v.tuple([
       text,
       v.union([
-        v.picklist([...COPY_FACTS, ...YES_NO_FACTS]),
-        big,
-        v.tuple([v.picklist(SEAL_SAMPLERS), big, big, big]),
+        v.picklist([...COPY_FACTS, 'looksPreallocated']),
+        v.object({ ask: v.literal('looksBlankFrom'), size: big }),
+        v.object({ ask: v.literal('hasHoleOutside'), lost: lostStretches }),
+        v.object({ ask: v.picklist(SEAL_SAMPLERS), seal: wholeSeal }),
       ]),
     ]),
   ),
@@ -146,12 +147,10 @@ function remoteProbe(
     facts.request(segment, subject);
     return facts.get(segment, subject);
   };
-  const sample = (subject: Sample) => {
+  const askYesOrNo = (subject: Subject) => {
     const value = ask(subject);
     return value === null ? null : value === 1n;
   };
-  const askAtSeal = (sampler: SealSampler, { startOffset, endOffset, byteSize }: Seal) =>
-    ask([sampler, startOffset, endOffset, byteSize]);
   // Not built from `COPY_FACTS`: a literal is cheaper, and each rule creates a probe for each copy.
   return {
     node,
@@ -164,17 +163,17 @@ function remoteProbe(
     framesEndOffset: fact('framesEndOffset'),
     logicalBytes: fact('logicalBytes'),
     recordBytes: fact('recordBytes'),
-    looksBlankFrom: sample,
+    looksBlankFrom: (size) => askYesOrNo({ ask: 'looksBlankFrom', size }),
     sampleOverrun: (seal) => {
-      const index = askAtSeal('sampleOverrun', seal);
+      const index = ask({ ask: 'sampleOverrun', seal });
       return index === null ? null : (OVERRUN_SAMPLES[Number(index)] ?? 'unknown');
     },
     sampleSeal: (seal) => {
-      const index = askAtSeal('sampleSeal', seal);
+      const index = ask({ ask: 'sampleSeal', seal });
       return index === null ? null : (SEAL_SAMPLES[Number(index)] ?? 'undecided');
     },
-    hasDeclaredHoles: () => sample('hasDeclaredHoles'),
-    looksPreallocated: () => sample('looksPreallocated'),
+    hasHoleOutside: (lost) => askYesOrNo({ ask: 'hasHoleOutside', lost }),
+    looksPreallocated: () => askYesOrNo('looksPreallocated'),
   };
 }
 
@@ -208,4 +207,10 @@ class HostFacts {
   }
 }
 
-const keyOf = (segment: string, subject: Subject): string => `${segment}/${String(subject)}`;
+function keyOf(segment: string, subject: Subject): string {
+  if (typeof subject === 'string') return `${segment}/${subject}`;
+
+  const withoutBigints = (_: string, value: unknown) =>
+    typeof value === 'bigint' ? String(value) : value;
+  return `${segment}/${JSON.stringify(subject, withoutBigints)}`;
+}

@@ -7,7 +7,6 @@ import type { Problem } from '../../engine/runtime/problem.js';
 import type { OffsetRange } from '../../basics/offset-ranges.js';
 import {
   authorize,
-  refuseDeclaredHoles,
   type Refusal,
   type SealEvidence,
   type Verdict,
@@ -95,7 +94,7 @@ function authorizeCopy(
 ): CheckedCopy {
   const { copy, saved } = selected;
   const claim = { segment: copy.segment, saved };
-  const verdict = refuseDeclaredHoles(evidence, copy.segment) ?? authorize(evidence, claim);
+  const verdict = authorize(evidence, claim);
   const exceeded = majorities.examine(claim);
   if (verdict.kind === 'refused') return { ...selected, verdict, truncationRefusal: null };
 

@@ -216,12 +216,18 @@ function unreadNodesSentence(skips: readonly SkippedCopy[], isPartial: boolean):
   return `Skipped ${count(segments.length, 'segment')}, ${cause}: ${namesText(segments)}.`;
 }
 
-function headOf({ segment, length, byteSize, best }: UnreachedSegment): string {
+function headOf({
+  segment,
+  length,
+  sealedRecords = length,
+  byteSize,
+  best,
+}: UnreachedSegment): string {
   const has =
     best === null
       ? 'no copy matches the seal'
       : best.records === null
         ? `the best copy, on ${best.replica}, has at most ${numberOr('?', best.bytes)} of ${number(byteSize)} bytes`
-        : `the best copy, on ${best.replica}, has ${number(best.records)} of ${count(length, 'record')}`;
+        : `the best copy, on ${best.replica}, has ${number(best.records)} of ${count(sealedRecords, 'record')}`;
   return `${ALARM} of ${segment}: ${has}.`;
 }

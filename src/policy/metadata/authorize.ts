@@ -4,7 +4,7 @@
  * volumes here. The commit protocol accepts a settle or a repair only with the resulting `Permit`.
  * Records that a majority has beyond a sound seal have a further guard, in protected-overruns.ts.
  */
-import { hasLostOffsets, type ListedSegment } from '../../control-plane/listed-segment.js';
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { SealContext } from '../../documents/overrun-plan-document.js';
 import { parseSegmentName } from '../../format/layout/names.js';
 import { sealOf, type Seal } from '../../control-plane/seal.js';
@@ -24,7 +24,7 @@ import { refusalText } from './remedy-text.js';
 import { isTrusted, type Doubt, type StalenessReason } from './staleness.js';
 import type { ExceedingMajority } from './exceeded-seals.js';
 import { ExpiryCheck } from './expiry.js';
-import { lostOffsetsText } from './lost-offsets.js';
+import { omittedHolesText } from './lost-offsets.js';
 
 /** Everything that is known about the volumes that are to change. */
 export interface SealEvidence extends MetadataSources {
@@ -78,7 +78,7 @@ export interface Change {
   /** The sizes of the copies, if a full read found no divergence. A match saves reading them again. */
   readonly agreeingSizes?: readonly number[];
   /** Doubts that do not concern this change. */
-  readonly ignores?: readonly StalenessReason[];
+  readonly ignores?: readonly (StalenessReason | 'lost_offsets')[];
 }
 
 export interface SavedSeal {
@@ -113,7 +113,7 @@ export type Verdict =
 
 export interface Refusal {
   readonly kind: 'refused';
-  /** `outdated`: the supplied metadata differs from a saved batch. `lost_offsets`: the seal declares a loss. */
+  /** `outdated`: the supplied metadata differs from a saved batch. `lost_offsets`: it omits a declared hole. */
   readonly reason: StalenessReason | 'outdated' | 'lost_offsets';
   readonly message: string;
   /** The parts of `message`. Absent for those two reasons. */
@@ -130,7 +130,7 @@ export interface Refusal {
  * | Case             | Claim  | Condition                                          | Verdict                   |
  * | ---------------- | ------ | -------------------------------------------------- | ------------------------- |
  * | [outdated-batch] | any    | The metadata differs from the saved batch          | outdated                  |
- * | [lost-offsets]   | any    | The metadata or the Raft state declares a loss     | lost_offsets              |
+ * | [omitted-holes]  | any    | A manifest declares holes that the claim omits     | lost_offsets              |
  * | [trusted]        | any    | `--trust-metadata` names it, and it is certain     | authorized                |
  * | [no-claim]       | none   |                                                    | authorized                |
  * | [uncertain]      | any    | A restart may record the entry differently         | uncertain                 |
@@ -152,35 +152,38 @@ export function authorize(evidence: SealEvidence, change: Change): Verdict {
   const difference = snapshot && saved && batchDifference(segment, saved, entry);
   if (difference) return { kind: 'refused', reason: 'outdated', message: difference };
 
-  // [lost-offsets] Trust cannot override this case either. A batch or a plan can omit the loss, so the Raft state counts too.
-  const withLoss = [entry, ownEntryOf(segment, own)].find(hasLostOffsets);
-  if (withLoss) return lostOffsetsRefusal(segment, withLoss);
+  // [omitted-holes] Trust cannot override this case either, because the manifest is the better evidence.
+  const claim = claimOf(entry, saved);
+  if (claim && !ignores?.includes('lost_offsets') && omitsHoles(claim, evidence.files, segment))
+    return omittedHolesRefusal(segment);
 
-  // [trusted] The operator has confirmed the entry, so no check runs and no file is read.
+  // [trusted] The operator has confirmed the entry, so no further check runs.
   const doubts = isTrusted(segment, trusted, snapshot) ? [] : doubtsAbout(evidence, change, entry);
   for (const doubt of doubts) {
     if (doubt && !ignores?.includes(doubt.reason)) return refusalFor(evidence, change, doubt);
   }
 
   // [no-doubt]
-  const endOffset = claimOf(entry, saved)?.seal?.endOffset ?? null;
+  const endOffset = claim?.seal?.endOffset ?? null;
   const isHeld = [entry, ownEntryOf(segment, own), saved?.context].some((one) => one?.legalHold);
   const legalHold = isHeld ? (parseSegmentName(segment)?.topic ?? null) : null;
   return { kind: 'authorized', permit: { segment, endOffset } as Permit, legalHold };
 }
 
 /**
- * Refuses a segment if the manifest of any copy declares holes. A settle needs this beside `authorize`, because it
- * reads only the copy that it changes. Example: a handwritten snapshot omits `lost`. Only n1 has such a manifest,
- * and the copies of n2 and n3 have gaps in its place.
+ * One manifest speaks for every copy of the segment. Example: a handwritten snapshot omits `lost`. Only n1 has the
+ * manifest, and the healed copies on n2 and n3 have gaps between their files. A repair would count missing records.
  */
-export function refuseDeclaredHoles({ files }: SealEvidence, segment: string): Refusal | null {
-  const hasHoles = files.copiesOf(segment).some((copy) => copy.hasDeclaredHoles?.());
-  return hasHoles ? lostOffsetsRefusal(segment) : null;
+function omitsHoles({ seal }: Claim, files: ClusterFiles, segment: string): boolean {
+  // Asking every copy saves a round of requests to remote hosts.
+  return files
+    .copiesOf(segment)
+    .map((copy) => copy.hasHoleOutside?.(seal?.lost ?? []))
+    .includes(true);
 }
 
-export function lostOffsetsRefusal(segment: string, entry?: ListedSegment): Refusal {
-  return { kind: 'refused', reason: 'lost_offsets', message: lostOffsetsText(segment, entry) };
+export function omittedHolesRefusal(segment: string): Refusal {
+  return { kind: 'refused', reason: 'lost_offsets', message: omittedHolesText(segment) };
 }
 
 export function refusalFor(

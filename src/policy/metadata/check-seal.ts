@@ -8,8 +8,15 @@ import type { SealContext } from '../../documents/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { successorOf } from '../../format/layout/names.js';
 import type { OffsetRange } from '../../basics/offset-ranges.js';
-import { sealOf, type Seal } from '../../control-plane/seal.js';
-import { recordSizesOf, type CopyProbe } from './cluster-files.js';
+import {
+  firstRecordOffset,
+  isSealedAroundRot,
+  overrunOffset,
+  sealOf,
+  spanEnd,
+  type Seal,
+} from '../../control-plane/seal.js';
+import { hasSealedSize, recordSizesOf, type CopyProbe } from './cluster-files.js';
 import { ownEntryOf, type OwnState } from './contradictions.js';
 import type { Doubt } from './staleness.js';
 import { isMajority } from '../../basics/majority.js';
@@ -141,11 +148,11 @@ export function checkSeal(
 ): Doubt | null {
   const { segment, endOfCopies, agreeingSizes } = facts;
   const gap = gapAfter(seal, context, facts, copiesOf);
+  const isLarger = (copy: CopyProbe): boolean =>
+    !isSealedAroundRot(seal) && exceeds(copy.logicalBytes(), seal.byteSize);
   const isOverrun = (): boolean =>
-    exceeds(endOfCopies, seal.endOffset) ||
-    copiesOf(segment).some(
-      (copy) => exceeds(copy.logicalBytes(), seal.byteSize) || mayExceed(copy, seal),
-    );
+    exceeds(endOfCopies, overrunOffset(seal)) ||
+    copiesOf(segment).some((copy) => isLarger(copy) || mayExceed(copy, overrunOffset(seal)));
   if (gap !== null && isOverrun()) return { reason: 'unowned', detail: gap };
   if (isExceededEverywhere(seal, facts, copiesOf))
     return {
@@ -175,17 +182,17 @@ function isExceededEverywhere(
     copies
       .map((copy) => copy.logicalBytes())
       .every((size) => size !== null && size !== seal.byteSize) &&
-    copiesOf(successorOf(segment)).every((copy) => copy.baseOffset() !== seal.endOffset) &&
-    copies.every((copy) => mayExceed(copy, seal)) &&
-    copies.some((copy) => exceeds(copy.endOffset(), seal.endOffset))
+    copiesOf(successorOf(segment)).every((copy) => copy.baseOffset() !== spanEnd(seal)) &&
+    copies.every((copy) => mayExceed(copy, overrunOffset(seal))) &&
+    copies.some((copy) => exceeds(copy.endOffset(), overrunOffset(seal)))
   );
 }
 
 /**
- * Whether the copy has a record beyond the seal, intact or not. Otherwise one flipped bit on n3 would
+ * Whether the copy has a record at or after the offset `end`, intact or not. Otherwise one flipped bit on n3 would
  * make its copy appear to end at the seal, and permit truncating the only intact copy on n2.
  */
-export function mayExceed(copy: CopyProbe, { endOffset: end }: Pick<Seal, 'endOffset'>): boolean {
+export function mayExceed(copy: CopyProbe, end: bigint): boolean {
   return exceeds(copy.endOffset(), end) || copy.corruptTailOffset() === end;
 }
 
@@ -200,15 +207,15 @@ function gapAfter(
   { segment, source, own, isLeftover }: SealFacts,
   copiesOf: CopiesOf,
 ): string | null {
-  const claim = `${source} seals it at offset ${seal.endOffset}`;
+  const end = spanEnd(seal);
+  const claim = `${source} seals it at offset ${end}`;
   const successor = successorOf(segment);
-  const isFollowed =
-    context?.successorFollows || ownEntryOf(successor, own)?.startOffset === seal.endOffset;
+  const isFollowed = context?.successorFollows || ownEntryOf(successor, own)?.startOffset === end;
   if (isFollowed && !context?.gapFollows) return null;
   // A copy that has lost its first file starts later, so the earliest start counts.
   const starts = copiesOf(successor).flatMap((copy) => copy.baseOffset() ?? []);
   const start = starts.length > 0 ? starts.reduce(smaller) : null;
-  if (exceeds(start, seal.endOffset) && !isLeftover(successor))
+  if (exceeds(start, end) && !isLeftover(successor))
     return `${claim}, but ${successor} starts at ${start} on disk`;
   return context?.gapFollows ? `${claim}, but starts the next segment later` : null;
 }
@@ -277,7 +284,7 @@ function newerHistory(
   // A Raft majority that has this seal, and has changed since those records, decides.
   const knownUntil = own.kind === 'majority' && ownEntryOf(segment, own) && own.snapshot.changedAt;
   if (knownUntil && newest.startedAt <= knownUntil) return null;
-  const longer = newest.copies.filter((copy) => mayExceed(copy, seal));
+  const longer = newest.copies.filter((copy) => mayExceed(copy, overrunOffset(seal)));
   if (!isMajority(longer.length, replicas)) return null;
   // A next segment that is older than this history is a leftover too, and confirms nothing.
   const successors = copiesOf(successorOf(segment)).filter(
@@ -294,11 +301,11 @@ function newerHistory(
  * Returns `null` unless the copies have several histories. A copy whose first record is corrupt, or whose first
  * file is lost, starts no history of its own: its first intact record assigns it to one.
  */
-function newestOfHistories(copies: readonly CopyProbe[], { startOffset }: Seal) {
+function newestOfHistories(copies: readonly CopyProbe[], seal: Seal) {
   const dated = datedCopies(copies);
   if (new Set(dated.map(({ writtenAt }) => writtenAt)).size < 2) return null;
   const startOf = (copy: CopyProbe) =>
-    copy.baseOffset() === startOffset ? copy.firstTimestamp() : null;
+    copy.baseOffset() === firstRecordOffset(seal) ? copy.firstTimestamp() : null;
   const starts = copies.flatMap((copy) => startOf(copy) ?? []);
   if (starts.length === 0) return null;
   const startedAt = starts.reduce(larger);
@@ -316,10 +323,9 @@ function confirmsSeal(
   seal: Seal,
   successors: readonly CopyProbe[],
 ): boolean {
-  const following = successors.filter((copy) => copy.baseOffset() === seal.endOffset);
+  const following = successors.filter((copy) => copy.baseOffset() === spanEnd(seal));
   return copies.some(
-    (copy) =>
-      following.some(({ node }) => node === copy.node) || copy.recordBytes() === seal.byteSize,
+    (copy) => following.some(({ node }) => node === copy.node) || hasSealedSize(copy, seal),
   );
 }
 

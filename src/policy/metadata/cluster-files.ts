@@ -1,7 +1,8 @@
 /* The facts about the files on the volumes with which the metadata is compared. */
+import type { LostStretch } from '../../control-plane/lost-offsets.js';
 import { isDamage, type TailClass } from '../../format/scan/tail.js';
 import type { OverrunSample } from '../overruns/after-seal.js';
-import type { Seal } from '../../control-plane/seal.js';
+import { isSealedAroundRot, spanEnd, type Seal } from '../../control-plane/seal.js';
 
 export const COPY_FACTS = [
   'baseOffset',
@@ -21,7 +22,7 @@ export const COPY_FACTS = [
   'framesEndOffset',
   // The size that a node compares with the sealed size.
   'logicalBytes',
-  // The size of the records, without preallocated space. A corrupt file counts in full. Takes a full read.
+  // The size of the records, without preallocated space or declared holes. A corrupt file counts in full. Takes a full read.
   'recordBytes',
 ] as const;
 
@@ -60,8 +61,11 @@ export interface CopyProbe extends Readonly<Record<CopyFact, () => bigint | null
    * and `null` until the copy's host has responded.
    */
   readonly looksPreallocated?: () => boolean | null;
-  /** Whether a manifest declares holes. Absent if the files are not available, and `null` until the copy's host has responded. */
-  readonly hasDeclaredHoles?: () => boolean | null;
+  /**
+   * Whether a manifest declares a hole that these stretches omit. Absent if the files are not available, and `null`
+   * until the copy's host has responded.
+   */
+  readonly hasHoleOutside?: (lost: readonly LostStretch[]) => boolean | null;
 }
 
 export const UNKNOWN_FACTS = Object.fromEntries(
@@ -90,6 +94,18 @@ export const NO_FILES: ClusterFiles = {
 
 export function recordSizesOf(copies: readonly CopyProbe[]): (bigint | null)[] {
   return copies.map((copy) => copy.recordBytes());
+}
+
+/**
+ * Whether the copy's records have the sealed size. After the server has sealed a copy around rot, the corrupt file
+ * counts in full until its manifest is written. The end of its records must then identify the copy.
+ */
+export function hasSealedSize(copy: CopyProbe, seal: Seal): boolean {
+  if (copy.recordBytes() === seal.byteSize) return true;
+  if (!isSealedAroundRot(seal)) return false;
+
+  const end = copy.endOffset();
+  return end !== null && seal.endOffset <= end && end <= spanEnd(seal);
 }
 
 /** One file's share of `recordBytes`. Records may follow corruption, so the valid prefix would be too small. */

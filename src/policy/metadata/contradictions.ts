@@ -1,7 +1,8 @@
 /* Compares what a file, a batch or a plan claims about a segment with better sources. */
-import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
+import { isSameLoss } from '../../control-plane/lost-offsets.js';
 import { isSameSegment, type Snapshot } from '../../control-plane/snapshot.js';
-import type { Seal } from '../../control-plane/seal.js';
+import { isSealedAroundRot, sealOf, type Seal } from '../../control-plane/seal.js';
 import type { Doubt, RaftStanding } from './staleness.js';
 
 /** The Raft state on the given volumes. A minority may lag. */
@@ -57,11 +58,14 @@ export function contradiction(segment: string, claim: Claim, own: OwnState): Dou
 
 function differenceFrom(entry: ListedSegment, claim: Claim, isMajority: boolean): string | null {
   const { source, startOffset, seal, replicaSet } = claim;
-  if (seal && entry.state === 'sealed' && endOffset(entry) !== seal.endOffset) {
-    if (!entry.uncertain || endOffset(entry) > seal.endOffset)
-      return `${source} seals it at offset ${seal.endOffset}, but ${OWN} at ${endOffset(entry)}`;
+  const ownSeal = entry.state === 'sealed' ? sealOf(entry) : null;
+  if (seal && ownSeal && ownSeal.endOffset !== seal.endOffset) {
+    if (!entry.uncertain || ownSeal.endOffset > seal.endOffset)
+      return `${source} seals it at offset ${seal.endOffset}, but ${OWN} at ${ownSeal.endOffset}`;
   }
   if (entry.uncertain) return null;
+  if (seal && ownSeal && differInRot(seal, ownSeal))
+    return `${source} and ${OWN} declare different lost offsets`;
   if (entry.startOffset !== startOffset)
     return `${source} starts it at offset ${startOffset}, but ${OWN} at ${entry.startOffset}`;
   if (!isMajority) return null;
@@ -70,6 +74,11 @@ function differenceFrom(entry: ListedSegment, claim: Claim, isMajority: boolean)
   return entry.replicaSet.some((node) => replicaSet.includes(node))
     ? null
     : `${source} has it on ${replicaSet.join(', ')}, but ${OWN} on ${entry.replicaSet.join(', ')}`;
+}
+
+/** An operator's stretch starts at the end of the seal, so a claim that omits it still describes the same records. */
+function differInRot(a: Seal, b: Seal): boolean {
+  return (isSealedAroundRot(a) || isSealedAroundRot(b)) && !isSameLoss(a.lost, b.lost);
 }
 
 /**
@@ -86,14 +95,22 @@ export function sealedElsewhere(
 ): Doubt | null {
   const entry = ownEntryOf(segment, own);
   if (entry?.state !== 'sealed' || entry.uncertain) return null;
-  const doubt = (extent: string, seal: string): Doubt => ({
+  const seal = sealOf(entry);
+
+  // A resync would take the lost offsets for missing records.
+  if (isSealedAroundRot(seal)) {
+    const detail = `the metadata lists it as active, but ${OWN} seals it with lost offsets`;
+    return { reason: 'contradicted', detail };
+  }
+
+  const doubt = (extent: string, limit: string): Doubt => ({
     reason: 'contradicted',
-    detail: `the metadata lists it as active and a copy ${extent}, but ${OWN} seals it at ${seal}`,
+    detail: `the metadata lists it as active and a copy ${extent}, but ${OWN} seals it at ${limit}`,
   });
   if (endOfCopies !== null)
-    return endOfCopies === endOffset(entry)
+    return endOfCopies === seal.endOffset
       ? null
-      : doubt(`ends at offset ${endOfCopies}`, `${endOffset(entry)}`);
+      : doubt(`ends at offset ${endOfCopies}`, `${seal.endOffset}`);
   const size = sizes().find((bytes) => bytes > entry.byteSize);
   return size === undefined ? null : doubt(`has ${size} bytes`, `${entry.byteSize} bytes`);
 }
@@ -109,8 +126,10 @@ export function batchDifference(
     `${segment}: refused, ${planned}, but the metadata ${difference}: plan again`;
   if (!entry) return differs('does not list the segment');
   if (entry.state === 'active') return differs('lists it as active');
-  if (entry.startOffset !== seal.startOffset || endOffset(entry) !== seal.endOffset)
-    return differs(`has it sealed from ${entry.startOffset} to ${endOffset(entry)}`);
+  const listed = sealOf(entry);
+  if (listed.startOffset !== seal.startOffset || listed.endOffset !== seal.endOffset)
+    return differs(`has it sealed from ${listed.startOffset} to ${listed.endOffset}`);
+  if (differInRot(seal, listed)) return differs('declares other lost offsets');
   if (entry.byteSize !== seal.byteSize) return differs(`records ${entry.byteSize} bytes`);
   return entry.replicaSet.includes(replica)
     ? null

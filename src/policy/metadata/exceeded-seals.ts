@@ -9,7 +9,7 @@
  * itself: `protected-overruns.ts` only requires the operator to confirm it.
  */
 import { isMajority } from '../../basics/majority.js';
-import type { Seal } from '../../control-plane/seal.js';
+import { isSealedAroundRot, overrunOffset, type Seal } from '../../control-plane/seal.js';
 import type { CopyProbe, SealSample } from './cluster-files.js';
 
 /** What is known about one node's copy. */
@@ -132,7 +132,9 @@ export function isLarger({ bytes }: ReplicaCopy, { byteSize }: Seal): boolean {
 
 function sampledExcess({ bytes, records }: ReplicaCopy, seal: Seal): Excess | 'undecided' | null {
   if (!records) return bytes === null ? 'unreadable' : 'unread';
-  if (!records.sampleSeal) return 'undecided';
+
+  // Around rot, the sealed size is no position in a file.
+  if (!records.sampleSeal || isSealedAroundRot(seal)) return 'undecided';
 
   // The sample is `null` until the copy's host has responded, and the check is then repeated.
   const sample = records.sampleSeal(seal);
@@ -148,9 +150,9 @@ export function excessOf({ bytes, records }: ReplicaCopy, seal: Seal): Excess | 
 
   // A copy without a log file has no end either.
   if (endOffset === null) return bytes === 0n ? null : 'unreadable';
-  if (endOffset > seal.endOffset) return 'intact';
+  if (endOffset > overrunOffset(seal)) return 'intact';
   if (framesEndOffset === null) return 'unreadable';
-  return framesEndOffset > seal.endOffset ? 'corrupt' : null;
+  return framesEndOffset > overrunOffset(seal) ? 'corrupt' : null;
 }
 
 /**

@@ -142,13 +142,13 @@ function findOverrunCopies(
 
     // A segment cannot be sealed before its own start. If the start is unknown, no seal can be presumed.
     if (baseOffset === null || baseOffset > seal.endOffset) return [];
-    if (!mayExceed(copy, seal)) return [];
+    if (!mayExceed(copy, seal.endOffset)) return [];
 
     // Names are reused, so the next segment must continue the copy's history. Either the offsets or the timestamps
     // must show that. Example: a range has begun again, and its active s0 has 60 records on n1 and n2. n3 lags, and
     // still has last month's s1 from offset 10. Nothing is overrun.
     const overrun = { replica: copy.node, offset: seal.endOffset };
-    const longerCount = history.copies.filter((other) => mayExceed(other, seal)).length;
+    const longerCount = history.copies.filter((other) => mayExceed(other, seal.endOffset)).length;
 
     // A seal is at the end of some replica. A seal at the base offset may come from a replica without a log file.
     const mayBeReplicaEnd = seal.isEndOfCopy || seal.endOffset === baseOffset;

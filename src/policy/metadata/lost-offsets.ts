@@ -24,3 +24,7 @@ export function lostOffsetsText(segment: string, entry?: ListedSegment | null): 
 export function lostOffsetsError(segment: string, entry?: ListedSegment | null): RefusedError {
   return new RefusedError(LOST_OFFSETS, lostOffsetsText(segment, entry));
 }
+
+export function omittedHolesText(segment: string): string {
+  return `${segment}: refused, a manifest declares lost offsets that the metadata omits. Use the nodes' Raft state, or save a new snapshot with "malachi metadata"`;
+}

@@ -2,10 +2,11 @@
  * After `cp -a orders-r0-s0 old-orders-r0-s0`, the copy looks like a segment of a topic that the metadata has lost.
  * The name only selects the segments to compare: a real topic can be called `old-orders` too.
  */
-import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
+import { firstRecordOffset, overrunOffset, sealOf } from '../../control-plane/seal.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName } from '../../format/layout/names.js';
-import type { ClusterFiles, CopyProbe } from './cluster-files.js';
+import { hasSealedSize, type ClusterFiles, type CopyProbe } from './cluster-files.js';
 
 /**
  * Why unlisted directories are probably manual copies:
@@ -35,7 +36,7 @@ export function duplicatesListedSegment(
   const matches = (entry: ListedSegment): boolean => {
     const startTime = files.startTimeOf?.(entry.name) ?? null;
     const isCopy = (copy: CopyProbe): boolean =>
-      copy.baseOffset() === entry.startOffset &&
+      startsLike(copy, entry) &&
       copy.firstIntactTimestamp() === startTime &&
       endsLike(copy, entry, files);
     return startTime !== null && copies.length > 0 && copies.every(isCopy);
@@ -49,11 +50,19 @@ export function duplicatesListedSegment(
   );
 }
 
+function startsLike(copy: CopyProbe, entry: ListedSegment): boolean {
+  const start = copy.baseOffset();
+  if (start === entry.startOffset) return true;
+  return entry.state === 'sealed' && start === firstRecordOffset(sealOf(entry));
+}
+
 function endsLike(copy: CopyProbe, entry: ListedSegment, files: ClusterFiles): boolean {
   const end = copy.endOffset();
   if (end === null) return false;
-  if (entry.state === 'sealed')
-    return end === endOffset(entry) && copy.recordBytes() === entry.byteSize;
+  if (entry.state === 'sealed') {
+    const seal = sealOf(entry);
+    return seal.endOffset <= end && end <= overrunOffset(seal) && hasSealedSize(copy, seal);
+  }
 
   // An active segment may have grown since it was copied.
   return files.copiesOf(entry.name).some((own) => {

@@ -15,7 +15,7 @@ import {
   type FileSummary,
 } from '../../format/sidecar/file-manifest.js';
 import type { FileChange } from '../changes/copy-change.js';
-import type { Seal } from '../../control-plane/seal.js';
+import { recordCount, type Seal } from '../../control-plane/seal.js';
 import type { ScannedLogFile, SealDecision } from './seal-decision.js';
 
 /** Indexes, manifests and `SETTLED` include their contents, or `null` if the file is too large to be valid. */
@@ -174,7 +174,7 @@ function namesPastEnd(decision: SealDecision, presentFiles: PresentNames): strin
 function settledMarker(decision: SealDecision, seal: Seal): SettledMarker {
   return {
     endOffset: seal.endOffset,
-    records: seal.endOffset - seal.startOffset,
+    records: recordCount(seal),
     byteSize: BigInt(decision.keptBytes),
   };
 }

@@ -1,5 +1,5 @@
 import { sumOf } from '../../basics/lists.js';
-import type { Seal } from '../../control-plane/seal.js';
+import { isSealedAroundRot, recordCount, type Seal } from '../../control-plane/seal.js';
 import type { FormatName } from '../../format/frame-format.js';
 import type { TailClass } from '../../format/scan/tail.js';
 
@@ -73,6 +73,7 @@ export interface SealDecision {
  * | Case              | Condition                                        | Outcome   | Fence | Removes            |
  * | ----------------- | ------------------------------------------------ | --------- | ----- | ------------------ |
  * | [inverted-seal]   | The seal ends before it starts                   | refused   | no    | nothing            |
+ * | [around-rot]      | The server sealed the segment around rot         | refused   | no    | nothing            |
  * | [no-files]        | The copy has no log file                         | stale     | no    | nothing            |
  * | [wrong-start]     | The first file starts at another offset          | damaged   | no    | nothing            |
  * | In each file, up to the sealed end:                                                                           |
@@ -103,6 +104,13 @@ export function decideSeal(
   // [inverted-seal]
   if (endOffset < startOffset) {
     const reason = `the end offset ${endOffset} is below the start offset ${startOffset}`;
+    return untouched('refused', files, reason);
+  }
+
+  // [around-rot] Such a file declares its holes only while it keeps its size, so even its blank tail must stay.
+  if (isSealedAroundRot(seal)) {
+    const reason =
+      'the segment was sealed around corrupt records, and its copies are never settled';
     return untouched('refused', files, reason);
   }
 
@@ -190,7 +198,7 @@ function decideAtEnd(
     return { ...untouched('damaged', files, reason), heldRecords, keptBytes, sizeMismatch: true };
   }
 
-  const droppedRecords = heldRecords - Number(seal.endOffset - seal.startOffset);
+  const droppedRecords = heldRecords - Number(recordCount(seal));
   const settled = { heldRecords, droppedRecords, keptBytes, fence: true, reason: null };
   const upToSeal = keptFiles.map((file) => ({ file, sizeBytes: file.bytesBelowEnd }));
 
@@ -214,7 +222,7 @@ function decideAtEnd(
 function decideShort(files: readonly ScannedLogFile[], seal: Seal): SealDecision {
   const heldRecords = sumOf(files, (file) => file.records);
   const keptBytes = sumOf(files, (file) => file.logicalBytes);
-  const length = seal.endOffset - seal.startOffset;
+  const length = recordCount(seal);
 
   // [short-but-full] A part of the sealed records is smaller than all of them. If the seal has 30 records in
   // 1,520 bytes, and the copy has 20 in 1,600, then the seal is wrong or describes other records.
@@ -242,7 +250,10 @@ function decideShort(files: readonly ScannedLogFile[], seal: Seal): SealDecision
 }
 
 /** A torn tail is harmless only in the last file, and only if no intact frames follow it. */
-function isDamaged({ classification, framesBeyond }: ScannedLogFile, isLast: boolean): boolean {
+export function isDamaged(
+  { classification, framesBeyond }: ScannedLogFile,
+  isLast: boolean,
+): boolean {
   if (classification === 'torn') return !isLast || framesBeyond > 0;
   return classification === 'rot';
 }

@@ -1,8 +1,9 @@
 import { FORMATS } from '../../format/frame-format.js';
 import type { SettledClaim } from '../../format/layout/markers.js';
 import { isDamage } from '../../format/scan/tail.js';
-import type { Seal } from '../../control-plane/seal.js';
+import { isSealedAroundRot, recordCount, spanEnd, type Seal } from '../../control-plane/seal.js';
 import { decideSeal, type ScannedLogFile, type SealDecision } from './seal-decision.js';
+import { readAroundRot } from './around-rot.js';
 import { isMajority } from '../../basics/majority.js';
 
 /*
@@ -54,7 +55,10 @@ export interface SegmentStanding {
 /** A segment for which no checked copy has all sealed records. */
 export interface UnreachedSegment {
   readonly segment: string;
+  /** The sealed length, which includes the lost offsets. */
   readonly length: bigint;
+  /** The number of sealed records. Absent unless it is below `length`. */
+  readonly sealedRecords?: bigint;
   readonly byteSize: bigint;
   readonly best: BestCopy | null;
   readonly unknown: readonly string[];
@@ -74,6 +78,8 @@ export function standingOfScannedCopy(
   seal: Seal,
   claim: SettledClaim | null,
 ): CopyAtSeal {
+  if (isSealedAroundRot(seal)) return { ...readAroundRot(files, seal), keepsRot: false };
+
   const decision = decideSeal(files, seal, false);
   const afterSettling = standingOnceSettled(decision, seal);
   if (afterSettling.standing !== 'good') return afterSettling;
@@ -93,8 +99,8 @@ export function standingOnceSettled(
   { outcome, heldRecords, keptBytes }: Pick<SealDecision, 'outcome' | 'heldRecords' | 'keptBytes'>,
   seal: Seal,
 ): CopyAtSeal {
-  const length = seal.endOffset - seal.startOffset;
-  const recordCount = BigInt(heldRecords);
+  const length = recordCount(seal);
+  const held = BigInt(heldRecords);
   const bytes = BigInt(keptBytes);
   const copyAs = (standing: Standing, records: bigint | null): CopyAtSeal => {
     return { bySize: false, keepsRot: outcome === 'confirmed', bytes, standing, records };
@@ -105,10 +111,10 @@ export function standingOnceSettled(
     case 'confirmed':
       return copyAs('good', length);
     case 'short':
-      return copyAs('short', recordCount);
+      return copyAs('short', held);
     case 'damaged': {
-      const hasOtherRecords = recordCount >= length || bytes >= seal.byteSize;
-      return copyAs('damaged', hasOtherRecords ? null : recordCount);
+      const hasOtherRecords = held >= length || bytes >= seal.byteSize;
+      return copyAs('damaged', hasOtherRecords ? null : held);
     }
     case 'stale':
     case 'failed':
@@ -129,21 +135,19 @@ export function standingOfSize(
   };
   if (storedBytes < seal.byteSize)
     return storedBytes > 0n ? copyAs('short') : copyAs('missing', 0n);
-  const isGood = storedBytes === seal.byteSize || isSettledAt(claim, seal);
+  const isGood =
+    storedBytes === seal.byteSize || isSealedAroundRot(seal) || isSettledAt(claim, seal);
   return copyAs(isGood ? 'good' : 'good_after_settle');
 }
 
 /** Whether a `SETTLED` marker matches this seal. A marker written by a node always matches. */
-function isSettledAt(
-  claim: SettledClaim | null,
-  { startOffset, endOffset, byteSize }: Seal,
-): boolean {
+function isSettledAt(claim: SettledClaim | null, seal: Seal): boolean {
   const marker = claim?.settled;
   if (!marker) return claim?.settledByNode === true;
   return (
-    marker.endOffset === endOffset &&
-    marker.records === endOffset - startOffset &&
-    marker.byteSize === byteSize
+    marker.endOffset === seal.endOffset &&
+    marker.records === recordCount(seal) &&
+    marker.byteSize === seal.byteSize
   );
 }
 
@@ -171,11 +175,20 @@ export function unreachedSegment(
   { copies, reached, best, unknown }: SegmentStanding,
 ): UnreachedSegment | null {
   if (reached || unknown.length === copies.size) return null;
-  const length = seal.endOffset - seal.startOffset;
+  const sealedRecords = recordCount(seal);
   // The best copy has every record, followed by corruption.
-  if (best?.records === length) return null;
+  if (best?.records === sealedRecords) return null;
   if (agreeOnLargerSize([...copies.values()], seal)) return null;
-  return { segment, length, byteSize: seal.byteSize, best, unknown };
+
+  const length = spanEnd(seal) - seal.startOffset;
+  return {
+    segment,
+    length,
+    ...(sealedRecords < length && { sealedRecords }),
+    byteSize: seal.byteSize,
+    best,
+    unknown,
+  };
 }
 
 /**

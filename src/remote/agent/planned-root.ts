@@ -37,7 +37,6 @@ import {
   readPlanMarker,
   requireNoInterruptedPlan,
 } from '../../engine/copies/plan-traces.js';
-import { requireNoDeclaredHoles } from '../../engine/copies/declared-holes.js';
 
 export interface PlannedCopy {
   readonly plan: CopyPlan;
@@ -184,7 +183,6 @@ export async function comparePlan(
     }
     const place = { node: target.node, segment: segmentOf(copy), logRoot: root, directory };
     const { presentFiles, intentMarkers: markers } = listChangeable(agent, root, directory);
-    requireNoDeclaredHoles(disk, directory, presentFiles);
     const marker = markers.length > 0 ? ownMarker(agent, directory, markers, quarantine) : null;
     const progress = marker ? 'interrupted' : stateOf(agent, directory, copy, wasChecked);
     copies.push({ ...place, plan: copy, presentFiles, state: progress, marker });

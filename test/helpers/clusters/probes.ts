@@ -1,4 +1,5 @@
 import type { ClusterFiles } from '../../../src/policy/metadata/cluster-files.js';
+import { coversHole, type LostStretch } from '../../../src/control-plane/lost-offsets.js';
 import { NODES } from './snapshots.js';
 
 /** The facts about one copy. Omitted facts are unknown. */
@@ -13,6 +14,8 @@ export interface ProbedCopy {
   readonly allocated?: bigint;
   readonly fenced?: boolean;
   readonly corrupt?: 'first record' | 'tail';
+  /** The holes that its manifests declare. */
+  readonly holes?: readonly LostStretch[];
 }
 
 /** @param nodes the given nodes that have any segment. */
@@ -24,20 +27,34 @@ export function probedFiles(
   const copiesOf = (name: string) =>
     copies
       .filter((copy) => nameOf(copy) === name)
-      .map(({ node = 'malachi@n1', base, end, time, bytes, allocated, fenced, corrupt }) => ({
-        node,
-        baseOffset: () => base ?? null,
-        corruptTailOffset: () => (corrupt === 'tail' ? (end ?? null) : null),
-        endOffset: () => end ?? null,
-        fencedBytes: () => (fenced ? (bytes ?? 0n) : null),
-        firstIntactTimestamp: () => (time === undefined ? null : BigInt(time)),
-        firstTimestamp: () =>
-          time === undefined || corrupt === 'first record' ? null : BigInt(time),
-        framesEndOffset: () => (end === undefined ? null : end + (corrupt === 'tail' ? 1n : 0n)),
-        logicalBytes: () => allocated ?? bytes ?? null,
-        recordBytes: () => bytes ?? null,
-        sampleSeal: () => 'undecided' as const,
-      }));
+      .map(
+        ({
+          node = 'malachi@n1',
+          base,
+          end,
+          time,
+          bytes,
+          allocated,
+          fenced,
+          corrupt,
+          holes = [],
+        }) => ({
+          node,
+          baseOffset: () => base ?? null,
+          corruptTailOffset: () => (corrupt === 'tail' ? (end ?? null) : null),
+          endOffset: () => end ?? null,
+          fencedBytes: () => (fenced ? (bytes ?? 0n) : null),
+          firstIntactTimestamp: () => (time === undefined ? null : BigInt(time)),
+          firstTimestamp: () =>
+            time === undefined || corrupt === 'first record' ? null : BigInt(time),
+          framesEndOffset: () => (end === undefined ? null : end + (corrupt === 'tail' ? 1n : 0n)),
+          hasHoleOutside: (lost: readonly LostStretch[]) =>
+            holes.some((hole) => !coversHole(lost, hole)),
+          logicalBytes: () => allocated ?? bytes ?? null,
+          recordBytes: () => bytes ?? null,
+          sampleSeal: () => 'undecided' as const,
+        }),
+      );
   return {
     segments: copies.map(nameOf),
     copiesOf,

@@ -580,20 +580,52 @@ test.each<[NonNullable<Change['ignores']>[number], Situation, boolean]>([
   expect(reasonOf({ ...situation, ignores: [reason] })).toBeNull();
 });
 
-describe('[lost-offsets]', () => {
-  const withLoss = sealed({ lost: [{ from: 1, count: 1, bound: 'exact' }] });
-
-  test.each<[string, Situation]>([
-    ['the metadata declares', { snapshot: listing(withLoss) }],
-    ['only a Raft majority declares', { own: majority(withLoss) }],
-    ['only a Raft minority declares', { own: minority(withLoss) }],
-    ['a batch omits', { ...batch(), own: majority(withLoss) }],
-  ])('refuses a loss that %s, even if the segment is trusted', (_, situation) => {
-    expect(reasonOf({ ...situation, trusted: [S0] })).toBe('lost_offsets');
+describe('a seal with lost offsets', () => {
+  const hole = { from: 1n, count: 1n, bound: 'exact' } as const;
+  const aroundRot = sealed({ lost: [{ from: 1, count: 1, bound: 'exact' }] });
+  const lostRest = sealed({ length: 9, lost: [{ from: 3, count: 6, bound: 'upper_bound' }] });
+  const SKIPPED = 2 ** 40;
+  const byOperator = sealed({
+    length: 3 + SKIPPED,
+    lost: [{ from: 3, count: SKIPPED, bound: 'upper_bound' }],
   });
 
-  test('accepts an empty list of lost offsets', () => {
-    expect(reasonOf({ snapshot: listing(sealed({ lost: [] })) })).toBeNull();
+  test.each<[string, Situation, string | null]>([
+    ['a seal without them', {}, 'lost_offsets'],
+    ['a trusted seal without them', { trusted: [S0] }, 'lost_offsets'],
+    ['a seal with other holes', { snapshot: listing(lostRest) }, 'lost_offsets'],
+    ['an active segment', { snapshot: listing(activeJson(0)) }, 'lost_offsets'],
+    ['a batch without them', batch(), 'lost_offsets'],
+    ['a seal with them', { snapshot: listing(aroundRot) }, null],
+    ['no metadata', { snapshot: null }, null],
+  ])('[omitted-holes] a manifest with holes, and %s', (_, situation, reason) => {
+    expect(reasonOf({ ...situation, copies: [{ base: 0n, holes: [hole] }] })).toBe(reason);
+  });
+
+  test.each<[string, Situation, string | null]>([
+    ['omits a hole', { own: majority(aroundRot) }, 'contradicted'],
+    ['adds a hole', { snapshot: listing(aroundRot), own: majority(sealed()) }, 'contradicted'],
+    ['is active', { snapshot: listing(activeJson(0)), own: majority(aroundRot) }, 'contradicted'],
+    ['is the same', { snapshot: listing(aroundRot), own: majority(aroundRot) }, null],
+    ["is an operator's", { snapshot: listing(byOperator), own: majority(byOperator) }, null],
+  ])('[contradicted] the Raft state, and a claim that %s', (_, situation, reason) => {
+    expect(reasonOf(situation)).toBe(reason);
+  });
+
+  test("[no-doubt] an operator's seal permits a truncation where its stretch starts", () => {
+    const snapshot = listing(byOperator, successor(3 + SKIPPED));
+    const copies = [OVERRUN, { segment: S1, base: BigInt(3 + SKIPPED) }];
+    expect(verdictOf({ snapshot, copies })).toMatchObject({ permit: { endOffset: 3n } });
+  });
+
+  test.each<[bigint, string | null]>([
+    [2n, 'reused'],
+    [3n, null],
+    [9n, null],
+    [10n, 'reused'],
+  ])('[wrong-seal] a newer copy without its manifest, whose frames end at %d', (end, reason) => {
+    const copies = [{ base: 0n, bytes: 4096n, end, time: 2 * SEALED_AT }];
+    expect(reasonOf({ snapshot: listing(lostRest), copies })).toBe(reason);
   });
 });
 
