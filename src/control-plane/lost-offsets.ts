@@ -16,7 +16,7 @@ export function rangeOfStretch({ from, count }: LostStretch): OffsetRange {
 }
 
 /** The offsets that an operator's seal of a blocked range skips. The bound for a corrupt tail is never this number. */
-const OPERATOR_SEAL_OFFSETS = 2n ** 40n;
+export const OPERATOR_SEAL_OFFSETS = 2n ** 40n;
 
 /** Whether an operator declared the loss. The server then truncates each replica where the stretch starts. */
 export function isOperatorSeal(lost: readonly LostStretch[]): boolean {

@@ -11,6 +11,7 @@ import type { Style } from './style.js';
 import { rfc3339 } from '../basics/timestamp.js';
 import { count } from './words.js';
 import type { ValueForm } from '../format/frame/record-json.js';
+import { STAMP_HEADER } from '../format/sidecar/expiry-stamps.js';
 
 /** Longer fields are shown as a prefix of this size, followed by their full length. */
 const SHOWN_BYTES = 4096;
@@ -76,16 +77,18 @@ function keyText(source: ByteSource, key: StoredField | null, style: Style): str
 
 function headerText(source: ByteSource, record: StoredRecord, style: Style): string {
   if (record.headerCount === 0) return '';
+  const textOf = (field: StoredField): string => fieldText(source, field, 'auto', 40, style);
   const headers: string[] = [];
-  for (const { key, value } of storedHeaders(source, record)) {
-    if (headers.length === SHOWN_HEADERS) {
-      headers.push(`… ${count(record.headerCount, 'header')}`);
-      break;
-    }
-    const [name, content] = [key, value].map((field) =>
-      fieldText(source, field, 'auto', 40, style),
-    );
-    headers.push(`${name}=${content}`);
+  let last = null;
+  for (const header of storedHeaders(source, record)) {
+    if (headers.length < SHOWN_HEADERS)
+      headers.push(`${textOf(header.key)}=${textOf(header.value)}`);
+    else last = header;
+  }
+  if (last) {
+    headers.push(`… ${count(record.headerCount, 'header')}`);
+    // The server appends the expiry stamp as the last header, where a long list would hide it.
+    if (textOf(last.key) === STAMP_HEADER) headers.push(`${STAMP_HEADER}=${textOf(last.value)}`);
   }
   return `[${headers.join(' ')}]`;
 }

@@ -5,6 +5,8 @@ import { unlessMissing } from '../errors.js';
 import { declaresHoles, mayDeclareHoles, parseManifest } from '../format/sidecar/file-manifest.js';
 import { manifestPath } from '../format/layout/names.js';
 import { NO_HOLES, validHoles, type DeclaredHole } from '../format/sidecar/holes.js';
+import { pathExists } from '../disk/durable.js';
+import type { SegmentFiles } from './segment-files.js';
 
 /**
  * Whether the manifest at `path` exists and declares holes. Reads no manifest of an ordinary size.
@@ -49,4 +51,15 @@ function readLongManifest(disk: Disk, path: string): Uint8Array | null {
     const { size } = disk.stat(path);
     return mayDeclareHoles(size) ? readSmallFile(disk, path, size) : null;
   });
+}
+
+/** Like `holesOfSealedFile`, for a file of the store that need not be sealed. @throws StorageError */
+export function holesOfSegment(
+  disk: Disk,
+  files: SegmentFiles,
+  fileBytes: number,
+): readonly DeclaredHole[] {
+  const { logPath: path, baseOffset, sealedPath } = files;
+  const holes = holesOfSealedFile(disk, { path, baseOffset }, { fileBytes });
+  return holes.length > 0 && pathExists(disk, sealedPath) ? holes : NO_HOLES;
 }

@@ -4,6 +4,7 @@ import { findEntry } from '../format/sidecar/index-seek.js';
 import { DEFAULT_PAGE_BYTES } from './defaults.js';
 import { crc32 } from '../format/frame/crc32.js';
 import { classifyFrameStart, readU32, frameChecksumMatches } from '../format/frame/frame-header.js';
+import type { DeclaredHole } from '../format/sidecar/holes.js';
 
 export interface ReadLimits {
   /** Maximum records per page, at least 1. Default: no limit. */
@@ -27,6 +28,8 @@ export interface RecordPage {
   readonly end: PageEnd;
   /** Total size of the records' frames. */
   readonly bytes: number;
+  /** The declared holes that this page has skipped. Absent if there are none. */
+  readonly holes?: readonly DeclaredHole[];
 }
 
 /**

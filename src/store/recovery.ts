@@ -21,6 +21,7 @@ import {
 import { dependsOnChecks, readLogFile, scanChecks } from '../format/scan/read-log-file.js';
 import { mapPositions, zerosReachEnd } from '../format/scan/walk.js';
 import { writeZeros } from './preallocation.js';
+import { NO_HOLES, type CrossedHole, type DeclaredHole } from '../format/sidecar/holes.js';
 
 /** What recovery found in a file, before it changed anything. Sizes and positions in bytes. */
 export interface RecoveryReport {
@@ -30,6 +31,8 @@ export interface RecoveryReport {
   readonly halt: Halt;
   /** Record count, offsets and out-of-sequence frames. */
   readonly state: ScanState;
+  /** The declared holes before `validBytes`. Absent if there are none. */
+  readonly holes?: readonly CrossedHole[];
   readonly shape: TailShape;
   readonly classification: TailClass;
   readonly action: TailAction;
@@ -46,6 +49,8 @@ export interface RecoveryScanOptions {
   readonly kernel: FrameKernel;
   readonly baseOffset: bigint;
   readonly sealed: boolean;
+  /** The holes that the file's manifest declares. Default: none. */
+  readonly holes?: readonly DeclaredHole[];
   /** With preallocation, trailing zeros do not count as unreadable bytes. */
   readonly preallocates: boolean;
   readonly indexInterval: number;
@@ -73,7 +78,7 @@ export function* recoveryScanSteps(
     ? yield* mapPositions(scanWithIndex(source, options, true), () => source.size)
     : lenient;
 
-  const { validBytes, state } = reading;
+  const { validBytes, state, holes } = reading;
   const verdict = judgeTail(source, reading, { rules, sealed });
   const { halt, tail: shape, classification } = verdict;
   const action = actionFor(classification, sealed);
@@ -84,6 +89,7 @@ export function* recoveryScanSteps(
     validBytes,
     halt,
     state,
+    ...(holes.length > 0 && { holes }),
     shape,
     classification,
     action,
@@ -96,11 +102,11 @@ export function* recoveryScanSteps(
 
 function* scanWithIndex(
   source: ByteSource,
-  { kernel, baseOffset, indexInterval }: RecoveryScanOptions,
+  { kernel, baseOffset, indexInterval, holes = NO_HOLES }: RecoveryScanOptions,
   checksOffsets: boolean,
 ) {
   const sidecar = new SidecarBuilder(indexInterval);
-  const options = { baseOffset, sidecar, ...scanChecks({ checksOffsets }) };
+  const options = { baseOffset, holes, sidecar, ...scanChecks({ checksOffsets }) };
   return { reading: yield* readLogFile(source, kernel, options), sidecar };
 }
 

@@ -17,6 +17,9 @@ import { statRegularFile } from '../disk/file-source.js';
 import type { RulesChoice } from '../format/server-rules.js';
 import { SidecarBuilder } from '../format/sidecar/sidecar.js';
 import { extendOrRestore } from './preallocation.js';
+import { NO_HOLES, type DeclaredHole } from '../format/sidecar/holes.js';
+import { holesOfSegment } from './declared-holes.js';
+import { readPageAcrossHoles } from './page-across-holes.js';
 
 /** A record to append. The store assigns the offset. */
 export type NewRecord = Omit<SegmentRecord, 'offset'>;
@@ -172,15 +175,18 @@ export class SegmentStore {
   }
 
   /**
-   * Reads durable records from `fromOffset`. Returns an empty page past the last record.
+   * Reads durable records from `fromOffset`. Skips declared holes. Returns an empty page past the last record.
    *
    * @throws RangeError for a limit below 1. @throws StorageError
    */
   read(fromOffset: bigint, limits?: ReadLimits): RecordPage {
     return this.#latch.run(() => {
-      const { fd, writePosition, index, inSequence, safeEnd } = this.#segment;
+      const { fd, writePosition, index, inSequence, safeEnd, holes } = this.#segment;
       if (inSequence && fromOffset >= safeEnd) return { records: [], end: 'end', bytes: 0 };
       const source = new DescriptorSource(this.#disk, fd, this.files.logPath, writePosition);
+      if (holes.length > 0)
+        return readPageAcrossHoles(source, { ...this.files, holes }, fromOffset, limits);
+
       const hints = inSequence ? memorySource(index.bytes()) : null;
       return readPage(source, hints, fromOffset, limits);
     });
@@ -266,6 +272,8 @@ interface OpenSegment {
   readonly index: SidecarBuilder;
   /** Offsets are consecutive from the base offset, so the index can be searched. */
   readonly inSequence: boolean;
+  /** The declared holes before `writePosition`. */
+  readonly holes: readonly DeclaredHole[];
   /** The file has a preallocated tail, which `close` truncates. */
   ownsBlankTail: boolean;
   /** The size of a recovered file that the first flush must preallocate; otherwise `null`. */
@@ -289,6 +297,7 @@ function createSegment(files: SegmentFiles, settings: StoreSettings): OpenSegmen
       safeEnd: files.baseOffset,
       index: new SidecarBuilder(indexInterval),
       inSequence: true,
+      holes: NO_HOLES,
       ownsBlankTail: preallocBytes > 0 && extendOrRestore(disk, fd, 0, preallocBytes),
       unextendedBytes: null,
       sealed: false,
@@ -323,6 +332,7 @@ function* recoverSegmentSteps(
       kernel: settings.kernel(),
       baseOffset: files.baseOffset,
       sealed: hasSeal,
+      holes: hasSeal ? holesOfSegment(disk, files, size) : NO_HOLES,
       preallocates: preallocBytes > 0,
       indexInterval,
       rules,
@@ -358,6 +368,7 @@ function applyRecovery(
     safeEnd: state.nextOffset,
     index,
     inSequence: state.outOfSequence === 0,
+    holes: report.holes ?? NO_HOLES,
     ownsBlankTail: hasBlankTail && !holdsDamage,
     unextendedBytes: isDeferred ? fileBytes : null,
     sealed,

@@ -10,6 +10,8 @@ import { dependsOnChecks, readLogFile } from '../format/scan/read-log-file.js';
 import { isSealed } from './sealing.js';
 import type { SegmentFiles } from './segment-files.js';
 import type { StoreSettings } from './settings.js';
+import { NO_HOLES } from '../format/sidecar/holes.js';
+import { holesOfSegment } from './declared-holes.js';
 
 /** Four million entries, more than in any index that the server writes. */
 const MAX_SIDECAR_BYTES = 64 * 1024 * 1024;
@@ -19,7 +21,7 @@ export type VerifyResult =
   | {
       readonly kind: 'ok';
       readonly records: number;
-      /** Total size of the frames. */
+      /** The end of the last frame or declared hole. */
       readonly bytes: number;
       /** `null` if there is no index, which is not an error. */
       readonly indexEntries: number | null;
@@ -49,8 +51,9 @@ export function* verifySteps(
   return yield* withFileSteps(disk, files.logPath, function* (source) {
     const { baseOffset } = files;
     const rules = settings.rulesIn(files.directory);
+    const holes = hasSeal ? holesOfSegment(disk, files, source.size) : NO_HOLES;
     const scan = (placed: boolean) =>
-      readLogFile(source, settings.kernel(), { baseOffset, parse: false, placed });
+      readLogFile(source, settings.kernel(), { baseOffset, holes, parse: false, placed });
     const lenient = yield* scan(false);
     const needsStrictScan = dependsOnChecks(lenient) && rules().checksOffsets;
     const reading = needsStrictScan ? yield* mapPositions(scan(true), () => source.size) : lenient;
@@ -90,7 +93,8 @@ export function* buildSidecarSteps(
   const sidecar = new SidecarBuilder(settings.indexInterval);
   return yield* withFileSteps(settings.disk, files.logPath, function* (source) {
     const { baseOffset } = files;
-    yield* readLogFile(source, settings.kernel(), { baseOffset, parse: true, sidecar });
+    const holes = holesOfSegment(settings.disk, files, source.size);
+    yield* readLogFile(source, settings.kernel(), { baseOffset, holes, parse: true, sidecar });
     return sidecar;
   });
 }

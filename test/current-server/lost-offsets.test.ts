@@ -71,18 +71,6 @@ describe.each<[string, 'the metadata' | 'a manifest', Access]>([
   });
 });
 
-test('inspect says to leave a file with declared holes, and offers no repair', () => {
-  const { stdout } = new UnpackedCluster('store-0.30/hole-record').run('inspect v');
-  expect(stdout.replace(/\s+/g, ' ')).toContain('Its manifest declares lost offsets');
-  expect(stdout).not.toContain('To repair');
-});
-
-test('recover offers no repair of such a file', () => {
-  const { stdout } = new UnpackedCluster('store-0.30/hole-record').run('recover v/n1');
-  expect(stdout).toContain('preserved');
-  expect(stdout).not.toContain('To repair');
-});
-
 test('diagnose stops no running node for such a segment, and asks for no fix', () => {
   const cluster = new WholeCluster('rot-after');
   cluster.start(['n1']);

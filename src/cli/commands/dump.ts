@@ -74,6 +74,8 @@ export const dumpCommand: CommandSpec<typeof OPTIONS> = {
     'In ndjson output, each field is {"encoding": "utf8", "hex", "base64" or "none", "bytes": ' +
       'N, "data": "…"}. Decode "data" according to "encoding". A table shows the first ' +
       '4096 bytes of a field.',
+    'Offsets that a seal declares lost are skipped, and listed on stderr. An expired record is still shown, ' +
+      'with its header malachi-expires-at-ms.',
   ],
   examples: [
     '$ malachi dump data/events-r0-s3',
@@ -133,6 +135,7 @@ async function runDump(context: Context, options: Options, paths: string[]): Pro
   await writer.flush();
   if (end.damages.length + end.gaps.length > 0) context.raise(1);
   const salvageDirectory = await context.salvageDirectory();
+  for (const loss of end.lost) output.note(pages.describeSkipped(loss));
   for (const damage of end.damages) {
     output.error(pages.describeDamage(damage));
     output.note(pages.nextAfterDamage(damage, salvageDirectory, source.onHost));

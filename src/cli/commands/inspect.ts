@@ -48,6 +48,8 @@ export const inspectCommand: CommandSpec<typeof OPTIONS> = {
   notes: [
     'inspect does not compare sizes with the metadata or between replicas, so a clean copy can ' +
       'still be overrun or short. Use plan-overrun for the sizes, or diagnose to compare the records too.',
+    'Offsets that a seal declares lost are listed, and are no finding. inspect takes them from the manifests, ' +
+      'or else from the Raft state on the same volume.',
     'Directories are not read recursively. A folder with deeper log files is reported, with the command that reads it.',
     'A file given directly may have any name ending in .log. If the name is not a base ' +
       'offset, the offset of the first record is used.',
@@ -63,7 +65,7 @@ export const inspectCommand: CommandSpec<typeof OPTIONS> = {
     '$ malachi inspect data/*/00000000000000000000.log --json | jq .summary',
   ],
   exitCodes: {
-    0: 'every file is clean or has a blank tail',
+    0: 'every file is clean or has a blank tail, apart from offsets that its seal declares lost',
     1: 'a torn write, corruption (rot), a bad or stale index, wrong offsets, gaps, or a folder that was not read or fully searched',
     2: 'invalid input',
     3: 'a file or directory could not be read, or a host could not be reached',

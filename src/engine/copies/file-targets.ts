@@ -35,6 +35,7 @@ import { findLogRoots, skippedVolume } from './find-log-roots.js';
 import { findLogFiles } from '../../policy/volumes/other-data.js';
 import type { ScanCoverage } from './scan-coverage.js';
 import { isSavedCopy } from './saved-copies.js';
+import type { LossInFile } from '../reading/locate-holes.js';
 
 /** A log file without sidecars and markers. */
 export const NO_SIDECARS = { sealed: false, indexed: false, manifested: false };
@@ -48,6 +49,8 @@ export interface FileTarget extends LogFile {
   readonly settled?: SettledMarker | null;
   /** The file was given individually, without the rest of its directory. */
   readonly alone?: true;
+  /** The segment's seal, if it has lost offsets that may explain corruption in this file. */
+  readonly loss?: LossInFile;
   /** The stray files in the directory that cannot contain additional records. */
   readonly ignoredFiles?: readonly string[];
 }

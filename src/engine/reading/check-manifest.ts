@@ -5,7 +5,6 @@ import type { ScanState } from '../../format/kernel/scan-state.js';
 import { manifestPath } from '../../format/layout/names.js';
 import {
   MAX_MANIFEST_BYTES,
-  declaresHoles,
   matchesScan,
   parseManifest,
   type FileSummary,
@@ -13,6 +12,9 @@ import {
 import type { ManifestStatus } from '../../policy/segment/findings/file-facts.js';
 import type { LogFile } from '../copies/copy-files.js';
 import type { CatalogueFile } from '../../policy/segment/frame-runs/catalogue.js';
+import type { LogFileReading } from '../../format/scan/read-log-file.js';
+import type { FileContent } from '../../format/sidecar/file-content.js';
+import { NO_HOLES, type DeclaredHole } from '../../format/sidecar/holes.js';
 
 /** Reads a file's manifest; `null` if it has none or is not sealed. @throws StorageError */
 export function findManifest(
@@ -61,28 +63,49 @@ export function describeManifest(
 /**
  * @param onDisk `null` if the manifest could not be read.
  * @param scanned the totals of the frames, `null` if there are none, or `damaged` if the scan did not reach them all.
+ * @param declared the holes that the manifest validly declares.
  */
 export function manifestStatus(
   { sealed, manifested }: Pick<LogFile, 'sealed' | 'manifested'>,
   onDisk: Uint8Array | null,
   scanned: FileSummary | null | 'damaged',
+  declared: readonly DeclaredHole[] = NO_HOLES,
 ): ManifestStatus {
   if (!manifested) return 'absent';
   if (!sealed) return 'cache';
 
-  const manifest = parseManifest(onDisk);
-  if (declaresHoles(manifest)) return 'lost_offsets';
   if (onDisk === null || scanned === 'damaged') return 'unchecked';
+
+  // A manifest of version 2 that declares nothing for this file is another file's.
+  const manifest = parseManifest(onDisk);
+  if (manifest?.declaration && declared.length === 0) return 'bad';
   return matchesScan(manifest, scanned) ? 'ok' : 'bad';
 }
+
+/** The totals that a manifest must have. With declared holes, its stored bytes are the size of the whole file. */
+export function summaryOfScan(
+  content: FileContent | undefined,
+  { format, validBytes, fileBytes }: LogFileReading,
+  declared: readonly DeclaredHole[],
+): FileSummary | null {
+  if (declared.length === 0) return content?.summary(validBytes) ?? null;
+
+  // If every frame is in a hole, the totals do not show the format.
+  const summary = content?.summary(fileBytes);
+  return summary ? { ...summary, isBatch: format.name === 'batch' } : null;
+}
+
+/** `nextOffset` is needed only if the scan has crossed holes. */
+type ScannedRecords = Pick<ScanState, 'baseOffset' | 'records'> &
+  Partial<Pick<ScanState, 'nextOffset'>>;
 
 /** If the manifest counts more records than the log file has, returns the offset after the last. */
 export function endInManifest(
   manifest: Uint8Array | null,
-  { baseOffset, records }: Pick<ScanState, 'baseOffset' | 'records'>,
+  { baseOffset, records, nextOffset = baseOffset + BigInt(records) }: ScannedRecords,
   validBytes: number,
 ): bigint | null {
   const sealed = parseManifest(manifest);
   if (!sealed || sealed.storedBytes <= validBytes || sealed.records <= records) return null;
-  return baseOffset + sealed.records;
+  return nextOffset + sealed.records - BigInt(records);
 }

@@ -3,16 +3,16 @@ import type { Disk } from '../../disk/disk.js';
 import { formatOf, hasMagic } from '../../format/frame-format.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { manifestPath, sidecarPath } from '../../format/layout/names.js';
-import type { ByteSource } from '../../format/scan/byte-source.js';
+import { prefixSource, type ByteSource } from '../../format/scan/byte-source.js';
 import { judgeTail, mayBeComplete } from '../../format/scan/judge-tail.js';
 import { readLogFile, scanChecks, type LogFileReading } from '../../format/scan/read-log-file.js';
-import type { Beyond } from '../../format/scan/find-frames.js';
+import { sumFrames, type Beyond } from '../../format/scan/find-frames.js';
 import { actionFor, integrityVerdict, isDamage } from '../../format/scan/tail.js';
-import type { UnreadableFrame, WalkOptions } from '../../format/scan/walk.js';
+import { mapPositions, type UnreadableFrame, type WalkOptions } from '../../format/scan/walk.js';
 import type { RulesChoice } from '../../format/server-rules.js';
 import { FileContent } from '../../format/sidecar/file-content.js';
 import type { SidecarBuilder } from '../../format/sidecar/sidecar.js';
-import type { FileFacts, IndexReport } from '../../policy/segment/findings/file-facts.js';
+import type { FileFacts, FileHole, IndexReport } from '../../policy/segment/findings/file-facts.js';
 import type { FileTarget } from '../copies/file-targets.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 import {
@@ -22,8 +22,11 @@ import {
   validateIndex,
   type FoundIndex,
 } from './check-index.js';
-import { endInManifest, findManifest, manifestStatus } from './check-manifest.js';
+import { endInManifest, findManifest, manifestStatus, summaryOfScan } from './check-manifest.js';
 import type { ScanState } from '../../format/kernel/scan-state.js';
+import type { DeclaredHole } from '../../format/sidecar/holes.js';
+import { declaredHolesOf } from '../copies/declared-holes.js';
+import { locateHoles } from './locate-holes.js';
 
 export interface Examination {
   /** The rules that classify the tail. */
@@ -62,7 +65,7 @@ export function* examineFile(
   target: FileTarget,
   options: Examination,
 ): Interruptible<ExaminedFile> {
-  const { baseOffset, sealed } = target;
+  const { baseOffset, sealed, loss } = target;
   const problems: Problem[] = [];
 
   // The scan rebuilds each sidecar that exists, so that one pass over the file checks them all.
@@ -70,6 +73,10 @@ export function* examineFile(
   const builder = index && builderLike(index);
   const manifest = orProblem(manifestPath(target.path), problems, () => findManifest(disk, target));
   const content = manifest ? new FileContent() : undefined;
+
+  const declared = declaredHolesOf(disk, target, { manifest, fileBytes: source.size });
+  const holes =
+    declared.length === 0 && loss ? yield* locateHoles(source, kernel, baseOffset, loss) : declared;
 
   const format = formatOf(source);
   const { maxUnreadable = Infinity } = options;
@@ -80,6 +87,7 @@ export function* examineFile(
       if (unreadable.length < maxUnreadable) unreadable.push(frame);
     },
     baseOffset,
+    holes,
     ...scanChecks(options),
     content,
     ...options.listeners,
@@ -94,7 +102,13 @@ export function* examineFile(
   const beyond = isDamaged ? yield* options.searchAfterCorruption(reading) : null;
   const sidecars = isDamaged
     ? uncheckedSidecars(target, manifest)
-    : checkSidecars(target, source, reading, { index, builder, manifest, content }, problems);
+    : checkSidecars(
+        target,
+        source,
+        reading,
+        { index, builder, manifest, content, declared },
+        problems,
+      );
 
   // A file without any sign of a frame has no format.
   const hasFrames = validBytes > 0 || (beyond !== null && (beyond.frames > 0 || hasMagic(source)));
@@ -125,8 +139,25 @@ export function* examineFile(
     manifest: sidecars.manifest,
     unreadableBatches: unreadable,
     ...(sidecars.lostEnd && { lostEnd: sidecars.lostEnd }),
+    ...(reading.holes.length > 0 && { holes: yield* searchHoles(source, kernel, reading) }),
   };
   return { facts, problems, reading };
+}
+
+/** Counts the intact records inside each hole. Periodically yields the end of the file. */
+function* searchHoles(
+  source: ByteSource,
+  kernel: FrameKernel,
+  { format, holes }: LogFileReading,
+): Interruptible<FileHole[]> {
+  const searched: FileHole[] = [];
+  for (const hole of holes) {
+    const upToResume = prefixSource(source, hole.resume);
+    const frames = format.findAfterCorruption(upToResume, hole.position, hole.from, kernel);
+    const { newFrames } = yield* mapPositions(sumFrames(frames, hole.from), () => source.size);
+    searched.push({ ...hole, intactRecords: newFrames });
+  }
+  return searched;
 }
 
 /** The sidecars on disk, each with its counterpart from the scan. A sidecar that does not exist has no counterpart. */
@@ -135,6 +166,8 @@ interface Sidecars {
   readonly builder: SidecarBuilder | null;
   readonly manifest: ReturnType<typeof findManifest> | null;
   readonly content: FileContent | undefined;
+  /** The holes that the manifest validly declares. */
+  readonly declared: readonly DeclaredHole[];
 }
 
 type SidecarFacts = Pick<FileFacts, 'index' | 'manifest' | 'lostEnd'>;
@@ -151,7 +184,7 @@ function checkSidecars(
   target: FileTarget,
   source: ByteSource,
   reading: LogFileReading,
-  { index, builder, manifest, content }: Sidecars,
+  { index, builder, manifest, content, declared }: Sidecars,
   problems: Problem[],
 ): SidecarFacts {
   const { validBytes, state } = reading;
@@ -163,11 +196,11 @@ function checkSidecars(
 
   const checkedIndex =
     index && builder && checkIndex(target.path, index, builder, source, validBytes, problems);
-  const summary = content?.summary(validBytes) ?? null;
+  const summary = summaryOfScan(content, reading, declared);
 
   return {
     index: checkedIndex ?? uncheckedIndex(target),
-    manifest: { status: manifestStatus(target, manifest, summary) },
+    manifest: { status: manifestStatus(target, manifest, summary, declared) },
     ...(listedEnd !== null && { lostEnd: { first: state.nextOffset, last: listedEnd - 1n } }),
   };
 }

@@ -7,23 +7,23 @@ import { extentOf, unreadExtent, type FileExtent } from '../../policy/segment/fi
 import type { LogFile } from '../copies/copy-files.js';
 import { withLogFile } from './scan-log-file.js';
 import { LAST_RECORD, seekRecord } from './seek-record.js';
+import { declaredHolesOf } from '../copies/declared-holes.js';
 
 /**
  * Finds the end of a file's records by scanning from its last index entry, or from the start if it
- * has no index. The end of an unreadable file is reported as unknown.
+ * has holes or no index. The end of an unreadable file is reported as unknown.
  */
-export function* findExtentSteps(
-  disk: Disk,
-  file: Pick<LogFile, 'path' | 'baseOffset' | 'indexed'>,
-): Interruptible<FileExtent> {
+export function* findExtentSteps(disk: Disk, file: LogFile): Interruptible<FileExtent> {
   const { path, baseOffset } = file;
   try {
     return yield* withLogFile(disk, path, function* (source, kernel) {
-      const start = seekRecord(disk, file, source, LAST_RECORD);
-      const reading = yield* readLogFile(source, kernel, { baseOffset, from: start, parse: true });
+      const holes = declaredHolesOf(disk, file, { fileBytes: source.size });
+      const from = holes.length > 0 ? 0 : seekRecord(disk, file, source, LAST_RECORD);
+      const reading = yield* readLogFile(source, kernel, { baseOffset, from, holes, parse: true });
       const { format, validBytes, state, isDamaged } = reading;
       const { lastOffset } = state;
-      const nextOffset = lastOffset === null ? baseOffset : lastOffset + 1n;
+      const endsInRecord = lastOffset !== null && holes.length === 0;
+      const nextOffset = endsInRecord ? lastOffset + 1n : state.nextOffset;
       const beyond = isDamaged
         ? yield* sumFrames(format.find(source, validBytes + 1, kernel), nextOffset)
         : null;

@@ -79,6 +79,9 @@ function* inspectByAllRules(
   const needsBothScans = dependsOnChecks(lenient.reading);
   if (!needsBothScans && !lenient.reading.isDamaged) return lenient.file;
 
+  // No earlier release can run on a volume with declared holes.
+  if (lenient.file.report.holes) return lenient.file;
+
   const strict = needsBothScans ? yield* mapPositions(scan(true), () => source.size) : lenient;
   const scanBy = ({ checksOffsets }: ServerRules) => (checksOffsets ? strict : lenient);
   const { file } = needsBothScans ? scanBy(rules()) : lenient;
@@ -118,15 +121,15 @@ function* inspectSource(
   checks: Pick<Examination, 'rules' | 'checksOffsets'>,
 ): Interruptible<{ readonly file: InspectedFile; readonly reading: LogFileReading }> {
   const filled = new PlaceholderCollector();
-  const newMap = (validBytes: number) =>
-    options.map === true ? new FileMapBuilder(source.size, validBytes) : null;
+  const newMap = ({ validBytes, holes }: LogFileReading) =>
+    options.map === true ? new FileMapBuilder(source.size, validBytes, holes) : null;
   let map: FileMapBuilder | null | undefined;
   const { facts, problems, reading } = yield* examineFile(disk, source, kernel, target, {
     ...checks,
     preallocates: options.preallocBytes > 0,
     listeners: { filled },
     searchAfterCorruption: (damaged) => {
-      map = newMap(damaged.validBytes);
+      map = newMap(damaged);
       return summarizeAfterCorruption(source, kernel, damaged, (frame) => map?.recoverable(frame));
     },
   });
@@ -136,7 +139,7 @@ function* inspectSource(
     index.status === 'bad' || index.status === 'stale' || manifest.status === 'bad';
   if ((isDamaged || hasBadSidecar) && source.changed())
     throw concurrentWriteError(target.path, `inspect a copy of the file. ${BEFORE_A_STOP}`);
-  map ??= newMap(validBytes);
+  map ??= newMap(reading);
   const report: FileReport = Object.assign(facts, {
     ...(filled.ranges.length > 0 && { filled: filled.ranges }),
     ...(map && { map: map.finish(classification, source) }),

@@ -50,6 +50,14 @@ export function prefixSource(source: ByteSource, bytes: number): ByteSource {
   };
 }
 
+/** The bytes of a source from `start` up to `end`, which must both be within it. */
+export function sliceSource(source: ByteSource, start: number, end: number): ByteSource {
+  return {
+    size: end - start,
+    readInto: (target, position) => source.readInto(target, start + position),
+  };
+}
+
 /** Concatenates sources, and pads them with zeros to `size`. */
 export function joinedSource(parts: readonly ByteSource[], size: number): ByteSource {
   const readInto = (target: Uint8Array, position: number): void => {

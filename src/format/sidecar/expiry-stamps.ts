@@ -7,7 +7,8 @@ import { FRAME_HEADER_BYTES, KEY_LENGTH_AT } from '../frame/frame.js';
 import { readU32 } from '../frame/frame-header.js';
 import { readBytes, type ByteSource } from '../scan/byte-source.js';
 
-const STAMP_NAME = Buffer.from('malachi-expires-at-ms');
+export const STAMP_HEADER = 'malachi-expires-at-ms';
+const STAMP_NAME = Buffer.from(STAMP_HEADER);
 export const STAMP_NAME_BYTES = STAMP_NAME.length;
 const MAX_DIGITS = 15;
 const DIGIT_ZERO = 0x30;

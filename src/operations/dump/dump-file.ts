@@ -7,8 +7,8 @@ import { parseLogName } from '../../format/layout/names.js';
 import { sumFrames, type Beyond } from '../../format/scan/find-frames.js';
 import { forwardOnly, type Progress } from '../../engine/runtime/progress.js';
 import type { Disk } from '../../disk/disk.js';
-import { withFileSteps, requireUnchanged } from '../../disk/file-source.js';
-import { prefixSource, type ByteSource } from '../../format/scan/byte-source.js';
+import { withFileSteps, requireUnchanged, type FileSource } from '../../disk/file-source.js';
+import { prefixSource, sliceSource, type ByteSource } from '../../format/scan/byte-source.js';
 import {
   readChain,
   recordsOf,
@@ -34,6 +34,13 @@ import { decodeEntries, someEntry, type Entries } from '../../format/batch/entri
 import { walkBatches } from '../../format/batch/walk-batches.js';
 import { LoadedBytes } from '../../format/scan/loaded-bytes.js';
 import { rulesOfCopy } from '../../store/node-release.js';
+import { larger } from '../../basics/bigints.js';
+import type { VolumeLosses } from '../../engine/cluster/volume-losses.js';
+import { declaredHolesOf } from '../../engine/copies/declared-holes.js';
+import { locateHoles, type LossInFile } from '../../engine/reading/locate-holes.js';
+import type { CrossedHole } from '../../format/sidecar/holes.js';
+import type { DeclaredLoss } from '../../policy/segment/findings/declared-loss.js';
+import { crossHoles, partsOfFile, type FilePart } from './file-parts.js';
 
 export interface DumpOptions {
   /** Skip records below this offset. */
@@ -61,6 +68,8 @@ export interface FileDamage extends IntegrityVerdict {
   readonly beyond: Beyond | null;
   /** Position after the corruption from which records are shown, as found through the index. */
   readonly shownFrom: number | null;
+  /** A seal with lost offsets could explain the corruption, but no metadata was available. */
+  readonly mayBeDeclared?: true;
 }
 
 /** Read size when a limit is set; small because only a few records are needed. */
@@ -68,15 +77,23 @@ const LIMITED_WINDOW_BYTES = 60 * 1024;
 /** With a limit, search for valid frames only if the unreadable region is at most this large. */
 const SEARCHED_BYTES = 1024 * 1024;
 
+type EndStep = number | { readonly damage: FileDamage } | { readonly extent: FileExtent };
+
 type DumpStep =
-  | number
-  | DumpedRecords
-  | { readonly damage: FileDamage }
-  | { readonly extent: FileExtent }
-  | { readonly problem: Problem };
+  EndStep | DumpedRecords | { readonly lost: DeclaredLoss } | { readonly problem: Problem };
+
+/** A log file that is being dumped. */
+interface OpenFile {
+  readonly disk: Disk;
+  readonly target: FileTarget & TailContext;
+  readonly opened: FileSource;
+  readonly stored: TolerantSource;
+  readonly format: FrameFormat;
+  readonly kernel: FrameKernel;
+}
 
 /**
- * Yields a file's records, any corruption encountered, and finally the file's extent.
+ * Yields a file's records, the declared holes and any corruption encountered, and the file's extent.
  *
  * @throws StorageError on a read error, or `ECHANGED` if a concurrent write may explain the
  *   corruption.
@@ -85,59 +102,175 @@ export function dumpFileSteps(
   disk: Disk,
   target: FileTarget,
   options: DumpOptions,
+  losses: VolumeLosses,
 ): Generator<DumpStep, void> {
-  const { limit, reverse, fromOffset, filter } = options;
   const judged = { ...target, rules: rulesOfCopy(disk, dirname(target.path)) };
   const read = (kernel: FrameKernel): Generator<DumpStep, void> =>
-    withFileSteps(disk, target.path, function* (opened) {
-      const storedFile = new TolerantSource(opened);
-      const format = formatOf(storedFile);
-      const baseOffset = parseLogName(basename(target.path));
-      const file = format.view(storedFile, baseOffset);
-      let start = seekRecord(disk, target, file, fromOffset);
-      const advance = forwardOnly(
-        storedFile.size,
-        (bytes) => options.progress?.advance(bytes),
-        storedPosition(file, start),
-      );
-      // A file without a base offset may have batches in any order, which rules out seeking.
-      if (filter && format.name === 'batch' && baseOffset !== null && start === 0) {
-        const skipping = skipBatchesWithoutMatch(storedFile, kernel, baseOffset, filter);
-        start = seekRecord(disk, target, file, yield* withPositions(skipping, advance));
-      }
-      const reach = (position: number): void => advance(storedPosition(file, position));
-      /** A reverse dump takes two passes, each of which counts for half of the progress. */
-      const reachInPass = (position: number): void => reach(reverse ? position / 2 : position);
-      let lastEnd: number | null = null;
-      const steps = reverse
-        ? reverseSteps(file, kernel, start, Math.max(start, seekBack(disk, target, file, limit)))
-        : forwardSteps(file, kernel, start);
-      for (const step of steps) {
-        if (typeof step === 'number') {
-          reachInPass(step);
-          yield step;
-        } else if ('halt' in step) {
-          const maxSearchBytes = Number.isFinite(limit) ? SEARCHED_BYTES : Infinity;
-          const end =
-            file === storedFile ? step : yield* storedEnd(storedFile, file, format, step, target);
-          for (const endStep of endSteps(judged, storedFile, format, end, maxSearchBytes)) {
-            if (typeof endStep === 'number') reachInPass(endStep);
-            else if ('damage' in endStep)
-              requireUnchanged(opened, `dump a copy of the file. ${BEFORE_A_STOP}`);
-            yield endStep;
-          }
-          const problem = badSectorsIn(target.path, storedFile);
-          // The dump of this file ends at a bad sector, so its output is incomplete.
-          if (problem) yield { problem: { ...problem, exitCode: 3 } };
-        } else {
-          yield { file: target, source: step.source, records: selectRecords(step, options) };
-          lastEnd ??= step.until;
-          reach(reverse ? Math.floor(file.size * (1 - step.from / lastEnd / 2)) : step.until);
-        }
-      }
-      reach(file.size);
+    withFileSteps(disk, target.path, (opened) => {
+      const stored = new TolerantSource(opened);
+      const file = { disk, target: judged, opened, stored, format: formatOf(stored), kernel };
+      return dumpOpenFile(file, options, losses);
     });
-  return Number.isFinite(limit) ? read(createKernel(LIMITED_WINDOW_BYTES)) : withKernel(read);
+  return Number.isFinite(options.limit)
+    ? read(createKernel(LIMITED_WINDOW_BYTES))
+    : withKernel(read);
+}
+
+function* dumpOpenFile(
+  file: OpenFile,
+  options: DumpOptions,
+  losses: VolumeLosses,
+): Generator<DumpStep, void> {
+  const { disk, target, stored, format } = file;
+  const declared = declaredHolesOf(disk, target, { fileBytes: stored.size });
+  const holes = yield* crossHoles(stored, format, target.baseOffset, declared);
+
+  let unreleased: Unreleased | null = null;
+  for (const step of dumpParts(file, holes, options)) {
+    if (typeof step === 'number' || !('damage' in step) || holes.length > 0) {
+      yield step;
+      continue;
+    }
+
+    // Only corruption is worth a replay of the Raft state, which may declare it lost.
+    const loss = losses.ofFile(target);
+    if (typeof loss === 'object') unreleased = yield* findUnreleased(file, step.damage, loss);
+    if (unreleased) break;
+    yield loss === 'unknown' ? { damage: { ...step.damage, mayBeDeclared: true } } : step;
+  }
+  if (!unreleased) return;
+
+  // A forward dump has shown the records before the corruption. A reverse dump finds it before it shows any.
+  const fromOffset = options.reverse
+    ? options.fromOffset
+    : larger(options.fromOffset, unreleased.reached.from);
+  yield* dumpParts(file, unreleased.holes, { ...options, fromOffset });
+}
+
+/** The holes that a seal declares, and no manifest yet. */
+interface Unreleased {
+  readonly holes: readonly CrossedHole[];
+  /** The hole at which the dump has stopped. */
+  readonly reached: CrossedHole;
+}
+
+/** Returns `null` unless the seal declares this corruption lost. */
+function* findUnreleased(
+  { target, stored, format }: OpenFile,
+  { position, shownFrom }: FileDamage,
+  loss: LossInFile,
+): Interruptible<Unreleased | null> {
+  // A reverse dump that has passed the corruption by the index has already shown later records.
+  if (shownFrom !== null) return null;
+
+  const { baseOffset } = target;
+  const located = yield* withKernel((kernel) => locateHoles(stored, kernel, baseOffset, loss));
+  const holes = yield* crossHoles(stored, format, baseOffset, located);
+  const reached = holes.find((hole) => hole.position === position);
+  return reached ? { holes, reached } : null;
+}
+
+function* dumpParts(
+  file: OpenFile,
+  holes: readonly CrossedHole[],
+  options: DumpOptions,
+): Generator<DumpStep, void> {
+  const { path, baseOffset } = file.target;
+  const parts = partsOfFile({ baseOffset, fileBytes: file.stored.size }, holes, options.fromOffset);
+  for (const part of options.reverse ? parts.toReversed() : parts) {
+    if ('bound' in part) yield { lost: { path, ...part } };
+    else yield* dumpPart(file, part, options);
+  }
+}
+
+/** Positions are relative to the part, except in a `FileDamage`. */
+function* dumpPart(
+  open: OpenFile,
+  part: FilePart,
+  options: DumpOptions,
+): Generator<DumpStep, void> {
+  const { disk, format, kernel } = open;
+  const { limit, reverse, fromOffset, filter } = options;
+  const isWholeFile = part.start === 0 && part.isLast;
+  const storedFile = isWholeFile ? open.stored : sliceSource(open.stored, part.start, part.end);
+
+  // The index has positions in the whole file.
+  const target = {
+    ...open.target,
+    baseOffset: part.baseOffset,
+    indexed: open.target.indexed && part.start === 0,
+  };
+  const baseOffset = parseLogName(basename(target.path)) === null ? null : part.baseOffset;
+  const file = format.view(storedFile, baseOffset);
+  let start = seekRecord(disk, target, file, fromOffset);
+  const advance = forwardOnly(
+    storedFile.size,
+    (bytes) => options.progress?.advance(bytes),
+    storedPosition(file, start),
+  );
+  // A file without a base offset may have batches in any order, which rules out seeking.
+  if (filter && format.name === 'batch' && baseOffset !== null && start === 0) {
+    const skipping = skipBatchesWithoutMatch(storedFile, kernel, baseOffset, filter);
+    start = seekRecord(disk, target, file, yield* withPositions(skipping, advance));
+  }
+  const reach = (position: number): void => advance(storedPosition(file, position));
+  /** A reverse dump takes two passes, each of which counts for half of the progress. */
+  const reachInPass = (position: number): void => reach(reverse ? position / 2 : position);
+  let lastEnd: number | null = null;
+  const steps = reverse
+    ? reverseSteps(file, kernel, start, Math.max(start, seekBack(disk, target, file, limit)))
+    : forwardSteps(file, kernel, start);
+  for (const step of steps) {
+    if (typeof step === 'number') {
+      reachInPass(step);
+      yield step;
+    } else if ('halt' in step) {
+      const maxSearchBytes = Number.isFinite(limit) ? SEARCHED_BYTES : Infinity;
+      const end =
+        file === storedFile ? step : yield* storedEnd(storedFile, file, format, step, target);
+      for (const endStep of endSteps(target, storedFile, format, end, maxSearchBytes)) {
+        if (typeof endStep === 'number') reachInPass(endStep);
+        yield* inWholeFile(endStep, open, part);
+      }
+      const problem = part.isLast && badSectorsIn(target.path, open.stored);
+      // The dump of this file ends at a bad sector, so its output is incomplete.
+      if (problem) yield { problem: { ...problem, exitCode: 3 } };
+    } else {
+      yield { file: target, source: step.source, records: selectRecords(step, options) };
+      lastEnd ??= step.until;
+      reach(reverse ? Math.floor(file.size * (1 - step.from / lastEnd / 2)) : step.until);
+    }
+  }
+  reach(file.size);
+}
+
+/**
+ * Translates a step at the end of a part to the whole file.
+ * @throws StorageError `ECHANGED` if a concurrent write may explain corruption.
+ */
+function inWholeFile(
+  step: EndStep,
+  { opened, target }: OpenFile,
+  { start, isLast }: FilePart,
+): EndStep[] {
+  if (typeof step === 'number') return [step];
+  if ('extent' in step)
+    return isLast ? [{ extent: { ...step.extent, baseOffset: target.baseOffset } }] : [];
+
+  requireUnchanged(opened, `dump a copy of the file. ${BEFORE_A_STOP}`);
+  const { position, shownFrom, beyond } = step.damage;
+  const shifted = (at: number | null): number | null => (at === null ? null : start + at);
+  const damage = {
+    ...step.damage,
+    position: start + position,
+    beyond: beyond && {
+      ...beyond,
+      firstPosition: shifted(beyond.firstPosition),
+      endPosition: shifted(beyond.endPosition),
+    },
+    shownFrom: shifted(shownFrom),
+  };
+  return [{ damage }];
 }
 
 /** Passes each yielded position to `onPosition`. */
@@ -197,7 +330,7 @@ function* endSteps(
   format: FrameFormat,
   { halt, validBytes, lastOffset, shownFrom }: ReadEnd,
   maxSearchBytes: number,
-): Generator<DumpStep, void> {
+): Generator<EndStep, void> {
   const nextOffset = nextAfter(lastOffset, baseOffset);
   const scanEnd = { format, halt, validBytes, state: { nextOffset } };
   const tail = judgeTail(file, scanEnd, { rules, sealed });

@@ -19,6 +19,8 @@ import {
   type FileDamage,
 } from './dump-file.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
+import { VolumeLosses } from '../../engine/cluster/volume-losses.js';
+import type { DeclaredLoss } from '../../policy/segment/findings/declared-loss.js';
 
 export interface DumpEnd {
   readonly records: number;
@@ -26,6 +28,8 @@ export interface DumpEnd {
   readonly damages: readonly FileDamage[];
   /** Offset discontinuities between the files that were read. */
   readonly gaps: readonly SegmentGap[];
+  /** The offsets that were skipped because a seal declares them lost. They are no findings. */
+  readonly lost: readonly DeclaredLoss[];
   readonly errors: readonly Problem[];
 }
 
@@ -55,7 +59,7 @@ export function* dumpSteps(
   }
 }
 
-export const NOTHING_DUMPED: DumpEnd = { records: 0, damages: [], gaps: [], errors: [] };
+export const NOTHING_DUMPED: DumpEnd = { records: 0, damages: [], gaps: [], lost: [], errors: [] };
 
 /** Runs a dump, handling signals between steps. Stops and returns `null` if `use` returns `false`. */
 export async function forEachGroup(
@@ -93,10 +97,11 @@ function* dumpCopies(
   // A limit normally selects small reads, but a search may read any amount before it is reached.
   const isSearch = options.filter !== undefined || copies.length > 1;
   const fileOptions = isSearch ? { ...options, limit: Infinity } : options;
+  const losses = new VolumeLosses(disk);
   const ends: DumpEnd[] = [];
   let records = 0;
   for (const files of copies) {
-    const end = yield* dumpFiles(disk, files, fileOptions, options.limit - records);
+    const end = yield* dumpFiles(disk, files, fileOptions, options.limit - records, losses);
     ends.push(end);
     records += end.records;
     if (records === options.limit) break;
@@ -105,6 +110,7 @@ function* dumpCopies(
     records,
     damages: ends.flatMap((end) => end.damages),
     gaps: ends.flatMap((end) => end.gaps),
+    lost: ends.flatMap((end) => end.lost),
     errors: ends.flatMap((end) => end.errors),
   };
 }
@@ -115,16 +121,19 @@ function* dumpFiles(
   files: readonly FileTarget[],
   options: DumpOptions,
   limit: number,
+  losses: VolumeLosses,
 ): Generator<number | DumpedRecords, DumpEnd> {
   const damages: FileDamage[] = [];
+  const holes: DeclaredLoss[] = [];
   const errors: Problem[] = [];
   const extents: FileExtent[] = [];
   let records = 0;
   const summarize = (): DumpEnd => {
     const inOrder = options.reverse ? extents.toReversed() : extents;
     // A quarantine entry has only the parts that a change removed.
-    const gaps = files[0] && !files[0].alone ? gapsOf(files[0].segment, inOrder) : [];
-    return { records, damages, gaps, errors };
+    const found = files[0] && !files[0].alone ? gapsOf(files[0].segment, inOrder) : [];
+    const { gaps, declared } = losses.explainGaps(found);
+    return { records, damages, gaps, lost: [...holes, ...declared], errors };
   };
   const countRecords = function* (
     fileRecords: Iterable<StoredRecord>,
@@ -138,7 +147,7 @@ function* dumpFiles(
   for (const file of files) {
     extents.push(unreadExtent(file));
     try {
-      for (const step of dumpFileSteps(disk, file, options)) {
+      for (const step of dumpFileSteps(disk, file, options, losses)) {
         if (typeof step === 'object' && 'damage' in step) {
           damages.push(step.damage);
           continue;
@@ -149,6 +158,8 @@ function* dumpFiles(
         }
         if (typeof step === 'number') {
           yield step;
+        } else if ('lost' in step) {
+          holes.push(step.lost);
         } else if ('problem' in step) {
           errors.push(step.problem);
         } else {

@@ -19,7 +19,18 @@ import { NOTHING_DUMPED, dumpSteps, forEachGroup, type DumpEnd } from '../dump/d
 import { recordFilterOf, type RecordQuery } from '../dump/record-filter.js';
 import { selectFiles, type DumpScope, type SelectionOptions } from '../dump/select-files.js';
 import { gapOn, pathOn, problemOn, type Place } from './places.js';
-import { amount, big, fileDamage, flag, gaps, problems, shaped, text, texts } from './schemas.js';
+import {
+  amount,
+  big,
+  declaredLosses,
+  fileDamage,
+  flag,
+  gaps,
+  problems,
+  shaped,
+  text,
+  texts,
+} from './schemas.js';
 import { validated } from '../../remote/plan-schema.js';
 
 export interface DumpRequest
@@ -72,7 +83,13 @@ export const dumpProcedure: Procedure<DumpRequest, DumpEnd> = {
     }),
   ),
   response: shaped(
-    v.object({ records: amount, damages: v.array(fileDamage), gaps, errors: problems }),
+    v.object({
+      records: amount,
+      damages: v.array(fileDamage),
+      gaps,
+      lost: declaredLosses,
+      errors: problems,
+    }),
   ),
   // Each block is printed before the next one is accepted.
   maxBlockBytes: Infinity,
@@ -199,6 +216,7 @@ export async function dumpHosts(
     records: written(),
     damages: ends.flatMap(({ damages }) => damages),
     gaps: ends.flatMap(({ gaps }) => gaps),
+    lost: ends.flatMap(({ lost }) => lost),
     errors: ends.flatMap(({ errors }) => errors),
   };
 }
@@ -215,11 +233,12 @@ async function dumpHost(
     if (!(await write(group))) throw new ReaderGone();
   };
   try {
-    const { damages, gaps, errors } = await host.call(dumpProcedure, request, { receive });
+    const { damages, gaps, lost, errors } = await host.call(dumpProcedure, request, { receive });
     return {
       records,
       damages: damages.map((damage) => ({ ...damage, path: pathOn(host, damage.path) })),
       gaps: gaps.map((gap) => gapOn(host, gap)),
+      lost: lost.map((loss) => ({ ...loss, path: pathOn(host, loss.path) })),
       errors: errors.map((error) => problemOn(host, error)),
     };
   } catch (error) {

@@ -21,7 +21,17 @@ import {
 } from '../inspect/inspect.js';
 import { TopicTotals } from '../inspect/topic-totals.js';
 import { commandOnHost, gapOn, pathOn, problemOn, type Place } from './places.js';
-import { amount, fileReport, flag, gaps, problems, shaped, text, texts } from './schemas.js';
+import {
+  amount,
+  declaredLosses,
+  fileReport,
+  flag,
+  gaps,
+  problems,
+  shaped,
+  text,
+  texts,
+} from './schemas.js';
 import { validated } from '../../remote/plan-schema.js';
 
 const REPORTS_PER_BLOCK = 256;
@@ -41,6 +51,7 @@ export const inspectProcedure: Procedure<InspectOptions, InspectionEnd> = {
   response: shaped(
     v.object({
       gaps,
+      declaredGaps: v.optional(declaredLosses),
       errors: problems,
       ignoredFiles: v.optional(v.array(v.string())),
       unreadFolders: v.optional(v.array(v.object({ path: text, targets: texts, command: text }))),
@@ -105,11 +116,15 @@ export async function* inspectHosts(
   const unreadFolders = results.flatMap(({ host, end }) =>
     (end.unreadFolders ?? []).map((folder) => folderOn(host, folder)),
   );
+  const declaredGaps = results.flatMap(({ host, end }) =>
+    (end.declaredGaps ?? []).map((loss) => ({ ...loss, path: pathOn(host, loss.path) })),
+  );
   return {
     ...(unreadFolders.length > 0 && { unreadFolders }),
     ...(unsearchedDirectories.length > 0 && { unsearchedDirectories }),
     ...(ignoredFiles.length > 0 && { ignoredFiles }),
     gaps: results.flatMap(({ host, end }) => end.gaps.map((gap) => gapOn(host, gap))),
+    ...(declaredGaps.length > 0 && { declaredGaps }),
     errors: [
       ...results.flatMap(({ host, end }) => errorsOn(host, end)),
       ...problemsAmong(outcomes),

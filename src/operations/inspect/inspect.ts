@@ -28,6 +28,8 @@ import type { SegmentGap } from '../../policy/segment/model/copy-holding.js';
 import { inspectJob } from './inspect-job.js';
 import { TopicTotals, type TopicTotal } from './topic-totals.js';
 import { ScanCoverage, type SkippedFolder } from '../../engine/copies/scan-coverage.js';
+import type { DeclaredLoss } from '../../policy/segment/findings/declared-loss.js';
+import { SealCheck } from './seal-check.js';
 
 export interface InspectSummary extends Record<TailClass | FileFindingKey, number> {
   readonly files: number;
@@ -42,6 +44,8 @@ export interface InspectSummary extends Record<TailClass | FileFindingKey, numbe
 export interface InspectionEnd {
   /** Offset discontinuities between files. Not checked for files passed individually. */
   readonly gaps: readonly SegmentGap[];
+  /** The gaps between files that a seal declares lost. They are no findings. Absent if there are none. */
+  readonly declaredGaps?: readonly DeclaredLoss[] | undefined;
   /** Paths that could not be inspected. */
   readonly errors: readonly Problem[];
   /** Stray files without other records, and saved copies that were not read; absent if there are none. */
@@ -95,13 +99,16 @@ export async function* inspectStream(
   const targets = resolveTargets(disk, paths, { ...options, coverage });
   const fileOptions = { preallocBytes, map, hex, rules };
   const jobOf = (target: FileTarget) => fileJob(disk, target, fileOptions);
-  const gaps: SegmentGap[] = [];
-  const findGaps = gapsOfDirectories((gap) => gaps.push(gap));
+  const seals = new SealCheck(disk, fileOptions);
+  const foundGaps: SegmentGap[] = [];
+  const findGaps = gapsOfDirectories((gap) => foundGaps.push(gap));
   const errors: Problem[] = [];
   const ignored = new Set<string>();
   const topics = options.byTopic === true ? new TopicTotals() : null;
   const summary = emptySummary();
-  for await (const [target, outcome] of runEach(runner, inspectJob, targets.files, jobOf)) {
+  for await (const [target, scanned] of runEach(runner, inspectJob, targets.files, jobOf)) {
+    const isPreserved = scanned.ok && scanned.value.report.action === 'preserve';
+    const outcome = isPreserved ? await seals.explainDamage(target, scanned.value) : scanned;
     findGaps(target, outcome.ok ? outcome.value.report : null);
     for (const path of target.ignoredFiles ?? []) ignored.add(path);
     if (!outcome.ok) {
@@ -124,8 +131,10 @@ export async function* inspectStream(
     targets.ignored,
   );
   for (const path of saved) ignored.add(path);
+  const { gaps, declared } = await seals.explainGaps(foundGaps);
   return {
     gaps,
+    ...(declared.length > 0 && { declaredGaps: declared }),
     errors: [...targets.problems, ...errors, ...problems],
     ...(unread.length > 0 && { unreadFolders: unread }),
     ...(unsearched.length > 0 && { unsearchedDirectories: unsearched }),

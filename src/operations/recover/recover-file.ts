@@ -54,7 +54,7 @@ export interface InterruptedRecovery {
 }
 
 /** The planned or applied recovery of a log's last file. Sizes are in bytes. */
-export interface RecoveredFileReport extends Pick<FileReport, 'format' | 'otherRules'> {
+export interface RecoveredFileReport extends Pick<FileReport, 'format' | 'otherRules' | 'holes'> {
   readonly path: string;
   readonly segment: string;
   readonly baseOffset: bigint;
@@ -70,8 +70,6 @@ export interface RecoveredFileReport extends Pick<FileReport, 'format' | 'otherR
   readonly beyond: Beyond | null;
   /** The torn tail spans a full record, so it may be an acknowledged record that was corrupted. */
   readonly mayBeRecord: boolean;
-  /** The file's manifest declares its damage as lost offsets, so it needs no repair. */
-  readonly hasLostOffsets?: true;
   /** The quarantine entry that contains the truncated bytes. */
   readonly quarantine: string | null;
   /** Why the recovery was refused. */
@@ -105,7 +103,7 @@ export function* planRecoverySteps(
   requireLast(target, presentFiles);
   const { report } = yield* inspectFileSteps(disk, target, options);
   const { path, segment, baseOffset, sealed, classification, action, beyond, mayBeRecord } = report;
-  const { format, records, validBytes, fileBytes, otherRules } = report;
+  const { format, records, validBytes, fileBytes, otherRules, holes } = report;
   // Without preallocation, no release extends a file.
   const rules =
     options.preallocBytes > 0 ? rulesOfCopy(disk, dirname(path), options.rules)() : DEFAULT_RULES;
@@ -114,8 +112,14 @@ export function* planRecoverySteps(
   const change = { ...place, operation: 'recover', node: null, presentFiles, changes } as const;
   const hasIntentMarker = outcome !== 'refused' && intentMarkers.includes(RECOVERING_MARKER);
   const file = { path, segment, baseOffset, sealed, classification, action, beyond, mayBeRecord };
-  const sizes = { format, records, validBytes, fileBytes, ...(otherRules && { otherRules }) };
-  const declared = report.manifest.status === 'lost_offsets' && { hasLostOffsets: true as const };
+  const sizes = {
+    format,
+    records,
+    validBytes,
+    fileBytes,
+    ...(otherRules && { otherRules }),
+    ...(holes && { holes }),
+  };
   const interrupted = describeInterruptedRecovery(
     hasIntentMarker ? checkInterruptedChange(disk, change) : null,
     outcome,
@@ -123,7 +127,7 @@ export function* planRecoverySteps(
   return {
     change,
     gaps: yield* gapsBefore(disk, target, presentFiles, report),
-    report: { ...file, ...sizes, ...declared, outcome, afterBytes, reason, ...interrupted },
+    report: { ...file, ...sizes, outcome, afterBytes, reason, ...interrupted },
   };
 }
 
@@ -155,13 +159,19 @@ function* gapsBefore(
 ): Interruptible<SegmentGap[]> {
   if (target.alone === true) return [];
   const extents: FileExtent[] = [];
-  const sidecars = presentFiles.filter(({ kind }) => kind === 'sidecar');
-  const withSidecar = new Set(sidecars.map(({ baseOffset }) => baseOffset));
+  const byBaseOffset = Map.groupBy(presentFiles, ({ baseOffset }) => baseOffset);
   for (const { kind, name, baseOffset } of presentFiles) {
     if (kind !== 'log' || baseOffset >= target.baseOffset) continue;
+
+    const has = (sought: PresentFile['kind']): boolean =>
+      byBaseOffset.get(baseOffset)?.some((file) => file.kind === sought) === true;
     const path = join(dirname(target.path), name);
-    const hasIndex = withSidecar.has(baseOffset);
-    extents.push(yield* findExtentSteps(disk, { path, baseOffset, indexed: hasIndex }));
+    const sidecars = {
+      indexed: has('sidecar'),
+      sealed: has('sealed'),
+      manifested: has('manifest'),
+    };
+    extents.push(yield* findExtentSteps(disk, { path, baseOffset, ...sidecars }));
   }
   return gapsOf(target.segment, [...extents, extentOf(report)]);
 }

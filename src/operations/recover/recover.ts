@@ -28,8 +28,17 @@ import { inProcessRunner, runEach, type JobRunner } from '../../engine/runtime/j
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { AnswerStream } from '../../engine/runtime/stream.js';
 import type { SegmentGap } from '../../policy/segment/model/copy-holding.js';
-import { recoverAsPlanned, type RecoveredFileReport, type RecoverOptions } from './recover-file.js';
+import {
+  planRecoverySteps,
+  recoverAsPlanned,
+  type PendingRecovery,
+  type RecoveryRuleOptions,
+  type RecoveredFileReport,
+  type RecoverOptions,
+} from './recover-file.js';
 import { recoverJob } from './recover-job.js';
+import { VolumeLosses } from '../../engine/cluster/volume-losses.js';
+import { runToEnd } from '../../format/scan/walk.js';
 
 /** Results that are available after every file has been processed. */
 export interface RecoveryEnd extends Prediction {
@@ -86,6 +95,7 @@ export async function* recoverStream(
   const forecast: SpaceNeed[] = [];
   const dueCopies: string[] = [];
   const roots = new Set<string>();
+  const losses = new VolumeLosses(disk, rules);
   const session = new WriteSession(disk, request, request);
   try {
     const last = lastOfEach(targets.files, paths);
@@ -100,8 +110,8 @@ export async function* recoverStream(
         errors.push(outcome.problem);
         continue;
       }
-      const { value } = outcome;
-      gaps.push(...value.gaps);
+      const value = withDeclaredLoss(disk, target, outcome.value, losses, request);
+      gaps.push(...losses.explainGaps(value.gaps).gaps);
       roots.add(value.change.logRoot);
       const volume = prepared?.volumes.get(target) ?? null;
       const result = orProblem(target.path, errors, () => {
@@ -131,6 +141,23 @@ export async function* recoverStream(
     summary: { ...summary, gaps: gaps.length },
     ...request.run?.result(),
   };
+}
+
+/** Plans again for a corrupt file whose seal has lost offsets that no manifest declares yet. */
+function withDeclaredLoss(
+  disk: Disk,
+  target: FileTarget,
+  planned: PendingRecovery,
+  losses: VolumeLosses,
+  options: RecoveryRuleOptions,
+): PendingRecovery {
+  const { outcome, holes } = planned.report;
+  const loss = outcome === 'preserved' && !holes ? losses.ofFile(target) : 'none';
+  if (typeof loss === 'string') return planned;
+
+  // If the file cannot be read again, the first plan stands. It changes nothing.
+  const replan = () => runToEnd(planRecoverySteps(disk, { ...target, loss }, options));
+  return orProblem(target.path, [], replan) ?? planned;
 }
 
 function addToSummary(

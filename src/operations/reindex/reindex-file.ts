@@ -21,13 +21,14 @@ import {
   findManifest,
   manifestStatus,
   endInManifest,
+  summaryOfScan,
 } from '../../engine/reading/check-manifest.js';
 import { withLogFile } from '../../engine/reading/scan-log-file.js';
 import { StorageError, isMissing } from '../../errors.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { manifestPath, sidecarPath } from '../../format/layout/names.js';
 import { classOfTail } from '../../format/scan/judge-tail.js';
-import { readLogFile } from '../../format/scan/read-log-file.js';
+import { readLogFile, type ReadLogFileOptions } from '../../format/scan/read-log-file.js';
 import { isDamage, type TailClass } from '../../format/scan/tail.js';
 import { mapPositions } from '../../format/scan/walk.js';
 import { FileContent } from '../../format/sidecar/file-content.js';
@@ -36,6 +37,7 @@ import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sid
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import type { ManifestStatus } from '../../policy/segment/findings/file-facts.js';
 import { rulesOfCopy } from '../../store/node-release.js';
+import { declaredHolesOf } from '../../engine/copies/declared-holes.js';
 
 export interface ReindexOptions extends WriteOptions, Previewed {
   /**
@@ -162,7 +164,9 @@ function* planSteps(
   const sidecar = new SidecarBuilder(indexInterval ?? DEFAULT_INDEX_INTERVAL);
   const oldManifest = findManifest(disk, target);
   const content = oldManifest ? new FileContent() : undefined;
-  const reading = yield* readLogFile(source, kernel, { baseOffset, parse: true, sidecar, content });
+  const holes = declaredHolesOf(disk, target, { manifest: oldManifest, fileBytes: source.size });
+  const scan = { baseOffset, holes, parse: true };
+  const reading = yield* readLogFile(source, kernel, { ...scan, sidecar, content });
   requireUnchanged(source, RETRY_IF_CHANGED);
   const { validBytes } = reading;
   const rules = rulesOfCopy(disk, dirname(path));
@@ -170,23 +174,24 @@ function* planSteps(
   // A release that writes manifests also calls a repeated or skipped record corrupt.
   const isDamaged =
     isDamage(classification) || (oldManifest !== null && reading.state.outOfSequence > 0);
-  const summary = content?.summary(validBytes) ?? null;
-  const status = manifestStatus(target, oldManifest, isDamaged ? 'damaged' : summary);
+  const summary = summaryOfScan(content, reading, holes);
+  const status = manifestStatus(target, oldManifest, isDamaged ? 'damaged' : summary, holes);
   const index = isDamaged
     ? ({ state: 'damaged', entries: null } as const)
-    : yield* assessSidecarSteps(disk, target, sidecar, source, kernel, validBytes);
+    : yield* assessSidecarSteps(disk, target, sidecar, source, kernel, scan);
   const file = { path, segment, baseOffset, classification, ...index, manifest: { status } };
   if (!isDamaged && endInManifest(oldManifest, reading.state, validBytes) !== null)
     file.state = 'lost_end';
-  if (isDamaged || file.state === 'lost_end' || status === 'lost_offsets')
+  if (isDamaged || file.state === 'lost_end')
     return [{ ...file, rebuiltEntries: null, rebuilt: false }, []];
 
   const changes: FileChange[] = [];
   if (file.state === 'other' ? indexInterval !== null : file.state !== 'ok')
     changes.push({ kind: 'write', name: basename(sidecarPath(path)), bytes: sidecar.bytes() });
-  if (status === 'bad') {
+  // No scan can rebuild a manifest that declares holes.
+  if (status === 'bad' && holes.length === 0) {
     const name = basename(manifestPath(path));
-    const newManifest = manifestToLeave(oldManifest, summary);
+    const newManifest = manifestToLeave(null, summary);
     changes.push(
       newManifest ? { kind: 'write', name, bytes: newManifest } : { kind: 'remove', name },
     );
@@ -196,11 +201,11 @@ function* planSteps(
 
 function* assessSidecarSteps(
   disk: Disk,
-  { path, baseOffset, sealed }: FileTarget,
+  { path, sealed }: FileTarget,
   rebuilt: SidecarBuilder,
   source: FileSource,
   kernel: FrameKernel,
-  validBytes: number,
+  scan: ReadLogFileOptions,
 ): Interruptible<Pick<ReindexedFile, 'state' | 'entries'>> {
   const index = findIndex(disk, path, source.size);
   if (index instanceof StorageError && isMissing(index)) return { state: 'missing', entries: null };
@@ -208,12 +213,8 @@ function* assessSidecarSteps(
     return { state: 'ok', entries: rebuilt.entries };
   }
   const matchingBuilder = builderLike(index);
-  const reading = yield* readLogFile(source, kernel, {
-    baseOffset,
-    parse: true,
-    sidecar: matchingBuilder,
-  });
-  const assessment = validateIndex(index, matchingBuilder, source, validBytes);
+  const reading = yield* readLogFile(source, kernel, { ...scan, sidecar: matchingBuilder });
+  const assessment = validateIndex(index, matchingBuilder, source, reading.validBytes);
   const { status, entries } = assessment;
   if (sealed && endInIndex(index, reading) !== null) return { state: 'lost_end', entries };
   const state = status === 'ok' ? 'other' : status;

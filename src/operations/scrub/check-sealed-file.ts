@@ -117,7 +117,7 @@ interface CheckAttempt extends CheckedFile {
 
 function* checkOnce(
   { disk, kernel }: CheckContext,
-  { names }: SealedFiles,
+  files: SealedFiles,
   file: SealedFile,
   baseline: Baseline | null,
 ): Interruptible<Unchecked | CheckAttempt> {
@@ -132,8 +132,13 @@ function* checkOnce(
     );
     // The file can be replaced between any two system calls.
     if (stampOf(disk, file) !== stamp || !stamp.startsWith(source.stamp)) return GROWING;
-    const facts = { end: file.end ?? names.endOf(file.segment), ...scan };
-    return { kind: 'checked', findings: findingsInSealed(facts), facts, problem: null, stamp };
+    const end = file.end ?? files.names.endOf(file.segment);
+    const facts: SealedFacts = { end, loss: 'none', ...scan };
+
+    // A seal can only explain findings, so an intact file needs no evidence of the release.
+    const isIntact = findingsInSealed(facts).length === 0;
+    const findings = isIntact ? [] : findingsInSealed({ ...facts, loss: files.lossOf(file) });
+    return { kind: 'checked', findings, facts, problem: null, stamp };
   } catch (error) {
     if (isMissing(error)) return GONE;
     if (!(error instanceof StorageError)) throw error;
@@ -242,8 +247,8 @@ function* scanSealedFile(
   kernel: FrameKernel,
   file: SealedFile,
   baseline: Baseline | null,
-): Interruptible<Omit<SealedFacts, 'end'>> {
-  const { path, baseOffset, segment, fenced, indexed, sealed: marked } = file;
+): Interruptible<Omit<SealedFacts, 'end' | 'loss'>> {
+  const { path, baseOffset, segment, fenced, indexed, sealed: marked, loss } = file;
   // The file is sealed even without a seal marker, but its manifest is then only a cache.
   const target = {
     path,
@@ -253,6 +258,7 @@ function* scanSealedFile(
     indexed,
     sealed: true,
     manifested: marked && file.manifested,
+    ...(loss && { loss }),
   };
   const hash = new PrefixHash(baseline && baseline.validBytes);
   const damages: CorruptByteRange[] = [];

@@ -14,6 +14,8 @@ import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { knownRow, type FileIdentity } from './known-row.js';
 import { parseSegmentName, segmentName, type SegmentId } from '../../format/layout/names.js';
 import { copiesBelow } from '../../engine/copies/root-listing.js';
+import type { KnownLoss } from '../../policy/segment/findings/declared-loss.js';
+import { rulesOfCopy } from '../../store/node-release.js';
 
 const TIE_AT = 8;
 
@@ -73,6 +75,7 @@ export class SealedFiles {
     const segment = basename(copy.path);
     const metadata = this.snapshot?.byName.get(segment);
     const sealedSegment = metadata?.state === 'sealed' ? metadata : null;
+    const seal = sealedSegment && sealOf(sealedSegment);
     const isSealed =
       copy.fenced || copy.settledMarker || sealedSegment !== null || this.names.hasLater(segment);
     const directory = this.#disk.stat(copy.path);
@@ -101,6 +104,8 @@ export class SealedFiles {
         end: next
           ? { kind: 'next_file', path: next.path, endOffset: next.baseOffset }
           : sealedSegment && endBySeal(node, sealedSegment, copy, bytesBefore),
+        ...(seal &&
+          seal.lost.length > 0 && { loss: { seal, nextBaseOffset: next?.baseOffset ?? null } }),
         key: fileKey(keyOfCopy, log.baseOffset),
       };
       bytesBefore += size;
@@ -108,6 +113,13 @@ export class SealedFiles {
       else unsealedFile = { sizeBytes: size, isActive: metadata?.state === 'active' };
     }
     return { files, unsealed: unsealedFile };
+  }
+
+  /** What the metadata says about the lost offsets of a file's segment. */
+  lossOf({ path, segment, loss }: SealedFile): KnownLoss {
+    if (loss) return loss.seal;
+    if (this.snapshot?.byName.has(segment)) return 'none';
+    return rulesOfCopy(this.#disk, dirname(path))().listsFormatAndLoss ? 'unknown' : 'none';
   }
 
   /** Lists the file again; `null` if it was deleted or is no longer sealed. @throws StorageError */

@@ -182,9 +182,13 @@ const SKIP_TERMS = {
     summary: 'the seal of this segment declares some offsets lost',
     what:
       'Since 0.30, the server seals a single corrupt copy without its corrupt frames, and an operator can seal a blocked range. ' +
-      "The sealed length then includes offsets that have no record: 1,099,511,627,776 of them after an operator's seal. malachi does not check such a segment, and no command changes it.",
+      "The sealed length then includes offsets that have no record: 1,099,511,627,776 of them after an operator's seal. " +
+      'A count that is an upper bound is not a number of records. A declared loss is no finding, and no command changes a file for it. ' +
+      'The manifest of the corrupt file lists its holes. Other copies have a gap between two files instead, which only the metadata explains.',
     node: "The node skips the lost offsets. After an operator's seal, it truncates each returning copy where they start, without a backup.",
-    next: "Leave the files as they are. After an operator's seal, copy the segment's directory out of each log directory before you start that node.",
+    next:
+      'Leave the files as they are: do not truncate a file with holes, or delete its manifest. "malachi salvage" exports any intact records inside a hole. ' +
+      'After an operator\'s seal, run "malachi diagnose" before you start a node that was down.',
   },
   under_replicated: {
     term: 'under_replicated',

@@ -11,6 +11,11 @@ import { count, number } from '../words.js';
 import { renderCommand } from '../../policy/commands/command-call.js';
 import { recordJson, type ValueForm } from '../../format/frame/record-json.js';
 import { ignoredNotes } from '../../policy/volumes/layout-notes.js';
+import {
+  lostStretchText,
+  SEAL_MAY_EXPLAIN,
+  type DeclaredLoss,
+} from '../../policy/segment/findings/declared-loss.js';
 
 /** `json` is the single document that `--json` selects. */
 export type DumpFormat = 'table' | 'ndjson' | 'json';
@@ -91,14 +96,14 @@ export class DumpRenderer {
 
   end(end: DumpEnd): string {
     if (this.#format === 'ndjson') return '';
-    const { records, damages, gaps, errors } = end;
+    const { records, damages, gaps, lost, errors } = end;
     if (this.#format === 'table') {
       if (records + errors.length > 0) return '';
       if (!this.#scope.isSearch) return 'No records.\n';
       return isIncomplete(end) ? '' : 'No matching records.\n';
     }
     const summary = { records, damages: damages.length, gaps: gaps.length };
-    const result = { damages, gaps, errors, summary };
+    const result = { damages, gaps, ...(lost.length > 0 && { lost }), errors, summary };
     // Drop the schema line, which is already part of DOCUMENT_HEAD.
     const rest = renderJson('dump', result).replace(SCHEMA_LINE, '');
     return this.#records === 0 ? `${DOCUMENT_HEAD}],\n${rest}` : `\n  ],\n${rest}`;
@@ -125,13 +130,18 @@ export function scopeNotes({ absentTopics, unidentified, ignored }: DumpScope): 
   ];
 }
 
+export function describeSkipped(loss: DeclaredLoss): string {
+  return `${loss.path}: skipped ${lostStretchText(loss)}, which the seal declares lost.`;
+}
+
 /** Describes where a file becomes unreadable and how much was skipped. */
 export function describeDamage(damage: FileDamage): string {
   const { path, reason, position, unreadableBytes, shownFrom } = damage;
   const until = shownFrom === null ? '' : ` (output resumes at byte ${number(shownFrom)})`;
   return (
     `${path}: ${reason} at byte ${number(position)}: ` +
-    `${count(unreadableBytes, 'byte')} not shown${until}${afterCorruptionText(damage)}.`
+    `${count(unreadableBytes, 'byte')} not shown${until}${afterCorruptionText(damage)}.` +
+    (damage.mayBeDeclared ? ` ${SEAL_MAY_EXPLAIN}` : '')
   );
 }
 

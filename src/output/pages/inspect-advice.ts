@@ -15,7 +15,7 @@ import { hasRecordsAfterCorruption } from '../../policy/segment/findings/files.j
 import { findingsIn } from '../../policy/segment/findings/kinds.js';
 import { SHOWN_ITEMS } from '../long-lists.js';
 import { salvageCall, type OnHost } from '../salvage-call.js';
-import { shortList } from '../words.js';
+import { count, shortList } from '../words.js';
 import { mayBeUnrelated } from './inspect-finding.js';
 import {
   SHOWN_SEGMENTS,
@@ -24,6 +24,8 @@ import {
   VolumeAdvice,
   type PathsView,
 } from './volume-advice.js';
+import { sumOf } from '../../basics/lists.js';
+import type { FileHole } from '../../policy/segment/findings/file-facts.js';
 
 export interface InspectionView extends PathsView {
   /** Some paths are on other hosts, so one `recover` or `reindex` cannot reach them all. */
@@ -51,6 +53,9 @@ export class InspectionAdvice {
   /** The segments with missing or corrupt records that must come from another copy. */
   readonly #toRepair = new Set<string>();
   readonly #salvages: Command[] = [];
+  /** The salvages of the files that have intact records inside a declared hole, and the number of those records. */
+  readonly #holeSalvages: Command[] = [];
+  #recordsInHoles = 0;
   readonly #toReindex: string[] = [];
   /** The files whose only finding is a torn tail that every server release discards. */
   readonly #toRecover: string[] = [];
@@ -73,6 +78,14 @@ export class InspectionAdvice {
     if (followsTornFile && isSegmentName(file.segment)) this.#toRecover.pop();
 
     if (hasFinding(file)) this.#addFinding(file);
+    if (file.holes) this.#addHoles(file.path, file.holes);
+  }
+
+  #addHoles(path: string, holes: readonly FileHole[]): void {
+    const records = sumOf(holes, ({ intactRecords }) => intactRecords);
+    this.#recordsInHoles += records;
+    if (records > 0)
+      this.#holeSalvages.push(this.#onHost(salvageCall(path, this.#salvageDirectory)));
   }
 
   #addFinding(file: FileReport): void {
@@ -91,6 +104,13 @@ export class InspectionAdvice {
   }
 
   end(end: InspectionEnd): Advice {
+    const { next, remarks } = this.#adviseOnFindings(end);
+    const records = count(this.#recordsInHoles, 'intact record');
+    const reason = `Optional: the lost offsets contain ${records}, which no consumer receives. To export every intact record of the file:`;
+    return { next: [...next, ...offerEach(reason, this.#holeSalvages)], remarks };
+  }
+
+  #adviseOnFindings(end: InspectionEnd): Advice {
     const remarks = this.#savedCopyRemarks();
     const unread = unreadOperands(end);
 

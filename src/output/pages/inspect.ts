@@ -29,6 +29,8 @@ import {
   type DescribedFinding,
 } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
+import type { DeclaredLoss } from '../../policy/segment/findings/declared-loss.js';
+import { declaredLossRemarks } from '../declared-loss-text.js';
 
 const COLUMNS: readonly Column[] = [
   ...FILE_COLUMNS,
@@ -53,6 +55,7 @@ export class InspectionPage {
   readonly #tables: RootTables<FileReport> | null;
   readonly #mapped: FileReport[] = [];
   readonly #placeholders: PlaceholderRange[] = [];
+  readonly #losses: DeclaredLoss[] = [];
   readonly #findings: DescribedFinding[] = [];
 
   /**
@@ -71,13 +74,18 @@ export class InspectionPage {
     this.#tables = listsFiles ? new RootTables(COLUMNS, (file) => rowOf(file, style), style) : null;
   }
 
-  /** A hidden file still decides whether the sizes need a check. */
+  /** A hidden file still decides whether the sizes need a check, and its holes are still listed. */
   omit(file: FileReport): void {
+    this.#note(file);
+  }
+
+  #note(file: FileReport): void {
     this.#advice.add(file);
+    for (const hole of file.holes ?? []) this.#losses.push({ path: file.path, ...hole });
   }
 
   item(file: FileReport): string {
-    this.#advice.add(file);
+    this.#note(file);
     if (file.map) this.#mapped.push(file);
     for (const range of file.filled ?? [])
       this.#placeholders.push({ segment: file.segment, ...range });
@@ -99,6 +107,7 @@ export class InspectionPage {
     const exceptions = paragraphs(
       [
         ...placeholderLines(this.#placeholders),
+        ...declaredLossRemarks([...this.#losses, ...(end.declaredGaps ?? [])]),
         ...remarks,
         ...ignoredFilesRemarks(end.ignoredFiles),
       ],
@@ -129,12 +138,14 @@ function rowOf(file: FileReport, style: Style): (Cell | string)[] {
 }
 
 function stateOf(file: FileReport, style: Style): Cell {
-  const { classification, fenced, sealed } = file;
+  const { classification, fenced, sealed, holes } = file;
   const findings = findingsIn(file)
     .filter(({ counted }) => counted)
     .map(displayName);
   const marker = fenced ? ['fenced'] : sealed ? ['sealed'] : [];
-  const text = [classification, ...marker, ...findings].join(', ');
+  const text = [classification, ...marker, ...(holes ? ['lost offsets'] : []), ...findings].join(
+    ', ',
+  );
   return { text, paint: findings.length > 0 ? style.chalk.red : paintState(classification, style) };
 }
 
@@ -160,7 +171,8 @@ function renderMaps(files: readonly FileReport[], style: Style): string {
     const name = itemAt(names, at);
     text += `[${picture}]${padding}  ${shortNames.get(name) ?? name}\n`;
   }
-  return text === '' ? '' : `${text}# intact  ! corrupt  + recoverable  * both  . blank\n\n`;
+  const blank = files.some(({ holes }) => holes) ? 'blank or declared lost' : 'blank';
+  return text === '' ? '' : `${text}# intact  ! corrupt  + recoverable  * both  . ${blank}\n\n`;
 }
 
 /** Labels the file maps. Files from different log directories get a distinguishing path prefix. */

@@ -27,6 +27,8 @@ import { applyingOffers, waitingOffers, undoOf } from './follow-ups.js';
 import { paintState, renderGap } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
 import { segmentsWithGaps, VolumeAdvice, type PathsView } from './volume-advice.js';
+import type { DeclaredLoss } from '../../policy/segment/findings/declared-loss.js';
+import { declaredLossRemarks } from '../declared-loss-text.js';
 
 const COLUMNS: readonly Column[] = [
   ...FILE_COLUMNS,
@@ -45,6 +47,7 @@ export class RecoveryPage {
   readonly #volumes: VolumeAdvice;
   /** The segments whose corrupt records must come from another copy. */
   readonly #toRepair = new Set<string>();
+  readonly #losses: DeclaredLoss[] = [];
   readonly #salvages: CommandCall[] = [];
   /** Whether a tail was refused because it has, or may have, acknowledged records. */
   #hasRecordsAtRisk = false;
@@ -59,15 +62,20 @@ export class RecoveryPage {
   }
 
   omit(file: RecoveredFileReport): void {
+    this.#note(file);
+  }
+
+  #note(file: RecoveredFileReport): void {
     this.#volumes.add(file);
+    for (const hole of file.holes ?? []) this.#losses.push({ path: file.path, ...hole });
   }
 
   item(file: RecoveredFileReport): string {
-    this.#volumes.add(file);
+    this.#note(file);
 
     const isAtRisk = isRefusedForRecords(file);
     this.#hasRecordsAtRisk ||= isAtRisk;
-    const staysCorrupt = file.outcome === 'preserved' && !file.hasLostOffsets;
+    const staysCorrupt = file.outcome === 'preserved';
     if (isAtRisk || mayLoseRecord(file) || staysCorrupt) this.#toRepair.add(file.segment);
     if (isAtRisk && hasIntactRecords(file))
       this.#salvages.push(salvageCall(file.path, this.#salvageDirectory));
@@ -86,7 +94,11 @@ export class RecoveryPage {
     const parts = {
       verdict: verdictOf(end, view),
       hasChanges: end.summary.due > 0,
-      exceptions: [...this.#exceptions, ...gaps, ...separateParagraphs(remarks(end, view), style)],
+      exceptions: [
+        ...this.#exceptions,
+        ...gaps,
+        ...separateParagraphs([...declaredLossRemarks(this.#losses), ...remarks(end, view)], style),
+      ],
       undo: undoOf(end.run),
       next: waitingOffers(end.errors) ?? this.#nextStep(end),
     };

@@ -13,6 +13,8 @@ export interface RecoverableFile {
   readonly beyond: Pick<Beyond, 'newFrames'> | null;
   /** The tail is a full-length frame, so its write may have finished. */
   readonly mayBeRecord: boolean;
+  /** Set if the seal declares holes in the file. */
+  readonly holes?: readonly unknown[];
 }
 
 export interface RecoveryOptions {
@@ -67,6 +69,8 @@ export function decideRecovery(
   const { fileBytes, validBytes, action } = file;
   const { preallocBytes, discardRecoverable } = options;
   if (action === 'preserve') return unchanged('preserved', fileBytes);
+  // The manifest of a file with holes is valid only for the file's present size.
+  if (file.holes) return unchanged(action === 'none' ? 'none' : 'preserved', fileBytes);
   const discards = action === 'discard_tail';
   const reason = discards && !discardRecoverable ? reasonToKeep(file) : null;
   if (reason !== null) return { ...unchanged('refused', fileBytes), reason };

@@ -2,11 +2,12 @@ import type { SegmentRecord } from '../../format/frame/frame.js';
 import { DEFAULT_PAGE_BYTES } from '../defaults.js';
 import type { ReadLimits, RecordPage } from '../page.js';
 import type { SegmentFiles } from '../segment-files.js';
+import { larger } from '../../basics/bigints.js';
 
 /**
  * - `limit`: a read limit was reached; more records may follow
  * - `end`: the end of the log
- * - `gap`: the records from here to the start of the next file are corrupt or missing
+ * - `gap`: the records from here to the start of the next file are corrupt or missing. A hole that a manifest declares is no gap.
  */
 type LogPageEnd = 'limit' | 'end' | 'gap';
 
@@ -50,11 +51,16 @@ export function readAcross(
     if (page.end === 'limit') return { records, end: 'limit', bytes };
 
     const next = logFiles[at + 1];
-    const lastOffset = page.records.at(-1)?.offset;
-    const isComplete = next
-      ? (lastOffset === undefined ? fromOffset : lastOffset + 1n) >= next.baseOffset
-      : page.end === 'end';
+    const isComplete = next ? endOfPage(page, fromOffset) >= next.baseOffset : page.end === 'end';
     if (!isComplete) return { records, end: 'gap', bytes };
   }
   return { records, end: 'end', bytes };
+}
+
+/** The offset after the last record or hole of a page. */
+function endOfPage({ records, holes }: RecordPage, fromOffset: bigint): bigint {
+  const lastRecord = records.at(-1);
+  const lastHole = holes?.at(-1);
+  const recordsEnd = lastRecord ? lastRecord.offset + 1n : fromOffset;
+  return lastHole ? larger(recordsEnd, lastHole.from + lastHole.count) : recordsEnd;
 }

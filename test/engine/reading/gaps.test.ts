@@ -25,6 +25,7 @@ import { SidecarBuilder } from '../../../src/format/sidecar/sidecar.js';
 import { createKernel } from '../../../src/format/kernel/create-kernel.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
+import { NO_SIDECARS } from '../../../src/engine/copies/file-targets.js';
 
 const apart: FileSpec[] = [
   { base: 0, records: 5 },
@@ -128,7 +129,7 @@ test.each<[string, FileSpec]>([
   const { gaps } = await inspect(nodeDisk, [directory]);
   expect(gaps).toHaveLength(1);
   const path = join(directory, logName(0));
-  const extent = runToEnd(findExtentSteps(nodeDisk, { path, baseOffset: 0n, indexed: false }));
+  const extent = runToEnd(findExtentSteps(nodeDisk, { path, baseOffset: 0n, ...NO_SIDECARS }));
   expect(extent.lostUpTo).toBe(gaps[0]?.first);
 });
 
@@ -149,7 +150,7 @@ test('reads only the tail of an indexed file', () => {
       return got;
     },
   };
-  const extent = findExtentSteps(counting, { path, baseOffset: 0n, indexed: true });
+  const extent = findExtentSteps(counting, { path, baseOffset: 0n, ...NO_SIDECARS, indexed: true });
   expect(runToEnd(extent)).toMatchObject({ nextOffset: 20_000n, lostUpTo: 20_000n });
   expect(read).toBeLessThan(bytes.length / 2);
 });

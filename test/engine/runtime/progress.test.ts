@@ -148,7 +148,7 @@ describe('progress reaches the announced total', () => {
     const options = { fromOffset: 0n, limit: Infinity, reverse: false, progress };
     const steps = dumpSteps(nodeDisk, files, options);
     steps.next();
-    steps.return({ records: 0, damages: [], gaps: [], errors: [] });
+    steps.return({ records: 0, damages: [], gaps: [], lost: [], errors: [] });
     const gone = files.map((file) => ({ ...file, path: join(tempDirectory(), 'gone.log') }));
     expect(runToEnd(dumpSteps(nodeDisk, gone, options)).errors).toHaveLength(1);
     expect(heard.map(({ ended }) => ended)).toEqual([true, true]);

@@ -11,6 +11,8 @@ import type { FileFacts } from './file-facts.js';
 import { changesIn } from './logs.js';
 import type { ExpectedEnd, Flaw, SealedFacts } from './sealed-facts.js';
 import { isNamedTooFar } from '../../../basics/offset-ranges.js';
+import { endBeforeSegment, SCRUB_NEEDS_METADATA } from './declared-loss.js';
+import { expectedRanges } from '../../../control-plane/seal.js';
 
 /** `compare` uses "damaged" in a broader sense. */
 export const damagedVerdict: Legend = {
@@ -115,11 +117,13 @@ function startsLate(firstOffset: bigint | null, startOffset: bigint | null): boo
 }
 
 /** Checks a copy's last file for missing records. Overruns are left to settle. */
-function shortfallOf({ file, end }: SealedFacts): Flaw[] {
+function shortfallOf({ file, end, loss }: SealedFacts): Flaw[] {
   if (end?.kind !== 'seal' && end?.kind !== 'next_segment') return [];
   const { classification, validBytes, nextOffset } = file;
+  const endOffset =
+    end.kind === 'seal' ? end.endOffset : endBeforeSegment(end.endOffset, nextOffset);
   const lack = end.kind === 'seal' ? shortfallAgainstSeal(file, end) : null;
-  if (isDamage(classification) || nextOffset >= end.endOffset) {
+  if (isDamage(classification) || nextOffset >= endOffset) {
     return lack === null ? [] : [{ position: null, offset: null, detail: lack }];
   }
   // The missing records would not fit, so the length is wrong.
@@ -128,7 +132,8 @@ function shortfallOf({ file, end }: SealedFacts): Flaw[] {
     return [{ position: null, offset: null, detail }];
   }
   const bound = `${end.kind === 'seal' ? 'it is sealed' : 'the next segment begins'} at ${end.endOffset}`;
-  const detail = `offsets ${nextOffset} to ${end.endOffset - 1n} are missing at its end: ${lack ?? bound}`;
+  const hint = loss === 'unknown' ? SCRUB_NEEDS_METADATA : '';
+  const detail = `offsets ${nextOffset} to ${endOffset - 1n} are missing at its end: ${lack ?? bound}${hint}`;
   return [{ position: validBytes, offset: nextOffset, detail }];
 }
 
@@ -143,8 +148,10 @@ function shortfallAgainstSeal(
     if (standing === 'short' || standing === 'missing')
       return `the copy has ${bytes} bytes, but the sealed size is ${seal.byteSize}`;
   }
-  return startsLate(firstOffset, seal.startOffset)
-    ? `the copy starts at offset ${firstOffset}, its segment at ${seal.startOffset}`
+  // If the first offsets are lost, a healed copy starts after them.
+  const startOffset = expectedRanges(seal)[0]?.first ?? seal.startOffset;
+  return startsLate(firstOffset, startOffset)
+    ? `the copy starts at offset ${firstOffset}, its segment at ${startOffset}`
     : null;
 }
 

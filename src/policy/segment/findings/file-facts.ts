@@ -10,6 +10,7 @@ import type {
 import type { UnreadableFrame } from '../../../format/scan/walk.js';
 import type { RulesName } from '../../../format/server-rules.js';
 import type { OffsetRange } from '../../../basics/offset-ranges.js';
+import type { CrossedHole } from '../../../format/sidecar/holes.js';
 
 /**
  * The state of a log file's manifest:
@@ -18,10 +19,9 @@ import type { OffsetRange } from '../../../basics/offset-ranges.js';
  * - `absent`: does not exist, which is valid
  * - `cache`: the file is not sealed, so nodes treat the manifest only as a hint
  * - `bad`: is truncated or does not match the frames
- * - `lost_offsets`: declares holes, and is not compared with the frames
  * - `unchecked`: is unreadable, or the frames are corrupt
  */
-export type ManifestStatus = 'ok' | 'absent' | 'cache' | 'bad' | 'lost_offsets' | 'unchecked';
+export type ManifestStatus = 'ok' | 'absent' | 'cache' | 'bad' | 'unchecked';
 
 /** Compares the stored offsets with the expected ones (base offset + record index). */
 interface OffsetReport {
@@ -37,6 +37,12 @@ export interface IndexReport {
   readonly entries: number | null;
   readonly detail: 'trailing_bytes' | 'entry' | 'order' | 'first' | 'interval' | null;
   readonly position: bigint | null;
+}
+
+/** Lost offsets that the seal declares, and that a node skips. */
+export interface FileHole extends CrossedHole {
+  /** The intact records in the hole. No consumer receives them. */
+  readonly intactRecords: number;
 }
 
 /** How a node would classify a file, and what remains recoverable. Sizes are in bytes. */
@@ -72,6 +78,10 @@ export interface FileFacts {
   readonly unreadableBatches: readonly UnreadableFrame[];
   /** Offsets listed in a sealed file's index but missing from the file. More may be lost. */
   readonly lostEnd?: OffsetRange;
+  /** The declared holes before `validBytes`. Absent if there are none. */
+  readonly holes?: readonly FileHole[];
+  /** A seal with lost offsets could explain the corruption, but no metadata was available. */
+  readonly mayBeDeclared?: true;
   /** Offsets of placeholder records. */
   readonly filled?: readonly OffsetRange[];
   /** The verdict of other server versions, if it differs. */

@@ -5,6 +5,7 @@ import type { RulesName } from '../../../format/server-rules.js';
 import { hasBadIndex } from '../model/copy-holding.js';
 import { goodAfterSettleCopy } from './copies.js';
 import type { CopyFinding } from './copy-facts.js';
+import { SCRUB_NEEDS_METADATA, SEAL_MAY_EXPLAIN } from './declared-loss.js';
 import type { FileFacts, IndexReport } from './file-facts.js';
 import type { FileFinding } from './finding.js';
 import { changesIn } from './logs.js';
@@ -27,16 +28,9 @@ function describeCorruption({ integrity, beyond, records }: FileFacts): string[]
   ];
 }
 
-/** The server has sealed the file with its damage, so a repair could only make it unreadable. */
-function hasDeclaredHoles({ manifest }: FileFacts): boolean {
-  return manifest.status === 'lost_offsets';
-}
-
-function describePreservedTail(file: FileFacts): string {
-  if (hasDeclaredHoles(file))
-    return 'Its manifest declares lost offsets, which the node skips. Leave the file as it is: see "malachi explain lost_offsets".';
-  const { sealed } = file;
-  return `A restart of the node keeps these bytes${sealed ? ': the file is sealed' : ' and refuses appends (damaged_tail)'}.`;
+function describePreservedTail({ sealed, mayBeDeclared }: FileFacts): string[] {
+  const restart = `A restart of the node keeps these bytes${sealed ? ': the file is sealed' : ' and refuses appends (damaged_tail)'}.`;
+  return mayBeDeclared ? [restart, SEAL_MAY_EXPLAIN] : [restart];
 }
 
 /** Whether needed records follow the corruption, excluding duplicates of earlier offsets. */
@@ -74,10 +68,11 @@ function oldVersions({ records, newFrames }: Beyond): string {
 }
 
 /** Reports each corrupt byte range of a sealed file. */
-function damageFlaws({ damages, furtherDamages }: SealedFacts): Flaw[] {
+function damageFlaws({ file, damages, furtherDamages, loss }: SealedFacts): Flaw[] {
+  const hint = loss === 'unknown' && !file.holes ? SCRUB_NEEDS_METADATA : '';
   return damages.map(({ position, bytes, offset }, at) => {
     const more = at === damages.length - 1 && furtherDamages > 0 ? `; ${furtherDamages} more` : '';
-    return { position, offset, detail: `${bytes} bytes contain no intact record${more}` };
+    return { position, offset, detail: `${bytes} bytes contain no intact record${more}${hint}` };
   });
 }
 
@@ -99,7 +94,6 @@ export const torn: FileFinding = {
   holds: ({ classification }) => classification === 'torn',
   describe: (file) => [...describeCorruption(file), ...describeRestart(file)],
   remedy: (file) => {
-    if (hasDeclaredHoles(file)) return null;
     const mayLackRecords = file.sealed ? !file.settled : file.mayBeRecord;
     return hasRecordsAfterCorruption(file) || mayLackRecords ? 'repair' : null;
   },
@@ -118,7 +112,7 @@ function mayBeRecordText({ format }: Pick<FileFacts, 'format'>): string {
 
 function describeRestart(file: FileFacts): string[] {
   const { beyond, sealed, mayBeRecord } = file;
-  if (sealed || !beyond) return [describePreservedTail(file)];
+  if (sealed || !beyond) return describePreservedTail(file);
   if (beyond.newFrames > 0)
     return [
       `WARNING: a restart of the node would lose ${count(beyond.newFrames, 'intact record')}: it discards this tail.`,
@@ -140,8 +134,8 @@ export const rot: FileFinding = {
     'Run "malachi diagnose TARGETS --plan-out plan.json" with the volumes of all nodes, and follow its advice. A plan works even if every replica ' +
     'is corrupt at a different position. If there is no other copy, export the intact records with "malachi salvage" (see salvage).',
   holds: ({ classification }) => classification === 'rot',
-  describe: (file) => [...describeCorruption(file), describePreservedTail(file)],
-  remedy: (file) => (file.settled || hasDeclaredHoles(file) ? null : 'repair'),
+  describe: (file) => [...describeCorruption(file), ...describePreservedTail(file)],
+  remedy: (file) => (file.settled ? null : 'repair'),
   spoilsFrames: true,
   // In a torn file, the first corrupt range is reported as the tear.
   flaws: (facts) => damageFlaws(facts).slice(rot.holds(facts.file) ? 0 : 1),
@@ -203,7 +197,8 @@ function signOfLoss({ file, marked }: SealedFacts): string | null {
     const { first, last } = file.lostEnd;
     return `offsets ${first} to ${last} or more are missing at its end, according to the index or manifest`;
   }
-  if (!marked || file.classification !== 'blank') return null;
+  // The server seals a file with holes as it is, including its blank tail.
+  if (!marked || file.holes || file.classification !== 'blank') return null;
   return `the file ends in ${file.fileBytes - file.validBytes} zero bytes; sealing removes padding, so records were overwritten`;
 }
 
@@ -283,15 +278,16 @@ export const badManifest: FileFinding = {
   node:
     'The node trusts a manifest with the right size without reading the log file, so it may misjudge the copy. ' +
     'The manifest of an empty file crashes its scrubber, which then never checks later segments.',
-  next: 'Run "malachi reindex PATH --apply". It rebuilds the manifest, or removes that of an empty file.',
+  next: 'Run "malachi reindex PATH --apply". It rebuilds the manifest, or removes that of an empty file. It keeps a manifest that declares lost offsets: run "malachi diagnose" instead.',
   counted: 'with a bad manifest',
   holds: (file) => file.manifest.status === 'bad' && !provesLoss(file),
-  describe: ({ records }) => [
-    records === 0
+  describe: ({ records, holes }) => [
+    records === 0 && !holes
       ? "The file has no records, but a manifest. That crashes the node's scrubber, which then never checks later segments."
       : 'The manifest does not match the records. A node trusts the manifest without reading them.',
   ],
-  remedy: () => 'reindex',
+  // No scan can rebuild a manifest that declares holes, so reindex leaves it.
+  remedy: ({ holes }) => (holes ? 'repair' : 'reindex'),
   scrubbedAs: 'bad_index',
   flaws: ({ file, end }) =>
     file.manifest.status === 'bad' && !provesLoss(file, end)

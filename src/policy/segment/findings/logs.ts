@@ -1,5 +1,6 @@
 /* Findings about the sequence and stability of log files. `kinds.ts` lists them in order of precedence. */
 import { isDamage } from '../../../format/scan/tail.js';
+import { explainGap, SCRUB_NEEDS_METADATA, SEAL_MAY_EXPLAIN } from './declared-loss.js';
 import type { SealedFinding } from './finding.js';
 import type { Flaw, SealedFacts, ScrubFinding } from './sealed-facts.js';
 import type { SegmentGap } from '../model/copy-holding.js';
@@ -25,6 +26,8 @@ export const changedFile: SealedFinding = {
 export function changesIn({ file, baseline, baselineDigest, digest, end }: SealedFacts): Flaw[] {
   const { classification, validBytes, nextOffset } = file;
   if (!baseline || isDamage(classification)) return [];
+  // A declared hole removes records on purpose. The manifest has the checksum of the others.
+  if (file.holes) return [];
   if (validBytes < baseline.validBytes) {
     if (nextOffset === end?.endOffset) return [];
     const detail = `its records ended at byte ${baseline.validBytes}, now at byte ${validBytes}`;
@@ -41,26 +44,35 @@ export const gaps: SealedFinding = {
   summary: 'the files of a segment are not contiguous',
   what:
     "A file's name is its base offset, which must equal the end of the previous file. A higher offset leaves a gap, and a lower " +
-    'offset is an overlap. Offsets that may be in the corrupt part of a file are reported as corruption instead.',
+    'offset is an overlap. Offsets that may be in the corrupt part of a file are reported as corruption instead. ' +
+    'A copy of a segment with lost offsets can have a gap for each lost stretch. That is no finding, but only the metadata shows it (see lost_offsets).',
   node: 'The node does not check that files are contiguous.',
   next: 'Check whether a file was removed. Otherwise find a complete replica with "malachi compare" and repair from it.',
-  flaws: ({ file, end }) => {
+  flaws: ({ file, end, loss }) => {
     if (end?.kind !== 'next_file') return [];
     const next = unreadExtent({ path: end.path, baseOffset: end.endOffset });
-    return gapsOf(file.segment, [extentOf(file), next]).map(({ kind, first, last, before }) => {
+    const unexplained = gapsOf(file.segment, [extentOf(file), next]).flatMap(
+      (gap) => explainGap(gap, loss).gaps,
+    );
+    return unexplained.map(({ kind, first, last, before, mayBeDeclared }) => {
       const what = kind === 'missing' ? 'missing before' : 'also in';
       const detail = `offsets ${first} to ${last} are ${what} ${basename(before)}`;
-      return { position: file.validBytes, offset: first, detail };
+      return {
+        position: file.validBytes,
+        offset: first,
+        detail: mayBeDeclared ? `${detail}${SCRUB_NEEDS_METADATA}` : detail,
+      };
     });
   },
 };
 
-export function gapText({ kind, first, last, after, before }: SegmentGap): string {
+export function gapText({ kind, first, last, after, before, mayBeDeclared }: SegmentGap): string {
   const offsets = first === last ? `Offset ${first} is` : `Offsets ${first} to ${last} are`;
   const [one, other] = [after, before].map((path) => basename(path));
-  return kind === 'missing'
-    ? `${offsets} missing between ${one} and ${other}.`
-    : `${offsets} claimed twice: ${other} starts before ${one} ends.`;
+  if (kind === 'overlap') return `${offsets} claimed twice: ${other} starts before ${one} ends.`;
+
+  const missing = `${offsets} missing between ${one} and ${other}.`;
+  return mayBeDeclared ? `${missing} ${SEAL_MAY_EXPLAIN}` : missing;
 }
 
 /** The offsets of one file of a log. */

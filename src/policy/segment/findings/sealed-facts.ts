@@ -1,4 +1,5 @@
 import type { Seal } from '../../../control-plane/seal.js';
+import type { KnownLoss } from './declared-loss.js';
 import type { FileFacts } from './file-facts.js';
 
 /** The scan result for a sealed file, with the baseline and expected end to compare it with. */
@@ -17,6 +18,7 @@ export interface SealedFacts {
   /** SHA-256 of the prefix that the baseline covers; `null` if too short or without a baseline. */
   readonly baselineDigest: Buffer | null;
   readonly end: ExpectedEnd | null;
+  readonly loss: KnownLoss;
 }
 
 /** A byte range that contains no intact record. */

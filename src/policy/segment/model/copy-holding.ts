@@ -185,4 +185,6 @@ export interface SegmentGap {
   /** Paths of the two files, in the order of their offsets. */
   readonly after: string;
   readonly before: string;
+  /** A seal with lost offsets could explain the gap, but no metadata was available. */
+  readonly mayBeDeclared?: true;
 }
