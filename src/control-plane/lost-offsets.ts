@@ -23,20 +23,38 @@ export function isOperatorSeal(lost: readonly LostStretch[]): boolean {
   return lost.length === 1 && lost[0]?.count === OPERATOR_SEAL_OFFSETS;
 }
 
-/** Reads the `lost` of a segment in a snapshot. It is absent before 0.30, and empty for an ordinary seal. */
-export function readLostStretches(segment: JsonNode): LostStretch[] {
-  const list = segment.field('lost');
+/**
+ * Reads the `lost` of a seal in a snapshot or a batch. It is absent before 0.30, and empty for an ordinary seal.
+ *
+ * @param spanEnd the end of the seal's offsets, if the document has it.
+ * @throws InvalidInputError unless the stretches ascend within those offsets, with a record between each two.
+ */
+export function readLostStretches(
+  seal: JsonNode,
+  startOffset: bigint,
+  spanEnd = 2n ** 64n - 1n,
+): LostStretch[] {
+  const list = seal.field('lost');
   if (list.value === undefined || list.value === null) return [];
 
-  return [...list.elements('an array of lost offsets')].map((stretch) => {
+  const lost: LostStretch[] = [];
+  let earliest = startOffset;
+  for (const stretch of list.elements('an array of lost offsets')) {
     stretch.object('an object with "from", "count" and "bound"');
     const bound = stretch.field('bound').text('"exact" or "upper_bound"');
-    return {
-      from: stretch.field('from').u64(),
-      count: stretch.field('count').u64(),
-      bound: bound === 'exact' ? bound : 'upper_bound',
-    };
-  });
+    const from = stretch.field('from').u64();
+    const count = stretch.field('count').u64();
+    if (from < earliest || from >= spanEnd)
+      throw stretch.field('from').error(`an offset of ${earliest} or more, and below ${spanEnd}`);
+    if (count === 0n || from + count > spanEnd)
+      throw stretch
+        .field('count')
+        .error(`a count from 1 to ${spanEnd - from}, the end of the segment`);
+
+    lost.push({ from, count, bound: bound === 'exact' ? bound : 'upper_bound' });
+    earliest = from + count + 1n;
+  }
+  return lost;
 }
 
 export function isSameLoss(

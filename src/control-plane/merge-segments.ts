@@ -22,7 +22,6 @@ export function mergeSegments(a: ListedSegment, b: ListedSegment): ListedSegment
   if (a.state === 'active' || b.state === 'active') return { ...facts, state: 'active' };
 
   const { state, length, byteSize } = a;
-  // A snapshot that was saved by an earlier malachi can omit the lost offsets.
   const lost = a.lost ?? b.lost;
   return { ...facts, state, length, byteSize, ...(lost && { lost }), ...mergeSealTimes(a, b) };
 }

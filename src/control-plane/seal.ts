@@ -17,7 +17,9 @@ export interface Seal {
   readonly lost: readonly LostStretch[];
 }
 
-export function sealOf(segment: SealedSegment): Seal {
+export function sealOf(
+  segment: Pick<SealedSegment, 'startOffset' | 'length' | 'byteSize' | 'lost'>,
+): Seal {
   const { startOffset, byteSize, lost = [] } = segment;
   const last = lost.at(-1);
   const spanEnd = endOffset(segment);

@@ -7,6 +7,7 @@ import { smaller } from '../basics/bigints.js';
 import { InvalidInputError } from '../errors.js';
 import { positionsBySegment, type PlacedPosition } from './consumer-positions.js';
 import { compareSegmentIds } from './copy-key.js';
+import { isSameLoss } from './lost-offsets.js';
 import { mergeSegments } from './merge-segments.js';
 import { refuseOverlaps, unownedOffsets } from './offset-ranges.js';
 import type { ForeignSegment, ListedSegment, DeletedSegment, RangeId } from './listed-segment.js';
@@ -157,5 +158,8 @@ export function isSameSegment(a: ListedSegment, b: ListedSegment): boolean {
     return false;
   }
   if (a.state === 'active' || b.state === 'active') return a.state === b.state;
-  return a.length === b.length && a.byteSize === b.byteSize;
+
+  // A snapshot that was saved by an earlier malachi can omit the lost offsets.
+  const agreeOnLoss = !a.lost || !b.lost || isSameLoss(a.lost, b.lost);
+  return a.length === b.length && a.byteSize === b.byteSize && agreeOnLoss;
 }

@@ -169,7 +169,8 @@ function readSegment(node: JsonNode, context: SegmentContext): void {
   const time = seal.state === 'sealed' ? readSealTime(node, answers.warnings) : NO_TIME;
   const raftFacts = readRaftFacts(node, startOffset, context);
   const entry = Object.assign(entryOf(facts, seal, time), raftFacts);
-  const lost = seal.state === 'sealed' ? readLostStretches(node) : [];
+  const lost =
+    seal.state === 'sealed' ? readLostStretches(node, startOffset, startOffset + seal.length) : [];
   if (lost.length > 0) Object.assign(entry, { lost });
   answers.segments.push({ entry, place: node.placed });
 }

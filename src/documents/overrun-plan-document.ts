@@ -4,6 +4,7 @@ import { parseSegmentName } from '../format/layout/names.js';
 import { isNodeName, parseCopyKey, copyName } from '../control-plane/copy-key.js';
 import { parseJson, type JsonNode } from '../json/json-node.js';
 import { UNDECIDED_CAUSES, type UndecidedSeal } from '../control-plane/lost-safeguards.js';
+import { readLostStretches, type LostStretch } from '../control-plane/lost-offsets.js';
 import type { SourceText } from '../control-plane/snapshot.js';
 
 export const OVERRUN_PLAN_SCHEMA = 'malachi.plan-overrun/1';
@@ -19,6 +20,8 @@ export interface PlannedAction {
   readonly endOffset: bigint;
   /** The sealed size from the metadata. */
   readonly recordedBytes: bigint;
+  /** The offsets that an operator's seal gives up, which start at `endOffset`. Absent for an ordinary seal. */
+  readonly lost?: readonly LostStretch[];
   /** Bytes of the copy's log files when the plan was made. */
   readonly storedBytes: bigint;
   readonly surplusBytes: bigint;
@@ -27,7 +30,7 @@ export interface PlannedAction {
 /** A copy that was above its sealed size when a batch was saved. */
 export type SavedOverrun = Pick<
   PlannedAction,
-  'replica' | 'segment' | 'startOffset' | 'endOffset' | 'recordedBytes'
+  'replica' | 'segment' | 'startOffset' | 'endOffset' | 'recordedBytes' | 'lost'
 >;
 
 /** A copy that was refused instead of planned. */
@@ -72,6 +75,7 @@ export interface SavedSkip {
 interface SavedUnreached {
   readonly segment: string;
   readonly length: bigint;
+  readonly sealedRecords?: bigint;
   readonly byteSize: bigint;
   readonly best: {
     readonly replica: string;
@@ -202,6 +206,7 @@ function readUnreached(node: JsonNode): SavedUnreached {
   return {
     segment: node.object('a segment, an object').field('segment').text("a segment's name"),
     length: node.field('length').u64(),
+    ...(node.has('sealed_records') && { sealedRecords: node.field('sealed_records').u64() }),
     byteSize: node.field('byte_size').u64(),
     best: node.field('best').nullable((best) => ({
       replica: best.object('a copy, an object').field('replica').text('the name of a node'),
@@ -286,11 +291,15 @@ function readCopy(element: JsonNode): SavedCopy {
 }
 
 function readOverrun(element: JsonNode): SavedOverrun {
+  const copy = readCopy(element.object('a copy, an object'));
+  const startOffset = element.field('start_offset').u64();
+  const lost = readLostStretches(element, startOffset);
   return {
-    ...readCopy(element.object('a copy, an object')),
-    startOffset: element.field('start_offset').u64(),
+    ...copy,
+    startOffset,
     endOffset: element.field('end_offset').u64(),
     recordedBytes: element.field('recorded_bytes').u64(),
+    ...(lost.length > 0 && { lost }),
   };
 }
 

@@ -1,4 +1,3 @@
-import { sealWarnings } from '../control-plane/lost-safeguards.js';
 import { CurrentRun } from '../engine/quarantine/current-run.js';
 import { libraryRunRecord } from '../engine/quarantine/run-record.js';
 import { withoutAdvice } from '../engine/runtime/problem.js';
@@ -10,6 +9,7 @@ import type { SettleResult } from '../operations/settle/settle.js';
 import { sessionWarnings, warnOfVolatileQuarantine } from '../output/write-warnings.js';
 import type { GivenOption } from '../policy/commands/command-call.js';
 import { legalHoldText } from '../policy/metadata/staleness.js';
+import { batchWarnings } from '../policy/overruns/operator-seals.js';
 import { atExit } from './cluster-options.js';
 import type { ResolvedCluster } from './hosts.js';
 import {
@@ -49,7 +49,7 @@ export async function planOverrun(options: PlanOverrunOptions): Promise<OverrunB
       request,
       options.progress,
     );
-    for (const warning of sealWarnings(result)) inputs.warn(warning);
+    for (const warning of batchWarnings(result)) inputs.warn(warning);
     return { ...withoutAdvice(result), isDone: isDone(cluster, exitCodes) };
   });
 }

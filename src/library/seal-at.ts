@@ -1,14 +1,17 @@
 import type { Interruptible } from '../basics/interruptible.js';
 import type { Disk } from '../disk/disk.js';
-import type { Seal } from '../control-plane/seal.js';
+import { sealOf, type Seal } from '../control-plane/seal.js';
 import type { CopyToSettle } from '../operations/settle/plan-copy.js';
 import * as settle from '../operations/settle/seal-at.js';
 import type { CopyResult as SealResult } from '../operations/settle/copy-result.js';
 import { RaftReplays } from '../engine/raft/raft-replays.js';
 
 export interface CopyToSeal extends Omit<CopyToSettle, 'seal'> {
-  /** Without `lost`, the seal has no lost offsets. */
-  readonly seal: Omit<Seal, 'lost'> & Partial<Pick<Seal, 'lost'>>;
+  /**
+   * Pass the segment's `lost`, if it has any. For an operator's seal, `endOffset` may be where the lost offsets start
+   * or end. The copy is truncated where they start. A copy that the server sealed around rot is refused.
+   */
+  readonly seal: Omit<Seal, 'lost'> & { readonly lost?: Seal['lost'] | undefined };
 }
 
 export interface SealOptions extends Omit<settle.SealOptions, 'assumeStopped'> {
@@ -35,6 +38,7 @@ export function sealAtSteps(
   options: SealOptions,
 ): Interruptible<SealResult> {
   const assumeStopped = (options.assumeStopped ?? options.assumeUnused) === true;
-  const seal = { lost: [], ...copy.seal };
+  const { startOffset, endOffset, byteSize, lost = [] } = copy.seal;
+  const seal = sealOf({ startOffset, length: endOffset - startOffset, byteSize, lost });
   return settle.sealAtSteps(disk, { ...copy, seal }, { ...options, assumeStopped }, replays);
 }

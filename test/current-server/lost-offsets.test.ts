@@ -85,7 +85,7 @@ test("a loss that the server declared by itself delays neither plan-overrun nor 
   expect(cluster.diagnose([]).text).toContain('1. Start malachi@malachi1.');
 });
 
-test.each(['plan-overrun v', `settle v ${APPLY}`, 'diagnose v'])(
+test.each(['diagnose v'])(
   "%s warns that a start truncates the records beyond an operator's seal",
   (line) => {
     const cluster = new WholeCluster('blocked-sealed');
@@ -133,29 +133,6 @@ describe('a copy with declared holes that the metadata does not list', () => {
   });
 });
 
-test.each(['volumes', 'inventories'])(
-  'plan-overrun on %s offers no copy whose loss only a manifest declares',
-  (source) => {
-    const cluster = new UnpackedCluster('store-0.30/holes-copied-record');
-    omitLoss(cluster);
-
-    const inventoryOf = (host: string): string => {
-      const { stdout } = cluster.run(`inventory --records --node malachi@${host}=v/${host}`);
-      cluster.write(`${host}.json`, stdout);
-      return `--inventory ${host}.json`;
-    };
-    const targets = source === 'volumes' ? 'v' : cluster.hosts.map(inventoryOf).join(' ');
-
-    const { stdout } = cluster.run(`plan-overrun ${targets} ${METADATA} --json`);
-
-    const other = { segment: 'orders-r0-s1' };
-    expect(JSON.parse(stdout)).toMatchObject({
-      actions: [other, other],
-      errors: [{ code: 'ELOSTOFFSETS' }],
-    });
-  },
-);
-
 test('the library does not truncate a log with declared holes', () => {
   const cluster = new UnpackedCluster('store-0.30/hole-record');
   const original = cluster.files();
@@ -165,16 +142,4 @@ test('the library does not truncate a log with declared holes', () => {
 
   log.close();
   expect(cluster.files()).toEqual(original);
-});
-
-test('a saved batch that skips such a segment settles the other copies', () => {
-  const cluster = new UnpackedCluster('store-0.30/holes-copied-record');
-  const original = filesOf(cluster, S0);
-  cluster.write('batch.json', cluster.run(`plan-overrun v ${METADATA} --json`).stdout);
-
-  const { stdout } = cluster.run(`settle v --plan batch.json ${APPLY} --json`);
-
-  const settled = { segment: 'orders-r0-s1', error: null };
-  expect(JSON.parse(stdout)).toMatchObject({ results: [settled, settled] });
-  expect(filesOf(cluster, S0)).toEqual(original);
 });

@@ -1,5 +1,5 @@
 /* The clusters of whole nodes that `whole-nodes.test.ts` omits, and the same checks through agents. */
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { Access } from '../helpers/advice/unpacked-cluster.js';
 import {
   checkMetadata,
@@ -11,8 +11,8 @@ import { WHOLE_CLUSTERS, WholeCluster } from '../helpers/advice/whole-nodes.js';
 import { select } from '../helpers/selection.js';
 
 const IN_QUICK_TIER = ['cut-serving', 'cut-empty'];
-/** The server settles copies at an operator's seal, and `malachi` refuses them: see `lost-offsets.test.ts`. */
-const WITH_OPERATORS_SEAL = ['blocked-sealed', 'blocked-returned'];
+/** A majority exceeds an operator's seal, so `settle` needs a confirmation: see `settling-lost-offsets.test.ts`. */
+const WITH_EXCEEDED_SEAL = 'blocked-sealed';
 
 const CASES = [
   ...WHOLE_CLUSTERS.filter((name) => !IN_QUICK_TIER.includes(name)).map(
@@ -27,14 +27,13 @@ test.each(CASES)("%s, %s, has the server's metadata", (name, access) => {
   checkMetadata(new WholeCluster(name, access));
 });
 
-describe.each(CASES.filter(([name]) => !WITH_OPERATORS_SEAL.includes(name)))(
-  '%s, %s',
-  (name, access) => {
-    test("has the server's overrun plan", () => checkPlan(new WholeCluster(name, access)));
+test.each(CASES)("%s, %s, has the server's overrun plan", (name, access) => {
+  checkPlan(new WholeCluster(name, access));
+});
 
-    test('is settled without losing an acknowledged record, and can be undone', () =>
-      checkSettle(new WholeCluster(name, access)));
-  },
+test.each(CASES.filter(([name]) => name !== WITH_EXCEEDED_SEAL))(
+  '%s, %s, is settled without losing an acknowledged record, and can be undone',
+  (name, access) => checkSettle(new WholeCluster(name, access)),
 );
 
 test.each<[string, Access]>([

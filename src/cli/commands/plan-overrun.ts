@@ -1,4 +1,4 @@
-import { sealWarnings } from '../../control-plane/lost-safeguards.js';
+import { batchWarnings } from '../../policy/overruns/operator-seals.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { missingTargets } from '../missing-targets.js';
@@ -69,7 +69,7 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
   context.raise(...new Set(exitCodes));
 
   // Text output has these warnings in its result.
-  if (options.json) for (const warning of sealWarnings(result)) options.warn(warning);
+  if (options.json) for (const warning of batchWarnings(result)) options.warn(warning);
   const peers = await missingTargets(context, options.cluster, result);
   const printable = completeResult(result, (batch, view) =>
     renderOverrunPlan(batch, {

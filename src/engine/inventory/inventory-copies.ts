@@ -31,6 +31,7 @@ import {
 import { sumUpCopy } from '../reading/sum-up-copy.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 import {
+  hasDeclaredHoles,
   inventoriedMeasures,
   measureCopy,
   UNMEASURED,
@@ -184,7 +185,10 @@ function chainOf(copy: ReadCopy): Run[] {
 /** Returns the size-only inventory fields, reusing the scan's results if possible. */
 function measure(disk: Disk, path: string, reading: CopyReading): Measured {
   const { holding, unfinished } = reading;
-  if (holding.fenced !== null && holding.files.every((file) => file.logicalBytes === undefined)) {
+  const hasHoles =
+    orProblem(path, [], () => hasDeclaredHoles(disk, listCopyFiles(disk, path))) === true;
+  const hasBatches = holding.files.some((file) => file.logicalBytes !== undefined);
+  if (holding.fenced !== null && !hasBatches && !hasHoles) {
     const storedBytes = holding.files.reduce((sum, { size }) => sum + BigInt(size), 0n);
     return {
       storedBytes,
@@ -199,7 +203,7 @@ function measure(disk: Disk, path: string, reading: CopyReading): Measured {
       measureCopy(
         disk,
         listCopyFiles(disk, path),
-        holding.fenced !== null || supportsBatches(disk, logRootOfCopy(path)),
+        holding.fenced !== null || hasHoles || supportsBatches(disk, logRootOfCopy(path)),
       ),
     ),
   );

@@ -12,6 +12,7 @@ import { RootListing, type RootOptions } from '../copies/root-listing.js';
 import { probeFileInDetail, type ProbedFile } from '../reading/probe.js';
 import { isTimeSliceOver, yieldToEventLoop } from '../runtime/event-loop.js';
 import { unfinishedIn, type CopyFiles, listCopyFiles } from '../copies/copy-files.js';
+import { declaredHolesOf } from '../copies/declared-holes.js';
 import { readSettled } from '../copies/settled-marker.js';
 import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
@@ -59,7 +60,7 @@ export async function takeInventory(
     const { listing, errors } = await measureRoot(
       disk,
       root,
-      options,
+      { ...options, mayHaveHoles: () => true },
       progress,
       (segment, copy, path) => {
         copies.push({ segment, shard: shardOf(path), ...inventoriedMeasures(copy) });
@@ -80,11 +81,19 @@ export interface MeasuredRoot {
   readonly hasLogicalSizes: boolean;
 }
 
+export interface MeasureOptions extends RootOptions {
+  /**
+   * Selects the copies whose manifests are searched for holes, which costs a system call for each sealed file.
+   * Where batches are allowed, every manifest is read anyway.
+   */
+  readonly mayHaveHoles?: (segment: string, fileBytes: bigint) => boolean;
+}
+
 /** Calls `take` with the measurement of each copy in a log directory, or `null` on failure. */
 export async function measureRoot(
   disk: Disk,
   root: string,
-  options: RootOptions,
+  options: MeasureOptions,
   progress: Progress | undefined,
   take: (segment: string, copy: MeasuredCopy | null, directory: string) => void,
 ): Promise<MeasuredRoot> {
@@ -99,7 +108,10 @@ export async function measureRoot(
       const measure = () => {
         const files = listCopyFiles(disk, path);
         hasLogicalSizes &&= !files.problems.some(isMisnamedLog);
-        return measureCopy(disk, files, listing.mayHoldBatches);
+        const copy = measureCopy(disk, files, listing.mayHoldBatches);
+        const isInDoubt =
+          !listing.mayHoldBatches && options.mayHaveHoles?.(segment, copy.storedBytes);
+        return isInDoubt && hasDeclaredHoles(disk, files) ? measureCopy(disk, files, true) : copy;
       };
       take(segment, listing.obstacleOf(segment) ? null : orProblem(path, errors, measure), path);
       progress?.advance(1);
@@ -111,12 +123,17 @@ export async function measureRoot(
 
 const isMisnamedLog = ({ code }: Problem): boolean => code === 'EBADNAME';
 
+/** The manifest of such a file has its logical size, which omits the corrupt frames and the blank tail. */
+export function hasDeclaredHoles(disk: Disk, { logFiles }: CopyFiles): boolean {
+  return logFiles.some((file) => declaredHolesOf(disk, file).length > 0);
+}
+
 /**
  * Sums the logical sizes of all `*.log` files, including misnamed ones, as a node does.
  *
- * @param hasBatches files may contain batch frames, whose logical size differs from the file size.
+ * @param probesFiles a logical size may differ from the file size, because of batch frames or declared holes.
  */
-export function measureCopy(disk: Disk, files: CopyFiles, hasBatches: boolean): MeasuredCopy {
+export function measureCopy(disk: Disk, files: CopyFiles, probesFiles: boolean): MeasuredCopy {
   let storedBytes = 0n;
   let fileBytes = 0n;
   let fileFault: FileFault | undefined;
@@ -126,7 +143,7 @@ export function measureCopy(disk: Disk, files: CopyFiles, hasBatches: boolean): 
     const { kind, size } = disk.stat(path);
     if (kind !== 'file') throw new StorageError('ENOTREG', path, `${path} is not a regular file`);
     const probed: ProbedFile =
-      hasBatches && 'baseOffset' in file ? probeFileInDetail(disk, file) : { bytes: size };
+      probesFiles && 'baseOffset' in file ? probeFileInDetail(disk, file) : { bytes: size };
     storedBytes += BigInt(probed.bytes);
     fileBytes += BigInt(size);
     fileFault ??= probed.fault;

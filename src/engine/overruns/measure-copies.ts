@@ -14,9 +14,9 @@ import { NoMetadataError, withNamedFile } from '../cluster/metadata.js';
 import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
 import { requireOneCluster } from '../cluster/one-cluster.js';
 import { readSettlingMarker } from '../commit/intent-markers.js';
-import { problemsOf, type RootListing, type RootOptions } from '../copies/root-listing.js';
+import { problemsOf, type RootListing } from '../copies/root-listing.js';
 import { readRecordsEnd } from '../inventory/inventory-entry.js';
-import { ANY_FORMAT, measureRoot } from '../inventory/take-inventory.js';
+import { ANY_FORMAT, measureRoot, type MeasureOptions } from '../inventory/take-inventory.js';
 import type { Problem } from '../runtime/problem.js';
 import type { Progress } from '../runtime/progress.js';
 import { observeSituation } from './observe-cluster.js';
@@ -119,8 +119,15 @@ export async function measureLocalNodes(
 ): Promise<LocalNodes> {
   const nodes: MeasuredNode[] = [];
   const listings = new Map<string, RootListing>();
+
+  // Most copies have exactly the sealed size, and their manifests are not opened.
+  const mayHaveHoles = (segment: string, fileBytes: bigint): boolean => {
+    const entry = metadata?.byName.get(segment);
+    return entry?.state === 'sealed' && fileBytes > entry.byteSize;
+  };
+  const options = { ...inputs, mayHaveHoles };
   for (const root of inputs.nodes) {
-    const [node, listing] = await measureNode(disk, root, inputs, progress, metadata);
+    const [node, listing] = await measureNode(disk, root, options, progress, metadata);
     nodes.push(node);
     listings.set(root.node, listing);
   }
@@ -135,7 +142,7 @@ export async function measureLocalNodes(
 export async function measureNode(
   disk: Disk,
   { node, root }: NodeRoot,
-  options: RootOptions,
+  options: MeasureOptions,
   progress?: Progress,
   metadata?: Snapshot,
 ): Promise<[MeasuredNode, RootListing]> {

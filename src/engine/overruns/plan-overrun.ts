@@ -20,7 +20,6 @@ import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
 import {
   authorize,
-  omittedHolesRefusal,
   evidenceOf,
   type Refusal,
   type SealEvidence,
@@ -42,10 +41,8 @@ import {
   type OverrunPlanOptions,
 } from '../../policy/overruns/overrun-plan.js';
 import { countWaitingOverruns, isWorkLeft } from '../../policy/overruns/remaining-work.js';
-import {
-  blockedByLostOffsets,
-  blockedByUncertainty,
-} from '../../policy/overruns/skipped-copies.js';
+import { blockedByUncertainty } from '../../policy/overruns/skipped-copies.js';
+import { savedSeal } from '../../policy/overruns/select-copies.js';
 import { advisedProblem, hiddenFindingProblems } from '../cluster/cluster-files.js';
 import type { ClusterState } from '../cluster/cluster-state.js';
 import type { Problem } from '../runtime/problem.js';
@@ -55,7 +52,6 @@ import { measureCopies, type Measurement } from './measure-copies.js';
 import { runningAndPeers, withEvidence } from './observe-cluster.js';
 import { failedCopiesOf, type OverrunInputs } from './overrun-inputs.js';
 import { refusalProblem, reviewBatch } from './review-batch.js';
-import { lostOffsetsProblem, segmentsWithLoss } from '../copies/declared-holes.js';
 
 export interface SampledAction extends PlannedAction, SizeDetails {
   readonly afterSeal: AfterSeal;
@@ -138,10 +134,7 @@ export async function planCheckedBatch(
   const rolledSegments = review.unreportedSegments;
 
   const { actions, refused } = separateRefused(sampled, refusals);
-  const reported = segmentsWithLoss(batch.errors);
-  const refusalErrors = [...refusals]
-    .filter(([segment]) => !reported.includes(segment))
-    .map(([segment, refusal]) => refusalProblem(segment, refusal));
+  const refusalErrors = [...refusals].map(([segment, refusal]) => refusalProblem(segment, refusal));
   const result = {
     ...batch,
     actions,
@@ -228,17 +221,13 @@ export function planUncheckedBatch(
   const hidden = hiddenBySnapshot(state, inputs.segments, supplied, failed);
   const hiddenErrors = hiddenFindingProblems(hidden, state);
 
-  const lostOffsetErrors = blockedByLostOffsets(selectedMetadata, supplied, failed).map((segment) =>
-    lostOffsetsProblem(segment, selectedMetadata.byName.get(segment)),
-  );
-
   // The nodes delete the copies of an expired segment. Those are not short.
   return {
     ...batch,
     short: withoutExpired(batch.short, state),
     unreached: withoutExpired(batch.unreached, state),
     ...expiredAmong([...batch.short, ...batch.unreached], state),
-    errors: [...errors, ...uncertainErrors, ...hiddenErrors, ...lostOffsetErrors],
+    errors: [...errors, ...uncertainErrors, ...hiddenErrors],
   };
 }
 
@@ -268,7 +257,7 @@ interface CheckedSeals {
  */
 function checkSeals(
   evidence: SealEvidence,
-  { metadata, supplied, errors }: Measurement,
+  { metadata, supplied }: Measurement,
   actions: readonly PlannedAction[],
 ): CheckedSeals {
   const { copiesOf } = evidence.files;
@@ -279,16 +268,11 @@ function checkSeals(
   // A host that settles this batch cannot see its peers, so the check must be that of a `settle` on all nodes.
   const majorities = new BatchMajorities(evidence, supplied, 'beside_overrun');
 
-  // An inventory cannot be probed, but an inventory taken with `--records` reports declared holes as an error.
-  const withHoles = segmentsWithLoss(errors);
-  const verdictOn = (segment: string) =>
-    withHoles.includes(segment) ? omittedHolesRefusal(segment) : authorize(evidence, { segment });
-
   // A batch that wraps around can return to its first segment, and each segment is checked once.
   const checked = new Set<string>();
   for (const action of actions) {
     const { segment } = action;
-    const verdict = checked.has(segment) ? null : verdictOn(segment);
+    const verdict = checked.has(segment) ? null : authorize(evidence, { segment });
     checked.add(segment);
     sampled.push(sampleAction(action, evidence, supplied, majorities.examine({ segment })));
     if (!verdict) continue;
@@ -316,11 +300,11 @@ function sampleAction(
   supplied: Measurement['supplied'],
   exceeded: ExceededSeal | null,
 ): SampledAction {
-  const { replica, segment, startOffset, endOffset, recordedBytes } = action;
+  const { replica, segment } = action;
   const measured = supplied.find(({ node }) => node === replica)?.copies.get(segment);
   if (!measured) throw new RangeError(`${copyName(action)} was planned but not measured`);
 
-  const seal = { startOffset, endOffset, byteSize: recordedBytes, lost: [] };
+  const seal = savedSeal(action);
   const probe = files.copiesOf(segment).find(({ node }) => node === replica);
   const sample = () => probe?.sampleOverrun?.(seal) ?? 'unknown';
   const hasExcess = exceeded?.excesses.has(replica) === true;

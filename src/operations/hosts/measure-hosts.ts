@@ -61,7 +61,10 @@ export const measureProcedure: Procedure<object, HostMeasurement> = {
     const anyFormat = { ...agent, target: { ...target, ...ANY_FORMAT } };
     const stamp = raftStamp(disk, raftDirectoriesOf(agent));
     const facts = await inventory(anyFormat, { records: false, stamps: false, readsRaft: true });
-    const [{ copies, ...node }] = await measureNode(disk, target, target);
+    const [{ copies, ...node }] = await measureNode(disk, target, {
+      ...target,
+      mayHaveHoles: () => true,
+    });
     const { cluster } = compareClusters(disk, [target]);
     const isEmpty = emptyRoots(disk, [target]).length > 0;
     return { ...facts, ...node, copies: [...copies], cluster, isEmpty, raftStamp: stamp };

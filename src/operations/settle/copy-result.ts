@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
+import type { LostStretch } from '../../control-plane/lost-offsets.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { isExpected, orNull } from '../../errors.js';
@@ -23,6 +24,8 @@ export interface CopyResult {
   readonly segment: string;
   readonly startOffset: bigint;
   readonly endOffset: bigint;
+  /** The offsets that the seal gives up. Absent for an ordinary seal. */
+  readonly lost?: readonly LostStretch[];
   readonly outcome: SealOutcome;
   /** Set with `failed` if the host did not report its changes, so the copy may be settled. */
   readonly outcomeUnknown?: true;
@@ -107,9 +110,10 @@ export function unknownResult(
 
 function headOf(
   copy: Pick<CopyToSettle, 'replica' | 'segment' | 'seal'>,
-): Pick<CopyResult, 'replica' | 'segment' | 'startOffset' | 'endOffset'> {
+): Pick<CopyResult, 'replica' | 'segment' | 'startOffset' | 'endOffset' | 'lost'> {
   const { replica, segment, seal } = copy;
-  return { replica, segment, startOffset: seal.startOffset, endOffset: seal.endOffset };
+  const { startOffset, endOffset, lost } = seal;
+  return { replica, segment, startOffset, endOffset, ...(lost.length > 0 && { lost }) };
 }
 
 function truncatedRange({ decision, rewrite }: PendingSettle): TruncatedRange | null {

@@ -24,6 +24,7 @@ import type { BatchFindings } from '../../policy/metadata/batch-findings.js';
 import { nodesThatAre } from '../../policy/nodes/rejoin/situation.js';
 import { SEAL_OUTCOMES, type SealOutcome } from '../../policy/overruns/seal-decision.js';
 import type { UnreachedSegment } from '../../policy/overruns/seal-standing.js';
+import { operatorSealLosses } from './acknowledged-records.js';
 import type { CheckedCopy, UnownedOffsets } from './check-batch.js';
 import type { CopyResult } from './copy-result.js';
 import {
@@ -65,7 +66,7 @@ export interface SettleResult extends SizeFindings, BatchCounts, BatchFindings, 
 export interface SettleListener extends SessionListener, SettleServices {
   /** Called before a topic under legal hold is changed. */
   readonly legalHold?: (topic: string) => void;
-  /** Receives the warnings about the batch, before any write. */
+  /** Receives the warnings about the batch before any write, and then those about the removed records. */
   readonly warn?: ((text: string) => void) | undefined;
   /** Reports options that match nothing, before any write. */
   readonly note?: (text: string) => void;
@@ -129,6 +130,8 @@ export async function settleBatch(
   );
   const results = settled.results.map((one) => withVerdict(one, verdicts.get(copyName(one))));
   const outcomes = results.map(({ outcome }) => outcome);
+
+  for (const loss of operatorSealLosses({ applied: request.apply, results })) listener.warn?.(loss);
 
   // A dry run works on a running node, but says that `--apply` would not.
   const runningNodes = request.apply ? [] : runningOwners(disk, batch.cluster.inputs, results);

@@ -14,6 +14,7 @@ import { diagnosisAfterCall, planningAfterCall } from '../../policy/commands/dia
 import { settleCall } from '../../policy/commands/next-calls.js';
 import { TRUST_FLAG } from '../../policy/metadata/staleness.js';
 import type { AfterSeal } from '../../policy/overruns/after-seal.js';
+import { operatorSealWarningOf } from '../../policy/overruns/operator-seals.js';
 import type { CopyName } from '../../policy/overruns/orphaned-fence.js';
 import { joinSections, paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
@@ -231,6 +232,9 @@ function exceptionsOf(batch: OverrunPlanResult, view: PlanView): string[] {
     ...shortCopySentences(batch, view),
   ];
   if (batch.orphanedFences.length > 0) sentences.push(ORPHANED);
+
+  const operatorSeals = operatorSealWarningOf(batch);
+  if (operatorSeals) sentences.push(`WARNING: ${operatorSeals}.`);
 
   sentences.push(
     ...findingSentences(batch, view.call),

@@ -94,7 +94,8 @@ const SKIP_TEXTS: Readonly<
   failed: (amount) => `${copies(amount)} that --failed excludes`,
   under_replicated: (amount) =>
     `${count(amount, 'segment')} with fewer replicas than --replication-factor`,
-  lost_offsets: (amount) => `${count(amount, 'segment')} whose seal has lost offsets`,
+  lost_offsets: (amount) =>
+    `${count(amount, 'segment')} that the server sealed around corrupt records, and never truncates`,
   uncertain: (amount) => `${count(amount, 'segment')} whose seal the Raft state does not prove`,
   foreign_id: (amount) =>
     `${count(amount, 'segment ID')} without a matching directory name: a "seq" is null, or the topic name is not path-safe`,
@@ -162,8 +163,7 @@ export function nothingMeasuredSentences(
     Pick<OverrunPlanResult, 'skippedByReason' | 'skippedOverruns' | 'unverifiedCopies'>,
 ): string[] {
   const needsPeers = result.skippedByReason.replica_not_supplied ?? result.unverifiedCopies;
-  const hasOtherCause =
-    Boolean(needsPeers ?? result.skippedByReason.lost_offsets) || result.skippedOverruns > 0;
+  const hasOtherCause = Boolean(needsPeers) || result.skippedOverruns > 0;
   return measuredNothing(result) && !hasOtherCause
     ? ['Nothing was measured. Check that the metadata belongs to this cluster.']
     : [];

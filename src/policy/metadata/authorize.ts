@@ -155,7 +155,7 @@ export function authorize(evidence: SealEvidence, change: Change): Verdict {
   // [omitted-holes] Trust cannot override this case either, because the manifest is the better evidence.
   const claim = claimOf(entry, saved);
   if (claim && !ignores?.includes('lost_offsets') && omitsHoles(claim, evidence.files, segment))
-    return omittedHolesRefusal(segment);
+    return { kind: 'refused', reason: 'lost_offsets', message: omittedHolesText(segment) };
 
   // [trusted] The operator has confirmed the entry, so no further check runs.
   const doubts = isTrusted(segment, trusted, snapshot) ? [] : doubtsAbout(evidence, change, entry);
@@ -180,10 +180,6 @@ function omitsHoles({ seal }: Claim, files: ClusterFiles, segment: string): bool
     .copiesOf(segment)
     .map((copy) => copy.hasHoleOutside?.(seal?.lost ?? []))
     .includes(true);
-}
-
-export function omittedHolesRefusal(segment: string): Refusal {
-  return { kind: 'refused', reason: 'lost_offsets', message: omittedHolesText(segment) };
 }
 
 export function refusalFor(

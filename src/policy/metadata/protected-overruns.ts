@@ -5,6 +5,8 @@
 import { larger } from '../../basics/bigints.js';
 import { count, sentenceList } from '../../basics/counting.js';
 import type { MeasuredCopy, NodeCopies } from '../../documents/inventory.js';
+import { isSealedByOperator } from '../../control-plane/listed-segment.js';
+import { isOperatorSeal } from '../../control-plane/lost-offsets.js';
 import { sealOf, type Seal } from '../../control-plane/seal.js';
 import { refusalFor, type Change, type Refusal, type SealEvidence } from './authorize.js';
 import type { ClusterFiles } from './cluster-files.js';
@@ -114,7 +116,11 @@ export function refuseTruncation(
   if (!nodes.some((node) => exceeded.excesses.has(node))) return null;
   if (isTrusted(claim.segment, evidence.trusted, evidence.snapshot)) return null;
 
-  const doubt = { reason: majorityReason(evidence, claim, exceeded), detail: detailOf(exceeded) };
+  const doubt = {
+    reason: majorityReason(evidence, claim, exceeded),
+    detail: detailOf(exceeded),
+    isOperatorSeal: isOperatorSeal(exceeded.seal.lost),
+  };
   return refusalFor(evidence, claim, doubt);
 }
 
@@ -126,7 +132,12 @@ export function majorityReason(
 ): MajorityReason {
   if (evidence === 'unreadable') return 'unreadable_majority';
 
-  const isOnVolumes = raftStanding(segment, snapshot?.byName.get(segment), own) === 'same';
+  // An operator's seal explains the majority, and only the cluster can have recorded it.
+  const entry = snapshot?.byName.get(segment);
+  if (isSealedByOperator(entry) || isOperatorSeal(saved?.seal.lost ?? []))
+    return 'committed_majority';
+
+  const isOnVolumes = raftStanding(segment, entry, own) === 'same';
   const isFromRaft = snapshot ? snapshot.isCurrent : Boolean(saved?.context?.currentAt);
   return isOnVolumes || isFromRaft ? 'committed_majority' : 'majority';
 }

@@ -16,6 +16,8 @@ import {
 
 const CHECK_SEALED_AT =
   'If the snapshot was written by hand, copy sealed_at from the cluster, in milliseconds since 1970';
+const SEALED_BY_OPERATOR =
+  'An operator sealed the segment without a quorum. Once you confirm the seal, settle backs up those records and prints the command that exports them';
 const INCLUDE_PEERS =
   "A producer's fast clock can also cause this. A peer's copy then confirms the seal, so include the other replicas";
 
@@ -93,6 +95,7 @@ export function adviceAbout(
   const hints: string[] = [];
   if (needsPeer) hints.push(INCLUDE_PEERS);
   if (mayBeMistyped) hints.push(CHECK_SEALED_AT);
+  if (doubt.isOperatorSeal) hints.push(SEALED_BY_OPERATOR);
 
   return {
     segment,

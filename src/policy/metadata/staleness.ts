@@ -45,6 +45,8 @@ export interface Doubt {
   readonly restsOnSealedAt?: true;
   /** For `reused`: a producer's fast clock would raise the same doubt. */
   readonly restsOnTimestamps?: true;
+  /** For a majority: an operator has sealed the segment. */
+  readonly isOperatorSeal?: boolean;
 }
 
 export const TRUST_FLAG = '--trust-metadata';

@@ -6,7 +6,14 @@
  * - the files that healing writes, one for each readable stretch
  */
 import { countOffsets, intersectRanges } from '../../basics/offset-ranges.js';
-import { expectedRanges, recordCount, type Seal } from '../../control-plane/seal.js';
+import type { SealedSegment } from '../../control-plane/listed-segment.js';
+import {
+  expectedRanges,
+  isSealedAroundRot,
+  recordCount,
+  type Seal,
+} from '../../control-plane/seal.js';
+import type { MeasuredCopy } from '../../documents/inventory.js';
 import { isDamaged, type ScannedLogFile } from './seal-decision.js';
 
 export interface ReadAroundRot {
@@ -58,4 +65,16 @@ export function readAroundRot(files: readonly ScannedLogFile[], seal: Seal): Rea
 
 function startsStretch(offset: bigint, { lost }: Seal): boolean {
   return lost.some(({ from }) => from === offset);
+}
+
+/**
+ * Whether a copy is too small only because the server has yet to declare its holes. Until then, a corrupt file of
+ * batches counts as 0 bytes. The server fences the copy after it writes the manifests, and replicates it only then.
+ */
+export function awaitsRelease(
+  segment: SealedSegment,
+  { fenced, fileFault }: MeasuredCopy,
+): boolean {
+  const isCorrupt = fileFault === 'rot' || fileFault === 'torn';
+  return isCorrupt && !fenced && segment.replicaSet.length === 1 && isSealedAroundRot(segment);
 }

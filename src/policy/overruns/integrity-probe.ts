@@ -3,7 +3,8 @@ import type { MeasuredCopy, NodeCopies } from '../../documents/inventory.js';
 import type { SealedSegment, ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
-import { sealOf, type Seal } from '../../control-plane/seal.js';
+import { isSealedAroundRot, sealOf, type Seal } from '../../control-plane/seal.js';
+import { awaitsRelease } from './around-rot.js';
 import { standingOfSize } from './seal-standing.js';
 
 /** A copy of a sealed segment and its measured size. */
@@ -13,10 +14,10 @@ export interface MeasuredAgainstSeal extends CopyKey {
 }
 
 /**
- * Why a copy was not compared with its seal:
+ * Why a copy was not checked for an overrun:
  *
  * - `active`: the segment has no sealed length yet
- * - `lost_offsets`: the seal declares offsets lost, so sizes do not show an overrun
+ * - `lost_offsets`: the server sealed the segment around rot, so its copies can only be short
  * - `under_replicated`: the replica set is smaller than the replication factor
  * - `replica_not_supplied`: the node was not supplied
  * - `unreadable`: the copy may exist but could not be measured
@@ -75,10 +76,7 @@ export function probeIntegrity(
       continue;
     }
     if (segment.uncertain) continue;
-    if (segment.lost) {
-      probe.skip(segment, null, 'lost_offsets');
-      continue;
-    }
+    if (isSealedAroundRot(segment)) probe.skip(segment, null, 'lost_offsets');
 
     const isUnderReplicated =
       replicationFactor !== null && segment.replicaSet.length < replicationFactor;
@@ -168,8 +166,13 @@ class Probe implements ProbeAnswer {
     this.measured += 1;
 
     if (storedBytes < segment.byteSize) {
-      this.short.push(measurement);
-    } else if (found.kind === 'measured' && isUnsettled(found.copy, sealOf(segment))) {
+      const isExplained = found.kind === 'measured' && awaitsRelease(segment, found.copy);
+      if (!isExplained) this.short.push(measurement);
+      return;
+    }
+    if (isSealedAroundRot(segment)) return;
+
+    if (found.kind === 'measured' && isUnsettled(found.copy, sealOf(segment))) {
       this.unsettled.push(measurement);
     } else if (storedBytes > segment.byteSize) {
       this.confirmed.push(measurement);

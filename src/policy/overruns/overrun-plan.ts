@@ -1,7 +1,7 @@
 /* The rule by which `plan-overrun` and `settle` choose copies. It sees only the metadata and the measured sizes. */
 import { renderCopyKey, compareCopyKeys, type CopyKey } from '../../control-plane/copy-key.js';
 import type { NodeCopies, SizeDetails } from '../../documents/inventory.js';
-import { endOffset as endOf } from '../../control-plane/listed-segment.js';
+import { sealOf } from '../../control-plane/seal.js';
 import type { PlannedAction, SavedOverrun } from '../../documents/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
@@ -15,6 +15,7 @@ import {
 import { findOrphanedFences, type CopyName } from './orphaned-fence.js';
 import * as SealedOverrun from './sealed-overrun.js';
 import type { UnreachedSegment } from './seal-standing.js';
+import { savedOverrun } from './select-copies.js';
 import { findUnreached } from './unreached-segments.js';
 import { countSkips, listSkipped, type SkipCounts, type SkippedCopy } from './skipped-copies.js';
 
@@ -126,7 +127,7 @@ function findSkippedOverruns(
   { skipped, unsettled }: ProbeAnswer,
   { failed }: ProbeOptions,
 ): SavedOverrun[] {
-  if (skipped.every(({ reason }) => reason === 'active')) return [];
+  if (skipped.every(({ reason }) => reason === 'active' || reason === 'lost_offsets')) return [];
 
   const covered = new Set(unsettled.map(({ segment }) => segment.name));
   return listOverruns(snapshot, nodeCopies, failed).filter(({ segment }) => !covered.has(segment));
@@ -169,9 +170,11 @@ function sizeDetailsOf({ fileBytes, fileFault }: SizeDetails): SizeDetails {
   return { ...(fileBytes !== undefined && { fileBytes }), ...(fileFault && { fileFault }) };
 }
 
-function savedOverrunOf({ replica, segment }: MeasuredAgainstSeal): SavedOverrun {
-  const { name, startOffset, byteSize: recordedBytes } = segment;
-  return { replica, segment: name, startOffset, endOffset: endOf(segment), recordedBytes };
+function savedOverrunOf({
+  replica,
+  segment,
+}: Pick<MeasuredAgainstSeal, 'replica' | 'segment'>): SavedOverrun {
+  return savedOverrun({ replica, segment: segment.name }, sealOf(segment));
 }
 
 /** @throws {InvalidInputError} for a duplicate or misnamed node, and for metadata that lists no range. */
@@ -215,22 +218,17 @@ export function unknownNodeText({ nodes }: Snapshot, name: string): string {
 }
 
 function describeAction(
-  { replica, segment, startOffset, endOffset }: SealedOverrun.SealAction,
+  { replica, segment }: SealedOverrun.SealAction,
   nodes: ReadonlyMap<string, NodeCopies>,
 ): PlannedAction & SizeDetails {
-  const recordedBytes = segment.byteSize;
   const copy = nodes.get(replica)?.copies.get(segment.name);
   if (!copy) throw new RangeError(`${segment.name} on ${replica} was planned but not measured`);
 
   const { storedBytes } = copy;
   return {
-    replica,
-    segment: segment.name,
-    startOffset,
-    endOffset,
-    recordedBytes,
+    ...savedOverrunOf({ replica, segment }),
     storedBytes,
-    surplusBytes: storedBytes - recordedBytes,
+    surplusBytes: storedBytes - segment.byteSize,
     ...sizeDetailsOf(copy),
   };
 }

@@ -1,7 +1,8 @@
 import { itemAt } from '../../basics/lists.js';
 import { partitionPoint } from '../../basics/search.js';
 import { compareCopyKeys, type CopyKey } from '../../control-plane/copy-key.js';
-import { endOffset, type SealedSegment } from '../../control-plane/listed-segment.js';
+import type { SealedSegment } from '../../control-plane/listed-segment.js';
+import { isSealedAroundRot, sealOf } from '../../control-plane/seal.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { InvalidInputError } from '../../errors.js';
 import { segmentName } from '../../format/layout/names.js';
@@ -10,7 +11,7 @@ import { segmentName } from '../../format/layout/names.js';
 export interface SealAction extends CopyKey {
   readonly segment: SealedSegment;
   readonly startOffset: bigint;
-  /** The end that the control plane recorded: start + length. */
+  /** The end that the control plane recorded: start + length, or where the lost offsets of an operator's seal start. */
   readonly endOffset: bigint;
 }
 
@@ -20,6 +21,7 @@ export interface SealAction extends CopyKey {
  *
  * - Copies of active or unlisted segments have no sealed length. They are skipped and do not count
  *   toward the batch size.
+ * - So are the copies of a segment that the server sealed around rot. They keep their corrupt frames.
  * - The batch starts after `afterKey`, which need not exist, and wraps around. Passing the last key
  *   to the next call visits every copy before repeating any.
  *
@@ -51,13 +53,12 @@ function sealActions(metadata: Snapshot, copies: readonly CopyKey[]): SealAction
     previous = key;
     const segment = metadata.byName.get(segmentName(key.segment));
     if (isDuplicate || segment?.state !== 'sealed') continue;
-    // The end of such a seal is not the end of its records.
-    if (segment.lost) continue;
+    if (isSealedAroundRot(segment)) continue;
     actions.push({
       segment,
       replica: key.replica,
       startOffset: segment.startOffset,
-      endOffset: endOffset(segment),
+      endOffset: sealOf(segment).endOffset,
     });
   }
   return actions;

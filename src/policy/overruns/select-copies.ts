@@ -10,7 +10,7 @@ import type {
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { isUnsettled } from './integrity-probe.js';
 import type { CopyName } from './orphaned-fence.js';
-import { sealOf, type Seal } from '../../control-plane/seal.js';
+import { isSealedAroundRot, sealOf, type Seal } from '../../control-plane/seal.js';
 
 /** A copy to settle whose directory has not been located yet. */
 export interface PendingCopy extends CopyName {
@@ -25,8 +25,26 @@ export interface SettlingCopy {
   readonly endOffset: bigint | null;
 }
 
-export function savedSeal({ startOffset, endOffset, recordedBytes }: SavedOverrun): Seal {
-  return { startOffset, endOffset, byteSize: recordedBytes, lost: [] };
+/** The form in which a batch saves a copy and its seal. `savedSeal` is the inverse. */
+export function savedOverrun({ replica, segment }: CopyName, seal: Seal): SavedOverrun {
+  const { startOffset, endOffset, byteSize: recordedBytes, lost } = seal;
+  return {
+    replica,
+    segment,
+    startOffset,
+    endOffset,
+    recordedBytes,
+    ...(lost.length > 0 && { lost }),
+  };
+}
+
+export function savedSeal({
+  startOffset,
+  endOffset,
+  recordedBytes,
+  lost = [],
+}: SavedOverrun): Seal {
+  return { startOffset, endOffset, byteSize: recordedBytes, lost };
 }
 
 export function plannedCopy(action: PlannedAction): PendingCopy {
@@ -34,10 +52,10 @@ export function plannedCopy(action: PlannedAction): PendingCopy {
   return { replica, segment, seal: savedSeal(action), plannedBytes: storedBytes };
 }
 
-/** Selects the copy regardless of its size. Returns `null` unless the metadata lists the segment as sealed. */
+/** Selects the copy regardless of its size. Returns `null` unless the metadata has a seal to settle it to. */
 function sealedCopy(snapshot: Snapshot | null, { replica, segment }: CopyName): PendingCopy | null {
   const entry = snapshot?.byName.get(segment);
-  if (entry?.state !== 'sealed') return null;
+  if (entry?.state !== 'sealed' || isSealedAroundRot(entry)) return null;
   return { replica, segment, seal: sealOf(entry), plannedBytes: null };
 }
 

@@ -11,7 +11,6 @@ import {
   type ProbeSkip,
   type ProbeSkipReason,
 } from './integrity-probe.js';
-import { isSealedByOperator } from '../../control-plane/listed-segment.js';
 
 /**
  * - `foreign_id`: the segment ID cannot be mapped to a directory
@@ -90,30 +89,6 @@ export function blockedByUncertainty(
   });
   const { unsettled, short } = probeAll({ ...snapshot, segments }, nodes, failed);
   return segmentsAmong(segments, [...unsettled, ...short]);
-}
-
-/**
- * Lists the segments with lost offsets that have a short copy, or one that the server would truncate. It truncates
- * only after an operator's seal. Any other copy may be larger than the seal, because it keeps its corrupt frames.
- *
- * @param failed the `SEGMENT/NODE` keys of copies to ignore.
- */
-export function blockedByLostOffsets(
-  snapshot: Snapshot,
-  nodes: readonly NodeCopies[],
-  failed: ReadonlySet<string>,
-): string[] {
-  const segments = snapshot.segments.flatMap((segment) => {
-    if (segment.state === 'active' || !segment.lost) return [];
-    const ordinary = { ...segment };
-    delete ordinary.lost;
-    return ordinary;
-  });
-  const { unsettled, short } = probeAll({ ...snapshot, segments }, nodes, failed);
-  const truncated = unsettled.filter(({ segment }) =>
-    isSealedByOperator(snapshot.byName.get(segment.name)),
-  );
-  return segmentsAmong(segments, [...truncated, ...short]);
 }
 
 function probeAll(

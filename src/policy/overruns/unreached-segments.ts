@@ -3,6 +3,7 @@ import type { NodeCopies } from '../../documents/inventory.js';
 import type { SealedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { sealOf, type Seal } from '../../control-plane/seal.js';
+import { awaitsRelease } from './around-rot.js';
 import {
   standingOfSegment,
   standingOfSize,
@@ -35,8 +36,9 @@ export function findUnreached(
   });
 }
 
-function bySize({ name }: SealedSegment, seal: Seal, node: NodeCopies | undefined): CopyAtSeal {
-  const copy = node?.copies.get(name);
+function bySize(segment: SealedSegment, seal: Seal, node: NodeCopies | undefined): CopyAtSeal {
+  const copy = node?.copies.get(segment.name);
+  if (copy && awaitsRelease(segment, copy)) return UNKNOWN_COPY;
   if (copy) return standingOfSize(copy.storedBytes, seal, copy);
   const isAbsent = copy === undefined && node?.complete === true;
   return isAbsent ? standingOfSize(0n, seal, null) : UNKNOWN_COPY;

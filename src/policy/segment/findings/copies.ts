@@ -226,7 +226,7 @@ export const goodAfterSettleCopy: CopyFinding = {
   aliases: ['past the seal', 'possibly overrun'],
   label: 'overrun',
   summary: 'a copy that has every sealed record, followed by an overrun',
-  what: 'With a correct seal, records after the sealed length were never acknowledged. The overrun can also be preallocated zeros or a torn or corrupt tail.',
+  what: 'With a correct seal, records after the sealed length were never acknowledged, unless an operator made the seal. The overrun can also be preallocated zeros or a torn or corrupt tail.',
   next: 'Run "malachi settle" to truncate the copy and quarantine the overrun.',
   tone: 'work',
   meaning: 'The copy has every sealed record, followed by an overrun.',
