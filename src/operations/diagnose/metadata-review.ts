@@ -115,7 +115,9 @@ export class MetadataReview {
     };
     if (!state.snapshot || (unhealthy.length === 0 && !state.separate)) return findings;
     const judge = (evidence: SealEvidence, change: Change): void => {
-      const verdict = authorize(evidence, change);
+      // That refusal is no staleness, and would hide a later doubt.
+      const ignores = [...(change.ignores ?? []), 'lost_offsets' as const];
+      const verdict = authorize(evidence, { ...change, ignores });
       if (
         verdict.kind === 'refused' &&
         verdict.reason !== 'outdated' &&

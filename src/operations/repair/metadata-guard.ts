@@ -31,6 +31,8 @@ import { hasLostOffsets } from '../../control-plane/listed-segment.js';
 export interface GuardOptions {
   /** The segments that the operator has selected. */
   readonly segments: readonly string[];
+  /** `false` saves `authorize` listing the copies again. */
+  readonly mayHaveHoles: () => boolean;
   readonly legalHold?: ((topic: string) => void) | undefined;
   readonly warn?: ((text: string) => void) | undefined;
 }
@@ -40,7 +42,7 @@ export function guardRepair(
   evidence: SealEvidence,
   task: RepairTask,
   pending: PendingSegment,
-  { segments: selected, legalHold, warn }: GuardOptions,
+  { segments: selected, mayHaveHoles, legalHold, warn }: GuardOptions,
 ): PendingSegment {
   const { snapshot, own, check, expiry } = evidence;
   const { segment } = task;
@@ -79,7 +81,10 @@ export function guardRepair(
       ? task.copies.flatMap(({ cachedListing }) => cachedListing?.bytes ?? [])
       : [],
     isRepair: true,
-    ignores: isRestore ? ['expired'] : [],
+    ignores: [
+      ...(isRestore ? ['expired' as const] : []),
+      ...(mayHaveHoles() ? [] : ['lost_offsets' as const]),
+    ],
   });
   const problems = [...pending.problems, ...copies.flatMap(({ error }) => error ?? [])];
   if (verdict.kind === 'refused') {

@@ -12,15 +12,22 @@ import {
   RepairCounter,
 } from '../../policy/segment/repair/repair-limit.js';
 import type { ChangeOptions } from '../../engine/commit/change-copy.js';
+import { listCopyFiles } from '../../engine/copies/copy-files.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
 import { readClusterState } from '../../engine/cluster/cluster-state.js';
 import { observeNodes } from '../../engine/cluster/running-nodes.js';
 import { nodesThatAre } from '../../policy/nodes/rejoin/situation.js';
+import { hasDeclaredHoles } from '../../engine/inventory/take-inventory.js';
 import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { runEach, type JobRunner } from '../../engine/runtime/jobs.js';
-import { uniqueProblems, toProblem, type Problem } from '../../engine/runtime/problem.js';
+import {
+  orProblem,
+  uniqueProblems,
+  toProblem,
+  type Problem,
+} from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import { collectStream, type AnswerStream } from '../../engine/runtime/stream.js';
 import { DonorArchives } from '../../engine/donors/donor-archives.js';
@@ -243,6 +250,15 @@ function filesOf(disk: Disk, nodes: readonly NodeToRepair[]): ClusterFiles {
   return clusterFiles(disk, new Map(listings));
 }
 
+/** Uses the listings that the task already has. A copy without one may have holes. */
+function mayHaveHoles(disk: Disk, { copies }: RepairTask): boolean {
+  return copies.some(({ directory, exists, cachedListing }) => {
+    if (!cachedListing) return exists;
+    const files = listCopyFiles(disk, directory, cachedListing.entries);
+    return orProblem(directory, [], () => hasDeclaredHoles(disk, files)) !== false;
+  });
+}
+
 function reviewer(
   disk: Disk,
   evidence: SealEvidence,
@@ -251,7 +267,12 @@ function reviewer(
   resumed: (tasks: Iterable<RepairTask>) => Iterable<RepairTask>,
 ): Review {
   const guardWith = (facts: SealEvidence) => (task: RepairTask, pending: PendingSegment) =>
-    guardRepair(facts, task, pending, { segments, legalHold, warn });
+    guardRepair(facts, task, pending, {
+      segments,
+      mayHaveHoles: () => mayHaveHoles(disk, task),
+      legalHold,
+      warn,
+    });
   const unconfirmed = ({ directory, files }: CopyRebuild): Problem | null => {
     const refusal = preview?.review(
       apply,
