@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -9,6 +8,7 @@ import { NODES, RECORD_BYTES, SmallCluster, recordsOf } from '../../helpers/cli/
 import { logName } from '../../helpers/clusters/log-files.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
+import { replay } from '../../helpers/cli/replay-script.js';
 
 const PREFER = 'diagnose --plan-out plan.json --prefer t-r0-s1=malachi@n1';
 const QUARANTINE = 'malachi-quarantine';
@@ -127,16 +127,6 @@ test('undoes successive changes to a copy although the clock was set back, and c
   expect(logsOf(cluster)).toEqual(original);
 });
 
-/** Runs the script of the manual. Like the server's client, `produce` sends each entry of `headers` as a string. */
-function replay(cwd: string) {
-  const page = readFileSync(new URL('../../../docs/finding-records.md', import.meta.url), 'utf8');
-  const script = /```js\n(.*?)```/s.exec(page)?.[1];
-  const client = `const produce = ({ topic, timestamp, key, value, headers }) =>
-    console.log(topic, timestamp, key, String(value), ...Object.entries(headers).map((one) => one.join('=')));`;
-  writeFileSync(join(cwd, 'replay.mjs'), `${client}\n${script}`);
-  return spawnSync(process.execPath, ['replay.mjs'], { cwd, encoding: 'utf8', env: {} });
-}
-
 test('the documented script produces the discarded records again', () => {
   const cluster = diverged();
   cluster.text(PREFER);
@@ -189,4 +179,32 @@ test.each([
   const { status, stdout, stderr } = replayHeaders(headers);
   expect([status, stdout]).toEqual([1, '']);
   expect(stderr).toContain(`Error: ${problem}: `);
+});
+
+const STAMP = 'malachi-expires-at-ms';
+const FUTURE = '999999999999999';
+
+// The server serves a record whose stamp is not valid, whatever it says.
+test.each<[string, string[], boolean]>([
+  ['has passed', ['1700000000000'], false],
+  ['is 0', ['0'], false],
+  ['has 15 digits, with leading zeros', ['000000000000001'], false],
+  ['has not passed', [FUTURE], true],
+  ['has 16 digits', ['0000000000000001'], true],
+  ['is empty', [''], true],
+  ['has a sign', ['-1'], true],
+  ['ends with a newline', ['1\n'], true],
+  ['is not text', ['\xff'], true],
+  ['is repeated', ['1', '1'], true],
+])('whether the documented script sends a record whose expiry stamp %s', (_, stamps, isSent) => {
+  const { status, stdout } = replayHeaders(stamps.map((stamp) => [STAMP, stamp]));
+  expect([status, stdout]).toEqual([0, 't 1 null v\n'.repeat(isSent ? 2 : 1)]);
+});
+
+test('an expired record that the client could not send does not stop the documented script', () => {
+  const { status, stdout } = replayHeaders([
+    ['trace', '\xff'],
+    [STAMP, '1'],
+  ]);
+  expect([status, stdout]).toEqual([0, 't 1 null v\n']);
 });
