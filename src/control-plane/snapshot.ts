@@ -40,6 +40,8 @@ export interface Snapshot {
   readonly retiredRanges?: ReadonlySet<string>;
   /** The listed ranges that have no segment. Absent if there are none. */
   readonly emptyRanges?: readonly RangeId[];
+  /** The first range of each topic that did not start at range 0. Absent if there are none. */
+  readonly firstRanges?: ReadonlyMap<string, bigint>;
   /** The deleted segments of each name, oldest first. Only Raft state records them. */
   readonly deleted?: ReadonlyMap<string, readonly DeletedSegment[]>;
   /** Set only for Raft state: the time of its last change, in epoch milliseconds; `null` if unknown. */
@@ -71,6 +73,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
   const positions: PlacedPosition[] = [];
   const retiredRanges = new Set<string>();
   const emptyRanges: RangeId[] = [];
+  const firstRanges: RangeId[] = [];
   const heldTopics = new Set<string>();
   const warnings: string[] = [];
   let fetchTimes: readonly (bigint | null)[] | undefined;
@@ -91,6 +94,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
     for (const position of parsed.positions) positions.push(position);
     for (const range of parsed.retiredRanges) retiredRanges.add(rangeKey(range));
     for (const range of parsed.emptyRanges) emptyRanges.push(range);
+    for (const range of parsed.firstRanges) firstRanges.push(range);
     for (const topic of parsed.heldTopics) heldTopics.add(topic);
     for (const segment of parsed.foreign) {
       foreign.set(segment.label, segment);
@@ -121,6 +125,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
     ...(isExcerpt && { isExcerpt }),
     ...(retiredRanges.size > 0 && { retiredRanges }),
     ...(emptyRanges.length > 0 && { emptyRanges }),
+    ...firstRangesOf(firstRanges),
     ...(gaps.size > 0 && { unowned: gaps }),
     ...(positions.length > 0 && {
       positions: positionsBySegment(positions, segments, emptyRanges),
@@ -132,6 +137,15 @@ function takenAtOf(times: readonly (bigint | null)[] = []): Pick<Snapshot, 'take
   return times.length > 0 && times.every((time) => time !== null)
     ? { takenAt: times.reduce(smaller) }
     : {};
+}
+
+/** If snapshots disagree about a topic, the lowest range counts, so that no listed range is below it. */
+function firstRangesOf(ranges: readonly RangeId[]): Pick<Snapshot, 'firstRanges'> {
+  const lowest = new Map<string, bigint>();
+  for (const { topic, range } of ranges)
+    lowest.set(topic, smaller(lowest.get(topic) ?? range, range));
+  const firstRanges = new Map([...lowest].filter(([, range]) => range > 0n));
+  return firstRanges.size > 0 ? { firstRanges } : {};
 }
 
 /** A hold in one snapshot also covers the segments of that topic that only another snapshot lists. */

@@ -23,6 +23,8 @@ export interface PlacedSegment {
 export interface ParsedTopics {
   readonly retiredRanges: RangeId[];
   readonly emptyRanges: RangeId[];
+  /** The range with which each topic was created; range 0 if the response does not show it. */
+  readonly firstRanges: RangeId[];
   readonly segments: PlacedSegment[];
   readonly foreign: ForeignSegment[];
   /** The topics under legal hold. */
@@ -46,6 +48,7 @@ export function readTopics(topics: Iterable<JsonNode>, replicaSets: ReplicaSets)
   const parsed: ParsedTopics = {
     retiredRanges: [],
     emptyRanges: [],
+    firstRanges: [],
     segments: [],
     foreign: [],
     heldTopics: [],
@@ -78,6 +81,7 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
   const ranges = [...node.field('ranges').elements('an array of ranges')];
   // In an unedited response, a missing key indicates an older server. `currentField` reports that.
   const isFromNode = looksUnedited(ranges);
+  let lowest: { readonly seq: bigint; readonly isRoot: boolean } | undefined;
   for (const range of ranges) {
     if (!isFromNode) range.rejectMissingKeys('the range', ['seq', 'segments']);
     const rangeSeq = readSeq(range.object('a range, an object'), ranges);
@@ -103,7 +107,11 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
     const id = { topic, range: rangeSeq };
     if (range.field('state').value === 'sealed') parsed.retiredRanges.push(id);
     if (labels.size === segmentsBefore) parsed.emptyRanges.push(id);
+    if (!lowest || rangeSeq < lowest.seq)
+      lowest = { seq: rangeSeq, isRoot: range.field('parents').isZero() };
   }
+  // A response may omit ranges, so the lowest one is the first only if no split or merge made it.
+  parsed.firstRanges.push({ topic, range: lowest?.isRoot ? lowest.seq : 0n });
 }
 
 function readFetchTime(topic: JsonNode): bigint | null {

@@ -177,6 +177,10 @@ export class JsonNode {
     }
   }
 
+  isZero(): boolean {
+    return integerOf(this.value) === 0n;
+  }
+
   /** A whole number from 0 to 2^64 - 1. */
   u64(expectation = 'a whole number of 0 or more'): bigint {
     const value = integerOf(this.value);

@@ -73,12 +73,18 @@ import type { FoundFolder } from '../../policy/metadata/unlisted-folders.js';
 import { SavedCopies } from './saved-copies.js';
 import { LOST_OFFSETS } from '../../policy/metadata/lost-offsets.js';
 import { lostOffsetsProblem } from '../../engine/copies/declared-holes.js';
+import {
+  deletedTopicsAmong,
+  deletedTopicTest,
+  type DeletedTopicFindings,
+} from '../../policy/metadata/deleted-topics.js';
 
 /** A range to export, with the receiving node's log directory (`null` if unknown). */
 export type PlacedPiece = SegmentExport & { readonly logRoot: string | null };
 
 /** Results that are available after every segment has been compared. */
-export interface ComparisonEnd extends Pick<ExpiryFindings, 'expiredSegments'> {
+export interface ComparisonEnd
+  extends DeletedTopicFindings, Pick<ExpiryFindings, 'expiredSegments'> {
   readonly skipped: readonly UncomparedSegment[];
   /** Segments in which no readable copy reaches the sealed length. */
   readonly unreached: readonly UnreachedSegment[];
@@ -122,13 +128,22 @@ export async function* compareStream(
   options: ListOptions,
   runner: JobRunner,
 ): AnswerStream<ComparedSegment, ComparisonEnd> {
-  const examined = examineStream(disk, roots, snapshot, { ...options, withExcerpt: true }, runner);
+  // The directories of a deleted topic are no finding, whatever they contain.
+  const isDeleted = snapshot && deletedTopicTest(snapshot);
+  const deleted: string[] = [];
+  const omits = (segment: string): boolean => {
+    if (!isDeleted?.(segment)) return false;
+    deleted.push(segment);
+    return true;
+  };
+  const request = { ...options, omits, withExcerpt: true } as const;
+  const examined = examineStream(disk, roots, snapshot, request, runner);
   const {
     savedReplicas: _,
     unlistedFolders: __,
     ...end
   } = yield* mapStream(examined, ({ segment }) => segment);
-  return end;
+  return { ...end, ...deletedTopicsAmong(deleted, snapshot) };
 }
 
 /** Like `compareStream`, and also fails if the metadata hides a difference that the nodes' Raft state shows. */
@@ -365,12 +380,20 @@ interface ChosenSegment {
 function* chooseSegments(
   nodes: ComparedNodes,
   snapshot: Snapshot | null,
-  { segments, except, previewOptions, drawn = false, md5 = true, readsOnce = false }: ListOptions,
+  {
+    segments,
+    except,
+    omits,
+    previewOptions,
+    drawn = false,
+    md5 = true,
+    readsOnce = false,
+  }: ListOptions,
   skip: (segment: UncomparedSegment) => void,
 ): Generator<ChosenSegment> {
   const selection = segments && new Set(segments);
   for (const segment of segmentNames(nodes.segments(), snapshot)) {
-    if (selection?.has(segment) === false || except?.has(segment)) continue;
+    if (selection?.has(segment) === false || except?.has(segment) || omits?.(segment)) continue;
     const entry = snapshot?.byName.get(segment) ?? null;
     const replicas = nodes.expected(segment, entry, snapshot);
     const others = nodes.holders(segment).filter((node) => !replicas.includes(node));

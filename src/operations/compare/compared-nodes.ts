@@ -120,6 +120,8 @@ export interface ListOptions {
   readonly segments?: readonly string[];
   /** Segments to leave out. */
   readonly except?: ReadonlySet<string> | undefined;
+  /** Is asked once about each other segment, and returns whether to leave it out too. */
+  readonly omits?: (segment: string) => boolean;
   /** Reject any node name that looks like a typo, because recovery steps depend on the names. */
   readonly refusesMisnamed?: boolean;
   /** The findings will not be acted on. See `checkNodeRoots`. */

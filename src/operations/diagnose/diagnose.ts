@@ -40,6 +40,11 @@ import { nonEmptyLists } from '../../basics/lists.js';
 import type { ClusterNotices, Diagnosis, DiagnosisSummary } from './diagnosis.js';
 import { countSegments, gatherStepInputs } from './gather-step-inputs.js';
 import { LOST_OFFSETS } from '../../policy/metadata/lost-offsets.js';
+import { hasUnexplainedGap } from '../../policy/metadata/check-seal.js';
+import {
+  deletedTopicsAmong,
+  segmentsOfDeletedTopics,
+} from '../../policy/metadata/deleted-topics.js';
 
 /**
  * Finds the problems in a cluster's copies and plans the recovery steps. Read-only.
@@ -212,10 +217,13 @@ function leftoverFields(
   const holders = isPartial ? [] : possibleHolders(snapshot);
   const unreadHolders = holders.filter((node) => !known.includes(node));
 
+  const deleted = deletedTopicsAmong(leftovers, snapshot);
+  const certain = segmentsOfDeletedTopics(deleted);
   const presumedLeftovers = leftovers.filter(
-    (name) => snapshot?.isCurrent === true && !snapshot.deleted?.has(name),
+    (name) => snapshot?.isCurrent === true && !snapshot.deleted?.has(name) && !certain.has(name),
   );
-  return nonEmptyLists({ leftovers, presumedLeftovers, reusableLeftovers, unreadHolders });
+  const lists = nonEmptyLists({ leftovers, presumedLeftovers, reusableLeftovers, unreadHolders });
+  return { ...lists, ...deleted };
 }
 
 /** Where the files contradict the metadata. */
@@ -261,7 +269,7 @@ function clusterNotices(
   return {
     ...lists,
     ...(start && { start }),
-    ...(Boolean(snapshot?.unowned?.size) && { hasUnownedOffsets: true }),
+    ...(snapshot !== null && hasUnexplainedGap(snapshot) && { hasUnownedOffsets: true }),
   };
 }
 

@@ -4,7 +4,7 @@ import type { SealFindings } from '../../control-plane/lost-safeguards.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { SegmentDiagnosis } from '../../policy/segment/assess/diagnose-segment.js';
-import type { CommandCall } from '../../policy/commands/command-call.js';
+import type { CommandCall, GivenOption } from '../../policy/commands/command-call.js';
 import type { SegmentNotKnown } from '../../policy/segment/findings/segment-facts.js';
 import type { RangeGap } from '../../policy/metadata/range-gaps.js';
 import type { UnlistedFolder } from '../../policy/metadata/unlisted-folders.js';
@@ -19,8 +19,10 @@ import type { Survey } from './survey.js';
 import type { StartHazard } from '../../policy/nodes/start/start-hazards.js';
 import type { ExpiryFindings } from '../../policy/metadata/expiry.js';
 import type { SituationFindings } from './situation-findings.js';
+import type { DeletedTopicFindings } from '../../policy/metadata/deleted-topics.js';
 
-export interface Diagnosis extends ClusterNotices, ExpiryFindings, SealFindings, SituationFindings {
+export interface Diagnosis
+  extends ClusterNotices, DeletedTopicFindings, ExpiryFindings, SealFindings, SituationFindings {
   /** The nodes whose copies were given. */
   readonly nodes: readonly string[];
   /** Working directory for the steps that do not name a host. */
@@ -94,6 +96,8 @@ export interface Diagnosis extends ClusterNotices, ExpiryFindings, SealFindings,
   readonly templates?: Templates;
   /** With `next` and `rejoin`: the diagnosis to run once the stopped nodes have caught up. */
   readonly finalCheck?: CommandCall;
+  /** With `next` and `deletedTopics`: the options that locate the nodes for an export. Absent with inventory files. */
+  readonly exportInputs?: readonly GivenOption[];
   /** The log directories that the inventory files describe. */
   readonly inventoryRoots?: readonly NodeRoot[];
   readonly summary: DiagnosisSummary;

@@ -3,6 +3,7 @@ import type { Disk } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
 import {
   commandArgv,
+  hasOption,
   withOptions,
   type Command,
   type CommandCall,
@@ -59,6 +60,7 @@ export function offeringPlan(
     return {
       ...diagnosis,
       ...adviseRejoin({ ...diagnosis, onHost, sudoCheck: sudoCheckOf(diagnosis, request) }),
+      ...exportFields(diagnosis, request),
       finalCheck,
     };
   }
@@ -80,6 +82,15 @@ export function offeringPlan(
     return { ...advised, steps: diagnosis.steps, operatorSteps: diagnosis.steps };
   const isManual = !isRemote(request) && diagnosis.steps.some(takesInventory);
   return isManual ? { ...advised, steps: diagnosis.steps } : advised;
+}
+
+function exportFields(
+  { deletedTopics }: Diagnosis,
+  request: PlanInvocation,
+): Pick<Diagnosis, 'exportInputs'> {
+  if (!deletedTopics) return {};
+  const call = planCommands(request).check;
+  return hasOption(call, '--inventory') || !call.options ? {} : { exportInputs: call.options };
 }
 
 function sudoCheckOf({ privileges }: Diagnosis, request: PlanInvocation): CommandCall | undefined {
@@ -121,15 +132,15 @@ export function withAdvice(
     targetsOf: (nodes) => guessTargets(services.disk, request, nodes, inventoried),
     onHost: (node, command) => commandOnNode(services, request, node, command),
   });
-  if (!sudoCheck) return unlessLocked({ ...diagnosis, ...advice });
+  const advised = { ...diagnosis, ...advice, ...exportFields(diagnosis, request) };
+  if (!sudoCheck) return unlessLocked(advised);
   const first = {
     action: 'confirm_stopped',
     nodes: unobservedNodes,
     commands: [sudoCheck],
   } as const;
   return unlessLocked({
-    ...diagnosis,
-    ...advice,
+    ...advised,
     sudoCheck,
     steps: steps.length > 0 ? renumbered([first, ...steps]) : steps,
   });

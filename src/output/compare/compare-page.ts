@@ -43,6 +43,7 @@ import {
   type ExportSet,
 } from '../../policy/segment/digests/export-commands.js';
 import { expiredSentences } from '../expiry-text.js';
+import { deletedTopicSentences } from '../deleted-topic-text.js';
 
 const SEGMENT_COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', title: true },
@@ -118,6 +119,7 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
     const lines = [
       ...shownVerdicts(result, notes.replacements, style).flatMap(({ legend }) => legend ?? []),
       ...expiredSentences(result),
+      ...deletedTopicSentences(result),
       ...compareRemarks(result, notes),
       ...placeholderLines(this.#placeholders).map(safeText),
     ];

@@ -22,6 +22,7 @@ const IS_PUBLIC = {
   filled: true,
   kept: true,
   leftovers: true,
+  deletedTopics: true,
   presumedLeftovers: true,
   reusableLeftovers: true,
   unreadHolders: true,
@@ -42,6 +43,7 @@ const IS_PUBLIC = {
   interruptedPlan: true,
 
   directory: false,
+  exportInputs: false,
   finalCheck: false,
   hasUnownedOffsets: false,
   hazards: false,

@@ -30,6 +30,9 @@ import { provesRecords } from '../../control-plane/consumer-positions.js';
 import { expiredSentences, possiblyExpiredSentences } from '../expiry-text.js';
 import { situationRemarks, behindRemarks, hasLiveAdvice } from './situation-text.js';
 import { isMisnamed } from '../../format/layout/names.js';
+import { segmentsOfDeletedTopics } from '../../policy/metadata/deleted-topics.js';
+import { deletedTopicNotes } from '../deleted-topic-text.js';
+import { skipsSegments } from '../../policy/metadata/range-gaps.js';
 
 const MAX_LISTED_BACKUPS = 3;
 
@@ -43,6 +46,7 @@ export function remarksOf(diagnosis: Diagnosis): Note[] {
     ...noticeSentences(diagnosis).map(warning),
     ...pastLossRemarks(diagnosis).map(warning),
     ...leftoverRemarks(diagnosis).map(note),
+    ...deletedTopicNotes(diagnosis, diagnosis.exportInputs),
     ...expiredSentences(diagnosis).map(note),
     ...reuseWarnings(diagnosis).map(warning),
     ...sweepWarnings(diagnosis).map(warning),
@@ -98,8 +102,8 @@ function leftoverRemarks(diagnosis: Diagnosis): string[] {
   const list = (names: readonly string[]): string =>
     sentenceList(firstOf(names, MAX_LISTED_BACKUPS, (rest) => `${number(rest)} more`));
   const remarks: string[] = [];
-  const presumed = new Set(presumedLeftovers);
-  const expired = ignoredLeftovers(diagnosis).filter((segment) => !presumed.has(segment));
+  const explained = segmentsOfDeletedTopics(diagnosis).union(new Set(presumedLeftovers));
+  const expired = ignoredLeftovers(diagnosis).filter((segment) => !explained.has(segment));
   if (expired.length > 0) remarks.push(leftoversText(expired));
   if (presumedLeftovers)
     remarks.push(
@@ -278,7 +282,8 @@ function noticeSentences(diagnosis: Diagnosis): string[] {
   const { rangeGaps = [], legalHolds = [] } = diagnosis;
   const gaps = rangeGaps.map(
     (gap) =>
-      `Gap between ${gap.after} and ${gap.before}: no supplied copy contains ${offsetsText(gap)}.`,
+      `Gap between ${gap.after} and ${gap.before}: no supplied copy contains ${offsetsText(gap)}.` +
+      (skipsSegments(gap) ? ' A TTL may have deleted the segments between them.' : ''),
   );
   return [
     ...firstOf(gaps, SHOWN_GAPS, (rest) => `${rest} more gaps: see --json.`),

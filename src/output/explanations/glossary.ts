@@ -85,6 +85,17 @@ export const glossary: ExplanationGroup = {
       what: 'Its node was down at the time, and deletes the copy after it starts. If a new segment can get its name first, a plan removes it. Otherwise no action is needed.',
     },
     {
+      term: 'deleted-topic',
+      label: 'deleted topic',
+      summary: 'a topic that was deleted, but whose directories are still on disk',
+      what: 'Every node keeps the directories until its orphan sweep removes them, as early as 5 minutes after the deletion, or about 10 minutes after its start. They need no action, and no repair changes them. The deletion cannot be undone.',
+      next:
+        'If the deletion was a mistake, export the records at once, while the nodes run or before you start them: ' +
+        '"malachi dump VOLUME... --topic TOPIC --format ndjson >TOPIC.ndjson", with the volume of every node. ' +
+        'If the topic was created again, use the command that "malachi diagnose" prints, which omits the new records. ' +
+        'See "Exporting a deleted topic" in docs/finding-records.md.',
+    },
+    {
       term: 'frame',
       summary: 'the unit of storage in a log file',
       what: 'A frame contains one record or one batch, with a length and a checksum.',

@@ -26,6 +26,8 @@ import {
 import { measuredNothing, type Coverage } from '../../policy/overruns/remaining-work.js';
 import { shortened } from '../long-lists.js';
 import { copyName } from '../../control-plane/copy-key.js';
+import { segmentsOfDeletedTopics } from '../../policy/metadata/deleted-topics.js';
+import { deletedTopicSentences } from '../deleted-topic-text.js';
 
 /** Limit for text output. JSON output lists every segment. */
 const SHOWN = 10;
@@ -186,9 +188,10 @@ export const DROP_ROT_OFFER = `${DATA_LOSS}settle --drop-rot would truncate the 
 
 /** Counts what was not compared with a seal, by reason. An active segment has no seal, so it is no exception. */
 export function skippedSentences(
-  { skipped, leftovers = [] }: Pick<OverrunPlanResult, 'skipped' | 'leftovers'>,
+  result: Pick<OverrunPlanResult, 'skipped' | 'leftovers' | 'deletedTopics'>,
   call: CommandCall,
 ): string[] {
+  const { skipped, leftovers = [] } = result;
   const expired = new Set(leftovers);
   const groups = Map.groupBy(
     skipped.filter((skip) => !expired.has(skip.segment) && !isSavedDirectory(skip)),
@@ -204,7 +207,9 @@ export function skippedSentences(
         `Skipped ${SKIP_TEXTS[reason](skips.length, isPartial)} (${reason}). Affected: ${namesText(segmentsOf(skips))}.`,
       );
   }
-  if (leftovers.length > 0) sentences.push(leftoversText(leftovers));
+  const presumed = [...expired.difference(segmentsOfDeletedTopics(result))];
+  if (presumed.length > 0) sentences.push(leftoversText(presumed));
+  sentences.push(...deletedTopicSentences(result));
   return [...sentences, ...ignoredFilesRemarks(segmentsOf(skipped.filter(isSavedDirectory)))];
 }
 

@@ -86,6 +86,7 @@ const COMMANDS_WITH_TARGETS = [
   'apply',
   'compare',
   'diagnose',
+  'dump',
   'inspect',
   'metadata',
   'plan-overrun',
@@ -119,7 +120,6 @@ function withTargets(call: CommandCall): Required<CommandCall> {
 export const HOST_FLAGS = ['--sudo', '--remote-program', '--timeout', '--parallel'];
 const COMMANDS_WITH_HOSTS = [
   ...COMMANDS_WITH_TARGETS.filter((name) => name !== 'repair'),
-  'dump',
   'quarantine',
 ];
 

@@ -23,7 +23,7 @@ import { adviceAbout, type MetadataSources, type RefusalAdvice } from './remedie
 import { refusalText } from './remedy-text.js';
 import { isTrusted, type Doubt, type StalenessReason } from './staleness.js';
 import type { ExceedingMajority } from './exceeded-seals.js';
-import { ExpiryCheck } from './expiry.js';
+import { ExpiryCheck, isDeletionSign } from './expiry.js';
 import { omittedHolesText } from './lost-offsets.js';
 
 /** Everything that is known about the volumes that are to change. */
@@ -223,9 +223,9 @@ function* doubtsAbout(
     // [deleted] A repair would bring back records that were deleted on purpose. A settle only truncates, so it may
     // proceed. Example: last week's snapshot lists s0, the nodes have since deleted it, and a backup still has it.
     yield { reason: 'expired', isProven: true };
-  } else if (expiry.signOf(segment) === 'oldest') {
-    // [oldest] Retention deletes the oldest segments first, so the metadata is probably old. Example: only n3,
-    // which was down, still has s0. A repair would copy its expired records back to n1 and n2.
+  } else if (isDeletionSign(expiry.signOf(segment))) {
+    // [oldest] Retention deletes the oldest segments first, or any by a TTL, so the metadata is probably old. Example:
+    // only n3, which was down, still has s0. A repair would copy its expired records back to n1 and n2.
     yield { reason: 'expired', isProven: isDeleted };
   }
 

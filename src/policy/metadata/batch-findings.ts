@@ -8,9 +8,10 @@ import { isSavedDirectory, type SkippedCopy } from '../overruns/skipped-copies.j
 import type { SealEvidence } from './authorize.js';
 import { blockingFollowers } from './blocking-followers.js';
 import type { ExpiryFindings } from './expiry.js';
+import { deletedTopicsAmong, type DeletedTopicFindings } from './deleted-topics.js';
 
 /** Each key is absent if it would be empty or false. */
-export interface BatchFindings extends ExpiryFindings, SealFindings {
+export interface BatchFindings extends DeletedTopicFindings, ExpiryFindings, SealFindings {
   /** The skipped segments that have expired or were deleted. */
   readonly leftovers?: readonly string[];
   /** The segments of `--segment` whose deletion a Raft majority has committed. */
@@ -62,6 +63,7 @@ export function batchFindings(evidence: SealEvidence, facts: BatchFacts): BatchF
 
   return {
     ...(leftovers.length > 0 && { leftovers }),
+    ...deletedTopicsAmong(leftovers, evidence.snapshot),
     ...(fencedFollowers.length > 0 && { fencedFollowers }),
     ...(fencesUnconfirmed && { fencesUnconfirmed }),
     ...(missingNodes.length > 0 && { missingNodes }),

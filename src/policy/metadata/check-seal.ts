@@ -96,22 +96,33 @@ function latestSealTime({ sealedAt, sealedBefore }: SealedSegment): bigint | nul
  */
 export function unownedAfter(
   segment: string,
-  { unowned, byName, deleted, isCurrent, isExcerpt }: Snapshot,
+  { unowned, byName, deleted, isExcerpt }: Snapshot,
   sizes: () => readonly (bigint | null)[],
 ): OffsetRange | null {
   const [gap, entry] = [unowned?.get(segment), byName.get(segment)];
   if (!gap || entry?.state !== 'sealed') return null;
   const successor = successorOf(segment);
   if (byName.has(successor)) return gap;
-  const isExplained =
-    isExcerpt === true ||
-    deleted?.get(successor)?.at(-1)?.startOffset === gap.first ||
-    // A snapshot records no deletions.
-    (!isCurrent && isSizeConfirmed(entry.byteSize, entry.replicaSet.length, sizes()));
+  if (isExcerpt) return null;
+
+  // A TTL can have deleted the successor. Neither a snapshot nor the Raft state of a moved topic records that.
+  const deletion = deleted?.get(successor)?.at(-1);
+  const isExplained = deletion
+    ? deletion.startOffset === gap.first
+    : !isSizeContradicted(entry.byteSize, entry.replicaSet.length, sizes());
   return isExplained ? null : gap;
 }
 
-/** Whether too few copies differ from the sealed size for a later write to have been acknowledged. */
+/** Whether enough of the given copies differ from the sealed size for a later write to have been acknowledged. */
+function isSizeContradicted(
+  byteSize: bigint,
+  replicas: number,
+  sizes: readonly (bigint | null)[],
+): boolean {
+  return isMajority(sizes.filter((size) => size !== byteSize).length, replicas);
+}
+
+/** Like the opposite of `isSizeContradicted`, but a replica that was not given may differ too. */
 function isSizeConfirmed(
   byteSize: bigint,
   replicas: number,
@@ -120,6 +131,11 @@ function isSizeConfirmed(
   const matching = sizes.filter((size) => size === byteSize).length;
   const differing = Math.max(replicas, sizes.length) - matching;
   return !isMajority(differing, replicas);
+}
+
+/** Whether any two consecutive segments leave a gap. A gap across unlisted segments is the result of a TTL. */
+export function hasUnexplainedGap({ unowned, byName }: Snapshot): boolean {
+  return unowned?.keys().some((segment) => byName.has(successorOf(segment))) === true;
 }
 
 export interface SealFacts {

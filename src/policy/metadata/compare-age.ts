@@ -91,11 +91,14 @@ export function describeAge(file: Snapshot, raft: Snapshot, place: string) {
   return { newer, isPartial, text: texts[newer] };
 }
 
+/** Positive if the segments of the file, `a`, are newer than those of the Raft state, `b`. */
 function compareProgress(a: readonly ListedSegment[], b: readonly ListedSegment[]): number {
   const [lastA, lastB] = [itemAt(a, a.length - 1), itemAt(b, b.length - 1)];
   return (
     compareBigints(lastA.segment, lastB.segment) ||
     Number(lastA.state === 'sealed') - Number(lastB.state === 'sealed') ||
-    compareBigints(itemAt(a, 0).segment, itemAt(b, 0).segment)
+    compareBigints(itemAt(a, 0).segment, itemAt(b, 0).segment) ||
+    // A TTL deletes segments in between. Only the Raft state can show that, because a file may just omit them.
+    Math.min(0, b.length - a.length)
   );
 }

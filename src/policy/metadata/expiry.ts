@@ -23,14 +23,20 @@ import { isMostlyMissing } from './unlisted.js';
  *
  * - `deleted`: a Raft majority has committed its deletion, or all of its records were purged
  * - `oldest`: most replicas lack it, and every segment that retention would delete before it
+ * - `ttl`: most replicas lack it, and its range has lost a segment in its middle before
  * - `outdated`: no node has it, and the volumes are newer than the metadata
  * - `emptied`: no node has it, and a replica has no segment at all. A lost disk looks the same.
  */
-export type Expiry = 'deleted' | 'oldest' | 'outdated' | 'emptied';
+export type Expiry = 'deleted' | 'oldest' | 'ttl' | 'outdated' | 'emptied';
 
 /** Whether missing records are neither counted as lost nor replaced until the metadata is corrected. */
 export function defersLoss(expiry: Expiry | null | undefined): boolean {
-  return expiry === 'deleted' || expiry === 'oldest' || expiry === 'outdated';
+  return Boolean(expiry) && expiry !== 'emptied';
+}
+
+/** Whether the surviving copies look like those of nodes that have missed a deletion. */
+export function isDeletionSign(expiry: Expiry | null): boolean {
+  return expiry === 'oldest' || expiry === 'ttl';
 }
 
 /** The listed segments with missing records that an old snapshot explains. Each key is absent if it would be empty. */
@@ -154,6 +160,7 @@ export class ExpiryCheck {
   #ownCheck: MetadataCheck | undefined;
   /** By range, the sealed segments whose records are still on most replicas. */
   #stored: ReadonlyMap<string, readonly SealedSegment[]> | undefined;
+  #rangesWithGaps: ReadonlySet<string> | undefined;
 
   /** @param check of the supplied metadata. */
   constructor(sources: Sources, files: ClusterFiles, check: MetadataCheck | null) {
@@ -173,7 +180,7 @@ export class ExpiryCheck {
     const { snapshot } = this.#sources;
     const entry = snapshot?.byName.get(segment);
     if (!snapshot || !entry) return null;
-    const sign = this.#isOldest(entry, snapshot) ? 'oldest' : this.#whyGone(entry, snapshot);
+    const sign = this.#howDeleted(entry, snapshot) ?? this.#whyGone(entry, snapshot);
     return sign && !this.#isRetained(entry) ? sign : null;
   }
 
@@ -181,9 +188,18 @@ export class ExpiryCheck {
    * Example: an old snapshot lists s0 with offsets 0 to 99, and only n3, which was down, still has it. A
    * repair would copy 100 expired records back to n1 and n2.
    */
-  #isOldest(entry: ListedSegment, { segments, isCurrent, isExcerpt }: Snapshot): boolean {
+  #howDeleted(entry: ListedSegment, snapshot: Snapshot): 'oldest' | 'ttl' | null {
+    const { isCurrent, isExcerpt } = snapshot;
     if (isCurrent || isExcerpt || !hasSealedRecords(entry) || !isMostlyMissing(entry, this.#files))
-      return false;
+      return null;
+    if (this.#isOldest(entry, snapshot)) return 'oldest';
+
+    // A snapshot does not show which segments have a TTL. Without an earlier gap, a missing one therefore counts as lost.
+    this.#rangesWithGaps ??= rangesWithTtlGaps(snapshot);
+    return this.#rangesWithGaps.has(rangeKey(entry)) ? 'ttl' : null;
+  }
+
+  #isOldest(entry: SealedSegment, { segments }: Snapshot): boolean {
     this.#stored ??= Map.groupBy(
       segments.filter(hasSealedRecords).filter((other) => !isMostlyMissing(other, this.#files)),
       rangeKey,
@@ -217,6 +233,14 @@ export class ExpiryCheck {
     this.#ownCheck ??= new MetadataCheck(own.snapshot, this.#files);
     return !this.#ownCheck.isOutdated();
   }
+}
+
+/** The keys of the ranges that skip both offsets and segment numbers. */
+function rangesWithTtlGaps({ segments, byName, unowned }: Snapshot): Set<string> {
+  const precedesGap = (entry: ListedSegment): boolean =>
+    unowned?.has(entry.name) === true &&
+    !byName.has(segmentName({ ...entry, segment: entry.segment + 1n }));
+  return new Set(segments.filter(precedesGap).map(rangeKey));
 }
 
 function hasSealedRecords(entry: ListedSegment): entry is SealedSegment {

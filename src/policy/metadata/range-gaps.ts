@@ -10,7 +10,13 @@ export interface RangeGap extends OffsetRange {
   readonly before: string;
 }
 
-/** Finds lost records without metadata: each segment of a range starts where the previous one ends. */
+/** Whether whole segments are absent. A TTL leaves such a gap too, so only the metadata can show a loss. */
+export function skipsSegments({ after, before }: RangeGap): boolean {
+  const [previous, next] = [parseSegmentName(after), parseSegmentName(before)];
+  return previous !== null && next !== null && next.segment > previous.segment + 1n;
+}
+
+/** Finds absent records without metadata: each segment of a range starts where the previous one ends. */
 export class RangeGaps {
   readonly gaps: RangeGap[] = [];
   #previous: { readonly name: string; readonly id: SegmentId; readonly end: bigint } | null = null;

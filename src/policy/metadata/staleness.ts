@@ -62,7 +62,7 @@ export const STALENESS_TEXT: Readonly<Record<StalenessReason, string>> = {
   fenced:
     'may have been sealed since the metadata was saved (at least half the replicas are fenced)',
   expired:
-    'may have expired since the metadata was saved (oldest in the range, and missing on most or all replicas)',
+    'may have expired since the metadata was saved (oldest in the range or subject to a TTL, and missing on most or all replicas)',
   reused:
     'may have been deleted and recreated since the metadata was saved (its records look newer than the seal)',
   uncertain: 'may be recorded differently after a restart (the Raft state is uncertain)',

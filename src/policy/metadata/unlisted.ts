@@ -16,9 +16,10 @@ import { mayEndAt, NO_FILES, type ClusterFiles } from './cluster-files.js';
 import { isMajority } from '../../basics/majority.js';
 import { countOtherExtents, startsWithin } from './deleted-copies.js';
 import { futureNames } from './future-names.js';
+import { deletedTopicTest } from './deleted-topics.js';
 
 /**
- * - `leftover`: the segment was deleted, and a node has not removed its copy yet. See also `dangerous-leftovers.ts`.
+ * - `leftover`: the segment or its topic was deleted, and a node has not removed its copy yet. See also `dangerous-leftovers.ts`.
  * - `older`: it has probably expired, but nothing confirms that
  * - `newer`: it may have been opened after the metadata was saved
  * - `topic`: its topic is not listed
@@ -43,12 +44,14 @@ export class UnlistedSegments {
   #fewestReplicas = Infinity;
   readonly #newestSealTime: bigint;
   readonly #isFuture: (segment: string) => boolean;
+  readonly #isOfDeletedTopic: (segment: string) => boolean;
 
   constructor(snapshot: Snapshot, files = NO_FILES) {
     const { segments, byName, emptyRanges = [] } = snapshot;
     this.#snapshot = snapshot;
     this.#files = files;
     this.#isFuture = futureNames(snapshot);
+    this.#isOfDeletedTopic = deletedTopicTest(snapshot);
     this.#ranges = Map.groupBy(segments, rangeKey);
     for (const range of emptyRanges.map(rangeKey))
       if (!this.#ranges.has(range)) this.#ranges.set(range, []);
@@ -82,6 +85,7 @@ export class UnlistedSegments {
   classify(segment: string): Unlisted | null {
     const id = this.#snapshot.byName.has(segment) ? null : parseSegmentName(segment);
     if (!id) return null;
+    if (this.#isOfDeletedTopic(segment)) return 'leftover';
     // The result for the range is cached, whereas the one for the segment lists each copy.
     if (this.#hasBegunAgain(rangeKey(id)) && this.#isOnMostReplicas(segment, rangeKey(id)))
       return 'newer';
@@ -145,6 +149,7 @@ export class UnlistedSegments {
     if (this.#outlivedDeletion(segment)) return false;
     const [oldest] = listed;
     if (oldest && id.segment < oldest.segment && this.#isStillStored(oldest)) return true;
+    if (this.#fitsGap(segment, id, listed)) return true;
     // Raft state would have recorded the deletion.
     if (isCurrent) return false;
     if (!this.#isOlder(id)) return !this.#hasAdvanced(rangeKey(id));
@@ -154,6 +159,26 @@ export class UnlistedSegments {
     return isInGap
       ? this.#mostCopiesOf(segment) < oldest.replicaSet.length
       : this.isOnMinority(segment);
+  }
+
+  /**
+   * Whether the segment fits between two listed ones, of which the later is still stored. A TTL deletes such a segment
+   * while older ones stay. Old metadata would instead lack the newest segments.
+   *
+   * Example: s0 ends at offset 5, s3 starts at 15, and the unlisted s1 starts at 5. An s1 that started at offset 20
+   * would belong to a range that has begun again.
+   */
+  #fitsGap(segment: string, id: SegmentId, listed: readonly ListedSegment[]): boolean {
+    // The copies contradict a recorded deletion, or `fitsDeletion` would have accepted them.
+    if (this.#snapshot.deleted?.has(segment)) return false;
+    const previous = listed.findLast((entry) => entry.segment < id.segment);
+    const next = listed.find((entry) => entry.segment > id.segment);
+    const gap = previous && this.#snapshot.unowned?.get(previous.name);
+    if (!gap || !next || !this.#isStillStored(next)) return false;
+    return this.#files.copiesOf(segment).every((copy) => {
+      const start = copy.baseOffset() ?? gap.first;
+      return gap.first <= start && start <= gap.last;
+    });
   }
 
   /**
@@ -242,12 +267,12 @@ export class UnlistedSegments {
     );
   }
 
-  /** If the oldest listed segment is gone too, its range may have expired and begun again at segment 0. */
-  #isStillStored(oldest: ListedSegment): boolean {
-    const hasCopy = this.#files.copiesOf(oldest.name).length > 0;
-    const isActive = oldest.state === 'active';
+  /** If a later listed segment is gone too, its range may have expired and begun again at segment 0. */
+  #isStillStored(entry: ListedSegment): boolean {
+    const hasCopy = this.#files.copiesOf(entry.name).length > 0;
+    const isActive = entry.state === 'active';
     if (this.#snapshot.isCurrent) return hasCopy || isActive;
-    return hasCopy && (isActive || !isMostlyMissing(oldest, this.#files));
+    return hasCopy && (isActive || !isMostlyMissing(entry, this.#files));
   }
 
   /** The nodes whose volumes show whether they had the segment. A lost volume does not. */

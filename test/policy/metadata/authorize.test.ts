@@ -302,7 +302,17 @@ describe('[wrong-seal] the offsets after the seal', () => {
       { snapshot: deleting(4n, listing(sealed())), copies: [OVERRUN, next(4n)], missing: [N2] },
       false,
     ],
-    ['is not listed', { snapshot: withGap }, true],
+    [
+      'is not listed, and most copies exceed the sealed size',
+      { snapshot: withGap, copies: [OVERRUN, { ...OVERRUN, node: N2 }] },
+      true,
+    ],
+    ['is not listed, and only the overrun copy was given', { snapshot: withGap }, false],
+    [
+      'is not listed in Raft state that records no deletion',
+      { snapshot: { ...withGap, isCurrent: true }, copies: [OVERRUN, ...SEALED_PEERS] },
+      false,
+    ],
     [
       'is not listed, and most copies have the sealed size',
       { snapshot: withGap, copies: [OVERRUN, ...SEALED_PEERS] },

@@ -12,6 +12,20 @@ test.each([
   expect(newerSource(file, raft, { file: 1n, raft: 2n })).toBe(expected);
 });
 
+test.each([
+  ['the Raft state', [0, 1, 2], [0, 2], 'raft'],
+  ['the file', [0, 2], [0, 1, 2], 'raft'],
+])('the newer source, if %s lacks a middle segment', (_, inFile, inRaft, expected) => {
+  const listing = (numbers: number[]) =>
+    snapshotOf(
+      topicJson(
+        't',
+        numbers.map((seq) => sealedJson(seq, { start_offset: seq * 3 })),
+      ),
+    );
+  expect(newerSource(listing(inFile), listing(inRaft), { file: null, raft: null })).toBe(expected);
+});
+
 const SEALED = topicJson('a', [sealedJson(0)]);
 const OTHER = topicJson('b', [sealedJson(0, { sealed_at: 100 })]);
 const OMITS = 'The metadata file omits b, but otherwise matches the Raft state on disk.';

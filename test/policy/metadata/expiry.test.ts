@@ -201,6 +201,16 @@ describe('the signs on the volumes', () => {
       'oldest',
     ],
     ['its predecessor remains', { copies: on(S0) }, null],
+    [
+      'its predecessor remains, and a TTL has left a gap in its range',
+      { snapshot: listing(...LISTED, sealed(3)), copies: [...on(S0), ...on('t-r0-s3')] },
+      'ttl',
+    ],
+    [
+      'its range has such a gap, but two replicas have it',
+      { snapshot: listing(...LISTED, sealed(3)), copies: [...on(S0), ...on(S1, [N2, N3])] },
+      null,
+    ],
     ['both neighbours remain', { snapshot: listing(...LISTED, sealed(2)), copies: NEWER }, null],
     [
       'its predecessor was sealed later',
@@ -279,6 +289,7 @@ describe('the signs on the volumes', () => {
 test.each<[Expiry | null, object, boolean]>([
   ['deleted', { expiredSegments: [S1] }, true],
   ['oldest', { possiblyExpired: [S1] }, true],
+  ['ttl', { possiblyExpired: [S1] }, true],
   ['outdated', { possiblyExpired: [S1] }, true],
   ['emptied', {}, false],
   [null, {}, false],
