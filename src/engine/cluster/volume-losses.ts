@@ -43,10 +43,10 @@ export class VolumeLosses {
     const snapshot = this.#snapshots.getOrInsertComputed(logRootOfCopy(copy), (root) =>
       this.#read(root),
     );
-    if (!snapshot) return 'unknown';
-
-    const segment = snapshot.byName.get(basename(copy));
-    return segment?.state === 'sealed' && segment.lost?.length ? sealOf(segment) : 'none';
+    // A node need not be a member of the Raft group that stores this topic.
+    const segment = snapshot?.byName.get(basename(copy));
+    if (!segment) return 'unknown';
+    return segment.state === 'sealed' && segment.lost?.length ? sealOf(segment) : 'none';
   }
 
   ofFile({

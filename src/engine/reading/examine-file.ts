@@ -68,13 +68,8 @@ export function* examineFile(
   const { baseOffset, sealed, loss } = target;
   const problems: Problem[] = [];
 
-  // The scan rebuilds each sidecar that exists, so that one pass over the file checks them all.
-  const index = target.indexed ? findIndex(disk, target.path, source.size) : null;
-  const builder = index && builderLike(index);
-  const manifest = orProblem(manifestPath(target.path), problems, () => findManifest(disk, target));
-  const content = manifest ? new FileContent() : undefined;
-
-  const declared = declaredHolesOf(disk, target, { manifest, fileBytes: source.size });
+  const found = findSidecars(disk, target, source.size, problems);
+  const { builder, manifest, content, declared } = found;
   const holes =
     declared.length === 0 && loss ? yield* locateHoles(source, kernel, baseOffset, loss) : declared;
 
@@ -102,13 +97,7 @@ export function* examineFile(
   const beyond = isDamaged ? yield* options.searchAfterCorruption(reading) : null;
   const sidecars = isDamaged
     ? uncheckedSidecars(target, manifest)
-    : checkSidecars(
-        target,
-        source,
-        reading,
-        { index, builder, manifest, content, declared },
-        problems,
-      );
+    : checkSidecars(target, source, reading, found, problems);
 
   // A file without any sign of a frame has no format.
   const hasFrames = validBytes > 0 || (beyond !== null && (beyond.frames > 0 || hasMagic(source)));
@@ -168,6 +157,27 @@ interface Sidecars {
   readonly content: FileContent | undefined;
   /** The holes that the manifest validly declares. */
   readonly declared: readonly DeclaredHole[];
+}
+
+/**
+ * The scan rebuilds each sidecar that exists, so that one pass over the file checks them all.
+ * @param problems receives the error if the manifest cannot be read.
+ */
+function findSidecars(
+  disk: Disk,
+  target: FileTarget,
+  fileBytes: number,
+  problems: Problem[],
+): Sidecars {
+  const index = target.indexed ? findIndex(disk, target.path, fileBytes) : null;
+  const manifest = orProblem(manifestPath(target.path), problems, () => findManifest(disk, target));
+  return {
+    index,
+    builder: index && builderLike(index),
+    manifest,
+    content: manifest ? new FileContent() : undefined,
+    declared: declaredHolesOf(disk, target, { manifest, fileBytes }),
+  };
 }
 
 type SidecarFacts = Pick<FileFacts, 'index' | 'manifest' | 'lostEnd'>;

@@ -178,7 +178,7 @@ const SKIP_TERMS = {
   },
   lost_offsets: {
     term: 'lost_offsets',
-    aliases: ['lost offsets', 'declared holes'],
+    aliases: ['lost offsets', 'declared holes', 'upper_bound'],
     summary: 'the seal of this segment declares some offsets lost',
     what:
       'Since 0.30, the server seals a single corrupt copy without its corrupt frames, and an operator can seal a blocked range. ' +

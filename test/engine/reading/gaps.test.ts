@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { packBatches } from '../../../src/format/batch/pack.js';
 import { runToEnd, walkSteps } from '../../../src/format/scan/walk.js';
-import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
+import { NO_SIDECARS, resolveTargets } from '../../../src/engine/copies/file-targets.js';
 import { dumpSteps } from '../../../src/operations/dump/dump.js';
 import { findExtentSteps } from '../../../src/engine/reading/find-extent.js';
 import { inspect } from '../../../src/operations/inspect/inspect.js';
@@ -25,7 +25,6 @@ import { SidecarBuilder } from '../../../src/format/sidecar/sidecar.js';
 import { createKernel } from '../../../src/format/kernel/create-kernel.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
-import { NO_SIDECARS } from '../../../src/engine/copies/file-targets.js';
 
 const apart: FileSpec[] = [
   { base: 0, records: 5 },
