@@ -2,17 +2,14 @@
 import { basename, join } from 'node:path';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Disk } from '../../disk/disk.js';
+import { RefusedError } from '../../errors.js';
 import { NO_HOLES, type DeclaredHole } from '../../format/sidecar/holes.js';
 import {
   holesOfSealedFile,
   isManifestWithHoles,
   type KnownOfFile,
 } from '../../store/declared-holes.js';
-import {
-  LOST_OFFSETS,
-  lostOffsetsError,
-  lostOffsetsText,
-} from '../../policy/metadata/lost-offsets.js';
+import { LOST_OFFSETS, lostOffsetsText } from '../../policy/metadata/lost-offsets.js';
 import type { Problem } from '../runtime/problem.js';
 import type { PresentFile } from './copy-directory.js';
 import type { LogFile } from './copy-files.js';
@@ -47,7 +44,7 @@ export function segmentsWithLoss(problems: readonly Problem[]): string[] {
 }
 
 /**
- * Refuses a change to a copy with declared holes.
+ * Refuses to truncate or fence a copy with declared holes, as the server does. A file declares them only at its present size.
  *
  * @throws RefusedError `ELOSTOFFSETS`; StorageError.
  */
@@ -60,5 +57,10 @@ export function requireNoDeclaredHoles(
     ({ kind, name, sizeBytes }) =>
       kind === 'manifest' && isManifestWithHoles(disk, join(directory, name), sizeBytes),
   );
-  if (hasHoles) throw lostOffsetsError(basename(directory));
+  if (!hasHoles) return;
+
+  throw new RefusedError(
+    LOST_OFFSETS,
+    `${basename(directory)}: refused, a manifest declares lost offsets, so the copy is never truncated. To check it, run "malachi diagnose"`,
+  );
 }

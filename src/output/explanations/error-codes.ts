@@ -42,8 +42,8 @@ export const errorCodes: ExplanationGroup = {
     ),
     code(
       'ELOSTOFFSETS',
-      'the segment was sealed with lost offsets',
-      'No command checks or changes such a segment, and no option overrides that. See "malachi explain lost_offsets".',
+      'a manifest declares lost offsets',
+      'Such a copy is never truncated, and no copy of its segment is repaired with metadata that omits those offsets. No option overrides that. Use current metadata. See "malachi explain lost_offsets".',
     ),
     code(
       'EBADNAME',
