@@ -75,6 +75,12 @@ export function containsOffset(ranges: readonly OffsetRange[], offset: bigint): 
   return ranges.some(({ first, last }) => first <= offset && offset <= last);
 }
 
+/** Returns the first offset from `offset` onward that is in none of the ranges, which must be merged. */
+export function skipRanges(ranges: readonly OffsetRange[], offset: bigint): bigint {
+  const range = ranges.find(({ first, last }) => first <= offset && offset <= last);
+  return range ? range.last + 1n : offset;
+}
+
 /** The first offset and the exclusive end. */
 export function edgesOf({ first, last }: OffsetRange): bigint[] {
   return [first, last + 1n];

@@ -82,10 +82,6 @@ export function endOffset(segment: Pick<SealedSegment, 'startOffset' | 'length'>
   return segment.startOffset + segment.length;
 }
 
-export function hasLostOffsets(entry: ListedSegment | null | undefined): boolean {
-  return entry?.state === 'sealed' && entry.lost !== undefined;
-}
-
 /** Whether the server truncates the copies of the segment that are larger than its sealed size. */
 export function isSealedByOperator(entry: ListedSegment | null | undefined): boolean {
   return entry?.state === 'sealed' && isOperatorSeal(entry.lost ?? []);

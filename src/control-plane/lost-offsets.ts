@@ -30,11 +30,10 @@ export function isOperatorSeal(lost: readonly LostStretch[]): boolean {
  * @throws InvalidInputError unless the stretches ascend within those offsets, with a record between each two.
  */
 export function readLostStretches(
-  seal: JsonNode,
+  list: JsonNode,
   startOffset: bigint,
   spanEnd = 2n ** 64n - 1n,
 ): LostStretch[] {
-  const list = seal.field('lost');
   if (list.value === undefined || list.value === null) return [];
 
   const lost: LostStretch[] = [];

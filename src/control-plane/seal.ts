@@ -32,6 +32,14 @@ export function expectedRanges({ startOffset, endOffset, lost }: Seal): OffsetRa
   return subtractFromRange({ first: startOffset, last: endOffset - 1n }, lost.map(rangeOfStretch));
 }
 
+/**
+ * The offsets that the server gave up to seal a corrupt copy. It never trims or fences the copies of such a segment.
+ * The stretch of an operator's seal is no hole: it follows the seal's end, and the copies are ordinary files.
+ */
+export function holesOf({ lost }: Pick<Seal, 'lost'>): OffsetRange[] {
+  return isOperatorSeal(lost) ? [] : lost.map(rangeOfStretch);
+}
+
 export function recordCount(seal: Seal): bigint {
   if (seal.lost.length === 0) return seal.endOffset - seal.startOffset;
   return countOffsets(expectedRanges(seal));

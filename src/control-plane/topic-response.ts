@@ -178,7 +178,9 @@ function readSegment(node: JsonNode, context: SegmentContext): void {
   const raftFacts = readRaftFacts(node, startOffset, context);
   const entry = Object.assign(entryOf(facts, seal, time), raftFacts);
   const lost =
-    seal.state === 'sealed' ? readLostStretches(node, startOffset, startOffset + seal.length) : [];
+    seal.state === 'sealed'
+      ? readLostStretches(node.field('lost'), startOffset, startOffset + seal.length)
+      : [];
   if (lost.length > 0) Object.assign(entry, { lost });
   answers.segments.push({ entry, place: node.placed });
 }

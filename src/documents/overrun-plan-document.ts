@@ -293,7 +293,7 @@ function readCopy(element: JsonNode): SavedCopy {
 function readOverrun(element: JsonNode): SavedOverrun {
   const copy = readCopy(element.object('a copy, an object'));
   const startOffset = element.field('start_offset').u64();
-  const lost = readLostStretches(element, startOffset);
+  const lost = readLostStretches(element.field('lost'), startOffset);
   return {
     ...copy,
     startOffset,

@@ -193,6 +193,11 @@ export function storedPosition(view: ByteSource, position: number): number {
   return view instanceof RecordView ? view.storedPosition(position) : position;
 }
 
+/** Maps the position of a frame in the file to the position of its first record in a view. */
+export function viewPosition(view: ByteSource, position: number): number {
+  return view instanceof RecordView ? view.viewPosition(position) : position;
+}
+
 /** Consecutive intact records in a view. */
 export interface ViewRange {
   readonly position: number;

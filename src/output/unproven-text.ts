@@ -13,6 +13,7 @@ import { exportRecordsCommand } from '../policy/advice/steps/backups.js';
 import type { Losses, Note } from '../report-viewer/data/diagnosis-model.js';
 import { note, renderNotes } from './notes.js';
 import type { Style } from './style.js';
+import { sealIn } from '../policy/segment/model/compare-verdict.js';
 
 const SHOWN = 5;
 const MEANING = note(
@@ -35,12 +36,7 @@ export interface UnprovenView {
 
 /** The entries that the text lists. JSON output also has those in an overrun. */
 export function unprovenWithinSeal(segment: SegmentDiagnosis): SegmentUnproven[] {
-  const { control } = segment;
-  const length = control?.length ?? null;
-  return unprovenBefore(
-    unprovenOf(segment),
-    control && length !== null ? control.startOffset + length : null,
-  );
+  return unprovenBefore(unprovenOf(segment), sealIn(segment.control)?.endOffset ?? null);
 }
 
 /** Describes each entry, with a command that prints its records. Empty if there are none. */

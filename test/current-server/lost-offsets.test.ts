@@ -1,9 +1,10 @@
-/* No command changes, or offers to change, a segment that Malachi 0.30.0 has sealed with lost offsets. */
-import { cpSync } from 'node:fs';
+/* The diagnosis and repair of segments that Malachi 0.30.0 has sealed with lost offsets, or is about to. */
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { Log } from '../../src/index.js';
 import { UnpackedCluster, type Access } from '../helpers/advice/unpacked-cluster.js';
 import { WholeCluster } from '../helpers/advice/whole-nodes.js';
+import { logPaths } from '../helpers/ledger/frames.js';
 
 const S0 = 'orders-r0-s0';
 const METADATA = '--metadata metadata.json';
@@ -11,6 +12,32 @@ const APPLY = '--apply --yes';
 
 function filesOf(cluster: UnpackedCluster, segment: string): [string, string][] {
   return [...cluster.files()].filter(([path]) => path.includes(`/${segment}/`));
+}
+
+interface DiagnosisJson {
+  readonly segments: {
+    segment: string;
+    copies: { need: string }[];
+    loss_at_start?: { offsets: object[] };
+  }[];
+  readonly summary: { is_healthy: boolean; lost_records: number };
+  readonly declared_losses?: object[];
+  readonly blocked_segments?: object[];
+  readonly given_up_records?: object[];
+}
+
+function diagnosisOf(cluster: UnpackedCluster, ...options: string[]): DiagnosisJson {
+  const { stdout } = cluster.run(['diagnose', cluster.targets, ...options, '--json'].join(' '));
+  return JSON.parse(stdout) as DiagnosisJson;
+}
+
+function planAndApply(cluster: UnpackedCluster, ...options: string[]) {
+  cluster.run(['diagnose', cluster.targets, ...options, '--plan-out plan.json'].join(' '));
+  return cluster.run(`apply plan.json ${cluster.targets} ${APPLY}`);
+}
+
+function offsetsIn({ stdout }: { readonly stdout: string }): number[] {
+  return [...stdout.matchAll(/"offset":(\d+)/g)].map(([, offset]) => Number(offset));
 }
 
 /** Removes `lost` from the snapshot, as an operator who writes one by hand would. */
@@ -54,51 +81,170 @@ describe.each<[string, 'the metadata' | 'a manifest', Access]>([
     expect(filesOf(cluster, S0)).toEqual(original);
   });
 
-  test('is reported as unchecked, without a loss or a change', () => {
-    const cluster = open();
-    const { status, stdout } = cluster.run(`diagnose ${cluster.targets} ${METADATA} --json`);
-    const { errors, steps, summary } = JSON.parse(stdout) as {
-      errors: { code: string; path: string }[];
-      steps: { kind: string; segments: string[] }[];
-      summary: object;
-    };
+  test('counts no lost record, and needs nothing unless the metadata omits the loss', () => {
+    const { segments, summary } = diagnosisOf(open(), METADATA);
 
-    expect(status).toBe(1);
-    expect(errors).toMatchObject([{ code: 'ELOSTOFFSETS', path: S0 }]);
-    expect(summary).toMatchObject({ lost_records: 0, is_healthy: false });
-    const changes = steps.filter(({ kind, segments }) => kind !== 'look' && segments.includes(S0));
-    expect(changes).toEqual([]);
+    const needs = segments
+      .filter(({ segment }) => segment === S0)
+      .flatMap(({ copies }) => copies.map(({ need }) => need));
+    expect(new Set(needs)).toEqual(new Set(source === 'a manifest' ? ['retake'] : []));
+    expect(summary.lost_records).toBe(0);
   });
 });
 
-test('diagnose stops no running node for such a segment, and asks for no fix', () => {
-  const cluster = new WholeCluster('rot-after');
-  cluster.start(['n1']);
-  const { text } = cluster.diagnose(['n1']);
-  expect(text).toMatch(/^Do not stop a node.* 1\. events-r0-s1 was sealed with lost offsets/);
-  expect(text).not.toContain('Fix the errors');
+describe.each<Access>(['local', 'remote'])('%s', (access) => {
+  test.each(['hole-record', 'hole-unreleased', 'lost-rest-batch', 'lost-tail-record'])(
+    'diagnose lists the declared loss of %s, and is healthy',
+    (name) => {
+      const cluster = new UnpackedCluster(`store-0.30/${name}`, access);
+      const { ranges } = cluster.readJson<{ ranges: [{ segments: [{ lost: object[] }] }] }>(
+        'metadata.json',
+      );
+
+      const { summary, declared_losses: declared } = diagnosisOf(cluster, METADATA);
+
+      expect(summary.is_healthy).toBe(true);
+      expect(declared).toEqual(ranges[0].segments[0].lost.map((one) => ({ segment: S0, ...one })));
+    },
+  );
+
+  test.each(['holes-copied-record', 'hole-at-start'])(
+    'compare finds the same records in the original and the healed copies of %s',
+    (name) => {
+      const cluster = new UnpackedCluster(`store-0.30/${name}`, access);
+      const { stdout } = cluster.run(`compare ${cluster.targets} ${METADATA} --json`);
+      expect(JSON.parse(stdout)).toMatchObject({
+        segments: [{ segment: S0, verdict: 'benign', off_seal: [] }, {}],
+      });
+    },
+  );
+
+  test('a plan refills a missing stretch, and writes the files that healing wrote', () => {
+    const cluster = new UnpackedCluster('store-0.30/holes-copied-record', access);
+    const middle = `v/n3/log/${S0}/00000000000000000003`;
+    const healed = readFileSync(cluster.at(`${middle}.log`));
+    for (const suffix of ['log', 'idx', 'manifest', 'sealed'])
+      rmSync(cluster.at(`${middle}.${suffix}`));
+
+    expect(planAndApply(cluster, METADATA).status).toBe(0);
+    expect(readFileSync(cluster.at(`${middle}.log`))).toEqual(healed);
+  });
+
+  test('a plan corrects new rot beside a declared hole', () => {
+    const cluster = new UnpackedCluster('store-0.30/hole-and-new-rot', access);
+
+    expect(planAndApply(cluster, METADATA).status).toBe(0);
+    expect(offsetsIn(cluster.run(`dump v/n1/log/${S0} --format ndjson`))).toEqual([
+      0, 1, 3, 4, 5, 6, 7,
+    ]);
+  });
+
+  test('diagnose predicts the offsets that the server gave up in rot-after, and a plan saves them', () => {
+    const cluster = new WholeCluster('rot-before', access);
+    const { segments } = diagnosisOf(cluster);
+
+    expect(segments.map(({ segment, loss_at_start: loss }) => [segment, loss?.offsets])).toEqual([
+      ['events-r0-s1', [{ first: 32, last: 32 }]],
+      ['jobs-r0-s1', [{ first: 43, last: null }]],
+    ]);
+    expect(cluster.diagnose([]).text).toContain('would permanently give up offset 32.');
+
+    expect(planAndApply(cluster).status).toBe(0);
+    expect(offsetsIn(cluster.run('dump v/n1/log/events-r0-s1 --format ndjson'))).toContain(32);
+    expect(offsetsIn(cluster.run('dump v/n1/log/jobs-r0-s1 --format ndjson'))).toContain(43);
+  });
 });
 
-test("a loss that the server declared by itself delays neither plan-overrun nor the node's start", () => {
-  const cluster = new WholeCluster('rot-after');
-  expect(cluster.run('plan-overrun v').status).toBe(0);
-  expect(cluster.diagnose([]).text).toContain('1. Start malachi@malachi1.');
+test('diagnose counts the intact records that a start gives up after a destroyed header', () => {
+  const cluster = new WholeCluster('rot-before');
+  const [path = ''] = logPaths(cluster.at('v/n1/log/events-r0-s1'));
+  const bytes = readFileSync(path);
+  const second = bytes.indexOf('MQ', 2);
+  writeFileSync(path, bytes.fill(0, second, second + 10));
+
+  expect(cluster.diagnose([]).text).toContain(
+    'give up everything from offset 25 on, including 14 intact records.',
+  );
 });
 
-test.each(['diagnose v'])(
-  "%s warns that a start truncates the records beyond an operator's seal",
-  (line) => {
-    const cluster = new WholeCluster('blocked-sealed');
-    const original = filesOf(cluster, 'orders-r0-s1');
+test('diagnose predicts no such loss for a copy with replicas', () => {
+  const cluster = new WholeCluster('blocked-before');
+  const [path = ''] = logPaths(cluster.at('v/n5/log/orders-r0-s1'));
+  writeFileSync(path, readFileSync(path).fill(1, 40, 41));
 
-    const { status, stdout, stderr } = cluster.run(line);
+  const { text } = cluster.diagnose([]);
+  expect(text).toContain('corrupt');
+  expect(text).not.toContain('before malachi@malachi5 serves it');
+});
 
-    expect(status).toBe(1);
-    expect(stderr).toContain('A node that starts truncates its copy at the seal');
-    expect(stdout).not.toMatch(/start all nodes/i);
-    expect(filesOf(cluster, 'orders-r0-s1')).toEqual(original);
+test.each([[[]], [['n1']]])('a declared loss needs nothing while %j run', (running) => {
+  const cluster = new WholeCluster('rot-after');
+  cluster.start(running);
+  const { status, text } = cluster.diagnose(running);
+  expect(text).toContain('jobs-r0-s1 was sealed without offsets 43 to 45 (an upper bound');
+  expect(status).toBe(0);
+});
+
+test('the report counts the sealed records, and not the span', () => {
+  const cluster = new WholeCluster('blocked-sealed');
+  const { stdout } = cluster.run('report v --format markdown --out -');
+  expect(stdout).toContain('11/6');
+  expect(stdout).not.toContain('1,099,511');
+});
+
+test.each([[[]], [['n1', 'n3', 'n4']]])(
+  "diagnose says what an operator's seal would give up while %j run",
+  (running) => {
+    const cluster = new WholeCluster('blocked-before');
+    cluster.start(running);
+
+    expect(diagnosisOf(cluster).blocked_segments).toEqual([
+      {
+        segment: 'orders-r0-s1',
+        nodes: ['malachi@malachi2', 'malachi@malachi5'],
+        offsets: [{ first: 30, last: 34 }],
+      },
+    ]);
+    expect(cluster.diagnose(running).text).toContain('give up 5 records (offsets 30 to 34)');
   },
 );
+
+test.each([
+  ['blocked-sealed', [], true],
+  ['blocked-sealed', ['n1', 'n3', 'n4'], true],
+  ['blocked-returned', [], false],
+])(
+  "%s with %j running: the printed command exports the records beyond the operator's seal",
+  (name, running, isReplica) => {
+    const cluster = new WholeCluster(name);
+    cluster.start(running);
+
+    const { stdout } = cluster.run('diagnose v');
+    const [, command = ''] = /^ +malachi (salvage .*)$/m.exec(stdout) ?? [];
+
+    expect(offsetsIn(cluster.run(command))).toEqual([30, 31, 32, 33, 34]);
+    expect(diagnosisOf(cluster).given_up_records).toMatchObject([
+      { node: 'malachi@malachi2', is_replica: isReplica },
+      { node: 'malachi@malachi5', is_replica: isReplica },
+    ]);
+    expect(stdout).not.toMatch(/start all nodes|can start|acknowledged record is lost/i);
+  },
+);
+
+test("a plan saves the records beyond an operator's seal, and only then clears the start", () => {
+  const cluster = new WholeCluster('blocked-sealed');
+
+  const unconfirmed = planAndApply(cluster);
+  expect(unconfirmed.status).toBe(1);
+  expect(unconfirmed.stdout).not.toMatch(/start them together/);
+
+  const confirmed = planAndApply(cluster, '--trust-metadata orders-r0-s1');
+  expect(confirmed.stdout.replace(/\s+/g, ' ')).toMatch(
+    /DATA LOSS: .* may have been acknowledged.* start them together/,
+  );
+  const saved = readFileSync(cluster.at('plan.json.discarded'), 'utf8');
+  expect(offsetsIn({ stdout: saved })).toEqual([30, 31, 32, 33, 34]);
+});
 
 describe('a copy with declared holes that the metadata does not list', () => {
   function withCopyAt(name: string, directory: string): WholeCluster {
@@ -112,24 +258,17 @@ describe('a copy with declared holes that the metadata does not list', () => {
     const { text } = withCopyAt('three-clean', 'v/n1/log/gone-r0-s0').diagnose([]);
     expect(text).toContain('Do not start any node: the Raft state does not list gone-r0-s0');
     expect(text).not.toMatch(/start all nodes|serve the other records/i);
-    expect(text.match(/malachi@malachi\d +\? unknown/g)).toHaveLength(1);
   });
 
   test('is no finding if its segment was deleted', () => {
     expect(withCopyAt('three-retention', 'v/n1/log/again-r0-s0').diagnose([]).status).toBe(0);
   });
 
-  test('blocks no plan if a node could serve it, and is moved by hand before the start', () => {
+  test('is removed by a plan if a node could serve it', () => {
     const cluster = withCopyAt('three-leftover', 'v/n3/log/logs-r1-s0');
-    const original = filesOf(cluster, 'logs-r1-s0');
 
-    cluster.run('diagnose v --plan-out plan.json');
-    expect(cluster.run(`apply plan.json v ${APPLY}`).stdout).toContain('Applied plan');
-
-    expect(filesOf(cluster, 'logs-r1-s0')).toEqual(original);
-    expect(cluster.run('diagnose v --plan-out next.json').stdout.replace(/\s+/g, ' ')).toMatch(
-      / 1\. Move the expired copies of logs-r1-s0 on malachi@malachi3 .* mv \S+\/logs-r1-s0 .* 2\. After step 1, start/,
-    );
+    expect(planAndApply(cluster).status).toBe(0);
+    expect(filesOf(cluster, 'logs-r1-s0')).toEqual([]);
   });
 });
 

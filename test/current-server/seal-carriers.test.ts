@@ -146,6 +146,36 @@ test('the text has the exact offsets, and its command exports the records beyond
 });
 
 // A resumed settle takes the lost offsets from the metadata or the batch again.
+test('a plan truncates at the seal, and saves the records beyond it with their exact offsets', () => {
+  const { cwd, directoryOf, run } = cluster();
+  run('diagnose v --metadata m.json --plan-out plan.json');
+
+  expect(run('apply plan.json v --apply --yes').stdout).toContain('Applied plan');
+
+  expect(readFileSync(join(directoryOf('n3'), `${fileStem(START)}.log`))).toEqual(frames(3));
+  const saved = readFileSync(join(cwd, 'plan.json.discarded'), 'utf8');
+  expect(saved.match(/(?<="offset":)\d+/g)).toEqual([`${END}`, `${END + 1n}`]);
+});
+
+test.each(['diagnose', 'compare', 'repair', 'report --format json --out -'])(
+  'the JSON of %s has the lost offsets',
+  (command) => {
+    const json = command.includes('--format') ? '' : ' --json';
+    const { stdout } = cluster().run(`${command} v --metadata m.json${json}`);
+
+    expect(stdout.replace(/\s/g, '')).toContain(`"lost":${jsonText(SEAL.lost)}`);
+    expect(schemaViolations(stdout)).toEqual([]);
+  },
+);
+
+test.each(['diagnose', 'report --format markdown --out -', 'report --format html --out -'])(
+  '%s prints the exact offsets beyond the seal',
+  (command) => {
+    const { stdout } = cluster().run(`${command} v --metadata m.json`);
+    expect(stdout.replace(/\s+/g, ' ')).toContain(`2 records (offsets ${END} to ${END + 1n})`);
+  },
+);
+
 test('an intent marker identifies the seal by the end of its records', () => {
   const directory = tempDirectory();
   writeIntentMarker(nodeDisk, directory, { operation: 'settle', seal: SEAL, changes: [] }, null);

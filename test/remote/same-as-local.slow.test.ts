@@ -18,9 +18,12 @@ import { hostsOf } from '../helpers/remote/memory-hosts.js';
 import { commandArgv } from '../../src/policy/commands/command-call.js';
 import { usesPlan } from '../../src/output/diagnosis/plan-steps.js';
 import { distinctSeeds, seeds } from '../helpers/seeds.js';
+import { makeClusterWithLoss } from '../helpers/clusters/lost-offsets-cluster.js';
+import { readTree } from '../helpers/disk/tree.js';
 
 const CLUSTERS = 10;
 const MAX_ROUNDS = 4;
+const BEYOND_OPERATOR_SEAL = { kind: 'discarded', segment: 'orders-r0-s0', nodes: ['malachi@n2'] };
 
 /** Runs the printed commands that change copies. Accepts the first choice of each step. */
 async function repairLocally({ directory }: FaultyCluster): Promise<void> {
@@ -59,12 +62,17 @@ function offeredChoices(diagnosis: Diagnosis) {
   return { prefer, fillLost: valuesOf('--fill-lost'), trustMetadata: valuesOf('--trust-metadata') };
 }
 
-async function expectSameAsLocal(make: () => FaultyCluster, stagingBytes = 2 ** 30): Promise<void> {
+/** @param discards the losses that the first plan must announce, although no option has accepted any. */
+async function expectSameAsLocal(
+  make: () => FaultyCluster,
+  stagingBytes = 2 ** 30,
+  discards: readonly object[] = [],
+): Promise<void> {
   const [local, hosts] = [make(), hostsOf(make())];
   const original = hosts.volumes();
   const methods = { healBits: true, splice: true };
   let { diagnosis, plan } = await hosts.plan(methods, { stagingBytes });
-  expect(plan?.losses.filter(({ kind }) => kind !== 'removed')).toEqual([]);
+  expect(plan?.losses.filter(({ kind }) => kind !== 'removed')).toMatchObject(discards);
   for (let round = 0; round < MAX_ROUNDS && offered(diagnosis, '--plan-out').length > 0; round++) {
     const choices = { ...offeredChoices(diagnosis), ...methods };
     ({ diagnosis, plan } = await hosts.plan(choices, { stagingBytes }));
@@ -110,6 +118,47 @@ test.each(seeds(CLUSTERS))(
       // Odd seeds stage one segment at a time.
       seed % 2 === 0 ? 2 ** 30 : 1,
     ),
+);
+
+test.each(distinctSeeds(CLUSTERS, [1, 2, 3]))(
+  'apply equals a local repair, and undo equals the original: random seals with lost offsets %i',
+  (seed) =>
+    expectSameAsLocal(() => makeClusterWithLoss(randomFrom(seed), tempDirectory()), 2 ** 30, [
+      BEYOND_OPERATOR_SEAL,
+    ]),
+);
+
+test.each(distinctSeeds(CLUSTERS, [4, 5, 6, 7]))(
+  'a plan restores exactly the offsets outside the lost ones, and leaves intact copies alone: seed %i',
+  async (seed) => {
+    const cluster = makeClusterWithLoss(randomFrom(seed), tempDirectory());
+    const hosts = hostsOf(cluster);
+    const copyOf = (node: string, segment: string) => join(cluster.roots.get(node) ?? '', segment);
+    const intactCopies = () =>
+      cluster.sealed.flatMap(({ name, intact }) =>
+        intact.map((node) => readTree(copyOf(node, name))),
+      );
+    const original = intactCopies();
+
+    const { plan } = await hosts.plan({ healBits: true, splice: true });
+    const run = await hosts.run('apply', { confirmedVolumes: [...hosts.roots.keys()] });
+
+    expect(plan?.losses).toMatchObject([BEYOND_OPERATOR_SEAL]);
+    expect(run.diagnosis?.summary).toMatchObject({ isHealthy: true, lostRecords: 0n });
+    expect(intactCopies()).toEqual(original);
+    for (const { name, replicaSet, offsets, intact } of cluster.sealed) {
+      for (const node of replicaSet.filter((one) => !intact.includes(one))) {
+        const { stdout } = await follow(
+          `malachi dump ${copyOf(node, name)} --format ndjson`,
+          cluster.directory,
+        );
+        const values = [...stdout.matchAll(/value-(\d+)/g)].map(([, offset = '']) =>
+          BigInt(offset),
+        );
+        expect(values, `${name} on ${node}`).toEqual(offsets);
+      }
+    }
+  },
 );
 
 test.each(distinctSeeds(CLUSTERS, [1, 3, 8]))(

@@ -1,6 +1,5 @@
 /* A manifest of version 2 shows, without any metadata, that its segment was sealed with lost offsets. */
 import { basename, join } from 'node:path';
-import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Disk } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
 import { NO_HOLES, type DeclaredHole } from '../../format/sidecar/holes.js';
@@ -9,8 +8,7 @@ import {
   isManifestWithHoles,
   type KnownOfFile,
 } from '../../store/declared-holes.js';
-import { LOST_OFFSETS, lostOffsetsText } from '../../policy/metadata/lost-offsets.js';
-import type { Problem } from '../runtime/problem.js';
+import { LOST_OFFSETS } from '../../policy/metadata/lost-offsets.js';
 import type { PresentFile } from './copy-directory.js';
 import type { LogFile } from './copy-files.js';
 
@@ -26,21 +24,6 @@ export function declaredHolesOf(
   known?: KnownOfFile,
 ): readonly DeclaredHole[] {
   return file.sealed && file.manifested ? holesOfSealedFile(disk, file, known) : NO_HOLES;
-}
-
-/** The finding of a command that cannot check such a segment. */
-export function lostOffsetsProblem(segment: string, entry?: ListedSegment | null): Problem {
-  return {
-    path: segment,
-    code: LOST_OFFSETS,
-    message: lostOffsetsText(segment, entry),
-    exitCode: 1,
-  };
-}
-
-/** Returns the segments that have an `ELOSTOFFSETS` problem. */
-export function segmentsWithLoss(problems: readonly Problem[]): string[] {
-  return problems.flatMap(({ code, path }) => (code === LOST_OFFSETS ? path : []));
 }
 
 /**

@@ -38,6 +38,7 @@ import {
   type CopyInventory,
 } from './take-inventory.js';
 import type { StrayFile } from '../../policy/segment/model/stray-file.js';
+import { nextOffsetOf } from '../../policy/segment/model/file-offsets.js';
 
 /** A summary of a copy's contents, sufficient to compare it without access to its files. */
 type InventoriedLog = CopyHolding &
@@ -107,7 +108,11 @@ export function* inventoryCopiesSteps(
     onFrames: stream,
     hashing: { key, scope: isDerived ? 'batch_files' : 'all' },
   });
-  const isStreamed = !stream.isBroken && segmentRead.copies[0]?.failures.length === 0;
+  // The stream counts offsets from each file's start, which is wrong after a hole.
+  const isStreamed =
+    !stream.isBroken &&
+    segmentRead.copies[0]?.failures.length === 0 &&
+    segmentRead.copies[0].files.every(({ scanned }) => !scanned.holes);
   const streamed = isStreamed ? stream.finish() : null;
   const files = new OpenFiles(disk);
   try {
@@ -172,7 +177,7 @@ function streamedDigests(
 function isInOrder({ files }: ReadCopy): boolean {
   return files.every(({ scanned }, at) => {
     const next = files[at + 1]?.scanned.baseOffset;
-    const overlaps = next !== undefined && next < scanned.baseOffset + BigInt(scanned.records);
+    const overlaps = next !== undefined && next < nextOffsetOf(scanned);
     return !overlaps && !hasInvalidFrames(scanned);
   });
 }

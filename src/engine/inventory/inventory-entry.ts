@@ -33,6 +33,9 @@ import { oneOf } from '../../json/json-fields.js';
 import type { EntryLocation } from './entry-index.js';
 import type { EntryTexts } from './entry-texts.js';
 import type { StrayFile } from '../../policy/segment/model/stray-file.js';
+import { readLostStretches } from '../../control-plane/lost-offsets.js';
+import { endOfRecords } from '../../policy/segment/model/file-offsets.js';
+import { withHolesOfSeal } from './unreleased-holes.js';
 
 export interface InventoryEntry {
   /** Equivalent to the result of reading the copy's files. */
@@ -56,7 +59,7 @@ export function readEntries(
     if (!place) return null;
     const copy =
       byFingerprint.get(place.fingerprint) ??
-      readInventoryEntry(place, texts.read(disk, place), seal);
+      withHolesOfSeal(readInventoryEntry(place, texts.read(disk, place), seal), seal);
     byFingerprint.set(place.fingerprint, copy);
     return copy;
   });
@@ -158,6 +161,14 @@ function readFacts(log: JsonNode): CopyHolding {
     }),
     ...(log.has('unfinished_write') &&
       log.field('unfinished_write').boolean() && { unfinishedWrite: true }),
+    ...(log.has('lost_if_sealed') && {
+      lostIfSealed: [...log.field('lost_if_sealed').elements('an array of offsets')].map(
+        (range) => ({
+          first: range.object('offsets, an object').field('first').u64(),
+          last: range.field('last').nullable((offset) => offset.u64()),
+        }),
+      ),
+    }),
     ...(log.has('behind_damage') && {
       behindDamage: [...log.field('behind_damage').elements('an array of offsets')].map((run) => {
         const discarded = run.field('discarded').boolean();
@@ -202,7 +213,9 @@ function readFile(file: JsonNode): ComparedFile {
     md5: file.field('md5').text('an MD5 digest'),
     records: readNumber(file.field('records')),
     valid: readNumber(file.field('valid')),
+    ...(file.has('holes') && { holes: readLostStretches(file.field('holes'), 0n) }),
     ...(file.has('logical_bytes') && { logicalBytes: readNumber(file.field('logical_bytes')) }),
+    ...(file.has('record_bytes') && { recordBytes: readNumber(file.field('record_bytes')) }),
     ...(file.has(UNREADABLE) && { firstUnreadablePosition: readNumber(file.field(UNREADABLE)) }),
     ...(file.has('named_end') && { namedEnd: file.field('named_end').u64() }),
     ...(file.has(OUT_OF_SEQUENCE) && {
@@ -255,11 +268,11 @@ function scannedFiles(
   let bytesBefore = 0;
   return files.map((file, at): ScannedLogFile => {
     const { baseOffset, size, records, valid, firstOutOfSequencePosition: other } = file;
-    const { logicalBytes = valid, firstUnreadablePosition } = file;
+    // In a record file with holes, the valid prefix also has corrupt bytes.
+    const { logicalBytes = file.recordBytes ?? valid, firstUnreadablePosition } = file;
     const node = itemAt(nodes, at);
     const classification = oneOf(node.field('classification'), TAIL_CLASSES);
-    const end = baseOffset + BigInt(records);
-    const isWithinSeal = seal === null || seal.endOffset >= end;
+    const isWithinSeal = seal === null || seal.endOffset >= endOfRecords(file);
     const recordsBelowEnd = isWithinSeal
       ? records
       : Math.max(0, Number(seal.endOffset - baseOffset));
@@ -275,6 +288,7 @@ function scannedFiles(
       baseOffset,
       sizeBytes: size,
       records,
+      ...(file.holes && { holes: file.holes }),
       validBytes: valid,
       recordsBelowEnd,
       // An inventory does not record the byte position of the sealed end in a batch file.

@@ -40,17 +40,23 @@ export class Digester {
   readonly source: TappedSource;
   readonly #file: RunningDigest | null = null;
   #records: RunningDigest | null = null;
+  readonly #hasHoles: boolean;
   #trailing = 0;
   #blankBytes = 0;
 
-  /** @param before the digest of the copy's preceding files; `null` for the first file. */
+  /**
+   * @param before the digest of the copy's preceding files; `null` for the first file.
+   * @param hasHoles the scan skips parts of the file, so a second pass hashes the file.
+   */
   constructor(
     file: ByteSource,
     format: FrameFormat,
     hashing: Hashing,
     before: RunningDigest | null,
+    hasHoles = false,
   ) {
-    const isRecordFile = format === FORMATS.record;
+    this.#hasHoles = hasHoles;
+    const isRecordFile = format === FORMATS.record && !hasHoles;
     if (hashing.scope === 'all') {
       this.#records = before?.copy() ?? startDigest(hashing);
       // A record file consists of its records and a tail, so one pass gives both digests. An MD5
@@ -62,13 +68,13 @@ export class Digester {
       this.#file = startDigest(hashing);
     }
     this.source = new TappedSource(file, file.size, (tail) => {
-      this.#file?.update(tail);
+      this.addStored(tail);
       if (!isAllZero(tail)) this.#trailing += countWritten(tail);
     });
   }
 
   addStored(bytes: Uint8Array): void {
-    this.#file?.update(bytes);
+    if (!this.#hasHoles) this.#file?.update(bytes);
   }
 
   addRecords(frames: Uint8Array): void {
@@ -85,11 +91,12 @@ export class Digester {
   *finish(): Interruptible<FileDigests> {
     yield* this.source.finish();
     if (!this.#file) return { file: null, records: null, trailing: this.#trailing };
-    if (this.#file instanceof KeyedBlockHash) {
+    if (this.#file instanceof KeyedBlockHash && !this.#hasHoles) {
       this.#file.addZeros(this.#blankBytes);
     } else {
       const zeros: ByteSource = { size: this.#blankBytes, readInto: (target) => target.fill(0) };
-      for (const piece of readInChunks(zeros, 0, zeros.size)) {
+      const rest = this.#hasHoles ? this.source : zeros;
+      for (const piece of readInChunks(rest, 0, rest.size)) {
         this.#file.update(piece);
         yield this.source.size;
       }

@@ -11,6 +11,7 @@ import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { isDamagedEnd } from '../../format/scan/tail.js';
 import type { DeclaredHole } from '../../format/sidecar/holes.js';
+import { claimedFrame, firstOffsetOf, reachOfFrame } from '../../format/scan/frame-extents.js';
 
 /** A seal with lost offsets, as it applies to one log file. */
 export interface LossInFile {
@@ -23,7 +24,7 @@ export interface LossInFile {
  * Finds the holes that a seal's lost offsets make in a file, up to the first corruption that they do not explain.
  * Periodically yields the position reached.
  *
- * Corruption is a hole if it starts at a lost stretch, and the record after that stretch is intact. If the stretch
+ * Corruption is a hole if it starts at a lost stretch, and the frame after that stretch is found. If the stretch
  * ends the file or the segment, the hole is the rest of the file.
  */
 export function* locateHoles(
@@ -64,7 +65,7 @@ export function* locateHoles(
   return holes;
 }
 
-/** Returns the position of the intact frame with the offset `end`, or `null`. The corruption starts at `position`. */
+/** Returns the position of the frame with the offset `end`, or `null`. The corruption starts at `position`. */
 function* findFrameAfter(
   source: ByteSource,
   kernel: FrameKernel,
@@ -75,6 +76,11 @@ function* findFrameAfter(
     end,
   }: { readonly position: number; readonly from: bigint; readonly end: bigint },
 ): Interruptible<number | null> {
+  // The frame after the hole may have become corrupt too, and then no search finds it.
+  const corrupt = reachOfFrame(source, position, format.name);
+  const next = corrupt && claimedFrame(source, corrupt.end);
+  if (next && firstOffsetOf(next) === end) return next.position;
+
   for (const step of format.findAfterCorruption(source, position, from, kernel)) {
     if (typeof step === 'number') yield step;
     else if (step.offset === end) return step.position;

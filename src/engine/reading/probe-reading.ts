@@ -2,11 +2,7 @@ import { sumOf } from '../../basics/lists.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { recordBytesOf, type CopyProbe } from '../../policy/metadata/cluster-files.js';
 import { sampleByWrittenBytes } from '../../policy/metadata/exceeded-seals.js';
-import {
-  intactEndOf,
-  isMeasured,
-  type CopyHolding,
-} from '../../policy/segment/model/copy-holding.js';
+import { intactEndOf, isMeasured, closedSizeOf, type CopyHolding } from '../../policy/segment/model/copy-holding.js';
 import { framesEndOf, type LogTail } from '../../policy/segment/model/evidence.js';
 import type { CopyReading } from './copy-reading.js';
 
@@ -16,7 +12,7 @@ export function probeReading(
   { holding, scanned, firstTimestamp, tail, storedBytes = null }: CopyReading,
 ): CopyProbe {
   const bytes = isMeasured(holding)
-    ? BigInt(sumOf(holding.files, ({ size, logicalBytes }) => logicalBytes ?? size))
+    ? BigInt(closedSizeOf(holding))
     : storedBytes;
   const end = intactEndOf(holding);
   const tailClass = scanned?.at(-1)?.classification;

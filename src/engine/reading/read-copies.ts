@@ -47,12 +47,14 @@ import {
   type LockstepOptions,
   type ReadFile,
 } from './read-in-lockstep.js';
-import { declaresHoles } from '../../format/sidecar/file-manifest.js';
-import { lostOffsetsProblem } from '../copies/declared-holes.js';
+import { isSealedAroundRot, type Seal } from '../../control-plane/seal.js';
+import { nextOffsetOf } from '../../policy/segment/model/file-offsets.js';
 
 export interface CopiesToRead extends LockstepOptions {
   /** The segment directories. */
   readonly paths: readonly string[];
+  /** Locates the holes of a file whose manifest does not declare them yet. */
+  readonly seal?: Seal | null;
   /** Any listings that were cached when the job was queued. */
   readonly cachedListings?: readonly (CachedListing | null)[] | undefined;
   /** The digests to compute (default: MD5). `null` skips them, but `sumUpCopy` requires them. */
@@ -79,13 +81,12 @@ export interface CopiesRead {
 }
 
 /**
- * Reads the copies of a segment. A read error is recorded and does not affect other files. A file with declared
- * holes counts as such an error, because its readers would take the holes for corruption.
+ * Reads the copies of a segment. A read error is recorded and does not affect other files.
  * Periodically yields the total bytes read.
  */
 export function* readCopiesSteps(
   disk: Disk,
-  { paths, cachedListings = [], hashing = WITH_MD5, onFrames, ...options }: CopiesToRead,
+  { paths, cachedListings = [], hashing = WITH_MD5, onFrames, seal, ...options }: CopiesToRead,
 ): Interruptible<CopiesRead> {
   const copies = listCopies(disk, paths, cachedListings);
   const files = new Map<number, ReadFile['file']>();
@@ -93,22 +94,20 @@ export function* readCopiesSteps(
   for (let at = 0; ; at++) {
     const requests = copies.flatMap((copy, place): FileReadRequest[] => {
       const file = copy.listing?.logFiles[at];
-      if (!file) return [];
+      if (!copy.listing || !file) return [];
       const number = at * copies.length + place;
       const onRead = (reading: ReadFile): void => {
-        if (declaresHoles(reading.file.manifest)) {
-          copy.failures.push(lostOffsetsProblem(basename(copy.path)));
-          return;
-        }
         const { listing } = copy;
         copy.files.push(
           listing?.logFiles.at(-1) === file ? withLostFiles(disk, listing, reading) : reading,
         );
         files.set(number, reading.file);
       };
+      const nextBaseOffset = copy.listing.logFiles[at + 1]?.baseOffset ?? null;
       return [
         {
           ...file,
+          ...(seal && isSealedAroundRot(seal) && { loss: { seal, nextBaseOffset } }),
           number,
           hashing,
           before: copy.files.at(-1)?.digests?.records ?? null,
@@ -279,7 +278,7 @@ function endOfLostFiles(disk: Disk, { problems }: CopyFiles): bigint | null {
 /** Extends the last file's expected end if orphaned sidecars show that later files were lost. */
 function withLostFiles(disk: Disk, listing: CopyFiles, last: ReadFile): ReadFile {
   const namedEnd = endOfLostFiles(disk, listing);
-  const ownEnd = last.file.namedEnd ?? last.scanned.baseOffset + BigInt(last.scanned.records);
+  const ownEnd = last.file.namedEnd ?? nextOffsetOf(last.scanned);
   return namedEnd !== null && namedEnd > ownEnd
     ? { ...last, file: { ...last.file, namedEnd } }
     : last;

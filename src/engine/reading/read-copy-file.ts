@@ -27,6 +27,10 @@ import { builderLike, endInIndex, validateIndex, type FoundIndex } from './check
 import { drawDamage, type DamagedFile } from './damaged-file.js';
 import { Digester, type FileDigests, type Hashing, type RunningDigest } from './digester.js';
 import { scannedOf } from './scan-log-file.js';
+import type { DeclaredHole } from '../../format/sidecar/holes.js';
+import { locateHoles, type LossInFile } from './locate-holes.js';
+import { summaryOfScan } from './check-manifest.js';
+import type { LogFileReading } from '../../format/scan/read-log-file.js';
 
 /** The parameters for scanning one file of a copy or donor. */
 export interface CopyFileToRead extends TailContext {
@@ -35,6 +39,10 @@ export interface CopyFileToRead extends TailContext {
   readonly baseOffset: bigint | null;
   /** The value for `Run.file`. */
   readonly number: number;
+  /** The holes that the file's manifest declares. */
+  readonly declared: readonly DeclaredHole[];
+  /** Without such a manifest, this locates the holes. `null` unless the seal has any. */
+  readonly loss: LossInFile | null;
   readonly index: FoundIndex | null;
   /** Compute the expected manifest, because this file or one read in lockstep has a manifest. */
   readonly manifested: boolean;
@@ -85,7 +93,12 @@ export function* readCopyFile(
   const { path, baseOffset, number, index, manifested, endOffset } = request;
   const { hashing, before, drawn, onFrames } = request;
   const format = formatOf(file);
-  const digester = hashing && new Digester(file, format, hashing, before);
+  const { declared, loss } = request;
+  const holes =
+    declared.length === 0 && loss && baseOffset !== null
+      ? yield* locateHoles(file, kernel, baseOffset, loss)
+      : declared;
+  const digester = hashing && new Digester(file, format, hashing, before, holes.length > 0);
   const source = digester?.source ?? file;
   const sidecar = index && builderLike(index);
   const content = manifested ? new FileContent() : undefined;
@@ -96,6 +109,7 @@ export function* readCopyFile(
     baseOffset,
     format,
     endOffset,
+    holes,
     mayGrow: request.mayGrow === true,
     content,
     ...(sidecar && { sidecar }),
@@ -123,9 +137,10 @@ export function* readCopyFile(
     unreadablePosition === null
       ? storedClass
       : judgeTailBy(view, shown, DEFAULT_RULES, request.sealed).classification;
+  const scanned = yield* scannedOf(source, kernel, basename(path), stored, storedClass);
   return {
     scanned: {
-      ...(yield* scannedOf(source, kernel, basename(path), stored, storedClass)),
+      ...scanned,
       ...(unreadablePosition !== null && { firstUnreadablePosition: unreadablePosition }),
     },
     readable: {
@@ -134,6 +149,7 @@ export function* readCopyFile(
       sizeBytes: view.size,
       validBytes: logicalBytes,
       records: state.records,
+      ...(scanned.holes && { holes: scanned.holes, resumes: resumesOf(stored) }),
       verdict: classification,
       filled,
       firstTimestamp,
@@ -142,11 +158,15 @@ export function* readCopyFile(
       unfinished: unfinishedAt(source, scan, storedClass),
     },
     runs,
-    summary: !isDamaged && content ? content.summary(stored.validBytes) : null,
+    summary: isDamaged ? null : summaryOfScan(content, stored, declared),
     damage: drawn ? yield* drawDamage(source, kernel, path, scan, request) : null,
     tornBy: isDamaged ? rulesThatSayTorn(source, stored, request.sealed) : [],
     digests: digester && (yield* digester.finish()),
   };
+}
+
+function resumesOf({ holes }: LogFileReading): NonNullable<CatalogueFile['resumes']> {
+  return holes.map(({ from, count, resume }) => ({ offset: from + count, position: resume }));
 }
 
 function rulesThatSayTorn(source: ByteSource, end: ScanEnd, sealed: boolean): ServerRules[] {
@@ -158,13 +178,13 @@ function rulesThatSayTorn(source: ByteSource, end: ScanEnd, sealed: boolean): Se
 /** Classifies an incomplete write at the end of the file; `null` for any other tail. */
 function unfinishedAt(
   source: ByteSource,
-  { runs, stored, unreadablePosition }: ScannedRuns,
+  { runs, stored, shown, unreadablePosition }: ScannedRuns,
   classification: TailClass,
 ): UnfinishedWrite | null {
-  const { format, validBytes, logicalBytes } = stored;
+  const { format, validBytes } = stored;
   const isLast =
     unreadablePosition === null &&
-    runs.every(({ position, bytes }) => position + bytes <= logicalBytes);
+    runs.every(({ position, bytes }) => position + bytes <= shown.validBytes);
   if (!isDamage(classification) || !isLast || !format.isUnfinished(source, validBytes)) return null;
   // The node may have been upgraded to a release that keeps this tail, and then refuses writes.
   if (isProvenComplete(source, stored)) return null;

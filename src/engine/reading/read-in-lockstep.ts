@@ -24,11 +24,15 @@ import { digestOf } from '../quarantine/file-pieces.js';
 import { badSectorsIn } from '../runtime/bad-sectors.js';
 import { toProblem, type Problem } from '../runtime/problem.js';
 import { findIndex, type FoundIndex } from './check-index.js';
-import { findManifest, isBadManifest, endInManifest, describeManifest } from './check-manifest.js';
+import { findManifest, endInManifest, describeManifest, manifestStatus } from './check-manifest.js';
 import { withoutPendingAppend } from './live-file.js';
 import { readCopyFile, type CopyFileReading, type CopyFileToRead } from './read-copy-file.js';
 import type { DamagedFile } from './damaged-file.js';
 import { BlockDigests } from './block-digests.js';
+import { NO_HOLES, type DeclaredHole } from '../../format/sidecar/holes.js';
+import type { LossInFile } from './locate-holes.js';
+import { declaredHolesOf } from '../copies/declared-holes.js';
+import { nextOffsetOf } from '../../policy/segment/model/file-offsets.js';
 
 export interface FileToRead extends Omit<LogFile, 'baseOffset'> {
   /** `null` if the file name has no base offset. */
@@ -38,6 +42,8 @@ export interface FileToRead extends Omit<LogFile, 'baseOffset'> {
 /** A file to read, with callbacks for the result. */
 export interface FileReadRequest
   extends FileToRead, Pick<CopyFileToRead, 'number' | 'hashing' | 'before' | 'onFrames'> {
+  /** Set if the segment's seal has holes. */
+  readonly loss?: LossInFile | undefined;
   readonly onRead: (file: ReadFile) => void;
   readonly onFailed: (problem: Problem) => void;
 }
@@ -78,6 +84,7 @@ interface OpenedFile extends FileReadRequest {
   readonly source: FileSource;
   readonly index: FoundIndex | null;
   readonly manifest: Uint8Array | null;
+  readonly declared: readonly DeclaredHole[];
   diff: (FileDiff & { readonly deviations: Deviation[] }) | null;
 }
 
@@ -140,15 +147,23 @@ function open(
     const manifest = findManifest(disk, file, tolerant);
     const source = FileSource.open(disk, file.path);
     const index = file.indexed ? findIndex(disk, file.path, source.size) : null;
-    return { ...file, source, index, manifest, diff: null };
+    const { baseOffset } = file;
+    const declared =
+      baseOffset === null
+        ? NO_HOLES
+        : declaredHolesOf(disk, { ...file, baseOffset }, { manifest, fileBytes: source.size });
+    return { ...file, source, index, manifest, declared, diff: null };
   } catch (error) {
     file.onFailed(toProblem(file.path, error));
     return null;
   }
 }
 
+/** Equal bytes give the same reading only if they have the same holes, so a file that declares any is read alone. */
 function mayBeSameAs(lead: OpenedFile): (other: OpenedFile) => boolean {
-  return ({ baseOffset, source, before, index }) =>
+  return ({ baseOffset, source, before, index, declared, loss }) =>
+    declared.length + lead.declared.length === 0 &&
+    loss?.nextBaseOffset === lead.loss?.nextBaseOffset &&
     baseOffset === lead.baseOffset &&
     source.size === lead.source.size &&
     before === lead.before &&
@@ -187,7 +202,16 @@ function* scanLead(
   const mayGrow = live && endOffset === null && !lead.sealed;
   const asked: { rules?: ServerRules } = {};
   const rules = () => (asked.rules ??= rulesOfCopy(disk, dirname(path))());
-  const request = { ...lead, manifested, endOffset, mayGrow, drawn, onFrames, rules };
+  const request = {
+    ...lead,
+    loss: lead.loss ?? null,
+    manifested,
+    endOffset,
+    mayGrow,
+    drawn,
+    onFrames,
+    rules,
+  };
   let reading: CopyFileReading | null = yield* withKernel((kernel) =>
     readCopyFile(kernel, inStep, request),
   );
@@ -226,7 +250,7 @@ function* scanLead(
 /** Applies the reading of the lead to a file with the same contents. Their sidecars may differ. */
 function readFileOf(
   disk: Disk,
-  { path, sealed, index, manifest, diff, source }: OpenedFile,
+  { path, sealed, index, manifest, declared, diff, source }: OpenedFile,
   lead: OpenedFile,
   reading: CopyFileReading,
   tolerantSource: TolerantSource | null,
@@ -234,7 +258,9 @@ function readFileOf(
   const { scanned, readable, runs, digests, damage, tornBy } = reading;
   const { size: storedBytes, mtimeNs, identity } = source.opened;
   const hasBadManifest =
-    !isDamage(scanned.classification) && isBadManifest(manifest, reading.summary);
+    !isDamage(scanned.classification) &&
+    manifest !== null &&
+    manifestStatus({ sealed, manifested: true }, manifest, reading.summary, declared) === 'bad';
   const file = {
     ...readable,
     path,
@@ -248,8 +274,11 @@ function readFileOf(
     badIndex: (index !== null && readable.badIndex) || hasBadManifest,
     manifest: describeManifest(manifest, reading.summary),
     namedEnd:
-      endInManifest(manifest, scanned, scanned.validBytes) ??
-      (index !== null && sealed ? readable.namedEnd : null),
+      endInManifest(
+        manifest,
+        { ...scanned, nextOffset: nextOffsetOf(scanned) },
+        scanned.validBytes,
+      ) ?? (index !== null && sealed ? readable.namedEnd : null),
   };
   return {
     file,

@@ -25,7 +25,7 @@ export function* scannedOf(
   reading: LogFileReading,
   classification: TailClass,
 ): Interruptible<ScannedLogFile> {
-  const { validBytes, logicalBytes, belowEnd } = reading;
+  const { validBytes, logicalBytes, belowEnd, holes } = reading;
   const { baseOffset, records, firstOutOfSequencePosition } = reading.state;
   return {
     name,
@@ -33,6 +33,9 @@ export function* scannedOf(
     format: reading.format.name,
     sizeBytes: source.size,
     records,
+    ...(holes.length > 0 && {
+      holes: holes.map(({ from, count, bound }) => ({ from, count, bound })),
+    }),
     validBytes,
     logicalBytes,
     recordsBelowEnd: belowEnd.records,

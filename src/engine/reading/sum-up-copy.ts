@@ -42,6 +42,12 @@ import {
   liveDirectoryOf,
   startsWithLiveCopy,
 } from '../copies/saved-copies.js';
+import {
+  endOfRecords,
+  nextOffsetOf,
+  startOfRecords,
+} from '../../policy/segment/model/file-offsets.js';
+import { lossIfSealed } from './loss-if-sealed.js';
 
 /**
  * Summarises a copy in the form that inventories use. The copy must have been read with digests.
@@ -60,6 +66,7 @@ export function sumUpCopy(disk: Disk, copy: ReadCopy, substitute?: string): Copy
   if (!listing || !claim) return unreadable(problems);
 
   const files = readings.map((reading) => comparedFile(reading, substitute));
+  const [first] = files;
   const damaged = readings.flatMap(({ damage }) => damage ?? []);
   const last = readings.at(-1);
   const filled = mergeRanges(readings.flatMap(({ file }) => file.filled));
@@ -68,13 +75,14 @@ export function sumUpCopy(disk: Disk, copy: ReadCopy, substitute?: string): Copy
     last !== undefined &&
     unfinishedWriteIn({ ...last.file, source: 0 }) === 'dropped' &&
     ['ok', 'empty'].includes(statusOf(readings.slice(0, -1)));
+  const lostIfSealed = lossIfSealed(disk, copy);
   const holding = {
     status: statusOf(readings),
     fenced: listing.fenced,
     records: sumOf(readings, ({ scanned }) => scanned.records),
     bytes: sumOf(readings, ({ scanned }) => scanned.logicalBytes),
-    firstOffset: files[0]?.baseOffset ?? null,
-    nextOffset: last ? nextOffsetOf(last) : null,
+    firstOffset: first ? startOfRecords(first) : null,
+    nextOffset: last ? endOfRecords(last.scanned) : null,
     gaps: gapsOf(basename(path), readings.map(extentOfFile)),
     digest: substitute ?? digestOfRecords(last),
     trailing: sumOf(readings, (file) => digestsOf(file).trailing),
@@ -82,6 +90,7 @@ export function sumUpCopy(disk: Disk, copy: ReadCopy, substitute?: string): Copy
     ...(filled.length > 0 && { filled }),
     ...(isUnfinished && { unfinishedWrite: true as const }),
     ...(behindDamage.length > 0 && { behindDamage }),
+    ...(lostIfSealed.length > 0 && { lostIfSealed }),
   };
   const backups = compareBackups(disk, listing);
   const corruption =
@@ -137,7 +146,7 @@ function corruptSavedCopy(
   const lacksRecords =
     cut === null ||
     cut > last.scanned.validBytes ||
-    mayHaveSeveralRecords(nextOffsetOf(last), tail?.frames) ||
+    mayHaveSeveralRecords(nextOffsetOf(last.scanned), tail?.frames) ||
     hasHealableTail(disk, last);
   return {
     ...(tail && { tail }),
@@ -147,7 +156,7 @@ function corruptSavedCopy(
 
 /** A repair restores such a record, so a live copy that lacks it is not the result of an accepted loss. */
 function hasHealableTail(disk: Disk, reading: ReadFile): boolean {
-  const start = { position: reading.scanned.validBytes, offset: nextOffsetOf(reading) };
+  const start = { position: reading.scanned.validBytes, offset: nextOffsetOf(reading.scanned) };
   return withFile(disk, reading.file.path, (file) =>
     isHealable({ source: new TolerantSource(file), ...start }),
   );
@@ -175,6 +184,7 @@ function comparedFile(reading: ReadFile, substitute: string | undefined): Compar
     baseOffset,
     sizeBytes,
     records,
+    holes,
     validBytes,
     format,
     logicalBytes,
@@ -189,6 +199,7 @@ function comparedFile(reading: ReadFile, substitute: string | undefined): Compar
     md5: digestsOf(reading).file ?? `${substitute}-${sizeBytes}`,
     records,
     valid: validBytes,
+    ...(holes && { holes, recordBytes: logicalBytes }),
     ...(!FORMATS[format].countsBySize && { logicalBytes }),
     ...(firstOutOfSequencePosition !== undefined && { firstOutOfSequencePosition }),
     ...(firstUnreadablePosition !== undefined && { firstUnreadablePosition }),
@@ -207,17 +218,13 @@ function digestsOf({ digests }: ReadFile): FileDigests {
   return digests;
 }
 
-function nextOffsetOf({ scanned }: ReadFile): bigint {
-  return scanned.baseOffset + BigInt(scanned.records);
-}
-
 function extentOfFile(reading: ReadFile): FileExtent {
   const { baseOffset, sizeBytes: fileBytes, validBytes, format, classification } = reading.scanned;
   const beyond = isDamage(classification) ? NOT_SEARCHED : null;
   return extentOf({
     path: reading.file.path,
     baseOffset,
-    nextOffset: nextOffsetOf(reading),
+    nextOffset: nextOffsetOf(reading.scanned),
     fileBytes,
     validBytes,
     format,
@@ -231,7 +238,7 @@ function rangesAfterCorruption(reading: ReadFile, isLast: boolean): UnreachableR
   const discarded = isLast && mayBeDiscarded;
   return [false, true].flatMap((doubtful) => {
     const group = runs.filter((run) => isPossiblyEmbedded(run, file.sizeBytes) === doubtful);
-    return foundFrom(nextOffsetOf(reading), group).map((range) => ({
+    return foundFrom(nextOffsetOf(reading.scanned), group).map((range) => ({
       ...range,
       discarded,
       doubtful,

@@ -30,7 +30,6 @@ import { NOTHING_TO_REBUILD, type SegmentRebuild, type AssessedCopy } from './se
 import { searchSavedCopy } from '../copies/saved-copies.js';
 import { intersectRanges, type OffsetRange } from '../../basics/offset-ranges.js';
 import type { StrayFile } from '../../policy/segment/model/stray-file.js';
-import { LOST_OFFSETS, lostOffsetsError } from '../../policy/metadata/lost-offsets.js';
 
 /**
  * Reads a segment's copies and donors and plans each copy's repair. Yields the total bytes read.
@@ -40,6 +39,7 @@ export function* readAndAssessSteps(disk: Disk, task: RepairTask): Interruptible
   const segmentRead = yield* readCopiesSteps(disk, {
     paths: readablePaths(task),
     cachedListings: task.copies.map(({ cachedListing }) => cachedListing),
+    seal: task.seal,
     endOffset: null,
     tolerant: true,
     hashing: null,
@@ -49,8 +49,6 @@ export function* readAndAssessSteps(disk: Disk, task: RepairTask): Interruptible
   try {
     const failures = segmentRead.copies.flatMap((copy) => copy.failures);
     refuseChanged(failures);
-    // The other copies have gaps where this one has holes.
-    if (failures.some(({ code }) => code === LOST_OFFSETS)) throw lostOffsetsError(task.segment);
     const { result, assessment } = yield* assessReadCopiesSteps(disk, task, segmentRead, files);
     refuseChanged(result.problems);
     if (task.seal && result.missing.length === 0 && !result.copies.some(isFilled)) return result;

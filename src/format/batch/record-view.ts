@@ -14,6 +14,7 @@ import {
 } from './entries.js';
 import { sliceBatch, tombstonesIn } from './pack.js';
 import { placedBatches } from './placed-batches.js';
+import { itemAt } from '../../basics/lists.js';
 
 /** Represents corrupt bytes. Zeros would be mistaken for unwritten space. */
 const FILLER = 0xa5;
@@ -109,6 +110,15 @@ export class RecordView implements ByteSource {
     return (
       this.#parts[position < this.size ? this.#partAt(position) : -1]?.position ?? this.stored.size
     );
+  }
+
+  /** Maps the file position at which a batch starts to its position in the view. */
+  viewPosition(position: number): number {
+    const at = partitionPoint(
+      this.#parts.length,
+      (n) => itemAt(this.#parts, n).position < position,
+    );
+    return this.#parts[at]?.start ?? this.size;
   }
 
   /** Returns the view position of the batch containing `offset`. Never seeks past corruption. */

@@ -12,7 +12,7 @@ import {
   startsWithBatchMagic,
 } from '../batch/batch-head.js';
 import { crc32 } from '../frame/crc32.js';
-import { readU32, startsWithMagic } from '../frame/frame-header.js';
+import { readU32, startsWithMagic, readU64 } from '../frame/frame-header.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../frame/frame.js';
 import { readStoredRecord } from '../frame/stored-record.js';
 import { BufferedSource } from './buffered-source.js';
@@ -98,16 +98,33 @@ export function soundFrame(
  * Example: a bit of a record's length flips, and its key, value and headers still lead to its true end.
  */
 export function isProvenFrame(source: ByteSource, position: number, format: FormatName): boolean {
-  if (source.size - position < LAYOUTS[format].leastBytes) return false;
+  return possibleFrames(source, position, format).some(
+    (frame) => fits(source, frame) && checksumMatches(source, frame),
+  );
+}
+
+/** The frame at `position` with its proven extent, or else with the one in its header; `null` if neither fits. */
+export function reachOfFrame(
+  source: ByteSource,
+  position: number,
+  format: FormatName,
+): FrameExtent | null {
+  const frames = possibleFrames(source, position, format);
+  const proven = frames.find((frame) => fits(source, frame) && checksumMatches(source, frame));
+  const [byHeader] = frames;
+  return proven ?? (byHeader && fits(source, byHeader) ? byHeader : null);
+}
+
+/** The frame at `position` with each extent that its fields give. That of its header comes first. */
+function possibleFrames(source: ByteSource, position: number, format: FormatName): FrameExtent[] {
+  if (source.size - position < LAYOUTS[format].leastBytes) return [];
 
   const front = readFront(source, position);
   const ends =
     format === 'batch'
       ? impliedSizes(front).map((bytes) => position + bytes)
       : recordEnds(source, position, front);
-  return [...new Set(ends)]
-    .map((end) => ({ format, position, end, front }))
-    .some((frame) => fits(source, frame) && checksumMatches(source, frame));
+  return [...new Set(ends)].map((end) => ({ format, position, end, front }));
 }
 
 /**
@@ -120,6 +137,10 @@ export function provenFormat(source: ByteSource): FormatName | null {
   return (
     FORMAT_NAMES.find((format) => format !== named && isProvenFrame(source, 0, format)) ?? named
   );
+}
+
+export function firstOffsetOf({ format, front }: FrameExtent): bigint {
+  return readU64(front, format === 'record' ? FRAME_HEADER_BYTES : BATCH_MAGIC.length);
 }
 
 function recordEnds(source: ByteSource, position: number, front: Uint8Array): number[] {

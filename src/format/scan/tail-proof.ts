@@ -7,11 +7,9 @@ import {
   BATCH_COUNT_AT,
   BATCH_FRONT_BYTES,
   BATCH_HEADER_BYTES,
-  BATCH_MAGIC,
   CODECS,
 } from '../batch/batch-head.js';
-import { readU32, readU64 } from '../frame/frame-header.js';
-import { FRAME_HEADER_BYTES } from '../frame/frame.js';
+import { readU32 } from '../frame/frame-header.js';
 import { readStoredRecord } from '../frame/stored-record.js';
 import { BufferedSource } from './buffered-source.js';
 import { isAllZero, readBytes, type ByteSource } from './byte-source.js';
@@ -20,6 +18,7 @@ import {
   formatOfMagic,
   isProvenFrame,
   soundFrame,
+  firstOffsetOf,
   type FormatName,
   type FrameExtent,
 } from './frame-extents.js';
@@ -64,7 +63,7 @@ export function proveComplete(source: ByteSource, damaged: DamagedFrame): TailPr
 
   // [next-frame-follows] An interrupted write is the last thing in a file. Example: offset 7 has 100 KB, a zeroed
   // block covers the end of the tail window, and offset 8 starts exactly where offset 7 says that it ends.
-  if (isLanding(source, frame, expectedOffset)) return 'next-frame-follows';
+  if (landingAfter(source, frame, expectedOffset) !== null) return 'next-frame-follows';
 
   // [complete] A record without headers ends in four zeros, its header count. If a write had stopped only there, the
   // checksum would match. So if the byte before those four is written, the mismatch is corruption.
@@ -84,24 +83,25 @@ function checksumHolds(source: ByteSource, position: number, format: FormatName)
     : soundFrame(source, position, named) !== null;
 }
 
-/** Whether an intact frame starts at the end of `frame`, and has an offset that can follow it. */
-function isLanding(source: ByteSource, frame: FrameExtent, expectedOffset: bigint): boolean {
+/** The offset of the intact frame at the end of `frame`; `null` if there is none, or its offset cannot follow. */
+export function landingAfter(
+  source: ByteSource,
+  frame: FrameExtent,
+  expectedOffset: bigint,
+): bigint | null {
   const next = soundFrame(source, frame.end, frame.format);
-  if (!next) return false;
-  if (next.format === 'record') return firstOffsetOf(next) === expectedOffset + 1n;
+  if (!next) return null;
+  const offset = firstOffsetOf(next);
+  if (next.format === 'record') return offset === expectedOffset + 1n ? offset : null;
 
   // No checksum covers a batch's offset, so the end of the data or one more batch must confirm it.
-  if (firstOffsetOf(next) <= expectedOffset) return false;
+  if (offset <= expectedOffset) return null;
   const restBytes = Math.min(BATCH_HEADER_BYTES, source.size - next.end);
-  if (isAllZero(readBytes(source, next.end, restBytes))) return true;
+  if (isAllZero(readBytes(source, next.end, restBytes))) return offset;
 
   const afterNext = soundFrame(source, next.end, 'batch');
-  const endOffset = firstOffsetOf(next) + BigInt(readU32(next.front, BATCH_COUNT_AT));
-  return afterNext !== null && firstOffsetOf(afterNext) === endOffset;
-}
-
-function firstOffsetOf({ format, front }: FrameExtent): bigint {
-  return readU64(front, format === 'record' ? FRAME_HEADER_BYTES : BATCH_MAGIC.length);
+  const endOffset = offset + BigInt(readU32(next.front, BATCH_COUNT_AT));
+  return afterNext !== null && firstOffsetOf(afterNext) === endOffset ? offset : null;
 }
 
 function isWrittenToHeaderCount(source: ByteSource, frame: FrameExtent): boolean {

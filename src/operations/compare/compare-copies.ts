@@ -9,6 +9,7 @@ import {
   hasIntactLogs,
   hasInvalidFrames,
   isMeasured,
+  withoutDeclaredGaps,
 } from '../../policy/segment/model/copy-holding.js';
 import { differByRanges } from '../../policy/segment/digests/differ-by-ranges.js';
 import { differByRecords } from '../../policy/segment/digests/differ-by-records.js';
@@ -25,6 +26,7 @@ import {
   isCommittedBeyond,
   sourceFor,
   whySkipped,
+  declaredHoles,
   type SegmentTarget,
 } from '../../policy/segment/model/assessment-request.js';
 import { readEntries, type InventoryEntry } from '../../engine/inventory/inventory-entry.js';
@@ -110,7 +112,7 @@ export function* compareCopiesSteps(
   const needsMd5 = request.md5 || entries.some((entry) => entry !== null);
   const { segmentRead, labels } = yield* readLocalCopies(disk, request, needsMd5);
   let next = 0;
-  const copies = request.copies.map((copy, at): LoadedCopy => {
+  const loaded = request.copies.map((copy, at): LoadedCopy => {
     const { node, root, place, isStray } = copy;
     const entry = itemAt(entries, at);
     const label = labels?.[next];
@@ -119,6 +121,7 @@ export function* compareCopiesSteps(
     const skipped = whySkipped(previewOptions?.isUnlisted === true, isStray);
     return { node, root, place, isStray, reading, files, entry, skipped };
   });
+  const copies = acrossHoles(loaded, target);
   const readings = copies.map(({ reading }) => reading);
   if (request.comparesBackup)
     return { readings, ...(yield* compareBackup(disk, copies, segmentRead, rule)) };
@@ -164,6 +167,18 @@ export function* compareCopiesSteps(
   } finally {
     openFiles.close();
   }
+}
+
+/** Drops the gaps between files that are declared lost, so that no later check takes them for missing records. */
+function acrossHoles(copies: readonly LoadedCopy[], target: SegmentTarget): readonly LoadedCopy[] {
+  const files = copies.flatMap(({ reading }) => reading.holding.files);
+  const holes = declaredHoles(target, files);
+  if (holes.length === 0) return copies;
+
+  return copies.map((copy) => {
+    const holding = withoutDeclaredGaps(copy.reading.holding, holes);
+    return { ...copy, reading: { ...copy.reading, holding } };
+  });
 }
 
 /** Compares exactly the runs that it reports as intact, so that no uncompared record counts as different. */
@@ -213,6 +228,7 @@ function* readLocalCopies(
     ...(areApart && { blockKey: newHashKey() }),
     paths: directoriesOf(copies),
     tolerant: previewOptions !== undefined,
+    seal: target.seal,
     endOffset: target.seal && target.seal.endOffset,
   };
   if (!needsMd5 && !areApart && cachedListings && mayBeIdentical(cachedListings)) {

@@ -4,7 +4,7 @@
  * by record (local copies) or by range digest (inventories).
  */
 import { itemAt } from '../../basics/lists.js';
-import { hasLostOffsets, type ListedSegment } from '../../control-plane/listed-segment.js';
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { topicDocuments, type TopicDocument } from '../../control-plane/topic-document.js';
 import type { Disk } from '../../disk/disk.js';
@@ -30,7 +30,7 @@ import {
   unknownNodes,
   segmentNames,
 } from '../../engine/cluster/segment-targets.js';
-import { unreadable, type CopyReading } from '../../engine/reading/copy-reading.js';
+import type { CopyReading } from '../../engine/reading/copy-reading.js';
 import type { Job } from '../../engine/runtime/job-queue.js';
 import {
   runEach,
@@ -71,8 +71,6 @@ import { excerptEntry } from './excerpt-entry.js';
 import type { SavedReplica } from '../../policy/segment/assess/saved-replicas.js';
 import type { FoundFolder } from '../../policy/metadata/unlisted-folders.js';
 import { SavedCopies } from './saved-copies.js';
-import { LOST_OFFSETS } from '../../policy/metadata/lost-offsets.js';
-import { lostOffsetsProblem } from '../../engine/copies/declared-holes.js';
 import {
   deletedTopicsAmong,
   deletedTopicTest,
@@ -220,7 +218,7 @@ export async function* examineStream(
   const selection = chooseSegments(cluster, snapshot, saved.including(options), skip);
   for await (const [{ entry, stray, input }, outcome] of runJobs(disk, roots, selection, runner)) {
     const { segment: name, copies, target } = input;
-    const result = comparisonOf(input, snapshot, entry, outcome);
+    const result = comparisonOf(input, outcome);
     const savedFiles = saved.strayFilesIn(input, result.readings);
     if (savedFiles) {
       strayFiles.push(...savedFiles);
@@ -456,24 +454,11 @@ function locate(
   return { kind: 'unreadable', readError };
 }
 
-/** Marks every copy as unread if the job has failed, or if the segment has lost offsets. An unlisted segment keeps its readings. */
+/** Marks every copy as unread if the job has failed. */
 function comparisonOf(
-  { segment, copies }: CopiesToCompare,
-  snapshot: Snapshot | null,
-  entry: ListedSegment | null,
+  { copies }: CopiesToCompare,
   outcome: Outcome<CopiesCompared>,
 ): CopiesCompared {
-  if (!outcome.ok)
-    return { readings: copies.map(({ place }) => unreadAt(place, [outcome.problem])), differs: [] };
-
-  // Nothing repairs an unlisted segment, and the advice about it must know which nodes have a copy.
-  if (isUnlisted(segment, snapshot)) return outcome.value;
-
-  const hasHoles = outcome.value.readings.some(({ problems }) =>
-    problems.some(({ code }) => code === LOST_OFFSETS),
-  );
-  if (!hasHoles && !hasLostOffsets(entry)) return outcome.value;
-
-  const problem = lostOffsetsProblem(segment, entry);
-  return { readings: copies.map((_, at) => unreadable(at === 0 ? [problem] : [])), differs: [] };
+  if (outcome.ok) return outcome.value;
+  return { readings: copies.map(({ place }) => unreadAt(place, [outcome.problem])), differs: [] };
 }

@@ -82,7 +82,9 @@ function standingOf(reading: CopyReading, seal: Seal): CopyAtSeal {
 
 function controlFacts(entry: ListedSegment): ControlFacts {
   const { startOffset } = entry;
-  return entry.state === 'sealed'
-    ? { state: 'sealed', startOffset, length: entry.length, byteSize: entry.byteSize }
-    : { state: 'active', startOffset, length: null, byteSize: null };
+  if (entry.state === 'active')
+    return { state: 'active', startOffset, length: null, byteSize: null };
+
+  const { state, length, byteSize, lost } = entry;
+  return { state, startOffset, length, byteSize, ...(lost && { lost }) };
 }

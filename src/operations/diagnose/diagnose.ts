@@ -39,12 +39,12 @@ import { situationFields, withFaults } from './situation-findings.js';
 import { nonEmptyLists } from '../../basics/lists.js';
 import type { ClusterNotices, Diagnosis, DiagnosisSummary } from './diagnosis.js';
 import { countSegments, gatherStepInputs } from './gather-step-inputs.js';
-import { LOST_OFFSETS } from '../../policy/metadata/lost-offsets.js';
 import { hasUnexplainedGap } from '../../policy/metadata/check-seal.js';
 import {
   deletedTopicsAmong,
   segmentsOfDeletedTopics,
 } from '../../policy/metadata/deleted-topics.js';
+import { lostOffsetFields } from './lost-offset-findings.js';
 
 /**
  * Finds the problems in a cluster's copies and plans the recovery steps. Read-only.
@@ -100,6 +100,7 @@ export function conclude(
     ...activeSegmentFields(examination, names),
     ...tornFields(cluster),
     ...backupFields(examination),
+    ...lostOffsetFields(examination, request.segments),
     ...leftoverFields(findings, inputs),
     ...metadataFields(findings, inputs),
     ...hazardFields(examination, hazards, names),
@@ -113,12 +114,10 @@ export function conclude(
 
 function errorsOf(
   { hosts }: DiagnoseRequest,
-  { cluster, problems, start, review }: Examination,
+  { cluster, problems, start }: Examination,
 ): Problem[] {
-  // A deleted segment needs no check.
-  const isMoot = ({ code, path }: Problem) => code === LOST_OFFSETS && review.leftovers.has(path);
   return uniqueProblems([
-    ...cluster.comparison.errors.filter((error) => !isMoot(error)),
+    ...cluster.comparison.errors,
     ...problems,
     ...cluster.problems,
     ...faultProblems(start?.findings ?? []),

@@ -20,9 +20,16 @@ import type { StartHazard } from '../../policy/nodes/start/start-hazards.js';
 import type { ExpiryFindings } from '../../policy/metadata/expiry.js';
 import type { SituationFindings } from './situation-findings.js';
 import type { DeletedTopicFindings } from '../../policy/metadata/deleted-topics.js';
+import type { LostOffsetFindings } from './lost-offset-findings.js';
 
 export interface Diagnosis
-  extends ClusterNotices, DeletedTopicFindings, ExpiryFindings, SealFindings, SituationFindings {
+  extends
+    ClusterNotices,
+    DeletedTopicFindings,
+    ExpiryFindings,
+    LostOffsetFindings,
+    SealFindings,
+    SituationFindings {
   /** The nodes whose copies were given. */
   readonly nodes: readonly string[];
   /** Working directory for the steps that do not name a host. */

@@ -32,7 +32,6 @@ import { badMarkersIn } from './segment-findings.js';
 import { alreadyBackedUp } from './existing-backups.js';
 import { nodeValue } from '../../policy/commands/node-value.js';
 import type { Diagnosis } from './diagnosis.js';
-import { segmentsWithLoss } from '../../engine/copies/declared-holes.js';
 
 const NOTHING_CHECKED = 'no segment was found: check the paths and the mounts';
 
@@ -61,7 +60,6 @@ export function gatherStepInputs(
     raftRemains: examination.raftRemains,
     plannedRaft: plannedRaftOf(request),
     otherFindings: otherFindings(request, examination, errors),
-    sealedWithLoss: segmentsWithLoss(errors),
     hazards,
     hasAgents: hosts !== undefined,
     hasOutdatedAgent: hosts?.failures.some(({ hasOtherBuild }) => hasOtherBuild) === true,

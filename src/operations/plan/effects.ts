@@ -29,6 +29,7 @@ import type { Examination } from '../diagnose/examine.js';
 import type { RepairResult, RepairedSegment } from '../repair/repair-result.js';
 import type { CopyResult } from '../settle/copy-result.js';
 import type { SegmentDiscards } from './discarded-records.js';
+import { sealOf } from '../../control-plane/seal.js';
 
 export interface StagedDiagnosis {
   readonly examination: Examination;
@@ -119,7 +120,7 @@ export class Effects {
     origin: SealOrigin,
   ): void {
     this.discardedRecords += records;
-    const end = entry?.state === 'sealed' ? entry.startOffset + entry.length : MAX_U64;
+    const end = entry?.state === 'sealed' ? sealOf(entry).endOffset : MAX_U64;
     const longer = [...byNode.values()].filter((ranges) => ranges.some(({ last }) => last >= end));
     const doubt = whyOverrunIsLoss(origin, longer.length);
     for (const [node, discarded] of byNode) {

@@ -13,7 +13,7 @@ import { readBlock } from '../../engine/reading/read-block.js';
 import { MIN_PARALLEL_BYTES, autoRunner } from '../../engine/runtime/auto-runner.js';
 import { runCooperatively } from '../../engine/runtime/event-loop.js';
 import { RefusedError } from '../../errors.js';
-import { MANIFEST_SUFFIX, isCopyName } from '../../format/layout/names.js';
+import { isCopyName } from '../../format/layout/names.js';
 import { EMPTY_REPAIR_PREVIEW, foreignKindOf } from '../../policy/segment/assess/repair-preview.js';
 import { isPurged } from '../../policy/metadata/check-metadata.js';
 import { batchesOf, stagingBytes } from '../../policy/advice/plan/batches.js';
@@ -54,9 +54,7 @@ import {
 import { Staging, type ListedHost, type StagedNode } from './staging.js';
 import { effectiveOptions, keepingChoices } from './try-options.js';
 import { defersLoss } from '../../policy/metadata/expiry.js';
-import type { Disk } from '../../disk/disk.js';
-import type { ListedCopy } from '../../remote/messages.js';
-import { isManifestWithHoles } from '../../store/declared-holes.js';
+import { isSealedByOperator } from '../../control-plane/listed-segment.js';
 
 export interface StagingRequest {
   readonly survey: HostSurvey;
@@ -216,7 +214,6 @@ async function stageRemovals(
   plans: Map<string, CopyPlan[]>,
 ): Promise<string[]> {
   const expired = expiredSegments(request);
-  const remaining = new Set<string>();
   for (const segment of [...request.removed, ...expired]) {
     const holder = findUnremovable(staging, segment);
     if (holder && request.removed.has(segment))
@@ -229,9 +226,7 @@ async function stageRemovals(
       const copy = node.copies.get(segment);
       if (!copy) continue;
       // A plan also lists the copies that it leaves, because the node's fingerprint omits them.
-      const directory = join(node.root, copy.path);
-      if (isRemovable(staging.disk, directory, copy)) removeTree(staging.disk, directory);
-      else remaining.add(segment);
+      if (copy.access === 'writable') removeTree(staging.disk, join(node.root, copy.path));
       effects.addUnlisted(segment, node.node);
       for (const plan of planCopies(staging, node, [segment], effects))
         addTo(plans, node.node, plan);
@@ -239,14 +234,7 @@ async function stageRemovals(
     await saveDiscarded(request, staging, [segment], effects);
     staging.unload([segment]);
   }
-  return expired.filter((segment) => !remaining.has(segment));
-}
-
-/** `apply` refuses any change to a copy with declared holes, and with it the whole plan. */
-function isRemovable(disk: Disk, directory: string, { access, files }: ListedCopy): boolean {
-  const declaresHoles = ({ name, bytes }: ListedCopy['files'][number]): boolean =>
-    name.endsWith(MANIFEST_SUFFIX) && isManifestWithHoles(disk, join(directory, name), bytes);
-  return access === 'writable' && !files.some(declaresHoles);
+  return expired.filter((segment) => !findUnremovable(staging, segment));
 }
 
 /** Looks up the copies of unstaged segments. Checking a seal needs the successor, which may not be staged. */
@@ -345,6 +333,7 @@ async function saveDiscarded(
     const discards = await runCooperatively(discarded.add(staging.disk, segment, copies, from));
     effects.addDiscards(segment, discards, entry, {
       isOverruled: trusted.includes(segment),
+      isByOperator: isSealedByOperator(entry),
       isSalvage: choices.salvageRaft === true,
       copies: countCopies(examination, segment),
     });

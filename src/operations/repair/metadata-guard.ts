@@ -24,9 +24,6 @@ import { awaitedReplicas, exceededAmong } from './exceeded-copies.js';
 import { chooseNames, tasksOf, type TaskInputs } from './plan-tasks.js';
 import { jobFor, repairJob } from './repair-job.js';
 import { pendingSegmentOf, type PendingSegment } from './segment-result.js';
-import { LOST_OFFSETS_REASON } from '../../policy/metadata/lost-offsets.js';
-import { lostOffsetsProblem } from '../../engine/copies/declared-holes.js';
-import { hasLostOffsets } from '../../control-plane/listed-segment.js';
 
 export interface GuardOptions {
   /** The segments that the operator has selected. */
@@ -61,11 +58,6 @@ export function guardRepair(
     return withheld(pending, refusalText(advice, snapshot), advice);
   }
   if (entry && unlisted) return skip('all of its records were purged');
-  const withLoss = [entry, ownEntryOf(segment, own)].find(hasLostOffsets);
-  if (withLoss) {
-    // It is not withheld, because a second attempt without metadata would take the gaps for missing records.
-    return { ...skip(LOST_OFFSETS_REASON), problems: [lostOffsetsProblem(segment, withLoss)] };
-  }
   const { copies, conflictRecords } = pending.segment;
   const hasChanges = pending.rebuilds.some(Boolean);
   const reported = snapshot ? pending : reportOutOfSync(pending);

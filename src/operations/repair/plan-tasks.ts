@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { nearest } from '../../basics/nearest.js';
-import { hasLostOffsets, type ListedSegment } from '../../control-plane/listed-segment.js';
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
@@ -19,7 +19,6 @@ import { segmentTargetOf, whySkipped } from '../../policy/segment/model/assessme
 import type { ReconstructionOptions } from '../../policy/segment/model/reconstructed-record.js';
 import { unprovenChoice } from '../../policy/segment/model/unproven.js';
 import { isSavedCopy } from '../../engine/copies/saved-copies.js';
-import { LOST_OFFSETS_REASON } from '../../policy/metadata/lost-offsets.js';
 
 /** A node to repair, with the listing of its log directory. */
 export interface NodeToRepair {
@@ -120,7 +119,6 @@ function taskOf(
     !inputs.segments.includes(segment);
   const leftOut =
     whySkipped(isUnlisted(segment, snapshot), false) ??
-    (hasLostOffsets(entry) ? LOST_OFFSETS_REASON : null) ??
     (isBackup ? 'the directory is a saved copy' : null);
   const placeIn = (listing: RootListing) => listing.placeFor(segment, listings, shard);
   const { runningNodes } = inputs;

@@ -11,6 +11,7 @@ import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { InterruptedRepair } from '../../engine/repair/repair-task.js';
 import type { SegmentUnproven } from '../../policy/segment/model/unproven.js';
+import type { LostStretch } from '../../control-plane/lost-offsets.js';
 
 export const REPAIR_OUTCOMES = [
   'whole',
@@ -56,6 +57,8 @@ export interface RepairedSegment extends Omit<
   readonly control: {
     readonly state: 'sealed' | 'active';
     readonly length: bigint | null;
+    /** The lost offsets, which `length` includes. Absent if there are none. */
+    readonly lost?: readonly LostStretch[];
   } | null;
   readonly copies: readonly RepairedCopy[];
   /** Groups that are beyond the end of this active segment after the repair. Absent if none are. */

@@ -54,6 +54,7 @@ export function pendingSegmentOf(
   const control = entry && {
     state: entry.state,
     length: entry.state === 'sealed' ? entry.length : null,
+    ...(entry.state === 'sealed' && entry.lost && { lost: entry.lost }),
   };
   return {
     segment: {

@@ -2,7 +2,10 @@ import { DATA_LOSS } from '../../basics/next-command.js';
 import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import { itemAt, sumOf } from '../../basics/lists.js';
 import type { ComparisonEnd, PlacedPiece } from '../../operations/compare/compare.js';
-import type { ComparedSegment } from '../../policy/segment/model/compare-verdict.js';
+import {
+  sealedRecordsIn,
+  type ComparedSegment,
+} from '../../policy/segment/model/compare-verdict.js';
 import {
   metadataCall,
   renderCommand,
@@ -160,7 +163,8 @@ function segmentRow(
 
 function controlText({ control, unlisted }: ComparedSegment): string {
   if (control === null) return unlisted ? 'not listed' : 'unknown';
-  return control.state === 'sealed' ? `sealed at ${control.length}` : 'active';
+  if (control.state === 'active') return 'active';
+  return control.lost ? `sealed with ${sealedRecordsIn(control)}` : `sealed at ${control.length}`;
 }
 
 function copyRows({ segment, copies, control, offSeal }: ComparedSegment): string[][] {

@@ -1,5 +1,8 @@
 import { comparedCopies } from '../../policy/segment/assess/compared-copies.js';
-import type { ComparedSegment } from '../../policy/segment/model/compare-verdict.js';
+import {
+  sealedRecordsIn,
+  type ComparedSegment,
+} from '../../policy/segment/model/compare-verdict.js';
 import { NEEDS, type Need } from '../../policy/segment/model/need.js';
 import type { SegmentStanding } from '../../policy/overruns/seal-standing.js';
 import { ACTIONS, paintNeed } from '../diagnosis/actions.js';
@@ -46,7 +49,7 @@ export class NeedsTable {
     for (const copy of comparedCopies(compared, isUncertain)) {
       const { node, need } = copy;
       this.#needs.add(need);
-      const records = recordsOfSeal(readableRecords(copy), control?.length);
+      const records = recordsOfSeal(readableRecords(copy), sealedRecordsIn(control));
       const state = {
         text: stateOfCopy(copy, isUncertain).word,
         paint: paintNeed(need, this.#style),

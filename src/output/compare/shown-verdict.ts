@@ -5,6 +5,7 @@ import { comparedCopies } from '../../policy/segment/assess/compared-copies.js';
 import {
   COMPARE_VERDICTS,
   passes,
+  sealIn,
   type CompareVerdict,
   type ComparedSegment,
 } from '../../policy/segment/model/compare-verdict.js';
@@ -52,7 +53,8 @@ export function stateInPlaceOfVerdict(
 /** Considers the offsets that every copy can read, up to the seal. */
 function differsInSharedRecords({ differs, control, copies }: ComparedSegment): boolean {
   const ends = [...copies.values()].flatMap(({ nextOffset }) => nextOffset ?? []);
-  if (control?.state === 'sealed') ends.push(control.startOffset + control.length);
+  const seal = sealIn(control);
+  if (seal) ends.push(seal.endOffset);
   return differs.some(({ first }) => ends.every((end) => first < end));
 }
 

@@ -18,6 +18,7 @@ import { GOOD, TORN_TAIL, readableRecords, stateOfCopy } from './copy-states.js'
 import { canFetch } from './metadata-text.js';
 import { usesPlan } from './plan-steps.js';
 import { rejoinAction } from './rejoin-text.js';
+import { sealedRecordsIn } from '../../policy/segment/model/compare-verdict.js';
 
 export interface SegmentCopy extends CopyLine {
   /** The first number in `records`; `null` if it is not known. */
@@ -72,7 +73,7 @@ export class CopyRows {
       return {
         segment,
         node: copy.node,
-        ...recordCounts(readable, control?.length),
+        ...recordCounts(readable, sealedRecordsIn(control)),
         state: stateOfCopy(copy, isUncertain),
         action,
         sources: action === ACTIONS.repair ? copy.from : [],
@@ -91,7 +92,7 @@ export class CopyRows {
     return copies.map(({ node, records }) => ({
       segment,
       node,
-      ...recordCounts(records, control?.length),
+      ...recordCounts(records, sealedRecordsIn(control)),
       state: this.#torn.has(keyOf(segment, node)) ? TORN_TAIL : GOOD,
       action: ACTIONS.nothing,
       sources: [],

@@ -62,7 +62,8 @@ function remainsAfter(plan: PlanAttempt | undefined, segment: SegmentDiagnosis):
   return (
     segmentOutcome(segment, plan?.effects ?? null) !== 'resolved' ||
     lacksPrimary(segment) ||
-    segment.fencedFollowers !== undefined
+    segment.fencedFollowers !== undefined ||
+    segment.lossAtStart !== undefined
   );
 }
 
@@ -124,6 +125,7 @@ function hasOtherEvidence(diagnosis: Diagnosis): boolean {
     diagnosis.consumerGroups,
     diagnosis.rangeGaps,
     diagnosis.exceededSeals,
+    diagnosis.declaredLosses,
     diagnosis.activeWithoutFiles,
     diagnosis.possiblyExpired,
     diagnosis.notKnown,

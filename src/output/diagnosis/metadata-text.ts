@@ -14,7 +14,7 @@ export const UNREPAIRABLE =
   'No repair can fix this, and diagnose will continue to report it. A node treats a copy that is smaller ' +
   'than the sealed size as corrupt and may delete it, so keep a backup of the copies.';
 const CHECK_SEAL =
-  'If the snapshot was written by hand, check length and byte_size: length counts records.';
+  'If the snapshot was written by hand, check length, byte_size and lost: length counts offsets.';
 const NO_NODE =
   'If the Raft directories are stored elsewhere, pass them with --ra-dir instead. If the snapshot was written by hand, correct it.';
 

@@ -33,6 +33,7 @@ import { isMisnamed } from '../../format/layout/names.js';
 import { segmentsOfDeletedTopics } from '../../policy/metadata/deleted-topics.js';
 import { deletedTopicNotes } from '../deleted-topic-text.js';
 import { skipsSegments } from '../../policy/metadata/range-gaps.js';
+import { lostOffsetNotes } from './lost-offset-text.js';
 
 const MAX_LISTED_BACKUPS = 3;
 
@@ -45,6 +46,7 @@ export function remarksOf(diagnosis: Diagnosis): Note[] {
     ...sizeOnlyRemarks(diagnosis).map(note),
     ...noticeSentences(diagnosis).map(warning),
     ...pastLossRemarks(diagnosis).map(warning),
+    ...lostOffsetNotes(diagnosis),
     ...leftoverRemarks(diagnosis).map(note),
     ...deletedTopicNotes(diagnosis, diagnosis.exportInputs),
     ...expiredSentences(diagnosis).map(note),

@@ -25,6 +25,8 @@ import { copyColumns } from './copy-table.js';
 import { renderAdvice, renderLosses } from './diagnosis-page.js';
 import { ignoredLeftovers } from './remarks.js';
 import { viewOf } from './view.js';
+import { sealIn } from '../../policy/segment/model/compare-verdict.js';
+import { firstRecordOffset, recordCount } from '../../control-plane/seal.js';
 
 const UNCERTAIN = ' The Raft state does not prove this.';
 
@@ -65,10 +67,13 @@ function headOf({ segment, control }: ReportedSegment, { uncertainSegments }: Di
   const doubt = uncertainSegments?.includes(segment) ? UNCERTAIN : '';
   if (!control) return `${segment}: no metadata, so the expected records are not known.${doubt}`;
 
-  const { state, startOffset, length } = control;
-  if (state === 'active') return `${segment}: active, starting at offset ${startOffset}.${doubt}`;
-  const offsets = length > 0n ? `, offsets ${startOffset} to ${startOffset + length - 1n}` : '';
-  return `${segment}: sealed with ${count(length, 'record')}${offsets}.${doubt}`;
+  const seal = sealIn(control);
+  if (!seal) return `${segment}: active, starting at offset ${control.startOffset}.${doubt}`;
+
+  const records = recordCount(seal);
+  const offsets =
+    records > 0n ? `, offsets ${firstRecordOffset(seal)} to ${seal.endOffset - 1n}` : '';
+  return `${segment}: sealed with ${count(records, 'record')}${offsets}.${doubt}`;
 }
 
 /** The table of copies, and then the meaning of their states and the corruption in their files. */

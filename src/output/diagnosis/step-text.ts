@@ -60,7 +60,6 @@ const TEXT_OF: StepTexts = {
   wait: ({ obstacles }) =>
     `${abbreviatedList(obstacles)}. ${WAIT_FOR_LOCK} Then refresh any saved inventory, and diagnose again.`,
   fix_markers: ({ obstacles }) => `Correct the marker files. ${abbreviatedList(obstacles)}.`,
-  leave_lost_offsets: ({ obstacles }) => `${obstacleSentences(obstacles)}.`,
   remove_hazards: ({ obstacles }) => `${obstacleSentences(obstacles)}.`,
   use_stray_files: (_, { segments, nodes }) =>
     `Use the stray files of ${segments} on ${nodes} as donors: they may have records that the replicas lack. ` +

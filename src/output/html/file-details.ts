@@ -30,11 +30,12 @@ export function fileDetails(details: ReportedCopyDetails): FileDetails[] {
 }
 
 function tailOf(
-  { size, valid }: ComparedFile,
+  { size, valid, holes }: ComparedFile,
   damaged: DamagedFile | undefined,
   { mapped, need }: ReportedCopyDetails,
 ): Pick<FileDetails, 'state' | 'tone'> {
   if (damaged) return { state: damaged.classification, tone: need === 'nothing' ? 'work' : 'bad' };
+  if (holes) return { state: 'declared holes', tone: 'good' };
   if (valid === size) return { state: 'clean', tone: 'good' };
   return mapped
     ? { state: 'blank tail', tone: 'good' }

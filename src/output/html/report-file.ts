@@ -18,6 +18,8 @@ import { overviewOf, type OverviewFacts } from './overview.js';
 import { pageFile } from './page-file.js';
 import { PanelDetails } from './panel-details.js';
 import { reportViewOf } from './report-view.js';
+import { sealIn } from '../../policy/segment/model/compare-verdict.js';
+import { holesOf, recordCount } from '../../control-plane/seal.js';
 
 const SEGMENT_STATES: readonly State[] = Object.values(ACTIONS);
 
@@ -103,6 +105,8 @@ function rowOf(
     });
   }
 
+  const seal = sealIn(control);
+  const holes = seal ? holesOf(seal).filter(({ first }) => first < seal.endOffset) : [];
   return {
     name: segment,
     topic: parseSegmentName(segment)?.topic ?? segment,
@@ -112,7 +116,8 @@ function rowOf(
     ),
     control: control?.state ?? null,
     start: control?.startOffset ?? null,
-    length: control?.length ?? null,
+    ...(holes.length > 0 && { holes }),
+    length: seal && recordCount(seal),
     bytes: control?.byteSize ?? null,
     copies: cells,
   };

@@ -1,70 +1,52 @@
 /*
- * Compares a copy with a seal that the server made around rot. Three layouts are complete:
- *
- * - the original files, whose manifests declare the holes
- * - the same files before the server has written those manifests, in which a scan halts at the first hole
- * - the files that healing writes, one for each readable stretch
+ * Classifies a copy of a segment that the server sealed around corruption. The server never trims or fences such a
+ * copy, so there is nothing to settle: the copy either has every offset outside the holes, or needs a repair.
  */
-import { countOffsets, intersectRanges } from '../../basics/offset-ranges.js';
-import type { SealedSegment } from '../../control-plane/listed-segment.js';
+import { sumOf } from '../../basics/lists.js';
+import { commonRanges, countOffsets, mergeRanges } from '../../basics/offset-ranges.js';
 import {
   expectedRanges,
-  isSealedAroundRot,
   recordCount,
+  isSealedAroundRot,
   type Seal,
 } from '../../control-plane/seal.js';
+import { isDamage } from '../../format/scan/tail.js';
+import { hasInvalidFrames } from '../segment/model/copy-holding.js';
+import { offsetsOfFile } from '../segment/model/file-offsets.js';
+import type { ScannedLogFile } from './seal-decision.js';
+import type { CopyAtSeal, Standing } from './seal-standing.js';
+import type { SealedSegment } from '../../control-plane/listed-segment.js';
 import type { MeasuredCopy } from '../../documents/inventory.js';
-import { isDamaged, type ScannedLogFile } from './seal-decision.js';
 
-export interface ReadAroundRot {
-  readonly standing: 'good' | 'short' | 'damaged';
-  /** The sealed records that are readable from the start; `null` if unknown. */
-  readonly records: bigint | null;
-  readonly bytes: bigint;
-  /** The scan halted at a lost stretch, so the records after that stretch were not read. */
-  readonly bySize: boolean;
-}
-
-/** @param files sorted by base offset. A file that declares its holes counts the records on both sides of them. */
-export function readAroundRot(files: readonly ScannedLogFile[], seal: Seal): ReadAroundRot {
+/**
+ * Example: the seal has offsets 0 to 7, of which 2 and 5 are lost. One file that declares both holes is good. So
+ * are three files with 0-1, 3-4 and 6-7. Without the last file the copy is short, and without the second it is damaged.
+ */
+export function standingAcrossHoles(files: readonly ScannedLogFile[], seal: Seal): CopyAtSeal {
   const expected = expectedRanges(seal);
-  const recordsBefore = (offset: bigint): bigint =>
-    countOffsets(intersectRanges(expected, { first: seal.startOffset, last: offset - 1n }));
+  const readable = mergeRanges(files.flatMap(offsetsOfFile));
+  const sealed = commonRanges(readable, expected);
+  const records = countOffsets(sealed);
+  const bytes = BigInt(sumOf(files, ({ logicalBytes }) => logicalBytes));
+  const copyAs = (standing: Standing): CopyAtSeal => {
+    return { standing, records, bytes, bySize: false, keepsRot: false };
+  };
 
-  let records = 0n;
-  let bytes = 0n;
-  let bySize = false;
-  const damaged = (): ReadAroundRot => ({ standing: 'damaged', records, bytes, bySize: false });
+  const stored = BigInt(sumOf(files, (file) => file.records));
+  const hasOverlap = countOffsets(readable) !== stored;
+  const startsEarly = readable.some(({ first }) => first < seal.startOffset);
+  const isCorrupt = files.some((file) => isDamage(file.classification) || hasInvalidFrames(file));
+  if (hasOverlap || startsEarly || isCorrupt) return copyAs('damaged');
 
-  for (const [at, file] of files.entries()) {
-    const next = files[at + 1];
-    if (file.baseOffset < seal.startOffset || recordsBefore(file.baseOffset) !== records)
-      return damaged();
-    if (file.firstOutOfSequencePosition !== undefined) return damaged();
-    if (file.firstUnreadablePosition !== undefined) return damaged();
-
-    records += BigInt(file.records);
-    bytes += BigInt(file.logicalBytes);
-    if (!isDamaged(file, next === undefined)) continue;
-
-    // Corruption where a stretch starts is the declared loss. Example: offset 3 is lost, and the scan halts after 3 records.
-    if (!startsStretch(file.baseOffset + BigInt(file.records), seal)) return damaged();
-    const recordsToNext = next ? recordsBefore(next.baseOffset) : recordCount(seal);
-    if (recordsToNext > records) {
-      bySize = true;
-      records = recordsToNext;
-      bytes += BigInt(file.sizeBytes - file.validBytes);
-    }
+  if (records < recordCount(seal)) {
+    const upToLast = { first: seal.startOffset, last: sealed.at(-1)?.last ?? -1n };
+    const isPrefix = countOffsets(commonRanges(expected, [upToLast])) === records;
+    return copyAs(isPrefix ? 'short' : 'damaged');
   }
 
-  if (records < recordCount(seal)) return { standing: 'short', records, bytes, bySize };
-  const hasSealedSize = bySize || bytes === seal.byteSize;
-  if (records > recordCount(seal) || !hasSealedSize) return { ...damaged(), records: null };
-  return { standing: 'good', records: bySize ? null : records, bytes, bySize };
-}
-
-function startsStretch(offset: bigint, { lost }: Seal): boolean {
-  return lost.some(({ from }) => from === offset);
+  // Records inside a hole, such as those of a restored backup, add to the size, but no consumer gets them.
+  const hasSealedSize = stored === records ? bytes === seal.byteSize : bytes > seal.byteSize;
+  return copyAs(hasSealedSize ? 'good' : 'damaged');
 }
 
 /**

@@ -2,6 +2,7 @@ import { sumOf } from '../../basics/lists.js';
 import { isSealedAroundRot, recordCount, type Seal } from '../../control-plane/seal.js';
 import type { FormatName } from '../../format/frame-format.js';
 import type { TailClass } from '../../format/scan/tail.js';
+import type { LostStretch } from '../../control-plane/lost-offsets.js';
 
 /** The scan result for one log file. Sizes are in bytes. */
 export interface ScannedLogFile {
@@ -10,6 +11,8 @@ export interface ScannedLogFile {
   readonly sizeBytes: number;
   readonly records: number;
   readonly validBytes: number;
+  /** The declared holes that the scan skipped. Absent if there are none. */
+  readonly holes?: readonly LostStretch[];
   /** The count and stored size of the records before the sealed end. */
   readonly recordsBelowEnd: number;
   readonly bytesBelowEnd: number;
@@ -250,10 +253,7 @@ function decideShort(files: readonly ScannedLogFile[], seal: Seal): SealDecision
 }
 
 /** A torn tail is harmless only in the last file, and only if no intact frames follow it. */
-export function isDamaged(
-  { classification, framesBeyond }: ScannedLogFile,
-  isLast: boolean,
-): boolean {
+function isDamaged({ classification, framesBeyond }: ScannedLogFile, isLast: boolean): boolean {
   if (classification === 'torn') return !isLast || framesBeyond > 0;
   return classification === 'rot';
 }

@@ -3,8 +3,8 @@ import type { SettledClaim } from '../../format/layout/markers.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { isSealedAroundRot, recordCount, spanEnd, type Seal } from '../../control-plane/seal.js';
 import { decideSeal, type ScannedLogFile, type SealDecision } from './seal-decision.js';
-import { readAroundRot } from './around-rot.js';
 import { isMajority } from '../../basics/majority.js';
+import { standingAcrossHoles } from './around-rot.js';
 
 /*
  * Classifies the copies of a sealed segment by comparing them with the seal. All commands base
@@ -78,7 +78,7 @@ export function standingOfScannedCopy(
   seal: Seal,
   claim: SettledClaim | null,
 ): CopyAtSeal {
-  if (isSealedAroundRot(seal)) return { ...readAroundRot(files, seal), keepsRot: false };
+  if (isSealedAroundRot(seal)) return standingAcrossHoles(files, seal);
 
   const decision = decideSeal(files, seal, false);
   const afterSettling = standingOnceSettled(decision, seal);

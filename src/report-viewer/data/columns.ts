@@ -1,4 +1,4 @@
-import type { Integer, SegmentRow } from './model.js';
+import type { Integer, OffsetRun, SegmentRow } from './model.js';
 
 /*
  * Columnar encoding of segment rows. Values are stored as deltas from a prediction based on the
@@ -23,6 +23,8 @@ export interface ColumnBlock {
   readonly start: readonly (Integer | null)[];
   readonly length: readonly (Integer | null)[];
   readonly bytes: readonly (Integer | null)[];
+  /** By row. Few rows have holes. */
+  readonly holes: Record<number, readonly OffsetRun[]>;
   readonly details: readonly (number | null)[];
   /** Element n describes the nth copy of every row. */
   readonly copies: readonly CopyColumns[];

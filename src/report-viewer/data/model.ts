@@ -75,7 +75,9 @@ export interface SegmentRow {
   readonly rank: number | null;
   readonly control: 'sealed' | 'active' | null;
   readonly start: Integer | null;
-  /** The sealed length and sealed size; `null` if no seal is recorded. */
+  /** The lost offsets before the last sealed record. Absent if there are none. */
+  readonly holes?: readonly OffsetRun[];
+  /** The number of sealed records and their size; `null` if no seal is recorded. */
   readonly length: Integer | null;
   readonly bytes: Integer | null;
   readonly copies: readonly CopyCell[];

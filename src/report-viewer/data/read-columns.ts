@@ -20,6 +20,7 @@ export function readColumns(block: ColumnBlock, groups: readonly Group[]): Segme
     const start = decodeDelta(itemAt(block.start, at), forecast.start);
     const length = decodeDelta(itemAt(block.length, at), null);
     const bytes = decodeDelta(itemAt(block.bytes, at), null);
+    const holes = block.holes[at];
     last = expectedAfter(forecast, number, { start, length });
     return {
       name: nameOf(prefix, number),
@@ -28,6 +29,7 @@ export function readColumns(block: ColumnBlock, groups: readonly Group[]): Segme
       rank: itemAt(block.rank, at),
       control: itemAt(CONTROLS, itemAt(block.control, at)),
       start,
+      ...(holes && { holes }),
       length,
       bytes,
       copies: copiesOf(block, at, { records: length, bytes }),

@@ -51,6 +51,7 @@ export class ColumnWriter {
     block.start.push(encodeDelta(row.start, forecast.start));
     block.length.push(encodeDelta(row.length, null));
     block.bytes.push(encodeDelta(row.bytes, null));
+    if (row.holes) block.holes[block.group.length - 1] = row.holes;
     block.details.push(row.details);
     addCopies(block.copies, block.group.length - 1, row);
   }
@@ -108,6 +109,7 @@ function emptyBlock(): Writable<ColumnBlock> {
     longestName: 0,
     longestOverrun: 0,
     ...lists,
+    holes: {},
     rank: [],
     details: [],
     copies: [],

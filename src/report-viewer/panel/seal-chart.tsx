@@ -1,8 +1,9 @@
 import type { JSX } from 'preact';
 import { number, offsetsText } from '../../basics/counting.js';
 import { itemAt } from '../../basics/lists.js';
-import type { Integer, OffsetRun, Overview, SegmentDetails, SegmentRow } from '../data/model.js';
+import type { OffsetRun, Overview, SegmentDetails, SegmentRow } from '../data/model.js';
 import { nodeLabels } from '../data/node-labels.js';
+import { offsetsOfFirst } from '../data/row-offsets.js';
 
 interface ChartProps {
   readonly overview: Overview;
@@ -20,7 +21,7 @@ const KINDS = {
 
 /** Compares each copy with the sealed range: one bar per copy, on a shared offset axis. */
 export function SealChart({ overview, row, details }: ChartProps): JSX.Element | null {
-  const seal = runOf(row.start, row.length);
+  const seal = offsetsOfFirst(row.length, row);
   const labels = nodeLabels(overview.nodes);
   const bars = row.copies.map((copy) => {
     const { name } = itemAt(overview.nodes, copy.node);
@@ -28,7 +29,7 @@ export function SealChart({ overview, row, details }: ChartProps): JSX.Element |
     // On a tie every node is listed as differing, even one with a good copy.
     const differs = itemAt(overview.copyStates, copy.state).tone === 'good' ? [] : details?.differs;
     const runs: Record<keyof typeof KINDS, readonly OffsetRun[]> = {
-      readable: facts?.readable ?? runOf(row.start, copy.records),
+      readable: facts?.readable ?? offsetsOfFirst(copy.records, row),
       behind: facts?.behindDamage ?? [],
       differs: differs?.filter(({ nodes }) => nodes.includes(name)) ?? [],
       // Do not mark records as lost on a copy that was not read.
@@ -62,7 +63,9 @@ export function SealChart({ overview, row, details }: ChartProps): JSX.Element |
               {labels[copy.node]}
             </span>
             <span class="track" aria-hidden="true">
-              {seal[0] && <span class="seal" style={box(seal[0])} />}
+              {seal.map((run) => (
+                <span key={`seal ${run.first}`} class="seal" style={box(run)} />
+              ))}
               {parts.map((part, at) => (
                 <span key={at} class={part.kind} style={box(part)} />
               ))}
@@ -85,10 +88,4 @@ export function SealChart({ overview, row, details }: ChartProps): JSX.Element |
       </ul>
     </figure>
   );
-}
-
-/** Returns a single range, or no range if there are no records or the offsets are unknown. */
-function runOf(first: Integer | null, records: Integer | null): OffsetRun[] {
-  if (first === null || records === null || BigInt(records) === 0n) return [];
-  return [{ first, last: BigInt(first) + BigInt(records) - 1n }];
 }

@@ -1,11 +1,12 @@
 import { Fragment, type JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { count, number, offsetsText } from '../../basics/counting.js';
+import { count, number, offsetsText, offsetRangesText } from '../../basics/counting.js';
 import { itemAt } from '../../basics/lists.js';
 import type { Overview, SegmentDetails, SegmentRow } from '../data/model.js';
 import { StateMark } from '../parts/mark.js';
 import { CopyFacts } from './copy-facts.js';
 import { SealChart } from './seal-chart.js';
+import { offsetsOfFirst } from '../data/row-offsets.js';
 
 export interface PanelProps {
   readonly overview: Overview;
@@ -131,13 +132,14 @@ function SealText({ row }: { readonly row: SegmentRow }): JSX.Element {
   const { start, length, bytes } = row;
   if (start === null) return <span>Not listed in the supplied metadata.</span>;
   if (length === null || bytes === null) return <span>Active, from offset {start}.</span>;
-  const first = BigInt(start);
-  const last = first + BigInt(length) - 1n;
+  const offsets = offsetsOfFirst(length, row);
   return (
     <span>
       Sealed with{' '}
-      {last < first ? 'no records' : `${count(length, 'record')}, ${offsetsText({ first, last })}`},{' '}
-      {number(bytes)} bytes.
+      {offsets.length === 0
+        ? 'no records'
+        : `${count(length, 'record')}, ${offsetRangesText(offsets)}`}
+      , {number(bytes)} bytes.
     </span>
   );
 }

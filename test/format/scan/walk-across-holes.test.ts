@@ -89,7 +89,7 @@ describe.each(['record', 'batch'] as const)('a file of %s frames', (format) => {
       ['x#x#', 4n, 2],
       ['#x#x>', 3n, 2],
       ['#!x#', 4n, 0],
-      ['#x!#', 4n, 0],
+      ['#x!#', 4n, 1],
       ['#x#!x#', 6n, 1],
     ])('has the holes of its seal located: %s', (layout, end, holes) => {
       const file = fileWithHoles(layout, format, BASE);

@@ -6,6 +6,9 @@ import { packBatches } from '../../../src/format/batch/pack.js';
 import type { FormatName } from '../../../src/format/frame-format.js';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
 import type { DeclaredHole } from '../../../src/format/sidecar/holes.js';
+import { FileContent } from '../../../src/format/sidecar/file-content.js';
+import { readBatchHead } from '../../../src/format/batch/batch-head.js';
+import { memorySource } from '../../../src/format/scan/byte-source.js';
 
 export interface FileWithHoles {
   readonly format: FormatName;
@@ -55,15 +58,24 @@ function unsigned(value: bigint | number, bytes: number): Buffer {
   return Buffer.from(value.toString(16).padStart(2 * bytes, '0'), 'hex');
 }
 
-/** The hash is right only for a record file. */
+function hashOf({ format, readable }: FileWithHoles): number {
+  const content = new FileContent();
+  for (const frame of readable) {
+    const [batch] = format === 'batch' ? packBatches([frame]) : [];
+    const head = batch && readBatchHead(memorySource(batch), 0);
+    if (head) content.addBatch(head);
+    else content.addFrames(frame);
+  }
+  return content.hash;
+}
+
 function manifestOf(file: FileWithHoles, segment: string): Buffer {
-  const payloads = Buffer.concat(file.readable.map((frame) => frame.subarray(10)));
   const body = Buffer.concat([
     Buffer.from('MLMF'),
     Buffer.from([2, file.format === 'batch' ? 1 : 0]),
     unsigned(file.readable.length, 8),
     unsigned(Buffer.concat(file.readable).length, 8),
-    unsigned(crc32(payloads), 4),
+    unsigned(hashOf(file), 4),
     unsigned(file.bytes.length, 8),
     unsigned(file.baseOffset, 8),
     unsigned(segment.length, 2),

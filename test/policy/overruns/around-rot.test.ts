@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Seal } from '../../../src/control-plane/seal.js';
-import { readAroundRot } from '../../../src/policy/overruns/around-rot.js';
+import { standingAcrossHoles } from '../../../src/policy/overruns/around-rot.js';
 import { decideSeal, type ScannedLogFile } from '../../../src/policy/overruns/seal-decision.js';
 
 const START = 2n ** 60n;
@@ -37,22 +37,24 @@ function file(base: number, records: number, changes?: Partial<ScannedLogFile>):
   };
 }
 
+const DECLARED = { holes: SEAL.lost };
 const ROT = { classification: 'rot', sizeBytes: 4096 } as const;
 
 test.each<[string, ScannedLogFile[], string, bigint | null]>([
-  ['one file that declares its holes', [file(0, 6)], 'good', 6n],
+  ['one file that declares its holes', [file(0, 6, DECLARED)], 'good', 6n],
   ['one file for each stretch', [file(1, 3), file(5, 3)], 'good', 6n],
-  ['a file without its manifest', [file(0, 0, ROT)], 'good', null],
-  ['rot where the last stretch starts', [file(1, 3), file(5, 3, ROT)], 'good', 6n],
+  ['corruption that was not read as a hole', [file(1, 3), file(5, 3, ROT)], 'damaged', 6n],
   ['no file for the last stretch', [file(1, 3)], 'short', 3n],
   ['no last record', [file(1, 3), file(5, 2)], 'short', 5n],
-  ['no first file', [file(5, 3)], 'damaged', 0n],
-  ['no record before a hole', [file(1, 2), file(5, 3)], 'damaged', 2n],
+  ['no first file', [file(5, 3)], 'damaged', 3n],
+  ['no record before a hole', [file(1, 2), file(5, 3)], 'damaged', 5n],
   ['new rot', [file(1, 3), file(5, 1, ROT)], 'damaged', 4n],
-  ['a record too many', [file(1, 3), file(5, 4)], 'damaged', null],
-  ['records of another size', [file(0, 6, { logicalBytes: 301 })], 'damaged', null],
+  ['restored records inside the holes', [file(0, 9)], 'good', 6n],
+  ['overlapping files', [file(1, 5), file(5, 3)], 'damaged', 6n],
+  ['a record before the start', [file(-1, 9)], 'damaged', 6n],
+  ['records of another size', [file(0, 6, { ...DECLARED, logicalBytes: 301 })], 'damaged', 6n],
 ])('classifies a copy with %s', (_, files, standing, records) => {
-  expect(readAroundRot(files, SEAL)).toMatchObject({ standing, records });
+  expect(standingAcrossHoles(files, SEAL)).toMatchObject({ standing, records });
 });
 
 test('[around-rot] a settle neither truncates nor fences such a copy', () => {

@@ -6,6 +6,8 @@ export interface SealOrigin {
   readonly isOverruled: boolean;
   /** The seal comes from a Raft salvage, which may have inferred it. */
   readonly isSalvage: boolean;
+  /** An operator has sealed the segment without the replicas that had the latest records. */
+  readonly isByOperator: boolean;
   /** The number of replicas that have a directory. A salvage may have added others to the replica set. */
   readonly copies: number;
 }
@@ -20,9 +22,11 @@ export interface SealOrigin {
  * @param truncated the number of copies that have such records.
  */
 export function whyOverrunIsLoss(
-  { isOverruled, isSalvage, copies }: SealOrigin,
+  { isOverruled, isSalvage, isByOperator, copies }: SealOrigin,
   truncated: number,
 ): string | null {
+  if (isByOperator && truncated > 0)
+    return "they follow an operator's seal, and may have been acknowledged";
   if (isOverruled) return '--trust-metadata enforces a seal that the volumes call into question';
   return isSalvage && isMajority(truncated, copies)
     ? 'they follow the salvaged seal, but may have been acknowledged'

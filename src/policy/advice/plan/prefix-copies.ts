@@ -16,6 +16,7 @@ import { contentOf, fileLayout } from '../../segment/model/compare-verdict.js';
 import { isMeasured, type CopyHolding, type CopyStatus } from '../../segment/model/copy-holding.js';
 import { areSameFiles } from './copy-files.js';
 import type { FileContents } from './plan.js';
+import { isSealedAroundRot } from '../../../control-plane/seal.js';
 
 export interface Prefix {
   readonly bytes: number;
@@ -80,6 +81,8 @@ export function prefixSegmentOf(
   nodes: readonly string[],
 ): PrefixSegment | null {
   if (!control || conflictRecords > 0n || lost.length + unowned.length > 0) return null;
+  // A file with holes is valid only with its own manifest, so its bytes alone make no copy.
+  if (control.state === 'sealed' && isSealedAroundRot(control)) return null;
   const complete = copies.filter(({ need, state }) => need === 'nothing' && state === 'good');
   const others = copies.filter(
     ({ need, status, swept, diverged }) =>

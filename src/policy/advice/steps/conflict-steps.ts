@@ -28,6 +28,7 @@ import type { Choice } from './step.js';
 import type { StepList } from './step-list.js';
 import { copiesWhere, replicasOf } from './target-copies.js';
 import type { Resolution } from '../../segment/assess/resolutions.js';
+import { sealedRecordsIn } from '../../segment/model/compare-verdict.js';
 
 /** A way to resolve a conflict. Without nodes, it discards the unproven records. */
 interface Option {
@@ -199,7 +200,7 @@ function optionsFor(
 }
 
 function hasSealedLength(copy: CopyDiagnosis, { control }: SegmentDiagnosis): boolean {
-  const isFull = control?.state !== 'sealed' || copy.records === control.length;
+  const isFull = control?.state !== 'sealed' || copy.records === sealedRecordsIn(control);
   return hasAllRecords(copy) || (copy.diverged === true && isFull);
 }
 

@@ -14,10 +14,9 @@ import { addStartSteps } from './start-steps.js';
 import { backupLocationOn, type StepInputs } from './step-inputs.js';
 import { StepList } from './step-list.js';
 import { does, type Choice, type Step } from './step.js';
-import { copiesWhere, type TargetCopy } from './target-copies.js';
+import { copiesWhere, obstaclesTo, type TargetCopy } from './target-copies.js';
 import { addMountCheck } from './volume-steps.js';
 import { addStrayFileReview } from './stray-file-steps.js';
-import { addUnreadCopySteps } from './unread-copy-steps.js';
 
 /** Returns no steps if the cluster is healthy. */
 export function rejoinSteps(rejoin: Rejoin, inputs: StepInputs): Step[] {
@@ -86,7 +85,8 @@ function addClarifications(steps: StepList, rejoin: Rejoin, inputs: StepInputs):
   if (having('unwritable').length > 0)
     steps.add({ action: 'make_writable', ...subjectsOf(having('unwritable')) });
   const unread = copiesWhere(rejoin.segments, ({ status }) => status === 'unreadable');
-  if (having('unreadable').length > 0) addUnreadCopySteps(steps, unread, inputs);
+  if (having('unreadable').length > 0)
+    steps.addFor(unread, { action: 'fix_errors', obstacles: obstaclesTo(unread) });
   addResumeSteps(steps, copiesWith(having('interrupted'), rejoin), inputs);
   if (having('stray_files').length > 0) addStrayFileReview(steps, inputs);
   const unlisted = copiesWith(having('unlisted'), rejoin);

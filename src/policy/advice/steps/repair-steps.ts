@@ -32,6 +32,7 @@ import { canBePadded, isPastEnd } from '../../metadata/consumer-gaps.js';
 import { withoutPurged } from '../../metadata/purges.js';
 import { isMetadataOutdated } from './outdated-metadata.js';
 import { splitNodeValue } from '../../commands/node-value.js';
+import { sealIn } from '../../segment/model/compare-verdict.js';
 
 /** Segments whose replicas converge only after resolving a conflict or inserting placeholders. */
 export function convergingSegments(
@@ -186,10 +187,8 @@ function addPlaceholderSteps(
 function recordsAfterLoss({ control, copies, lost }: SegmentDiagnosis): OffsetRange[] {
   const [hole] = lost;
   if (!hole) return [];
-  const offsets =
-    control?.state === 'sealed'
-      ? withinSeal(intactOffsetsIn(copies), control)
-      : intactOffsetsIn(copies);
+  const seal = sealIn(control);
+  const offsets = seal ? withinSeal(intactOffsetsIn(copies), seal) : intactOffsetsIn(copies);
   return offsets.flatMap((range) =>
     subtractFromRange(range, [{ first: 0n, last: hole.last }, ...lost.slice(1)]),
   );

@@ -63,8 +63,6 @@ export interface StepInputs extends BackupLocation {
   readonly plannedRaft: 'rebuild' | 'salvage' | null;
   /** Why the cluster is not healthy, even if no copy needs attention. */
   readonly otherFindings: readonly string[];
-  /** The segments that were not checked because of their lost offsets. Each is one of `otherFindings`. */
-  readonly sealedWithLoss?: readonly string[];
   readonly hazards: readonly StartHazard[];
   readonly consumerGroups: readonly ConsumerGap[];
   readonly volumeFixes: readonly VolumeFix[];

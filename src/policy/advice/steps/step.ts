@@ -22,7 +22,6 @@ export const ACTIONS_OF = {
     'revive_nodes',
     'confirm_stopped',
     'fix_errors',
-    'leave_lost_offsets',
     'fix_markers',
     'remove_hazards',
     'review_unlisted',
@@ -183,7 +182,6 @@ interface Details {
   readonly stop: Partial<Obstacles> & Pick<StartConditions, 'keepRunning'>;
   readonly wait: Obstacles;
   readonly fix_errors: Obstacles;
-  readonly leave_lost_offsets: Obstacles;
   readonly fix_markers: Obstacles;
   readonly remove_hazards: Obstacles;
   readonly rename_saved_copy: { readonly savedCopy: string };

@@ -20,7 +20,7 @@ import { doubtsFor, guardStep, markUnknownRules } from './guard-steps.js';
 import { byHost, type StepInputs } from './step-inputs.js';
 import { does, type StartConditions, type Step } from './step.js';
 import { StepList } from './step-list.js';
-import { copiesThatNeed, copiesWhere, replicasOf } from './target-copies.js';
+import { copiesThatNeed, copiesWhere, obstaclesTo, replicasOf } from './target-copies.js';
 import { addReplaySteps, backupCommands } from './backup-steps.js';
 import { isRaftHealthy } from '../../nodes/start/decide-start.js';
 import { addFirstBootStep, addRaftSteps, addStartSteps, firstStart } from './start-steps.js';
@@ -31,7 +31,6 @@ import { addCorrections, addMoves, addResumeSteps } from './correction-steps.js'
 import { lacksLogDirectory } from '../../nodes/start/assess-volumes.js';
 import { awaitsMovedLog } from '../../nodes/start/start-hazards.js';
 import { addStrayFileSteps, awaitsStrayFile, addStrayFileReview } from './stray-file-steps.js';
-import { addUnreadCopySteps, hasOnlyStartLeft, needsOnlyStart } from './unread-copy-steps.js';
 
 /**
  * Plans the recovery steps: collect missing inputs, resume interrupted commands, back up, repair,
@@ -58,9 +57,8 @@ interface Runbook {
   readonly deferred: ReadonlySet<SegmentDiagnosis>;
 }
 
-function listSteps(findings: readonly SegmentDiagnosis[], inputs: StepInputs): Step[] {
+function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): Step[] {
   const steps = new StepList();
-  const diagnoses = findings.filter(({ segment }) => !needsOnlyStart(segment, inputs));
   const newerSegments = diagnoses.filter(({ segment }) => inputs.unlisted.get(segment) === 'newer');
   const runbook = { steps, inputs, diagnoses, deferred: deferredSegments(diagnoses, inputs) };
   const { failedHosts = [] } = inputs;
@@ -101,7 +99,8 @@ function listSteps(findings: readonly SegmentDiagnosis[], inputs: StepInputs): S
   const questioned = newerSegments.length > 0 ? segments : diagnoses;
   if (requestsMetadata) addMetadataSteps(steps, questioned, inputs);
   addAbsentNodeSteps(steps, questioned, inputs);
-  addUnreadCopySteps(steps, copiesWhere(questioned, isUnread), inputs);
+  const unreadCopies = copiesWhere(questioned, isUnread);
+  steps.addFor(unreadCopies, { action: 'fix_errors', obstacles: obstaclesTo(unreadCopies) });
 
   const unfinishedCopies = copiesThatNeed(segments, 'finish');
   if (unfinishedCopies.length > 0) {
@@ -130,7 +129,6 @@ function addRecovery(
   const { situation } = inputs;
   if (
     diagnoses.length + steps.all.length + situation.down.length === 0 &&
-    !hasOnlyStartLeft(inputs) &&
     isRaftHealthy(inputs.start)
   ) {
     if (inputs.unverifiedEnds.length > 0) return addDiagnosis(runbook, 'check', ['--running']);

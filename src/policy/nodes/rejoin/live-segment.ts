@@ -13,16 +13,17 @@ import {
 } from '../../../basics/offset-ranges.js';
 import { isDamaged } from '../../segment/findings/copies.js';
 import type { NotKnown } from '../../segment/findings/segment-facts.js';
-import { passes, type ControlFacts } from '../../segment/model/compare-verdict.js';
+import { passes, sealIn, type ControlFacts } from '../../segment/model/compare-verdict.js';
 import {
   closedSizeOf,
   hasIntactLogs,
   isMeasured,
-  readableRangesOf,
+  intactOffsetsOf,
   type CopyHolding,
   type MeasuredHolding,
 } from '../../segment/model/copy-holding.js';
 import { judgedByLength, replicasWithOtherSize } from './wrong-size.js';
+import { recordCount, firstRecordOffset } from '../../../control-plane/seal.js';
 
 /**
  * - `intact`: consecutive records from the segment's start, and at most a torn write that a start drops
@@ -103,7 +104,10 @@ export function liveSegmentOf(
             hasWrongSize,
             isRunning: running.includes(node),
           }),
-    end: offsetsIn(copy).reduce((end, { last }) => larger(end, last + 1n), control.startOffset),
+    end: intactOffsetsOf(copy).reduce(
+      (end, { last }) => larger(end, last + 1n),
+      control.startOffset,
+    ),
     isFenced: copy.fenced === true,
     rivals: preview.copies.get(node)?.rivals ?? [],
     isCompared:
@@ -112,7 +116,7 @@ export function liveSegmentOf(
       !hasUnmatchedFrames(node, reading),
   }));
 
-  const sealedEnd = control.state === 'sealed' ? endOffset(control) : null;
+  const sealedEnd = sealIn(control)?.endOffset ?? null;
   const lost = entry.replicaSet.filter((node) => !facts.copies.has(node));
   return {
     sealedEnd,
@@ -141,7 +145,10 @@ function conditionOf(
   context: CopyContext,
 ): Condition {
   const { control } = context;
-  const { startOffset, length, byteSize } = control;
+  const { byteSize } = control;
+  const seal = sealIn(control);
+  const length = seal && recordCount(seal);
+  const startOffset = seal ? firstRecordOffset(seal) : control.startOffset;
   const command = facts.unfinished.get(node);
   const atSeal = facts.seal?.copies.get(node);
 
@@ -156,7 +163,11 @@ function conditionOf(
   }
 
   const isPrefix = copy.firstOffset === startOffset && !isDamaged({ copy, startOffset });
-  const fitsSeal = !atSeal || length === null || (copy.records < length && copy.bytes < byteSize);
+  const fitsSeal =
+    !atSeal ||
+    length === null ||
+    byteSize === null ||
+    (copy.records < length && copy.bytes < byteSize);
   if (!isPrefix || !fitsSeal) return 'corrupt';
 
   // A failover can fence an empty follower, and then seal the segment without records.
@@ -207,13 +218,9 @@ function hidesRecords({ filled = [] }: CopyHolding, facts: ComparedFacts): boole
   return filled.some((range) => overlaps(records, range));
 }
 
-function offsetsIn(copy: CopyHolding): OffsetRange[] {
-  return mergeRanges([...readableRangesOf(copy), ...(copy.behindDamage ?? [])]);
-}
-
 /** Omits the placeholders. */
 function recordsOf(copy: CopyHolding): OffsetRange[] {
-  return subtractRanges(offsetsIn(copy), copy.filled ?? []);
+  return subtractRanges(intactOffsetsOf(copy), copy.filled ?? []);
 }
 
 function overlaps(ranges: readonly OffsetRange[], range: OffsetRange): boolean {
@@ -238,7 +245,8 @@ function hasUnmatchedFrames(node: string, { facts, preview }: SegmentReading): b
 }
 
 function isOverrun({ first }: OffsetRange, { control }: ComparedFacts): boolean {
-  return control?.state === 'sealed' && first >= endOffset(control);
+  const seal = sealIn(control);
+  return seal !== null && first >= seal.endOffset;
 }
 
 /** The most records that a divergent or foreign copy can have and its peers lack. */

@@ -2,13 +2,14 @@
  * The one decision on whether a reading of a segment is still valid. Hosts scan at different speeds, so between any
  * two reads a segment can roll or expire, on one host before another.
  */
-import { endOffset, type ListedSegment } from '../../../control-plane/listed-segment.js';
+import type { ListedSegment } from '../../../control-plane/listed-segment.js';
 import { isSameSegment, type Snapshot } from '../../../control-plane/snapshot.js';
 import type { ComparedFacts } from '../../segment/assess/copy-state.js';
 import type { OwnState } from '../../metadata/contradictions.js';
 import { provenExpiries } from '../../metadata/expiry.js';
 import { intactEndOf } from '../../segment/model/copy-holding.js';
 import { allCopiesOf } from './live-segment.js';
+import { sealOf } from '../../../control-plane/seal.js';
 
 /**
  * - `expired`: a Raft majority has committed the deletion. The segment is gone, even if some copies remain.
@@ -105,7 +106,8 @@ export function isRoutineRoll(
     if (isFenced && node !== primary) return false;
     // A running follower only seems to be ahead, because it was read after its primary.
     return (
-      end === null || (end <= endOffset(later) && (end <= primaryEnd || running.includes(node)))
+      end === null ||
+      (end <= sealOf(later).endOffset && (end <= primaryEnd || running.includes(node)))
     );
   });
 }

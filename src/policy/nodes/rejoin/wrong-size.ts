@@ -8,7 +8,7 @@
 import { hasMajority } from '../../../basics/majority.js';
 import type { Snapshot } from '../../../control-plane/snapshot.js';
 import type { SegmentReading } from '../../segment/assess/running-copies.js';
-import { holdsOffsets } from '../../segment/model/compare-verdict.js';
+import { holdsOffsets, sealedRecordsIn } from '../../segment/model/compare-verdict.js';
 import {
   closedSizeOf,
   isIntactCopy,
@@ -55,7 +55,7 @@ export function judgedByLength(reading: SegmentReading, snapshot: Snapshot): Seg
   const standings = new Map(facts.seal.copies);
   for (const [node, atSeal] of standings) {
     if (!sound.includes(node)) continue;
-    standings.set(node, { ...atSeal, standing: 'good', records: facts.control.length });
+    standings.set(node, { ...atSeal, standing: 'good', records: sealedRecordsIn(facts.control) });
   }
 
   return { ...reading, facts: { ...facts, seal: standingOfSegment(standings) } };

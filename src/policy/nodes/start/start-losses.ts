@@ -10,6 +10,7 @@ import type { ListedSegment } from '../../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../../control-plane/snapshot.js';
 import { isMisnamed } from '../../../format/layout/names.js';
 import type { ClusterFiles, CopyProbe } from '../../metadata/cluster-files.js';
+import { sealIn } from '../../segment/model/compare-verdict.js';
 
 /** Intact records that a copy loses when the nodes start. */
 export interface StartLoss extends OffsetRange {
@@ -32,8 +33,8 @@ export function startLosses(
 ): StartLoss[] {
   return segments.flatMap((diagnosis) => {
     const { segment, control, primary, unsure } = diagnosis;
-    const isSealed = control?.state === 'sealed';
-    if (isSealed && convergingSegments.has(diagnosis)) return [];
+    const seal = sealIn(control);
+    if (seal && convergingSegments.has(diagnosis)) return [];
     const copies = diagnosis.copies.map((copy) => ({
       ...copy,
       unread: unreadIn(copy, unsure.length === 0),
@@ -50,7 +51,7 @@ export function startLosses(
       const atRisk = keepers.includes(copy)
         ? unread.filter(({ discarded }) => discarded)
         : [...readable, ...unread];
-      return mergeRanges(isSealed ? withinSeal(atRisk, control) : atRisk)
+      return mergeRanges(seal ? withinSeal(atRisk, seal) : atRisk)
         .flatMap((range) => subtractFromRange(range, survivors))
         .map((range) => ({ segment, node, ...range }));
     });

@@ -12,6 +12,8 @@ import {
 } from '../model/outline.js';
 import type { Seal } from '../../../control-plane/seal.js';
 import { filesInRange, type CopyRange } from './copy-range.js';
+import { endOfRecords } from '../model/file-offsets.js';
+import { skipRanges } from '../../../basics/offset-ranges.js';
 
 /**
  * The result of comparing a copy with the records that it should contain. `mended` means that all
@@ -68,13 +70,23 @@ export function assessCopy<V extends VersionOutline>(
   if ((isActive && copy.settled) || !isIntact(evidence.outline, files, range, spans))
     return { outcome: 'mended', reason: null, range, spans };
   if (isShort) return as('short');
-  return seal && files.some((file) => hasBytesPast(file, end)) && !copy.settledByNode
+  return isSettleable(range) && files.some((file) => hasBytesPast(file, end)) && !copy.settledByNode
     ? as('unsettled', 'the copy is longer than the sealed length: run malachi settle')
     : as('whole');
 }
 
-function hasBytesPast({ baseOffset, records, sizeBytes }: NamedFile, end: bigint): boolean {
-  return sizeBytes > 0 && baseOffset + BigInt(records) > end;
+/** Whether settling removes what follows the end. Neither the server nor `settle` changes a segment with holes. */
+function isSettleable({ isSeal, holes }: CopyRange): boolean {
+  return isSeal && holes.length === 0;
+}
+
+function hasBytesPast(file: NamedFile, end: bigint): boolean {
+  return file.sizeBytes > 0 && endOfRecords(file) > end;
+}
+
+/** Whether only lost offsets separate two offsets. */
+function isSamePlace({ holes }: CopyRange, a: bigint, b: bigint): boolean {
+  return skipRanges(holes, a) === skipRanges(holes, b);
 }
 
 function describeSizeMismatch({ least, most }: SizeBounds, { byteSize }: Seal): string | null {
@@ -83,7 +95,7 @@ function describeSizeMismatch({ least, most }: SizeBounds, { byteSize }: Seal): 
   return `the records total ${size} bytes, but the sealed size is ${byteSize}: refresh the metadata`;
 }
 
-/** Whether the copy's own files already contain the expected records, contiguous and in order. */
+/** Whether the copy's own files already contain the expected records, in order and without an undeclared gap. */
 function isIntact(
   outline: Outline,
   ownFiles: readonly NamedFile[],
@@ -93,11 +105,14 @@ function isIntact(
   // A node treats a corrupt batch file as empty, even if the corruption is after the sealed end.
   const isUncounted = ({ format, verdict }: FileOutline): boolean =>
     format !== null && !FORMATS[format].countsBySize && isDamage(verdict);
-  if (ownFiles[0]?.baseOffset !== range.start || (range.isSeal && ownFiles.some(isUncounted)))
-    return false;
+  const [first] = ownFiles;
+  if (!first || !isSamePlace(range, first.baseOffset, range.start)) return false;
+  if (range.isSeal && ownFiles.some(isUncounted)) return false;
   // A file past the end leaves a gap. Settling removes that file only if the copy has an overrun.
-  const isForSettling = range.isSeal && ownFiles.some((file) => hasBytesPast(file, range.end));
-  if (!isForSettling && ownFiles.some(({ baseOffset }) => baseOffset > range.end)) return false;
+  const isForSettling =
+    isSettleable(range) && ownFiles.some((file) => hasBytesPast(file, range.end));
+  const spanEnd = skipRanges(range.holes, range.end);
+  if (!isForSettling && ownFiles.some(({ baseOffset }) => baseOffset > spanEnd)) return false;
   const files = filesInRange(ownFiles, range);
   let at = 0;
   return files.every((file, n) => {
@@ -111,15 +126,11 @@ function isIntact(
 }
 
 /** Whether the tail needs no change, given that the file's records up to `end` are correct. */
-function hasValidTail(
-  file: NamedFile,
-  end: bigint,
-  { isSeal, isActive, leavesUnfinished }: CopyRange,
-  isLast: boolean,
-): boolean {
-  const { baseOffset, records, verdict, validBytes, sizeBytes, sealed } = file;
-  if (isLast && isSeal) return true;
-  if (baseOffset + BigInt(records) !== end) return false;
+function hasValidTail(file: NamedFile, end: bigint, range: CopyRange, isLast: boolean): boolean {
+  const { isActive, leavesUnfinished } = range;
+  const { verdict, validBytes, sizeBytes, sealed } = file;
+  if (isLast && isSettleable(range)) return true;
+  if (!isSamePlace(range, endOfRecords(file), end)) return false;
   // Zero padding would count toward the future sealed size, except in the file being written.
   if (isActive && (!isLast || sealed)) return sizeBytes === validBytes;
   return (

@@ -12,6 +12,7 @@ import {
 } from '../proof/reused-names.js';
 import {
   isCommittedBeyond,
+  declaredHoles,
   type CopyToAssess,
   type AssessmentRequest,
 } from '../model/assessment-request.js';
@@ -37,6 +38,15 @@ import { resolutionsOf, type Alternative, type Resolution } from './resolutions.
 import { withUncoveredTails } from './uncovered-tails.js';
 import { listUnproven, unprovenSpans, withOpenDecisions } from './unproven-records.js';
 import { findAllLeftovers } from '../proof/placeholder-histories.js';
+import {
+  containsOffset,
+  edgesOf,
+  mergeRanges,
+  subtractRanges,
+} from '../../../basics/offset-ranges.js';
+import { recordCount } from '../../../control-plane/seal.js';
+import { rangeOfStretch } from '../../../control-plane/lost-offsets.js';
+import { offsetRangesText } from '../../../basics/counting.js';
 
 export interface Assessment<V, Copy> {
   /** Replicas that are unavailable and may have records that no other copy has. */
@@ -88,7 +98,9 @@ export function* assess<
   const leftovers = yield* findAllLeftovers(allSources, copies, question);
   const foreignCopies = findForeignCopies(allSources, leftovers, question);
   const evidence = withoutLeftovers(allSources, leftovers, question);
-  const reason = describeStartMismatch(evidence.outline, question);
+  const reason =
+    describeStartMismatch(evidence.outline, question) ??
+    describeHoleMismatch(evidence.outline, question);
   if (reason !== null) return refuseAll(copies, reason, evidence.outline, question);
   const history = yield* chooseRecords(evidence, copies, question);
   const misfit = describeLengthMismatch(history, question);
@@ -311,6 +323,21 @@ function describeStartMismatch(
 }
 
 /**
+ * Returns an error if a replica declares a hole that the metadata lacks, and otherwise `null`. Example: the snapshot
+ * is older than the seal, and lists the segment as active. The hole would look like a loss that needs a placeholder.
+ */
+function describeHoleMismatch(outline: Outline, question: AssessmentRequest): string | null {
+  const ofReplicas = outline.files.flatMap(({ source, holes = [] }) => {
+    const { role, isLeftover } = itemAt(outline.sources, source);
+    return role === 'replica' && !isLeftover ? holes.map(rangeOfStretch) : [];
+  });
+  const unlisted = subtractRanges(ofReplicas, declaredHoles(question, outline.files));
+  return unlisted.length > 0
+    ? `a manifest declares ${offsetRangesText(mergeRanges(unlisted))} lost, but the metadata does not: refresh the metadata`
+    : null;
+}
+
+/**
  * Returns an error if a copy without corruption has exactly the sealed size, but ends before the seal. The records that
  * seem to be missing are then no loss. Otherwise returns `null`. Example: offsets 18 to 27 take 850 bytes.
  * A snapshot has the correct byte_size, but the end offset 28 as its length, so offsets 28 to 45 would seem lost.
@@ -331,7 +358,7 @@ function describeLengthMismatch<V extends VersionOutline>(
   if (!files) return null;
 
   const found = BigInt(sumOf(files, ({ records }) => records));
-  const length = seal.endOffset - seal.startOffset;
+  const length = recordCount(seal);
   return found > 0n && found < length
     ? `the sealed length is ${length}, but the first ${found} records already fill the sealed size of ${seal.byteSize} bytes: refresh the metadata`
     : null;
@@ -342,7 +369,10 @@ function boundsOf(ranges: readonly (CopyRange | null)[]): SpanBounds | null {
   return edges.length > 0 ? { first: edges.reduce(smaller), end: edges.reduce(larger) } : null;
 }
 
-/** Finds the versions of every offset that any copy may have to hold, whichever history is chosen. */
+/**
+ * Finds the versions of every offset that any copy may have to hold, whichever history is chosen. A declared hole
+ * gets no span, so it is neither missing, nor reconstructed, nor filled.
+ */
 function* findAllVersions<V extends VersionOutline>(
   evidence: Evidence<V>,
   copies: readonly CopyToAssess[],
@@ -351,12 +381,16 @@ function* findAllVersions<V extends VersionOutline>(
   const ranges = copies.flatMap((copy) => rangeOf(evidence, copy, question) ?? []);
   const bounds = boundsOf(ranges);
   if (!bounds) return [];
-  return yield* evidence.versions(bounds.first, bounds.end, [
+
+  const holes = declaredHoles(question, evidence.outline.files);
+  const spans = yield* evidence.versions(bounds.first, bounds.end, [
+    ...holes.flatMap(edgesOf),
     ...ranges.flatMap(({ start, end }) => [start, end]),
     ...evidence.outline.files.flatMap(({ baseOffset, namedEnd }) =>
       [baseOffset, namedEnd].filter((offset) => offset !== null),
     ),
   ]);
+  return spans.filter(({ first }) => !containsOffset(holes, first));
 }
 
 /** Restricts reconstruction and placeholders while an unavailable copy may have the real record. */

@@ -1,7 +1,11 @@
 import { compareBigints, larger, smaller } from '../../../basics/bigints.js';
 import { isDamage } from '../../../format/scan/tail.js';
 import { reachOf } from '../proof/reach.js';
-import type { CopyToAssess, AssessmentRequest } from '../model/assessment-request.js';
+import {
+  declaredHoles,
+  type CopyToAssess,
+  type AssessmentRequest,
+} from '../model/assessment-request.js';
 import type { VersionOutline } from '../model/choice.js';
 import { remainderOf, type CopyEnd, type CorruptTail, type Evidence } from '../model/evidence.js';
 import {
@@ -16,12 +20,15 @@ import {
   type RunOutline,
   type Source,
 } from '../model/outline.js';
+import type { OffsetRange } from '../../../basics/offset-ranges.js';
 
 /** The offsets that a copy should contain. The end is exclusive. */
 export interface CopyRange extends CopyEnd {
   /** Index into the outline's sources; `null` if the copy is missing. */
   readonly source: number | null;
   readonly start: bigint;
+  /** The offsets that the copy need not have, because they are declared lost. */
+  readonly holes: readonly OffsetRange[];
   /** The end comes from the sealed length, so any records after it are overrun. */
   readonly isSeal: boolean;
   /** The repair fences the log, and seals its last file. */
@@ -42,10 +49,17 @@ export function rangeOf<V extends VersionOutline>(
 ): CopyRange | null {
   if (activeFrom !== null)
     return resyncRange(evidence, source, activeFrom, absent.length > 0, prefer);
-  const basis = { source, isActive: false, isShort: false, leavesUnfinished: false, damage: null };
+  const { outline } = evidence;
+  const basis = {
+    source,
+    holes: declaredHoles({ seal, activeFrom }, outline.files),
+    isActive: false,
+    isShort: false,
+    leavesUnfinished: false,
+    damage: null,
+  };
   if (seal)
     return { ...basis, start: seal.startOffset, end: seal.endOffset, isSeal: true, fence: true };
-  const { outline } = evidence;
   // A new copy of an unsealed segment gets every record that the existing copies have.
   const sources = source === null ? sourcesWithRole(outline, 'replica', 'stray') : [source];
   const start = firstBase(outline, sources);
@@ -89,6 +103,7 @@ function resyncRange<V extends VersionOutline>(
   const damage = reach === end ? tail : reach < end ? remainderOf(tail, end) : null;
   const basis = {
     source,
+    holes: [],
     damage,
     isSeal: false,
     fence: false,

@@ -1,14 +1,15 @@
-import { smaller } from '../../../basics/bigints.js';
+import { smaller, MAX_U64 } from '../../../basics/bigints.js';
 import {
   containsOffset,
   mergeRanges,
   intersectRanges,
   subtractFromRange,
+  commonRanges,
   type OffsetRange,
 } from '../../../basics/offset-ranges.js';
 import type { CopyNeed, SegmentFacts } from '../findings/segment-facts.js';
 import { offsetsMissingOn, lacksPrimary, recordsAmong } from '../findings/segments.js';
-import type { CompareVerdict } from '../model/compare-verdict.js';
+import { sealedRecordsIn, type CompareVerdict } from '../model/compare-verdict.js';
 import {
   isIntactCopy,
   readableRangesOf,
@@ -160,7 +161,23 @@ export function diagnoseSegment(compared: ComparedFacts, preview: RepairPreview)
     ...(unproven.length > 0 && { unproven }),
     ...(fencedFollowers && { fencedFollowers }),
     ...(conflictCause && { conflictCause }),
+    ...lossAtStartOf(facts, copies),
   };
+}
+
+/** With other replicas, a failover seals the segment on those instead, and loses nothing. */
+function lossAtStartOf(
+  { control, copies, notSupplied }: ComparedFacts,
+  diagnoses: readonly CopyDiagnosis[],
+): Pick<SegmentFacts, 'lossAtStart'> {
+  const [copy] = copies.values();
+  const isOnlyCopy = control?.state === 'active' && copies.size + notSupplied.length === 1;
+  if (!isOnlyCopy || !copy?.lostIfSealed) return {};
+
+  const offsets = copy.lostIfSealed;
+  const found = intactOffsetsIn(diagnoses.filter(({ node }) => copies.has(node)));
+  const bounds = offsets.map(({ first, last }) => ({ first, last: last ?? MAX_U64 }));
+  return { lossAtStart: { offsets, intact: commonRanges(found, bounds) } };
 }
 
 /** A primary that was fenced before the first write has no log file, but it lacks nothing. */
@@ -262,12 +279,12 @@ function mismatchOf(facts: ComparedFacts, node: string) {
   const copy = facts.copies.get(node);
   if (!copy || !isIntactCopy(copy)) return {};
   const stored = BigInt(copy.records);
-  const records = smaller(stored, facts.control?.length ?? stored);
+  const records = smaller(stored, sealedRecordsIn(facts.control) ?? stored);
   return { mismatch: true as const, records, ...overrunOf(facts, node) };
 }
 
 function overrunOf({ copies, control }: ComparedFacts, node: string) {
-  const [copy, length] = [copies.get(node), control?.length ?? null];
+  const [copy, length] = [copies.get(node), sealedRecordsIn(control)];
   const extra = copy && isMeasured(copy) && length !== null ? BigInt(copy.records) - length : 0n;
   return extra > 0n ? { overrunRecords: extra } : {};
 }

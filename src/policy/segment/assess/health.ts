@@ -1,4 +1,9 @@
-import { segmentVerdictOf, passes, type CompareVerdict } from '../model/compare-verdict.js';
+import {
+  segmentVerdictOf,
+  passes,
+  sealedRecordsIn,
+  type CompareVerdict,
+} from '../model/compare-verdict.js';
 import { isMeasured, readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
 import type { RepairPreview } from './repair-preview.js';
 import { hasLogFile, stateOf, type ComparedFacts, isOrphanedFence } from './copy-state.js';
@@ -57,7 +62,7 @@ function isGood(facts: ComparedFacts, node: string): boolean {
 
 /** Whether the metadata expects no records and no copy has any. A missing copy is then harmless. */
 function hasNoRecords({ control, copies }: ComparedFacts): boolean {
-  const expectsRecords = control?.state === 'sealed' && control.length > 0n;
+  const expectsRecords = control?.state === 'sealed' && sealedRecordsIn(control) !== 0n;
   const isBlank = ({ status, records, unfinishedWrite }: CopyHolding): boolean =>
     control?.state === 'active' && records === 0 && (status === 'ok' || unfinishedWrite === true);
   return (

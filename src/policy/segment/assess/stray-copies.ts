@@ -1,13 +1,15 @@
-import { contentOf, type ControlFacts, type SegmentCopies } from '../model/compare-verdict.js';
+import { contentOf, sealIn, type SegmentCopies } from '../model/compare-verdict.js';
 import { readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
 import {
   mergeRanges,
   subtractFromRange,
   intersectRanges,
+  subtractRanges,
   type OffsetRange,
 } from '../../../basics/offset-ranges.js';
 import type { Need } from '../model/need.js';
 import { foreignKindOf, type RepairPreview } from './repair-preview.js';
+import { expectedRanges, holesOf, type Seal } from '../../../control-plane/seal.js';
 
 /**
  * The action needed for a copy outside the replica set. No node serves the copy, so it must be backed
@@ -24,8 +26,8 @@ export function needOfStray(
   if (foreignKindOf(preview, node) !== null) return 'keep';
   const others = mergeRanges(offsets);
   const isWanted = (range: OffsetRange): boolean => subtractFromRange(range, others).length > 0;
-  const seal = control?.state === 'sealed' ? control : null;
-  if (seal && !sealedRange(seal).some(isWanted)) return 'nothing';
+  const seal = sealIn(control);
+  if (seal && !expectedRanges(seal).some(isWanted)) return 'nothing';
   if (copy.status === 'unreadable') return 'look';
   const ownOffsets = [...readableRangesOf(copy), ...(copy.behindDamage ?? [])];
   if (seal) return withinSeal(ownOffsets, seal).some(isWanted) ? 'keep' : 'nothing';
@@ -44,13 +46,8 @@ function matchesReplicas(node: string, preview: RepairPreview): boolean {
   return isComplete && conflictRecords === 0n && unsure.length + notKnown.length === 0;
 }
 
-type Sealed = Pick<Extract<ControlFacts, { state: 'sealed' }>, 'startOffset' | 'length'>;
-
-/** Drops the offsets after the sealed end, which belong to the next segment. */
-export function withinSeal(ranges: readonly OffsetRange[], seal: Sealed): OffsetRange[] {
-  return intersectRanges(ranges, { first: 0n, last: seal.startOffset + seal.length - 1n });
-}
-
-function sealedRange({ startOffset, length }: Sealed): OffsetRange[] {
-  return length > 0n ? [{ first: startOffset, last: startOffset + length - 1n }] : [];
+/** Drops the offsets that no consumer gets from this segment: the lost ones, and those after the sealed end. */
+export function withinSeal(ranges: readonly OffsetRange[], seal: Seal): OffsetRange[] {
+  const beforeEnd = intersectRanges(ranges, { first: 0n, last: seal.endOffset - 1n });
+  return subtractRanges(beforeEnd, holesOf(seal));
 }

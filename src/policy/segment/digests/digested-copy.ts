@@ -61,7 +61,7 @@ export function outlineOf(copies: readonly DigestedCopy[]): Outline {
     for (const range of commonRanges(suspects, finds))
       addRun(likeliestFile(scanned, range.first), false, range, unverified);
     for (const [at, file] of scanned.entries()) {
-      const { format, baseOffset, records, logicalBytes, classification } = file;
+      const { format, baseOffset, records, holes, logicalBytes, classification } = file;
       const isLast = at === scanned.length - 1;
       // Batches after corruption are larger as record frames than as stored.
       const isPacked = isDamage(classification) && !FORMATS[format].countsBySize;
@@ -70,6 +70,7 @@ export function outlineOf(copies: readonly DigestedCopy[]): Outline {
         format,
         baseOffset,
         records,
+        ...(holes && { holes }),
         validBytes: logicalBytes,
         sizeBytes:
           logicalBytes +

@@ -1,9 +1,9 @@
 import { compareBigints, larger, smaller } from '../../../basics/bigints.js';
 import { MIN_FRAME_BYTES } from '../../../format/frame/frame.js';
 import type { SizeBounds } from '../model/evidence.js';
-import type { Seal } from '../../../control-plane/seal.js';
+import { holesOf, type Seal } from '../../../control-plane/seal.js';
 import type { DigestedRange } from '../model/digested-range.js';
-import type { OffsetRange } from '../../../basics/offset-ranges.js';
+import { skipRanges, type OffsetRange } from '../../../basics/offset-ranges.js';
 
 /** Bounds the size of the records in `[start, end)` using one copy's ranges. */
 export function sizeWithin(
@@ -51,18 +51,20 @@ export function sizeAtSeal(
  */
 function addUp(
   ranges: readonly DigestedRange[],
-  { startOffset, endOffset }: Seal,
+  seal: Seal,
 ): SizeBounds & { readonly measuredEnd: bigint } {
-  const bytesUpTo = new Map([[startOffset, 0]]);
+  const { startOffset, endOffset } = seal;
+  const holes = holesOf(seal);
+  const bytesUpTo = new Map([[skipRanges(holes, startOffset), 0]]);
   let size = { ...ANY_SIZE, measuredEnd: startOffset };
   for (const range of ranges.toSorted((a, b) => compareBigints(a.first, b.first))) {
     const front = bytesUpTo.get(range.first);
     if (front === undefined) continue;
-    bytesUpTo.set(range.last + 1n, front + range.bytes);
+    bytesUpTo.set(skipRanges(holes, range.last + 1n), front + range.bytes);
     if (range.first >= endOffset || range.last < endOffset) continue;
     const { least, most } = sizeWithin([range], startOffset, endOffset);
     size = { least: front + least, most: front + most, measuredEnd: range.first };
   }
-  const bytes = bytesUpTo.get(endOffset);
+  const bytes = bytesUpTo.get(skipRanges(holes, endOffset));
   return bytes === undefined ? size : { least: bytes, most: bytes, measuredEnd: endOffset };
 }

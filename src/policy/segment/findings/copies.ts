@@ -66,7 +66,7 @@ export const mismatchedCopy: CopyFinding = {
   summary: 'an intact copy that does not fit the metadata',
   what:
     'The copies agree with each other, but not with the start_offset, length or byte_size of the segment. ' +
-    'length counts records, and is not the end offset. In JSON, the copy is "damaged" with "mismatch".',
+    'length counts offsets, and is not the end offset. In JSON, the copy is "damaged" with "mismatch".',
   next: 'Refresh the snapshot, or correct it if it was written by hand. Then run "malachi diagnose" again.',
   tone: 'unknown',
   meaning: 'The copy is intact, but the metadata gives it another start, length or size.',
@@ -172,7 +172,7 @@ export const unknownCopy: CopyFinding = {
   term: 'unknown',
   summary: 'a copy that was not supplied or could not be read',
   what:
-    'The copy was not checked. It may have records that no other replica has. The copies of a segment with lost offsets are never checked: see lost_offsets. As an outcome of ' +
+    'The copy was not checked. It may have records that no other replica has. As an outcome of ' +
     'settle, the host did not respond, and the JSON sets "outcome_unknown". In plan-overrun, see after seal.',
   next:
     'Pass its log directory with --node, or the output of "malachi inventory --records" with --inventory. ' +

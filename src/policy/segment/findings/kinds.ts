@@ -38,6 +38,7 @@ import {
   unownedRecords,
   unprovenRecords,
   unsureRecords,
+  lossAtStart,
 } from './segments.js';
 
 /*
@@ -89,6 +90,7 @@ export const COPY_REMARKS = { surplus, filled: filledRecords };
 export const SEGMENT_FINDINGS = {
   reusedName,
   atRisk: recordsAtRisk,
+  lossAtStart,
   fencedFollowers,
   unowned: unownedRecords,
   lost: lostRecords,

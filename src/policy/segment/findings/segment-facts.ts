@@ -5,6 +5,7 @@ import type { CopyStatus } from '../model/copy-holding.js';
 import type { Need } from '../model/need.js';
 import type { UnprovenRecords } from '../model/unproven.js';
 import type { Explanation } from './finding.js';
+import type { AbandonedOffsets } from '../../../format/scan/measure-loss.js';
 
 /** An inclusive range of unrecoverable offsets, with its neighbours' timestamps (epoch ms). */
 export interface LostRecords {
@@ -42,6 +43,13 @@ export interface SegmentLosses {
   readonly notKnown: readonly NotKnown[];
 }
 
+export interface LossAtStart {
+  /** The offsets that the seal would declare lost. */
+  readonly offsets: readonly AbandonedOffsets[];
+  /** The intact records among them. */
+  readonly intact: readonly OffsetRange[];
+}
+
 export interface SegmentFacts extends SegmentLosses {
   readonly segment: string;
   readonly control: ControlFacts | null;
@@ -54,6 +62,8 @@ export interface SegmentFacts extends SegmentLosses {
   readonly unowned: readonly OffsetRange[];
   /** The followers whose fences leave this active segment without a majority for writes. */
   readonly fencedFollowers?: readonly string[];
+  /** Set if this is the only copy of an active segment, and the server would seal it around its corruption. */
+  readonly lossAtStart?: LossAtStart;
   /** Absent if there are none, and with inventories. */
   readonly unproven?: readonly UnprovenRecords[];
   /** Set if the conflicting records have only one version, and this is why they need a decision. */

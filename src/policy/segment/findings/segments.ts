@@ -13,6 +13,7 @@ import {
   mergeRanges,
   subtractFromRange,
   intersectRanges,
+  countOffsets,
   type OffsetRange,
   type SegmentOffsetRange,
 } from '../../../basics/offset-ranges.js';
@@ -70,6 +71,34 @@ export const recordsAtRisk: SegmentFinding = {
   next: 'Resync the copies before starting any node. Run the repair that "malachi diagnose" prints.',
   describe: (segments) => segments.filter(({ atRisk }) => atRisk.length > 0).map(riskSentence),
 };
+
+export const lossAtStart: SegmentFinding = {
+  term: 'loss_at_start',
+  aliases: ['loss at start', 'lost_if_sealed'],
+  summary: 'records that the server would give up to seal the only copy',
+  what: 'The only copy of an active segment is corrupt. A plan can correct a flipped bit, and keeps the intact records after the corruption.',
+  node: 'Since 0.30, the node seals the segment at the next read or write, and declares the corrupt offsets lost. If it cannot step over a corrupt frame, it also gives up the rest of the file. No later repair brings those records back.',
+  next: 'Keep the node stopped, and apply the plan that "malachi diagnose" offers.',
+  describe: (segments) => segments.flatMap(lossAtStartSentence),
+};
+
+function lossAtStartSentence({ segment, primary, lossAtStart: loss }: SegmentFacts): string[] {
+  if (!loss) return [];
+
+  const names = loss.offsets.map(({ first, last }) =>
+    last === null ? `everything from offset ${first} on` : offsetsText({ first, last }),
+  );
+  const shown =
+    names.length > MAX_LISTED_RANGES
+      ? [...names.slice(0, MAX_LISTED_RANGES), 'more (see --json)']
+      : names;
+  const intact = countOffsets(loss.intact);
+  const including = intact > 0n ? `, including ${count(intact, 'intact record')}` : '';
+  return [
+    `Repair ${segment} before ${primary} serves it: the node would permanently give up ${sentenceList(shown)}${including}. ` +
+      'A plan corrects a flipped bit, and keeps every intact record.',
+  ];
+}
 
 /** Offsets readable on other replicas but absent on `node`. Empty if its copy was not read. */
 export function offsetsMissingOn(

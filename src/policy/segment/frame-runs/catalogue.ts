@@ -30,9 +30,16 @@ interface SealedTotals extends Pick<
   readonly isChanged: boolean;
 }
 
+interface Resume {
+  readonly offset: bigint;
+  readonly position: number;
+}
+
 /** The scan result for one log file. */
 export interface CatalogueFile extends FileOutline, SeenFile {
   readonly diff?: FileDiff | null;
+  /** With `holes`: where the records resume after each. The positions are those of the stored file. */
+  readonly resumes?: readonly Resume[];
   /** Offsets that contain placeholders. */
   readonly filled: readonly OffsetRange[];
   /** The timestamp of the frame at position 0, in epoch milliseconds. */

@@ -1,5 +1,10 @@
 import type { Interruptible } from '../../../basics/interruptible.js';
-import { FORMATS, storedPosition, type FrameFormat } from '../../../format/frame-format.js';
+import {
+  FORMATS,
+  storedPosition,
+  viewPosition,
+  type FrameFormat,
+} from '../../../format/frame-format.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../../format/frame/frame.js';
 import { PlaceholderCollector } from '../../../format/healing/placeholder-collector.js';
 import type { FrameKernel } from '../../../format/kernel/frame-kernel.js';
@@ -34,7 +39,7 @@ export interface ScannedRuns {
 
 export interface FileToScan extends Pick<
   ReadLogFileOptions,
-  'endOffset' | 'sidecar' | 'content' | 'onValidBytes'
+  'endOffset' | 'holes' | 'sidecar' | 'content' | 'onValidBytes'
 > {
   /** The file index to store in the runs. */
   readonly number: number;
@@ -93,6 +98,7 @@ export function* scanRuns(
       baseOffset: firstOffset,
       parse: true,
       format: FORMATS.record,
+      holes: walked.holes.map((hole) => ({ ...hole, resume: viewPosition(view, hole.resume) })),
       onReached,
       ...listeners,
     });
@@ -104,8 +110,7 @@ export function* scanRuns(
   const inFile = (position: number): number => storedPosition(view, position);
   if (state.outOfSequence > 0)
     yield* mapPositions(collectMisplaced(view, kernel, baseOffset, bytes, collector), inFile);
-  else if (records > 0)
-    collector.runs.push({ file, chain: true, firstOffset, records, position: 0, bytes, marks });
+  else collector.runs.push(...chainRuns(file, shown, marks));
   if (shown.isDamaged) {
     // Without a base offset or a preceding record, any offset may come first.
     const afterLast = state.lastOffset === null ? 0n : state.lastOffset + 1n;
@@ -124,6 +129,37 @@ export function* scanRuns(
     unreadablePosition,
     filled: filled.ranges,
   };
+}
+
+/**
+ * Returns one run for each readable stretch of a valid prefix.
+ *
+ * @param marks count the records from the start of the file.
+ */
+function chainRuns(
+  file: number,
+  { state, holes, validBytes }: LogFileReading,
+  marks: readonly Mark[],
+): Run[] {
+  const runs: Run[] = [];
+  let start = { offset: state.baseOffset, position: 0, record: 0 };
+  const endStretch = (endOffset: bigint, endPosition: number): number => {
+    const { offset: firstOffset, position, record } = start;
+    const records = Number(endOffset - firstOffset);
+    if (records === 0) return record;
+
+    const ownMarks = marks
+      .filter((mark) => position < mark.position && mark.position <= endPosition)
+      .map((mark) => ({ ...mark, record: mark.record - record }));
+    const bytes = endPosition - position;
+    runs.push({ file, chain: true, firstOffset, records, position, bytes, marks: ownMarks });
+    return record + records;
+  };
+
+  for (const { from, count, position, resume } of holes)
+    start = { offset: from + count, position: resume, record: endStretch(from, position) };
+  endStretch(state.nextOffset, validBytes);
+  return runs;
 }
 
 /** An append during the walk looks like corruption, and the search for frames would read the blank tail several times. */

@@ -1,10 +1,12 @@
 import { provesRecords, type ConsumerPosition } from '../../../control-plane/consumer-positions.js';
 import type { ListedSegment, DeletedSegment } from '../../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../../control-plane/snapshot.js';
-import { sealOf, type Seal } from '../../../control-plane/seal.js';
-import type { Source } from './outline.js';
+import { sealOf, holesOf, type Seal } from '../../../control-plane/seal.js';
+import type { Source, FileOutline } from './outline.js';
 import type { ReconstructionOptions } from './reconstructed-record.js';
 import type { UnprovenChoice } from './unproven.js';
+import { rangeOfStretch } from '../../../control-plane/lost-offsets.js';
+import { mergeRanges, type OffsetRange } from '../../../basics/offset-ranges.js';
 
 /** The target state of a segment's copies. Without metadata, each copy keeps its own bounds. */
 export interface SegmentTarget {
@@ -46,6 +48,19 @@ export function segmentTargetOf(
     absent: entry ? entry.replicaSet.filter((node) => !nodes.includes(node)) : [],
     without,
   };
+}
+
+/**
+ * The offsets that no copy needs to have. The seal decides. Without metadata, the manifest of any copy is the only
+ * record of them.
+ */
+export function declaredHoles(
+  { seal, activeFrom }: Pick<SegmentTarget, 'seal' | 'activeFrom'>,
+  files: readonly Pick<FileOutline, 'holes'>[],
+): OffsetRange[] {
+  if (seal) return holesOf(seal);
+  if (activeFrom !== null) return [];
+  return mergeRanges(files.flatMap(({ holes = [] }) => holes.map(rangeOfStretch)));
 }
 
 /** Whether a consumer group has committed an offset beyond `end`. */

@@ -9,6 +9,9 @@ import {
 import type { DifferingRun } from './differing-run.js';
 import { minorityOf } from '../../common/minority.js';
 import type { SegmentStanding } from '../../overruns/seal-standing.js';
+import { holesOf, recordCount, sealOf, type Seal } from '../../../control-plane/seal.js';
+import type { LostStretch } from '../../../control-plane/lost-offsets.js';
+import { skipRanges } from '../../../basics/offset-ranges.js';
 
 /*
  * Decides whether the copies of a segment contain the same records. Only the record bytes and their
@@ -26,9 +29,23 @@ export type ControlFacts =
   | {
       readonly state: 'sealed';
       readonly startOffset: bigint;
+      /** The span of offsets, including the lost ones. */
       readonly length: bigint;
       readonly byteSize: bigint;
+      /** Absent if there are none. */
+      readonly lost?: readonly LostStretch[];
     };
+
+/** `null` unless the segment is sealed. */
+export function sealIn(control: ControlFacts | null): Seal | null {
+  return control?.state === 'sealed' ? sealOf(control) : null;
+}
+
+/** The number of sealed records; `null` unless the segment is sealed. */
+export function sealedRecordsIn(control: ControlFacts | null): bigint | null {
+  const seal = sealIn(control);
+  return seal && recordCount(seal);
+}
 
 export interface SegmentCopies {
   /** `null` without metadata, or if the metadata does not list the segment. */
@@ -101,12 +118,12 @@ export function segmentVerdictOf(segment: SegmentCopies): SegmentVerdict {
   const missingNodes = where(({ status }) => status === 'missing');
   if (missingNodes.length > 0) {
     const nobodyHasAny = where((copy) => isMeasured(copy) && copy.records > 0).length === 0;
-    const noneIsDue = control?.state !== 'sealed' || control.length === 0n;
+    const noneIsDue = control?.state !== 'sealed' || sealedRecordsIn(control) === 0n;
     return { verdict: nobodyHasAny && noneIsDue ? 'benign' : 'missing', nodes: missingNodes };
   }
   const emptyNodes = where(({ status }) => status === 'empty');
   // A segment that is sealed before its first record has only a fence.
-  if (emptyNodes.length > 0 && control?.length !== 0n)
+  if (emptyNodes.length > 0 && sealedRecordsIn(control) !== 0n)
     return { verdict: 'empty', nodes: emptyNodes };
   if (segment.unlisted) return { verdict: 'extra', nodes };
 
@@ -122,14 +139,21 @@ export function segmentVerdictOf(segment: SegmentCopies): SegmentVerdict {
   return { verdict: otherFiles.length > 0 ? 'benign' : 'identical', nodes: otherFiles };
 }
 
-/** Whether a copy contains exactly the sealed range. */
+/** Whether a copy contains exactly the sealed records' offsets. Its declared gaps must have been dropped. */
 export function holdsOffsets(
   { records, firstOffset, nextOffset, gaps }: CopyHolding,
-  { startOffset, length }: Extract<ControlFacts, { state: 'sealed' }>,
+  control: Extract<ControlFacts, { state: 'sealed' }>,
 ): boolean {
-  if (records === null) return length === 0n;
-  if (BigInt(records) !== length || gaps.length > 0) return false;
-  return length === 0n || (firstOffset === startOffset && nextOffset === startOffset + length);
+  const seal = sealOf(control);
+  const sealedRecords = recordCount(seal);
+  if (records === null) return sealedRecords === 0n;
+  if (BigInt(records) !== sealedRecords || gaps.length > 0) return false;
+  if (sealedRecords === 0n) return true;
+
+  const holes = holesOf(seal);
+  const isAt = (offset: bigint | null, bound: bigint): boolean =>
+    offset !== null && skipRanges(holes, offset) === skipRanges(holes, bound);
+  return isAt(firstOffset, seal.startOffset) && isAt(nextOffset, seal.endOffset);
 }
 
 /** The nodes whose intact copies contradict a seal that no copy confirms, so that the seal is in doubt. */

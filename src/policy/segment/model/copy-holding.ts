@@ -1,7 +1,10 @@
 import { larger } from '../../../basics/bigints.js';
 import { sumOf } from '../../../basics/lists.js';
-import { mergeRanges, type OffsetRange } from '../../../basics/offset-ranges.js';
+import { mergeRanges, subtractFromRange, type OffsetRange } from '../../../basics/offset-ranges.js';
 import type { TailFrames } from './evidence.js';
+import type { LostStretch } from '../../../control-plane/lost-offsets.js';
+import { offsetsOfFile } from './file-offsets.js';
+import type { AbandonedOffsets } from '../../../format/scan/measure-loss.js';
 
 /**
  * The result of reading one copy:
@@ -58,6 +61,10 @@ export interface ComparedFile {
   readonly records: number;
   /** Length of the valid prefix, in bytes. */
   readonly valid: number;
+  /** The declared holes that the scan skipped. Absent if there are none. */
+  readonly holes?: readonly LostStretch[];
+  /** With `holes`: the size of the records as record frames, which omits the holes. */
+  readonly recordBytes?: number;
   /** Position of the first frame with an unexpected offset, if any. */
   readonly firstOutOfSequencePosition?: number;
   /** Position of the first frame that has a valid checksum but cannot be decoded, if any. */
@@ -96,7 +103,7 @@ export interface MeasuredHolding {
   /** Records, and the bytes of their frames, in the valid prefixes of all files. */
   readonly records: number;
   readonly bytes: number;
-  /** First offset and exclusive end offset, derived from file names and record counts. */
+  /** First offset and exclusive end offset of the records, derived from file names, record counts and holes. */
   readonly firstOffset: bigint | null;
   readonly nextOffset: bigint | null;
   /** Gaps and overlaps between consecutive files. */
@@ -112,6 +119,8 @@ export interface MeasuredHolding {
   readonly unfinishedWrite?: true;
   /** Intact records that are unreadable because they follow corruption. Absent if none. */
   readonly behindDamage?: readonly UnreachableRange[];
+  /** What the server gives up if this is the only copy of an active segment. Absent if it would not seal the copy. */
+  readonly lostIfSealed?: readonly AbandonedOffsets[];
 }
 
 export function isMeasured(copy: CopyHolding): copy is MeasuredHolding {
@@ -124,9 +133,9 @@ export function unmeasured(status: 'unreadable' | 'missing'): CopyHolding {
   return { status, ...nothing, ...offsets, files: [] };
 }
 
-/** The size that healing measures for a copy that its node has not opened. Blank space counts, except after batches. */
+/** The size that healing measures for a copy that its node has not opened. Blank space counts, except after batches or holes. */
 export function closedSizeOf({ files }: Pick<CopyHolding, 'files'>): number {
-  return sumOf(files, ({ size, logicalBytes }) => logicalBytes ?? size);
+  return sumOf(files, ({ size, logicalBytes, recordBytes }) => recordBytes ?? logicalBytes ?? size);
 }
 
 /** A range of intact records that follow corruption in their file. */
@@ -164,16 +173,27 @@ export function coversTail(copy: CopyHolding, shorter: CopyHolding, frames: Tail
 
 /** The offsets that a node can read from a copy. */
 export function readableRangesOf({ files }: Pick<CopyHolding, 'files'>): OffsetRange[] {
-  return mergeRanges(
-    files.flatMap(({ baseOffset, records }) =>
-      records > 0 ? { first: baseOffset, last: baseOffset + BigInt(records) - 1n } : [],
-    ),
-  );
+  return mergeRanges(files.flatMap(offsetsOfFile));
+}
+
+/** The offsets of the intact records, even if they follow corruption. */
+export function intactOffsetsOf(copy: CopyHolding): OffsetRange[] {
+  return mergeRanges([...readableRangesOf(copy), ...(copy.behindDamage ?? [])]);
 }
 
 /** The readable offsets, excluding files with out-of-sequence or undecodable frames. */
 export function inSequenceRangesOf({ files }: Pick<CopyHolding, 'files'>): OffsetRange[] {
   return readableRangesOf({ files: files.filter((file) => !hasInvalidFrames(file)) });
+}
+
+/** Drops the gaps between files that are declared lost. Healing writes one file for each readable stretch. */
+export function withoutDeclaredGaps(copy: CopyHolding, holes: readonly OffsetRange[]): CopyHolding {
+  const gaps = copy.gaps.flatMap((gap) =>
+    gap.kind === 'missing'
+      ? subtractFromRange(gap, holes).map((rest) => ({ ...gap, ...rest }))
+      : gap,
+  );
+  return { ...copy, gaps };
 }
 
 export interface SegmentGap {

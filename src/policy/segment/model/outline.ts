@@ -3,6 +3,7 @@ import { itemAt } from '../../../basics/lists.js';
 import type { FormatName } from '../../../format/frame-format.js';
 import { TAIL_WINDOW_BYTES, type TailClass } from '../../../format/scan/tail.js';
 import { subtractRanges, mergeRanges, type OffsetRange } from '../../../basics/offset-ranges.js';
+import type { LostStretch } from '../../../control-plane/lost-offsets.js';
 
 /** Maps a segment's offsets to sources and files. Built from a scan or from inventories. */
 export interface Outline {
@@ -47,6 +48,8 @@ export interface FileOutline {
   /** Length of the valid prefix. `records` counts the frames in it. */
   readonly validBytes: number;
   readonly records: number;
+  /** The declared holes that the scan skipped. Absent if there are none. */
+  readonly holes?: readonly LostStretch[];
   readonly verdict: TailClass;
   readonly sealed: boolean;
   readonly badIndex: boolean;
@@ -132,12 +135,18 @@ export function isRejectedIn(
   return rejectedFrom !== undefined && rejectedFrom < end;
 }
 
-/** Whether a run starts its file at the offset in the file's name. An unnamed donor has no such offset. */
+/**
+ * Whether a run starts its file at the offset in the file's name, or resumes it after a declared hole. An unnamed donor
+ * has no such offset.
+ */
 export function startsFile(
   files: Outline['files'],
   { file, chain, firstOffset }: RunOutline,
 ): boolean {
-  return chain && (itemAt(files, file).baseOffset ?? firstOffset) === firstOffset;
+  if (!chain) return false;
+  const { baseOffset, holes = [] } = itemAt(files, file);
+  if ((baseOffset ?? firstOffset) === firstOffset) return true;
+  return holes.some(({ from, count }) => from + count === firstOffset);
 }
 
 /** The offsets of unverified runs that no source has a verified record for. */

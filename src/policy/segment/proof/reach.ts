@@ -8,6 +8,7 @@ import {
   type NamedFile,
   type Outline,
 } from '../model/outline.js';
+import { endOfRecords, nextOffsetOf } from '../model/file-offsets.js';
 
 /**
  * The offset up to which a copy proves that records existed. Verified records prove it, and so does
@@ -24,11 +25,11 @@ export function reachOf(outline: Outline, source: number, start: bigint): bigint
   let front = start;
   for (const file of filesOf(files, source)) {
     if (isMisnamed(outline, file, front)) continue;
-    const { baseOffset, records, namedEnd } = file;
-    front = larger(front, baseOffset + BigInt(records));
+    const { baseOffset, namedEnd } = file;
+    front = larger(front, nextOffsetOf(file));
     reach = larger(reach, namedEnd ?? baseOffset);
     // A node serves these frames by position, and no other copy shows that they are wrong.
-    if (isOnlyCopy) reach = larger(reach, baseOffset + BigInt(records));
+    if (isOnlyCopy) reach = larger(reach, endOfRecords(file));
   }
   const rejectedFrom = sources[source]?.rejectedFrom;
   if (rejectedFrom === undefined) return reach;

@@ -7,11 +7,14 @@ import type {
 } from '../model/assessment-request.js';
 import type { Span, VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
-import { endOf, filesOf, sourceOf, type FileOutline, type Source } from '../model/outline.js';
+import { endOf, filesOf, sourceOf, type Source, type NamedFile } from '../model/outline.js';
 import { groupByHistory, type FirstRecord } from './first-records.js';
 import { sourcesOf } from './histories.js';
 import { isMajority } from '../../../basics/majority.js';
 import { isDeletionCommitted } from '../../../control-plane/listed-segment.js';
+import { endOfRecords } from '../model/file-offsets.js';
+import { skipRanges } from '../../../basics/offset-ranges.js';
+import { holesOf } from '../../../control-plane/seal.js';
 
 /** Producers set timestamps, so only a large difference is worth a question. */
 const MAX_AGE_AT_OPENING_MS = 24n * 60n * 60n * 1000n;
@@ -169,10 +172,15 @@ function holdersOf(
   liveStart: bigint,
   seal: SegmentTarget['seal'],
 ): Holder[] {
+  const holes = seal ? holesOf(seal) : [];
   const known = evidence.outline.sources.flatMap(({ name, role }, source) => {
     const files = filesOf(evidence.outline.files, source);
-    const [start, time] = [files[0]?.baseOffset ?? null, evidence.firstTimestamp(source)];
-    if (start === null || time === null || files[0]?.records === 0) return [];
+    const [firstFile] = files;
+    const time = evidence.firstTimestamp(source);
+    if (!firstFile || time === null || firstFile.records === 0) return [];
+    // If the first offset is lost, a healed copy starts after it, and the original file before it.
+    const isAtStart = skipRanges(holes, firstFile.baseOffset) === skipRanges(holes, liveStart);
+    const start = isAtStart ? liveStart : firstFile.baseOffset;
     // See `placeholder-histories.ts`.
     if (evidence.hasPlaceholder(source, start)) return [];
     const bytes = BigInt(sumOf(files, ({ validBytes }) => validBytes));
@@ -188,11 +196,12 @@ function holdersOf(
 }
 
 /** Whether each file reaches the next one, and the last one reaches the seal or is not corrupt. */
-function isWhole(files: readonly FileOutline[], seal: SegmentTarget['seal']): boolean {
-  return files.every(({ baseOffset, records, verdict }, at) => {
+function isWhole(files: readonly NamedFile[], seal: SegmentTarget['seal']): boolean {
+  const holes = seal ? holesOf(seal) : [];
+  return files.every((file, at) => {
     const end = files[at + 1]?.baseOffset ?? seal?.endOffset;
-    if (end === undefined) return verdict !== 'rot';
-    return baseOffset !== null && baseOffset + BigInt(records) >= end;
+    if (end === undefined) return file.verdict !== 'rot';
+    return skipRanges(holes, endOfRecords(file)) >= end;
   });
 }
 

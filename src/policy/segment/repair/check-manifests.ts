@@ -11,6 +11,7 @@ import type { Catalogue, CatalogueFile } from '../frame-runs/catalogue.js';
 import type { FileBytes } from '../frame-runs/run-cursor.js';
 import { cursorAt } from '../frame-runs/span-records.js';
 import type { Version } from '../frame-runs/span.js';
+import { declaresHoles } from '../../../format/sidecar/file-manifest.js';
 
 /** A sealed file that has an intact manifest. */
 interface SealedFile {
@@ -48,7 +49,8 @@ export function checkManifests(
 
 function sealedFilesOf({ files }: Catalogue): SealedFile[] {
   return files.flatMap(({ manifest, baseOffset, verdict }, index) => {
-    if (!manifest || baseOffset === null) return [];
+    // The count in a manifest with holes gives no offset.
+    if (!manifest || declaresHoles(manifest) || baseOffset === null) return [];
     const endOffset = baseOffset + manifest.records;
     return { index, baseOffset, endOffset, manifest, isCorrupt: isDamage(verdict) };
   });

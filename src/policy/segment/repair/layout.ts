@@ -19,6 +19,8 @@ import type { FileBytes } from '../frame-runs/run-cursor.js';
 import type { Holder, Version } from '../frame-runs/span.js';
 import { tombstonesOfBatch, type BatchEncoding } from '../../../format/batch/pack.js';
 import { tombstonesInCorruptBatches } from './reconstruct-batches.js';
+import { endOfRecords } from '../model/file-offsets.js';
+import { containsOffset, subtractFromRange } from '../../../basics/offset-ranges.js';
 
 /** An inclusive range of records copied from another source. */
 export interface Taken {
@@ -41,7 +43,8 @@ interface Part {
 
 /**
  * Plans the files of a repaired copy. Keeps the copy's file boundaries. Where the copy has no
- * files, uses the boundaries of the source that supplies the most records.
+ * files, uses the boundaries of the source that supplies the most records. Like healing, writes one file for each
+ * stretch between declared holes, so no new file has corruption to declare.
  *
  * @param spans must cover the copy's range and be split at the base offsets of all copies' files.
  */
@@ -128,8 +131,9 @@ function latest(holders: readonly Holder[]): Holder | undefined {
 
 /** The base offsets of the repaired copy's files, ascending. */
 function boundaries(catalogue: Catalogue, copy: CopyRange, parts: readonly Part[]): bigint[] {
-  const { start, end } = copy;
-  const bases = new Set([start]);
+  const { start, end, holes } = copy;
+  const stretches = subtractFromRange({ first: start, last: end - 1n }, holes);
+  const bases = new Set(stretches.map(({ first }) => first));
   const ownFiles = filesInRange(catalogue.files, copy);
   for (const { baseOffset } of ownFiles) bases.add(baseOffset);
   const sealedEnd = copy.isActive ? endOfSealed(ownFiles) : null;
@@ -148,17 +152,19 @@ function boundaries(catalogue: Catalogue, copy: CopyRange, parts: readonly Part[
       !fileBefore ||
       (fileBefore.verdict !== 'torn' &&
         fileBefore.verdict !== 'rot' &&
-        fileBefore.baseOffset + BigInt(fileBefore.records) <= baseOffset);
+        endOfRecords(fileBefore) <= baseOffset);
     if (isFree) bases.add(baseOffset);
   }
-  return [...bases].sort(compareBigints);
+
+  const outsideHoles = [...bases].filter((base) => !containsOffset(holes, base));
+  return outsideHoles.length > 0 ? outsideHoles.sort(compareBigints) : [start];
 }
 
 /** The end of the last file, if it is sealed and intact. A node starts a new file there. */
 function endOfSealed(ownFiles: readonly NamedFile[]): bigint | null {
   const last = ownFiles.at(-1);
   if (last?.sealed !== true || isDamage(last.verdict)) return null;
-  return last.baseOffset + BigInt(last.records);
+  return endOfRecords(last);
 }
 
 /** The other source that most of the records come from. */

@@ -40,14 +40,19 @@ export class LostRecordLocator {
     spansAfter: Iterable<ChosenSpan<Version>>,
   ): LostRecordLocation[] {
     const knownSpans = [...known(spansAfter, end)];
-    return this.#files.flatMap(({ baseOffset, sizeBytes, source }, file) => {
+    return this.#files.flatMap(({ baseOffset, sizeBytes, source, format, resumes }, file) => {
       if (isRejectedIn(itemAt(this.#sources, source), first, end)) return [];
       const runs = itemAt(this.#runsOf, file);
       const at = runs.findLastIndex((run) => endOf(run) <= first);
       const run = runs[at];
-      const anchor = run
+      const afterRun = run
         ? { position: run.position + run.bytes, offset: endOf(run) }
         : { position: 0, offset: baseOffset ?? first + 1n };
+      // No intact run leads to the record that follows a declared hole.
+      const afterHole = resumes?.findLast(
+        ({ offset }) => afterRun.offset < offset && offset <= first,
+      );
+      const anchor = afterHole && format !== 'batch' ? afterHole : afterRun;
       const lead = bytesBetween(knownBackwards(spansBefore, first), anchor.offset, first);
       if (lead === null) return [];
       const position = anchor.position + lead;

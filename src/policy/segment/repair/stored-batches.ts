@@ -8,7 +8,7 @@ import { spliceBatches } from '../../../format/healing/splice-batch.js';
 import { memorySource } from '../../../format/scan/byte-source.js';
 import type { ChosenSpan, SpanBounds } from '../model/choice.js';
 import type { ReconstructedRecord, ReconstructionOptions } from '../model/reconstructed-record.js';
-import type { Catalogue } from '../frame-runs/catalogue.js';
+import type { Catalogue, CatalogueFile } from '../frame-runs/catalogue.js';
 import { batchBoundaryAfter, type FrameBoundary } from '../frame-runs/corrupt-regions.js';
 import type { FileBytes } from '../frame-runs/run-cursor.js';
 import { isRejectedIn } from '../model/outline.js';
@@ -107,8 +107,9 @@ function regionsWith(
     const owner = itemAt(sources, outline.source);
     const ownRuns = runsByFile.get(file) ?? [];
     return [undefined, ...ownRuns].flatMap((run, at) => {
-      const start = batchBoundaryAfter(run, outline, bytesOf(file));
-      if (!start) return [];
+      const boundary = batchBoundaryAfter(run, outline, bytesOf(file));
+      if (!boundary) return [];
+      const start = { ...boundary, ...resumeAfter(boundary.offset, outline) };
       const next = ownRuns[at]?.firstOffset;
       const last = missing.findLast(
         ({ first, end }) =>
@@ -122,6 +123,11 @@ function regionsWith(
     });
   });
   return regions.sort((a, b) => compareBigints(b.offset, a.offset));
+}
+
+/** If a declared hole starts at the offset, the place after that hole. */
+function resumeAfter(offset: bigint, { holes = [], resumes = [] }: CatalogueFile) {
+  return resumes[holes.findIndex(({ from }) => from === offset)];
 }
 
 /** Returns the batch of each cursor that has one. Equal frames share one result. */

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { findExplanation } from '../../../../src/output/explanations/index.js';
@@ -107,6 +107,25 @@ const SEGMENT_SCENARIOS: Record<
   atRisk: {
     ...holding(['n1'], 1, recordsOf(10, 18)),
     words: 'At risk until the copies are in sync: offsets 18 to 19',
+  },
+  lossAtStart: {
+    segment: 1,
+    damage: (cluster) => {
+      const metadata = join(cluster.cwd, 'metadata.json');
+      const topic = JSON.parse(readFileSync(metadata, 'utf8')) as {
+        ranges: [{ segments: [object, { replica_set: string[] }] }];
+      };
+      topic.ranges[0].segments[1].replica_set = ['malachi@n1'];
+      writeFileSync(metadata, JSON.stringify(topic));
+      writeFileSync(
+        join(cluster.cwd, 'n1/malachi.format'),
+        'format=1\nwritten_by=0.30.0\nrequires=0.12.0\n',
+      );
+      for (const node of NODES)
+        cluster.write(node, 1, node === 'n1' ? corruptRecords(10, 20, 9) : null);
+    },
+    beside: 'truncatedCorruption',
+    words: 'would permanently give up everything from offset 19 on',
   },
   fencedFollowers: {
     segment: 1,

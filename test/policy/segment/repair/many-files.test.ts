@@ -50,7 +50,7 @@ function countAccesses(count: number): number {
       version: { bytes: FRAME_BYTES, holders },
     };
   });
-  const sealed = { damage: null, isSeal: true, fence: true, isActive: false };
+  const sealed = { holes: [], damage: null, isSeal: true, fence: true, isActive: false };
   const range = { source: 0, start: 0n, end: BigInt(count) };
   const copy = { ...range, ...sealed, isShort: false, leavesUnfinished: false };
   const sources = [0, 1].map((number) => ({ name: `n${number}`, role: 'replica' as const }));
