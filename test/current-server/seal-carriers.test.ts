@@ -157,11 +157,10 @@ test('a plan truncates at the seal, and saves the records beyond it with their e
   expect(saved.match(/(?<="offset":)\d+/g)).toEqual([`${END}`, `${END + 1n}`]);
 });
 
-test.each(['diagnose', 'compare', 'repair', 'report --format json --out -'])(
+test.each(['diagnose', 'compare', 'repair', 'report'])(
   'the JSON of %s has the lost offsets',
   (command) => {
-    const json = command.includes('--format') ? '' : ' --json';
-    const { stdout } = cluster().run(`${command} v --metadata m.json${json}`);
+    const { stdout } = cluster().run(`${command} v --metadata m.json --json`);
 
     expect(stdout.replace(/\s/g, '')).toContain(`"lost":${jsonText(SEAL.lost)}`);
     expect(schemaViolations(stdout)).toEqual([]);
