@@ -11,7 +11,7 @@ import { rejoinVerdict } from './rejoin-text.js';
 import { situationHeadline } from './situation-text.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
 import { ignoredLeftovers } from './remarks.js';
-import { skipsSegments } from '../../policy/metadata/range-gaps.js';
+import { possibleCauseOf } from '../../policy/metadata/range-gaps.js';
 
 /** The summary line of a diagnosis or report. The sentences have no final period. */
 export interface Headline {
@@ -75,7 +75,7 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
       tone: 'bad',
       verdict: `${upperFirst(raft)}. No corruption was found in the records of ${total}`,
     };
-  if (rangeGaps?.some((gap) => !skipsSegments(gap)))
+  if (rangeGaps?.some((gap) => possibleCauseOf(gap) === null))
     return {
       tone: 'bad',
       verdict: `No corruption in ${total}, but records are missing between them`,

@@ -32,8 +32,8 @@ import { situationRemarks, behindRemarks, hasLiveAdvice } from './situation-text
 import { isMisnamed } from '../../format/layout/names.js';
 import { segmentsOfDeletedTopics } from '../../policy/metadata/deleted-topics.js';
 import { deletedTopicNotes } from '../deleted-topic-text.js';
-import { skipsSegments } from '../../policy/metadata/range-gaps.js';
 import { lostOffsetNotes } from './lost-offset-text.js';
+import { possibleCauseOf, type RangeGap } from '../../policy/metadata/range-gaps.js';
 
 const MAX_LISTED_BACKUPS = 3;
 
@@ -279,14 +279,21 @@ export function ageRemarks({ takenAt }: Diagnosis): Note[] {
 const SHOWN_GAPS = 10;
 const SHOWN_NAMES = 3;
 
+const GAP_CAUSES = {
+  ttl: 'A TTL may have deleted the segments between them.',
+  operator_seal: "An operator's seal of a blocked range may have skipped those offsets.",
+} as const;
+
+function gapSentence(gap: RangeGap): string {
+  const fact = `Gap between ${gap.after} and ${gap.before}: no supplied copy contains ${offsetsText(gap)}.`;
+  const cause = possibleCauseOf(gap);
+  return cause === null ? fact : `${fact} ${GAP_CAUSES[cause]}`;
+}
+
 /** Sentences about gaps and legal holds. */
 function noticeSentences(diagnosis: Diagnosis): string[] {
   const { rangeGaps = [], legalHolds = [] } = diagnosis;
-  const gaps = rangeGaps.map(
-    (gap) =>
-      `Gap between ${gap.after} and ${gap.before}: no supplied copy contains ${offsetsText(gap)}.` +
-      (skipsSegments(gap) ? ' A TTL may have deleted the segments between them.' : ''),
-  );
+  const gaps = rangeGaps.map(gapSentence);
   return [
     ...firstOf(gaps, SHOWN_GAPS, (rest) => `${rest} more gaps: see --json.`),
     ...legalHolds.map(

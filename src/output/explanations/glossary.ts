@@ -81,8 +81,8 @@ export const glossary: ExplanationGroup = {
     },
     {
       term: 'leftover',
-      summary: 'a copy of a segment that has expired',
-      what: 'Its node was down at the time, and deletes the copy after it starts. If a new segment can get its name first, a plan removes it. Otherwise no action is needed.',
+      summary: 'a copy of a segment that has expired or was deleted',
+      what: 'Its node was down at the time, and deletes the copy after it starts. If a new segment can get its name first, a plan removes it. Otherwise no action is needed. See also deleted-topic.',
     },
     {
       term: 'deleted-topic',

@@ -1,8 +1,9 @@
 import { larger, smaller } from '../../basics/bigints.js';
-import { parseSegmentName, type SegmentId } from '../../format/layout/names.js';
+import { parseSegmentName, successorOf, type SegmentId } from '../../format/layout/names.js';
 import type { OffsetRange } from '../../basics/offset-ranges.js';
 import type { ComparedSegment } from '../segment/model/compare-verdict.js';
 import { intactEndOf } from '../segment/model/copy-holding.js';
+import { OPERATOR_SEAL_OFFSETS } from '../../control-plane/lost-offsets.js';
 
 /** Offsets between two segments of a range that no supplied copy contains. */
 export interface RangeGap extends OffsetRange {
@@ -10,10 +11,21 @@ export interface RangeGap extends OffsetRange {
   readonly before: string;
 }
 
-/** Whether whole segments are absent. A TTL leaves such a gap too, so only the metadata can show a loss. */
-export function skipsSegments({ after, before }: RangeGap): boolean {
-  const [previous, next] = [parseSegmentName(after), parseSegmentName(before)];
-  return previous !== null && next !== null && next.segment > previous.segment + 1n;
+/**
+ * What could have left the gap on purpose; `null` if records must be missing. Only the metadata can confirm a cause.
+ *
+ * - `ttl`: whole segments are absent
+ * - `operator_seal`: the gap is far larger than any segment. The records that the seal gave up can make it smaller
+ *   than the stretch, so it need not have exactly 2^40 offsets.
+ */
+export function possibleCauseOf({
+  after,
+  before,
+  first,
+  last,
+}: RangeGap): 'ttl' | 'operator_seal' | null {
+  if (last - first >= OPERATOR_SEAL_OFFSETS / 2n) return 'operator_seal';
+  return successorOf(after) === before ? null : 'ttl';
 }
 
 /** Finds absent records without metadata: each segment of a range starts where the previous one ends. */

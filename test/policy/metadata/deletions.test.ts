@@ -6,7 +6,7 @@ import {
   deletedTopicsAmong,
   deletedTopicTest,
 } from '../../../src/policy/metadata/deleted-topics.js';
-import { skipsSegments } from '../../../src/policy/metadata/range-gaps.js';
+import { possibleCauseOf } from '../../../src/policy/metadata/range-gaps.js';
 import { UnlistedSegments, type Unlisted } from '../../../src/policy/metadata/unlisted.js';
 import { probedFiles, type ProbedCopy } from '../../helpers/clusters/probes.js';
 import {
@@ -89,8 +89,16 @@ describe('a gap that a TTL has left', () => {
   test('differs from a gap between consecutive segments', () => {
     const consecutive = snapshotOf(topicJson('t', [before, after(1)]));
     expect([withGap, consecutive].map(hasUnexplainedGap)).toEqual([false, true]);
+  });
 
-    const gaps = [S3, S1].map((name) => ({ after: S0, before: name, first: 3n, last: 4n }));
-    expect(gaps.map(skipsSegments)).toEqual([true, false]);
+  test.each([
+    [S1, 2n, null],
+    [S3, 2n, 'ttl'],
+    [S1, 2n ** 40n, 'operator_seal'],
+    [S1, 2n ** 40n - 5n, 'operator_seal'],
+    [S1, 2n ** 39n, null],
+  ])('without metadata, a gap before %s of %s offsets has the cause %s', (name, size, cause) => {
+    const gap = { after: S0, before: name, first: START, last: START + size - 1n };
+    expect(possibleCauseOf(gap)).toBe(cause);
   });
 });
