@@ -191,6 +191,14 @@ test('without metadata, the gap is not called a loss', () => {
   expect(text).not.toContain('records are missing');
 });
 
+test('without metadata, a declared hole at the end of a segment is no gap', () => {
+  const cluster = new UnpackedCluster('whole-0.30/rot-after');
+  rmSync(cluster.at('v/n1/ra'), { recursive: true });
+  const result: unknown = JSON.parse(cluster.run('diagnose v --json').stdout);
+  expect(result).toMatchObject({ segments: [] });
+  expect(result).not.toHaveProperty('range_gaps');
+});
+
 test('the printed export and the script of the manual produce each unexpired record once', () => {
   // No node has every segment.
   const cluster = new Cluster().remove(['gone-r0-s0'], ['n1']).remove(['gone-r0-s1'], ['n2', 'n3']);

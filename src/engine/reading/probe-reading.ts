@@ -2,7 +2,12 @@ import { sumOf } from '../../basics/lists.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { recordBytesOf, type CopyProbe } from '../../policy/metadata/cluster-files.js';
 import { sampleByWrittenBytes } from '../../policy/metadata/exceeded-seals.js';
-import { intactEndOf, isMeasured, closedSizeOf, type CopyHolding } from '../../policy/segment/model/copy-holding.js';
+import {
+  intactEndOf,
+  isMeasured,
+  closedSizeOf,
+  type CopyHolding,
+} from '../../policy/segment/model/copy-holding.js';
 import { framesEndOf, type LogTail } from '../../policy/segment/model/evidence.js';
 import type { CopyReading } from './copy-reading.js';
 
@@ -11,9 +16,7 @@ export function probeReading(
   node: string,
   { holding, scanned, firstTimestamp, tail, storedBytes = null }: CopyReading,
 ): CopyProbe {
-  const bytes = isMeasured(holding)
-    ? BigInt(closedSizeOf(holding))
-    : storedBytes;
+  const bytes = isMeasured(holding) ? BigInt(closedSizeOf(holding)) : storedBytes;
   const end = intactEndOf(holding);
   const tailClass = scanned?.at(-1)?.classification;
   const endsCorrupt =

@@ -52,6 +52,9 @@ export class RangeGaps {
         });
     }
     const ends = holdings.map((holding) => intactEndOf(holding) ?? start);
-    this.#previous = { name, id, end: ends.reduce(larger) };
+    // A segment that ends with a declared hole spans more offsets than its records do.
+    const holes = holdings.flatMap(({ files }) => files.flatMap((file) => file.holes ?? []));
+    const holeEnds = holes.map(({ from, count }) => from + count);
+    this.#previous = { name, id, end: [...ends, ...holeEnds].reduce(larger) };
   }
 }
