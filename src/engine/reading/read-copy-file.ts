@@ -31,6 +31,7 @@ import type { DeclaredHole } from '../../format/sidecar/holes.js';
 import { locateHoles, type LossInFile } from './locate-holes.js';
 import { summaryOfScan } from './check-manifest.js';
 import type { LogFileReading } from '../../format/scan/read-log-file.js';
+import type { SidecarBuilder } from '../../format/sidecar/sidecar.js';
 
 /** The parameters for scanning one file of a copy or donor. */
 export interface CopyFileToRead extends TailContext {
@@ -93,11 +94,7 @@ export function* readCopyFile(
   const { path, baseOffset, number, index, manifested, endOffset } = request;
   const { hashing, before, drawn, onFrames } = request;
   const format = formatOf(file);
-  const { declared, loss } = request;
-  const holes =
-    declared.length === 0 && loss && baseOffset !== null
-      ? yield* locateHoles(file, kernel, baseOffset, loss)
-      : declared;
+  const holes = yield* holesIn(file, kernel, request);
   const digester = hashing && new Digester(file, format, hashing, before, holes.length > 0);
   const source = digester?.source ?? file;
   const sidecar = index && builderLike(index);
@@ -124,13 +121,7 @@ export function* readCopyFile(
   const { stored, shown, view, runs, filled, unreadablePosition } = scan;
   const storedClass = classOfTail(source, stored, request);
   const isDamaged = isDamage(storedClass);
-  // An unreadable index is rebuilt like a corrupt one.
-  const badIndex =
-    index !== null &&
-    sidecar !== null &&
-    !isDamaged &&
-    (index instanceof StorageError ||
-      validateIndex(index, sidecar, source, stored.validBytes).status === 'bad');
+  const badIndex = !isDamaged && isBadIndex(index, sidecar, source, stored);
   const { state, logicalBytes } = unreadablePosition === null ? stored : shown;
   // Only the oldest rules stop at a frame that cannot be decoded.
   const classification =
@@ -158,11 +149,32 @@ export function* readCopyFile(
       unfinished: unfinishedAt(source, scan, storedClass),
     },
     runs,
-    summary: isDamaged ? null : summaryOfScan(content, stored, declared),
+    summary: isDamaged ? null : summaryOfScan(content, stored, request.declared),
     damage: drawn ? yield* drawDamage(source, kernel, path, scan, request) : null,
     tornBy: isDamaged ? rulesThatSayTorn(source, stored, request.sealed) : [],
     digests: digester && (yield* digester.finish()),
   };
+}
+
+function* holesIn(
+  file: ByteSource,
+  kernel: FrameKernel,
+  { declared, loss, baseOffset }: CopyFileToRead,
+): Interruptible<readonly DeclaredHole[]> {
+  if (declared.length > 0 || !loss || baseOffset === null) return declared;
+  return yield* locateHoles(file, kernel, baseOffset, loss);
+}
+
+/** An unreadable index is rebuilt like a corrupt one. */
+function isBadIndex(
+  index: FoundIndex | null,
+  rebuilt: SidecarBuilder | null,
+  source: ByteSource,
+  { validBytes }: LogFileReading,
+): boolean {
+  if (index === null || rebuilt === null) return false;
+  if (index instanceof StorageError) return true;
+  return validateIndex(index, rebuilt, source, validBytes).status === 'bad';
 }
 
 function resumesOf({ holes }: LogFileReading): NonNullable<CatalogueFile['resumes']> {

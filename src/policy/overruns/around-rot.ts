@@ -2,8 +2,13 @@
  * Classifies a copy of a segment that the server sealed around corruption. The server never trims or fences such a
  * copy, so there is nothing to settle: the copy either has every offset outside the holes, or needs a repair.
  */
-import { sumOf } from '../../basics/lists.js';
-import { commonRanges, countOffsets, mergeRanges } from '../../basics/offset-ranges.js';
+import { sumOf, itemAt } from '../../basics/lists.js';
+import {
+  commonRanges,
+  countOffsets,
+  mergeRanges,
+  subtractRanges,
+} from '../../basics/offset-ranges.js';
 import {
   expectedRanges,
   recordCount,
@@ -39,8 +44,8 @@ export function standingAcrossHoles(files: readonly ScannedLogFile[], seal: Seal
   if (hasOverlap || startsEarly || isCorrupt) return copyAs('damaged');
 
   if (records < recordCount(seal)) {
-    const upToLast = { first: seal.startOffset, last: sealed.at(-1)?.last ?? -1n };
-    const isPrefix = countOffsets(commonRanges(expected, [upToLast])) === records;
+    const firstMissing = itemAt(subtractRanges(expected, readable), 0).first;
+    const isPrefix = sealed.every(({ last }) => last < firstMissing);
     return copyAs(isPrefix ? 'short' : 'damaged');
   }
 

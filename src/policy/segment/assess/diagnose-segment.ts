@@ -2,7 +2,6 @@ import { smaller, MAX_U64 } from '../../../basics/bigints.js';
 import {
   containsOffset,
   mergeRanges,
-  intersectRanges,
   subtractFromRange,
   commonRanges,
   type OffsetRange,
@@ -143,10 +142,7 @@ export function diagnoseSegment(compared: ComparedFacts, preview: RepairPreview)
   copies.push(...diagnoseStrays(facts, preview, copies));
   copies.sort(compareCopySeverity);
   const primary = control?.state === 'active' ? facts.primary : null;
-  const verified = mergeRanges([...preview.copies.values()].flatMap((copy) => copy.intact));
-  const atRisk = (primary === null ? [] : offsetsMissingOn(primary, facts.copies)).flatMap(
-    (range) => (preview.copies.size > 0 ? intersectRanges(verified, range) : range),
-  );
+  const atRisk = primary === null ? [] : recordsAtRisk(primary, facts, preview);
   const findings = { lost, unsure, conflictRecords, differing, notKnown, atRisk, unowned };
   const { truncated, unproven, conflictCause, fencedFollowers } = preview;
   return {
@@ -163,6 +159,19 @@ export function diagnoseSegment(compared: ComparedFacts, preview: RepairPreview)
     ...(conflictCause && { conflictCause }),
     ...lossAtStartOf(facts, copies),
   };
+}
+
+/** The verified records that the primary of an active segment lacks. */
+function recordsAtRisk(
+  primary: string,
+  { copies }: ComparedFacts,
+  preview: RepairPreview,
+): OffsetRange[] {
+  const missing = offsetsMissingOn(primary, copies);
+  if (preview.copies.size === 0) return missing;
+
+  const verified = mergeRanges([...preview.copies.values()].flatMap((copy) => copy.intact));
+  return commonRanges(verified, missing);
 }
 
 /** With other replicas, a failover seals the segment on those instead, and loses nothing. */
