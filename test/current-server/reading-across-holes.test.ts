@@ -91,6 +91,12 @@ describe.each([
     });
   });
 
+  test('has an HTML report', () => {
+    const { stdout } = open(name).run('report v --metadata metadata.json --out=-');
+
+    expect(stdout).toMatch(/<\/html>\s*$/);
+  });
+
   test('gives the records that the server reads', () => {
     const cluster = open(name);
     const offsets = serverCopy(cluster)?.readable_offsets ?? [];

@@ -54,6 +54,18 @@ describePages('the facts in the HTML report', () => {
     expect(await styleOf('Unless a step specifies')).toEqual(['400', '0px']);
   });
 
+  test('shows the offsets on both sides of a declared hole', async () => {
+    const cwd = tempDirectory();
+    unpackArchive(`${fixtures}/golden-current/store-0.30/hole-record`, cwd);
+    const args = ['report', 'v', '--metadata', 'metadata.json', '--out', '-'];
+    const page = await open(malachi(args, { cwd }).stdout);
+    await page.getByLabel('Find').fill('orders-r0-s0');
+    await copyCell(page, 'orders-r0-s0', 0).click();
+    expect(await page.locator('.panel').innerText()).toContain(
+      'Sealed with 7 records, offsets 0 to 2 and offsets 4 to 7',
+    );
+  });
+
   test('has all of 30 losses, folded on the screen and unfolded on paper', async () => {
     const page = await open(reportWithLosses(30));
     const shown = async () =>

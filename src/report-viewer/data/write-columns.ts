@@ -8,7 +8,7 @@ import {
   type Expected,
   type Group,
 } from './columns.js';
-import type { CopySize, Integer, SegmentRow } from './model.js';
+import type { CopySize, Integer, OffsetRun, SegmentRow } from './model.js';
 import { overrunText } from './overrun.js';
 
 type Writable<T> = {
@@ -51,7 +51,7 @@ export class ColumnWriter {
     block.start.push(encodeDelta(row.start, forecast.start));
     block.length.push(encodeDelta(row.length, null));
     block.bytes.push(encodeDelta(row.bytes, null));
-    if (row.holes) block.holes[block.group.length - 1] = row.holes;
+    if (row.holes) block.holes[block.group.length - 1] = row.holes.map(encodeRun);
     block.details.push(row.details);
     addCopies(block.copies, block.group.length - 1, row);
   }
@@ -93,6 +93,10 @@ function addCopies(
       bytes: copy.bytes ?? previousSize.bytes,
     };
   }
+}
+
+function encodeRun({ first, last }: OffsetRun): OffsetRun {
+  return { first: String(first), last: String(last) };
 }
 
 function encodeDelta(value: Integer | null, forecast: Integer | null): Integer | null {
