@@ -4,7 +4,7 @@ import type { JsonNode } from '../json/json-node.js';
 
 export const LOSS_BOUNDS = ['exact', 'upper_bound'] as const;
 
-/** Consecutive offsets that a seal gives up. An `upper_bound` counts skipped offsets, which need not have had records. */
+/** Consecutive offsets that a seal declares lost. An `upper_bound` counts skipped offsets, which need not have had records. */
 export interface LostStretch {
   readonly from: bigint;
   readonly count: bigint;

@@ -13,7 +13,7 @@ export interface Seal {
   readonly endOffset: bigint;
   /** The sealed size: the total size of the sealed records as record frames. */
   readonly byteSize: bigint;
-  /** The offsets that the seal gives up, in ascending order. Normally empty. */
+  /** The offsets that the seal declares lost, in ascending order. Normally empty. */
   readonly lost: readonly LostStretch[];
 }
 
@@ -65,9 +65,9 @@ export function isSealedAroundRot({ lost = [] }: Partial<Pick<Seal, 'lost'>>): b
 }
 
 /**
- * The first offset at which a record exceeds the seal. Example: the server gives up offsets 6 to 9 after a corrupt
- * length field. The intact frames of offsets 7 and 8 stay in the file, and are no overrun. If an operator gives up
- * the offsets from 6 on, a replica that has them is truncated.
+ * The first offset at which a record exceeds the seal. Example: the server declares offsets 6 to 9 lost after a corrupt
+ * length field. The intact frames of offsets 7 and 8 stay in the file, and are no overrun. If an operator declares
+ * the offsets from 6 on lost, a replica that has them is truncated.
  */
 export function overrunOffset(seal: Seal): bigint {
   return isSealedAroundRot(seal) ? spanEnd(seal) : seal.endOffset;

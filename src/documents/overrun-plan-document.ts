@@ -20,7 +20,7 @@ export interface PlannedAction {
   readonly endOffset: bigint;
   /** The sealed size from the metadata. */
   readonly recordedBytes: bigint;
-  /** The offsets that an operator's seal gives up, which start at `endOffset`. Absent for an ordinary seal. */
+  /** The offsets that an operator's seal declares lost, which start at `endOffset`. Absent for an ordinary seal. */
   readonly lost?: readonly LostStretch[];
   /** Bytes of the copy's log files when the plan was made. */
   readonly storedBytes: bigint;

@@ -5,6 +5,7 @@ import { Log } from '../../src/index.js';
 import { UnpackedCluster, type Access } from '../helpers/advice/unpacked-cluster.js';
 import { WholeCluster } from '../helpers/advice/whole-nodes.js';
 import { logPaths } from '../helpers/ledger/frames.js';
+import { replay } from '../helpers/cli/replay-script.js';
 
 const S0 = 'orders-r0-s0';
 const METADATA = '--metadata metadata.json';
@@ -23,7 +24,7 @@ interface DiagnosisJson {
   readonly summary: { is_healthy: boolean; lost_records: number };
   readonly declared_losses?: object[];
   readonly blocked_segments?: object[];
-  readonly given_up_records?: object[];
+  readonly excluded_records?: object[];
 }
 
 function diagnosisOf(cluster: UnpackedCluster, ...options: string[]): DiagnosisJson {
@@ -147,7 +148,7 @@ describe.each<Access>(['local', 'remote'])('%s', (access) => {
       ['events-r0-s1', [{ first: 32, last: 32 }]],
       ['jobs-r0-s1', [{ first: 43, last: null }]],
     ]);
-    expect(cluster.diagnose([]).text).toContain('would permanently give up offset 32.');
+    expect(cluster.diagnose([]).text).toContain('would permanently discard offset 32.');
 
     expect(planAndApply(cluster).status).toBe(0);
     expect(offsetsIn(cluster.run('dump v/n1/log/events-r0-s1 --format ndjson'))).toContain(32);
@@ -155,7 +156,7 @@ describe.each<Access>(['local', 'remote'])('%s', (access) => {
   });
 });
 
-test('diagnose counts the intact records that a start gives up after a destroyed header', () => {
+test('diagnose counts the intact records that a start discards after a destroyed header', () => {
   const cluster = new WholeCluster('rot-before');
   const [path = ''] = logPaths(cluster.at('v/n1/log/events-r0-s1'));
   const bytes = readFileSync(path);
@@ -163,7 +164,7 @@ test('diagnose counts the intact records that a start gives up after a destroyed
   writeFileSync(path, bytes.fill(0, second, second + 10));
 
   expect(cluster.diagnose([]).text).toContain(
-    'give up everything from offset 25 on, including 14 intact records.',
+    'discard everything from offset 25 on, including 14 intact records.',
   );
 });
 
@@ -193,7 +194,7 @@ test('the report counts the sealed records, and not the span', () => {
 });
 
 test.each([[[]], [['n1', 'n3', 'n4']]])(
-  "diagnose says what an operator's seal would give up while %j run",
+  "diagnose says what an operator's seal would discard while %j run",
   (running) => {
     const cluster = new WholeCluster('blocked-before');
     cluster.start(running);
@@ -205,7 +206,7 @@ test.each([[[]], [['n1', 'n3', 'n4']]])(
         offsets: [{ first: 30, last: 34 }],
       },
     ]);
-    expect(cluster.diagnose(running).text).toContain('give up 5 records (offsets 30 to 34)');
+    expect(cluster.diagnose(running).text).toContain('discard 5 records (offsets 30 to 34)');
   },
 );
 
@@ -222,8 +223,13 @@ test.each([
     const { stdout } = cluster.run('diagnose v');
     const [, command = ''] = /^ +malachi (salvage .*)$/m.exec(stdout) ?? [];
 
-    expect(offsetsIn(cluster.run(command))).toEqual([30, 31, 32, 33, 34]);
-    expect(diagnosisOf(cluster).given_up_records).toMatchObject([
+    const exported = cluster.run(command);
+    writeFileSync(cluster.at('records.ndjson'), exported.stdout);
+
+    expect(offsetsIn(exported)).toEqual([30, 31, 32, 33, 34]);
+    const produced = replay(cluster.at('.'), 'records.ndjson', 'orders').stdout;
+    expect(produced.match(/^orders /gm)).toHaveLength(5);
+    expect(diagnosisOf(cluster).excluded_records).toMatchObject([
       { node: 'malachi@malachi2', is_replica: isReplica },
       { node: 'malachi@malachi5', is_replica: isReplica },
     ]);

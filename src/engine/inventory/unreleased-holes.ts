@@ -12,13 +12,19 @@ import type { ScannedLogFile } from '../../policy/overruns/seal-decision.js';
 import { isMeasured } from '../../policy/segment/model/copy-holding.js';
 import type { DigestedRange } from '../../policy/segment/model/digested-range.js';
 import { endOfRecords, startOfRecords } from '../../policy/segment/model/file-offsets.js';
-import type { InventoryEntry } from './inventory-entry.js';
+import type { CopyReading } from '../reading/copy-reading.js';
+import type { Digests } from '../../policy/segment/digests/digests.js';
+
+interface Entry {
+  readonly reading: CopyReading;
+  readonly digests: Digests;
+}
 
 /**
  * Returns the entry as if its files declared the seal's holes, if those explain all of its corruption. Any other entry
  * is returned as it is. Example: offset 3 is lost, the scan halts there, and offsets 0 to 2 and 4 to 7 have the sealed size.
  */
-export function withHolesOfSeal(entry: InventoryEntry, seal: Seal | null): InventoryEntry {
+export function withHolesOfSeal<T extends Entry>(entry: T, seal: Seal | null): T {
   const { tail: _tail, ...reading } = entry.reading;
   const { holding, scanned } = reading;
   if (!seal || !isSealedAroundRot(seal) || !scanned || !isMeasured(holding)) return entry;

@@ -1,4 +1,4 @@
-/* Predicts what the server gives up if it has to seal a corrupt copy that has no replica. */
+/* Predicts what the server discards if it has to seal a corrupt copy that has no replica. */
 import type { Disk } from '../../disk/disk.js';
 import { measureLoss, type AbandonedOffsets } from '../../format/scan/measure-loss.js';
 import { isDamage } from '../../format/scan/tail.js';

@@ -1,6 +1,6 @@
 /*
  * Since 0.30, the server seals the only copy of an active segment if its last file is corrupt, and declares the
- * unreadable offsets lost. This predicts those offsets. The server never searches for frames, so it can give up intact ones.
+ * unreadable offsets lost. This predicts those offsets. The server never searches for frames, so it can discard intact ones.
  */
 import type { Interruptible } from '../../basics/interruptible.js';
 import { formatOf } from '../frame-format.js';
@@ -10,7 +10,7 @@ import { reachOfFrame } from './frame-extents.js';
 import { landingAfter } from './tail-proof.js';
 import { isDamagedEnd } from './tail.js';
 
-/** Offsets that such a seal gives up. */
+/** Offsets that such a seal declares lost. */
 export interface AbandonedOffsets {
   readonly first: bigint;
   /** Inclusive; `null` for all the rest. */

@@ -29,7 +29,7 @@ import { nodesThatAre, type Activities } from '../../policy/nodes/rejoin/situati
 import type { ReconstructionOptions } from '../../policy/segment/model/reconstructed-record.js';
 import type { NodeVolume } from '../../policy/nodes/start/assess-volumes.js';
 import type { StateSources } from '../../engine/cluster/cluster-state.js';
-import { givenUpRecordsOf, type GivenUpRecords } from './lost-offset-findings.js';
+import { excludedRecordsOf, type ExcludedRecords } from './excluded-records.js';
 
 /** What agents found on their hosts, in addition to the inventories. */
 export interface HostFacts {
@@ -152,7 +152,7 @@ export interface Survey extends Pick<
   readonly filled: readonly SegmentOffsetRange[];
   /** The copies of healthy segments that end in a torn write. */
   readonly tornCopies: readonly TornCopy[];
-  readonly givenUpRecords: readonly GivenUpRecords[];
+  readonly excludedRecords: readonly ExcludedRecords[];
 }
 
 interface TornCopy {
@@ -273,7 +273,7 @@ class SegmentFindings {
   readonly backedUp: LocatedSegment[] = [];
   readonly filled: SegmentOffsetRange[] = [];
   readonly tornCopies: TornCopy[] = [];
-  readonly givenUpRecords: GivenUpRecords[] = [];
+  readonly excludedRecords: ExcludedRecords[] = [];
   readonly #backups: SurveyContext['kept'];
 
   constructor(backups: SurveyContext['kept']) {
@@ -292,7 +292,7 @@ class SegmentFindings {
     }
     for (const [node, { status }] of copies)
       if (healthy && status === 'torn') this.tornCopies.push({ segment: name, node });
-    this.givenUpRecords.push(...givenUpRecordsOf(facts, examination));
+    this.excludedRecords.push(...excludedRecordsOf(facts, examination));
     if (this.#backups.has(name) && (healthy || passes(facts.verdict))) {
       const [firstTimestamp] = [...copies.keys()].flatMap(
         (node) => readings.get(node)?.firstTimestamp ?? [],

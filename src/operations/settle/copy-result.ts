@@ -24,7 +24,7 @@ export interface CopyResult {
   readonly segment: string;
   readonly startOffset: bigint;
   readonly endOffset: bigint;
-  /** The offsets that the seal gives up. Absent for an ordinary seal. */
+  /** The offsets that the seal declares lost. Absent for an ordinary seal. */
   readonly lost?: readonly LostStretch[];
   readonly outcome: SealOutcome;
   /** Set with `failed` if the host did not report its changes, so the copy may be settled. */

@@ -22,7 +22,7 @@ const IS_PUBLIC = {
   filled: true,
   kept: true,
   declaredLosses: true,
-  givenUpRecords: true,
+  excludedRecords: true,
   blockedSegments: true,
   leftovers: true,
   deletedTopics: true,

@@ -178,7 +178,16 @@ const SKIP_TERMS = {
   },
   lost_offsets: {
     term: 'lost_offsets',
-    aliases: ['lost offsets', 'declared holes', 'upper_bound'],
+    aliases: [
+      'lost offsets',
+      'declared holes',
+      'upper_bound',
+      'declared_losses',
+      "operator's seal",
+      'excluded_records',
+      'blocked range',
+      'blocked_segments',
+    ],
     summary: 'the seal of this segment declares some offsets lost',
     what:
       'Since 0.30, the server seals a single corrupt copy without its corrupt frames, and an operator can seal a blocked range. ' +
@@ -187,8 +196,8 @@ const SKIP_TERMS = {
       'The manifest of the corrupt file lists its holes. Other copies have a gap between two files instead, which only the metadata explains.',
     node: "The node skips the lost offsets. After an operator's seal, it truncates each returning copy where they start, without a backup.",
     next:
-      'Leave the files as they are: do not truncate a file with holes, or delete its manifest. "malachi salvage" exports any intact records inside a hole. ' +
-      'After an operator\'s seal, run "malachi diagnose" before you start a node that was down.',
+      'Leave the files as they are: do not truncate a file with holes, or delete its manifest. "malachi salvage COPY --heal-bits --format ndjson --out=-" exports the records that it can recover from a hole. ' +
+      'Run "malachi diagnose" before you seal a blocked range, and again before you start a node that was down.',
   },
   under_replicated: {
     term: 'under_replicated',

@@ -65,7 +65,7 @@ export const steps: ExplanationGroup = {
         '--format ndjson --out=-", where BACKUP can be a quarantine entry, and produce them again with your own client: ' +
         'see "Producing records again" in docs/finding-records.md. ' +
         'A corrupt record is never listed: to try to reconstruct it, include its offset and add --heal-bits. ' +
-        'PLAN.discarded already has this format. If malachi 0.8.0 wrote it, skip the lines marked "expired". For records after a seal, only the ' +
+        'PLAN.discarded needs no export. If malachi 0.8.0 wrote it, skip the lines marked "expired". For records after a seal, only the ' +
         'producer knows whether they were acknowledged. If diagnose lists a directory, then rename or remove it.',
     },
     {

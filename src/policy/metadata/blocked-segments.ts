@@ -1,6 +1,6 @@
 /*
  * If too few replicas of an active segment run for a failover, its range refuses writes. An operator can then seal the
- * segment at the end of the longest running copy. That gives up the records that only the other replicas have.
+ * segment at the end of the longest running copy. That discards the records that only the other replicas have.
  */
 import { larger, MAX_U64 } from '../../basics/bigints.js';
 import { hasMajority } from '../../basics/majority.js';
@@ -13,7 +13,7 @@ export interface BlockedSegment {
   readonly segment: string;
   /** The replicas that have the records, and are down. */
   readonly nodes: readonly string[];
-  /** The records that an operator's seal would give up. */
+  /** The records that an operator's seal would discard. */
   readonly offsets: readonly OffsetRange[];
 }
 
@@ -25,10 +25,10 @@ export interface Outage {
 }
 
 /**
- * Returns the segment if it is blocked, and the volumes have records that a seal would give up; otherwise `null`.
+ * Returns the segment if it is blocked, and the volumes have records that a seal would discard; otherwise `null`.
  *
  * Example: s1 is on n1, n2 and n5 of five nodes. n2 and n5 acknowledged offsets 6 to 10 while n1 was down, and then
- * failed. n1 alone cannot fail over, and a seal at its end gives up those 5 records.
+ * failed. n1 alone cannot fail over, and a seal at its end discards those 5 records.
  */
 export function blockedSegmentOf(
   { segment, control, copies, notSupplied }: ComparedFacts,

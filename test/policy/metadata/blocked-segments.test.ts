@@ -35,11 +35,11 @@ test.each<[string, (number | null)[], string[], number, [number, number] | null]
   ['one of two replicas can fail over', [6, 11], ['n2'], 5, null],
   ['no replica survives', [6, 11], ['n1', 'n2'], 5, null],
   ['the Raft majority is lost too', [6, 11, 11], ['n2', 'n3'], 3, null],
-])('%s', (_, lengths, down, nodes, givenUp) => {
+])('%s', (_, lengths, down, nodes, discarded) => {
   const groups = [Array.from({ length: nodes }, (__, at) => `n${at + 1}`)];
 
   const blocked = blockedSegmentOf(segmentWith(lengths), { down, groups });
 
   const offsets = blocked?.offsets.flatMap(({ first, last }) => [first - START, last - START]);
-  expect(offsets?.map(Number) ?? null).toEqual(givenUp);
+  expect(offsets?.map(Number) ?? null).toEqual(discarded);
 });

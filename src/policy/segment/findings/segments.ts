@@ -75,9 +75,9 @@ export const recordsAtRisk: SegmentFinding = {
 export const lossAtStart: SegmentFinding = {
   term: 'loss_at_start',
   aliases: ['loss at start', 'lost_if_sealed'],
-  summary: 'records that the server would give up to seal the only copy',
+  summary: 'records that the server would declare lost to seal the only copy',
   what: 'The only copy of an active segment is corrupt. A plan can correct a flipped bit, and keeps the intact records after the corruption.',
-  node: 'Since 0.30, the node seals the segment at the next read or write, and declares the corrupt offsets lost. If it cannot step over a corrupt frame, it also gives up the rest of the file. No later repair brings those records back.',
+  node: 'Since 0.30, the node seals the segment at the next read or write, and declares the corrupt offsets lost. If it cannot step over a corrupt frame, it also declares the rest of the file lost. No later repair brings those records back.',
   next: 'Keep the node stopped, and apply the plan that "malachi diagnose" offers.',
   describe: (segments) => segments.flatMap(lossAtStartSentence),
 };
@@ -95,7 +95,7 @@ function lossAtStartSentence({ segment, primary, lossAtStart: loss }: SegmentFac
   const intact = countOffsets(loss.intact);
   const including = intact > 0n ? `, including ${count(intact, 'intact record')}` : '';
   return [
-    `Repair ${segment} before ${primary} serves it: the node would permanently give up ${sentenceList(shown)}${including}. ` +
+    `Repair ${segment} before ${primary} serves it: the node would permanently discard ${sentenceList(shown)}${including}. ` +
       'A plan corrects a flipped bit, and keeps every intact record.',
   ];
 }

@@ -119,7 +119,7 @@ export interface MeasuredHolding {
   readonly unfinishedWrite?: true;
   /** Intact records that are unreadable because they follow corruption. Absent if none. */
   readonly behindDamage?: readonly UnreachableRange[];
-  /** What the server gives up if this is the only copy of an active segment. Absent if it would not seal the copy. */
+  /** What the server discards if this is the only copy of an active segment. Absent if it would not seal the copy. */
   readonly lostIfSealed?: readonly AbandonedOffsets[];
 }
 

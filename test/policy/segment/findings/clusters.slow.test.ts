@@ -125,7 +125,7 @@ const SEGMENT_SCENARIOS: Record<
         cluster.write(node, 1, node === 'n1' ? corruptRecords(10, 20, 9) : null);
     },
     beside: 'truncatedCorruption',
-    words: 'would permanently give up everything from offset 19 on',
+    words: 'would permanently discard everything from offset 19 on',
   },
   fencedFollowers: {
     segment: 1,
