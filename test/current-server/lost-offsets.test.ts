@@ -1,5 +1,5 @@
 /* The diagnosis and repair of segments that Malachi 0.30.0 has sealed with lost offsets, or is about to. */
-import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { Log } from '../../src/index.js';
 import { UnpackedCluster, type Access } from '../helpers/advice/unpacked-cluster.js';
@@ -8,6 +8,7 @@ import { logPaths } from '../helpers/ledger/frames.js';
 import { replay } from '../helpers/cli/replay-script.js';
 
 const S0 = 'orders-r0-s0';
+const STEM = `v/n1/log/${S0}/00000000000000000000`;
 const METADATA = '--metadata metadata.json';
 const APPLY = '--apply --yes';
 
@@ -39,6 +40,20 @@ function planAndApply(cluster: UnpackedCluster, ...options: string[]) {
 
 function offsetsIn({ stdout }: { readonly stdout: string }): number[] {
   return [...stdout.matchAll(/"offset":(\d+)/g)].map(([, offset]) => Number(offset));
+}
+
+function flipBit(cluster: UnpackedCluster, path: string, position: number): void {
+  const bytes = readFileSync(cluster.at(path));
+  bytes.writeUInt8(bytes.readUInt8(position) ^ 1, position);
+  writeFileSync(cluster.at(path), bytes);
+}
+
+/** Replaces the log file of `hole-record` with an intact one, as a restore from a backup would. */
+function restoreLostRecord(cluster: UnpackedCluster, size: number): Buffer {
+  cluster.run(`salvage ${STEM}.log --heal-bits --out restored.log`);
+  cpSync(cluster.at('restored.log'), cluster.at(`${STEM}.log`));
+  truncateSync(cluster.at(`${STEM}.log`), size);
+  return readFileSync(cluster.at(`${STEM}.log`));
 }
 
 /** Removes `lost` from the snapshot, as an operator who writes one by hand would. */
@@ -130,6 +145,44 @@ describe.each<Access>(['local', 'remote'])('%s', (access) => {
     expect(planAndApply(cluster, METADATA).status).toBe(0);
     expect(readFileSync(cluster.at(`${middle}.log`))).toEqual(healed);
   });
+
+  test.each(['hole-record', 'lost-tail-record', 'lost-rest-batch'])(
+    'a plan rebuilds a corrupt index of %s, and keeps the file and its manifest',
+    (name) => {
+      const cluster = new UnpackedCluster(`store-0.30/${name}`, access);
+      const original = filesOf(cluster, S0);
+      flipBit(cluster, `${STEM}.idx`, 15);
+      expect(diagnosisOf(cluster, METADATA).summary.is_healthy).toBe(false);
+
+      expect(planAndApply(cluster, METADATA).status).toBe(0);
+      expect(filesOf(cluster, S0)).toEqual(original);
+    },
+  );
+
+  test.each<[string, (cluster: UnpackedCluster) => void]>([
+    ['deleted', (cluster) => rmSync(cluster.at(`${STEM}.manifest`))],
+    ['corrupt', (cluster) => flipBit(cluster, `${STEM}.manifest`, 20)],
+  ])('a %s manifest, which the server writes again, is no finding', (_, damage) => {
+    const cluster = new UnpackedCluster('store-0.30/holes-copied-record', access);
+    const log = readFileSync(cluster.at(`${STEM}.log`));
+    damage(cluster);
+
+    // The plan settles the overruns of the next segment.
+    expect(planAndApply(cluster, METADATA).status).toBe(0);
+    expect(readFileSync(cluster.at(`${STEM}.log`))).toEqual(log);
+  });
+
+  test.each([629, 4096])(
+    'a plan keeps a record that was restored inside a hole, in a file of %i bytes',
+    (size) => {
+      const cluster = new UnpackedCluster('store-0.30/hole-record', access);
+      const restored = restoreLostRecord(cluster, size);
+
+      expect(planAndApply(cluster, METADATA).status).toBe(0);
+      expect(readFileSync(cluster.at(`${STEM}.log`))).toEqual(restored);
+      expect(diagnosisOf(cluster, METADATA).summary.is_healthy).toBe(true);
+    },
+  );
 
   test('a plan corrects new rot beside a declared hole', () => {
     const cluster = new UnpackedCluster('store-0.30/hole-and-new-rot', access);
@@ -276,6 +329,16 @@ describe('a copy with declared holes that the metadata does not list', () => {
     expect(planAndApply(cluster).status).toBe(0);
     expect(filesOf(cluster, 'logs-r1-s0')).toEqual([]);
   });
+});
+
+test('reindex replaces the manifest of a file whose hole was filled from a backup', () => {
+  const cluster = new UnpackedCluster('store-0.30/hole-record');
+  restoreLostRecord(cluster, 4096);
+
+  cluster.run(`reindex v/n1 ${APPLY}`);
+
+  expect(cluster.run('inspect v/n1').status).toBe(0);
+  expect(diagnosisOf(cluster, METADATA).summary.is_healthy).toBe(true);
 });
 
 test('the library does not truncate a log with declared holes', () => {

@@ -128,7 +128,7 @@ test.each(distinctSeeds(CLUSTERS, [1, 2, 3]))(
     ]),
 );
 
-test.each(distinctSeeds(CLUSTERS, [4, 5, 6, 7]))(
+test.each(distinctSeeds(CLUSTERS, [4, 5, 6, 14]))(
   'a plan restores exactly the offsets outside the lost ones, and leaves intact copies alone: seed %i',
   async (seed) => {
     const cluster = makeClusterWithLoss(randomFrom(seed), tempDirectory());

@@ -2,11 +2,7 @@ import { itemAt } from '../../basics/lists.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import type { TailClass } from '../../format/scan/tail.js';
-import {
-  hasInvalidFrames,
-  type ComparedFile,
-  type CopyHolding,
-} from '../../policy/segment/model/copy-holding.js';
+import type { ComparedFile, CopyHolding } from '../../policy/segment/model/copy-holding.js';
 import { areSameRuns } from '../../policy/segment/digests/differ-by-records.js';
 import type { DigestedRange, RangeRule } from '../../policy/segment/model/digested-range.js';
 import { digestRanges } from '../../policy/segment/digests/digest-ranges.js';
@@ -38,7 +34,7 @@ import {
   type CopyInventory,
 } from './take-inventory.js';
 import type { StrayFile } from '../../policy/segment/model/stray-file.js';
-import { nextOffsetOf } from '../../policy/segment/model/file-offsets.js';
+import { nextOffsetOf, hasInvalidFrames } from '../../policy/common/file-offsets.js';
 
 /** A summary of a copy's contents, sufficient to compare it without access to its files. */
 type InventoriedLog = CopyHolding &

@@ -34,7 +34,7 @@ import type { EntryLocation } from './entry-index.js';
 import type { EntryTexts } from './entry-texts.js';
 import type { StrayFile } from '../../policy/segment/model/stray-file.js';
 import { readLostStretches } from '../../control-plane/lost-offsets.js';
-import { endOfRecords } from '../../policy/segment/model/file-offsets.js';
+import { endOfRecords } from '../../policy/common/file-offsets.js';
 import { withHolesOfSeal } from './unreleased-holes.js';
 
 export interface InventoryEntry {

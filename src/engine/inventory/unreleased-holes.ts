@@ -4,14 +4,18 @@
  */
 import { larger, smaller } from '../../basics/bigints.js';
 import { itemAt, sumOf } from '../../basics/lists.js';
-import { containsOffset, mergeRanges, subtractRanges } from '../../basics/offset-ranges.js';
-import type { LostStretch } from '../../control-plane/lost-offsets.js';
+import {
+  containsOffset,
+  mergeRanges,
+  subtractRanges,
+  countOffsets,
+} from '../../basics/offset-ranges.js';
+import { rangeOfStretch, type LostStretch } from '../../control-plane/lost-offsets.js';
 import { expectedRanges, isSealedAroundRot, spanEnd, type Seal } from '../../control-plane/seal.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type { ScannedLogFile } from '../../policy/overruns/seal-decision.js';
 import { isMeasured } from '../../policy/segment/model/copy-holding.js';
-import type { DigestedRange } from '../../policy/segment/model/digested-range.js';
-import { endOfRecords, startOfRecords } from '../../policy/segment/model/file-offsets.js';
+import { endOfRecords, startOfRecords } from '../../policy/common/file-offsets.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import type { Digests } from '../../policy/segment/digests/digests.js';
 
@@ -37,9 +41,14 @@ export function withHolesOfSeal<T extends Entry>(entry: T, seal: Seal | null): T
     BigInt(sumOf(ranges, ({ bytes }) => bytes)) === seal.byteSize;
   if (!isComplete) return entry;
 
+  // A range can span two files, so only the total size after the holes is known. One file gets all of it.
+  const firstCorrupt = scanned.findIndex(({ classification }) => isDamage(classification));
+  const bytesAfterHoles = Number(seal.byteSize) - sumOf(scanned, (file) => file.logicalBytes);
   const files = scanned.flatMap((file, at) => {
+    if (!isDamage(file.classification)) return file;
     const end = scanned[at + 1]?.baseOffset ?? spanEnd(seal);
-    return isDamage(file.classification) ? (acrossHoles(file, end, seal, ranges) ?? []) : file;
+    const logicalBytes = file.logicalBytes + (at === firstCorrupt ? bytesAfterHoles : 0);
+    return acrossHoles({ ...file, logicalBytes }, end, seal) ?? [];
   });
   if (files.length < scanned.length) return entry;
 
@@ -73,12 +82,7 @@ export function withHolesOfSeal<T extends Entry>(entry: T, seal: Seal | null): T
 }
 
 /** `null` unless the file's scan halts where a hole starts. @param end the offset at which the next file starts. */
-function acrossHoles(
-  file: ScannedLogFile,
-  end: bigint,
-  { lost }: Seal,
-  ranges: readonly DigestedRange[],
-): ScannedLogFile | null {
+function acrossHoles(file: ScannedLogFile, end: bigint, { lost }: Seal): ScannedLogFile | null {
   const holes = lost.flatMap(({ from, count, bound }): LostStretch[] => {
     const first = larger(from, file.baseOffset);
     const inFile = smaller(from + count, end) - first;
@@ -86,13 +90,12 @@ function acrossHoles(
   });
   if (holes[0]?.from !== file.baseOffset + BigInt(file.records)) return null;
 
-  const own = ranges.filter(({ first }) => file.baseOffset <= first && first < end);
+  const lostOffsets = countOffsets(holes.map(rangeOfStretch));
   return {
     ...file,
     holes,
     classification: 'clean',
-    records: sumOf(own, ({ records }) => records),
-    logicalBytes: sumOf(own, ({ bytes }) => bytes),
+    records: Number(end - file.baseOffset - lostOffsets),
     validBytes: file.sizeBytes,
   };
 }

@@ -21,7 +21,6 @@ import { runsToList } from '../../policy/advice/steps/backup-runs.js';
 import { subtractRanges, mergeRanges } from '../../basics/offset-ranges.js';
 import type { Digests } from '../../policy/segment/digests/digests.js';
 import { disprovenRuns } from '../../policy/segment/proof/placement.js';
-import { hasInvalidFrames } from '../../policy/segment/model/copy-holding.js';
 import { isEmptyAndSealed, rangeOfRun, startsFile } from '../../policy/segment/model/outline.js';
 import { bytesWrittenAfter, type Run } from '../../policy/segment/frame-runs/catalogue.js';
 import { measureTail } from '../../policy/segment/frame-runs/corrupt-regions.js';
@@ -48,7 +47,7 @@ import {
   type ReadFile,
 } from './read-in-lockstep.js';
 import { isSealedAroundRot, type Seal } from '../../control-plane/seal.js';
-import { nextOffsetOf } from '../../policy/segment/model/file-offsets.js';
+import { nextOffsetOf, hasInvalidFrames } from '../../policy/common/file-offsets.js';
 
 export interface CopiesToRead extends LockstepOptions {
   /** The segment directories. */

@@ -32,7 +32,7 @@ import { BlockDigests } from './block-digests.js';
 import { NO_HOLES, type DeclaredHole } from '../../format/sidecar/holes.js';
 import type { LossInFile } from './locate-holes.js';
 import { declaredHolesOf } from '../copies/declared-holes.js';
-import { nextOffsetOf } from '../../policy/segment/model/file-offsets.js';
+import { nextOffsetOf } from '../../policy/common/file-offsets.js';
 
 export interface FileToRead extends Omit<LogFile, 'baseOffset'> {
   /** `null` if the file name has no base offset. */
@@ -257,8 +257,11 @@ function readFileOf(
 ): ReadFile {
   const { scanned, readable, runs, digests, damage, tornBy } = reading;
   const { size: storedBytes, mtimeNs, identity } = source.opened;
+  // If only the seal explains the holes, the server writes the manifest again, as it does a missing one.
+  const awaitsManifest = scanned.holes !== undefined && declared.length === 0;
   const hasBadManifest =
     !isDamage(scanned.classification) &&
+    !awaitsManifest &&
     manifest !== null &&
     manifestStatus({ sealed, manifested: true }, manifest, reading.summary, declared) === 'bad';
   const file = {

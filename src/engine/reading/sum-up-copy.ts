@@ -42,11 +42,7 @@ import {
   liveDirectoryOf,
   startsWithLiveCopy,
 } from '../copies/saved-copies.js';
-import {
-  endOfRecords,
-  nextOffsetOf,
-  startOfRecords,
-} from '../../policy/segment/model/file-offsets.js';
+import { endOfRecords, nextOffsetOf, startOfRecords } from '../../policy/common/file-offsets.js';
 import { lossIfSealed } from './loss-if-sealed.js';
 
 /**

@@ -100,13 +100,25 @@ function bytesOf(
 export function* verifyLogFileSteps(
   disk: Disk,
   path: string,
-  { baseOffset, bytes, records }: Pick<FileRebuild, 'baseOffset' | 'bytes' | 'records'>,
+  {
+    baseOffset,
+    bytes,
+    records,
+    holes,
+  }: Pick<FileRebuild, 'baseOffset' | 'bytes' | 'records' | 'holes'>,
 ): Interruptible<VerifiedFile> {
   const hash = createHash('sha256');
   const sidecar = new SidecarBuilder(DEFAULT_INDEX_INTERVAL);
   const content = new FileContent();
   const onValidBytes = (valid: Uint8Array): void => void hash.update(valid);
-  const options = { baseOffset, parse: true, sidecar, content, onValidBytes };
+  const options = {
+    baseOffset,
+    parse: true,
+    sidecar,
+    content,
+    onValidBytes,
+    ...(holes && { holes }),
+  };
   const steps = withLogFile(disk, path, (source, kernel) => readLogFile(source, kernel, options));
   let lastPosition = 0;
   const {
@@ -119,12 +131,16 @@ export function* verifyLogFileSteps(
     lastPosition = position;
     return stepBytes;
   });
-  if (validBytes === size && logicalBytes === bytes && state.records === records) {
+  // A kept file that spans holes can also have a blank tail, and restored records inside them.
+  const isAsPlanned = holes
+    ? logicalBytes >= bytes && state.records >= records
+    : validBytes === size && logicalBytes === bytes && state.records === records;
+  if (isAsPlanned) {
     return {
       bytes: size,
       sha256: hash.digest('hex'),
       sidecar: sidecar.bytes(),
-      summary: content.summary(size),
+      summary: content.summary(validBytes),
     };
   }
   const contents = `${state.records} records in ${validBytes} of ${size} bytes`;

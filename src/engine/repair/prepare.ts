@@ -144,7 +144,9 @@ function* prepareFiles(
       const log = { path: join(directory, file.name), sealed: true };
       const onDisk = findManifest(disk, { ...log, manifested: byName.has(manifestName) }, true);
       const manifest = onDisk && manifestToLeave(onDisk, summary);
-      if (manifest) prepareSmallFile(manifestName, manifest);
+      // No scan can rebuild a manifest that declares holes.
+      if (file.holes?.length) retained.add(manifestName);
+      else if (manifest) prepareSmallFile(manifestName, manifest);
     } else if (file.kept) {
       retained.add(seal).add(manifestName);
       if (!file.badIndex) retained.add(index);

@@ -7,7 +7,6 @@ import { newHashKey } from '../../format/digest/keyed-hash.js';
 import { contentOf } from '../../policy/segment/model/compare-verdict.js';
 import {
   hasIntactLogs,
-  hasInvalidFrames,
   isMeasured,
   withoutDeclaredGaps,
 } from '../../policy/segment/model/copy-holding.js';
@@ -51,6 +50,7 @@ import type { Problem } from '../../engine/runtime/problem.js';
 import { directoriesOf, unreadAt, type CopyToCompare } from './copy-location.js';
 import { matchesLogGlob } from '../../format/layout/names.js';
 import type { CachedListing } from '../../engine/copies/copy-files.js';
+import { hasInvalidFrames } from '../../policy/common/file-offsets.js';
 
 export interface CopiesToCompare extends Pick<CopiesToRead, 'cachedListings' | 'live' | 'drawn'> {
   readonly segment: string;

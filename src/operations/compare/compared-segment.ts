@@ -12,9 +12,9 @@ import {
   standingOfSegment,
   standingOfSize,
   UNKNOWN_COPY,
-  type CopyAtSeal,
 } from '../../policy/overruns/seal-standing.js';
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
+import type { CopyAtSeal } from '../../policy/overruns/copy-at-seal.js';
 
 export interface SegmentFindings extends Pick<
   ComparedSegment,
@@ -39,7 +39,7 @@ export function comparedSegment(findings: SegmentFindings): ComparedSegment {
   const readings = [...findings.readings].filter(([node]) => !stray.includes(node));
   const copies = new Map(readings.map(([node, { holding }]) => [node, holding]));
   const control = entry && controlFacts(entry);
-  const holdings = { control, unlisted, copies };
+  const holdings = { control, unlisted, copies, differs };
   const { verdict, nodes } = segmentVerdictOf(holdings);
   const atSeal = new Map<string, CopyAtSeal>();
   const seal = entry?.state === 'sealed' ? sealOf(entry) : null;

@@ -188,10 +188,10 @@ function* planSteps(
   const changes: FileChange[] = [];
   if (file.state === 'other' ? indexInterval !== null : file.state !== 'ok')
     changes.push({ kind: 'write', name: basename(sidecarPath(path)), bytes: sidecar.bytes() });
-  // No scan can rebuild a manifest that declares holes.
-  if (status === 'bad' && holes.length === 0) {
+  // No scan can rebuild a manifest that declares holes. A file that was restored from a backup no longer has any.
+  if (status === 'bad' && reading.holes.length === 0) {
     const name = basename(manifestPath(path));
-    const newManifest = manifestToLeave(null, summary);
+    const newManifest = manifestToLeave(null, summaryOfScan(content, reading, reading.holes));
     changes.push(
       newManifest ? { kind: 'write', name, bytes: newManifest } : { kind: 'remove', name },
     );

@@ -3,14 +3,11 @@ import { copyName } from '../../control-plane/copy-key.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { withoutExpired } from '../../policy/metadata/expiry.js';
 import { sealOf } from '../../control-plane/seal.js';
-import {
-  standingOnceSettled,
-  type CopyAtSeal,
-  type UnreachedSegment,
-} from '../../policy/overruns/seal-standing.js';
+import { standingOnceSettled, type UnreachedSegment } from '../../policy/overruns/seal-standing.js';
 import { findUnreached } from '../../policy/overruns/unreached-segments.js';
 import type { CopyResult } from './copy-result.js';
 import type { BatchSource } from './selected-batch.js';
+import type { CopyAtSeal } from '../../policy/overruns/copy-at-seal.js';
 
 /**
  * A copy with a result is judged by its records, and any other copy by its size. Example: two copies are short, and

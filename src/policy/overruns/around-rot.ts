@@ -16,12 +16,11 @@ import {
   type Seal,
 } from '../../control-plane/seal.js';
 import { isDamage } from '../../format/scan/tail.js';
-import { hasInvalidFrames } from '../segment/model/copy-holding.js';
-import { offsetsOfFile } from '../segment/model/file-offsets.js';
+import { offsetsOfFile, hasInvalidFrames } from '../common/file-offsets.js';
 import type { ScannedLogFile } from './seal-decision.js';
-import type { CopyAtSeal, Standing } from './seal-standing.js';
 import type { SealedSegment } from '../../control-plane/listed-segment.js';
 import type { MeasuredCopy } from '../../documents/inventory.js';
+import type { CopyAtSeal, Standing } from './copy-at-seal.js';
 
 /**
  * Example: the seal has offsets 0 to 7, of which 2 and 5 are lost. One file that declares both holes is good. So

@@ -5,33 +5,12 @@ import { isSealedAroundRot, recordCount, spanEnd, type Seal } from '../../contro
 import { decideSeal, type ScannedLogFile, type SealDecision } from './seal-decision.js';
 import { isMajority } from '../../basics/majority.js';
 import { standingAcrossHoles } from './around-rot.js';
+import type { CopyAtSeal, Standing } from './copy-at-seal.js';
 
 /*
  * Classifies the copies of a sealed segment by comparing them with the seal. All commands base
  * their advice on this classification.
  */
-
-/**
- * - `good`: has all sealed records and needs no settling
- * - `good_after_settle`: has all sealed records, plus extra bytes that settling removes or confirms
- * - `short`: intact, but ends before the sealed end
- * - `damaged`: the sealed records are corrupt or do not match the seal
- * - `missing`: has no log file
- * - `unknown`: was not checked or could not be read
- */
-export type Standing = 'good' | 'good_after_settle' | 'short' | 'damaged' | 'missing' | 'unknown';
-
-export interface CopyAtSeal {
-  readonly standing: Standing;
-  /** Number of sealed records readable from the start; `null` if unknown. */
-  readonly records: bigint | null;
-  /** The size of those records, or of the log files if `bySize` is set. */
-  readonly bytes: bigint | null;
-  /** Only sizes were compared. The real state may be worse, but never better. */
-  readonly bySize: boolean;
-  /** Rot or confirmed bytes follow the sealed end. Settling removes them only on request. */
-  readonly keepsRot: boolean;
-}
 
 interface BestCopy {
   readonly replica: string;

@@ -9,9 +9,9 @@ import {
   standingOfSize,
   UNKNOWN_COPY,
   unreachedSegment,
-  type CopyAtSeal,
   type UnreachedSegment,
 } from './seal-standing.js';
+import type { CopyAtSeal } from './copy-at-seal.js';
 
 /**
  * Lists the sealed segments for which no supplied copy has all records.

@@ -2,7 +2,7 @@
 import { countOffsets, subtractFromRange, type OffsetRange } from '../../basics/offset-ranges.js';
 import type { Integer, SegmentRow } from './model.js';
 
-export function holesIn({ holes = [] }: SegmentRow): OffsetRange[] {
+function holesIn({ holes = [] }: SegmentRow): OffsetRange[] {
   return holes.map(({ first, last }) => ({ first: BigInt(first), last: BigInt(last) }));
 }
 

@@ -14,7 +14,7 @@ import { logName } from './log-files.js';
 const NODES = ['malachi@n1', 'malachi@n2', 'malachi@n3'];
 const STARTS = [0n, 1000n, 2n ** 40n + 6n, 2n ** 53n - 3n, 2n ** 60n];
 
-export interface SegmentWithLoss {
+interface SegmentWithLoss {
   readonly name: string;
   readonly start: bigint;
   readonly lost: readonly LostStretch[];
@@ -61,17 +61,23 @@ export function makeClusterWithLoss(random: Random, directory: string): ClusterW
   return { directory, roots, segments: [], sealed };
 }
 
-/** n1 has the original file. Healing may have copied it to the others, in one file for each stretch. */
+/** n1 has the original files. Healing may have copied them to the others, in one file for each stretch. */
 function sealedAroundRot(random: Random, place: Place): SegmentWithLoss {
   const { name, start, format, copyOn } = place;
   const stretches = Array.from({ length: 2 + random(3) }, () => '#'.repeat(1 + random(4)));
   const layout = (random(3) ? '' : 'x') + stretches.join('x') + (random(3) ? '' : 'x>');
   const file = fileWithHoles(layout, format, start);
-  const offsets = layout.split('').flatMap((kind, at) => (kind === '#' ? start + BigInt(at) : []));
+  const inFile = layout.split('').flatMap((kind, at) => (kind === '#' ? start + BigInt(at) : []));
+  const inNextFile = Array.from(
+    { length: layout.endsWith('>') ? 0 : random(3) },
+    (_, at) => start + BigInt(layout.length + at),
+  );
+  const offsets = [...inFile, ...inNextFile];
 
   const replicaSet = random(3) ? NODES : NODES.slice(0, 1);
   const [original = '', ...healed] = replicaSet;
   const stem = writeReleased(copyOn(original), file);
+  writeStretches(copyOn(original), inNextFile, format);
   if (healed.length === 0 && random(2))
     for (const suffix of ['.sealed', '.manifest']) rmSync(stem + suffix);
   for (const node of healed) writeStretches(copyOn(node), offsets, format);
@@ -113,7 +119,7 @@ function writeStretches(
   format: FormatName,
   blankBytes = 64,
 ): void {
-  mkdirSync(copy);
+  mkdirSync(copy, { recursive: true });
   const stretches = [...Map.groupBy(offsets, (offset, at) => offset - BigInt(at)).values()];
   for (const stretch of stretches) {
     const records = stretch.map(frameAt);
@@ -143,13 +149,13 @@ function flipBit(copy: string, offset: bigint): void {
   writeFileSync(path, bytes);
 }
 
-/** Finds the value of a record. Its length prefix keeps `value-1` from matching `value-10`. */
+/** Finds the value of a record. It goes by the key, because a corrupt value can equal that of another record. */
 function locate(copy: string, offset: bigint): { path: string; bytes: Buffer; position: number } {
-  const value = `value-${offset}`;
-  const field = Buffer.concat([Buffer.from([value.length]), Buffer.from(value)]);
+  const keyAndLength = `k${offset}\0\0\0${String.fromCodePoint(`value-${offset}`.length)}`;
   const places = logPaths(copy).map((path) => {
     const bytes = readFileSync(path);
-    return { path, bytes, position: bytes.indexOf(field) + 1 };
+    const key = bytes.indexOf(keyAndLength);
+    return { path, bytes, position: key < 0 ? 0 : key + keyAndLength.length };
   });
   return itemAt(
     places.filter(({ position }) => position > 0),

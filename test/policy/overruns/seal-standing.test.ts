@@ -9,10 +9,9 @@ import {
   standingOnceSettled,
   UNKNOWN_COPY,
   unreachedSegment,
-  type CopyAtSeal,
   type SegmentStanding,
-  type Standing,
 } from '../../../src/policy/overruns/seal-standing.js';
+import type { CopyAtSeal, Standing } from '../../../src/policy/overruns/copy-at-seal.js';
 
 /** Eight records of 10 bytes, from offset 100 on. */
 const seal: Seal = { startOffset: 100n, endOffset: 108n, byteSize: 80n, lost: [] };

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { NodeCopies } from '../../../src/documents/inventory.js';
-import type { CopyAtSeal } from '../../../src/policy/overruns/seal-standing.js';
 import { findUnreached } from '../../../src/policy/overruns/unreached-segments.js';
 import { byNode, nodeWith } from '../../helpers/clusters/seal-inputs.js';
 import { activeJson, sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
+import type { CopyAtSeal } from '../../../src/policy/overruns/copy-at-seal.js';
 
 const [N1, N2] = ['malachi@n1', 'malachi@n2'];
 const snapshot = snapshotOf(

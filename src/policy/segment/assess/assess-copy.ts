@@ -12,7 +12,7 @@ import {
 } from '../model/outline.js';
 import type { Seal } from '../../../control-plane/seal.js';
 import { filesInRange, type CopyRange } from './copy-range.js';
-import { endOfRecords } from '../model/file-offsets.js';
+import { endOfRecords } from '../../common/file-offsets.js';
 import { skipRanges } from '../../../basics/offset-ranges.js';
 
 /**

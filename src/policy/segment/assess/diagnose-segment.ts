@@ -8,7 +8,11 @@ import {
 } from '../../../basics/offset-ranges.js';
 import type { CopyNeed, SegmentFacts } from '../findings/segment-facts.js';
 import { offsetsMissingOn, lacksPrimary, recordsAmong } from '../findings/segments.js';
-import { sealedRecordsIn, type CompareVerdict } from '../model/compare-verdict.js';
+import {
+  sealedRecordsIn,
+  recordsOutsideHoles,
+  type CompareVerdict,
+} from '../model/compare-verdict.js';
 import {
   isIntactCopy,
   readableRangesOf,
@@ -294,7 +298,8 @@ function mismatchOf(facts: ComparedFacts, node: string) {
 
 function overrunOf({ copies, control }: ComparedFacts, node: string) {
   const [copy, length] = [copies.get(node), sealedRecordsIn(control)];
-  const extra = copy && isMeasured(copy) && length !== null ? BigInt(copy.records) - length : 0n;
+  const records = copy ? recordsOutsideHoles(copy, control) : null;
+  const extra = records !== null && length !== null ? BigInt(records) - length : 0n;
   return extra > 0n ? { overrunRecords: extra } : {};
 }
 

@@ -14,7 +14,6 @@ import type { ScannedLogFile } from '../../overruns/seal-decision.js';
 import {
   inSequenceRangesOf,
   hasBadIndex,
-  hasInvalidFrames,
   readableRangesOf,
   type MeasuredHolding,
 } from '../model/copy-holding.js';
@@ -25,6 +24,7 @@ import {
   commonRanges,
   type OffsetRange,
 } from '../../../basics/offset-ranges.js';
+import { hasInvalidFrames } from '../../common/file-offsets.js';
 
 /** A copy with digests, computed from its files or loaded from an inventory. */
 export interface DigestedCopy extends Digests, Pick<Source, 'role'> {

@@ -6,7 +6,6 @@ import type { NotKnown } from '../findings/segment-facts.js';
 import { predates } from '../proof/reused-names.js';
 import { sourceFor, type CopyMarkers } from '../model/assessment-request.js';
 import { offsetsOf, versionsOf } from '../model/choice.js';
-import { hasInvalidFrames } from '../model/copy-holding.js';
 import { rangeOfRun } from '../model/outline.js';
 import { NO_RECONSTRUCTION } from '../model/reconstructed-record.js';
 import { digestEvidence, openRecords } from './digest-evidence.js';
@@ -14,6 +13,7 @@ import { planExports, type ExportSource, type ExportTarget } from './plan-export
 import { itemAt } from '../../../basics/lists.js';
 import { partitionPoint } from '../../../basics/search.js';
 import type { ByteRange } from '../model/digested-range.js';
+import { hasInvalidFrames } from '../../common/file-offsets.js';
 
 /** A supplied copy of a segment that has copies on other hosts. */
 export interface RemoteCopy extends CopyMarkers {

@@ -2,7 +2,7 @@
 import { DATA_LOSS } from '../../../basics/next-command.js';
 import { BEFORE_A_STOP } from '../../../basics/stop-advice.js';
 import { isDamage } from '../../../format/scan/tail.js';
-import { hasInvalidFrames, hasBadIndex, isMeasured } from '../model/copy-holding.js';
+import { hasBadIndex, isMeasured } from '../model/copy-holding.js';
 import { sealStatusOf, type UnsealedCopy, type CopyFinding } from './copy-facts.js';
 import type { Legend, SealedFinding, Explanation } from './finding.js';
 import { FORMATS } from '../../../format/frame-format.js';
@@ -13,6 +13,7 @@ import type { ExpectedEnd, Flaw, SealedFacts } from './sealed-facts.js';
 import { isNamedTooFar } from '../../../basics/offset-ranges.js';
 import { endBeforeSegment, SCRUB_NEEDS_METADATA } from './declared-loss.js';
 import { expectedRanges } from '../../../control-plane/seal.js';
+import { hasInvalidFrames } from '../../common/file-offsets.js';
 
 /** `compare` uses "damaged" in a broader sense. */
 export const damagedVerdict: Legend = {
@@ -235,13 +236,12 @@ export const goodAfterSettleCopy: CopyFinding = {
     if (facts.kind !== 'sealed') return false;
     const {
       copy,
-      atSeal: { standing, records },
+      atSeal: { standing, records, keepsRot },
     } = facts;
     if (standing !== 'good') return standing === 'good_after_settle';
     // Settle confirmed the sealed records, but corrupt bytes or extra records still follow them.
-    return (
-      isDamage(copy.status) || (records !== null && isMeasured(copy) && copy.records > records)
-    );
+    const hasExtraRecords = records !== null && isMeasured(copy) && copy.records > records;
+    return isDamage(copy.status) || (keepsRot && hasExtraRecords);
   },
 };
 

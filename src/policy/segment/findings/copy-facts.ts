@@ -1,6 +1,6 @@
 import type { CopyHolding } from '../model/copy-holding.js';
-import type { CopyAtSeal, Standing } from '../../overruns/seal-standing.js';
 import type { Explanation } from './finding.js';
+import type { CopyAtSeal, Standing } from '../../overruns/copy-at-seal.js';
 
 /** The inputs for classifying a copy. */
 export type ReplicaFacts =

@@ -43,7 +43,7 @@ export interface SegmentLosses {
   readonly notKnown: readonly NotKnown[];
 }
 
-export interface LossAtStart {
+interface LossAtStart {
   /** The offsets that the seal would declare lost. */
   readonly offsets: readonly AbandonedOffsets[];
   /** The intact records among them. */

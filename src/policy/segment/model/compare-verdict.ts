@@ -1,8 +1,8 @@
 import {
   failsVerification,
-  hasInvalidFrames,
   isIntactCopy,
   isMeasured,
+  readableRangesOf,
   type CopyHolding,
   type ComparedFile,
 } from './copy-holding.js';
@@ -11,7 +11,14 @@ import { minorityOf } from '../../common/minority.js';
 import type { SegmentStanding } from '../../overruns/seal-standing.js';
 import { holesOf, recordCount, sealOf, type Seal } from '../../../control-plane/seal.js';
 import type { LostStretch } from '../../../control-plane/lost-offsets.js';
-import { skipRanges } from '../../../basics/offset-ranges.js';
+import {
+  skipRanges,
+  commonRanges,
+  countOffsets,
+  subtractFromRange,
+  type OffsetRange,
+} from '../../../basics/offset-ranges.js';
+import { hasInvalidFrames } from '../../common/file-offsets.js';
 
 /*
  * Decides whether the copies of a segment contain the same records. Only the record bytes and their
@@ -105,7 +112,9 @@ function hasNoDigest(file: ComparedFile): boolean {
 }
 
 /** Compares the copies of one segment. */
-export function segmentVerdictOf(segment: SegmentCopies): SegmentVerdict {
+export function segmentVerdictOf(
+  segment: SegmentCopies & Pick<ComparedSegment, 'differs'>,
+): SegmentVerdict {
   const { control, copies } = segment;
   const where = (test: (copy: CopyHolding) => boolean): string[] =>
     [...copies].filter(([, copy]) => test(copy)).map(([node]) => node);
@@ -127,23 +136,53 @@ export function segmentVerdictOf(segment: SegmentCopies): SegmentVerdict {
     return { verdict: 'empty', nodes: emptyNodes };
   if (segment.unlisted) return { verdict: 'extra', nodes };
 
-  const laggingNodes = minority(copies, ({ records }) => records);
+  const laggingNodes = minority(copies, (copy) => recordsOutsideHoles(copy, control));
   if (laggingNodes.length > 0) return { verdict: 'lagging', nodes: laggingNodes };
   if (control?.state === 'sealed') {
     const other = where((copy) => !holdsOffsets(copy, control));
     if (other.length > 0) return { verdict: 'length_mismatch', nodes: other };
   }
-  const content = minority(copies, contentOf);
+  const content = nodesWithOtherContent(segment);
   if (content.length > 0) return { verdict: 'content', nodes: content };
   const otherFiles = minority(copies, fileLayout);
   return { verdict: otherFiles.length > 0 ? 'benign' : 'identical', nodes: otherFiles };
 }
 
+/** A copy's digest covers whatever it has inside the holes, so only a comparison by offset applies to such a segment. */
+function nodesWithOtherContent({
+  control,
+  copies,
+  differs,
+}: SegmentCopies & Pick<ComparedSegment, 'differs'>): string[] {
+  const holes = holesIn(control);
+  if (holes.length === 0) return minority(copies, contentOf);
+
+  const runs = differs.filter((run) => subtractFromRange(run, holes).length > 0);
+  return [...copies.keys()].filter((node) => runs.some(({ nodes }) => nodes.includes(node)));
+}
+
+function holesIn(control: ControlFacts | null): readonly OffsetRange[] {
+  const seal = control?.state === 'sealed' && control.lost ? sealOf(control) : null;
+  return seal ? holesOf(seal) : [];
+}
+
+/** Omits the records inside the seal's holes, such as those of a restored backup. No consumer gets them. */
+export function recordsOutsideHoles(
+  copy: CopyHolding,
+  control: ControlFacts | null,
+): number | null {
+  const holes = holesIn(control);
+  if (copy.records === null || holes.length === 0) return copy.records;
+  return copy.records - Number(countOffsets(commonRanges(readableRangesOf(copy), holes)));
+}
+
 /** Whether a copy contains exactly the sealed records' offsets. Its declared gaps must have been dropped. */
 export function holdsOffsets(
-  { records, firstOffset, nextOffset, gaps }: CopyHolding,
+  copy: CopyHolding,
   control: Extract<ControlFacts, { state: 'sealed' }>,
 ): boolean {
+  const { firstOffset, nextOffset, gaps } = copy;
+  const records = recordsOutsideHoles(copy, control);
   const seal = sealOf(control);
   const sealedRecords = recordCount(seal);
   if (records === null) return sealedRecords === 0n;
@@ -192,14 +231,17 @@ function minority(
  */
 export function nodesOffSeal({ control, copies }: SegmentCopies): string[] {
   if (!control) return [];
+  const hasOtherSize = (copy: CopyHolding, byteSize: bigint): boolean =>
+    isMeasured(copy) &&
+    BigInt(copy.bytes) !== byteSize &&
+    recordsOutsideHoles(copy, control) === copy.records;
   const isOff = (copy: CopyHolding): boolean =>
     copy.files.some(hasInvalidFrames) ||
     (control.state === 'active' &&
       copy.firstOffset !== null &&
       copy.firstOffset !== control.startOffset) ||
     (control.state === 'sealed' &&
-      (!holdsOffsets(copy, control) ||
-        (isMeasured(copy) && BigInt(copy.bytes) !== control.byteSize)));
+      (!holdsOffsets(copy, control) || hasOtherSize(copy, control.byteSize)));
   return [...copies]
     .filter(([, copy]) => copy.status !== 'unreadable' && isOff(copy))
     .map(([node]) => node);

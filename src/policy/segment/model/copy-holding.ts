@@ -3,7 +3,7 @@ import { sumOf } from '../../../basics/lists.js';
 import { mergeRanges, subtractFromRange, type OffsetRange } from '../../../basics/offset-ranges.js';
 import type { TailFrames } from './evidence.js';
 import type { LostStretch } from '../../../control-plane/lost-offsets.js';
-import { offsetsOfFile } from './file-offsets.js';
+import { offsetsOfFile, hasInvalidFrames } from '../../common/file-offsets.js';
 import type { AbandonedOffsets } from '../../../format/scan/measure-loss.js';
 
 /**
@@ -73,15 +73,6 @@ export interface ComparedFile {
   readonly logicalBytes?: number;
   /** The exclusive end offset implied by a sealed file's index, if the file ends before it. */
   readonly namedEnd?: bigint;
-}
-
-/** Whether a file has frames that pass verification but are out of sequence or undecodable. */
-export function hasInvalidFrames(
-  file: Pick<ComparedFile, 'firstOutOfSequencePosition' | 'firstUnreadablePosition'>,
-): boolean {
-  return (
-    file.firstOutOfSequencePosition !== undefined || file.firstUnreadablePosition !== undefined
-  );
 }
 
 /** A summary of one copy's contents, from its files or from an inventory. */

@@ -1,4 +1,4 @@
-import type { Standing } from '../../overruns/seal-standing.js';
+import type { Standing } from '../../overruns/copy-at-seal.js';
 
 /**
  * The action that a copy needs, most severe first:

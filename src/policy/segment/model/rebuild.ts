@@ -1,6 +1,7 @@
 import type { BatchEncoding } from '../../../format/batch/pack.js';
 import type { FormatName } from '../../../format/frame-format.js';
 import type { PlaceholderSequence } from '../../../format/healing/placeholder.js';
+import type { DeclaredHole } from '../../../format/sidecar/holes.js';
 
 /**
  * A self-contained plan for repairing one copy: the resulting log files, the origin of their bytes,
@@ -46,6 +47,8 @@ export interface FileRebuild {
   readonly sealed: boolean;
   /** The existing sidecar index is wrong. It is removed unless a new index replaces it. */
   readonly badIndex: boolean;
+  /** Set if a kept file spans lost offsets: the holes that its manifest declares. Its blank tail stays too. */
+  readonly holes?: readonly DeclaredHole[];
 }
 
 /** A file's state when it was read, used to detect concurrent changes. */

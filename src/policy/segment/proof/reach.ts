@@ -8,7 +8,7 @@ import {
   type NamedFile,
   type Outline,
 } from '../model/outline.js';
-import { endOfRecords, nextOffsetOf } from '../model/file-offsets.js';
+import { endOfRecords, nextOffsetOf } from '../../common/file-offsets.js';
 
 /**
  * The offset up to which a copy proves that records existed. Verified records prove it, and so does

@@ -12,7 +12,7 @@ import { groupByHistory, type FirstRecord } from './first-records.js';
 import { sourcesOf } from './histories.js';
 import { isMajority } from '../../../basics/majority.js';
 import { isDeletionCommitted } from '../../../control-plane/listed-segment.js';
-import { endOfRecords } from '../model/file-offsets.js';
+import { endOfRecords } from '../../common/file-offsets.js';
 import { skipRanges } from '../../../basics/offset-ranges.js';
 import { holesOf } from '../../../control-plane/seal.js';
 

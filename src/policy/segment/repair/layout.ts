@@ -19,8 +19,9 @@ import type { FileBytes } from '../frame-runs/run-cursor.js';
 import type { Holder, Version } from '../frame-runs/span.js';
 import { tombstonesOfBatch, type BatchEncoding } from '../../../format/batch/pack.js';
 import { tombstonesInCorruptBatches } from './reconstruct-batches.js';
-import { endOfRecords } from '../model/file-offsets.js';
-import { containsOffset, subtractFromRange } from '../../../basics/offset-ranges.js';
+import { endOfRecords, nextOffsetOf } from '../../common/file-offsets.js';
+import { containsOffset, subtractFromRange, skipRanges } from '../../../basics/offset-ranges.js';
+import { keptAcrossHoles, soundFilesAcrossHoles } from './files-across-holes.js';
 
 /** An inclusive range of records copied from another source. */
 export interface Taken {
@@ -64,7 +65,8 @@ export function layOutCopy(
   );
   const batches = format === 'batch' ? new BatchLayout(catalogue, bytesOf) : null;
   const parts = chooseHolders(catalogue, copy, spans, batches);
-  const bases = boundaries(catalogue, copy, parts);
+  const soundFiles = soundFilesAcrossHoles(catalogue, copy, spans);
+  const bases = aroundFiles(boundaries(catalogue, copy, parts), soundFiles, copy);
   const ownFiles = new Map(
     filesOf(catalogue.files, copy.source).map((file) => [file.baseOffset, file]),
   );
@@ -77,8 +79,10 @@ export function layOutCopy(
     while ((parts[at]?.span.end ?? end + 1n) <= end) at++;
     const fileParts = parts.slice(from, at);
     const isLast = n === bases.length - 1;
+    const soundFile = soundFiles.find(({ baseOffset }) => baseOffset === base);
     const file = {
       ...planFile(catalogue, copy, base, fileParts, isLast, ownFiles.get(base)),
+      ...(soundFile && keptAcrossHoles(soundFile)),
       format,
     };
     if (batches && !file.kept) {
@@ -158,6 +162,16 @@ function boundaries(catalogue: Catalogue, copy: CopyRange, parts: readonly Part[
 
   const outsideHoles = [...bases].filter((base) => !containsOffset(holes, base));
   return outsideHoles.length > 0 ? outsideHoles.sort(compareBigints) : [start];
+}
+
+/** Adjusts the base offsets, so that the given files keep exactly their offsets. */
+function aroundFiles(bases: bigint[], kept: readonly NamedFile[], copy: CopyRange): bigint[] {
+  const extents = kept.map((file) => ({ first: file.baseOffset, last: nextOffsetOf(file) - 1n }));
+  const following = extents
+    .map(({ last }) => skipRanges(copy.holes, last + 1n))
+    .filter((base) => base < copy.end);
+  const others = [...bases, ...following].filter((base) => !containsOffset(extents, base));
+  return [...new Set([...others, ...extents.map(({ first }) => first)])].sort(compareBigints);
 }
 
 /** The end of the last file, if it is sealed and intact. A node starts a new file there. */

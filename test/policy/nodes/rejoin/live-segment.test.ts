@@ -23,12 +23,9 @@ import {
   primaryChecks,
   type SpotCheck,
 } from '../../../../src/policy/nodes/rejoin/spot-checks.js';
-import {
-  UNKNOWN_COPY,
-  standingOfSegment,
-  type Standing,
-} from '../../../../src/policy/overruns/seal-standing.js';
+import { UNKNOWN_COPY, standingOfSegment } from '../../../../src/policy/overruns/seal-standing.js';
 import { copyPreviewOf, holdingOf, readingOf } from '../../../helpers/operations/readings.js';
+import type { Standing } from '../../../../src/policy/overruns/copy-at-seal.js';
 
 const ENTRY: ListedSegment = {
   topic: 't',

@@ -62,7 +62,7 @@ function segment(
 }
 
 const verdictOf = (...of: Parameters<typeof segment>): [string, string] => {
-  const { verdict, nodes } = segmentVerdictOf(segment(...of));
+  const { verdict, nodes } = segmentVerdictOf({ ...segment(...of), differs: [] });
   return [verdict, nodes.join('')];
 };
 
@@ -185,7 +185,7 @@ describe('the summary', () => {
     for (const one of segments) {
       tally.add({
         ...one,
-        ...segmentVerdictOf(one),
+        ...segmentVerdictOf({ ...one, differs: [] }),
         offSeal: nodesOffSeal(one),
         notSupplied,
         seal: null,

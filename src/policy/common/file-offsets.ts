@@ -1,10 +1,6 @@
 /* The offsets that a sequential read of one log file reaches. They are consecutive, unless the file has holes. */
-import {
-  countOffsets,
-  subtractFromRange,
-  type OffsetRange,
-} from '../../../basics/offset-ranges.js';
-import { rangeOfStretch, type LostStretch } from '../../../control-plane/lost-offsets.js';
+import { countOffsets, subtractFromRange, type OffsetRange } from '../../basics/offset-ranges.js';
+import { rangeOfStretch, type LostStretch } from '../../control-plane/lost-offsets.js';
 
 export interface FileOffsets {
   readonly baseOffset: bigint;
@@ -34,4 +30,17 @@ export function endOfRecords(file: FileOffsets): bigint {
   if (!file.holes) return nextOffsetOf(file);
   const last = offsetsOfFile(file).at(-1);
   return last ? last.last + 1n : file.baseOffset;
+}
+
+/** The positions of the first frames that pass verification, but are out of sequence or undecodable. */
+interface InvalidFrames {
+  readonly firstOutOfSequencePosition?: number;
+  readonly firstUnreadablePosition?: number;
+}
+
+/** Whether a file has such frames. Its offsets are then not those that its count suggests. */
+export function hasInvalidFrames(file: InvalidFrames): boolean {
+  return (
+    file.firstOutOfSequencePosition !== undefined || file.firstUnreadablePosition !== undefined
+  );
 }
