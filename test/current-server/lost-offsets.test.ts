@@ -48,7 +48,7 @@ function flipBit(cluster: UnpackedCluster, path: string, position: number): void
   writeFileSync(cluster.at(path), bytes);
 }
 
-/** Replaces the log file of `hole-record` with an intact one, as a restore from a backup would. */
+/** Replaces the original log file with an intact one, as a restore from a backup would. */
 function restoreLostRecord(cluster: UnpackedCluster, size: number): Buffer {
   cluster.run(`salvage ${STEM}.log --heal-bits --out restored.log`);
   cpSync(cluster.at('restored.log'), cluster.at(`${STEM}.log`));
@@ -183,6 +183,20 @@ describe.each<Access>(['local', 'remote'])('%s', (access) => {
       expect(diagnosisOf(cluster, METADATA).summary.is_healthy).toBe(true);
     },
   );
+
+  test('a restored copy does not differ from the healed ones, although digests cannot prove it', () => {
+    const cluster = new UnpackedCluster('store-0.30/holes-copied-record', access);
+    const restored = restoreLostRecord(cluster, 4096);
+
+    planAndApply(cluster, METADATA);
+
+    const question = expect.objectContaining({ what: 'same_records' }) as unknown;
+    const uncompared = { verdict: 'benign', not_known: [question, question, question] };
+    expect(diagnosisOf(cluster, METADATA).segments).toMatchObject(
+      access === 'local' ? [] : [uncompared],
+    );
+    expect(readFileSync(cluster.at(`${STEM}.log`))).toEqual(restored);
+  });
 
   test('a plan corrects new rot beside a declared hole', () => {
     const cluster = new UnpackedCluster('store-0.30/hole-and-new-rot', access);
@@ -339,6 +353,25 @@ test('reindex replaces the manifest of a file whose hole was filled from a backu
 
   expect(cluster.run('inspect v/n1').status).toBe(0);
   expect(diagnosisOf(cluster, METADATA).summary.is_healthy).toBe(true);
+});
+
+test('reindex keeps the manifest if that backup lacks the last record', () => {
+  const cluster = new UnpackedCluster('store-0.30/hole-record');
+  const sizeOfSevenRecords = 535;
+  restoreLostRecord(cluster, sizeOfSevenRecords);
+  truncateSync(cluster.at(`${STEM}.log`), 4096);
+  const original = filesOf(cluster, S0);
+
+  expect(cluster.run(`reindex v/n1 ${APPLY}`).status).toBe(1);
+  expect(filesOf(cluster, S0)).toEqual(original);
+});
+
+test('settle and plan-overrun accept a fenced file of batches that has lost its manifest', () => {
+  const cluster = new UnpackedCluster('store-0.30/hole-batch');
+  rmSync(cluster.at(`${STEM}.manifest`));
+
+  expect(cluster.run(`plan-overrun v ${METADATA}`).status).toBe(0);
+  expect(cluster.run(`settle v ${METADATA}`).status).toBe(0);
 });
 
 test('the library does not truncate a log with declared holes', () => {

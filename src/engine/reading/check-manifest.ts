@@ -99,13 +99,19 @@ export function summaryOfScan(
 type ScannedRecords = Pick<ScanState, 'baseOffset' | 'records'> &
   Partial<Pick<ScanState, 'nextOffset'>>;
 
-/** If the manifest counts more records than the log file has, returns the offset after the last. */
+/**
+ * If the manifest has records after the last of the log file, returns the offset after them. Counts would not do:
+ * a backup with offsets 0 to 6 has as many records as a manifest for 0 to 7 that declares offset 3 lost.
+ */
 export function endInManifest(
   manifest: Uint8Array | null,
   { baseOffset, records, nextOffset = baseOffset + BigInt(records) }: ScannedRecords,
   validBytes: number,
 ): bigint | null {
   const sealed = parseManifest(manifest);
-  if (!sealed || sealed.storedBytes <= validBytes || sealed.records <= records) return null;
-  return nextOffset + sealed.records - BigInt(records);
+  if (!sealed || sealed.storedBytes <= validBytes) return null;
+
+  let end = baseOffset + sealed.records;
+  for (const { from, count } of sealed.declaration?.holes ?? []) if (from < end) end += count;
+  return end > nextOffset ? end : null;
 }

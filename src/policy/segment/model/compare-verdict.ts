@@ -161,7 +161,8 @@ function nodesWithOtherContent({
   return [...copies.keys()].filter((node) => runs.some(({ nodes }) => nodes.includes(node)));
 }
 
-function holesIn(control: ControlFacts | null): readonly OffsetRange[] {
+/** Empty unless the segment is sealed around corruption. */
+export function holesIn(control: ControlFacts | null): readonly OffsetRange[] {
   const seal = control?.state === 'sealed' && control.lost ? sealOf(control) : null;
   return seal ? holesOf(seal) : [];
 }
