@@ -152,7 +152,12 @@ function truncateRepeatedly(entries) {
   const copy = { replica: 'n3', segment: 'bench-r0-s0', logRoot, directory, plannedBytes: null };
   const options = { apply: true, dropRot: false, trustMetadata: true, quarantine: QUARANTINE };
   for (let end = entries; end > 0; end--) {
-    const seal = { startOffset: 0n, endOffset: BigInt(end), byteSize: BigInt(end * frameBytes) };
+    const seal = {
+      startOffset: 0n,
+      endOffset: BigInt(end),
+      byteSize: BigInt(end * frameBytes),
+      lost: [],
+    };
     const { error } = runToEnd(sealAtSteps(nodeDisk, { ...copy, seal }, options));
     if (error) throw new Error(error.message);
   }
