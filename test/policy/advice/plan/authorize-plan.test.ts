@@ -74,6 +74,16 @@ test('refuses to extend any active copy past a seal that was mounted later, unle
 });
 
 const file = (name: string, bytes: number) => ({ name, bytes, sha256: '' });
+
+test.each([
+  [38, S0],
+  [87, 'lost_offsets'],
+])('looks for omitted holes only if a manifest may declare them: %i bytes', (bytes, outcome) => {
+  const pending = [copyPlan({ before: [file(logName(0, '.manifest'), bytes)] })];
+  const stored = [{ bytes: 100n, holes: [{ from: 1n, count: 1n, bound: 'exact' }] }] as const;
+  expect(outcomes({ pending, stored })).toEqual([outcome]);
+});
+
 const prefer = (...segments: string[]) => ({
   prefer: segments.map((segment) => ({ segment, node: 'malachi@n1' })),
 });
