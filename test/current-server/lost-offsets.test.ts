@@ -184,14 +184,14 @@ describe.each<Access>(['local', 'remote'])('%s', (access) => {
     },
   );
 
-  test('a restored copy does not differ from the healed ones, although digests cannot prove it', () => {
+  test('a restored copy equals the healed ones, but digests cannot prove it', () => {
     const cluster = new UnpackedCluster('store-0.30/holes-copied-record', access);
     const restored = restoreLostRecord(cluster, 4096);
 
     planAndApply(cluster, METADATA);
 
     const question = expect.objectContaining({ what: 'same_records' }) as unknown;
-    const uncompared = { verdict: 'benign', not_known: [question, question, question] };
+    const uncompared = { verdict: 'content', not_known: [question, question, question] };
     expect(diagnosisOf(cluster, METADATA).segments).toMatchObject(
       access === 'local' ? [] : [uncompared],
     );
@@ -366,12 +366,12 @@ test('reindex keeps the manifest if that backup lacks the last record', () => {
   expect(filesOf(cluster, S0)).toEqual(original);
 });
 
-test('settle and plan-overrun accept a fenced file of batches that has lost its manifest', () => {
+test('settle and plan-overrun report a truncated file of batches with holes', () => {
   const cluster = new UnpackedCluster('store-0.30/hole-batch');
-  rmSync(cluster.at(`${STEM}.manifest`));
+  truncateSync(cluster.at(`${STEM}.log`), 300);
 
-  expect(cluster.run(`plan-overrun v ${METADATA}`).status).toBe(0);
-  expect(cluster.run(`settle v ${METADATA}`).status).toBe(0);
+  expect(cluster.run(`plan-overrun v ${METADATA}`).status).toBe(1);
+  expect(cluster.run(`settle v ${METADATA}`).status).toBe(1);
 });
 
 test('the library does not truncate a log with declared holes', () => {

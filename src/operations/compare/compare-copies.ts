@@ -10,10 +10,7 @@ import {
   isMeasured,
   withoutDeclaredGaps,
 } from '../../policy/segment/model/copy-holding.js';
-import {
-  differByRanges,
-  withoutRunsAcrossHoles,
-} from '../../policy/segment/digests/differ-by-ranges.js';
+import { differByRanges } from '../../policy/segment/digests/differ-by-ranges.js';
 import { differByRecords } from '../../policy/segment/digests/differ-by-records.js';
 import type { DifferingRun } from '../../policy/segment/model/differing-run.js';
 import type { RangeRule } from '../../policy/segment/model/digested-range.js';
@@ -54,7 +51,6 @@ import { directoriesOf, unreadAt, type CopyToCompare } from './copy-location.js'
 import { matchesLogGlob } from '../../format/layout/names.js';
 import type { CachedListing } from '../../engine/copies/copy-files.js';
 import { hasInvalidFrames } from '../../policy/common/file-offsets.js';
-import { holesOf } from '../../control-plane/seal.js';
 
 export interface CopiesToCompare extends Pick<CopiesToRead, 'cachedListings' | 'live' | 'drawn'> {
   readonly segment: string;
@@ -268,10 +264,10 @@ function* compareByDigests(
   const replicas = remoteCopies.flatMap(({ content }, at) =>
     typeof content === 'string' || itemAt(copies, at).isStray ? [] : content,
   );
-  const repairPreview = previewRepairFromDigests(remoteCopies, target);
-  const holes = target.seal ? holesOf(target.seal) : [];
-  const differs = withoutRunsAcrossHoles(differByRanges(replicas), holes, repairPreview.differing);
-  return { differs, repairPreview };
+  return {
+    differs: differByRanges(replicas),
+    repairPreview: previewRepairFromDigests(remoteCopies, target),
+  };
 }
 
 function localCopy(

@@ -54,9 +54,13 @@ export function standingAcrossHoles(files: readonly ScannedLogFile[], seal: Seal
 }
 
 /**
- * Whether a copy may be too small only because no manifest declares its holes. A corrupt file of batches counts as
- * 0 bytes until the server writes one. Only a read with the seal tells those holes from new corruption.
+ * Whether a copy is too small only because the server has yet to declare its holes. Until then, a corrupt file of
+ * batches counts as 0 bytes. The server fences the copy after it writes the manifests, and replicates it only then.
  */
-export function awaitsRelease(segment: SealedSegment, { fileFault }: MeasuredCopy): boolean {
-  return (fileFault === 'rot' || fileFault === 'torn') && isSealedAroundRot(segment);
+export function awaitsRelease(
+  segment: SealedSegment,
+  { fenced, fileFault }: MeasuredCopy,
+): boolean {
+  const isCorrupt = fileFault === 'rot' || fileFault === 'torn';
+  return isCorrupt && !fenced && segment.replicaSet.length === 1 && isSealedAroundRot(segment);
 }

@@ -2,7 +2,6 @@ import {
   segmentVerdictOf,
   passes,
   sealedRecordsIn,
-  holesIn,
   type CompareVerdict,
 } from '../model/compare-verdict.js';
 import { isMeasured, readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
@@ -18,9 +17,6 @@ export function isHealthy(facts: ComparedFacts, preview: RepairPreview): boolean
   const needsRepair = [...preview.copies.values()].some(({ outcome }) => outcome === 'mended');
   if (facts.control?.state === 'active' && needsRepair) return false;
   if (mayReplacePlaceholder(facts, preview)) return false;
-  // The verdict on a segment with holes covers only the ranges whose digests are comparable.
-  const isUncompared = preview.notKnown.some(({ what }) => what === 'same_records');
-  if (isUncompared && holesIn(facts.control).length > 0) return false;
   return (
     (passes(verdictOnceRestarted(facts)) || hasNoRecords(facts)) &&
     !unlisted &&

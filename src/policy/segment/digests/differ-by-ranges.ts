@@ -3,7 +3,7 @@ import { itemAt } from '../../../basics/lists.js';
 import { minorityOf } from '../../common/minority.js';
 import { DifferingRuns, type DifferingRun } from '../model/differing-run.js';
 import type { DigestedRange } from '../model/digested-range.js';
-import { intersectRanges, type OffsetRange } from '../../../basics/offset-ranges.js';
+import type { OffsetRange } from '../../../basics/offset-ranges.js';
 
 /** The digested ranges of one copy, in offset order. */
 export interface CopyRanges {
@@ -21,20 +21,6 @@ export function differByRanges(copies: readonly CopyRanges[]): DifferingRun[] {
     differences.add(first, last, minorityOf(digests));
   }
   return differences.runs;
-}
-
-/**
- * Drops the runs that may differ only inside a hole. If one copy has a restored record there, its digest spans the
- * hole, and equals no other. The preview lists such a range as not known, unless it finds a dispute in it.
- */
-export function withoutRunsAcrossHoles(
-  runs: readonly DifferingRun[],
-  holes: readonly OffsetRange[],
-  disputes: readonly OffsetRange[],
-): DifferingRun[] {
-  return runs.filter(
-    (run) => intersectRanges(holes, run).length === 0 || intersectRanges(disputes, run).length > 0,
-  );
 }
 
 export interface ComparableRange extends OffsetRange {

@@ -161,8 +161,7 @@ function nodesWithOtherContent({
   return [...copies.keys()].filter((node) => runs.some(({ nodes }) => nodes.includes(node)));
 }
 
-/** Empty unless the segment is sealed around corruption. */
-export function holesIn(control: ControlFacts | null): readonly OffsetRange[] {
+function holesIn(control: ControlFacts | null): readonly OffsetRange[] {
   const seal = control?.state === 'sealed' && control.lost ? sealOf(control) : null;
   return seal ? holesOf(seal) : [];
 }
