@@ -50,7 +50,7 @@ function rangeFloors({ firstRanges, isCurrent, deleted }: Snapshot): Map<string,
   return floors;
 }
 
-/** Groups those of the segments that belong to a deleted topic. */
+/** Selects the segments of deleted topics, and groups them by topic. */
 export function deletedTopicsAmong(
   segments: readonly string[],
   snapshot: Snapshot | null,

@@ -11,7 +11,7 @@ import {
   type SealedSegment,
 } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { rangeKey, segmentName } from '../../format/layout/names.js';
+import { rangeKey, segmentName, successorOf } from '../../format/layout/names.js';
 import { isPurged, MetadataCheck } from './check-metadata.js';
 import type { ClusterFiles } from './cluster-files.js';
 import { newerSource, type NewerSource } from './compare-age.js';
@@ -238,8 +238,7 @@ export class ExpiryCheck {
 /** The keys of the ranges that skip both offsets and segment numbers. */
 function rangesWithTtlGaps({ segments, byName, unowned }: Snapshot): Set<string> {
   const precedesGap = (entry: ListedSegment): boolean =>
-    unowned?.has(entry.name) === true &&
-    !byName.has(segmentName({ ...entry, segment: entry.segment + 1n }));
+    unowned?.has(entry.name) === true && !byName.has(successorOf(entry.name));
   return new Set(segments.filter(precedesGap).map(rangeKey));
 }
 

@@ -15,8 +15,8 @@ export interface RangeGap extends OffsetRange {
  * What could have left the gap on purpose; `null` if records must be missing. Only the metadata can confirm a cause.
  *
  * - `ttl`: whole segments are absent
- * - `operator_seal`: the gap is far larger than any segment. The records that the seal gave up can make it smaller
- *   than the stretch, so it need not have exactly 2^40 offsets.
+ * - `operator_seal`: the gap is far larger than any segment. It has fewer than 2^40 offsets if a replica still has
+ *   records beyond the seal.
  */
 export function possibleCauseOf({
   after,

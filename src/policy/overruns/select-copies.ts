@@ -25,7 +25,7 @@ export interface SettlingCopy {
   readonly endOffset: bigint | null;
 }
 
-/** The form in which a batch saves a copy and its seal. `savedSeal` is the inverse. */
+/** Converts a copy and its seal to a batch entry. `savedSeal` reads the seal back. */
 export function savedOverrun({ replica, segment }: CopyName, seal: Seal): SavedOverrun {
   const { startOffset, endOffset, byteSize: recordedBytes, lost } = seal;
   return {

@@ -178,7 +178,7 @@ function holdersOf(
     const [firstFile] = files;
     const time = evidence.firstTimestamp(source);
     if (!firstFile || time === null || firstFile.records === 0) return [];
-    // If the first offset is lost, a healed copy starts after it, and the original file before it.
+    // If the first offset is lost, a healed copy starts later than the original file.
     const isAtStart = skipRanges(holes, firstFile.baseOffset) === skipRanges(holes, liveStart);
     const start = isAtStart ? liveStart : firstFile.baseOffset;
     // See `placeholder-histories.ts`.
