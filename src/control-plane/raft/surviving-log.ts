@@ -6,9 +6,16 @@ import { partitionPoint } from '../../basics/search.js';
 import type { HashCache } from '../../format/raft/entry-hash.js';
 import { entryKind } from '../../format/raft/log-files.js';
 import type { SalvageSink } from '../../format/raft/salvage-log.js';
-import { votersOf } from '../../format/raft/state-files.js';
+import { admittedUidsOf, votersOf } from '../../format/raft/state-files.js';
 import { elementsOf, entryTime } from '../../format/raft/term-access.js';
 import { decodeTerm } from '../../format/raft/term.js';
+
+/** The members of a group after a change of its membership. */
+export interface Membership {
+  readonly voters: readonly string[];
+  /** By node, the uid of each member that was admitted later. Such a member is no voter until it has caught up. */
+  readonly admitted: ReadonlyMap<string, string>;
+}
 
 /** Consecutive entries of one term in one file. Only the first can be an election or a membership change. */
 export interface Run {
@@ -23,7 +30,7 @@ export interface Run {
   /** The machine version that this election sets; otherwise 0. */
   readonly version: number;
   /** The first entry sets these members, or deletes the group. */
-  readonly change: readonly string[] | 'deleted' | null;
+  readonly change: Membership | 'deleted' | null;
   commands: number;
   hashes: Int32Array;
 }
@@ -157,7 +164,8 @@ function append(run: Run, hash: number): void {
 
 function changeOf(bytes: Buffer): Run['change'] {
   const [kind, , cluster] = elementsOf(decodeTerm(bytes));
-  if (kind === '$ra_cluster_change') return votersOf(cluster);
+  if (kind === '$ra_cluster_change')
+    return { voters: votersOf(cluster), admitted: admittedUidsOf(cluster) };
   return kind === '$ra_cluster' ? 'deleted' : null;
 }
 

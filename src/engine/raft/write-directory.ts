@@ -157,7 +157,7 @@ export interface WrittenGroup extends MergedGroup {
 /**
  * Creates `ra/<node>`, without a WAL. Segments and snapshots are symbolic links to the shared files.
  *
- * - `UID/config`: a peer's file, with this node and uid. A member keeps its uid if it has one.
+ * - `UID/config`: a peer's file, with this node and uid, and without `membership`.
  * - `UID/*.segment`: version 2, with 4,096 slots. Without a snapshot, the log starts with entry 0.
  * - `UID/snapshots`: the newest valid snapshot. `checkpoints` and `recovery_checkpoint` are empty.
  * - `names.dets`: the uid of each group.
@@ -195,9 +195,13 @@ export function writeNodeDirectory(
   writeFile(disk, join(directory, 'meta.dets'), encodeDets(meta));
 }
 
-/** A new uid is derived from its inputs, so that planning twice gives the same plan. */
-function uidOf({ members, model, group, term }: MergedGroup, node: string): string {
+/**
+ * A member finds its role in the log by its uid, so an admitted member gets the uid that the log gives it. Any other keeps
+ * its own. A new uid is derived from its inputs, so that planning twice gives the same plan.
+ */
+function uidOf({ members, model, group, term, admitted, newNames }: MergedGroup, node: string): string {
+  const logged = newNames ? undefined : admitted.get(node);
   const own = members.find((member) => member.node === node && member.config);
   const digest = createHash('sha256').update(`${model.uid} ${node} ${term}`).digest('hex');
-  return own?.uid ?? uidPrefix(group) + digest.slice(0, 12).toUpperCase();
+  return logged ?? own?.uid ?? uidPrefix(group) + digest.slice(0, 12).toUpperCase();
 }

@@ -6,7 +6,7 @@ import { FIRST_GROUPS, LATER_GROUPS, METADATA_MACHINE } from './groups.js';
 export interface MemberConfig {
   readonly group: string;
   readonly node: string;
-  /** The members when the group was formed. */
+  /** The members when the group was formed, or before this member was admitted. */
   readonly voters: readonly string[];
   /** The module of the state machine. */
   readonly machine: string;
@@ -120,7 +120,7 @@ function scalar(token: string): Term {
   return /^[a-z]/.test(token) ? token : null;
 }
 
-const MEMBER_KEYS = ['id', 'uid', 'initial_members'];
+const MEMBER_KEYS = ['id', 'uid', 'initial_members', 'membership'];
 
 /** A string that is equal for the configurations of all members of a group. */
 export function sharedSettings(bytes: Buffer): string {
@@ -138,12 +138,24 @@ export function sharedSettings(bytes: Buffer): string {
 }
 
 const ID_FIELD = /(?<![\w'])(id\s*=>\s*\{[^,]+,)[^}]+\}/;
+/** With one of its commas. */
+const MEMBERSHIP_FIELD = /(?<=#\{\s*)membership\s*=>\s*\w+\s*,\s*|,\s*membership\s*=>\s*\w+/;
 
-/** Adapts a valid configuration to another member of its group, and keeps every other key. */
+/**
+ * Whether the peers admitted this member after the group was formed. It then votes only once the log promotes its
+ * own uid, and its node does not serve before. The key stays after the promotion.
+ */
+export function isAdmittedConfig(bytes: Buffer): boolean {
+  const membership = fieldOf(parseTerm(bytes.toString('latin1')), 'membership');
+  return membership !== undefined && membership !== 'voter';
+}
+
+/** Adapts a valid configuration to a voting member of its group, and keeps every other key. */
 export function configFor(bytes: Buffer, oldUid: string, uid: string, node: string): Buffer {
   const text = bytes
     .toString('latin1')
     .replaceAll(`"${oldUid}"`, `"${uid}"`)
+    .replace(MEMBERSHIP_FIELD, '')
     .replace(ID_FIELD, (_, start: string) => `${start}${quoted(node)}}`);
   return Buffer.from(text, 'latin1');
 }

@@ -1,7 +1,15 @@
-/* Parses the snapshots of a Raft member. */
+/* Parses the snapshots of a Raft member, and the lists of members in snapshots and entries. */
 import { crc32 } from '../frame/crc32.js';
 import { readVersion } from './log-files.js';
-import { asNode, asUnsigned, fieldOf, pairsOf, asList, type MaybeTerm } from './term-access.js';
+import {
+  asList,
+  asNode,
+  asUnsigned,
+  fieldOf,
+  pairsOf,
+  textOf,
+  type MaybeTerm,
+} from './term-access.js';
 import { RaftFormatError, decodeTerm } from './term.js';
 
 export interface SnapshotHeader {
@@ -35,4 +43,15 @@ export function votersOf(cluster: MaybeTerm): string[] {
     const membership = fieldOf(fieldOf(status, 'voter_status'), 'membership');
     return membership === undefined || membership === 'voter' ? asNode(member) : [];
   });
+}
+
+/** By node, the uid of each member that was admitted later, whether or not it votes yet. The original members have none. */
+export function admittedUidsOf(cluster: MaybeTerm): Map<string, string> {
+  const uids = new Map<string, string>();
+  for (const [member, status] of pairsOf(cluster) ?? []) {
+    const uid = textOf(fieldOf(fieldOf(status, 'voter_status'), 'uid'));
+    // A uid becomes the name of a directory.
+    if (uid !== null && /^[\w=-]+$/.test(uid)) uids.set(asNode(member), uid);
+  }
+  return uids;
 }

@@ -6,10 +6,11 @@ import { basename, join } from 'node:path';
 import { sentenceList } from '../../basics/counting.js';
 import { faultAt, type RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
+import { pathExists } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { snapshotOf } from '../../engine/cluster/metadata.js';
 import { combineMembers } from '../../engine/raft/combine-members.js';
-import { readNode, type NodeReading } from '../../engine/raft/node-directory.js';
+import { START_MARKER, readNode, type NodeReading } from '../../engine/raft/node-directory.js';
 import { readSurvivors } from '../../engine/raft/read-survivors.js';
 import { replayGroups } from '../../engine/raft/replay-members.js';
 import {
@@ -44,7 +45,8 @@ import {
   type MergeRequest,
   type RebuiltGroup,
 } from '../../policy/raft/merge/merge-cluster.js';
-import { hasMergedLog, type MergedGroup } from '../../policy/raft/merge/merge-group.js';
+import { hasMergedLog, memberNodes, type MergedGroup } from '../../policy/raft/merge/merge-group.js';
+import { admitsNodes } from '../../policy/raft/salvage/members.js';
 import { forbidStart, type StartDecision } from '../../policy/nodes/start/decide-start.js';
 import type { HashCache } from '../../format/raft/entry-hash.js';
 import { readBlock } from '../../engine/reading/read-block.js';
@@ -93,7 +95,7 @@ export async function rebuildRaft(
   blocks: BlockWriter,
 ): Promise<RaftRebuild> {
   const { disk } = controller;
-  const { without = [], choices } = request;
+  const { choices } = request;
   const fetched = await fetchRaft(controller, request, scratch);
   const { renameNodes = [] } = choices;
   const isExclusive = choices.salvageRaft === true || renameNodes.length > 0;
@@ -104,25 +106,26 @@ export async function rebuildRaft(
     ]),
   );
   const members = await readMembers(disk, fetched);
-  const nodes = fetched.map(({ node }) => node);
-  const merging = { members, nodes, without, choices: choices.raftHistory ?? [] };
-  requireNoContradiction(controller, request, merging, fetched, choices.salvageRaft !== true);
+  const merging = mergeRequestOf(disk, request, fetched, members);
+  const allowsStrangers = choices.salvageRaft !== true || admitsNodes(merging);
+  requireNoContradiction(controller, request, merging, fetched, allowsStrangers);
   const { groups, ifUnlisted } = await mergeOrSalvage(controller, request, merging, fetched);
   const renames = checkRenames(renameNodes, groups);
   const renamed = renames.length > 0 ? groups.map((group) => renamedGroup(group, renames)) : [];
   const readings = soundNodes(disk, fetched, groups);
   // If a single node needs no rebuild, the operator expects the other volumes to become members.
-  if (readings.size > 0) requireNoContradiction(controller, request, merging, fetched, false);
+  if (members.some(({ node }) => readings.has(node)))
+    requireNoContradiction(controller, request, merging, fetched, false);
   const stage = new RaftStage(disk, scratch, blocks);
   const rebuilt = new Map<string, RebuiltNode>();
   for (const volume of fetched) {
     const { node, directory, digest: before, hasParent, hasRoot, owner, unreadable } = volume;
-    const own = groups.filter(({ voters }) => voters.includes(node));
+    const own = groups.filter((group) => memberNodes(group).includes(node));
     const isSound = own.length === 0 || readings.has(node);
     const staged = isSound ? null : stage.write(node, own);
     if (staged) readings.set(node, staged.reading);
     const newName = newNameOf(renames, node);
-    const ownRenamed = renamed.filter(({ voters }) => voters.includes(node));
+    const ownRenamed = renamed.filter((group) => memberNodes(group).includes(node));
     const final = ownRenamed.length > 0 ? stage.write(newName, ownRenamed) : staged;
     const moved = leftovers.get(node) ?? [];
     const plan = {
@@ -204,6 +207,21 @@ async function readMembers(
   return members;
 }
 
+function mergeRequestOf(
+  disk: Disk,
+  { without = [], choices }: PlanInvocation,
+  fetched: readonly FetchedRaft[],
+  members: readonly SurvivingMember[],
+): MergeRequest {
+  const hasStarted = ({ copy }: FetchedRaft): boolean =>
+    copy !== null && pathExists(disk, join(copy, START_MARKER));
+  const waiting = fetched
+    .filter((volume) => hasStarted(volume) && members.every(({ node }) => node !== volume.node))
+    .map(({ node }) => node);
+  const nodes = fetched.map(({ node }) => node);
+  return { members, nodes, without, waiting, choices: choices.raftHistory ?? [] };
+}
+
 function requireNoContradiction(
   controller: Controller,
   request: PlanInvocation,
@@ -234,7 +252,7 @@ function soundNodes(
   groups: readonly RebuiltGroup[],
 ): Map<string, NodeReading> {
   const readings = nodes.flatMap(({ node, copy, unreadable }) => {
-    const own = groups.filter(({ voters }) => voters.includes(node));
+    const own = groups.filter((group) => memberNodes(group).includes(node));
     const hasLogs = own.every((group) =>
       group.members.some((member) => member.node === node && hasMergedLog(member, group)),
     );

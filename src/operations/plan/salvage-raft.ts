@@ -101,8 +101,10 @@ export async function salvageRaft(
   for (const remains of cluster.groups) {
     const { group, merged, versions } = remains;
     const obstacle = cluster.obstacle ?? groupObstacle(remains);
-    if (!obstacle && storesTopics(group) && remains.report.assumed.includes('members'))
-      checkAssumedMembers(controller.disk, remains, sources);
+    // An admission can be among the lost entries.
+    const mayLackNodes = !merged || remains.report.assumed.includes('members');
+    if (!obstacle && storesTopics(group) && mayLackNodes)
+      checkMembers(controller.disk, remains, sources);
     const outcome =
       obstacle ?? (storesTopics(group) ? await infer(controller, remains, sources, now) : null);
     if (outcome instanceof Error) {
@@ -111,7 +113,7 @@ export async function salvageRaft(
       if (storesTopics(group)) deferred = outcome;
       groups.push({ remains, rebuilt: keptGroup(remains, merged), versions });
     } else if (outcome?.ties.length) throw refuseTies(outcome.ties);
-    else if (merged && !(outcome && hasEdits(outcome)))
+    else if (merged && !remains.lacksMembers && !(outcome && hasEdits(outcome)))
       groups.push({ remains, rebuilt: keptGroup(remains, merged, outcome), versions });
     else {
       const rebuilt = rewrittenGroup(remains, outcome, now);
@@ -150,7 +152,7 @@ function listingsOf(hosts: readonly ListedHost[]): ByNode<SegmentDirectory> {
 }
 
 /** @throws RefusedError `ERAFT` if the cluster has more nodes than were given. */
-function checkAssumedMembers(
+function checkMembers(
   disk: Disk,
   { pieces }: Remains,
   { hosts, snapshot, request }: Sources,

@@ -16,8 +16,8 @@ export interface SurvivorSpec extends Partial<Omit<Survivor, 'log'>> {
   readonly origin?: number;
   /** The indexes of entries that differ from those of the other members. */
   readonly altered?: readonly number[];
-  /** The entries that change the members, by index. */
-  readonly changes?: Readonly<Record<number, Run['change']>>;
+  /** The entries that change the members, by index. A list stands for voters without uids. */
+  readonly changes?: Readonly<Record<number, Run['change'] | string[]>>;
   readonly startedAt?: bigint;
   readonly isTorn?: boolean;
 }
@@ -35,7 +35,8 @@ function logOf(spec: SurvivorSpec): SurvivingLog {
     }
     const term = parseInt(symbol, 36) - 9;
     if (Number.isNaN(term)) continue;
-    const [isElection, change, path] = [symbol < 'a', changes[index] ?? null, `${file}.segment`];
+    const [isElection, given, path] = [symbol < 'a', changes[index] ?? null, `${file}.segment`];
+    const change = Array.isArray(given) ? { voters: given, admitted: new Map() } : given;
     const commands = isElection || change ? 0 : 1;
     const hash = altered.includes(index) ? -1 : (origin * 100 + term) * 1000 + index;
     const run = log.runs.at(-1);

@@ -8,7 +8,7 @@ import {
   type MemberState,
   type RaftNode,
 } from '../../../control-plane/raft/node-state.js';
-import { RING_GROUP, storesTopics } from '../../../format/raft/groups.js';
+import { RING_GROUP, isVnodeGroup, storesTopics } from '../../../format/raft/groups.js';
 import type { NodeFault } from './raft-groups.js';
 
 /** What the log directories tell a booting node. */
@@ -59,10 +59,20 @@ export function bootRefusals(
   if (!clusterName) return [];
 
   const sharding = shardingOf(all);
-  return starting.flatMap((home) => {
+  const checked = starting.filter((home) => !isJoining(home, all));
+  return checked.flatMap((home) => {
     const reason = currentReleaseRefusal(home, clusterName, sharding);
     return reason === null ? [] : registrationFault(home, reason);
   });
+}
+
+/** A new node is admitted to one group after another, and gets segments only once it has the ring and the metadata group. */
+function isJoining({ node, members }: RaftNode, all: readonly RaftNode[]): boolean {
+  const peers = all.flatMap((home) => home.members);
+  const isOutside = ({ group }: MemberState): boolean =>
+    (group === RING_GROUP || (storesTopics(group) && !isVnodeGroup(group))) &&
+    peers.every((peer) => peer.group !== group || !peer.voters.includes(node));
+  return members.some(({ hasChangedVoters }) => hasChangedVoters) && peers.some(isOutside);
 }
 
 function registrationFault({ node, directory }: RaftNode, reason: string): NodeFault {
@@ -106,11 +116,12 @@ function currentReleaseRefusal(
   if (sharding === 'unsharded' && !hasUnshardedGroup)
     return `the ring is not sharded, but the file does not list the group ${clusterName} that malachi.cluster names, so the node exits with 78`;
 
-  // In a cluster of one node, every group has one member. That is no fault.
+  // In a cluster of one node, every group has one member. While it grows, the ring can be the last to admit a node.
   const isAlone = ({ voters }: MemberState): boolean => voters.length === 1;
+  const beganAlone = (member: MemberState): boolean => isAlone(member) || member.hasChangedVoters;
   const members = home.members.filter(({ isRegistered }) => isRegistered);
   const ring = members.find(({ group }) => group === RING_GROUP);
-  if (ring && isAlone(ring) && !members.every(isAlone))
+  if (ring && isAlone(ring) && !members.every(beganAlone))
     return 'the ring has no other member, but other groups do. A node with such a ring refuses its peers';
 
   return null;

@@ -72,7 +72,7 @@ export function decideRebuild(facts: OfferFacts): RebuildOffer {
   if (nodesIn(start, 'unchecked').length > 0 || directories.some(isElsewhere)) return NONE;
   const needsRebuild =
     facts.isRequested ||
-    start.order.kind !== 'together' ||
+    (start.order.kind !== 'together' && !awaitsNewNodes(facts)) ||
     facts.hasUncertainSeals ||
     volumes.some(({ log }) => log === 'absent');
   const mismatch = facts.hasUnlisted ? 'unlisted' : facts.hasDoubtedSeals ? 'doubted_seal' : null;
@@ -199,11 +199,24 @@ function isMinority({ members }: Group): boolean {
   return members.some(({ voters }) => !overlapsEveryMajority(members.length, voters.length));
 }
 
-/** A log with a snapshot or a membership change cannot be renumbered. */
+/** A log with a snapshot cannot be renumbered. */
 function isRewritable({ members }: Group): boolean {
-  return members.every(
-    ({ log, hasChangedVoters }) => itemAt(log.terms, 0).index === 0 && !hasChangedVoters,
-  );
+  return members.every(({ log }) => itemAt(log.terms, 0).index === 0);
+}
+
+/**
+ * Whether the only nodes without Raft state have yet to join. A rebuild would write nothing for them, and their peers
+ * admit them after a start. Before 0.30, no node waits for that with a Raft directory that has no member.
+ */
+function awaitsNewNodes({ start: { order }, directories, volumes }: OfferFacts): boolean {
+  const members = directories.flatMap((directory) => directory.members);
+  const admitsNodes =
+    directories.some(isEmpty) ||
+    members.some(({ machineVersion }) => machineVersion >= FEATURE_VERSIONS.retirement);
+  const isNew = (node: string): boolean =>
+    members.every((member) => member.node !== node && !member.voters.includes(node)) &&
+    volumes.every((volume) => volume.node !== node || !volume.hasSegments);
+  return order.kind === 'staged' && admitsNodes && order.later.every(isNew);
 }
 
 /** A rebuild cannot create a group. */

@@ -43,6 +43,7 @@ export function contradictionOf(
     return {
       finding:
         `${nodes.length} volumes were given, but the Raft state of ${sentenceList(alone)} is that of a single-node cluster. ` +
+        'New nodes of Malachi 0.30 need no Raft state: diagnose without --rebuild-raft. ' +
         'If the volumes do not belong together, give one at a time',
       mistake: 'took one node for the whole cluster',
     };

@@ -36,6 +36,8 @@ export interface Survivor {
     readonly bytes: Buffer;
     readonly voters: readonly string[];
     readonly settings: string;
+    /** The member joined later, so `voters` may lack it, and those that joined after it. */
+    readonly isAdmitted?: boolean;
   } | null;
 }
 
@@ -55,10 +57,10 @@ export const SALVAGE: Remedy = {
   reason: `Plan a salvage. It infers the missing metadata from the segments, and the plan lists what can be lost. ${SALVAGE_REFUSES}.`,
 };
 
-/** A salvage refuses sharded clusters, and cannot renumber a log with a snapshot or a membership change. */
+/** A salvage refuses sharded clusters, and cannot renumber a log with a snapshot or of a deleted group. */
 export function salvageIfPossible(cluster: readonly string[], members: History = []): WaysOn {
   const isFixed = ({ snapshot, log }: Survivor): boolean =>
-    snapshot !== null || log.runs.some(({ change }) => change);
+    snapshot !== null || log.runs.some(({ change }) => change === 'deleted');
   const isRefused = cluster.some((group) => showsSharding(group)) || members.some(isFixed);
   return { remedies: isRefused ? [] : [SALVAGE] };
 }

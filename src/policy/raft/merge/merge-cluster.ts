@@ -40,6 +40,8 @@ export interface MergeRequest {
   /** The nodes whose volumes were read, and those that the operator has declared lost. */
   readonly nodes: readonly string[];
   readonly without: readonly string[];
+  /** The nodes that have started, but have no member. Only a node that waits for its admission is in that state. */
+  readonly waiting?: readonly string[];
   /** The values of `--raft-history`. */
   readonly choices: readonly string[];
 }

@@ -1,6 +1,6 @@
 /* Merges the surviving entries of one history into a complete log, or refuses. */
 import { itemAt } from '../../../basics/lists.js';
-import { lastOf, type Run } from '../../../control-plane/raft/surviving-log.js';
+import { lastOf, type Membership, type Run } from '../../../control-plane/raft/surviving-log.js';
 import {
   floorOf,
   hasCommands,
@@ -23,7 +23,7 @@ export interface Piece {
   readonly last: number;
 }
 
-export interface MergedGroup {
+export interface MergedGroup extends Membership {
   readonly group: string;
   readonly members: History;
   readonly snapshot: SurvivingSnapshot | null;
@@ -35,7 +35,6 @@ export interface MergedGroup {
   readonly committed: number;
   /** Above every recorded term, so that forgotten votes cannot matter. */
   readonly term: number;
-  readonly voters: readonly string[];
   /** The voters whose logs survive to their end. */
   readonly survivors: readonly string[];
   readonly model: ConfigModel;
@@ -90,14 +89,12 @@ export function mergeGroup(
     (one) => !one.log.isDamaged && firstDifference(one, pieces) <= one.applied,
   );
   if (overruled) throw refuse(`${overruled.node} applied entries that the other members replaced`);
-  const changes = pieces.flatMap(({ run, first }) =>
-    run.change && first === run.first ? [run.change] : [],
-  );
-  if (changes.includes('deleted')) throw refuse('the last entry deletes the group');
-  const changed = changes.findLast((change) => change !== 'deleted') ?? snapshot?.voters;
+  if (deletesGroup(pieces)) throw refuse('the last entry deletes the group');
+  const membership = lastMembership(pieces);
+  const changed = membership?.voters ?? snapshot?.voters;
   const isConfigLost = members.every(({ config }) => !config);
   const model = isConfigLost
-    ? derivedConfig(group, usualVoters)
+    ? derivedConfig(group, changed ?? usualVoters)
     : agreedConfig(members, changed === undefined);
   if (!model)
     throw refuse(
@@ -121,9 +118,32 @@ export function mergeGroup(
     committed: Math.max(applied, quorumIndex(voting, pieces, voters.length)),
     term: 1 + Math.max(...pieces.slice(-1).map(({ run }) => run.term), ...terms),
     voters,
+    admitted: membership?.admitted ?? new Map(),
     survivors: [...new Set(complete.map(({ node }) => node))].sort(),
     model,
   };
+}
+
+/** The entries that change the members or delete the group, in order. */
+export function changesIn(pieces: readonly Piece[]) {
+  return pieces.flatMap(({ run: { change, first: index }, first }) =>
+    change && first === index ? { index, change } : [],
+  );
+}
+
+export function deletesGroup(pieces: readonly Piece[]): boolean {
+  return changesIn(pieces).some(({ change }) => change === 'deleted');
+}
+
+export function lastMembership(pieces: readonly Piece[]): Membership | undefined {
+  return changesIn(pieces)
+    .map(({ change }) => change)
+    .findLast((change) => change !== 'deleted');
+}
+
+/** The nodes that store a group. One that is still being admitted needs its member too: without the ring, a node with segments does not boot. */
+export function memberNodes({ voters, admitted }: Membership): string[] {
+  return [...new Set([...voters, ...admitted.keys()])].sort();
 }
 
 /** The last entry that is known to have been applied. A member that has lost its entries still knows their number. */
@@ -209,7 +229,15 @@ function quorumIndex(members: History, pieces: readonly Piece[], voters: number)
       );
 }
 
-/** Whether `ra` would resume this member with exactly the merged log. */
+/**
+ * Whether the member votes, or will once it has caught up. An admitted member votes only if the log promotes its own uid.
+ * Example: n1 has a copy of n2's `config`. Its peers count it as a voter, so nothing ever promotes it.
+ */
+function canVote({ node, uid, config }: Survivor, { admitted }: MergedGroup): boolean {
+  return !config?.isAdmitted || admitted.get(node) === uid;
+}
+
+/** Whether `ra` would resume this member with exactly the merged log, and in the role that this log gives it. */
 export function hasMergedLog(member: Survivor, merged: MergedGroup): boolean {
   const { log, snapshot, config, isRegistered } = member;
   const floor = floorOf(snapshot);
@@ -222,6 +250,7 @@ export function hasMergedLog(member: Survivor, merged: MergedGroup): boolean {
     isRegistered &&
     !log.isDamaged &&
     !hasGap &&
+    canVote(member, merged) &&
     config?.settings === merged.model.config.settings &&
     Math.max(floor, log.lastIndex) === merged.lastIndex &&
     firstDifference(member, merged.pieces) === Infinity

@@ -15,7 +15,7 @@ import { renameInConfig } from '../../../format/raft/config.js';
 import { showsSharding } from '../../../format/raft/groups.js';
 import { newNameOf, type NodeRename, type RaftLeftover } from '../../advice/plan/plan.js';
 import { refuseRebuild } from './histories.js';
-import type { MergedGroup } from './merge-group.js';
+import { memberNodes, type MergedGroup } from './merge-group.js';
 
 /** What Erlang accepts for `-name` and `-sname`. The host can be an IP address. */
 const NODE_NAME = /^[\w-]+@[\w:]([\w.:-]*[\w:])?$/;
@@ -54,9 +54,9 @@ export function oldNamesOf(
  */
 export function checkRenames(
   renames: readonly NodeRename[],
-  groups: readonly Pick<MergedGroup, 'group' | 'voters' | 'snapshot' | 'pieces'>[],
+  groups: readonly Pick<MergedGroup, 'group' | 'voters' | 'admitted' | 'snapshot'>[],
 ): NodeRename[] {
-  const members = [...new Set(groups.flatMap(({ voters }) => voters))].sort();
+  const members = [...new Set(groups.flatMap(memberNodes))].sort();
   for (const [from, list] of Map.groupBy(renames, (one) => one.from)) {
     if (!members.includes(from))
       throw new InvalidInputError(
@@ -73,11 +73,9 @@ export function checkRenames(
   const changes = members
     .map((from) => ({ from, to: newNameOf(renames, from) }))
     .filter(({ from, to }) => from !== to);
-  for (const { group, snapshot, pieces } of changes.length > 0 ? groups : []) {
+  for (const { group, snapshot } of changes.length > 0 ? groups : []) {
     if (showsSharding(group)) throw refuseRename('the cluster is sharded');
     if (snapshot) throw refuseRename(`group ${group} has a snapshot, which cannot be rewritten`);
-    if (pieces.some(({ run }) => run.change))
-      throw refuseRename(`the members of group ${group} have changed`);
   }
   return changes;
 }

@@ -1,6 +1,6 @@
 /*
- * Without any config file, a salvage takes the given volumes for the whole cluster. Only the replica sets can then show
- * that the cluster is larger. Example: the segments are assigned to n1, n2 and n3, and only n1 and n2 were given.
+ * Without any config file, or after the loss of an admission, only the replica sets can show that the cluster is larger
+ * than the given volumes. Example: the segments are assigned to n1, n2 and n3, and only n1 and n2 were given.
  * The new groups would never accept n3, and the records that only n3 has would be lost.
  */
 import { sentenceList } from '../../../basics/counting.js';

@@ -14,7 +14,7 @@ import {
 } from '../../../format/raft/groups.js';
 import { commandEntry, electionEntry } from '../../../format/raft/new-files.js';
 import type { GroupSalvage } from '../../advice/plan/plan.js';
-import { agreedConfig, derivedConfig, usualVoters, type ConfigModel } from '../merge/configs.js';
+import { agreedConfig, derivedConfig, type ConfigModel } from '../merge/configs.js';
 import { hasCommands, historiesOf, nodesOf, type SurvivingMember } from '../merge/histories.js';
 import {
   chooseHistories,
@@ -25,8 +25,9 @@ import {
   type MergeRequest,
   type RebuiltGroup,
 } from '../merge/merge-cluster.js';
-import { claimedIndex, mergeGroup, type MergedGroup, type Piece } from '../merge/merge-group.js';
+import { changesIn, claimedIndex, deletesGroup, mergeGroup, type MergedGroup, type Piece } from '../merge/merge-group.js';
 import { electionsIn, gapsIn, survivingPieces, versionSteps } from './chain.js';
+import { clusterMembers, survivingVersion } from './members.js';
 import { UNVERIFIABLE_REASON, isRaftRefusal, refuseSalvage } from './refusal.js';
 import type { MetadataEdits } from './salvage-metadata.js';
 import type { Losses } from './segments.js';
@@ -47,8 +48,10 @@ export interface Remains extends ChosenGroup, Losses {
   readonly merged: MergedGroup | null;
   readonly pieces: readonly Piece[];
   readonly versions: ReturnType<typeof versionSteps>;
-  /** `undefined` if no configuration survives or can be derived. */
+  /** The configuration for a rewritten log; `undefined` if none survives or can be derived. */
   readonly model: ConfigModel | undefined;
+  /** The log merges, but some node of the cluster would not vote, as in a backup from before that node joined. */
+  readonly lacksMembers: boolean;
   readonly isMinority: boolean;
   readonly report: Pick<GroupSalvage, 'gaps' | 'machineVersion' | 'assumed'>;
 }
@@ -64,18 +67,13 @@ export function remainsOf(original: RaftSalvageRequest): ClusterRemains {
   const names = metadataNames(original);
   const metadata = names[0] ?? DEFAULT_METADATA_GROUP;
   const request = { ...original, members: withMetadataMembers(original.members, metadata) };
-  const { members, nodes, without } = request;
   const surviving = chooseHistories(request);
-  const listed = usualVoters(members);
-  const voters = listed.length > 0 ? listed : [...nodes, ...without].sort();
-  const versions = members.flatMap(({ log }) =>
-    log.runs.flatMap((run) => (run.isElection ? run.version : [])),
-  );
-  const machineVersion = versions.length > 0 ? versions.reduce((a, b) => Math.max(a, b)) : null;
+  const { voters, isAssumed } = clusterMembers(surviving, request);
+  const machineVersion = survivingVersion(request.members);
   const examine = (group: ChosenGroup): Remains => {
     const assumed = [
       ...(names.length === 0 && storesTopics(group.group) ? (['name'] as const) : []),
-      ...(listed.length === 0 ? (['members'] as const) : []),
+      ...(isAssumed ? (['members'] as const) : []),
     ];
     return examineGroup(group, voters, request.choices, { machineVersion, assumed });
   };
@@ -186,8 +184,8 @@ function examineGroup(
     members.length > 0 ? orNull(() => mergeGroup(members, histories, usual), isRaftRefusal) : null;
   const pieces = merged?.pieces ?? survivingPieces(members);
   const voters = merged?.voters ?? usual;
-  const agreed = agreedConfig(members, true);
-  const isUsual = agreed?.config.voters.toSorted().join() === voters.join();
+  const agreed = merged?.model ?? agreedConfig(members, true);
+  const isUsual = agreed?.config.voters.toSorted().join() === usual.join();
   const [inner, last] = [gapsIn(pieces), pieces.at(-1)];
   const [end, claimed] = [last ? last.last + 1 : 1, claimedIndex(members, histories)];
   const holders = nodesOf(members.filter(({ log }) => log.runs.length > 0));
@@ -201,7 +199,8 @@ function examineGroup(
     ...group,
     merged,
     pieces,
-    model: merged?.model ?? (isUsual ? agreed : derivedConfig(group.group, voters)),
+    model: isUsual ? agreed : derivedConfig(group.group, usual),
+    lacksMembers: usual.some((node) => !voters.includes(node)),
     versions: versionSteps(pieces, Number(report.machineVersion)),
     isMinority,
     gaps: [...inner.map(({ first }) => first), end],
@@ -215,8 +214,7 @@ function examineGroup(
 export function groupObstacle({ group, chosen, pieces, model }: Remains): Error | null {
   if (chosen.some(({ snapshot }) => snapshot))
     return refuseSalvage(`group ${group} has a snapshot`);
-  if (pieces.some(({ run }) => run.change))
-    return refuseSalvage(`the members of group ${group} have changed`);
+  if (deletesGroup(pieces)) return refuseSalvage(`group ${group} was deleted`);
   return model ? null : refuseSalvage(`group ${group} is unknown, and has no usable config file`);
 }
 
@@ -272,7 +270,8 @@ export function hasEdits({ insertions, omitted, ambiguousCommits }: MetadataEdit
 }
 
 /**
- * A group with a new log, in terms above all old ones. Only the elections that raise the machine version remain.
+ * A group with a new log, in terms above all old ones. Only the elections that raise the machine version remain, and no
+ * membership change.
  *
  * @param edits `null` for a group without topics, which just keeps its survivors.
  * @throws RefusedError `ERAFT`
@@ -297,7 +296,7 @@ export function rewrittenGroup(
     isElection: false,
   }));
   const omitted = new Set([
-    ...[...electionsIn(pieces), ...(edits?.omitted ?? []), ...(edits?.refused ?? [])].map(
+    ...[...electionsIn(pieces), ...changesIn(pieces), ...(edits?.omitted ?? []), ...(edits?.refused ?? [])].map(
       ({ index }) => index,
     ),
     ...[...(edits?.ambiguousCommits ?? [])].flatMap((shape) => edits?.commits.get(shape) ?? []),
@@ -321,6 +320,7 @@ export function rewrittenGroup(
       committed: lastIndex,
       term: firstTerm + elections.length,
       voters: model.config.voters.toSorted(),
+      admitted: new Map(),
       survivors: nodesOf(pieces.map(({ member }) => member)),
       rewrite: { firstTerm, insertions, omitted },
     },

@@ -43,6 +43,17 @@ test.each<[string, ClusterSpec, string | null]>([
     'refuses its peers',
   ],
   [
+    'a lone ring after a group that has admitted a peer',
+    [[{ hasChangedVoters: true }, { ...RING, ...ALONE }], null],
+    null,
+  ],
+  [
+    'no ring, which has yet to admit it',
+    [[{ hasChangedVoters: true }], [{}, { ...RING, voters: ['n2'] }]],
+    null,
+  ],
+  ['no ring, which counts it', [[{ hasChangedVoters: true }], [{}, RING]], 'no ring group'],
+  [
     'a lone ring beside an unused member with peers',
     [[ALONE, { ...RING, ...ALONE }, { isRegistered: false }], null],
     null,

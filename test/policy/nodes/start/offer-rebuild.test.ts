@@ -73,6 +73,9 @@ const WITH_RING: Node = { groups: ['log', RING_GROUP] };
 const UNLISTED = { hasUnlisted: true };
 const SNAPSHOT: Node = { snapshot: 2 };
 const HIDDEN: Node = { groups: [], fault: 'config' };
+const FOUNDER: Node = { groups: ['log'], voters: ['n1'] };
+const WAITING: Node = { groups: [] };
+const NO_SEGMENTS = { hasSegments: false };
 const MARKER = { clusterName: 'log' };
 
 test.each<[string, (Node | null)[], Extras, RebuildOffer]>([
@@ -97,7 +100,11 @@ test.each<[string, (Node | null)[], Extras, RebuildOffer]>([
   ['a gap that a lagging member does not reach', [gap(4), { lastIndex: 4, applied: 4 }], {}, LOST],
   ['a member of an unknown group', [gap(4), { groups: [], fault: 'config' }], {}, REBUILD],
   ['a gap after a snapshot', [{ ...gap(4), snapshot: 2 }], {}, NONE],
-  ['a gap and a membership change', [{ ...gap(4), hasChangedVoters: true }], {}, NONE],
+  ['a gap and a membership change', [{ ...gap(4), hasChangedVoters: true }], {}, LOST],
+  ['a node that waits for its admission', [FOUNDER, WAITING], NO_SEGMENTS, NONE],
+  ['a new node of 0.30', [{ ...FOUNDER, machineVersion: 14 }, null], NO_SEGMENTS, NONE],
+  ['a new node of a release that admits none', [FOUNDER, null], NO_SEGMENTS, REBUILD],
+  ['a node that has segments, but is no member', [FOUNDER, WAITING], {}, REBUILD],
   ['a gap in a sharded cluster', [{ ...gap(4), ...SHARDED }], {}, NONE],
   ['a sharded cluster with a replaced disk', [SHARDED, SHARDED, null], {}, REBUILD],
   ['no Raft state', [null, null, null], {}, salvage('no_state')],

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseConfig, sharedSettings } from '../../../../src/format/raft/config.js';
+import { configFor, isAdmittedConfig, newConfig, parseConfig, sharedSettings } from '../../../../src/format/raft/config.js';
 import { USERS_GROUP } from '../../../../src/format/raft/groups.js';
 import {
   agreedConfig,
@@ -22,6 +22,18 @@ test.each<[string, (typeof USUAL | null)[], boolean, string | undefined]>([
 ])('the majority of config files is %s', (_, configs, comparesVoters, uid) => {
   const members = survivors(configs.map((config) => ({ config })));
   expect(agreedConfig(members, comparesVoters)?.uid).toBe(uid);
+});
+
+test.each([
+  ['first', '#{', '#{membership => promotable,\n  '],
+  ['in the middle', '  uid', '  membership => promotable,\n  uid'],
+  ['last', '}.', ',\n  membership =>\n      non_voter}.'],
+])('neither compares nor copies the key membership if it is %s', (_, text, replacement) => {
+  const original = newConfig('log', 'Machine', VOTERS, 'U1');
+  const admitted = Buffer.from(original.toString().replace(text, replacement));
+  expect([original, admitted].map(isAdmittedConfig)).toEqual([false, true]);
+  expect(sharedSettings(admitted)).toBe(sharedSettings(original));
+  expect(configFor(admitted, 'U1', 'U2', 'n2')).toEqual(configFor(original, 'U1', 'U2', 'n2'));
 });
 
 test('derives a config file that ra can resume', () => {

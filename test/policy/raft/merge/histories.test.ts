@@ -110,7 +110,8 @@ test.each<[string, string[], Spec[], boolean]>([
   ['a vnode', ['log', 'log_vn_0'], ['Aa'], false],
   ['a lease', ['log', LEASE_GROUP], ['Aa'], false],
   ['a snapshot', ['log'], ['Aa', SNAPSHOT], false],
-  ['a membership change', ['log'], ['Aa', { log: 'Aa', changes: { 2: ['n1'] } }], false],
+  ['a membership change', ['log'], ['Aa', { log: 'Aa', changes: { 2: ['n1'] } }], true],
+  ['a deleted group', ['log'], [{ log: 'Aa', changes: { 2: 'deleted' } }], false],
 ])('offers a salvage only if it can work: %s', (_, groups, specs, isOffered) => {
   expect(salvageIfPossible(groups, survivors(specs)).remedies).toEqual(isOffered ? [SALVAGE] : []);
 });

@@ -5,6 +5,7 @@ import { SALVAGE } from '../../../../src/policy/raft/merge/histories.js';
 import {
   claimedIndex,
   hasMergedLog,
+  memberNodes,
   mergeGroup,
   newestEntry,
   type MergedGroup,
@@ -159,6 +160,12 @@ describe('the voters', () => {
     ],
   ])('are %s', (_, specs, voters) => expect(merge(specs).voters).toEqual(voters));
 
+  test('omit a member that is still catching up, although it stores the group', () => {
+    const change = { voters: PAIR, admitted: new Map([['n3', 'U3']]) };
+    const merged = merge([{ log: 'Aa', changes: { 2: change } }]);
+    expect([merged.voters, memberNodes(merged)]).toEqual([PAIR, VOTERS]);
+  });
+
   test('are those of the other groups if every config file is lost', () => {
     const members = survivors([{ config: null }]);
     expect(mergeGroup(members, [members], PAIR).voters).toEqual(PAIR);
@@ -240,6 +247,15 @@ describe('a member needs no rewrite', () => {
 
   test('although its entries before the snapshot have other terms', () => {
     expect(hasMergedLog(survivor('AaBbCc'), merge([after(4, '____Cc', 2)]))).toBe(true);
+  });
+
+  test.each([
+    ['its own uid', 'U1', true],
+    ['another uid', 'U9', false],
+  ])('if it was admitted, and the log promotes %s: %s, %s', (_, uid, isKept) => {
+    const changes = { 2: { voters: VOTERS, admitted: new Map([['n1', uid]]) } };
+    const spec = { log: LOG, changes, config: { ...configOf(), isAdmitted: true } };
+    expect(hasMergedLog(survivor(spec), merge([spec]))).toBe(isKept);
   });
 
   test('unless the log was salvaged', () => {

@@ -47,10 +47,16 @@ test.each<[string, SurvivorSpec, string]>([
   ['m@a=m@b', {}, 'would share the name m@b'],
   ['m@a=m@x m@b=m@x', {}, 'would share the name m@x'],
   ['m@a=m@x', { snapshot: snapshotAt(1, 1, VOTERS) }, 'has a snapshot'],
-  ['m@a=m@x', { changes: { 2: VOTERS } }, 'have changed'],
   ['m@a=m@x', { group: LEASE_GROUP }, 'sharded'],
 ])('refuses %s with %j', (text, spec, reason) => {
   expect(() => checkRenames(renames(text), [merged(), merged(spec)])).toThrow(reason);
+});
+
+test('renames a node that was admitted later', () => {
+  const change = { voters: ['m@a'], admitted: new Map([['m@b', 'U2']]) };
+  expect(checkRenames(renames('m@b=m@x'), [merged({ changes: { 2: change } })])).toEqual([
+    { from: 'm@b', to: 'm@x' },
+  ]);
 });
 
 test('a refusal advises keeping the old names', () => {

@@ -236,11 +236,28 @@ test.each([
 
 test.each<[string, Spec]>([
   ['group log has a snapshot', { log: 'AaB', snapshot: snapshotAt(1, 1, NODES) }],
-  ['the members of group log have changed', { log: 'AaB', changes: { 2: NODES } }],
+  ['group log was deleted', { log: 'AaB', changes: { 2: 'deleted' } }],
 ])('a group cannot be rewritten: %s', (reason, spec) => {
   const group = remains(members(spec, 'A'));
   expect(groupObstacle(group)?.message).toContain(reason);
   expect(() => rewrittenGroup(group, null, NOW)).toThrow(reason);
+});
+
+test('a rewritten log has no membership change, and lists the last members as its original ones', () => {
+  const founder = { log: 'Aaa.a', config: configOf(['n1@h']), changes: { 2: NODES } };
+  const { voters, model, rewrite } = rewrittenGroup(remains(members(founder)), null, NOW);
+  expect([voters, model.config.voters]).toEqual([NODES, NODES]);
+  expect(rewrite?.omitted).toEqual(new Set([1, 2]));
+});
+
+test('a complete log is rewritten if another group shows that it lacks a member', () => {
+  const founder = { log: 'Aa', config: configOf(['n1@h']) };
+  const survivors = [
+    ...members(founder),
+    ...members({ ...founder, group: USERS, changes: { 2: NODES } }),
+  ];
+  expect(remains(survivors).lacksMembers).toBe(true);
+  expect(remains(survivors, {}, USERS).lacksMembers).toBe(false);
 });
 
 test('an unknown group cannot be rewritten without a configuration', () => {
