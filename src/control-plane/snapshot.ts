@@ -14,6 +14,7 @@ import type { ForeignSegment, ListedSegment, DeletedSegment, RangeId } from './l
 import { readTopics, type PlacedSegment, type ReplicaSets } from './topic-response.js';
 import { topicsOf } from './topic-texts.js';
 import { rangeKey } from '../format/layout/names.js';
+import type { ServerRules } from '../format/server-rules.js';
 
 /** The control plane's segment metadata at one point in time. */
 export interface Snapshot {
@@ -46,6 +47,8 @@ export interface Snapshot {
   readonly deleted?: ReadonlyMap<string, readonly DeletedSegment[]>;
   /** Set only for Raft state: the time of its last change, in epoch milliseconds; `null` if unknown. */
   readonly changedAt?: bigint | null;
+  /** Read it with `assuredRules`. Only the volumes can prove it, so no metadata file has it. */
+  readonly assuredRules?: ServerRules;
   /** The earliest fetch time of a topic in the first source, in epoch milliseconds. Absent if any is unknown. */
   readonly takenAt?: bigint;
   /** For each source, one message if a `sealed_at` is unreadable, and one for each misspelling of that key. Absent if there is none. */

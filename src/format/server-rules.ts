@@ -17,6 +17,8 @@ export interface ServerRules {
   readonly knowsBatches: boolean;
   /** Recovery extends an unsealed file to the preallocation size. */
   readonly extendsInRecovery: boolean;
+  /** An append takes over a log file of 0 bytes, even a sealed one. A fence truncates a file without records to that size. */
+  readonly adoptsEmptyFile: boolean;
   /** The member starts although its last Raft segment file has only a header of zeros. `ra` 3.3.0 ignores that file. */
   readonly ignoresBlankRaftSegment: boolean;
   /** A checksum that matches in another format overrules the file's first magic. */
@@ -29,6 +31,10 @@ export interface ServerRules {
   readonly recordsExpiry: boolean;
   /** The metadata gives each segment's format and lost offsets. */
   readonly listsFormatAndLoss: boolean;
+  /** A failover seals an active segment that has a fenced replica, at the end of its longest copy. */
+  readonly sealsFencedSegments: boolean;
+  /** A node without Raft state forms no group over its peers. It waits until they have admitted it to each group. */
+  readonly readmitsMembers: boolean;
   /** The `malachi.format` of a node that stores batches. */
   readonly batchFormat: number;
 }
@@ -44,12 +50,15 @@ export const DEFAULT_RULES: ServerRules = {
   checksOffsets: false,
   knowsBatches: false,
   extendsInRecovery: true,
+  adoptsEmptyFile: false,
   ignoresBlankRaftSegment: false,
   provesFormat: false,
   readsLargeFrames: false,
   provesRot: false,
   recordsExpiry: false,
   listsFormatAndLoss: false,
+  sealsFencedSegments: false,
+  readmitsMembers: false,
   batchFormat: 2,
 };
 
@@ -65,8 +74,10 @@ const SINCE_0_26: ServerRules = {
 
 const SINCE_0_28_3: ServerRules = { ...SINCE_0_26, since: '0.28.3', extendsInRecovery: false };
 
+const SINCE_0_29_1: ServerRules = { ...SINCE_0_28_3, since: '0.29.1', adoptsEmptyFile: true };
+
 const SINCE_0_29_2: ServerRules = {
-  ...SINCE_0_28_3,
+  ...SINCE_0_29_1,
   since: '0.29.2',
   ignoresBlankRaftSegment: true,
 };
@@ -80,6 +91,8 @@ const SINCE_0_30: ServerRules = {
   provesRot: true,
   recordsExpiry: true,
   listsFormatAndLoss: true,
+  sealsFencedSegments: true,
+  readmitsMembers: true,
   batchFormat: 3,
 };
 
@@ -91,6 +104,7 @@ export const SERVER_RULES: readonly ServerRules[] = [
   SINCE_0_9_1,
   SINCE_0_26,
   SINCE_0_28_3,
+  SINCE_0_29_1,
   SINCE_0_29_2,
   SINCE_0_30,
 ];

@@ -48,12 +48,17 @@ export function rulesOfCopy(disk: Disk, directory: string, release?: string): Ru
 
 /** The rules of every release that could start on a copy's log directory. A guard must hold for all of them. */
 export function possibleRules(disk: Disk, directory: string): ServerRules[] {
-  const oldest = rulesOf(...readMarker(disk, resolve(directory)).required);
+  const oldest = rulesOf(requiredRelease(disk, logRootOfCopy(resolve(directory))));
   return SERVER_RULES.slice(SERVER_RULES.indexOf(oldest));
 }
 
+/** The oldest release that the format marker of a log directory allows. */
+export function requiredRelease(disk: Disk, root: string): string {
+  return rulesOf(...readMarker(disk, root).required).since;
+}
+
 function provenRules(disk: Disk, directory: string): ServerRules {
-  const { required, writtenBy } = readMarker(disk, directory);
+  const { required, writtenBy } = readMarker(disk, logRootOfCopy(directory));
   const inMarker = [...required, ...writtenBy];
   if (rulesOf(...inMarker) === NEWEST_RULES) return NEWEST_RULES;
 
@@ -74,8 +79,8 @@ function releasesInRaftState(disk: Disk, root: string): readonly string[] {
   ]);
 }
 
-function readMarker(disk: Disk, directory: string): MarkerReleases {
-  const path = join(logRootOfCopy(directory), FORMAT_MARKER);
+function readMarker(disk: Disk, root: string): MarkerReleases {
+  const path = join(root, FORMAT_MARKER);
   const bytes = orNull(() => readSmallFile(disk, path, MAX_FILE_BYTES), isStorageError);
   return releasesInMarker(bytes ? new TextDecoder().decode(bytes) : '');
 }

@@ -15,6 +15,8 @@ import { findRaftDirectories } from '../raft/raft-sources.js';
 import { isMinority, realPathOf, type RaftState } from '../raft/read-raft.js';
 import { readSupplied, snapshotOf } from './metadata.js';
 import type { NodeRoot } from './nodes.js';
+import { withRequiredReleases } from '../../control-plane/assured-rules.js';
+import { requiredRelease } from '../../store/node-release.js';
 
 export interface ClusterState extends KnownState {
   /** The supplied metadata, completed with `own`; `null` if none was supplied. */
@@ -69,7 +71,13 @@ export function readClusterState(
     booted.length === sources.length && booted.every((path) => sources.includes(identify(path)));
   const supplied = suppliedState(snapshot, raft);
   const separate = isSource ? null : orNull(() => replays.read(disk, booted), isExpected);
-  return separate ? withOwnState(supplied, separate) : supplied;
+  const releases = nodes.map(({ root }) => requiredRelease(disk, root));
+  return withVolumeReleases(separate ? withOwnState(supplied, separate) : supplied, releases);
+}
+
+/** Adds the releases that the format markers of the log directories require. */
+export function withVolumeReleases(state: ClusterState, releases: readonly string[]): ClusterState {
+  return { ...state, snapshot: state.snapshot && withRequiredReleases(state.snapshot, releases) };
 }
 
 /** A node's directory beside its log directory takes precedence over a named one, which may be a backup. */

@@ -8,6 +8,8 @@ import { topicJson } from '../../control-plane/raft/topic-json.js';
 import { isRaftDirectory } from '../raft/raft-sources.js';
 import { isComplete, isMinority, lastRaftChangeOf, type RaftState } from '../raft/read-raft.js';
 import { RaftReplays } from '../raft/raft-replays.js';
+import { withRequiredReleases } from '../../control-plane/assured-rules.js';
+import { releaseOfMachineVersion } from '../../format/server-rules.js';
 
 const NO_TEXT_FILE = new Set(['EISDIR', 'ENOTREG', 'EFBIG']);
 
@@ -112,8 +114,9 @@ function snapshotFrom(files: readonly UnreadFile[], raft: RaftState | null): Sna
   const read = () => readSnapshot(textsOf(files, raft));
   const snapshot = files.length > 0 ? withFormatAdvice(read) : read();
   if (!raft) return snapshot;
+  const releases = raft.groups.map(({ machineVersion }) => releaseOfMachineVersion(machineVersion));
   return {
-    ...snapshot,
+    ...withRequiredReleases(snapshot, releases),
     nodes: new Set([...snapshot.nodes, ...raft.groups.flatMap(({ voters }) => voters)]),
     isCurrent: isComplete(raft),
     ...(isMinority(raft) && { isFromMinority: true }),

@@ -26,6 +26,7 @@ import type { NodeRoot } from './nodes.js';
 import { readClusterIdentity } from './one-cluster.js';
 import { RAFT_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
 import { visibilityOf } from '../../disk/raft-wal.js';
+import { requiredRelease } from '../../store/node-release.js';
 
 /**
  * @param onHost set if the node's own host describes the volume. `elsewhere` lists the node's Raft directories, if the
@@ -63,6 +64,7 @@ export function volumeFacts(
     log: lacksLog(disk, root) ? 'absent' : isUsed ? 'used' : 'blank',
     raft: raftDirectory !== null ? 'present' : (elsewhere ?? hasParent) ? 'empty' : 'absent',
     hasIncarnation: has(INCARNATION_MARKER),
+    requiredRelease: requiredRelease(disk, root),
     hasShards: names.some(isShardName),
     clusterName: readClusterIdentity(disk, root),
     hasSegments,

@@ -3,9 +3,10 @@ import type { PlacedPosition } from '../../control-plane/consumer-positions.js';
 import { isSameSegment, type Snapshot } from '../../control-plane/snapshot.js';
 import { newerSource } from './compare-age.js';
 import { segmentName } from '../../format/layout/names.js';
+import { assuredRules, withRequiredReleases } from '../../control-plane/assured-rules.js';
 
 /**
- * Adds the current consumer positions, the deletions and the nodes that have no replica. If both snapshots list the
+ * Adds the current consumer positions, the deletions, the release and the nodes that have no replica. If both snapshots list the
  * same segments, also copies the retired ranges.
  */
 export function completeMetadata(supplied: Snapshot, own: Snapshot): Snapshot {
@@ -18,7 +19,7 @@ export function completeMetadata(supplied: Snapshot, own: Snapshot): Snapshot {
     ([name]) => supplied.byName.has(name) === own.byName.has(name),
   );
   return {
-    ...supplied,
+    ...withRequiredReleases(supplied, [assuredRules(own).since]),
     deleted: new Map([...(supplied.deleted ?? []), ...deleted]),
     nodes: new Set([...supplied.nodes, ...own.nodes]),
     ...(own.positions && { positions: currentPositions(supplied, own) }),

@@ -40,6 +40,8 @@ export interface VolumeFacts extends LogFacts {
   /** `empty`: there is a Raft directory, but no state of this node in it. */
   readonly raft: 'present' | 'empty' | 'absent';
   readonly hasIncarnation: boolean;
+  /** The oldest release that the format marker allows. */
+  readonly requiredRelease: string;
   /** The log directory has data shards. */
   readonly hasShards: boolean;
   /** The node's user according to its own files, and the owner of the log directory. `null` for root. */
