@@ -17,6 +17,7 @@ import { orProblem, type Problem } from '../runtime/problem.js';
 import { assessReadCopiesSteps } from './assess-segment.js';
 import type { RepairTask, TaskCopy } from './repair-task.js';
 import type { SegmentRebuild } from './segment-rebuild.js';
+import { assuredRules } from '../../control-plane/assured-rules.js';
 
 /** The inputs of a repair preview, other than the contents of the copies. */
 export interface RepairPreviewInput extends SegmentTarget {
@@ -75,7 +76,7 @@ export function* previewRepairSteps(
     const from = repair ? repair.taken.map((part) => part.from) : [];
     return { node, directory: place, from, skipped, refusal: problem ? problem.message : null };
   });
-  const preview = repairPreviewOf(outline, assessment, givenCopies);
+  const preview = repairPreviewOf(outline, assessment, givenCopies, assuredRules(input));
   const starts = new Set(preview.lost.map(({ first }) => first));
   // Unlike the outline, the plan has the timestamps of the records around each loss.
   const lost = result.missing.filter(({ first }) => starts.has(first));

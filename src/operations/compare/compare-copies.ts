@@ -341,7 +341,12 @@ function areClearlyHealthy(copies: readonly LoadedCopy[], target: SegmentTarget)
       ? holding.firstOffset === seal.startOffset &&
         holding.nextOffset === seal.endOffset &&
         holding.bytes === Number(seal.byteSize)
-      : holding.firstOffset === activeFrom && !holding.fenced && !settled && !settledByNode);
+      : holding.firstOffset === activeFrom &&
+        // Only the assessment sees whether an empty last file is sealed.
+        holding.files.at(-1)?.records !== 0 &&
+        !holding.fenced &&
+        !settled &&
+        !settledByNode);
   return (
     absent.length === 0 &&
     copies.every(({ skipped, reading }) => skipped === null && isClearlyHealthy(reading))

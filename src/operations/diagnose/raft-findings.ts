@@ -12,6 +12,7 @@ import { decideStart, type StartDecision } from '../../policy/nodes/start/decide
 import type { RaftRemains } from '../../policy/nodes/start/offer-rebuild.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import { nodesWithoutRaftState, type NodeVolume } from '../../policy/nodes/start/assess-volumes.js';
+import { assuredRules } from '../../control-plane/assured-rules.js';
 
 interface StartInputs {
   readonly state: ClusterState;
@@ -26,7 +27,7 @@ interface StartInputs {
 export function examineStart(
   disk: Disk,
   { nodes, hosts, plannedRaft, without = [] }: DiagnoseRequest,
-  { state: { raft, separate }, boot, volumes }: StartInputs,
+  { state: { raft, separate, snapshot }, boot, volumes }: StartInputs,
   cluster: Survey,
 ): { readonly start: StartDecision; readonly raftRemains: RaftRemains } {
   const { absent, running, seenRunning, emptyNodes } = cluster;
@@ -67,6 +68,7 @@ export function examineStart(
     emptyLogs: emptyNodes.filter((node) => !own.has(node)),
     outdatedGroups: [...(raft && isComplete ? groupsWithoutMajority(raft) : []), ...groupsBehind],
     forgottenSegments: forgotten,
+    rules: assuredRules(snapshot),
   });
   // A plan creates the Raft directory on a volume that lacks one.
   const planned = volumes.map((one) =>

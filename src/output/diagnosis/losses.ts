@@ -63,6 +63,7 @@ function remainsAfter(plan: PlanAttempt | undefined, segment: SegmentDiagnosis):
     segmentOutcome(segment, plan?.effects ?? null) !== 'resolved' ||
     lacksPrimary(segment) ||
     segment.fencedFollowers !== undefined ||
+    segment.emptySealedFiles !== undefined ||
     segment.lossAtStart !== undefined
   );
 }

@@ -60,7 +60,9 @@ export function situationHeadline(diagnosis: Diagnosis, findings: string): Actio
   const { running, stopped, unobserved } = situation;
   const stop = steps.find(does('stop'));
   const keepsRunning = { verdict: `Do not stop a node yet. ${findings}` };
-  if (start.order.kind === 'forbidden') return running.length > 0 && !stop ? keepsRunning : null;
+  if (start.order.kind === 'forbidden' && stop)
+    return { tone: 'bad', verdict: `Stop all nodes together. ${findings}` };
+  if (start.order.kind === 'forbidden') return running.length > 0 ? keepsRunning : null;
   if (stop) return { tone: 'bad', verdict: stopText(stop, diagnosis, findings) };
   const question = steps.length > 0 && openQuestion(diagnosis);
   if (question) return { tone: 'unknown', verdict: `Do not start or stop a node yet: ${question}` };

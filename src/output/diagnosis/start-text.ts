@@ -34,7 +34,30 @@ function startText(step: Step<'start'>): string {
       : 'Start';
   const subject = keepStopped || keepRunning || unseen.length > 0 ? who : 'all nodes';
   const action = nodes.length === 1 ? `${verb} ${who}.` : `${verb} ${subject} ${TOGETHER}`;
-  return [action, ...startConditions(step)].join(' ');
+  return [action, ...admissionSentences(step), ...startConditions(step)].join(' ');
+}
+
+/** For the nodes without Raft state that start together with their peers. */
+function admissionSentences({ withoutRaftState, adopting }: Step<'start'>): string[] {
+  if (!withoutRaftState) return [];
+  return [
+    `The other nodes then supply the Raft state of ${sentenceList(withoutRaftState)}.`,
+    ...(adopting
+      ? [`For this start only, set ${ADOPT}=true on ${sentenceList(adopting)}.`, RECREATE_CONTAINER]
+      : []),
+  ];
+}
+
+function rejoinText(step: Step<'rejoin'>): string {
+  const { nodes, waitFor, keepRunning = [], adopting, reportOnlySweep } = step;
+  const verb = waitFor.every((node) => keepRunning.includes(node))
+    ? 'Start'
+    : `Wait until ${sentenceList(waitFor)} ${waitFor.length === 1 ? 'is' : 'are'} ready. Then start`;
+  const copying = 'It copies the Raft state from its peers.';
+  if (!adopting) return `${verb} ${sentenceList(nodes)}. ${copying}`;
+
+  const settings = reportOnlySweep ? `${ADOPT}=true and ${SWEEP}` : `${ADOPT}=true`;
+  return `${verb} ${sentenceList(nodes)} once with ${settings}. ${copying} ${RECREATE_CONTAINER}`;
 }
 
 /** What applies to the first nodes that start. */
@@ -69,11 +92,7 @@ function assumption(unchecked: readonly string[], nodes: readonly string[]): str
 
 export const START_TEXT = {
   start: startText,
-  rejoin: ({ nodes, waitFor, keepRunning = [] }) =>
-    (waitFor.every((node) => keepRunning.includes(node))
-      ? 'Start '
-      : `Wait until ${sentenceList(waitFor)} ${waitFor.length === 1 ? 'is' : 'are'} ready. Then start `) +
-    `${sentenceList(nodes)} once with ${ADOPT}=true and ${SWEEP}. It copies the Raft state from its peers. ${RECREATE_CONTAINER}`,
+  rejoin: rejoinText,
   grant_access: ({ nodes }) =>
     `Run malachi as root or as the node's user (over SSH, use --sudo): the Raft directory of ${namesOf(nodes)} cannot be read, so it is not known whether a start is safe.`,
   back_up_raft: ({ nodes }) =>
@@ -144,7 +163,7 @@ function groupsText(groups: readonly string[]): string {
 export function raftVerdict({ start }: Diagnosis): string | null {
   if (!start) return null;
   if (start.order.kind === 'forbidden') return banOf(start);
-  if (start.order.kind === 'staged')
+  if ('later' in start.order)
     return `${count(start.order.later.length, 'node has', 'nodes have')} no usable Raft state`;
   return start.findings.length > 0 ? 'a Raft directory needs attention' : null;
 }

@@ -54,6 +54,8 @@ export const jsonValueMeanings: Readonly<Record<string, string>> = {
     'A copy must leave the log directory before its node starts. The running nodes then refill it.',
   stop_cluster: 'The node cannot return while its peers run. The stop step gives the reason.',
   wait: 'The node must not start until its running peers have sealed the segments of which it is the primary.',
+  readmit:
+    'All nodes start at the same time, and the running nodes admit those without Raft state. The steps prepare those nodes first.',
   removed:
     'The file is deleted. In a plan: bytes that may have been records are dropped. In check: the output lacks an expected element of an array.',
   replaced: 'The file is rewritten.',

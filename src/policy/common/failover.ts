@@ -1,6 +1,7 @@
 /* The server's rules for an active segment whose replicas are fenced or lost. */
 import { compareBigints, larger, smaller } from '../../basics/bigints.js';
 import { isMajority, majorityOf } from '../../basics/majority.js';
+import type { ServerRules } from '../../format/server-rules.js';
 
 /** A follower that is in neither list counts as open, even if it was not read. */
 export interface ReplicaStates {
@@ -12,6 +13,7 @@ export interface ReplicaStates {
   /** A fence counts even if the copy has no record. */
   readonly fenced: readonly string[];
   readonly lost: readonly string[];
+  readonly rules: Pick<ServerRules, 'sealsFencedSegments'>;
 }
 
 /**
@@ -24,6 +26,7 @@ export type Outlook = 'writable' | 'finishes_seal' | 'fails_over' | 'blocked' | 
 /**
  * What happens to an active segment once the nodes run. A fenced follower stores nothing, but it is alive.
  * Example: n2 is fenced and n3 is lost. Only n1 stores a write, and two live nodes of three start no failover.
+ * Since 0.30, the fence itself starts one.
  */
 export function outlookOf({
   replicas,
@@ -31,10 +34,12 @@ export function outlookOf({
   isPrimaryKnown,
   fenced,
   lost,
+  rules,
 }: ReplicaStates): Outlook {
   if (lost.includes(primary)) return 'fails_over';
   if (!isPrimaryKnown) return 'unknown';
   if (fenced.includes(primary)) return 'finishes_seal';
+  if (rules.sealsFencedSegments && fenced.length > 0) return 'fails_over';
   const alive = replicas - lost.length;
   if (!isMajority(alive, replicas)) return 'fails_over';
   return isMajority(alive - fenced.length, replicas) ? 'writable' : 'blocked';

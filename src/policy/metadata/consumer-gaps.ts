@@ -68,14 +68,21 @@ function skipsListedOffsets(
 }
 
 /**
- * Whether the gap is a finding that changes the exit code. An empty range has nothing to skip yet. Once a range
- * has grown past an old position, the group receives every further record, and may simply be unused.
+ * Whether the gap is a finding that changes the exit code. Once a range has grown past an old position, the group
+ * receives every further record, and may simply be unused.
+ *
+ * Only the memory of a running node has the end of a range whose segments have all expired, so such a range matters
+ * before a start. Example: a group has committed offset 69. After the start, the range assigns offset 0. The group
+ * gets `invalid_position` until 69 records exist, and then skips them.
+ *
+ * @param awaitsStart some node is stopped.
  */
 export function isPastEnd(
   { segment, committed, end }: ConsumerGap,
   snapshot: Snapshot | null,
+  awaitsStart: boolean,
 ): boolean {
-  return committed > end && snapshot?.byName.has(segment) === true;
+  return committed > end && (awaitsStart || snapshot?.byName.has(segment) === true);
 }
 
 /** Whether the range may have more records than the metadata lists, in this segment or in a later one. */

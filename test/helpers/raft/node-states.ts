@@ -4,6 +4,7 @@ import type { LogSummary } from '../../../src/control-plane/raft/member-log.js';
 import type { MemberState, RaftNode } from '../../../src/control-plane/raft/node-state.js';
 import { METADATA_MACHINE, storesTopics } from '../../../src/format/raft/groups.js';
 import type { StartFacts } from '../../../src/policy/nodes/start/decide-start.js';
+import { DEFAULT_RULES } from '../../../src/format/server-rules.js';
 
 export interface MemberSpec extends Partial<Omit<MemberState, 'log'>> {
   /**
@@ -106,6 +107,7 @@ export function startFacts(specs: ClusterSpec, facts: Partial<StartFacts> = {}):
     emptyLogs: [],
     outdatedGroups: [],
     forgottenSegments: [],
+    rules: DEFAULT_RULES,
     clusterName: null,
     hasSegments: true,
     ...facts,

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { isMajority, majorityOf, overlapsEveryMajority } from '../../../src/basics/majority.js';
 import { earliestFailoverEnd, outlookOf } from '../../../src/policy/common/failover.js';
 import { isFenced, replicaSets, serverOutlook } from '../../helpers/clusters/replica-states.js';
+import { DEFAULT_RULES, rulesOf, type ServerRules } from '../../../src/format/server-rules.js';
 
 test.each([
   [1, 1, 1],
@@ -21,13 +22,26 @@ test.each([1, 2, 3, 4, 5])('follows the server for every state of %i replicas', 
   for (const states of replicaSets(replicas)) {
     const fenced = states.flatMap((state, at) => (isFenced(state) ? `n${at}` : []));
     const lost = states.flatMap((state, at) => (state === 'lost' ? `n${at}` : []));
-    const outlook = outlookOf({ replicas, primary: 'n0', isPrimaryKnown: true, fenced, lost });
-    expect(outlook, states.join()).toBe(serverOutlook(states));
+    const outlookUnder = (rules: ServerRules) =>
+      outlookOf({ replicas, primary: 'n0', isPrimaryKnown: true, fenced, lost, rules });
+    const outlook = serverOutlook(states);
+    expect(outlookUnder(rulesOf('0.29')), states.join()).toBe(outlook);
+
+    const hasOnlyFencedFollowers = fenced.length > 0 && !fenced.includes('n0');
+    expect(outlookUnder(rulesOf('0.30')), states.join()).toBe(
+      hasOnlyFencedFollowers ? 'fails_over' : outlook,
+    );
   }
 });
 
 test('does not guess the fence of a primary that was not read', () => {
-  const states = { replicas: 2, primary: 'n1', isPrimaryKnown: false, fenced: ['n2'] };
+  const states = {
+    replicas: 2,
+    primary: 'n1',
+    isPrimaryKnown: false,
+    fenced: ['n2'],
+    rules: DEFAULT_RULES,
+  };
   expect(outlookOf({ ...states, lost: [] })).toBe('unknown');
   expect(outlookOf({ ...states, lost: ['n1'] })).toBe('fails_over');
 });

@@ -50,9 +50,10 @@ test.each<[string, typeof ACTIVE, bigint | null, string]>([
       { ...NO_ENDS, onDisk: new Map([[SEGMENT, end]]) },
       undefined,
     );
-    expect(gaps.map((gap) => (isPastEnd(gap, metadata) ? 'finding' : 'notice')).join()).toBe(
-      expected,
-    );
+    const outcome = (awaitsStart: boolean): string =>
+      gaps.map((gap) => (isPastEnd(gap, metadata, awaitsStart) ? 'finding' : 'notice')).join();
+    expect(outcome(false)).toBe(expected);
+    expect(outcome(true)).toBe(segments.length === 0 ? 'finding' : expected);
     expect(gaps.some((gap) => canBePadded(gap, metadata))).toBe(false);
   }
 });

@@ -151,7 +151,7 @@ export function startForMetadataChoices(
   }));
   const { order } = inputs.start;
   const nodes =
-    order.kind === 'staged'
+    'first' in order
       ? `only ${sentenceList(order.first)} together`
       : inputs.nodes.size + inputs.absent.length === 1
         ? 'the node'

@@ -2,7 +2,7 @@
 import { listOrCount } from '../../../basics/counting.js';
 import { optionsOf, type GivenOption } from '../../commands/command-call.js';
 import { doubtsSeal } from '../../metadata/staleness.js';
-import { strandedNodes } from '../../nodes/start/decide-start.js';
+import { strandedNodes, laterNodes } from '../../nodes/start/decide-start.js';
 import { hasFailedFirstBoot } from '../../nodes/start/first-boot.js';
 import {
   decideRebuild,
@@ -115,7 +115,7 @@ function offerFacts(steps: readonly Step[], inputs: StepInputs): OfferFacts {
 function unlistedSegments({ boot, start }: StepInputs): string[] {
   // An older segment may have expired, but incomplete Raft state is no evidence of that.
   // If only a minority is damaged, a rebuild completes the state.
-  const isDoubtful = !boot.isComplete && start.order.kind !== 'staged';
+  const isDoubtful = !boot.isComplete && laterNodes(start).length === 0;
   return [...boot.unlisted].flatMap(([name, why]) => (why !== 'older' || isDoubtful ? name : []));
 }
 

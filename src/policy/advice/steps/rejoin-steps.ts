@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { obstaclesWith, type Rejoin } from '../../nodes/rejoin/decide-rejoin.js';
 import { reasonsFor } from '../../nodes/rejoin/reasons.js';
 import type { Cause, Obstacle } from '../../nodes/rejoin/verdicts.js';
-import { isRaftHealthy, type StartDecision } from '../../nodes/start/decide-start.js';
+import { isRaftHealthy, type StartDecision, laterNodes } from '../../nodes/start/decide-start.js';
 import { addReplaySteps } from './backup-steps.js';
 import { SET_ASIDE, backupDirectoryOf, copyAsideCommands } from './backups.js';
 import { addCorrections, addMoves, addResumeSteps } from './correction-steps.js';
@@ -152,13 +152,14 @@ function startingSteps(rejoin: Rejoin, inputs: StepInputs): Step[] {
   for (const [node, copies] of Map.groupBy(rejoin.toReindex, (one) => one.node)) {
     addReindexStep(steps, node, copiesWith(copies, rejoin), inputs);
   }
+  // The consumers must stop before the start.
+  addRewindStep(steps, inputs);
   addStartSteps(
     steps,
     { ...inputs, start: onlyNodes(inputs.start, stopped) },
     { loses: [], unseen: [] },
   );
   addReplaySteps(steps, inputs);
-  addRewindStep(steps, inputs);
   const findings = [segments, inputs.otherFindings, inputs.hazards, inputs.situation.down];
   const hasFindings = findings.some(({ length }) => length > 0);
   if (!hasFindings && isRaftHealthy(inputs.start) && steps.all.every(does('start'))) return [];
@@ -174,10 +175,10 @@ function onlyNodes(start: StartDecision, stopped: readonly string[]): StartDecis
   const { order } = start;
   const peerFaults = start.nodes.flatMap((one) => (isStopped(one) ? [] : one.faults));
   const peerPaths = new Set(peerFaults.map(({ path }) => path));
-  const later = order.kind === 'staged' ? order.later.filter((node) => isStopped({ node })) : [];
+  const later = laterNodes(start).filter((node) => isStopped({ node }));
   return {
     ...start,
-    order: order.kind === 'staged' && later.length > 0 ? { ...order, later } : { kind: 'together' },
+    order: 'later' in order && later.length > 0 ? { ...order, later } : { kind: 'together' },
     nodes: start.nodes.filter(isStopped),
     leftovers: start.leftovers.filter(isStopped),
     findings: start.findings.filter(({ path }) => !peerPaths.has(path)),

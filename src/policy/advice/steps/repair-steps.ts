@@ -123,9 +123,11 @@ export function addRepairSteps(
 }
 
 /** Asks the operator to rewind the groups whose positions placeholders cannot reach. */
-export function addRewindStep(steps: StepList, { consumerGroups, snapshot }: StepInputs): void {
+export function addRewindStep(steps: StepList, inputs: StepInputs): void {
+  const { consumerGroups, snapshot, nodes, running } = inputs;
+  const awaitsStart = running.length < nodes.size;
   const gaps = consumerGroups.filter(
-    (gap) => isPastEnd(gap, snapshot) && !canBePadded(gap, snapshot),
+    (gap) => isPastEnd(gap, snapshot, awaitsStart) && !canBePadded(gap, snapshot),
   );
   if (gaps.length === 0) return;
   const segments = [...new Set(gaps.map(({ segment }) => segment))];

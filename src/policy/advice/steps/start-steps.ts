@@ -1,15 +1,28 @@
 /* Turns the start decision into steps: back up the Raft state, then start in order or not at all. */
 import { dirname, join } from 'node:path';
 import { count } from '../../../basics/counting.js';
-import { sumOf } from '../../../basics/lists.js';
+import { sumOf, nonEmptyLists } from '../../../basics/lists.js';
 import { optionsOf } from '../../commands/command-call.js';
-import { isRaftHealthy, nodesIn, strandedNodes } from '../../nodes/start/decide-start.js';
+import {
+  isRaftHealthy,
+  nodesIn,
+  strandedNodes,
+  laterNodes,
+  type StartDecision,
+} from '../../nodes/start/decide-start.js';
 import type { RaftConflict } from '../../nodes/start/raft-groups.js';
 import { BACKUP_DIRECTORY } from './backups.js';
 import { backupLocationOn, type StepInputs } from './step-inputs.js';
-import { concernsRaft, type Choice, type StartConditions, type StartRisks } from './step.js';
+import {
+  concernsRaft,
+  type Choice,
+  type StartConditions,
+  type StartRisks,
+  type Admission,
+} from './step.js';
 import type { StepList } from './step-list.js';
 import type { Move } from '../../commands/move-command.js';
+import { mustStopForRebuild, STOP_FOR_REBUILD } from '../../nodes/start/stop-for-rebuild.js';
 
 interface HostPath {
   readonly node: string;
@@ -45,11 +58,17 @@ export function addRaftSteps(steps: StepList, inputs: StepInputs): void {
   if (order.kind !== 'forbidden') return;
   const { withoutMajority, conflicts, refusing, forgotten } = order;
   const missing = nodesIn(inputs.start, 'missing');
-  const choices = conflictChoices(conflicts, inputs);
+  const stopsFirst = mustStopForRebuild(
+    inputs.start,
+    inputs.situation,
+    inputs.raftRemains.directories,
+  );
+  // A rebuild may keep both sides of a conflict, so no log is discarded before it was tried.
+  const choices = stopsFirst ? [] : conflictChoices(conflicts, inputs);
   steps.add({
     action: 'keep_stopped',
     nodes: nodes.map(({ node }) => node),
-    ...(inputs.running.length > 0 && { cause: 'running' }),
+    ...(inputs.running.length > 0 && !stopsFirst && { cause: 'running' }),
     obstacles: findings.map(({ message }) => message),
     ...(missing.length > 0 && { withoutRaftState: missing }),
     ...(withoutMajority.length > 0 && { withoutRaftMajority: withoutMajority }),
@@ -57,6 +76,8 @@ export function addRaftSteps(steps: StepList, inputs: StepInputs): void {
     ...(forgotten.length > 0 && { notInRaftState: forgotten }),
     ...(choices.length > 0 && { choices }),
   });
+  if (stopsFirst)
+    steps.add({ action: 'stop', nodes: inputs.running, obstacles: [STOP_FOR_REBUILD] });
 }
 
 /** No diagnosis follows this step: until the nodes start, volumes without segments or Raft state look like wrong ones. */
@@ -138,14 +159,10 @@ function addCleanup(steps: StepList, inputs: StepInputs): void {
   }
 }
 
-/** Offers to discard each conflicting log. The next diagnosis checks the remaining state. */
+/** Offers to discard each conflicting log of a stopped node. The next diagnosis checks the remaining state. */
 function conflictChoices(conflicts: readonly RaftConflict[], inputs: StepInputs): Choice[] {
-  // Beside a stopped node with a conflict, the running nodes have the live state.
   const stopped = conflicts.filter(({ node }) => !inputs.running.includes(node));
-  const groups = Map.groupBy(
-    stopped.length > 0 ? stopped : conflicts,
-    ({ kind, node }) => `${kind} ${node}`,
-  ).values();
+  const groups = Map.groupBy(stopped, ({ kind, node }) => `${kind} ${node}`).values();
   return [...groups].flatMap((group) =>
     group.slice(0, 1).map(({ kind, node, path: location }): Choice => {
       const { host, path } = locate(node, location);
@@ -175,41 +192,86 @@ function conflictChoices(conflicts: readonly RaftConflict[], inputs: StepInputs)
 
 /** The properties of a step that starts the first nodes. Those without usable Raft state stay stopped. */
 export function firstStart({ start, situation, running }: StepInputs): StartConditions {
-  const [unchecked, stranded] = [nodesIn(start, 'unchecked'), strandedNodes(start)];
+  const [unchecked, stranded, later] = [
+    nodesIn(start, 'unchecked'),
+    strandedNodes(start),
+    laterNodes(start),
+  ];
   return {
-    ...(start.order.kind === 'staged' && { keepStopped: start.order.later }),
+    ...(later.length > 0 && { keepStopped: later }),
     ...(stranded.length > 0 && { needsRebuild: stranded }),
     ...(unchecked.length > 0 && { assumesRaftState: unchecked }),
     ...(situation.down.length > 0 && running.length > 0 && { keepRunning: running }),
     ...(situation.unobserved.length > 0 && { assumesStopped: situation.unobserved }),
-    ...((!isRaftHealthy(start) || start.suspects.length > 0) && { reportOnlySweep: true }),
+    ...(maySweepSegments(start) && { reportOnlySweep: true }),
   };
+}
+
+/** Whether a wrong start could replace the metadata, so that the orphan sweep would delete live segments. */
+function maySweepSegments(start: StartDecision): boolean {
+  return start.order.kind !== 'readmit' && (!isRaftHealthy(start) || start.suspects.length > 0);
 }
 
 /** Adds the `start` steps. The decision must not forbid a start. */
 export function addStartSteps(steps: StepList, inputs: StepInputs, risks: StartRisks): void {
-  const { order, nodes } = inputs.start;
-  const later = order.kind === 'staged' ? order.later : [];
+  const { start, running } = inputs;
+  const later = laterNodes(start);
   const first = [...inputs.nodes.keys()].filter((node) => !later.includes(node));
-  const stopped = first.filter((node) => !inputs.running.includes(node));
-  const rejoining = later.filter((node) => !strandedNodes(inputs.start).includes(node));
+  const stopped = first.filter((node) => !running.includes(node));
+  const returning = later.filter((node) => !strandedNodes(start).includes(node));
+
+  // 1. Prepare the Raft directories.
   addRaftSteps(steps, inputs);
-  for (const { node, directory } of nodes.filter((one) => rejoining.includes(one.node))) {
+  for (const { node, directory } of start.nodes.filter((one) => returning.includes(one.node))) {
     if (directory === null) continue;
     const { host, path } = locate(node, directory);
     const commands = [moveAside(path, dirname(path), 'corrupt', inputs)];
     steps.add({ action: 'move_raft_aside', host, nodes: [node], commands });
   }
+
+  // 2. Start the intact nodes. A node that waits to be admitted can start with them.
+  const startsTogether = start.order.kind === 'readmit' && stopped.length > 0;
+  if (startsTogether) {
+    const { keepStopped: _, ...conditions } = firstStart(inputs);
+    const nodes = [...inputs.nodes.keys()].filter(
+      (node) => stopped.includes(node) || later.includes(node),
+    );
+    steps.add({
+      action: 'start',
+      nodes,
+      ...risks,
+      ...conditions,
+      ...admissionOf(later, steps, inputs),
+    });
+    return;
+  }
   if (stopped.length > 0)
     steps.add({ action: 'start', nodes: stopped, ...risks, ...firstStart(inputs) });
-  for (const node of rejoining) {
+
+  // 3. Start each other node once its peers are ready.
+  for (const node of returning) {
+    const admission = admissionOf([node], steps, inputs);
     steps.add({
       action: 'rejoin',
       ...(!steps.has('start') && risks),
       nodes: [node],
-      withoutRaftState: [node],
+      ...admission,
       waitFor: first,
-      reportOnlySweep: true,
+      // The sweep finds nothing to delete on a node without segments.
+      ...(admission.adopting && maySweepSegments(start) && { reportOnlySweep: true }),
     });
   }
+}
+
+/** A node without Raft state refuses to boot only if it has segments. A repair can give it the first ones. */
+function admissionOf(
+  nodes: readonly string[],
+  steps: StepList,
+  { raftRemains }: StepInputs,
+): Admission {
+  const staysEmpty = (node: string): boolean =>
+    !steps.has('repair', 'fill', 'decide') &&
+    raftRemains.volumes.some((volume) => volume.node === node && !volume.hasSegments);
+  const adopting = nodes.filter((node) => !staysEmpty(node));
+  return { withoutRaftState: nodes, ...nonEmptyLists({ adopting }) };
 }

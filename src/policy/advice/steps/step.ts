@@ -165,6 +165,13 @@ export interface StartRisks extends Tentative {
   readonly unseen?: readonly string[];
 }
 
+/** How nodes without usable Raft state start. */
+export interface Admission {
+  readonly withoutRaftState: readonly string[];
+  /** Those of them that have segments, and so refuse to boot without a setting. */
+  readonly adopting?: readonly string[];
+}
+
 /** The actions that need more than `StepBase`. */
 interface Details {
   readonly refresh_metadata: Refresh;
@@ -215,13 +222,12 @@ interface Details {
   readonly diagnose: StartConditions;
   readonly create_plan: StartConditions;
   readonly check: StartConditions;
-  readonly start: StartConditions & StartRisks;
+  readonly start: StartConditions & StartRisks & Partial<Admission>;
   readonly rejoin: StartRisks &
-    Pick<StartConditions, 'keepRunning'> & {
-      readonly withoutRaftState: readonly string[];
+    Admission &
+    Pick<StartConditions, 'keepRunning' | 'reportOnlySweep'> & {
       /** The nodes that must be ready first. */
       readonly waitFor: readonly string[];
-      readonly reportOnlySweep: true;
     };
 }
 

@@ -77,6 +77,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): 
     // The wrong volume also explains missing Raft state.
     addMountCheck(steps, inputs);
     addRaftSteps(steps, inputs);
+    if (steps.has('stop')) return addDiagnosis(runbook, 'diagnose');
     // A repair would need the nodes stopped, and they could not start again.
     if (inputs.running.length > 0) return addDiagnosis(runbook, 'diagnose', runningFlags(inputs));
   }

@@ -24,12 +24,15 @@ import {
 } from '../../segment/model/copy-holding.js';
 import { judgedByLength, replicasWithOtherSize } from './wrong-size.js';
 import { recordCount, firstRecordOffset } from '../../../control-plane/seal.js';
+import { assuredRules } from '../../../control-plane/assured-rules.js';
+import type { ServerRules } from '../../../format/server-rules.js';
+import { canSeal } from '../../common/failover.js';
 
 /**
  * - `intact`: consecutive records from the segment's start, and at most a torn write that a start drops
  * - `blank_tail`, `overrun`: every sealed record, followed by preallocated space or by other bytes
  * - `lasting_overrun`: an overrun that the server may never trim, because it has rot or the copy is marked as settled
- * - `unfillable`: a short copy or an open follower that the server cannot complete.
+ * - `unfillable`: a short copy, or an open copy of an active segment, to which the server cannot append
  * - `expired`: the records of an earlier segment of this name, whose deletion is committed
  * - `foreign`: records that belong to another segment, without that proof
  * - `interrupted`: a command other than `settle` has not finished changing the copy
@@ -62,7 +65,7 @@ export interface LiveCopy {
   readonly isCompared: boolean;
 }
 
-export interface LiveSegment {
+export interface LiveSegment extends Pick<Snapshot, 'assuredRules'> {
   /** `null` if the segment is active. */
   readonly sealedEnd: bigint | null;
   /** Some records are intact in no copy. */
@@ -103,6 +106,7 @@ export function liveSegmentOf(
             control,
             hasWrongSize,
             isRunning: running.includes(node),
+            rules: assuredRules(snapshot),
           }),
     end: intactOffsetsOf(copy).reduce(
       (end, { last }) => larger(end, last + 1n),
@@ -122,6 +126,7 @@ export function liveSegmentOf(
     sealedEnd,
     hasLoss: preview.lost.length > 0,
     ...(hasWrongSize && { hasWrongSize }),
+    ...(snapshot.assuredRules && { assuredRules: snapshot.assuredRules }),
     copies,
     lost,
   };
@@ -136,6 +141,7 @@ interface CopyContext {
   readonly control: ControlFacts;
   readonly hasWrongSize: boolean;
   readonly isRunning: boolean;
+  readonly rules: ServerRules;
 }
 
 function conditionOf(
@@ -171,10 +177,9 @@ function conditionOf(
   if (!isPrefix || !fitsSeal) return 'corrupt';
 
   // A failover can fence an empty follower, and then seal the segment without records.
-  const isOpenFollower = facts.copies.has(node) && node !== facts.primary && !copy.fenced;
-  if (!atSeal && !isOpenFollower) return 'intact';
-  // A refill begins a new file at the copy's end, and an empty sealed file already has that name.
-  const isNameTaken = preview.copies.get(node)?.endsEmptyAndSealed === true;
+  const isOpenReplica = facts.copies.has(node) && !copy.fenced;
+  if (!atSeal && !isOpenReplica) return 'intact';
+  const isNameTaken = preview.copies.get(node)?.blocksAppends === true;
   return isNameTaken || misleadsHealing(copy, context) ? 'unfillable' : 'intact';
 }
 
@@ -192,12 +197,13 @@ function conditionOfComplete(
 
 /** Whether the blank space in a short copy of a sealed segment keeps healing from refilling it. */
 function misleadsHealing(copy: MeasuredHolding, context: CopyContext): boolean {
-  const { control, hasWrongSize, isRunning } = context;
+  const { control, hasWrongSize, isRunning, rules } = context;
   if (control.state !== 'sealed') return false;
   const size = BigInt(closedSizeOf(copy));
 
   // A wrong size is that of a preallocated file, so any such file looks complete. With the right size, the scrubber would step in.
   if (hasWrongSize && size === control.byteSize) return true;
+  if (rules.adoptsEmptyFile) return false;
 
   // Healing takes a copy that is too large for an overrun, and seals its files. That takes the name of an empty last file.
   // Example: n1 has one file of 16,384 zeros, and the seal has 1,242 bytes. On a running node, a refill may have just created that file.
@@ -297,8 +303,22 @@ export function withoutNewRecords(segment: LiveSegment, earlierEnd?: bigint): Li
   return { ...segment, copies };
 }
 
-/** A fenced follower can never catch up with an open primary. If the primary is fenced or lost, the server seals the segment. */
+/**
+ * A fenced follower can never catch up with an open primary. If the primary is fenced or lost, the server seals the
+ * segment. Since 0.30, it does so for any fence.
+ */
 export function isFencedOut({ role, isFenced }: LiveCopy, segment: LiveSegment): boolean {
+  if (assuredRules(segment).sealsFencedSegments) return false;
   const staysOpen = peersIn(segment).some((peer) => peer.role === 'primary' && !peer.isFenced);
   return staysOpen && role === 'follower' && isFenced;
+}
+
+/** Whether the server is about to seal an active segment at its longest running copy, and to refill the others. */
+export function sealsAtLongest(segment: LiveSegment): boolean {
+  const peers = peersIn(segment);
+  return (
+    assuredRules(segment).sealsFencedSegments &&
+    peers.some(({ isFenced }) => isFenced) &&
+    canSeal(peers.length, replicasIn(segment).length + segment.lost.length)
+  );
 }

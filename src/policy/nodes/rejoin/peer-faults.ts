@@ -8,6 +8,7 @@ import {
   peersIn,
   type LiveCopy,
   type LiveSegment,
+  sealsAtLongest,
 } from './live-segment.js';
 
 /**
@@ -22,7 +23,7 @@ export function faultyPeers(segment: LiveSegment): string[] {
     if (copy.role === 'stray') return copy.condition === 'expired' || copy.condition === 'foreign';
     if (!isSound(copy) || hasOverrun(copy)) return true;
     if (segment.sealedEnd !== null) return segment.hasLoss;
-    return copy.role === 'primary' && copy.end < end;
+    return copy.role === 'primary' && copy.end < end && !sealsAtLongest(segment);
   };
   return segment.copies.filter((copy) => copy.isRunning && isFaulty(copy)).map(({ node }) => node);
 }

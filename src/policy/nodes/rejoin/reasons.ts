@@ -45,7 +45,7 @@ const REASONS: Readonly<Record<Cause | 'misnamed', (nodes: string, segments: str
     `Readers could get the expired records of ${segments} from ${nodes}, because segment names are reused`,
   fenced: (nodes, segments) => `A fence would keep ${nodes} from catching up in ${segments}`,
   unfillable: (nodes, segments) =>
-    `An empty file or blank space would keep ${nodes} from fetching the records of ${segments}`,
+    `An empty file or blank space would keep ${nodes} from storing the records of ${segments}`,
   overrun: (nodes, segments) =>
     `After a start, ${nodes} would truncate ${segments} without a backup`,
   lasting_overrun: (nodes, segments) =>

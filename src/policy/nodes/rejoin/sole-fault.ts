@@ -23,14 +23,18 @@ export function soleFaultOf(segment: LiveSegment): SoleFault | null {
 
 function correctableCause(copy: LiveCopy, segment: LiveSegment): Cause | null {
   const cause = judgeCopy(copy, segment);
-  if (cause === 'failover') return isOnlyCorrupt(copy) ? 'corrupt' : null;
+  if (cause === 'failover') return faultBeforeFailover(copy);
   if (cause === null || cause === 'interrupted') return cause;
   return ['settle', 'set_aside'].includes(VERDICT_OF[cause]) ? cause : null;
 }
 
-/** A primary that is behind or has diverged may have acknowledged records that no follower stored. */
-function isOnlyCorrupt({ condition, rivals, isCompared }: LiveCopy): boolean {
-  return condition === 'corrupt' && isCompared && rivals.length === 0;
+/**
+ * The fault of a primary that the failover after its stop corrects. A primary that is behind or has diverged has none,
+ * because it may have acknowledged records that no follower stored.
+ */
+function faultBeforeFailover({ condition, rivals, isCompared }: LiveCopy): Cause | null {
+  if (!isCompared || rivals.length > 0) return null;
+  return condition === 'corrupt' || condition === 'unfillable' ? condition : null;
 }
 
 /**

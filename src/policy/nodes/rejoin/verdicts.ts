@@ -11,6 +11,7 @@ import {
   type LiveCopy,
   type LiveSegment,
 } from './live-segment.js';
+import { assuredRules } from '../../../control-plane/assured-rules.js';
 
 /** In order of precedence. A seal or a better reading can remove the cause of a full stop, so they come first. */
 const VERDICTS = ['unknown', 'wait', 'stop_cluster', 'set_aside', 'settle', 'start'] as const;
@@ -100,6 +101,7 @@ function judgePrimary(copy: LiveCopy, segment: LiveSegment): Cause | null {
     isPrimaryKnown: true,
     fenced: replicas.filter(({ isFenced }) => isFenced).map(({ node }) => node),
     lost: segment.lost,
+    rules: assuredRules(segment),
   });
   const isLongest = isSound(copy) && !segment.hasLoss && copy.end === endOfLongest(replicas);
   if (!isLongest || outlook === 'blocked') return 'unfit_primary';

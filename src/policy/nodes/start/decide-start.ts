@@ -2,9 +2,9 @@
  * Decides whether and in which order the nodes may start. Every page and step that mentions a start
  * uses this decision.
  *
- * A node that has no member of a Raft group recreates that group on every peer that is still
- * booting. The new group lists no segments, so the orphan sweep deletes them all. Such a node must
- * therefore start after an intact majority is ready.
+ * Before 0.30, a node that has no member of a Raft group recreates that group on every peer that is
+ * still booting. The new group lists no segments, so the orphan sweep deletes them all. Such a node
+ * must therefore start after an intact majority is ready. Since 0.30, it waits to be admitted.
  */
 import { faultAt, type RaftFault, type RaftNode } from '../../../control-plane/raft/node-state.js';
 import { isVnodeGroup } from '../../../format/raft/groups.js';
@@ -16,6 +16,7 @@ import {
   type RaftConflict,
 } from './raft-groups.js';
 import { hasMajority } from '../../../basics/majority.js';
+import type { ServerRules } from '../../../format/server-rules.js';
 
 /**
  * - `intact`: `ra` resumes every member with all its entries
@@ -35,6 +36,12 @@ interface NodeCondition {
 
 type StartOrder =
   | { readonly kind: 'together' }
+  /** All nodes start together. `first` admit `later` to every group. */
+  | {
+      readonly kind: 'readmit';
+      readonly first: readonly string[];
+      readonly later: readonly string[];
+    }
   /** `later` start one at a time, after `first` are ready. */
   | {
       readonly kind: 'staged';
@@ -120,6 +127,8 @@ export interface StartFacts extends LogFacts {
   readonly outdatedGroups: readonly string[];
   /** Segments on disk that the supplied metadata lists, but the nodes' own Raft state does not. */
   readonly forgottenSegments: readonly string[];
+  /** Those of the oldest release that the nodes can run. */
+  readonly rules: Pick<ServerRules, 'readmitsMembers'>;
 }
 
 export function decideStart(facts: StartFacts): StartDecision {
@@ -160,17 +169,12 @@ function decideOrder(facts: StartFacts): StartDecision {
   const unreadable = usable.filter(({ faults }) => faults.length > 0).map(({ node }) => node);
   const refusals = bootRefusals(bootingDirectories(nodes, facts), directories, facts);
   const refusing = refusals.map(({ node }) => node);
-  const stranded = later.filter((node) =>
-    groups.some(({ name, voters }) => isVnodeGroup(name) && voters.includes(node)),
-  );
   const forgotten = facts.forgottenSegments;
   const obstacles = [withoutMajority, conflicts, unreadable, refusing, forgotten];
   const order: StartOrder =
     isOutnumbered || obstacles.some(({ length }) => length > 0)
       ? { kind: 'forbidden', unreadable, withoutMajority, conflicts, refusing, forgotten }
-      : later.length > 0
-        ? { kind: 'staged', first, later, stranded }
-        : { kind: 'together' };
+      : permittedOrder(first, later, groups, facts);
   const leftovers = directories.map(({ node, directory, strayFiles, copies, otherNames }) => ({
     node,
     directory,
@@ -186,6 +190,22 @@ function decideOrder(facts: StartFacts): StartDecision {
     ...leftovers.flatMap(leftoverFindings),
   ].map(plain);
   return { order, nodes, suspects: [], leftovers, omittedGroups, newGroups, findings };
+}
+
+/** @param later the nodes without usable Raft state. `first` are a majority of every group. */
+function permittedOrder(
+  first: readonly string[],
+  later: readonly string[],
+  groups: readonly GroupState[],
+  { rules }: StartFacts,
+): StartOrder {
+  if (later.length === 0) return { kind: 'together' };
+  if (rules.readmitsMembers) return { kind: 'readmit', first, later };
+
+  const stranded = later.filter((node) =>
+    groups.some(({ name, voters }) => isVnodeGroup(name) && voters.includes(node)),
+  );
+  return { kind: 'staged', first, later, stranded };
 }
 
 /** A running node of a release without `malachi.cluster` may keep its metadata in memory. */
@@ -266,6 +286,11 @@ export function isRaftHealthy({ order, findings }: StartDecision): boolean {
 
 export function nodesIn({ nodes }: StartDecision, state: RaftCondition): string[] {
   return nodes.filter((node) => node.state === state).map(({ node }) => node);
+}
+
+/** The nodes without usable Raft state, if their peers can supply it. */
+export function laterNodes({ order }: StartDecision): readonly string[] {
+  return 'later' in order ? order.later : [];
 }
 
 export function strandedNodes({ order }: StartDecision): readonly string[] {

@@ -70,9 +70,10 @@ export function decideRebuild(facts: OfferFacts): RebuildOffer {
   const isElsewhere = ({ node }: RaftNode): boolean =>
     volumes.some((volume) => volume.node === node && volume.raft === 'absent');
   if (nodesIn(start, 'unchecked').length > 0 || directories.some(isElsewhere)) return NONE;
+  const startsWithoutRebuild = start.order.kind === 'readmit' || awaitsNewNodes(facts);
   const needsRebuild =
     facts.isRequested ||
-    (start.order.kind !== 'together' && !awaitsNewNodes(facts)) ||
+    (start.order.kind !== 'together' && !startsWithoutRebuild) ||
     facts.hasUncertainSeals ||
     volumes.some(({ log }) => log === 'absent');
   const mismatch = facts.hasUnlisted ? 'unlisted' : facts.hasDoubtedSeals ? 'doubted_seal' : null;

@@ -1,6 +1,6 @@
 import { FORMATS } from '../../../format/frame-format.js';
 import { isDamage } from '../../../format/scan/tail.js';
-import type { CopyToAssess } from '../model/assessment-request.js';
+import type { CopyToAssess, SegmentTarget } from '../model/assessment-request.js';
 import type { ChosenSpan, KnownSpan, VersionOutline } from '../model/choice.js';
 import type { Evidence, SizeBounds } from '../model/evidence.js';
 import {
@@ -9,11 +9,13 @@ import {
   type FileOutline,
   type NamedFile,
   type Outline,
+  blocksAppends,
 } from '../model/outline.js';
 import type { Seal } from '../../../control-plane/seal.js';
 import { filesInRange, type CopyRange } from './copy-range.js';
 import { endOfRecords } from '../../common/file-offsets.js';
 import { skipRanges } from '../../../basics/offset-ranges.js';
+import { assuredRules } from '../../../control-plane/assured-rules.js';
 
 /**
  * The result of comparing a copy with the records that it should contain. `mended` means that all
@@ -36,9 +38,10 @@ export function assessCopy<V extends VersionOutline>(
   evidence: Evidence<V>,
   copy: CopyToAssess,
   range: CopyRange | null,
-  seal: Seal | null,
+  target: SegmentTarget,
   segmentSpans: readonly ChosenSpan<V>[],
 ): CopyOutcome<V> {
+  const { seal } = target;
   const spans = segmentSpans.filter(
     ({ first, end }) => range && first >= range.start && end <= range.end,
   );
@@ -68,6 +71,9 @@ export function assessCopy<V extends VersionOutline>(
   if (mismatch !== null) return as('conflict', mismatch);
   // On an active segment, a `SETTLED` marker would wrongly cover later writes.
   if ((isActive && copy.settled) || !isIntact(evidence.outline, files, range, spans))
+    return { outcome: 'mended', reason: null, range, spans };
+  const lastFile = files.at(-1);
+  if (isActive && !copy.fenced && lastFile && blocksAppends(lastFile, assuredRules(target)))
     return { outcome: 'mended', reason: null, range, spans };
   if (isShort) return as('short');
   return isSettleable(range) && files.some((file) => hasBytesPast(file, end)) && !copy.settledByNode

@@ -237,7 +237,7 @@ function compareCopies<
   );
   const outcomesOf = (spans: readonly ChosenSpan<V>[]) =>
     copies.map((copy, at) => {
-      const own = assessCopy(evidence, copy, itemAt(finalRanges, at), question.seal, spans);
+      const own = assessCopy(evidence, copy, itemAt(finalRanges, at), question, spans);
       return { ...withMissingTail(own, tail), copy };
     });
   const padded = tail.span ? [...chosenSpans, tail.span] : chosenSpans;

@@ -35,6 +35,8 @@ import {
   type CopyRepairPreview,
 } from './repair-preview.js';
 import { needOfStray } from './stray-copies.js';
+import { blockedCopies } from './health.js';
+import { nonEmptyLists } from '../../../basics/lists.js';
 
 export interface CopyDiagnosis extends CopyNeed {
   /**
@@ -160,6 +162,7 @@ export function diagnoseSegment(compared: ComparedFacts, preview: RepairPreview)
     ...(preview.hasUncountedLoss === true && { uncountedLoss: true }),
     ...(unproven.length > 0 && { unproven }),
     ...(fencedFollowers && { fencedFollowers }),
+    ...nonEmptyLists({ emptySealedFiles: blockedCopies(facts, preview) }),
     ...(conflictCause && { conflictCause }),
     ...lossAtStartOf(facts, copies),
   };

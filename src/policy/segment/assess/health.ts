@@ -70,6 +70,17 @@ function hasNoRecords({ control, copies }: ComparedFacts): boolean {
   );
 }
 
+/** The replicas of an active segment that take no write, because their copies end in an empty sealed file. */
+export function blockedCopies(
+  { control, copies }: ComparedFacts,
+  preview: RepairPreview,
+): string[] {
+  if (control?.state !== 'active') return [];
+  return [...copies].flatMap(([node, { fenced }]) =>
+    !fenced && preview.copies.get(node)?.blocksAppends ? node : [],
+  );
+}
+
 /** Whether no copy outside the replica set needs any action. */
 export function areStraysHarmless(facts: ComparedFacts, preview: RepairPreview): boolean {
   return [...facts.strays].every((stray) => {

@@ -18,7 +18,7 @@ import {
 import { remainderOf } from '../model/evidence.js';
 import type { ExportedRange } from '../model/exported-range.js';
 import {
-  isEmptyAndSealed,
+  blocksAppends,
   ownerOf,
   rangeOfRun,
   type Outline,
@@ -29,6 +29,7 @@ import type { CopyOutcome } from './assess-copy.js';
 import type { Assessment } from './assess.js';
 import type { Resolution } from './resolutions.js';
 import type { ByteRange } from '../model/digested-range.js';
+import type { ServerRules } from '../../../format/server-rules.js';
 
 /** The expected result of a repair: the part of an `Assessment` that a diagnosis retains. */
 export interface RepairPreview extends SegmentLosses {
@@ -77,8 +78,8 @@ export interface CopyRepairPreview {
   readonly rivals?: readonly string[];
   /** After corruption, the copy has records that differ from the chosen ones. */
   readonly isOutvoted?: true;
-  /** The copy's last file is sealed, and has no record. */
-  readonly endsEmptyAndSealed?: true;
+  /** The copy ends in an empty sealed file, after which its node cannot append. */
+  readonly blocksAppends?: true;
   /** Where the copy stores the offsets of `notKnown`. Set only for digests. */
   readonly uncompared?: readonly ByteRange[];
   /** Sources that would supply records. */
@@ -129,6 +130,7 @@ export function repairPreviewOf(
   outline: Outline,
   result: Assessment<VersionOutline, { readonly node: string }>,
   copies: readonly GivenCopy[],
+  rules: ServerRules,
 ): RepairPreview {
   const { spans, endBeforeCommit, fencedFollowers, unproven, copies: assessments } = result;
   const { resolutions, foreignCopies, isPrimaryOutdated } = result;
@@ -142,7 +144,7 @@ export function repairPreviewOf(
     const lastFile = outline.files.findLast(({ source }) => outline.sources[source]?.name === node);
     const basis = {
       directory,
-      ...(lastFile && isEmptyAndSealed(lastFile) && { endsEmptyAndSealed: true as const }),
+      ...(lastFile && blocksAppends(lastFile, rules) && { blocksAppends: true as const }),
       ...offsetsOn(node, outline),
       ...(uncompared.length > 0 && { uncompared }),
       isDiverged: diverged.has(node),

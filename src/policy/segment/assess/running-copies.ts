@@ -8,7 +8,7 @@ import type { SegmentNotKnown } from '../findings/segment-facts.js';
 import { notKnownOf } from '../findings/segments.js';
 import type { CopyHolding } from '../model/copy-holding.js';
 import { hasLogFile, stateOf, type ComparedFacts, type CopyState } from './copy-state.js';
-import { areStraysHarmless, isHealthy } from './health.js';
+import { areStraysHarmless, isHealthy, blockedCopies } from './health.js';
 import type { RepairPreview } from './repair-preview.js';
 
 /** Number of records by which a healthy follower may trail the longest copy. */
@@ -92,6 +92,7 @@ export function explainByWrites(
 function differOnlyInProgress({ facts, preview }: SegmentReading, isSealed: boolean): boolean {
   const { copies, notSupplied, unfinished } = facts;
   if (notSupplied.length + unfinished.size > 0 || !areStraysHarmless(facts, preview)) return false;
+  if (blockedCopies(facts, preview).length > 0) return false;
   const states = [...copies.keys()].map((node) => stateOf(facts, node));
   const outcomes = [...copies.keys()].map((node) => preview.copies.get(node)?.outcome);
   return (

@@ -14,6 +14,7 @@ import { itemAt } from '../../../basics/lists.js';
 import { partitionPoint } from '../../../basics/search.js';
 import type { ByteRange } from '../model/digested-range.js';
 import { hasInvalidFrames } from '../../common/file-offsets.js';
+import { assuredRules } from '../../../control-plane/assured-rules.js';
 
 /** A supplied copy of a segment that has copies on other hosts. */
 export interface RemoteCopy extends CopyMarkers {
@@ -87,7 +88,7 @@ export function previewRepairFromDigests(
     ...mergeRanges([...(target.seal ? [] : exported), ...dropped]).map(openRecords),
   ];
   return {
-    ...repairPreviewOf(assessment.outline, assessment, givenCopies),
+    ...repairPreviewOf(assessment.outline, assessment, givenCopies, assuredRules(target)),
     unsure: offsetsOf(spans.filter((span) => versionsOf(span).some(({ isSure }) => !isSure))),
     notKnown: spans.length === 0 ? [] : [...uncertainties, ...guesses],
     pieces,

@@ -62,6 +62,8 @@ export interface SegmentFacts extends SegmentLosses {
   readonly unowned: readonly OffsetRange[];
   /** The followers whose fences leave this active segment without a majority for writes. */
   readonly fencedFollowers?: readonly string[];
+  /** The replicas of an active segment that take no write, because they end in an empty sealed file. Absent if there are none. */
+  readonly emptySealedFiles?: readonly string[];
   /** Set if this is the only copy of an active segment, and the server would seal it around its corruption. */
   readonly lossAtStart?: LossAtStart;
   /** Absent if there are none, and with inventories. */

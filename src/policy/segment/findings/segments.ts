@@ -52,13 +52,28 @@ export const fencedFollowers: SegmentFinding = {
   aliases: ['fenced_followers'],
   summary: 'an interrupted failover blocks writes to a range',
   what: 'At least half the replicas of an active segment have a SEALED marker or are lost, but its primary has none.',
-  node: 'No write reaches a majority. The server seals the segment only if the primary is fenced or down.',
+  node: 'Before 0.30, no write reaches a majority, and the server seals the segment only if the primary is fenced or down. Since 0.30, a failover seals it at the longest copy, so this is no finding if the volumes prove that release.',
   next: 'Run "malachi diagnose" on all volumes, and follow its steps. The repair resyncs the copies and fences the primary. The server seals the segment after the start.',
   describe: (segments) =>
     segments.flatMap(({ segment, primary, fencedFollowers: nodes }) =>
       nodes
         ? `${segment} can take no write: a failover fenced ${sentenceList(nodes)}, but the metadata has no seal. ` +
           `A repair also fences the primary, ${primary}, so that the server seals the segment after the start.`
+        : [],
+    ),
+};
+
+export const emptySealedFiles: SegmentFinding = {
+  term: 'empty sealed file',
+  aliases: ['empty_sealed_files'],
+  summary: 'an empty sealed file blocks writes to a copy',
+  what: 'The last log file of a copy of an active segment has no record, but has a .sealed marker.',
+  node: 'Before 0.29.1, the node cannot create the next file, because the sealed one has its name. Each write to the copy fails. Later releases take over a file of 0 bytes, so this is no finding if the volumes prove such a release.',
+  next: 'Run "malachi diagnose" on all volumes, and follow its steps. The repair removes the marker, and loses no record.',
+  describe: (segments) =>
+    segments.flatMap(({ segment, emptySealedFiles: nodes }) =>
+      nodes
+        ? `${segment} can take no write on ${sentenceList(nodes)}: the copy ends in an empty sealed file.`
         : [],
     ),
 };

@@ -9,7 +9,7 @@ import { rangeOfStretch } from '../../../control-plane/lost-offsets.js';
 import { mergeRanges, type OffsetRange } from '../../../basics/offset-ranges.js';
 
 /** The target state of a segment's copies. Without metadata, each copy keeps its own bounds. */
-export interface SegmentTarget {
+export interface SegmentTarget extends Pick<Snapshot, 'assuredRules'> {
   readonly seal: Seal | null;
   /** The start offset of an active segment, whose copies must be in sync; otherwise `null`. */
   readonly activeFrom: bigint | null;
@@ -45,6 +45,7 @@ export function segmentTargetOf(
     ...(entry && { replicas: entry.replicaSet.length }),
     ...(entry?.state === 'active' && positions && { positions }),
     ...(earlier && { earlier }),
+    ...(snapshot?.assuredRules && { assuredRules: snapshot.assuredRules }),
     absent: entry ? entry.replicaSet.filter((node) => !nodes.includes(node)) : [],
     without,
   };

@@ -4,6 +4,7 @@ import type { FormatName } from '../../../format/frame-format.js';
 import { TAIL_WINDOW_BYTES, type TailClass } from '../../../format/scan/tail.js';
 import { subtractRanges, mergeRanges, type OffsetRange } from '../../../basics/offset-ranges.js';
 import type { LostStretch } from '../../../control-plane/lost-offsets.js';
+import type { ServerRules } from '../../../format/server-rules.js';
 
 /** Maps a segment's offsets to sources and files. Built from a scan or from inventories. */
 export interface Outline {
@@ -72,12 +73,21 @@ export function unfinishedWrite(verdict: TailClass, writtenBytes: number): Unfin
   return verdict === 'torn' && writtenBytes <= TAIL_WINDOW_BYTES ? 'dropped' : 'left';
 }
 
-/** A node names each new file after the copy's end offset, so it cannot append after such a file. */
 export function isEmptyAndSealed({
   sealed,
   records,
 }: Pick<FileOutline, 'sealed' | 'records'>): boolean {
   return sealed && records === 0;
+}
+
+/**
+ * Whether a node cannot append to a copy that ends in this file. It names each new file after the copy's end offset,
+ * and an empty sealed file has that name already. Since 0.29.1, it takes over such a file if the file has 0 bytes and
+ * no manifest that counts records.
+ */
+export function blocksAppends(file: FileOutline, rules: ServerRules): boolean {
+  const isBare = file.sizeBytes === 0 && !file.badIndex && file.namedEnd === null;
+  return isEmptyAndSealed(file) && !(rules.adoptsEmptyFile && isBare);
 }
 
 /** Sealing follows the last write, so a partial frame in a sealed file is a truncated record. */

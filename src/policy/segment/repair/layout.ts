@@ -11,7 +11,14 @@ import { itemAt, sumOf } from '../../../basics/lists.js';
 import { LOG_SUFFIX, fileStem } from '../../../format/layout/names.js';
 import { isDamage } from '../../../format/scan/tail.js';
 import { filesInRange, type CopyRange } from '../assess/copy-range.js';
-import { filesOf, ownerOf, sourceOf, segmentFormat, type NamedFile } from '../model/outline.js';
+import {
+  filesOf,
+  ownerOf,
+  sourceOf,
+  segmentFormat,
+  type NamedFile,
+  isEmptyAndSealed,
+} from '../model/outline.js';
 import type { Catalogue, CatalogueFile } from '../frame-runs/catalogue.js';
 import type { KnownSpan } from '../model/choice.js';
 import type { FileRebuild, RepairFilePart } from '../model/rebuild.js';
@@ -224,7 +231,10 @@ function planFile(
         piece.path === ownFile.path &&
         piece.position === 0));
   const badIndex = ownFile?.badIndex === true;
-  const kept = isOwn && ownFile.validBytes === bytes && ownFile.sizeBytes === bytes;
+  const isUnchanged = isOwn && ownFile.validBytes === bytes && ownFile.sizeBytes === bytes;
+  // Replacing an empty sealed file removes its marker, so that every release can append to it.
+  const kept =
+    isUnchanged && !(isLast && copy.isActive && !copy.fence && isEmptyAndSealed(ownFile));
   // A node appends to the last file of an unfenced log, unless the file was already sealed.
   const isSealed = ownFile?.sealed === true && (kept || !copy.isActive);
   const sealed = !isLast || copy.fence || isSealed;

@@ -84,7 +84,7 @@ function inFiles(...layout: readonly (readonly [records: number, size: number])[
 
 const LONGER = sealedAs('good_after_settle');
 const SHORT = sealedAs('short');
-const CLOSED = onC({ endsEmptyAndSealed: true });
+const CLOSED = onC({ blocksAppends: true });
 
 type Details = [Partial<ComparedFacts>?, Partial<RepairPreview>?];
 
@@ -130,7 +130,8 @@ test.each<[string, Condition, CopyHolding, ...Details]>([
   ['an empty sealed file', 'unfillable', upTo(10), SHORT, CLOSED],
   ['an empty sealed file on a follower', 'unfillable', upTo(10), {}, CLOSED],
   ['the same on a fenced follower', 'intact', upTo(10, { fenced: true }), {}, CLOSED],
-  ['the same on a primary', 'intact', upTo(10), { primary: 'c' }, CLOSED],
+  ['the same on a primary', 'unfillable', upTo(10), { primary: 'c' }, CLOSED],
+  ['the same on a fenced primary', 'intact', upTo(10, { fenced: true }), { primary: 'c' }, CLOSED],
   [
     'the same in a stray',
     'intact',

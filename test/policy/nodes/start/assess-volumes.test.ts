@@ -29,6 +29,7 @@ function volume(spec: Spec, at = 0): NodeVolume {
     clusterName: null,
     hasSegments: true,
     hasIncarnation: false,
+    requiredRelease: '0.26.0',
     hasShards: false,
     user: USER,
     logOwner: USER,

@@ -17,6 +17,7 @@ import {
   type ClusterSpec,
   type MemberSpec as Group,
 } from '../../../helpers/raft/node-states.js';
+import { rulesOf } from '../../../../src/format/server-rules.js';
 
 const NEW_GROUP = 'Elixir.Malachi.LogNew';
 const [METADATA, USERS]: [Group, Group] = [{ group: 'log' }, { group: USERS_GROUP }];
@@ -41,6 +42,18 @@ test.each([
 ])('of %i voters, %i with intact state start %s', (voters, intact, kind) => {
   const groups = names(voters).map((_, at) => (at < intact ? [METADATA, USERS] : null));
   expect(decide(groups).order.kind).toBe(kind);
+});
+
+test.each([
+  ['0.29', 2, { kind: 'staged', later: ['n3'], stranded: ['n3'] }],
+  ['0.30', 3, { kind: 'together' }],
+  ['0.30', 2, { kind: 'readmit', first: ['n1', 'n2'], later: ['n3'] }],
+  ['0.30', 1, { kind: 'forbidden' }],
+])('on %s, a sharded cluster with %i of 3 intact nodes starts as %j', (release, intact, order) => {
+  const groups = names(3).map((_, at) => (at < intact ? [USERS, SHARDED_RING, VNODE] : null));
+  const decision = decide(groups, { rules: rulesOf(release) });
+  expect(decision.order).toMatchObject(order);
+  expect(strandedNodes(decision)).toEqual(release === '0.29' ? ['n3'] : []);
 });
 
 describe('boot checks', () => {

@@ -127,6 +127,14 @@ const SEGMENT_SCENARIOS: Record<
     beside: 'truncatedCorruption',
     words: 'would permanently discard everything from offset 19 on',
   },
+  emptySealedFiles: {
+    segment: 1,
+    damage: (cluster) => {
+      for (const name of [logName(10, '.sealed'), logName(20, '.log'), logName(20, '.sealed')])
+        writeFileSync(join(cluster.cwd, 'n1/t-r0-s1', name), '');
+    },
+    words: 't-r0-s1 can take no write on malachi@n1',
+  },
   fencedFollowers: {
     segment: 1,
     damage: (cluster) => {
