@@ -6,6 +6,7 @@ import { UnpackedCluster, type Access } from '../helpers/advice/unpacked-cluster
 import { WholeCluster } from '../helpers/advice/whole-nodes.js';
 import { logPaths } from '../helpers/ledger/frames.js';
 import { replay } from '../helpers/cli/replay-script.js';
+import { adviceOf, kindsOf } from '../helpers/advice/recovery-advice.js';
 
 const S0 = 'orders-r0-s0';
 const STEM = `v/n1/log/${S0}/00000000000000000000`;
@@ -334,7 +335,10 @@ describe('a copy with declared holes that the metadata does not list', () => {
   });
 
   test('is no finding if its segment was deleted', () => {
-    expect(withCopyAt('three-retention', 'v/n1/log/again-r0-s0').diagnose([]).status).toBe(0);
+    // These volumes also have a consumer group that must be rewound.
+    const advice = adviceOf(withCopyAt('three-retention', 'v/n1/log/again-r0-s0'));
+    expect(advice).toMatchObject({ segments: [], errors: [] });
+    expect(kindsOf(advice)).toEqual(['rescue', 'start', 'check']);
   });
 
   test('is removed by a plan if a node could serve it', () => {

@@ -16,7 +16,6 @@ import {
 } from '../../policy/segment/assess/diagnose-segment.js';
 import { countOffsets } from '../../basics/offset-ranges.js';
 import { consumerGaps } from '../../policy/metadata/consumer-gaps.js';
-import { withoutPurged } from '../../policy/metadata/purges.js';
 import { mayBeRefreshed } from '../../policy/metadata/staleness.js';
 import { offeredBan } from '../../policy/advice/steps/rebuild-offer.js';
 import type { StepInputs } from '../../policy/advice/steps/step-inputs.js';
@@ -45,6 +44,7 @@ import {
   segmentsOfDeletedTopics,
 } from '../../policy/metadata/deleted-topics.js';
 import { lostOffsetFields } from './lost-offset-findings.js';
+import { lostRecordsOf } from '../../policy/advice/steps/lost-records.js';
 
 /**
  * Finds the problems in a cluster's copies and plans the recovery steps. Read-only.
@@ -138,13 +138,13 @@ function asReported(
       ? withSoleFaults(segments, situation.node, examination)
       : segments;
 
-  const unpurged = current.map((diagnosis) => ({
+  const counted = current.map((diagnosis) => ({
     ...diagnosis,
-    lost: withoutPurged(diagnosis.lost, diagnosis.segment, inputs.snapshot),
+    lost: lostRecordsOf(diagnosis, inputs.snapshot),
   }));
-  if (isServing) return unpurged;
+  if (isServing) return counted;
 
-  const deferred = unpurged.map((diagnosis) => {
+  const deferred = counted.map((diagnosis) => {
     const expiry = inputs.expiries.get(diagnosis.segment);
     const doubt = inputs.staleness.get(diagnosis.segment);
     const isStale = defersLoss(expiry) || (doubt !== undefined && mayBeRefreshed(doubt));

@@ -10,6 +10,7 @@ import {
   withOwnState,
   type ClusterState,
   type StateSources,
+  withVolumeReleases,
 } from '../../engine/cluster/cluster-state.js';
 import { snapshotOf } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
@@ -17,10 +18,13 @@ import { describeAge } from '../../policy/metadata/compare-age.js';
 import { combineRaftReports, type NodeRaft } from '../../engine/raft/node-report.js';
 import { raftWarnings } from '../../engine/raft/raft-sources.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
+import type { VolumeFacts } from '../../policy/nodes/start/assess-volumes.js';
 
 export interface HostRaft {
   readonly host: Host;
   readonly raft: readonly NodeRaft[];
+  /** Absent if the request did not examine the volume. */
+  readonly volume?: Pick<VolumeFacts, 'requiredRelease'>;
 }
 
 export interface ClusterMetadata {
@@ -59,8 +63,9 @@ export function loadMetadata(
   if (raft.groups.length === 0 && !listsFaults)
     for (const { message } of raft.faults) note(`Cannot use the Raft state: ${message}`);
   const paths = sources.metadata;
+  const releases = hosts.flatMap(({ volume }) => volume?.requiredRelease ?? []);
   if (paths.length > 0 || !needsMetadata) {
-    const supplied = readClusterState(disk, sources, localNodes);
+    const supplied = withVolumeReleases(readClusterState(disk, sources, localNodes), releases);
     if (reports.length === 0) return { paths, state: supplied, raftNodes };
     const state = withOwnState(supplied, raft);
     const { snapshot, own } = state;
@@ -80,7 +85,7 @@ export function loadMetadata(
   for (const warning of raftWarnings(raft)) note(warning);
   return {
     paths: raftDirectories,
-    state: suppliedState(snapshotOf(raft), raft),
+    state: withVolumeReleases(suppliedState(snapshotOf(raft), raft), releases),
     raftNodes,
   };
 }

@@ -27,7 +27,6 @@ import { requireMatchingSegments } from '../cluster/check-placement.js';
 import { isRemote, type Cluster } from '../cluster/cluster.js';
 import { withScratch } from '../plan/scratch.js';
 import { digestOnHosts } from './digest-hosts.js';
-import { withVolumeReleases } from '../../engine/cluster/cluster-state.js';
 
 /** Like a request to `diagnose`, but the nodes in `hosts` are on other machines. */
 export interface ClusterRequest
@@ -108,9 +107,7 @@ export async function surveyHosts(
   requireSeparateVolumes(hosts);
   noteOtherHostNames(controller, hosts);
   const use = { localNodes: hasHosts ? [] : nodes, listsFaults: !scope && !request.requiresRoots };
-  const loaded = loadMetadata(controller, request, hosts, use);
-  const releases = hosts.map(({ volume }) => volume.requiredRelease);
-  const metadata = { ...loaded, state: withVolumeReleases(loaded.state, releases) };
+  const metadata = loadMetadata(controller, request, hosts, use);
   const { snapshot } = metadata.state;
   if (!isResurvey) await checkPlacement(controller, request, hosts, snapshot);
   const unread =

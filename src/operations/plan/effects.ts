@@ -187,9 +187,12 @@ export class Effects {
     const copies = result.copies.filter(({ outcome }) => REWRITTEN.includes(outcome));
     if (copies.length === 0) return 0;
     const earlierPlaceholders = diagnosis.filled.filter((range) => range.segment === segment);
-    const placeholders = subtractRanges(result.filled, earlierPlaceholders);
-    const { copies: previews } =
+    const { copies: previews, unwritten = [] } =
       examination.cluster.repairPreviews.get(segment) ?? EMPTY_REPAIR_PREVIEW;
+    const placeholders = subtractRanges(
+      subtractRanges(result.filled, earlierPlaceholders),
+      unwritten,
+    );
     const end = control?.state === 'sealed' && endOffset !== null ? endOffset : MAX_U64;
     for (const { replica: node, taken, reason, reasonCode } of copies) {
       if (node === null) continue;

@@ -114,7 +114,7 @@ export class CopyRows {
       return ACTIONS[copy.need];
 
     const isResolved = segmentOutcome(segment, this.#plan) === 'resolved';
-    return isResolved ? ACTIONS.repair : ACTIONS.acceptLoss;
+    return isResolved || segment.lost.length === 0 ? ACTIONS.repair : ACTIONS.acceptLoss;
   }
 }
 

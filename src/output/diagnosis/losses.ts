@@ -64,6 +64,7 @@ function remainsAfter(plan: PlanAttempt | undefined, segment: SegmentDiagnosis):
     lacksPrimary(segment) ||
     segment.fencedFollowers !== undefined ||
     segment.emptySealedFiles !== undefined ||
+    segment.unwritten !== undefined ||
     segment.lossAtStart !== undefined
   );
 }

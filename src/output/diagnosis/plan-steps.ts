@@ -30,11 +30,13 @@ export const PLAN_STEP_TEXT = {
         : `The plan leaves ${segments} unresolved: the replicas have diverged, and both versions may have been acknowledged. ` +
           "The commands below show each node's records. Choose which to keep, and plan again with --prefer.",
   plan_fill: ({ lostRecords, keptRecords, purgedRecords, ...step }, { segments }) =>
-    `The plan leaves ${segments} unresolved: ` +
-    (lostRecords || !purgedRecords
-      ? `${lostRecords ? count(lostRecords, 'record is', 'records are') : 'records are'} not intact on any replica. `
-      : 'purged records are corrupt on every replica. ') +
-    `${lostRecords || !purgedRecords ? 'Unless --donor supplies them from a backup,' : 'Planning again with'} --fill-lost inserts empty placeholders${keptRecords ? `, so that ${count(keptRecords, 'later record becomes', 'later records become')} readable` : ''}.${unprovenRemark(step)}`,
+    step.unwrittenOffsets && !lostRecords
+      ? `The plan leaves ${segments} unresolved: its seal covers offsets that never had a record. Planning again with --fill-lost replaces the expired copy, and inserts empty placeholders there.`
+      : `The plan leaves ${segments} unresolved: ` +
+        (lostRecords || !purgedRecords
+          ? `${lostRecords ? count(lostRecords, 'record is', 'records are') : 'records are'} not intact on any replica. `
+          : 'purged records are corrupt on every replica. ') +
+        `${lostRecords || !purgedRecords ? 'Unless --donor supplies them from a backup,' : 'Planning again with'} --fill-lost inserts empty placeholders${keptRecords ? `, so that ${count(keptRecords, 'later record becomes', 'later records become')} readable` : ''}.${unprovenRemark(step)}`,
   plan_trust: ({ needsConfirmation }, { segments }) =>
     `The plan leaves ${segments} unchanged: ${needsConfirmation ? 'the records beyond the seal may have been acknowledged' : 'the metadata may be stale'}.`,
   finish_plan: () => 'Finish the interrupted plan, with the nodes stopped.',

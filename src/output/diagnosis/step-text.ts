@@ -133,10 +133,7 @@ const TEXT_OF: StepTexts = {
     (commands.some((command) => isCall(command, 'settle') && hasOption(command, '--drop-rot'))
       ? ' --drop-rot also moves corrupt bytes in the overrun to the quarantine.'
       : ''),
-  fill: (step, { segments }) =>
-    step.purgedRecords && !step.lostRecords && !step.cause
-      ? `Replace ${count(step.purgedRecords, 'corrupt record')} of ${segments} with placeholders so that later records are readable. Only purged records are affected, so no data is lost.`
-      : lossy(`${placeholderText(segments, step)}. ${UNLESS_RECONSTRUCTED}${unprovenRemark(step)}`),
+  fill: (step, { segments }) => fillText(step, segments),
   inventory: (step) => `Take a new inventory${fetchText(step)}.`,
   diagnose: ({ keepStopped, keepRunning, choices }) =>
     keepRunning
@@ -381,6 +378,18 @@ function list(texts: readonly string[]): string {
 }
 
 /** The text of the step for positions that placeholders cannot reach. */
+function fillText(step: Step<'fill'>, segments: string): Reason | string {
+  const { lostRecords, cause, purgedRecords, unwrittenOffsets } = step;
+  const isHarmless = !lostRecords && !cause;
+  if (isHarmless && unwrittenOffsets)
+    return `Replace the expired copy of ${segments}, and insert placeholders at ${count(unwrittenOffsets, 'offset')} that never had a record. No data is lost.`;
+  if (isHarmless && purgedRecords)
+    return `Replace ${count(purgedRecords, 'corrupt record')} of ${segments} with placeholders so that later records are readable. Only purged records are affected, so no data is lost.`;
+  return lossy(
+    `${placeholderText(segments, step)}. ${UNLESS_RECONSTRUCTED}${unprovenRemark(step)}`,
+  );
+}
+
 function rewindText({ consumerGroups: gaps }: Step<'rewind_groups'>): string {
   const sealed = gaps.filter((gap) => gap.rangeSealed && provesRecords(gap));
   const open = gaps.filter((gap) => !sealed.includes(gap));

@@ -304,14 +304,16 @@ function conflictDecision(step: Step<'decide'>): Decision {
 }
 
 function lossDecision(step: Step<'fill'>): Decision {
-  const { segments, lostRecords, purgedRecords } = step;
-  const loss = lostRecords ? 'certain' : purgedRecords ? undefined : 'possible';
+  const { segments, lostRecords, purgedRecords, unwrittenOffsets } = step;
+  const isHarmless = Boolean(purgedRecords ?? unwrittenOffsets);
+  const loss = lostRecords ? 'certain' : isHarmless ? undefined : 'possible';
+  const harmlessEffect = unwrittenOffsets
+    ? 'keep every live record, and fill the rest of the seal with placeholders'
+    : 'replace the corrupt, purged records with placeholders';
   const records = lostRecords ? count(lostRecords, 'record') : 'the unrecoverable records';
   const choice: DecisionChoice = {
     when: lostRecords ? `To accept the loss of ${records}` : 'To insert the placeholders',
-    effect: loss
-      ? `accept the loss of ${records} and insert empty placeholders`
-      : 'replace the corrupt, purged records with placeholders',
+    effect: loss ? `accept the loss of ${records} and insert empty placeholders` : harmlessEffect,
     options: optionsOf('--fill-lost', segments),
     ...(loss && { loss }),
   };

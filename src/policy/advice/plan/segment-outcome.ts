@@ -22,6 +22,7 @@ interface DiagnosedSegment {
   readonly segment: string;
   /** The offsets that are not intact on any replica. */
   readonly lost: readonly OffsetRange[];
+  readonly unwritten?: readonly OffsetRange[];
 }
 
 /** @param plan null if no plan was written. */
@@ -46,6 +47,8 @@ export function needsOwnBackup(
   plan: PlanEffects | null,
 ): boolean {
   if (need !== 'keep' || toRemove) return false;
+  // The plan that fills the unwritten offsets rewrites every replica.
+  if (segment.unwritten && !swept) return false;
   return swept || segment.lost.length === 0 || segmentOutcome(segment, plan) === 'unresolved';
 }
 

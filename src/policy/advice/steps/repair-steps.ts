@@ -29,10 +29,10 @@ import {
 } from './target-copies.js';
 import { withinSeal } from '../../segment/assess/stray-copies.js';
 import { canBePadded, isPastEnd } from '../../metadata/consumer-gaps.js';
-import { withoutPurged } from '../../metadata/purges.js';
 import { isMetadataOutdated } from './outdated-metadata.js';
 import { splitNodeValue } from '../../commands/node-value.js';
 import { sealIn } from '../../segment/model/compare-verdict.js';
+import { lostRecordsOf } from './lost-records.js';
 
 /** Segments whose replicas converge only after resolving a conflict or inserting placeholders. */
 export function convergingSegments(
@@ -161,9 +161,11 @@ function addPlaceholderSteps(
     )) {
       const ownSegments = segmentsOfCopies(group, step.copies);
       const lostRecords = countOffsets(
-        ownSegments.flatMap(({ segment, lost }) => withoutPurged(lost, segment, inputs.snapshot)),
+        ownSegments.flatMap((one) => lostRecordsOf(one, inputs.snapshot)),
       );
-      const purgedRecords = countOffsets(ownSegments.flatMap(({ lost }) => lost)) - lostRecords;
+      const unwrittenOffsets = countOffsets(ownSegments.flatMap(({ unwritten = [] }) => unwritten));
+      const purgedRecords =
+        countOffsets(ownSegments.flatMap(({ lost }) => lost)) - lostRecords - unwrittenOffsets;
       const unproven = ownSegments.flatMap((one) => one.unproven ?? []);
       const unprovenRecords = countOffsets(
         unproven.flatMap(({ kept, offsets }) => (kept ? offsets : [])),
@@ -175,6 +177,7 @@ function addPlaceholderSteps(
         ...(isGone ? { choices: [lossyChoice(when, step)] } : { commands: step.commands }),
         lostRecords,
         ...(purgedRecords > 0n && { purgedRecords }),
+        ...(unwrittenOffsets > 0n && { unwrittenOffsets }),
         ...(unprovenRecords > 0n && { unprovenRecords }),
         keptRecords: countOffsets(ownSegments.flatMap(recordsAfterLoss)),
         ...(ownSegments.some(({ lost, unsure }) => lost.length === 0 || unsure.length > 0) && {

@@ -137,6 +137,8 @@ interface Placeholders extends Tentative {
   readonly lostRecords: bigint;
   /** Placeholders that replace purged records. They are not in `lostRecords`. */
   readonly purgedRecords?: bigint;
+  /** Placeholders at offsets that never had a record. They are not in `lostRecords` either. */
+  readonly unwrittenOffsets?: bigint;
   /** The later records that become readable, and the unproven ones among them. */
   readonly keptRecords: bigint;
   readonly unprovenRecords?: bigint;

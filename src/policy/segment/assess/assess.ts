@@ -43,10 +43,12 @@ import {
   edgesOf,
   mergeRanges,
   subtractRanges,
+  type OffsetRange,
 } from '../../../basics/offset-ranges.js';
 import { recordCount } from '../../../control-plane/seal.js';
 import { rangeOfStretch } from '../../../control-plane/lost-offsets.js';
 import { offsetRangesText } from '../../../basics/counting.js';
+import { unwrittenOffsets } from '../proof/unwritten-offsets.js';
 
 export interface Assessment<V, Copy> {
   /** Replicas that are unavailable and may have records that no other copy has. */
@@ -64,6 +66,8 @@ export interface Assessment<V, Copy> {
   /** The evidence's outline without the rejected runs, and with rejected sources marked. */
   readonly outline: Outline;
   readonly unproven: readonly UnprovenRecords[];
+  /** See `unwrittenOffsets`. */
+  readonly unwritten: readonly OffsetRange[];
   /** The followers whose fences block writes, as `blockingFollowers` defines them. */
   readonly fencedFollowers: readonly string[];
   /** If there is a conflict: the choices that resolve it. */
@@ -249,6 +253,7 @@ function compareCopies<
     bounds: boundsOf(finalRanges),
     endBeforeCommit: tail.endBeforeCommit,
     fencedFollowers,
+    unwritten: unwrittenOffsets(outline, copies, question),
     spans,
     outline,
     unproven: listUnproven(outline, unprovenSpans(outline, padded, manifests)),
@@ -284,6 +289,7 @@ function refuseAll<V, Copy>(
     copies: refusals,
     outline,
     unproven: [],
+    unwritten: [],
     fencedFollowers: [],
     resolutions: [],
     foreignCopies: [],

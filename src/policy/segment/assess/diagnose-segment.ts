@@ -150,7 +150,7 @@ export function diagnoseSegment(compared: ComparedFacts, preview: RepairPreview)
   const primary = control?.state === 'active' ? facts.primary : null;
   const atRisk = primary === null ? [] : recordsAtRisk(primary, facts, preview);
   const findings = { lost, unsure, conflictRecords, differing, notKnown, atRisk, unowned };
-  const { truncated, unproven, conflictCause, fencedFollowers } = preview;
+  const { truncated, unproven, conflictCause, fencedFollowers, unwritten } = preview;
   return {
     segment,
     control,
@@ -164,6 +164,7 @@ export function diagnoseSegment(compared: ComparedFacts, preview: RepairPreview)
     ...(fencedFollowers && { fencedFollowers }),
     ...nonEmptyLists({ emptySealedFiles: blockedCopies(facts, preview) }),
     ...(conflictCause && { conflictCause }),
+    ...(unwritten && { unwritten }),
     ...lossAtStartOf(facts, copies),
   };
 }

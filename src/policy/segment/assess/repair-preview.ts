@@ -4,6 +4,7 @@ import {
   countOffsets,
   mergeRanges,
   type OffsetRange,
+  commonRanges,
 } from '../../../basics/offset-ranges.js';
 import type { ReasonCode, SegmentLosses } from '../findings/segment-facts.js';
 import type { ForeignCopy } from '../proof/reused-names.js';
@@ -30,6 +31,7 @@ import type { Assessment } from './assess.js';
 import type { Resolution } from './resolutions.js';
 import type { ByteRange } from '../model/digested-range.js';
 import type { ServerRules } from '../../../format/server-rules.js';
+import { nonEmptyLists } from '../../../basics/lists.js';
 
 /** The expected result of a repair: the part of an `Assessment` that a diagnosis retains. */
 export interface RepairPreview extends SegmentLosses {
@@ -41,6 +43,8 @@ export interface RepairPreview extends SegmentLosses {
   /** See `Assessment.endBeforeCommit`. */
   readonly endBeforeCommit?: bigint | undefined;
   readonly unproven: readonly UnprovenRecords[];
+  /** The part of `lost` that never had a record. Absent if there is none. */
+  readonly unwritten?: readonly OffsetRange[];
   /** See `Assessment.fencedFollowers`. Absent if there are none. */
   readonly fencedFollowers?: readonly string[];
   /** Set if every conflict has this cause, instead of divergent replicas. */
@@ -179,6 +183,7 @@ export function repairPreviewOf(
     ...EMPTY_REPAIR_PREVIEW,
     ...(endBeforeCommit !== undefined && { endBeforeCommit }),
     ...(fencedFollowers.length > 0 && { fencedFollowers }),
+    ...nonEmptyLists({ unwritten: commonRanges(result.unwritten, holes) }),
     ...tailLosses(outline, assessments, holes),
     copies: new Map(copies.map((copy) => [copy.node, ofCopy(copy)])),
     lost: holes.map((hole) => ({ ...hole, timestampBefore: null, timestampAfter: null })),

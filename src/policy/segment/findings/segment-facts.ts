@@ -64,6 +64,8 @@ export interface SegmentFacts extends SegmentLosses {
   readonly fencedFollowers?: readonly string[];
   /** The replicas of an active segment that take no write, because they end in an empty sealed file. Absent if there are none. */
   readonly emptySealedFiles?: readonly string[];
+  /** The sealed offsets that never had a record, because the seal measured an expired copy. Absent if there are none. */
+  readonly unwritten?: readonly OffsetRange[];
   /** Set if this is the only copy of an active segment, and the server would seal it around its corruption. */
   readonly lossAtStart?: LossAtStart;
   /** Absent if there are none, and with inventories. */

@@ -78,6 +78,20 @@ export const emptySealedFiles: SegmentFinding = {
     ),
 };
 
+export const unwrittenOffsets: SegmentFinding = {
+  term: 'unwritten',
+  summary: 'sealed offsets that never had a record',
+  what: 'A node still had the copy of an expired segment with the same name. A failover took it for the longest copy, and sealed the new segment at its end.',
+  node: 'Consumers get the expired records instead of the acknowledged ones, and healing appends expired records to the other copies.',
+  next: 'Run "malachi diagnose" on all volumes, and follow its steps. The repair replaces the expired copy, and fills the rest of the seal with placeholders. No record is lost.',
+  describe: (segments) =>
+    segments.flatMap(({ segment, unwritten }) =>
+      unwritten
+        ? `${segment} was sealed at the end of an expired copy, whose records a start would serve. No record was ever written at ${offsetRangesText(unwritten)}.`
+        : [],
+    ),
+};
+
 export const recordsAtRisk: SegmentFinding = {
   term: 'at_risk',
   summary: 'records that the primary of an active segment lacks',

@@ -11,7 +11,7 @@ import { endOf, filesOf, sourceOf, type Source, type NamedFile } from '../model/
 import { groupByHistory, type FirstRecord } from './first-records.js';
 import { sourcesOf } from './histories.js';
 import { isMajority } from '../../../basics/majority.js';
-import { isDeletionCommitted } from '../../../control-plane/listed-segment.js';
+import { isDeletionCommitted, type DeletedSegment } from '../../../control-plane/listed-segment.js';
 import { endOfRecords } from '../../common/file-offsets.js';
 import { skipRanges } from '../../../basics/offset-ranges.js';
 import { holesOf } from '../../../control-plane/seal.js';
@@ -64,9 +64,15 @@ export function findLeftovers(
     }
     const entries = earlier.filter(({ startOffset }) => startOffset === start);
     if (entries.length === 0 || areMost(allies.length + absent.length)) return false;
-    // A restart serves the primary's records, and a roll seals at their end.
-    if (allies.some((ally) => ally.name === primary) && (seal?.byteSize ?? bytes) === bytes)
-      return false;
+    // A restart serves the primary's records, and a roll seals at their end. But a failover makes the longest copy
+    // the primary, even if that is the whole deleted segment.
+    const isServed =
+      allies.some((ally) => ally.name === primary) && (seal?.byteSize ?? bytes) === bytes;
+    const wasPromoted =
+      seal !== null &&
+      areMost(rivals.length) &&
+      entries.some((entry) => isWholeOf(entry, { time, bytes }));
+    if (isServed && !wasPromoted) return false;
     if (start < liveStart) return true;
     // A producer's wrong clock can only cause a needless question here, and discards nothing.
     if (isNewer) return false;
@@ -84,6 +90,17 @@ export function findLeftovers(
   };
   const leftovers = holdersOf(evidence, liveStart, seal).filter(isLeftover);
   return new Set(leftovers.map(({ source }) => source));
+}
+
+/** Whether a copy has the size of a segment whose deletion is committed, and began before that segment was sealed. */
+function isWholeOf(
+  entry: DeletedSegment,
+  { time, bytes }: Pick<Holder, 'time' | 'bytes'>,
+): boolean {
+  const { byteSize, sealedAt } = entry;
+  return (
+    isDeletionCommitted(entry) && byteSize === bytes && sealedAt !== undefined && time <= sealedAt
+  );
 }
 
 /**

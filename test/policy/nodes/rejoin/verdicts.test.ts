@@ -13,6 +13,7 @@ import {
   type Cause,
 } from '../../../../src/policy/nodes/rejoin/verdicts.js';
 import { soleFaultOf, soleHolderOf } from '../../../../src/policy/nodes/rejoin/sole-fault.js';
+import { rulesOf } from '../../../../src/format/server-rules.js';
 
 const CONDITIONS: readonly Condition[] = [
   'missing',
@@ -29,7 +30,7 @@ const CONDITIONS: readonly Condition[] = [
 /**
  * Parses the copies of nodes a, b, c and so on, separated by commas. Each is its end offset, followed by
  * whatever distinguishes it from an intact, running follower. `!b` means that b has other records. A segment
- * without a primary is sealed at offset 10. The node of a `gone` copy is lost.
+ * without a primary is sealed at offset 10. The node of a `gone` copy is lost. `0.30` is the proven release.
  */
 function segmentOf(text: string): LiveSegment {
   const copies = text.split(', ').map((copy, at): LiveCopy => {
@@ -51,6 +52,7 @@ function segmentOf(text: string): LiveSegment {
     lost: copies.filter(isGone).map(({ node }) => node),
     sealedEnd: text.includes('primary') ? null : 10n,
     hasLoss: text.includes('loss'),
+    ...(text.includes('0.30') && { assuredRules: rulesOf('0.30') }),
   };
 }
 
@@ -61,6 +63,8 @@ describe.each<[string, [string, Cause | null][]]>([
       ['5 down primary, 4, 0 gone', null],
       ['4 down primary, 5, 0 gone', 'unfit_primary'],
       ['5 down primary, 5 fenced, 0 gone', 'unfit_primary'],
+      ['5 down primary, 5 fenced, 0 gone 0.30', null],
+      ['4 down primary, 5 fenced, 0 gone 0.30', 'unfit_primary'],
       ['5 down primary, 5, 5, 5, 0 gone', 'failover'],
     ],
   ],
@@ -194,6 +198,13 @@ test.each<[string, string, bigint?]>([
   ['5 primary, 6', 'a'],
   ['5 primary, 4 fenced, 4 fenced stray', 'b'],
   ['5 primary fenced, 4 fenced', ''],
+  ['5 primary, 4 fenced, 4 fenced 0.30', ''],
+  ['5 primary fenced, 6, 5', 'a'],
+  ['5 primary fenced, 6, 5 0.30', ''],
+  ['5 primary, 6 fenced, 5 0.30', ''],
+  ['5 primary, 6, 5 0.30', 'a'],
+  ['5 primary, 6, 5 down fenced 0.30', 'a'],
+  ['5 primary fenced, 6, 5 down, 5 down, 5 down 0.30', 'a'],
   ['5 primary down, 4 fenced, 4', ''],
   ['5 primary, 7', '', 5n],
   ['5 primary, 7', 'a', 6n],
@@ -213,6 +224,7 @@ test.each<[string, boolean, bigint?]>([
   ['5 primary, 4 fenced', false],
   ['5 primary, 4 fenced, 5', false],
   ['5 primary fenced, 4', true],
+  ['5 primary, 4 fenced, 5 0.30', true],
   ['5 primary down, 5 fenced, 4 fenced', true],
   ['5 primary, 4, 6 stray', false],
   ['5 primary, 6, 1', false, 6n],
@@ -244,6 +256,7 @@ test.each<[string, string | null, bigint?]>([
   ['5 primary, 6 corrupt, 5', null],
   ['7 primary, 6 corrupt, 8', 'b corrupt', 6n],
   ['5 primary corrupt, 5, 4', 'a corrupt'],
+  ['5 primary unfillable, 5, 4', 'a unfillable'],
   ['5 primary corrupt, 5, 0 gone', null],
   ['5 primary corrupt unsure, 5, 5', null],
   ['5 primary corrupt !b !c, 5 !a, 5 !a', null],

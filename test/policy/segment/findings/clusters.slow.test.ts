@@ -97,7 +97,8 @@ test.each(Object.entries(COPY_SCENARIOS))(
   },
 );
 
-type SegmentKind = keyof typeof SEGMENT_FINDINGS;
+/** `unwritten` needs a Raft log with a deletion: see `test/current-server/plain-start.slow.test.ts`. */
+type SegmentKind = Exclude<keyof typeof SEGMENT_FINDINGS, 'unwritten'>;
 const inventories = (cluster: SmallCluster) => cluster.inventories();
 
 const SEGMENT_SCENARIOS: Record<

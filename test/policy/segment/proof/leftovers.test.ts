@@ -10,6 +10,7 @@ import {
   sealedAt,
   type Copy,
 } from '../../../helpers/records/histories.js';
+import type { DeletedSegment } from '../../../../src/control-plane/listed-segment.js';
 
 function leftoversOf(byNode: Record<string, Copy>, changes: Partial<SegmentTarget>): string {
   const { evidence, replicas, request, namesOf } = historiesOf(byNode, changes);
@@ -20,6 +21,15 @@ const SNAPSHOT = { earlier: undefined };
 const LATER = { ...OLD, baseOffset: 5n };
 const ROTTED: Copy = { ...LIVE, verdict: 'rot' };
 const ELSEWHERE = { ...DELETED, byteSize: 1n, replicaSet: [] };
+const PROMOTED = { a: OLD, b: LIVE, c: LIVE };
+
+/** The seal has the size of `OLD`, like the deleted segment. */
+function promotedAfter(
+  sealedAtTime: bigint,
+  deletion: Partial<DeletedSegment> = {},
+): Partial<SegmentTarget> {
+  return { ...sealedAt(100n), earlier: [{ ...DELETED, sealedAt: sealedAtTime, ...deletion }] };
+}
 
 test.each<[string, Record<string, Copy>, Partial<SegmentTarget>, string]>([
   ['most replicas have other records', { a: LIVE, b: LIVE, c: SHORT, y: OLD }, {}, 'c,y'],
@@ -67,6 +77,17 @@ test.each<[string, Record<string, Copy>, Partial<SegmentTarget>, string]>([
   ['the primary is alone', { a: SHORT, b: LIVE, c: LIVE }, {}, ''],
   ['the primary alone fits the seal', { a: SHORT, b: LIVE, c: LIVE }, sealedAt(70n), ''],
   ['the primary alone does not fit the seal', { a: SHORT, b: LIVE, c: LIVE }, sealedAt(50n), 'a'],
+  ['a failover has promoted the whole deleted segment', PROMOTED, promotedAfter(1n), 'a'],
+  ['that primary began after the deleted seal', PROMOTED, promotedAfter(0n), ''],
+  ['that deletion is not committed', PROMOTED, promotedAfter(1n, { isUncommitted: true }), ''],
+  ['that deletion has another size', PROMOTED, promotedAfter(1n, { byteSize: 99n }), ''],
+  ['that primary has one rival', { a: OLD, b: LIVE }, promotedAfter(1n), ''],
+  [
+    'that primary is newer than its rivals',
+    { a: { ...OLD, time: 3n }, b: LIVE, c: LIVE },
+    promotedAfter(3n),
+    '',
+  ],
   ['a follower has the deleted size', { a: LIVE, c: OLD }, {}, 'c'],
   ['a follower has another size', { a: LIVE, c: SHORT }, {}, ''],
   ['an absent replica could make a majority', { a: LIVE, c: OLD }, { absent: ['b'] }, ''],

@@ -1,0 +1,81 @@
+/* The outages in which a plain start of whole nodes lost, hid or blocked acknowledged records. */
+import { describe, expect, test } from 'vitest';
+import { adviceOf, followLossless, kindsOf } from '../helpers/advice/recovery-advice.js';
+import { UnpackedCluster, type Access } from '../helpers/advice/unpacked-cluster.js';
+import { WholeCluster } from '../helpers/advice/whole-nodes.js';
+
+const ACCESSES: readonly Access[] = ['local', 'remote'];
+
+describe.each(ACCESSES)('a seal at the end of an expired copy, %s', (access) => {
+  test('is repaired without a loss, and only the acknowledged records stay', () => {
+    const cluster = new WholeCluster('leftover-failover', access);
+    const live = cluster.keys().get('n1/logs-r1-s0');
+    expect(live).toHaveLength(10);
+    expect(adviceOf(cluster)).toMatchObject({ status: 1, summary: { lost_records: 0 } });
+
+    expect(followLossless(cluster).status).toBe(0);
+
+    const copies = cluster.hosts.map((host) => cluster.keys().get(`${host}/logs-r1-s0`));
+    expect(copies).toEqual([live, live, live]);
+    // A replay would bring the expired records back.
+    expect(cluster.has('plan.json.discarded')).toBe(false);
+  });
+});
+
+test('the offsets that were never written are named in every format', () => {
+  const cluster = new WholeCluster('leftover-failover');
+  expect(adviceOf(cluster).segments).toMatchObject([
+    { segment: 'logs-r1-s0', lost: [], unwritten: [{ first: 10, last: 23 }] },
+  ]);
+  for (const line of ['diagnose v', 'diagnose v --steps', 'report v --format markdown --out -']) {
+    const text = cluster.run(line).stdout.replace(/\s+/g, ' ');
+    expect(text, line).toContain('No record was ever written at offsets 10 to 23');
+    expect(text, line).not.toContain('DATA LOSS');
+  }
+});
+
+test('a leftover is removed before its name is used again', () => {
+  const cluster = new WholeCluster('three-leftover');
+  followLossless(cluster);
+  expect([...cluster.keys().keys()].filter((copy) => copy.includes('/logs-'))).toEqual([]);
+});
+
+describe('a consumer group in a range that has expired completely', () => {
+  test.each(ACCESSES)('is stopped before the start, and rewound, %s', (access) => {
+    const advice = adviceOf(new WholeCluster('three-retention', access));
+    expect([advice.status, kindsOf(advice)]).toEqual([1, ['rescue', 'start', 'check']]);
+    expect(advice.steps[0]?.what).toContain('Stop the consumers of group "billing"');
+  });
+
+  test('raises no alarm while every node runs', () => {
+    const cluster = new WholeCluster('three-retention');
+    cluster.start(cluster.hosts);
+    expect(adviceOf(cluster).status).toBe(0);
+  });
+});
+
+describe.each(ACCESSES)('the running survivor of two lost Raft states, %s', (access) => {
+  test('is told to stop, and gets no command that changes it', () => {
+    const cluster = new UnpackedCluster('whole-0.28/restart-loop', access);
+    cluster.start(['n1']);
+
+    const { steps, next } = adviceOf(cluster);
+
+    expect(steps.find(({ kind }) => kind === 'stop')?.nodes).toEqual(['malachi@malachi1']);
+    expect(next).toMatchObject([{ data_loss: false }]);
+    expect(JSON.stringify([steps, next])).not.toMatch(/\bmv\b|DATA LOSS|Do not stop/);
+    expect(cluster.diagnose(['n1']).text).toMatch(/^Stop all nodes together\./);
+  });
+
+  test('keeps the users and the legal hold once it has stopped', () => {
+    const cluster = new UnpackedCluster('whole-0.28/restart-loop', access);
+
+    expect(followLossless(cluster).status).toBe(0);
+
+    for (const host of cluster.hosts) {
+      const files = [...cluster.files()].filter(([path]) => path.startsWith(`${host}/ra/malachi@`));
+      const state = files.map(([, text]) => text).join('');
+      expect([state.includes('alice'), state.includes('case 7')], host).toEqual([true, true]);
+    }
+  });
+});
