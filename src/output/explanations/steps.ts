@@ -132,7 +132,7 @@ export const steps: ExplanationGroup = {
         'has intact Raft state, no node may start.',
       node:
         'A node waits 60 s for a control plane quorum (MALACHI_LOG_RING_BOOT_TIMEOUT_MS), then ' +
-        'refuses to boot. A node without Raft state can replace the metadata of peers that are ' +
+        'refuses to boot. Before 0.30, a node without Raft state can replace the metadata of peers that are ' +
         'still booting. The orphan sweep then deletes every segment.',
       next:
         'To check the Raft state, run "malachi diagnose" on the volumes. If every node has its ' +
@@ -141,6 +141,7 @@ export const steps: ExplanationGroup = {
         'If a minority has lost it, set MALACHI_RETENTION_ORPHAN_SWEEP=report on every node until ' +
         'the cluster is verified. Start the other nodes together and wait until they are ready. ' +
         'Then start each remaining node once with MALACHI_ADOPT_ORPHANED_LOG_DIR=true. ' +
+        'If the volumes prove 0.30, the steps need only that last setting, and start all nodes together. ' +
         `${RECREATE_CONTAINER}\n` +
         'If all nodes have lost it, or the only node has, start none. Plan with --salvage-raft, and ' +
         'keep --metadata if you have a recent snapshot. Each log directory must be named log, as on a volume.',
