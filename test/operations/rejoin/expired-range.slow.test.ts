@@ -15,9 +15,9 @@ import { range } from '../../helpers/raft/volumes.js';
 
 describe.each(ACCESSES)('through %s', (access) => {
   test.each([
-    ['is empty', false, []],
-    ['has begun again', true, ['start', 'rewind_groups', 'check']],
-  ])('a node returns beside an old position in a range that %s', async (_, isRefilled, actions) => {
+    ['is empty', false],
+    ['has begun again', true],
+  ])('a node returns beside an old position in a range that %s', async (_, isRefilled) => {
     const cluster = new ServingCluster();
     cluster.commit([commit('billing', 30)]);
     cluster.expireRange();
@@ -36,7 +36,7 @@ describe.each(ACCESSES)('through %s', (access) => {
       consumerGroups: [{ group: 'billing', expired: true }],
       summary: { lostRecords: 0n },
     });
-    expect(second.steps.map(({ action }) => action)).toEqual(actions);
+    expect(second.steps.map(({ action }) => action)).toEqual(['rewind_groups', 'start', 'check']);
   });
 });
 

@@ -141,7 +141,7 @@ const SEGMENT_SCENARIOS: Record<
     damage: (cluster) => {
       for (const node of ['n2', 'n3']) writeFileSync(join(cluster.cwd, node, 't-r0-s1/SEALED'), '');
     },
-    words: 't-r0-s1 can take no write',
+    words: 't-r0-s1 can take no write: a failover',
   },
   unowned: {
     segment: 0,
