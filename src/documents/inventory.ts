@@ -56,6 +56,8 @@ export interface NodeCopies {
   readonly copies: ReadonlyMap<string, MeasuredCopy | null>;
   /** Whether every directory was listed. Only then is an unlisted copy known to be missing. */
   readonly complete: boolean;
+  /** The segments of which this node is no replica, but has an overrun copy. Derived from the metadata, and never stored. */
+  readonly strayOverruns?: ReadonlySet<string>;
 }
 
 export interface Inventory {

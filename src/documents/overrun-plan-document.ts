@@ -25,6 +25,8 @@ export interface PlannedAction {
   /** Bytes of the copy's log files when the plan was made. */
   readonly storedBytes: bigint;
   readonly surplusBytes: bigint;
+  /** Set if the node is outside the replica set. */
+  readonly isStray?: true;
 }
 
 /** A copy that was above its sealed size when a batch was saved. */
@@ -90,6 +92,7 @@ export interface SavedOverrunPlan {
   readonly batchSize: bigint;
   /** The `SEGMENT/NODE` cursor after which this batch starts. */
   readonly after: string | null;
+  /** Includes those of `stray_actions`. */
   readonly actions: readonly PlannedAction[];
   /** Absent in plans from earlier releases. */
   readonly seals?: readonly SealContext[];
@@ -155,7 +158,10 @@ export function parseOverrunPlan({ name, text }: SourceText): SavedOverrunPlan {
   return {
     batchSize: batchSize.u64(),
     after: root.field('after').nullable(readKey),
-    actions: readActions(root.field('actions')),
+    actions: readActions([
+      ...root.field('actions').elements('an array of actions'),
+      ...list('stray_actions'),
+    ]),
     ...(root.has('seals') && {
       seals: [...root.field('seals').elements('an array of seals')].map(readSeal),
     }),
@@ -268,10 +274,10 @@ function readKey(node: JsonNode): string {
   return key;
 }
 
-function readActions(list: JsonNode): PlannedAction[] {
+function readActions(elements: readonly JsonNode[]): PlannedAction[] {
   const keys = new Set<string>();
   const actions: PlannedAction[] = [];
-  for (const element of list.elements('an array of actions')) {
+  for (const element of elements) {
     const action = readAction(element);
     const key = copyName(action);
     if (keys.has(key)) throw element.error('each copy once', `${key} again`);
@@ -313,5 +319,6 @@ function readAction(element: JsonNode): PlannedAction {
   if (storedBytes < recordedBytes) throw storedNode.error(`${recordedBytes} or more`);
   const surplusBytes = storedBytes - recordedBytes;
   if (surplusNode.u64() !== surplusBytes) throw surplusNode.error(String(surplusBytes));
-  return { ...overrun, storedBytes, surplusBytes };
+  const isStray = element.field('is_stray').value === true;
+  return { ...overrun, storedBytes, surplusBytes, ...(isStray && { isStray }) };
 }

@@ -19,6 +19,7 @@ import { readRecordsEnd } from '../inventory/inventory-entry.js';
 import { ANY_FORMAT, measureRoot, type MeasureOptions } from '../inventory/take-inventory.js';
 import type { Problem } from '../runtime/problem.js';
 import type { Progress } from '../runtime/progress.js';
+import { markStrayOverruns } from './mark-strays.js';
 import { observeSituation } from './observe-cluster.js';
 import type { MeasuredNode, OverrunInputs } from './overrun-inputs.js';
 
@@ -78,10 +79,13 @@ export async function measureCopies(
 
   // With `--segment`, the copies and the errors of other segments do not count.
   const isRestricted = selectedMetadata !== metadata;
-  const supplied = isRestricted
+  const selectedNodes: SuppliedNode[] = isRestricted
     ? allNodes.map((node) => withListedCopies(node, selectedMetadata))
     : allNodes;
   const selectedErrors = problemsOf(inputs.segments ?? [], readErrors);
+
+  const { listings } = local;
+  const supplied = await markStrayOverruns(disk, inputs, { state, listings }, selectedNodes);
 
   return {
     state,
@@ -89,7 +93,7 @@ export async function measureCopies(
     selectedMetadata,
     skippedExpired,
     supplied,
-    listings: local.listings,
+    listings,
     errors: [...selection.errors, ...selectedErrors, ...remote.errors],
   };
 }

@@ -10,7 +10,7 @@ import { activityOn, observeNodes, situationFacts } from '../cluster/running-nod
 import type { RootListing } from '../copies/root-listing.js';
 import type { OverrunInputs } from './overrun-inputs.js';
 
-interface ListedCluster {
+export interface ListedCluster {
   readonly state: ClusterState;
   /** The log directories of the local nodes. */
   readonly listings: ReadonlyMap<string, RootListing>;

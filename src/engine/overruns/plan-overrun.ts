@@ -63,6 +63,8 @@ interface RefusedCopy extends CopyName, Partial<Omit<SampledAction, keyof CopyNa
 }
 
 export interface OverrunPlanResult extends OverrunPlan, BatchFindings {
+  /** The copies of this batch that are outside their replica sets, and so not in the server's plan. Absent if there are none. */
+  readonly strayActions?: readonly SampledAction[];
   /** Every unsettled copy, so that `settle --plan` can check which of them remain. */
   readonly overruns?: readonly SavedOverrun[];
   /** The copies that `skippedOverruns` counts. Absent if there are none. */
@@ -133,11 +135,12 @@ export async function planCheckedBatch(
   const { sampled, refusals, seals, sealFindings, review } = checked;
   const rolledSegments = review.unreportedSegments;
 
-  const { actions, refused } = separateRefused(sampled, refusals);
+  const { actions, strayActions, refused } = separateActions(sampled, refusals);
   const refusalErrors = [...refusals].map(([segment, refusal]) => refusalProblem(segment, refusal));
   const result = {
     ...batch,
     actions,
+    ...(strayActions.length > 0 && { strayActions }),
     errors: [...batch.errors, ...refusalErrors, ...review.staleMetadataErrors],
     seals,
     overruns,
@@ -311,16 +314,18 @@ function sampleAction(
   return { ...action, afterSeal: afterSealOf(seal, { measured, sample, hasExcess }) };
 }
 
-/** A copy whose seal is refused stays in the result, but not as an action. */
-function separateRefused(planned: readonly SampledAction[], refusals: CheckedSeals['refusals']) {
+/** A copy whose seal is refused stays in the result, but not as an action. Nor is a stray in the server's plan. */
+function separateActions(planned: readonly SampledAction[], refusals: CheckedSeals['refusals']) {
   const actions: SampledAction[] = [];
+  const strayActions: SampledAction[] = [];
   const refused: RefusedCopy[] = [];
   for (const action of planned) {
     const refusal = refusals.get(action.segment);
     if (refusal) refused.push({ ...action, reason: refusal.reason, message: refusal.message });
+    else if (action.isStray) strayActions.push(action);
     else actions.push(action);
   }
-  return { actions, refused };
+  return { actions, strayActions, refused };
 }
 
 /**

@@ -71,7 +71,7 @@ export function comparedSegment(findings: SegmentFindings): ComparedSegment {
   };
 }
 
-function standingOf(reading: CopyReading, seal: Seal): CopyAtSeal {
+export function standingOf(reading: CopyReading, seal: Seal): CopyAtSeal {
   const { holding, scanned } = reading;
   if (holding.status === 'missing') return standingOfSize(0n, seal, null);
   if (!scanned) return UNKNOWN_COPY;

@@ -165,7 +165,7 @@ export async function examine(
 
 /** Reads every copy, and confirms the findings on running nodes. A later replay can replace `state`. */
 async function readCopies(
-  context: Required<Omit<RereadContext, 'returning'>>,
+  context: Required<Omit<RereadContext, 'returning' | 'running'>>,
   {
     nodes,
     volumes,
@@ -195,13 +195,14 @@ async function readCopies(
   const writers = [...scanned.seenRunning].filter((node) => activities.get(node) !== 'running');
   const { down } = situationOf({ ...facts, writers });
   const cluster = { ...scanned, running: scanned.running.filter((node) => !down.includes(node)) };
+  const rereading = { ...context, request, running: cluster.running };
   const confirmed =
     situation.kind === 'serving' && snapshot && writers.length === 0
       ? await confirmWhileServing(
-          { ...context, request, returning, peers: situation, volumes: context.request.nodes },
+          { ...rereading, returning, peers: situation, volumes: context.request.nodes },
           { cluster, state: { ...state, snapshot } },
         )
-      : { live: null, ...(await confirmFindings({ ...context, request }, cluster, state)) };
+      : { live: null, ...(await confirmFindings(rereading, cluster, state)) };
   // A single reading shows lag on any busy cluster. Situations without a reread never advise stopping one node.
   const wasReread = facts.evidence === 'majority' && !confirmed.live?.doubt;
   const behind = wasReread ? behindIn(state, confirmed.state) : [];

@@ -8,29 +8,46 @@ import { hasGrown } from '../../engine/reading/live-file.js';
 import { orProblem } from '../../engine/runtime/problem.js';
 import { shardName, shardOf } from '../../format/layout/names.js';
 import { runToEnd } from '../../format/scan/walk.js';
-import { hasLogFile, type ComparedFacts } from '../../policy/segment/assess/copy-state.js';
+import {
+  hasLogFile,
+  type ComparedFacts,
+  type StrayOverrun,
+} from '../../policy/segment/assess/copy-state.js';
 import { unownedAfter } from '../../policy/metadata/check-seal.js';
-import type { ComparedSegment } from '../../policy/segment/model/compare-verdict.js';
+import { sealIn, type ComparedSegment } from '../../policy/segment/model/compare-verdict.js';
 import { intactEndOf } from '../../policy/segment/model/copy-holding.js';
 import { ShardLayout, VolumeOwners } from '../../policy/advice/steps/placement.js';
 import { standingOfSegment } from '../../policy/overruns/seal-standing.js';
 import { nestedLog, type LocatedLog } from '../../policy/nodes/start/moved-logs.js';
+import { overrunOfStray } from '../../policy/segment/assess/stray-copies.js';
+import { standingOf } from '../compare/compared-segment.js';
 import type { ExaminedSegment } from '../compare/compare.js';
 import { pathOfCopy } from '../compare/copy-location.js';
 
+interface FactsContext {
+  readonly request: {
+    readonly without?: readonly string[] | undefined;
+    readonly inventories?: readonly string[];
+    readonly hosts?: object | undefined;
+  };
+  readonly isRunning: (node: string) => boolean;
+}
+
 /** @param without permanently lost nodes, whose replicas are not expected. */
 export function factsOf(
-  { segment, readings, repairPreview }: ExaminedSegment,
+  examined: ExaminedSegment,
   snapshot: Snapshot | null,
-  without: readonly string[],
+  context: FactsContext,
 ): ComparedFacts {
+  const { without = [] } = context.request;
+  const { segment, readings, repairPreview } = examined;
   const { segment: name, copies } = segment;
   const sizes = () =>
     [...copies.values()].map(({ bytes }) => (bytes === null ? null : BigInt(bytes)));
   const isStray = (node: string): boolean =>
     !copies.has(node) &&
     (!repairPreview.leftovers.includes(node) || foreignKindOf(repairPreview, node) !== null);
-  return {
+  const facts: ComparedFacts = {
     ...withoutReplicas(segment, without),
     strays: new Map(
       [...readings].flatMap(([node, { holding }]) => (isStray(node) ? [[node, holding]] : [])),
@@ -38,6 +55,41 @@ export function factsOf(
     primary: snapshot?.byName.get(name)?.primary ?? null,
     unowned: snapshot && unownedAfter(name, snapshot, sizes),
   };
+  if (!snapshot || facts.strays.size === 0) return facts;
+
+  const strayOverruns = strayOverrunsOf(facts, examined, snapshot, context);
+  return strayOverruns.size > 0 ? { ...facts, strayOverruns } : facts;
+}
+
+/** A stray on a running node is left out: the server ignores it, and it is no reason for a stop. */
+function strayOverrunsOf(
+  { strays, control }: ComparedFacts,
+  { readings, repairPreview }: ExaminedSegment,
+  snapshot: Snapshot,
+  { request, isRunning }: FactsContext,
+): Map<string, StrayOverrun> {
+  const overruns = new Map<string, StrayOverrun>();
+  const seal = sealIn(control);
+  if (!seal) return overruns;
+
+  for (const [node, reading] of readings) {
+    const isOwnHistory = strays.has(node) && foreignKindOf(repairPreview, node) === null;
+    if (!isOwnHistory || isRunning(node)) continue;
+
+    const need = overrunOfStray(reading.holding, seal, () => standingOf(reading, seal).standing);
+    if (need) overruns.set(node, isAcceptedBySettle(node, snapshot, request) ? need : 'keep');
+  }
+  return overruns;
+}
+
+/** Unless `settle` is given every listed node, it takes a node without any replica for a typo. */
+function isAcceptedBySettle(
+  node: string,
+  { nodes }: Snapshot,
+  { without = [], inventories = [], hosts }: FactsContext['request'],
+): boolean {
+  const reachesAllNodes = without.length === 0 && (hosts !== undefined || inventories.length === 0);
+  return reachesAllNodes || nodes.has(node);
 }
 
 /** Removes `nodes` from a segment's replica set, unless the segment has no other copies. */

@@ -57,7 +57,10 @@ export async function findHidden(
   if (own.kind === 'absent' || names.length === 0 || !isComparable(request, cluster))
     return { segments: [], fileless: [] };
   const scope = { segments: names, readsRaft: false };
-  const { readings } = await reread(context, scope, { ...state, snapshot: own.snapshot });
+  const { readings } = await reread({ ...context, running: cluster.running }, scope, {
+    ...state,
+    snapshot: own.snapshot,
+  });
   const hidden = { segments: [] as string[], fileless: [] as FilelessSegment[] };
   for (const [name, { facts, preview }] of readings) {
     const entry = own.snapshot.byName.get(name);

@@ -25,6 +25,8 @@ export interface RereadContext {
   readonly backups?: ReadonlyMap<string, readonly string[]>;
   /** The stopped nodes whose peers serve. */
   readonly returning?: readonly string[];
+  /** The nodes that the first survey found running. */
+  readonly running?: readonly string[];
 }
 
 export type ListedState = ClusterState & { readonly snapshot: Snapshot };
@@ -68,13 +70,22 @@ export function requestForSegments(
 
 /** @param earlier the metadata for the comparison, unless the Raft state is replayed. */
 export function reread(
-  { disk, request, runner, review, backups = new Map(), returning = [] }: RereadContext,
+  {
+    disk,
+    request,
+    runner,
+    review,
+    backups = new Map(),
+    returning = [],
+    running = [],
+  }: RereadContext,
   scope: SurveyScope,
   earlier: ListedState,
 ): Promise<Rereading> {
   const { segments, readsRaft } = scope;
+  const isRunning = (node: string): boolean => running.includes(node);
   const read = async (source: DiagnoseRequest): Promise<Rereading> => {
-    const { without = [], hosts } = source;
+    const { hosts } = source;
     const state = readsRaft ? replay(disk, source, earlier) : null;
     const readings = new Map<string, SegmentReading>();
     const result = { state, activities: hosts?.activities, readings };
@@ -84,13 +95,14 @@ export function reread(
       ...requestForSegments(source, segments),
       onCompared: (examined) =>
         readings.set(examined.segment.segment, {
-          facts: factsOf(examined, current.snapshot, without),
+          facts: factsOf(examined, current.snapshot, { request: source, isRunning }),
           preview: examined.repairPreview,
         }),
     };
     const part = await survey(disk, review?.observe(selection, current) ?? selection, {
       activities: new Map(),
       returning,
+      running,
       snapshot: comparableWith(request, current.snapshot),
       kept: backups,
       runner,

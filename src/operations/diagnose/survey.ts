@@ -165,6 +165,8 @@ interface SurveyContext {
   readonly activities: Activities;
   /** The stopped nodes whose peers serve. Their stray copies are judged too, even if an offline repair would leave them. */
   readonly returning: readonly string[];
+  /** For a repeated survey, which has no `activities`: the nodes that the first one found running. */
+  readonly running?: readonly string[];
   readonly snapshot: Snapshot | null;
   readonly kept: ReadonlyMap<string, readonly string[]>;
   readonly runner: JobRunner;
@@ -175,10 +177,12 @@ interface SurveyContext {
 export async function survey(
   disk: Disk,
   request: DiagnoseRequest,
-  { activities, returning, snapshot, kept, runner, progress }: SurveyContext,
+  { activities, returning, running = [], snapshot, kept, runner, progress }: SurveyContext,
 ): Promise<Survey> {
   const { nodes: roots, inventories = [], without = [], segments } = request;
   const seenRunning = new Set(nodesThatAre('running', activities));
+  const isRunning = (node: string): boolean =>
+    request.running === true || seenRunning.has(node) || running.includes(node);
 
   const heads: InventoryHead[] = [];
   const startedAt = Date.now();
@@ -196,7 +200,7 @@ export async function survey(
     examineStream(disk, roots, snapshot, options, runner),
     (examination) => {
       const { segment, repairPreview } = examination;
-      const facts = factsOf(examination, snapshot, without);
+      const facts = factsOf(examination, snapshot, { request, isRunning });
       const healthy =
         isHealthy(facts, repairPreview) && !returning.some((node) => facts.strays.has(node));
       request.onCompared?.(examination, healthy);

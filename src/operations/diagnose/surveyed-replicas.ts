@@ -12,7 +12,13 @@ import type { Seal } from '../../control-plane/seal.js';
 type Readings = ReadonlyMap<string, CopyReading>;
 
 /** Only an intact overrun or a read error can protect a copy, so any other fault needs no further read. */
-export function mayBeExceeded({ copies }: ComparedFacts, readings: Readings, seal: Seal): boolean {
+export function mayBeExceeded(
+  { copies, strayOverruns }: ComparedFacts,
+  readings: Readings,
+  seal: Seal,
+): boolean {
+  if (strayOverruns) return true;
+
   return [...copies].some(
     ([node, holding]) =>
       hasReadError(holding, readings.get(node)) || compareWithSeal(holding, seal) === 'exceeds',
@@ -21,12 +27,12 @@ export function mayBeExceeded({ copies }: ComparedFacts, readings: Readings, sea
 
 /** @param probes are asked only about a copy with a read error, or about the frames in a corrupt tail. */
 export function surveyedReplicas(
-  { copies }: ComparedFacts,
+  { copies, strays }: ComparedFacts,
   readings: Readings,
   probes: readonly CopyProbe[],
 ): ReplicaCopy[] {
   const replicas: ReplicaCopy[] = [];
-  for (const [node, holding] of copies) {
+  for (const [node, holding] of [...copies, ...strays]) {
     const probe = probes.find((one) => one.node === node);
     if (hasReadError(holding, readings.get(node))) {
       replicas.push({ node, bytes: probe?.logicalBytes() ?? null, records: probe });

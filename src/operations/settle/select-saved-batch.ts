@@ -9,6 +9,7 @@ import {
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
 import { blankTailsOfPeers } from '../../engine/overruns/blank-tails.js';
+import { markStrayOverruns } from '../../engine/overruns/mark-strays.js';
 import { measureLocalNodes } from '../../engine/overruns/measure-copies.js';
 import { runningAndPeers } from '../../engine/overruns/observe-cluster.js';
 import type { OverrunInputs } from '../../engine/overruns/overrun-inputs.js';
@@ -54,13 +55,15 @@ export async function selectSavedBatch(
   // The batch says what to change, and the volumes say what remains to be done.
   const state = readClusterState(disk, inputs, inputs.nodes);
   const local = await measureLocalNodes(disk, inputs);
-  const nodes = [...(inputs.remoteMeasurement?.nodes ?? []), ...local.nodes];
+  const listed = { state, listings: local.listings };
+  const measured = [...(inputs.remoteMeasurement?.nodes ?? []), ...local.nodes];
+  const nodes = await markStrayOverruns(disk, inputs, listed, measured);
   const standing = standingFindings(batch, nodes, state);
 
   // As without a batch, the blank space of serving peers is neither selected nor counted.
   const overruns = [...(batch.overruns ?? batch.actions), ...standing.skippedOverruns];
   const { peers } = runningAndPeers(disk, inputs, state);
-  const cluster = { state, listings: local.listings, supplied: nodes };
+  const cluster = { ...listed, supplied: nodes };
   const blankTails = await blankTailsOfPeers(disk, inputs, cluster, peers, overruns);
   const work = withoutCopies(batch, blankTails);
 

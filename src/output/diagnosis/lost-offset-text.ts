@@ -64,7 +64,7 @@ function excludedNote(copies: readonly ExcludedRecords[]): Note {
   const nodes = sentenceList(copies.map((copy) => copy.node));
   const fate = isReplica
     ? 'The server truncates such records without a backup, so start those nodes only after a plan or settle has backed the records up. That needs --trust-metadata if a majority has them.'
-    : 'No node serves these copies, which are outside the replica set.';
+    : 'No node serves these copies, which are outside the replica set. If healing adds such a node again, the server truncates the records without a backup.';
   return {
     text: `${segment}: ${recordsText(first)} on ${nodes} may have been acknowledged, but an operator's seal excludes those offsets. ${fate} To export the records from ${node}:`,
     commands: [renderCommand(exportRecordsCommand(directory, offsets))],

@@ -78,7 +78,10 @@ export function renderOverrunPlan(batch: OverrunPlanResult, view: PlanView): str
   const rows = joinSections([
     renderBatch(batch, style) + paragraphs(otherBatchSentences(batch), style),
     renderOthers(batch, style),
-    paragraphs(sizeSentences([...batch.actions, ...(batch.refused ?? []), ...batch.short]), style),
+    paragraphs(
+      sizeSentences([...actionsOf(batch), ...(batch.refused ?? []), ...batch.short]),
+      style,
+    ),
   ]);
   const exceptions =
     paragraphs(possiblyExpiredSentences(batch), style) +
@@ -156,7 +159,16 @@ function rulesOutOverruns(batch: OverrunPlanResult): boolean {
 /** A refused copy may lack offsets and sizes. */
 type ListedCopy = CopyName & Partial<SampledAction>;
 
-function renderBatch({ actions, refused = [] }: OverrunPlanResult, style: Style): string {
+function actionsOf({
+  actions,
+  strayActions = [],
+}: OverrunPlanResult): OverrunPlanResult['actions'] {
+  return [...actions, ...strayActions];
+}
+
+function renderBatch(batch: OverrunPlanResult, style: Style): string {
+  const actions = actionsOf(batch);
+  const { refused = [] } = batch;
   const { yellow, red } = style.chalk;
   const sizes = sizeTable([...actions, ...refused]);
   const rows = [
@@ -226,6 +238,7 @@ const ORPHANED =
 function exceptionsOf(batch: OverrunPlanResult, view: PlanView): string[] {
   const sentences = [
     ...nothingMeasuredSentences(batch),
+    ...straySentences(batch),
     ...interruptedSentences(batch),
     ...blankTailSentences(batch),
     ...wrapAroundSentences(batch),
@@ -245,6 +258,13 @@ function exceptionsOf(batch: OverrunPlanResult, view: PlanView): string[] {
   return sentences;
 }
 
+function straySentences({ strayActions }: OverrunPlanResult): string[] {
+  if (!strayActions) return [];
+  return [
+    `Outside the replica set: ${namesText(strayActions.map(copyName))}. Healing can add such a node again, and then truncates its copy without a backup.`,
+  ];
+}
+
 function blankTailSentences({ blankTails }: OverrunPlanResult): string[] {
   if (!blankTails) return [];
   return [
@@ -253,8 +273,10 @@ function blankTailSentences({ blankTails }: OverrunPlanResult): string[] {
 }
 
 /** Explains why the batch has copies that already have their sealed size. */
-function interruptedSentences({ actions }: OverrunPlanResult): string[] {
-  const names = actions.filter(({ surplusBytes }) => surplusBytes === 0n).map(copyName);
+function interruptedSentences(batch: OverrunPlanResult): string[] {
+  const names = actionsOf(batch)
+    .filter(({ surplusBytes }) => surplusBytes === 0n)
+    .map(copyName);
   if (names.length === 0) return [];
   return [
     `${namesText(names)}: settle was interrupted after truncating the copy but before fencing it.`,
@@ -262,12 +284,13 @@ function interruptedSentences({ actions }: OverrunPlanResult): string[] {
 }
 
 /** Explains why the batch has copies from before the cursor. */
-function wrapAroundSentences({ after, actions }: OverrunPlanResult): string[] {
+function wrapAroundSentences(batch: OverrunPlanResult): string[] {
+  const { after } = batch;
   if (after === null) return [];
 
   const keyOf = (name: string) => parseCopyKey(name, '--after');
   const isBeforeCursor = (name: string) => compareCopyKeys(keyOf(name), keyOf(after)) <= 0;
-  const first = actions.map(copyName).find(isBeforeCursor);
+  const first = actionsOf(batch).map(copyName).find(isBeforeCursor);
   if (first === undefined) return [];
   return [
     `Reached the end of the list and wrapped around to ${first}. To stop at the end instead, add --no-wrap.`,
@@ -309,7 +332,7 @@ function nextSteps(batch: OverrunPlanResult, view: PlanView): Candidate[] {
   }
   if (isRepairNext(batch, view)) return [beforeStart(call)];
 
-  const canSettle = batch.actions.length > 0 && !awaitsNodes(batch, call);
+  const canSettle = actionsOf(batch).length > 0 && !awaitsNodes(batch, call);
   if (canSettle) return confirming(batch, call) ?? [settling(call)];
 
   const missing = missingInput(batch, view);

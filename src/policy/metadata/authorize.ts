@@ -84,6 +84,8 @@ export interface Change {
 export interface SavedSeal {
   readonly replica: string;
   readonly seal: Seal;
+  /** Set if the batch knows that the node is outside the replica set. */
+  readonly isStray?: true;
   /** `null` if nothing more was saved. */
   readonly context: SealContext | null;
   /** The nodes of the batch that could supply a newer snapshot, best first. */
@@ -300,6 +302,7 @@ function claimOf(entry: ListedSegment | undefined, saved: SavedSeal | undefined)
   }
 
   if (!saved) return null;
-  const { seal, replica } = saved;
-  return { source: 'the batch', startOffset: seal.startOffset, seal, replicaSet: [replica] };
+  const { seal, replica, isStray, context } = saved;
+  const replicaSet = (isStray && context?.replicaSet) || [replica];
+  return { source: 'the batch', startOffset: seal.startOffset, seal, replicaSet };
 }

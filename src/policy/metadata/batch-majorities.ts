@@ -65,5 +65,5 @@ function isSuspectBySize({
   if (isFromBatch) return true;
 
   const suspects = copies.filter((copy) => isLarger(copy, seal) && excesses.has(copy.node));
-  return suspects.length === replicaSet.length;
+  return replicaSet.every((replica) => suspects.some(({ node }) => node === replica));
 }

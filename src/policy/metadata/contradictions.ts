@@ -16,7 +16,7 @@ export interface Claim {
   readonly startOffset: bigint;
   /** `null` for an active segment. */
   readonly seal: Seal | null;
-  /** A batch knows only the replica that it changes. */
+  /** A batch knows only the replica that it changes, unless that copy is a stray. */
   readonly replicaSet: readonly string[];
 }
 
@@ -118,7 +118,11 @@ export function sealedElsewhere(
 /** Returns an error message if the supplied metadata differs from an action of a saved batch. */
 export function batchDifference(
   segment: string,
-  { replica, seal }: { readonly replica: string; readonly seal: Seal },
+  {
+    replica,
+    seal,
+    isStray,
+  }: { readonly replica: string; readonly seal: Seal; readonly isStray?: true },
   entry: ListedSegment | undefined,
 ): string | null {
   const planned = `planned as sealed from ${seal.startOffset} to ${seal.endOffset} with ${seal.byteSize} bytes`;
@@ -131,7 +135,7 @@ export function batchDifference(
     return differs(`has it sealed from ${listed.startOffset} to ${listed.endOffset}`);
   if (differInRot(seal, listed)) return differs('declares other lost offsets');
   if (entry.byteSize !== seal.byteSize) return differs(`records ${entry.byteSize} bytes`);
-  return entry.replicaSet.includes(replica)
+  return isStray || entry.replicaSet.includes(replica)
     ? null
     : differs(`does not list ${replica} in its replica set`);
 }

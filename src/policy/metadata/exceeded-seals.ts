@@ -55,6 +55,9 @@ export type BlankSpace = 'verified' | 'beside_overrun';
 /**
  * Returns `null` if too few replicas exceed the seal.
  *
+ * A stray counts like a replica, because healing may have replaced the nodes that stored the records. Example: n2 and
+ * n5 acknowledge 5 records and fail. An operator seals at the end of n1, and healing makes the replicas n1, n3 and n4.
+ *
  * @param copies of the given nodes. A replica that was not given is evidence of nothing.
  */
 export function exceedingMajority(
@@ -63,8 +66,10 @@ export function exceedingMajority(
   copies: readonly ReplicaCopy[],
   blankSpace: BlankSpace = 'verified',
 ): ExceedingMajority | null {
-  const replicas = copies.filter(({ node }) => replicaSet.includes(node));
-  const excesses = findExcesses(seal, replicas, replicaSet.length, blankSpace);
+  const holders = copies.filter(
+    (copy) => replicaSet.includes(copy.node) || copy.records !== undefined || isLarger(copy, seal),
+  );
+  const excesses = findExcesses(seal, holders, replicaSet.length, blankSpace);
   if (!excesses) return null;
 
   const countOf = (kind: Excess) => [...excesses.values()].filter((one) => one === kind).length;
@@ -130,7 +135,11 @@ export function isLarger({ bytes }: ReplicaCopy, { byteSize }: Seal): boolean {
   return typeof bytes === 'bigint' && bytes > byteSize;
 }
 
-function sampledExcess({ bytes, records }: ReplicaCopy, seal: Seal): Excess | 'undecided' | null {
+/** Returns what the sample shows beyond the seal, or `undecided` if only `excessOf` can tell. */
+export function sampledExcess(
+  { bytes, records }: ReplicaCopy,
+  seal: Seal,
+): Excess | 'undecided' | null {
   if (!records) return bytes === null ? 'unreadable' : 'unread';
 
   // Around rot, the sealed size is no position in a file.

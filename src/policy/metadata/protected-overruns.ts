@@ -9,7 +9,7 @@ import { isSealedByOperator } from '../../control-plane/listed-segment.js';
 import { isOperatorSeal } from '../../control-plane/lost-offsets.js';
 import { sealOf, type Seal } from '../../control-plane/seal.js';
 import { refusalFor, type Change, type Refusal, type SealEvidence } from './authorize.js';
-import type { ClusterFiles } from './cluster-files.js';
+import type { ClusterFiles, CopyProbe } from './cluster-files.js';
 import { ownEntryOf, raftStanding } from './contradictions.js';
 import {
   exceedingMajority,
@@ -38,7 +38,7 @@ export interface ExceededSeal extends ExceedingMajority {
  * @param copies from `probedCopies` or `measuredCopies`.
  */
 export function findExceededSeal(
-  { snapshot, own }: SealEvidence,
+  { snapshot, own, files }: SealEvidence,
   { segment, saved }: SealClaim,
   copies: readonly ReplicaCopy[],
   blankSpace?: BlankSpace,
@@ -48,7 +48,13 @@ export function findExceededSeal(
   if (!seal) return null;
 
   const replicaSet = (entry ?? ownEntryOf(segment, own) ?? saved?.context)?.replicaSet ?? [];
-  const majority = exceedingMajority(seal, replicaSet, copies, blankSpace);
+  const related = copies.filter(
+    ({ node }) =>
+      replicaSet.includes(node) || !isOtherHistory(node, replicaSet, files.copiesOf(segment)),
+  );
+  // Without a replica set, nothing says how many copies are a majority.
+  const majority =
+    replicaSet.length > 0 && exceedingMajority(seal, replicaSet, related, blankSpace);
   if (majority) return { ...majority, seal, copies, replicaSet };
   if (!saved?.majority) return null;
 
@@ -58,6 +64,23 @@ export function findExceededSeal(
     if (excess) excesses.set(copy.node, excess);
   }
   return { evidence: saved.majority, excesses, seal, copies, replicaSet, isFromBatch: true };
+}
+
+/**
+ * Whether a stray starts with another record than the replicas. Its records then say nothing about this seal.
+ * Example: n4 was down when s0 expired, and the name now belongs to a shorter segment on n1, n2 and n3.
+ */
+export function isOtherHistory(
+  stray: string,
+  replicaSet: readonly string[],
+  probes: readonly CopyProbe[],
+): boolean {
+  const timesOn = (nodes: readonly string[]): bigint[] =>
+    probes.filter(({ node }) => nodes.includes(node)).flatMap((one) => one.firstTimestamp() ?? []);
+
+  const [strayTime] = timesOn([stray]);
+  const replicaTimes = timesOn(replicaSet);
+  return strayTime !== undefined && replicaTimes.length > 0 && !replicaTimes.includes(strayTime);
 }
 
 /** The copies of a segment, for a caller that has not measured them. */

@@ -75,9 +75,10 @@ function unseenOverruns(
 ): SavedOverrun[] {
   if (!metadata || !overruns) return [];
 
-  const excluded = batch.skipped.flatMap(({ replica, segment, reason }) =>
-    replica !== null && reason !== 'replica_not_supplied' ? { replica, segment } : [],
-  );
+  const excluded = batch.skipped.flatMap(({ replica, segment, reason }) => {
+    const isUnexamined = reason === 'replica_not_supplied' || reason === 'not_a_replica';
+    return replica !== null && !isUnexamined ? { replica, segment } : [];
+  });
   const mentioned = [...overruns, ...skippedOverrunCopies, ...hiddenOverruns, ...excluded];
   const selected = batch.selectedSegments && new Set(batch.selectedSegments);
   const unseen = exceptCopies(listOverruns(metadata, nodes), mentioned);

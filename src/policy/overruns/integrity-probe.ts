@@ -60,7 +60,7 @@ export interface ProbeOptions {
 /**
  * Compares each copy's size with the sealed size. Like the Malachi server's healing pass, it covers
  * only sealed, fully replicated segments whose replicas are all live (here: supplied). A seal that
- * may not be committed is ignored.
+ * may not be committed is ignored. Unlike the server, it also compares the nodes' `strayOverruns`.
  */
 export function probeIntegrity(
   snapshot: Snapshot,
@@ -112,10 +112,12 @@ class Probe implements ProbeAnswer {
   readonly confirmed: MeasuredAgainstSeal[] = [];
   readonly skipped: ProbeSkip[] = [];
   readonly #nodes: ReadonlyMap<string, NodeCopies>;
+  readonly #nodesWithStrays: readonly NodeCopies[];
   readonly #options: ProbeOptions;
 
   constructor(nodes: ReadonlyMap<string, NodeCopies>, options: ProbeOptions) {
     this.#nodes = nodes;
+    this.#nodesWithStrays = [...nodes.values()].filter(({ strayOverruns }) => strayOverruns);
     this.#options = options;
   }
 
@@ -126,7 +128,7 @@ class Probe implements ProbeAnswer {
   measure(segment: SealedSegment): void {
     const comparable: ComparableCopy[] = [];
     let hasUnavailableReplica = false;
-    for (const replica of segment.replicaSet.toSorted(compareUtf8)) {
+    for (const replica of this.#holdersOf(segment)) {
       const found = this.#lookUp(segment, replica);
       if (found.kind === 'skipped') {
         this.skip(segment, replica, found.reason);
@@ -142,6 +144,14 @@ class Probe implements ProbeAnswer {
     if (hasUnavailableReplica && !this.#options.partial) return;
 
     for (const found of comparable) this.#compareWithSeal(segment, found);
+  }
+
+  /** The replicas, and the nodes with an overrun stray. */
+  #holdersOf({ name, replicaSet }: SealedSegment): string[] {
+    if (this.#nodesWithStrays.length === 0) return replicaSet.toSorted(compareUtf8);
+
+    const strays = this.#nodesWithStrays.filter(({ strayOverruns }) => strayOverruns?.has(name));
+    return [...new Set([...replicaSet, ...strays.map(({ node }) => node)])].sort(compareUtf8);
   }
 
   #lookUp(segment: SealedSegment, replica: string): Lookup {

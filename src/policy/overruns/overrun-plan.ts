@@ -230,5 +230,6 @@ function describeAction(
     storedBytes,
     surplusBytes: storedBytes - segment.byteSize,
     ...sizeDetailsOf(copy),
+    ...(!segment.replicaSet.includes(replica) && { isStray: true }),
   };
 }

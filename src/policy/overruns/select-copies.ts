@@ -17,6 +17,8 @@ export interface PendingCopy extends CopyName {
   readonly seal: Seal;
   /** Size of the log files at planning time; `null` if the copy was not selected by size. */
   readonly plannedBytes: bigint | null;
+  /** Set if the copy was planned on a node outside the replica set. */
+  readonly isStray?: true;
 }
 
 /** A copy with an interrupted settle, and the end in its marker; `null` if that is unreadable. */
@@ -48,8 +50,14 @@ export function savedSeal({
 }
 
 export function plannedCopy(action: PlannedAction): PendingCopy {
-  const { replica, segment, storedBytes } = action;
-  return { replica, segment, seal: savedSeal(action), plannedBytes: storedBytes };
+  const { replica, segment, storedBytes, isStray } = action;
+  return {
+    replica,
+    segment,
+    seal: savedSeal(action),
+    plannedBytes: storedBytes,
+    ...(isStray && { isStray }),
+  };
 }
 
 /** Selects the copy regardless of its size. Returns `null` unless the metadata has a seal to settle it to. */

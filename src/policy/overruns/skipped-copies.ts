@@ -15,7 +15,7 @@ import {
 /**
  * - `foreign_id`: the segment ID cannot be mapped to a directory
  * - `not_in_metadata`: the metadata does not list the segment
- * - `not_a_replica`: the node is not in the segment's replica set
+ * - `not_a_replica`: the node is not in the segment's replica set, and its copy has no record beyond the seal or is on a serving peer
  */
 export type SkipReason =
   ProbeSkipReason | 'foreign_id' | 'not_in_metadata' | 'not_a_replica' | 'uncertain';
@@ -110,10 +110,14 @@ function segmentsAmong(
 }
 
 /** The copies on a node that the metadata does not assign to it. */
-function* unlisted(snapshot: Snapshot, { node, copies }: NodeCopies): Generator<NamedSkip> {
+function* unlisted(
+  snapshot: Snapshot,
+  { node, copies, strayOverruns }: NodeCopies,
+): Generator<NamedSkip> {
   for (const name of copies.keys()) {
     const segment = snapshot.byName.get(name);
     if (segment?.replicaSet.includes(node)) continue;
+    if (segment?.state === 'sealed' && strayOverruns?.has(name)) continue;
     const id = segment ?? parseSegmentName(name);
     yield { name, id, replica: node, reason: reasonOf(name, segment !== undefined, id !== null) };
   }

@@ -7,6 +7,17 @@ import { logPath, METADATA, Site } from '../../helpers/gate/site.js';
 
 const SEALED = { seq: 0, start: 0, length: 10 };
 
+/** The overruns of outage 300-1. Healing has replaced their nodes. */
+const STRAYS = [
+  ['n1', 'orders-r0-s2'],
+  ['n2', 'orders-r0-s4'],
+  ['n2', 'quiet-r2-s2'],
+] as const;
+
+function copyNameOf([host, segment]: (typeof STRAYS)[number]): string {
+  return `${segment}/malachi@${host}`;
+}
+
 function finishedFailover(hasRaft: boolean): Site {
   const site = new Site([]);
   unpackOutage('300-1', site.cwd, hasRaft);
@@ -24,9 +35,12 @@ describe.each(['plan-overrun', 'settle'])('%s', (command) => {
     const { stdout, stderr } = site.run(`${command} v --metadata old.json`);
     expect(/newer\ssnapshot|stop/.exec(stdout)?.[0]).toMatch(/^newer/);
     site.move('current.json', 'metadata.json');
-    expect(
-      site.run(String(/--out metadata\.json\n {2}malachi (.*)\n/.exec(stderr)?.[1])).status,
-    ).toBe(0);
+    const next = site.run(String(/--out metadata\.json\n {2}malachi (.*)\n/.exec(stderr)?.[1]));
+
+    // Only the overruns of the former primaries remain.
+    const listed = next.stdout.match(/^\S+\/malachi@n\d(?= {2})/gm);
+    expect([next.status, new Set(listed)]).toEqual([1, new Set(STRAYS.map(copyNameOf))]);
+    expect(next.stdout).not.toContain('fenced');
   });
 
   test('warns if every replica exceeds a seal, even in a batch of one copy', () => {
@@ -69,7 +83,9 @@ describe('plan-overrun and a dry run of settle', () => {
   });
 
   test('differ if an old snapshot lacks a roll, but hides no overrun', () => {
-    expect(exitCodes(finishedFailover(true), 'v --metadata old.json')).toEqual([0, 1]);
+    const site = finishedFailover(true);
+    for (const [host, segment] of STRAYS) site.remove(`v/${host}/log/${segment}`);
+    expect(exitCodes(site, 'v --metadata old.json')).toEqual([0, 1]);
   });
 
   test.each([

@@ -108,7 +108,11 @@ test.each<[Kind[], number, ExceedingMajority['evidence'] | null, number]>([
   [['overrun'], 1, 'records', 0],
   [['blank'], 1, null, 0],
   [['corruptFrame'], 1, null, 1],
-  [['overrun', 'exact', 'exact', 'overrun'], 3, null, 0],
+  // The fourth copy is a stray, which may have been a replica when the records were written.
+  [['overrun', 'exact', 'exact', 'overrun'], 3, 'records', 0],
+  [['exact', 'exact', 'exact', 'overrun'], 3, null, 0],
+  [['overrun', 'exact', 'exact', 'blank'], 3, null, 1],
+  [['overrun', 'exact', 'exact', 'unlistable'], 3, null, 0],
   [['overrun', 'overrun', 'exact', 'exact'], 4, null, 0],
   [['overrun', 'overrun', 'blank', 'blank', 'blank'], 5, null, 3],
   [['overrun', 'unlistable', 'exact', 'exact', 'exact'], 5, null, 0],

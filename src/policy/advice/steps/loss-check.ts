@@ -85,9 +85,9 @@ function hasEveryRecord(segment: SegmentDiagnosis): boolean {
  */
 function mayHaveAcknowledgedOverrun({ copies }: SegmentDiagnosis, lostNodes: number): boolean {
   const replicas = copies.filter(({ state }) => state !== 'stray');
-  if (!replicas.some(exceedsSeal)) return false;
+  if (!copies.some(exceedsSeal)) return false;
 
-  const possible = replicas.filter(
+  const possible = copies.filter(
     (copy) => exceedsSeal(copy) || copy.state === 'missing' || copy.state === 'damaged',
   );
   return isMajority(possible.length + lostNodes, replicas.length + lostNodes);

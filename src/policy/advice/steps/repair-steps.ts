@@ -243,10 +243,13 @@ export function settleCommands(
   const rottenNames = new Set(
     copies.flatMap(({ segment, copy }) => (copy.keepsRot ? segment : [])),
   );
+  const idleNodes = inputs.nonReplicaNodes.filter((node) =>
+    copies.every(({ copy }) => copy.node !== node),
+  );
   return [...Map.groupBy(copies, ({ segment }) => rottenNames.has(segment))].map(
     ([dropsRot, targets]) => {
       const options = [
-        ...withoutNodes(optionsOn(host, inputs), inputs.nonReplicaNodes),
+        ...withoutNodes(optionsOn(host, inputs), idleNodes),
         ...namedSegments(targets, listAll || dropsRot),
         { flag: '--all' },
         ...(isPartial ? [{ flag: '--partial' }] : []),

@@ -172,12 +172,14 @@ function withMajorityObstacles(
   segment: string,
   { majorities, snapshot, stopped }: RejoinFacts,
 ): readonly Obstacle[] {
-  const reason = majorities.get(segment)?.reason;
-  if (!reason) return obstacles;
+  const majority = majorities.get(segment);
+  if (!majority) return obstacles;
 
-  const cause = reason === 'unreadable_majority' ? 'unreadable' : 'exceeded_seal';
+  const cause = majority.reason === 'unreadable_majority' ? 'unreadable' : 'exceeded_seal';
   const replicaSet = snapshot.byName.get(segment)?.replicaSet ?? [];
-  const waiting = stopped.filter((node) => replicaSet.includes(node));
+  const waiting = stopped.filter(
+    (node) => replicaSet.includes(node) || majority.nodes.includes(node),
+  );
   const others = obstacles.filter((one) => one.cause !== 'doubted_seal' && one.cause !== cause);
   return [...others, ...waiting.map((node): Obstacle => ({ node, cause, segment }))];
 }

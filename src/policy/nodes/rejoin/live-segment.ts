@@ -164,6 +164,9 @@ function conditionOf(
   if (!isMeasured(copy) || !hasLogFile(copy)) return 'missing';
   if (startsOutside(copy, control)) return 'foreign';
   if (hidesRecords(copy, facts)) return 'corrupt';
+  if (facts.strayOverruns?.get(node) === 'settle')
+    return conditionOfComplete(copy, 'good_after_settle', length);
+  if (facts.strayOverruns?.has(node)) return 'corrupt';
   if (atSeal?.standing === 'good' || atSeal?.standing === 'good_after_settle') {
     return conditionOfComplete(copy, atSeal.standing, length);
   }

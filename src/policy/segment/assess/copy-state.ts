@@ -14,12 +14,17 @@ export const COPY_STATES = Object.keys(COPY_FINDINGS) as ShownState[];
 /** The state of a copy that belongs to the replica set. */
 export type ReplicaState = Exclude<CopyState, 'stray'>;
 
+/** How a stray's records beyond the seal are saved: by `settle`, or by a backup if `settle` cannot truncate the copy. */
+export type StrayOverrun = 'settle' | 'keep';
+
 /** A compared segment, plus the facts that only a diagnosis needs. */
 export interface ComparedFacts extends ComparedSegment {
   /** The node that receives writes; `null` if unknown. */
   readonly primary: string | null;
   /** Copies on nodes outside of the replica set. */
   readonly strays: ReadonlyMap<string, CopyHolding>;
+  /** The strays on stopped nodes that have records beyond the seal. Absent if there are none. */
+  readonly strayOverruns?: ReadonlyMap<string, StrayOverrun>;
   /** Offsets after the sealed end that the metadata assigns to no segment. */
   readonly unowned: OffsetRange | null;
 }

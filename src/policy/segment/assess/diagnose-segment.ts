@@ -231,6 +231,10 @@ function diagnoseStrays(
     const isLeftover = preview.leftovers.includes(node);
     return {
       ...baseDiagnosis(node, copy, 'stray', need),
+      ...(need === 'settle' && {
+        records: sealedRecordsIn(facts.control),
+        ...overrunOf(facts, node),
+      }),
       // A leftover has none of this segment's records, so a start cannot lose any.
       ...(isLeftover && { readable: [], behindDamage: [] }),
       swept: true,
@@ -300,8 +304,9 @@ function mismatchOf(facts: ComparedFacts, node: string) {
   return { mismatch: true as const, records, ...overrunOf(facts, node) };
 }
 
-function overrunOf({ copies, control }: ComparedFacts, node: string) {
-  const [copy, length] = [copies.get(node), sealedRecordsIn(control)];
+function overrunOf({ copies, strays, control }: ComparedFacts, node: string) {
+  const copy = copies.get(node) ?? strays.get(node);
+  const length = sealedRecordsIn(control);
   const records = copy ? recordsOutsideHoles(copy, control) : null;
   const extra = records !== null && length !== null ? BigInt(records) - length : 0n;
   return extra > 0n ? { overrunRecords: extra } : {};

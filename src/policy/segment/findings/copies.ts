@@ -216,8 +216,8 @@ export const strayCopy: Omit<CopyFinding, 'appliesToCopy'> = {
   term: 'stray',
   aliases: ['remove'],
   summary: 'a copy on a node outside the replica set',
-  what: 'No node serves a stray copy. If it has records that the replicas lack, repair uses them and diagnose adds a backup step. If it starts with another record than the replicas, or has expired under a name that can be reused, a plan moves it to the quarantine.',
-  node: 'The node keeps the copy while the segment name is listed, and healing can adopt it.',
+  what: 'No node serves a stray copy. If it has records that the replicas lack, repair uses them and diagnose adds a backup step. If it has records beyond the seal, settle backs them up and truncates it. If it starts with another record than the replicas, or has expired under a name that can be reused, a plan moves it to the quarantine.',
+  node: 'The node keeps the copy while the segment name is listed. Healing can make it a replica again, and then truncates any overrun without a backup. With no more nodes than the replication factor, that happens as soon as the node starts.',
   tone: 'work',
   meaning: 'The node is not in the replica set and does not serve this copy.',
 };

@@ -31,8 +31,11 @@ def causes_in(result):
 
 def exceeded_seals(plan, widest_plan, trusted):
     """The `exceeded` map of a plan. `widest_plan` also covers the segments with a replica that was not read."""
-    planned = {one["segment"] for one in plan["actions"]}
+    planned = {one["segment"] for one in plan["actions"] + plan.get("stray_actions", [])}
     replicas = {one["segment"]: one["replica_set"] for one in widest_plan["seals"]}
+    # Healing can make a stray a replica again, so its node must wait too.
+    for stray in widest_plan.get("stray_actions", []):
+        replicas[stray["segment"]] = replicas[stray["segment"]] + [stray["replica"]]
     ends = {one["segment"]: one["end_offset"] for one in widest_plan["overruns"]}
     return {
         segment: {

@@ -53,9 +53,11 @@ malachi_losses: >-
    | selectattr('malachi_backups', 'defined') | map(attribute='malachi_backups') | flatten) }}
 
 malachi_actions: >-
-  {{ malachi_plan.answer.actions | selectattr('replica', 'eq', malachi_node) | rejectattr('segment', 'in', malachi_withheld) }}
+  {{ (malachi_plan.answer.actions + malachi_plan.answer.stray_actions | default([]))
+   | selectattr('replica', 'eq', malachi_node) | rejectattr('segment', 'in', malachi_withheld) }}
 # The last play reports the errors and the rolled segments of the plan, so no host repeats them.
-malachi_own_batch: "{{ malachi_plan.answer | combine({'actions': malachi_actions, 'errors': [], 'rolled_segments': []}) }}"
+malachi_own_batch: >-
+  {{ malachi_plan.answer | combine({'actions': malachi_actions, 'stray_actions': [], 'errors': [], 'rolled_segments': []}) }}
 malachi_settle_options:
   plan: plan.json
   node: '{{ malachi_node }}={{ malachi_log_root }}'
