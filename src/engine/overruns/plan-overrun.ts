@@ -7,6 +7,8 @@
  *    A seal that a majority exceeds is only reported, because the actions are the server's plan.
  *    The same pass samples each copy of the batch, to say what its overrun is.
  * 4. `reviewBatch` adds the findings that settling cannot fix.
+ *
+ * If running nodes disturb these steps, `planSteadyBatch` repeats them.
  */
 import { copyName } from '../../control-plane/copy-key.js';
 import type {
@@ -24,7 +26,7 @@ import {
   type Refusal,
   type SealEvidence,
 } from '../../policy/metadata/authorize.js';
-import type { BatchFindings } from '../../policy/metadata/batch-findings.js';
+import { newerSegments, type BatchFindings } from '../../policy/metadata/batch-findings.js';
 import { BatchMajorities } from '../../policy/metadata/batch-majorities.js';
 import { sealContextOf, withConfirmation } from '../../policy/metadata/check-seal.js';
 import { NO_FILES } from '../../policy/metadata/cluster-files.js';
@@ -93,6 +95,8 @@ export interface CheckedPlan extends Measurement {
   readonly result: CheckedBatch;
   /** The overruns that were skipped because a replica was not read. */
   readonly waitingOverruns: number;
+  /** The segments on disk that look newer than the metadata. Empty unless the metadata is in doubt. */
+  readonly newerSegments: readonly string[];
 }
 
 /**
@@ -129,7 +133,8 @@ export async function planCheckedBatch(
   const compareWithVolumes = async (evidence: SealEvidence) => {
     const checkedSeals = checkSeals(evidence, measurement, batch.actions);
     const review = await reviewBatch(evidence, measurement, batch, reviewOptions);
-    return { ...checkedSeals, review };
+    const isDoubted = doubtsMetadata(batch) || review.staleMetadataErrors.length > 0;
+    return { ...checkedSeals, review, newer: isDoubted ? newerSegments(evidence) : [] };
   };
   const checked = await withEvidence(disk, inputs, measurement, compareWithVolumes);
   const { sampled, refusals, seals, sealFindings, review } = checked;
@@ -155,7 +160,7 @@ export async function planCheckedBatch(
   };
 
   const waitingOverruns = countWaitingOverruns(skippedOverruns, batch.skipped);
-  return { ...measurement, result, waitingOverruns };
+  return { ...measurement, result, waitingOverruns, newerSegments: checked.newer };
 }
 
 /** Also lists the overruns of all batches, and those that no batch covers. */

@@ -2,11 +2,8 @@
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { OverrunInputs } from '../../engine/overruns/overrun-inputs.js';
 import { runningNodesOf, type RunningNodes } from '../../engine/overruns/observe-cluster.js';
-import {
-  needsAttention,
-  planCheckedBatch,
-  type CheckedBatch,
-} from '../../engine/overruns/plan-overrun.js';
+import { needsAttention, type CheckedBatch } from '../../engine/overruns/plan-overrun.js';
+import { planSteadyBatch } from '../../engine/overruns/steady-plan.js';
 import { emptyRoots, emptyRootText } from '../../engine/cluster/empty-roots.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import { InvalidInputError, type ExitCode } from '../../errors.js';
@@ -29,7 +26,7 @@ export interface PlannedBatch {
 }
 
 /**
- * Runs `planCheckedBatch` on this host. Remote nodes first measure their own copies.
+ * Runs `planSteadyBatch` on this host. Remote nodes first measure their own copies.
  *
  * @throws InvalidInputError as `measureCopies` does, and for an unknown node in `down`.
  */
@@ -40,9 +37,10 @@ export async function planLocalOrRemote(
   progress?: Progress,
 ): Promise<PlannedBatch> {
   const { disk, note } = services;
-  const inputs = isRemote(cluster) ? await measureRemotely(services, cluster, request) : request;
-  const planned = await planCheckedBatch(disk, inputs, progress);
-  const { metadata, selectedMetadata, supplied } = planned;
+  const measure = async (isRepeated: boolean): Promise<OverrunInputs> =>
+    isRemote(cluster) ? measureRemotely(services, cluster, request, isRepeated) : request;
+  const planned = await planSteadyBatch(disk, measure, progress);
+  const { inputs, metadata, selectedMetadata, supplied } = planned;
 
   const { down, failed, trustMetadata } = request;
   const keepUp = down.length > 0 ? requiredNodes(selectedMetadata, down) : null;
@@ -62,10 +60,15 @@ async function measureRemotely(
   { controller }: Resolver,
   { hosts, failedHosts, unconfirmedVolumes }: Cluster,
   inputs: OverrunInputs,
+  isRepeated: boolean,
 ): Promise<OverrunInputs> {
   const { measureHosts } = await import('./measure-hosts.js');
   const request = { ...inputs, hosts, failedHosts, unconfirmedVolumes };
-  return (await measureHosts(await controller(), request)).inputs;
+  const opened = await controller();
+
+  // The first measurement has printed the notes.
+  const note = isRepeated ? () => undefined : opened.note;
+  return (await measureHosts({ ...opened, note }, request)).inputs;
 }
 
 /** @throws InvalidInputError if a node appears in no replica set, which suggests a typo. */

@@ -11,7 +11,7 @@ import {
   type SealEvidence,
   type Verdict,
 } from '../../policy/metadata/authorize.js';
-import type { BatchFindings } from '../../policy/metadata/batch-findings.js';
+import { newerSegments, type BatchFindings } from '../../policy/metadata/batch-findings.js';
 import { BatchMajorities } from '../../policy/metadata/batch-majorities.js';
 import { unownedAfter } from '../../policy/metadata/check-seal.js';
 import { recordSizesOf } from '../../policy/metadata/cluster-files.js';
@@ -41,7 +41,7 @@ export interface CheckedBatch extends Pick<
   /** The findings that the comparison with the volumes adds to `sizeFindings`. */
   readonly volumeFindings: BatchFindings;
   readonly errors: readonly Problem[];
-  /** The summary that `readSteadyBatch` compares with that of the previous reading. */
+  /** The summary that `readSteadily` compares with that of the previous reading. */
   readonly reading: BatchReading;
 }
 
@@ -111,11 +111,6 @@ async function reviewOf(
 
   const options = { failed: failedCopiesOf(inputs), ignores: [] };
   return reviewBatch(evidence, source.measurement, source.plan, options);
-}
-
-/** The segments on disk that look newer than the metadata. */
-function newerSegments({ files, check }: SealEvidence): string[] {
-  return [...new Set(files.segments)].filter((segment) => check?.classify(segment) === 'newer');
 }
 
 function unownedOffsets({ snapshot, files }: SealEvidence): UnownedOffsets[] {

@@ -37,7 +37,7 @@ const ALARM = 'NO COMPLETE COPY';
  * Describes the segments in which no copy that was read reaches the sealed length. A replica that was not
  * read may be complete, so only the other segments raise the alarm.
  *
- * @param mayHaveExpired the segments that a running node may have deleted during the only reading.
+ * @param mayHaveExpired the segments that a running node may have deleted since the metadata was read.
  */
 export function unreachedText(
   segments: readonly UnreachedSegment[],
@@ -55,7 +55,7 @@ function expirySentences(segments: readonly string[]): string[] {
   if (segments.length === 0) return [];
   return [
     `No complete copy of ${namesText(segments)} was found. A node is running, so such a segment may have expired ` +
-      'during the scan. Confirm the finding with malachi diagnose before you start a stopped node.',
+      'since the metadata was read. Confirm the finding with malachi diagnose before you start a stopped node.',
   ];
 }
 

@@ -1,8 +1,10 @@
 /* What `plan-overrun` and `settle` report besides the copies to settle. Both commands derive it here. */
+import { exceptCopies } from '../../control-plane/copy-key.js';
 import type { NodeCopies } from '../../documents/inventory.js';
 import type { SealFindings } from '../../control-plane/lost-safeguards.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
+import type { Doubts } from '../overruns/batch-alarms.js';
 import type { CopyName } from '../overruns/orphaned-fence.js';
 import { isSavedDirectory, type SkippedCopy } from '../overruns/skipped-copies.js';
 import type { SealEvidence } from './authorize.js';
@@ -88,6 +90,29 @@ export function savedFindings(
     ...(fencedFollowers.length > 0 && { fencedFollowers, fencesUnconfirmed: true }),
     ...(unverifiedCopies.length > 0 && { metadataFromMinority: true, unverifiedCopies }),
   };
+}
+
+/** Removes the findings that the routine work of running nodes explains. */
+export function withoutTransientFindings<T extends BatchFindings>(
+  { possiblyExpired = [], fencedFollowers = [], fencesUnconfirmed, ...others }: T,
+  transient: Doubts,
+) {
+  // A possible expiry is reported only to explain the missing copies of its segment, so it goes with them.
+  const segments = new Set([...transient.unreached, ...segmentsOf(transient.unresolved)]);
+  const expired = possiblyExpired.filter((segment) => !segments.has(segment));
+  const fenced = exceptCopies(fencedFollowers, transient.fencedFollowers ?? []);
+
+  return {
+    ...others,
+    ...(expired.length > 0 && { possiblyExpired: expired }),
+    ...(fenced.length > 0 && { fencedFollowers: fenced }),
+    ...(fenced.length > 0 && fencesUnconfirmed && { fencesUnconfirmed }),
+  };
+}
+
+/** The segments on disk that look newer than the metadata. */
+export function newerSegments({ files, check }: SealEvidence): string[] {
+  return [...new Set(files.segments)].filter((segment) => check?.classify(segment) === 'newer');
 }
 
 /** The distinct segments, in order. */

@@ -19,6 +19,17 @@ export interface Doubts {
   /** The segments in which no copy reaches the seal. */
   readonly unreached: readonly string[];
   readonly errors: readonly BatchError[];
+  /** Only for `plan-overrun`, whose exit code they affect. */
+  readonly fencedFollowers?: readonly CopyName[];
+}
+
+export function hasDoubts({
+  unresolved,
+  unreached,
+  errors,
+  fencedFollowers = [],
+}: Doubts): boolean {
+  return unresolved.length + unreached.length + errors.length + fencedFollowers.length > 0;
 }
 
 /** One pass over the metadata and the sizes of all copies. */
@@ -36,12 +47,14 @@ export interface BatchReading extends Doubts {
 }
 
 const alarmOfCopy = (copy: UnresolvedCopy): string => `${copy.finding} ${copyName(copy)}`;
+const alarmOfFence = (copy: CopyName): string => `fenced ${copyName(copy)}`;
 const alarmOfUnreached = (segment: string): string => `unreached ${segment}`;
 const alarmOfError = ({ code, path }: BatchError): string => `${code} ${path}`;
 
 /** Identifies each finding that the routine work of the running nodes may have caused. */
 export function batchAlarms(reading: BatchReading): string[] {
   const { running, peers, selected, refused, unresolved, unreached, errors } = reading;
+  const { fencedFollowers = [] } = reading;
   if (running.length === 0) return [];
   // If every node runs, a selected copy is no alarm: operators preview a settle before they stop its node.
   const selectedOnPeers = selected.filter(({ replica }) => peers.includes(replica));
@@ -49,6 +62,7 @@ export function batchAlarms(reading: BatchReading): string[] {
     ...selectedOnPeers.map((copy) => `selected ${copyName(copy)}`),
     ...refused.map((copy) => `refused ${copyName(copy)}`),
     ...unresolved.filter(({ replica }) => running.includes(replica)).map(alarmOfCopy),
+    ...fencedFollowers.filter(({ replica }) => running.includes(replica)).map(alarmOfFence),
     ...unreached.map(alarmOfUnreached),
     ...errors.map(alarmOfError),
   ];
@@ -74,10 +88,14 @@ export function transientDoubts(previous: BatchReading, latest: BatchReading): D
     // An expiry deletes files while they are read. Routine work causes no other error.
     return error.code === 'ENOENT';
   };
+  const fences = latest.fencedFollowers?.filter((copy) =>
+    isTransient(alarmOfFence(copy), copy.segment),
+  );
   return {
     unresolved: latest.unresolved.filter((copy) => isTransient(alarmOfCopy(copy), copy.segment)),
     unreached: latest.unreached.filter((name) => isTransient(alarmOfUnreached(name), name)),
     errors: latest.errors.filter(isTransientError),
+    ...(fences && { fencedFollowers: fences }),
   };
 }
 
