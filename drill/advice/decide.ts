@@ -1,0 +1,114 @@
+/* Turns the JSON output of `malachi` into an operator's actions. It knows nothing about the incident. */
+import type { Settings } from '../server/settings.ts';
+
+interface Step {
+  readonly kind: string;
+  readonly what: string;
+  readonly commands: readonly string[];
+  readonly nodes: readonly string[];
+  readonly wait_for?: readonly string[];
+  readonly loses?: readonly unknown[];
+}
+
+interface NextCommand {
+  readonly command: string;
+  readonly data_loss: boolean;
+  readonly reason: string;
+}
+
+export interface Output {
+  readonly next?: readonly NextCommand[];
+  readonly steps?: readonly Step[];
+  readonly summary?: { readonly is_healthy?: boolean };
+  /** The result of `apply` includes a new diagnosis. */
+  readonly diagnosis?: Output | null;
+  readonly errors?: readonly { readonly message: string }[];
+}
+
+export type Action =
+  | { readonly kind: 'stop'; readonly nodes: readonly string[] }
+  | { readonly kind: 'run'; readonly command: string }
+  /** Runs the command, and continues with the advice in its output. */
+  | { readonly kind: 'consult'; readonly command: string }
+  | { readonly kind: 'accept_loss'; readonly warning: string }
+  | { readonly kind: 'give_up'; readonly reason: string }
+  | {
+      readonly kind: 'start';
+      readonly nodes: readonly string[];
+      readonly waitFor: readonly string[];
+      readonly settings: Settings;
+    };
+
+export const DIAGNOSE = 'malachi diagnose v';
+
+/** The advice has ended unless the last action is `consult`. */
+export function decide(output: Output, members: readonly string[]): Action[] {
+  const { steps, summary } = output.diagnosis ?? output;
+  // A command with --url needs a host and a login, which only a person can supply.
+  const next = output.next?.find(({ command }) => !command.includes(' --url '));
+  // After a `settle`, the next command is the check that follows the start.
+  const isStartCleared = steps?.some(({ kind }) => kind === 'start') && isCheck(next);
+
+  if (next && !isStartCleared) {
+    const stops = (steps ?? []).filter(({ kind }) => kind === 'stop');
+    return [
+      ...stops.flatMap(actionsOf),
+      ...(next.data_loss ? [{ kind: 'accept_loss', warning: next.reason } as const] : []),
+      { kind: 'consult', command: next.command },
+    ];
+  }
+  if (steps === undefined) {
+    const [error] = output.errors ?? [];
+    return [
+      error ? { kind: 'give_up', reason: error.message } : { kind: 'consult', command: DIAGNOSE },
+    ];
+  }
+  if (steps.length === 0 && summary?.is_healthy)
+    return [{ kind: 'start', nodes: members, waitFor: [], settings: {} }];
+  return followSteps(steps);
+}
+
+const isCheck = (next: NextCommand | undefined): boolean =>
+  next?.command.includes(' --running') === true;
+
+/** A new diagnosis replaces the steps after it. */
+function followSteps(steps: readonly Step[]): Action[] {
+  const diagnosis = steps.findIndex(({ kind }) => kind === 'diagnose');
+  if (diagnosis >= 0) return steps.slice(0, diagnosis + 1).flatMap(actionsOf);
+
+  const manual = steps.find(
+    ({ kind, commands }) => commands.length === 0 && kind !== 'start' && kind !== 'stop',
+  );
+  if (manual) return [{ kind: 'give_up', reason: `a step has no command: ${manual.what}` }];
+  if (!steps.some(({ kind }) => kind === 'start' || kind === 'check'))
+    return [{ kind: 'give_up', reason: 'the advice ends without a start' }];
+  return steps.flatMap(actionsOf);
+}
+
+function actionsOf(step: Step): Action[] {
+  const { kind, what, nodes, commands } = step;
+  const isLossy = what.startsWith('DATA LOSS') || (step.loses ?? []).length > 0;
+  const consent: Action[] = isLossy ? [{ kind: 'accept_loss', warning: what }] : [];
+  switch (kind) {
+    case 'stop':
+      return [{ kind, nodes }];
+    case 'start':
+      return [
+        ...consent,
+        { kind, nodes, waitFor: step.wait_for ?? [], settings: settingsIn(what) },
+      ];
+    case 'diagnose':
+      return commands.map((command) => ({ kind: 'consult', command }));
+    case 'check':
+      // The drill ends every recovery with this check, after its own writes.
+      return [];
+    default:
+      return [...consent, ...commands.map((command) => ({ kind: 'run', command }) as const)];
+  }
+}
+
+/** The server's settings that a text spells out as `NAME=VALUE`. */
+export function settingsIn(text: string): Settings {
+  const matches = text.matchAll(/\b(MALACHI_\w+)=(\w+)/g);
+  return Object.fromEntries(matches.map(([, name, value]) => [String(name), String(value)]));
+}

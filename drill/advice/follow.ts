@@ -1,0 +1,95 @@
+/* An operator who does exactly what `malachi` prints, until the nodes are started. */
+import type { Settings } from '../server/settings.ts';
+import { decide, DIAGNOSE, settingsIn, type Action, type Output } from './decide.ts';
+
+/** Advice that takes more rounds is taken for a loop. */
+const MAX_ROUNDS = 12;
+
+export interface CommandResult {
+  readonly status: number;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/** What the operator can do. */
+export interface Controls {
+  readonly members: readonly string[];
+  run(command: string): Promise<CommandResult>;
+  stop(nodes: readonly string[]): Promise<void>;
+  start(nodes: readonly string[], settings: Settings): void;
+  /** Returns the problems of the nodes that do not become ready. */
+  awaitReady(nodes: readonly string[]): Promise<string[]>;
+}
+
+export class Operator {
+  /** The advised commands that were run, from the first diagnosis. */
+  readonly commands: string[] = [];
+  readonly #controls: Controls;
+  readonly #mayAcceptLoss: boolean;
+  /** The settings that a plan asks for on every node. */
+  #planSettings: Settings = {};
+
+  constructor(controls: Controls, mayAcceptLoss: boolean) {
+    this.#controls = controls;
+    this.#mayAcceptLoss = mayAcceptLoss;
+  }
+
+  /** Throws if the advice fails, loops, or loses data without need. */
+  async recover(): Promise<void> {
+    let output: Output | undefined = await this.#consult(DIAGNOSE);
+    for (let round = 0; output; round++) {
+      if (round === MAX_ROUNDS) throw new Error(`the advice loops at: ${this.commands.at(-1)}`);
+      const actions = decide(output, this.#controls.members);
+      for (const action of actions) output = await this.#perform(action);
+      if (actions.length === 0) return;
+    }
+  }
+
+  async #perform(action: Action): Promise<Output | undefined> {
+    switch (action.kind) {
+      case 'consult':
+        return this.#consult(action.command);
+      case 'run':
+        await this.#run(action.command, [0, 1]);
+        break;
+      case 'stop':
+        await this.#controls.stop(action.nodes);
+        break;
+      case 'start': {
+        const problems = await this.#controls.awaitReady(action.waitFor);
+        if (problems.length > 0) throw new Error(problems.join(', '));
+        this.#controls.start(action.nodes, { ...this.#planSettings, ...action.settings });
+        break;
+      }
+      case 'accept_loss':
+        if (!this.#mayAcceptLoss) throw new Error(`the advice loses data: ${action.warning}`);
+        break;
+      case 'give_up':
+        throw new Error(action.reason);
+    }
+    return undefined;
+  }
+
+  async #consult(command: string): Promise<Output> {
+    if (/^malachi apply .* --apply$/.test(command)) await this.#review(command);
+    // A refusal exits 4, and can still offer a command.
+    const stdout = await this.#run(`${command} --json`, [0, 1, 4]);
+    // In a line with several commands, only the last prints JSON.
+    return JSON.parse(stdout.slice(stdout.lastIndexOf('\n{\n') + 1)) as Output;
+  }
+
+  /** Only the text of a plan lists its settings, each on a line of its own. */
+  async #review(apply: string): Promise<void> {
+    const { stdout } = await this.#controls.run(apply.replace(/ --apply$/, ''));
+    const lines = stdout.split('\n').filter((line) => /^\s*\w+=\w+$/.test(line));
+    this.#planSettings = { ...this.#planSettings, ...settingsIn(lines.join('\n')) };
+  }
+
+  async #run(command: string, expectedCodes: readonly number[]): Promise<string> {
+    this.commands.push(command);
+    const { status, stdout, stderr } = await this.#controls.run(command);
+    if (!expectedCodes.includes(status))
+      throw new Error(`"${command}" exits ${status}: ${stderr.trim().split('\n').at(-1)}`);
+    return stdout;
+  }
+}

@@ -1,0 +1,61 @@
+/* Finds records in a node's files by their values, and damages the files. */
+import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { valueOf } from '../ledger.ts';
+
+function find(volume: string, key: string) {
+  for (const name of globSync('log/*/*.log', { cwd: volume })) {
+    const path = join(volume, name);
+    const bytes = readFileSync(path);
+    const at = bytes.indexOf(valueOf(key));
+    if (at >= 0) return { path, bytes, at };
+  }
+  return undefined;
+}
+
+export const stores = (volume: string, key: string): boolean => find(volume, key) !== undefined;
+
+function locate(volume: string, key: string) {
+  const place = find(volume, key);
+  if (!place) throw new Error(`${volume} does not have the record ${key}`);
+  return place;
+}
+
+/** @param change gets the file's bytes from the start of the record's value. */
+function edit(volume: string, key: string, change: (bytes: Buffer) => void): void {
+  const { path, bytes, at } = locate(volume, key);
+  change(bytes.subarray(at));
+  writeFileSync(path, bytes);
+}
+
+export function flipBit(volume: string, key: string): void {
+  edit(volume, key, (bytes) => bytes.writeUInt8(bytes.readUInt8() ^ 1));
+}
+
+/** Overwrites too much of the record for a reconstruction from this copy. */
+export function overwriteValue(volume: string, key: string): void {
+  edit(volume, key, (bytes) => bytes.fill('?', 0, valueOf(key).length));
+}
+
+/** Blanks the file from within the record, as if the disk had lost the last writes. */
+export function loseWritesFrom(volume: string, key: string): void {
+  edit(volume, key, (bytes) => bytes.fill(0));
+}
+
+/** Adds an empty sealed file after the file with that record. The record's number must be its offset. */
+export function addEmptySealedFile(volume: string, lastKey: string): void {
+  const { path } = locate(volume, lastKey);
+  const offset = Number(lastKey.split(':')[1]) + 1;
+  const stem = String(offset).padStart(basename(path, '.log').length, '0');
+  for (const extension of ['log', 'sealed'])
+    writeFileSync(join(dirname(path), `${stem}.${extension}`), '');
+}
+
+export function removeRaftState(volume: string): void {
+  rmSync(join(volume, 'ra'), { recursive: true });
+}
+
+export function replaceDisk(volume: string): void {
+  rmSync(volume, { recursive: true });
+  mkdirSync(volume);
+}
