@@ -79,7 +79,7 @@ export class Drill {
 }
 
 async function followAdvice(scene: Scene, incident: Incident, transcript: string) {
-  const controls = controlsOf(scene.cluster, transcript);
+  const controls = controlsOf(scene, transcript);
   const operator = new Operator(controls, incident.destroys !== undefined);
   const advised = await outcomeOf(scene, incident, [
     () => operator.recover().then(() => checkBackups(scene)),

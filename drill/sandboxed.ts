@@ -20,7 +20,7 @@ prepareNetwork();
 
 const drill = new Drill(release, scratch);
 const rows: Row[] = [];
-for (const incident of INCIDENTS.filter(({ name }) => names.includes(name))) {
+for (const incident of names.flatMap((name) => INCIDENTS.filter((one) => one.name === name))) {
   const startedAt = performance.now();
   const evidence = join(scratch, 'evidence');
   mkdirSync(evidence);

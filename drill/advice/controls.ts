@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { Cluster } from '../server/cluster.ts';
+import type { Scene } from '../incidents/scene.ts';
 import type { CommandResult, Controls } from './follow.ts';
 
 /** `drill/bin` has an `ssh` that reaches no host. */
@@ -14,7 +14,7 @@ const PATH = [
   process.env['PATH'],
 ].join(':');
 
-export function controlsOf(cluster: Cluster, transcript: string): Controls {
+export function controlsOf({ cluster, client }: Scene, transcript: string): Controls {
   const note = (line: string) => appendFileSync(transcript, `${line}\n`);
   return {
     members: cluster.members,
@@ -32,6 +32,11 @@ export function controlsOf(cluster: Cluster, transcript: string): Controls {
       cluster.start(nodes, settings);
     },
     awaitReady: (nodes) => cluster.awaitReady(nodes),
+    rewind({ group, topic, end }) {
+      note(`# commit offset ${end} of ${topic} for ${group}`);
+      // A client cannot name an offset. Nothing has been written yet, so the offset is the topic's end.
+      return client.commitEnd(topic, group);
+    },
   };
 }
 

@@ -1,12 +1,21 @@
 /* Turns the JSON output of `malachi` into an operator's actions. It knows nothing about the incident. */
 import type { Settings } from '../server/settings.ts';
 
+export interface GroupPosition {
+  readonly group: string;
+  readonly topic: string;
+  /** The offset to commit. */
+  readonly end: number;
+}
+
 interface Step {
   readonly kind: string;
   readonly what: string;
   readonly commands: readonly string[];
   readonly nodes: readonly string[];
   readonly wait_for?: readonly string[];
+  readonly adopting?: readonly string[];
+  readonly consumer_groups?: readonly GroupPosition[];
   readonly loses?: readonly unknown[];
 }
 
@@ -31,6 +40,7 @@ export type Action =
   /** Runs the command, and continues with the advice in its output. */
   | { readonly kind: 'consult'; readonly command: string }
   | { readonly kind: 'accept_loss'; readonly warning: string }
+  | { readonly kind: 'rewind'; readonly position: GroupPosition }
   | { readonly kind: 'give_up'; readonly reason: string }
   | {
       readonly kind: 'start';
@@ -76,14 +86,19 @@ function followSteps(steps: readonly Step[]): Action[] {
   const diagnosis = steps.findIndex(({ kind }) => kind === 'diagnose');
   if (diagnosis >= 0) return steps.slice(0, diagnosis + 1).flatMap(actionsOf);
 
-  const manual = steps.find(
-    ({ kind, commands }) => commands.length === 0 && kind !== 'start' && kind !== 'stop',
-  );
+  const manual = steps.find(needsPerson);
   if (manual) return [{ kind: 'give_up', reason: `a step has no command: ${manual.what}` }];
   if (!steps.some(({ kind }) => kind === 'start' || kind === 'check'))
     return [{ kind: 'give_up', reason: 'the advice ends without a start' }];
-  return steps.flatMap(actionsOf);
+  // The step that stops a group's consumers precedes the start, but its commit needs running nodes.
+  const rewinds = steps
+    .flatMap((step) => step.consumer_groups ?? [])
+    .map((position) => ({ kind: 'rewind', position }) as const);
+  return [...steps.flatMap(actionsOf), ...rewinds];
 }
+
+const needsPerson = ({ kind, commands, consumer_groups }: Step): boolean =>
+  commands.length === 0 && kind !== 'start' && kind !== 'stop' && !consumer_groups;
 
 function actionsOf(step: Step): Action[] {
   const { kind, what, nodes, commands } = step;
@@ -93,10 +108,7 @@ function actionsOf(step: Step): Action[] {
     case 'stop':
       return [{ kind, nodes }];
     case 'start':
-      return [
-        ...consent,
-        { kind, nodes, waitFor: step.wait_for ?? [], settings: settingsIn(what) },
-      ];
+      return [...consent, ...startsOf(step)];
     case 'diagnose':
       return commands.map((command) => ({ kind: 'consult', command }));
     case 'check':
@@ -105,6 +117,19 @@ function actionsOf(step: Step): Action[] {
     default:
       return [...consent, ...commands.map((command) => ({ kind: 'run', command }) as const)];
   }
+}
+
+/** A step names its settings in its text. They apply to all its nodes, except for the adoption. */
+function startsOf({ nodes, what, wait_for: waitFor = [], adopting = nodes }: Step): Action[] {
+  const all = settingsIn(what);
+  const { MALACHI_ADOPT_ORPHANED_LOG_DIR: _, ...shared } = all;
+  const groups = [
+    { nodes: nodes.filter((node) => !adopting.includes(node)), settings: shared },
+    { nodes: adopting, settings: all },
+  ];
+  return groups
+    .filter((group) => group.nodes.length > 0)
+    .map((group) => ({ kind: 'start', waitFor, ...group }));
 }
 
 /** The server's settings that a text spells out as `NAME=VALUE`. */

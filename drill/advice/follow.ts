@@ -1,6 +1,13 @@
 /* An operator who does exactly what `malachi` prints, until the nodes are started. */
 import type { Settings } from '../server/settings.ts';
-import { decide, DIAGNOSE, settingsIn, type Action, type Output } from './decide.ts';
+import {
+  decide,
+  DIAGNOSE,
+  settingsIn,
+  type Action,
+  type GroupPosition,
+  type Output,
+} from './decide.ts';
 
 /** Advice that takes more rounds is taken for a loop. */
 const MAX_ROUNDS = 12;
@@ -19,6 +26,8 @@ export interface Controls {
   start(nodes: readonly string[], settings: Settings): void;
   /** Returns the problems of the nodes that do not become ready. */
   awaitReady(nodes: readonly string[]): Promise<string[]>;
+  /** Commits the position with a client. */
+  rewind(position: GroupPosition): Promise<void>;
 }
 
 export class Operator {
@@ -55,12 +64,14 @@ export class Operator {
       case 'stop':
         await this.#controls.stop(action.nodes);
         break;
-      case 'start': {
-        const problems = await this.#controls.awaitReady(action.waitFor);
-        if (problems.length > 0) throw new Error(problems.join(', '));
+      case 'start':
+        await this.#awaitReady(action.waitFor);
         this.#controls.start(action.nodes, { ...this.#planSettings, ...action.settings });
         break;
-      }
+      case 'rewind':
+        await this.#awaitReady(this.#controls.members);
+        await this.#controls.rewind(action.position);
+        break;
       case 'accept_loss':
         if (!this.#mayAcceptLoss) throw new Error(`the advice loses data: ${action.warning}`);
         break;
@@ -68,6 +79,11 @@ export class Operator {
         throw new Error(action.reason);
     }
     return undefined;
+  }
+
+  async #awaitReady(nodes: readonly string[]): Promise<void> {
+    const problems = await this.#controls.awaitReady(nodes);
+    if (problems.length > 0) throw new Error(problems.join(', '));
   }
 
   async #consult(command: string): Promise<Output> {

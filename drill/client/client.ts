@@ -4,7 +4,7 @@ import type { Cluster } from '../server/cluster.ts';
 import { ADMIN, portsOf } from '../server/settings.ts';
 import { retry } from '../waiting.ts';
 import { Connection, type Account } from './connection.ts';
-import { append, fetchPage, openStream, routeOf, START, type Route } from './requests.ts';
+import { append, commit, fetchPage, openStream, routeOf, START, type Route } from './requests.ts';
 import type { LogRecord } from './wire.ts';
 
 const BATCH_RECORDS = 5;
@@ -59,6 +59,14 @@ export class Client {
   async write(topic: string, batches: number): Promise<void> {
     for (let batch = 0; batch < batches; batch++)
       await retry(`a write to ${topic}`, () => this.writeBatch(topic));
+  }
+
+  /** Sets the group's position to the present end of the topic. */
+  commitEnd(topic: string, group: string): Promise<void> {
+    return this.administer(`a commit of ${group}`, async (connection) => {
+      const { route, end } = await this.read(topic);
+      await commit(connection, route, group, end);
+    });
   }
 
   /** Reads to the end of the topic, and returns the position there. */

@@ -1,6 +1,6 @@
 /* What goes wrong. No incident says how to repair it. */
 import { globSync } from 'node:fs';
-import { commit, setExpiry } from '../client/requests.ts';
+import { setExpiry } from '../client/requests.ts';
 import { keysOf, setFate } from '../ledger.ts';
 import { N1, N2, N3 } from '../server/settings.ts';
 import {
@@ -137,10 +137,7 @@ const EXPIRIES: Incident[] = [
     async cause(scene) {
       const { cluster, client, history } = scene;
       await scene.boot();
-      await client.administer('a commit', async (connection) => {
-        const { route, end } = await client.read('orders');
-        await commit(connection, route, 'billing', end);
-      });
+      await client.commitEnd('orders', 'billing');
       history.groups.set('orders', 'billing');
       await scene.boot([await scene.failOver('orders')]);
       await expireOrders(scene);

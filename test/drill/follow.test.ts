@@ -29,6 +29,7 @@ async function follow(outputs: Record<string, Output | string>, mayAcceptLoss = 
     start(nodes: readonly string[], settings: Record<string, string>) {
       done.push([`start ${nodes.join()}`, ...Object.entries(settings).flat()].join(' '));
     },
+    rewind: ({ group }: { group: string }) => Promise.resolve(void done.push(`rewind ${group}`)),
     awaitReady(nodes: readonly string[]) {
       done.push(...nodes.map((node) => `await ${node}`));
       return Promise.resolve([]);
@@ -65,6 +66,25 @@ test('follows the order and the settings of a staged start', async () => {
     'start a',
     'await a',
     'start b MALACHI_A true',
+  ]);
+});
+
+test('gives the adoption only to the nodes that the step lists for it', async () => {
+  const what = 'Set MALACHI_ADOPT_ORPHANED_LOG_DIR=true on b.';
+  const steps = [step('start', { nodes: ['a', 'b'], adopting: ['b'], what })];
+  expect(await follow({ [DIAGNOSE]: { steps } })).toEqual([
+    'start a',
+    'start b MALACHI_ADOPT_ORPHANED_LOG_DIR true',
+  ]);
+});
+
+test('rewinds a consumer group once the nodes are ready', async () => {
+  const steps = [step('rescue', { consumer_groups: [{ group: 'g' }] }), step('start')];
+  expect(await follow({ [DIAGNOSE]: { steps } })).toEqual([
+    'start a',
+    'await a',
+    'await b',
+    'rewind g',
   ]);
 });
 
