@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import type { Incident } from './incidents/incidents.ts';
 import { TOPICS, type Scene } from './incidents/scene.ts';
 import { keysOf } from './ledger.ts';
-import { shortName } from './server/settings.ts';
+import { hostOf } from './server/settings.ts';
 
 export function copyVolumes(from: string, to: string): void {
   cpSync(join(from, 'v'), join(to, 'v'), { recursive: true, preserveTimestamps: true });
@@ -36,7 +36,7 @@ export function saveFixture(scene: Scene, incident: Incident, server: string, to
   save('ledger.json', Object.fromEntries(acknowledged) as object);
   save('outage.json', {
     server,
-    running: cluster.running.map(shortName),
+    running: cluster.running.map(hostOf),
     events: incident.story,
     other_records: Object.fromEntries(
       history.ledger.entries().filter(([, fate]) => fate !== 'acknowledged'),

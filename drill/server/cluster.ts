@@ -5,7 +5,7 @@ import { closeSync, mkdirSync, openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { untilClear } from '../waiting.ts';
 import { setPartition } from './sandbox.ts';
-import { environmentOf, portsOf, RESOLVER, shortName, type Settings } from './settings.ts';
+import { environmentOf, portsOf, RESOLVER, hostOf, type Settings } from './settings.ts';
 
 export class Cluster implements AsyncDisposable {
   /** Has the volumes in `v`, and the nodes' output in `server`. */
@@ -33,7 +33,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   volumeOf(node: string): string {
-    return join(this.directory, 'v', shortName(node));
+    return join(this.directory, 'v', hostOf(node));
   }
 
   /** Starts those of the nodes that do not run, and waits for none. */
@@ -43,7 +43,7 @@ export class Cluster implements AsyncDisposable {
       this.#reconnect(node);
       const places = { volume: this.volumeOf(node), scratch, resolver: join(scratch, 'inetrc') };
       mkdirSync(places.volume, { recursive: true });
-      const output = openSync(join(scratch, `${shortName(node)}.log`), 'a');
+      const output = openSync(join(scratch, `${hostOf(node)}.log`), 'a');
       const child = spawn(join(this.#release, 'bin', 'malachi'), ['start'], {
         cwd: scratch,
         env: { ...environmentOf(node, this.members, places), ...settings },
@@ -60,7 +60,7 @@ export class Cluster implements AsyncDisposable {
     const unready = await untilClear(async () => {
       if (exits().length > 0) return [];
       const answers = await Promise.all(nodes.map(isReady));
-      return nodes.filter((_, at) => !answers[at]).map((node) => `${shortName(node)} is not ready`);
+      return nodes.filter((_, at) => !answers[at]).map((node) => `${hostOf(node)} is not ready`);
     });
     return [...exits(), ...unready];
   }
@@ -109,7 +109,7 @@ export class Cluster implements AsyncDisposable {
   #exitOf(node: string): string | undefined {
     if (this.#liveProcess(node)) return undefined;
     const code = this.#processes.get(node)?.exitCode;
-    return `${shortName(node)} ${typeof code === 'number' ? `exits ${code}` : 'does not run'}`;
+    return `${hostOf(node)} ${typeof code === 'number' ? `exits ${code}` : 'does not run'}`;
   }
 }
 

@@ -1,10 +1,13 @@
-/* The names, addresses and environment of the nodes. Node `malachi@malachi2` has the volume `n2`. */
+/*
+ * The names, addresses and environment of the nodes. Each volume is named after its node's host,
+ * because nothing else identifies a volume that has lost its Raft state.
+ */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 
-export const N1 = 'malachi@malachi1';
-export const N2 = 'malachi@malachi2';
-export const N3 = 'malachi@malachi3';
+export const N1 = 'malachi@n1';
+export const N2 = 'malachi@n2';
+export const N3 = 'malachi@n3';
 export const THREE_NODES = [N1, N2, N3];
 
 export const ADMIN = { user: 'admin', password: 'drill-admin-password' };
@@ -14,9 +17,8 @@ export type Settings = Readonly<Record<string, string>>;
 const COOKIE = randomBytes(16).toString('hex');
 
 const numberOf = (node: string): number => Number(node.at(-1));
-const hostOf = (node: string): string => `malachi${numberOf(node)}`;
 
-export const shortName = (node: string): string => `n${numberOf(node)}`;
+export const hostOf = (node: string): string => `n${numberOf(node)}`;
 
 /** The address on which the node talks to its peers. Clients use 127.0.0.1. */
 export const peerAddressOf = (node: string): string => `127.0.0.${10 + numberOf(node)}`;
