@@ -35,6 +35,8 @@ export interface ServerRules {
   readonly sealsFencedSegments: boolean;
   /** A node without Raft state forms no group over its peers. It waits until they have admitted it to each group. */
   readonly readmitsMembers: boolean;
+  /** An operator can delete a topic, and a TTL can delete a segment before older ones. */
+  readonly deletesTopics: boolean;
   /** The `malachi.format` of a node that stores batches. */
   readonly batchFormat: number;
 }
@@ -59,6 +61,7 @@ export const DEFAULT_RULES: ServerRules = {
   listsFormatAndLoss: false,
   sealsFencedSegments: false,
   readmitsMembers: false,
+  deletesTopics: false,
   batchFormat: 2,
 };
 
@@ -93,6 +96,7 @@ const SINCE_0_30: ServerRules = {
   listsFormatAndLoss: true,
   sealsFencedSegments: true,
   readmitsMembers: true,
+  deletesTopics: true,
   batchFormat: 3,
 };
 

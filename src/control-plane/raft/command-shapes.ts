@@ -29,6 +29,9 @@ export const FEATURE_VERSIONS = {
   purges: 9,
   holds: 11,
   retirement: 14,
+  declaredLosses: 15,
+  apiTokens: 16,
+  ttls: 21,
 } as const;
 
 /** Most entries have this name, so `commit-reader.ts` reads them without building their terms. */
@@ -153,7 +156,7 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
     since: 10,
     decode: ([id, length, bytes, , at]) => seal({ id, length, bytes, at }),
   },
-  'seal_segment/6': { since: 15, decode: sealWithLosses },
+  'seal_segment/6': { since: FEATURE_VERSIONS.declaredLosses, decode: sealWithLosses },
   'seal_segment/7': {
     since: 21,
     hasFallback: true,
@@ -163,7 +166,7 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
   'seal_blocked_segment/7': { since: 18, decode: blockedSeal },
   'seal_blocked_segment/8': { since: 21, decode: blockedSeal },
   'delete_segment/1': { since: 0, decode: deletion },
-  'delete_segment/2': { since: 21, decode: ttlDeletion },
+  'delete_segment/2': { since: FEATURE_VERSIONS.ttls, decode: ttlDeletion },
   'set_segment_replicas/2': { since: 0, decode: replicaChange },
   'set_segment_replicas/3': { since: 7, decode: replicaChange },
 
@@ -205,12 +208,22 @@ export function decodeCommand(command: RawCommand): MetadataCommand {
   return Object.assign(shape.decode(command.args), { since: shape.since });
 }
 
+interface LossySeal extends Record<'length' | 'byteSize' | 'storedBytes', bigint> {
+  readonly lost: readonly LostStretch[];
+}
+
+interface BlockedSeal extends Record<'accepted' | 'next' | 'byteSize', bigint> {
+  readonly replicas: Term[];
+}
+
 /** The commands that a salvage writes. Each has the oldest shape of its kind, which most releases accept. */
 export const newCommand = {
   createTopic: (topic: string, keyBits: number): RawCommand => ({
     name: 'create_topic',
     args: [{ text: topic }, BigInt(keyBits)],
   }),
+  retireTopic: (topic: string): RawCommand => ({ name: 'retire_topic', args: [{ text: topic }] }),
+  raiseRangeFloor: (seq: number): RawCommand => ({ name: 'raise_floors', args: [BigInt(seq), 0n] }),
   /** Splits one range, or merges two. */
   changeRanges: (parents: readonly Term[]): RawCommand => ({
     name: parents.length === 1 ? 'split_range' : 'merge_ranges',
@@ -227,6 +240,19 @@ export const newCommand = {
   sealSegment: (id: Term, length: bigint, byteSize: bigint, at: bigint): RawCommand => ({
     name: 'seal_segment',
     args: [id, length, byteSize, at],
+  }),
+  /** The segment must have exactly one replica. */
+  sealWithLosses: (id: Term, seal: LossySeal, at: bigint): RawCommand => {
+    const lost = seal.lost.map(({ from, count, bound }) => ({ tuple: [from, count, bound] }));
+    return {
+      name: 'seal_segment',
+      args: [id, seal.length, seal.byteSize, seal.storedBytes, at, lost],
+    };
+  },
+  /** The first of the current replicas stays the primary. */
+  sealBlockedSegment: (id: Term, seal: BlockedSeal, at: bigint): RawCommand => ({
+    name: 'seal_blocked_segment',
+    args: [id, seal.replicas, seal.replicas[0], seal.accepted, seal.next, seal.byteSize, at],
   }),
   deleteSegment: (id: Term): RawCommand => ({ name: 'delete_segment', args: [id] }),
   setReplicas: (id: Term, replicas: Term): RawCommand => ({

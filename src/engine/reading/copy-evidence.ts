@@ -1,6 +1,7 @@
 /* Reads what one copy proves about its segment's metadata: offsets, sizes, age and key positions. */
 import type { Interruptible } from '../../basics/interruptible.js';
 import { itemAt, sumOf } from '../../basics/lists.js';
+import type { LostStretch } from '../../control-plane/lost-offsets.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { keyPosition } from '../../format/digest/key-position.js';
@@ -26,10 +27,13 @@ import { BufferedSource } from '../../format/scan/buffered-source.js';
 import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import { mapPositions } from '../../format/scan/walk.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
+import { parseManifest } from '../../format/sidecar/file-manifest.js';
 import type { Run } from '../../policy/segment/frame-runs/catalogue.js';
 import { scanRuns } from '../../policy/segment/frame-runs/scan-runs.js';
 import type { CopyEvidence, CopyQuery, Extent } from '../../policy/raft/salvage/evidence.js';
 import type { LogFile } from '../copies/copy-files.js';
+import { declaredHolesOf } from '../copies/declared-holes.js';
+import { findManifest } from './check-manifest.js';
 import { RecordDigests } from './record-digests.js';
 import { withLogFile } from './scan-log-file.js';
 
@@ -37,6 +41,11 @@ const KEY_AT = FRAME_HEADER_BYTES + KEY_LENGTH_AT + 4;
 const FLAGS_AT = FRAME_HEADER_BYTES + KEY_LENGTH_AT - 1;
 const CHECKSUM_AT = FRAME_HEADER_BYTES - 4;
 const RECORDS_PER_STEP = 4096;
+const HASH_BITS = 32;
+
+/** The manifest of a file is read only if `sealed` and `manifested` are set. */
+type EvidenceFile = Pick<LogFile, 'path' | 'baseOffset'> &
+  Partial<Pick<LogFile, 'sealed' | 'manifested'>>;
 
 /**
  * Answers a query for one copy. Yields the number of stored bytes read so far.
@@ -45,12 +54,15 @@ const RECORDS_PER_STEP = 4096;
  */
 export function* readCopyEvidence(
   disk: Disk,
-  files: readonly Pick<LogFile, 'path' | 'baseOffset'>[],
+  files: readonly EvidenceFile[],
   query: CopyQuery,
 ): Interruptible<CopyEvidence | null> {
   const [first] = files;
   if (!first) return null;
   const tally = new Tally(query, first.baseOffset);
+  const sidecars = files.map((file) => readSidecars(disk, file));
+  const hasTtls = sidecars.some(({ manifest }) => Number(manifest?.expiry?.stamped) > 0);
+  const ttls = hasTtls && ({ hasTtls } as const);
   const { seal, keyBits } = query;
   if (seal && keyBits === null && seal.end >= first.baseOffset) {
     const bytes = sumOf(files, ({ path }) => disk.stat(path).size);
@@ -66,16 +78,44 @@ export function* readCopyEvidence(
         extents: [seal],
         keys: null,
         ...front,
+        ...ttls,
       };
     }
   }
   let doneBytes = 0;
-  for (const { path, baseOffset } of files)
+  for (const { path, baseOffset, manifest, holes } of sidecars) {
+    const before = tally.sizeBefore(baseOffset);
     doneBytes += yield* withLogFile(disk, path, function* (source, kernel) {
       yield* mapPositions(readFile(source, kernel, baseOffset, tally), (at) => doneBytes + at);
       return source.size;
     });
-  return tally.evidence();
+    // The scan has counted the corrupt frames too, but the seal counts only what the manifest does.
+    if (manifest && holes.length > 0) {
+      const end = holes.reduce((sum, { count }) => sum + count, baseOffset + manifest.records);
+      tally.endFileAt(end, before + Number(manifest.logicalBytes));
+    }
+  }
+  const lost = joinHoles(sidecars.flatMap(({ holes }) => holes));
+  const declared = lost.length > 0 && { declared: { lost, storedBytes: BigInt(doneBytes) } };
+  return { ...tally.evidence(), ...declared, ...ttls };
+}
+
+function readSidecars(disk: Disk, { sealed = false, manifested = false, ...rest }: EvidenceFile) {
+  const file = { ...rest, sealed, manifested };
+  const bytes = findManifest(disk, file, true);
+  const holes = declaredHolesOf(disk, file, { manifest: bytes });
+  return { ...file, manifest: parseManifest(bytes), holes };
+}
+
+/** A lost stretch that spans two files is split between their manifests. */
+function joinHoles(holes: readonly LostStretch[]): LostStretch[] {
+  const lost: LostStretch[] = [];
+  for (const { from, count, bound } of holes) {
+    const last = lost.at(-1);
+    if (!last || last.from + last.count !== from) lost.push({ from, count, bound });
+    else lost[lost.length - 1] = { from: last.from, count: last.count + count, bound };
+  }
+  return lost;
 }
 
 function readFront(
@@ -187,6 +227,8 @@ class Tally {
   #earliest: bigint | null = null;
   #lowest = Infinity;
   #highest = -1;
+  #bitsOfEvery = ~0;
+  #bitsOfAny = 0;
 
   constructor(query: CopyQuery, start: bigint) {
     this.#query = query;
@@ -213,9 +255,22 @@ class Tally {
     );
   }
 
-  /** Returns the logical size before the file. Missing records count with their smallest size. */
+  /** Returns the logical size before the file. */
   beginFile(baseOffset: bigint, isBatch: boolean): number {
     this.#isBatch ||= isBatch;
+    return this.sizeBefore(baseOffset);
+  }
+
+  /** Replaces the totals that the scan of the current file has reached. */
+  endFileAt(end: bigint, bytes: number): void {
+    this.#end = end;
+    this.#bytes = bytes;
+    this.unassignedBytes = 0;
+    if (this.#extents.at(-1)?.end === end) this.#extents.pop();
+  }
+
+  /** Missing records count with their smallest size. */
+  sizeBefore(baseOffset: bigint): number {
     const missingRecords = Number(baseOffset - this.#end);
     if (missingRecords <= 0) return this.#bytes;
     return this.#bytes + Math.max(this.unassignedBytes, missingRecords * MIN_FRAME_BYTES);
@@ -241,7 +296,10 @@ class Tally {
   }
 
   addKey(key: Uint8Array | null): void {
-    const position = keyPosition(key, Number(this.#query.keyBits));
+    const hash = keyPosition(key, HASH_BITS);
+    const position = hash % 2 ** Number(this.#query.keyBits);
+    this.#bitsOfEvery &= hash;
+    this.#bitsOfAny |= hash;
     this.#lowest = Math.min(this.#lowest, position);
     this.#highest = Math.max(this.#highest, position);
   }
@@ -258,6 +316,9 @@ class Tally {
       earliest: this.#earliest,
       firstTimestamp: this.firstTimestamp,
       keys: this.#highest < 0 ? null : { lowest: this.#lowest, highest: this.#highest },
+      ...(this.#highest >= 0 && {
+        hashBits: { every: this.#bitsOfEvery >>> 0, any: this.#bitsOfAny >>> 0 },
+      }),
       ...this.digests?.result(),
     };
   }

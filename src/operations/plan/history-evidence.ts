@@ -6,7 +6,7 @@ import type { History } from '../../policy/raft/merge/histories.js';
 import type { HistoryContents } from '../../policy/raft/merge/history-choices.js';
 import { survivingPieces } from '../../policy/raft/salvage/chain.js';
 import { isRaftRefusal } from '../../policy/raft/salvage/refusal.js';
-import { commandsOf } from '../../policy/raft/salvage/segment-trace.js';
+import { isDeletion } from '../../policy/raft/salvage/survivors.js';
 import { Traces } from '../../policy/raft/salvage/traces.js';
 import { readCommands } from './salvage-raft.js';
 
@@ -17,8 +17,14 @@ export function readRaftHistory(disk: Disk, history: History): HistoryContents |
     const { commands } = readCommands(disk, survivingPieces(history));
     const traces = new Traces(commands, new Map());
     const segments = [...new Set(traces.segments.values())].filter(
-      (segment) => commandsOf(segment, 'delete_segment').length === 0,
+      (segment) => !segment.commands.some(isDeletion),
     );
-    return { topics: [...traces.topics.keys()].sort(), segments: segments.map(({ name }) => name) };
+    const topics = [...traces.topics.values()].filter(
+      ({ lifetime, createdAt }) => lifetime.floor === 0 || createdAt !== null,
+    );
+    return {
+      topics: topics.map(({ name }) => name).sort(),
+      segments: segments.map(({ name }) => name),
+    };
   }, isRaftRefusal);
 }

@@ -28,11 +28,7 @@ import {
   type SegmentDirectory,
 } from '../../policy/raft/salvage/evidence.js';
 import { requireNamedNodes } from '../../policy/raft/salvage/omitted-nodes.js';
-import {
-  ObstacleRefusal,
-  isRaftRefusal,
-  requireNoHoles,
-} from '../../policy/raft/salvage/refusal.js';
+import { ObstacleRefusal, isRaftRefusal } from '../../policy/raft/salvage/refusal.js';
 import {
   admittedCommands,
   groupObstacle,
@@ -243,7 +239,6 @@ async function infer(
 ): Promise<InferredMetadata | Error> {
   try {
     const survivors = readCommands(controller.disk, remains.pieces);
-    requireNoHoles(listingsOf(hosts));
     const { commits, consumers } = survivors;
     const versions = provenVersions(remains, survivors.commands);
     const commands = admittedCommands(survivors.commands, versions);
@@ -268,23 +263,25 @@ async function infer(
     const unheld = [...queries.values()].filter(
       ({ segment }) => !onNodes.has(segment) && inDonors.has(segment),
     );
-    return {
-      ...salvageMetadata({
-        ...remains,
-        versions,
-        hasFlagsGroup,
-        commands,
-        consumers,
-        traces,
-        snapshot,
-        manualCopies: await findManualCopies(controller, hosts, suspects),
-        prefer: request.choices.prefer,
-        evidence: new Map([...evidence, [DONOR, await readDonors(controller, request, unheld)]]),
-        now,
-      }),
-      commits,
+    const edits = salvageMetadata({
+      ...remains,
       versions,
-    };
+      machineVersion: remains.report.machineVersion,
+      hasNewRelease: hosts.some(({ hasNewRelease }) => hasNewRelease),
+      hasAllVolumes: !request.without?.length,
+      hasFlagsGroup,
+      commands,
+      consumers,
+      traces,
+      snapshot,
+      manualCopies: await findManualCopies(controller, hosts, suspects),
+      prefer: request.choices.prefer,
+      evidence: new Map([...evidence, [DONOR, await readDonors(controller, request, unheld)]]),
+      now,
+    });
+    // An insertion can raise the machine version, which would admit these.
+    const unadmitted = new Set(survivors.commands).difference(new Set(commands));
+    return { ...edits, refused: [...edits.refused, ...unadmitted], commits };
   } catch (error) {
     if (error instanceof ObstacleRefusal) throw withSetAside(controller, request, hosts, error);
     if (isRaftRefusal(error)) return error;

@@ -14,7 +14,9 @@ export function segmentsToRemove(
   const named = groups
     .flatMap(({ salvage }) => salvage?.findings ?? [])
     .flatMap(({ kind, subject }) =>
-      kind === 'unlisted' && !snapshot?.byName.has(subject) ? subject : [],
+      (kind === 'unlisted' || kind === 'deleted_topic') && !snapshot?.byName.has(subject)
+        ? subject
+        : [],
     );
   const stored = named.filter((segment) => review.files.copiesOf(segment).length > 0);
   const purged = [...review.leftovers].filter((segment) =>

@@ -1,6 +1,6 @@
 import { DATA_LOSS } from '../../basics/next-command.js';
 import { code, type ExplanationGroup } from './explanation.js';
-import { BACKUP_LACKS, SALVAGE_REFUSES } from '../../policy/common/old-raft-state.js';
+import { BACKUP_LACKS } from '../../policy/common/old-raft-state.js';
 
 export const plans: ExplanationGroup = {
   title: 'Plans and remote hosts',
@@ -57,9 +57,8 @@ export const plans: ExplanationGroup = {
         '"malachi diagnose --plan-out FILE --salvage-raft" keeps the surviving entries of each Raft ' +
         'group, and inserts the topics, splits, merges, segments and seals that later entries and ' +
         'the log directories prove. An oldest segment without a copy can be presumed to have expired. ' +
-        'Lost changes to users, rights, holds, purges and consumer positions cannot be inferred. If ' +
-        'nothing needs inferring, the plan is that of --rebuild-raft. A sharded cluster is refused. ' +
-        `${SALVAGE_REFUSES}.`,
+        'Lost changes to users, API tokens, rights, holds, purges and consumer positions cannot be inferred. If ' +
+        'nothing needs inferring, the plan is that of --rebuild-raft. A sharded cluster is refused.',
       next: `Prefer a recent backup of ra/. ${BACKUP_LACKS}. After a salvage is planned, the dry run of apply lists what can be lost.`,
     },
     {

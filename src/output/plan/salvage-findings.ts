@@ -8,6 +8,8 @@ const TEXT: Readonly<Record<SalvageFinding['kind'], (names: string) => string>> 
     'They can include expired and unacknowledged records.',
   unlisted: (names) =>
     `Left unlisted, because they seem to have expired, are manual copies, or every copy is lost: ${names}.`,
+  deleted_topic: (names) =>
+    `Left unlisted, because their topic was deleted: ${names}. A later topic of the same name keeps its own ranges.`,
   saved: (names) =>
     `The files contradict the saved metadata of ${names}, so it is ignored for the whole range.`,
   donor: (names) =>

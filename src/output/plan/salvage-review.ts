@@ -1,6 +1,7 @@
 /* Says what a salvage of the Raft state puts at stake. It names groups and counts entries, but never shows one. */
 import { count, number, sentenceList } from '../../basics/counting.js';
 import { safeText } from '../../basics/safe-text.js';
+import { FEATURE_VERSIONS } from '../../control-plane/raft/command-shapes.js';
 import { parseSegmentName } from '../../format/layout/names.js';
 import {
   ACLS_GROUP,
@@ -13,6 +14,7 @@ import {
   hasLostCommands,
   lostGroup,
   mayLose,
+  mayLoseTokens,
   salvagedGroups,
   stalledVersion,
   survivesNowhere,
@@ -41,6 +43,8 @@ const INFERRED: Readonly<Record<string, string>> = {
   merge_ranges: 'merge',
   register_segment: 'segment',
   seal_segment: 'seal',
+  seal_blocked_segment: "operator's seal",
+  retire_topic: 'topic deletion',
   set_segment_replicas: 'replica change',
 };
 
@@ -57,6 +61,7 @@ export function renderSalvage(plan: RaftPart, style: Style): string {
     metadata.flatMap(orderSentences),
     metadata.some(hasLostCommands) ? expirySentences(plan) : [],
     metadata.flatMap(findingSentences),
+    metadata.flatMap(releaseSentences),
     metadata.flatMap(consumerSentences),
     accessSentences(groups),
     retentionSentences(groups),
@@ -114,8 +119,10 @@ export function salvageInstructions(
 
 /** Holds come before purges, because a hold must be in effect to refuse a purge. */
 function checksAfterStart(groups: readonly Salvaged[]): string[] {
+  const users = lostGroup(groups, USERS_GROUP);
+  const tokens = users && mayLoseTokens(users) ? ', including API tokens' : '';
   const audits = [
-    ...when(accessSentences(groups).length > 0, 'audit the users and their rights'),
+    ...when(accessSentences(groups).length > 0, `audit the users and their rights${tokens}`),
     ...when(mayLose(groups, 'bindings'), 'check each topic with mix malachi.policy get TOPIC'),
   ];
   const repeats = (['holds', 'purges'] as const)
@@ -136,6 +143,15 @@ function versionSentences(plan: RaftPart): string[] {
   const names = sentenceList(refused.map((feature) => FEATURE_NAMES[feature]));
   return [
     `Until ${sentenceList(absent)} ${absent.length === 1 ? 'runs' : 'run'} with a new disk, the cluster stays at machine version ${version}, and refuses ${names}.`,
+  ];
+}
+
+/** Without a surviving election, only an inferred command raises the version that far. */
+function releaseSentences({ machineVersion, metadataVersion }: Salvaged): string[] {
+  if (machineVersion !== null || !metadataVersion) return [];
+  if (metadataVersion < FEATURE_VERSIONS.retirement) return [];
+  return [
+    `The segments show that the cluster had reached machine version ${metadataVersion}. Run Malachi 0.30 or later, and do not set MALACHI_RA_MACHINE_VERSION below that.`,
   ];
 }
 
@@ -230,6 +246,12 @@ function accessSentences(groups: readonly Salvaged[]): string[] {
     if (users.entries <= 1 + Number(users.machineVersion))
       sentences.push('The default accounts can return.');
   }
+  if (users && mayLoseTokens(users))
+    sentences.push(
+      users.sources.length === 0
+        ? 'All API tokens are lost.'
+        : 'Revoked API tokens can be valid again, and new ones vanish.',
+    );
   if (rights?.sources.length === 0) sentences.push('All granted rights are lost.');
   else if (rights) sentences.push('Revoked rights can return, and new ones vanish.');
   return sentences;
@@ -242,6 +264,7 @@ function retentionSentences(groups: readonly Salvaged[]): string[] {
     ...(lostGroup(groups, FLAGS_GROUP) ? ['cluster flags'] : []),
   ];
   return [
+    ...when(mayLose(groups, 'retirement'), 'A deleted topic can return if its segments remain.'),
     ...(mayLose(groups, 'purges') ? ['Purged records can return.'] : []),
     ...(settings.length > 0 ? [`Changes to ${sentenceList(settings)} can be lost.`] : []),
     ...(mayLose(groups, 'bindings')

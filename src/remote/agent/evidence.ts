@@ -2,13 +2,12 @@
 import { readClusterIdentity } from '../../engine/cluster/one-cluster.js';
 import { listCopyFiles } from '../../engine/copies/copy-files.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
-import { findManifest } from '../../engine/reading/check-manifest.js';
 import { readCopyEvidence } from '../../engine/reading/copy-evidence.js';
 import { runCooperatively } from '../../engine/runtime/event-loop.js';
 import { StorageError } from '../../errors.js';
 import { isShardName } from '../../format/layout/names.js';
-import { declaresHoles, parseManifest } from '../../format/sidecar/file-manifest.js';
 import type { CopyEvidence } from '../../policy/raft/salvage/evidence.js';
+import { rulesOfCopy } from '../../store/node-release.js';
 import type { Requests, Responses } from '../messages.js';
 import type { Agent } from './agent.js';
 import { resolveRoot } from './root-state.js';
@@ -22,13 +21,14 @@ export async function listCopies(agent: Agent): Promise<Responses['copies']> {
   if (problem) throw new StorageError(problem.code, problem.path, problem.message);
   const copies = [...listing.segments()].map((segment) => {
     const { logFiles, fenced } = listCopyFiles(disk, listing.directoryOf(segment));
-    const hasHoles = logFiles.some((file) =>
-      declaresHoles(parseManifest(findManifest(disk, file, true))),
-    );
-    return { segment, start: logFiles[0]?.baseOffset ?? null, isFenced: fenced, hasHoles };
+    return { segment, start: logFiles[0]?.baseOffset ?? null, isFenced: fenced };
   });
+  // The choice for one copy considers the whole log directory.
+  const hasNewRelease = copies
+    .slice(0, 1)
+    .some(({ segment }) => rulesOfCopy(disk, listing.directoryOf(segment))().deletesTopics);
   const hasShards = disk.readDirectory(root).some(({ name }) => isShardName(name));
-  return { clusterName: readClusterIdentity(disk, root), hasShards, copies };
+  return { clusterName: readClusterIdentity(disk, root), hasShards, hasNewRelease, copies };
 }
 
 /** Omits the segments that have no log file on this node. @throws StorageError if a read fails. */

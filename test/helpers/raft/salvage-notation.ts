@@ -4,10 +4,13 @@
  * A log: `create 8, register s0 0, gap, +seal s0 5, split r0`. `s1` is a segment of range 0, `r2s1` one of range 2,
  * and `n1+n2` a replica set. A registration is on n1 to n3, a record has 10 bytes, and an entry's time is its index.
  * `seal21` is a seal in the shape of machine version 21. `other2` is a range of another topic, and any other word an atom.
+ * `retire 4` deletes the topic that starts at r4, and `floors 5` raises the first range of later topics. `lose s0 5 2` seals
+ * s0 with offset 2 lost, `block s0 5` is an operator's seal at offset 5, and `expire` deletes what `sealttl` has sealed.
  * Marks give the result of a salvage: `+` is inserted, `-` is omitted, and `!` is left out as refused.
  *
  * Copies: `s0 0-5, r1s0 0-2 n1+n4 keys=0-127 time=7 batch`. The end is exclusive, and `time` is the first record's.
  * `fenced` adds a fence, and `s1 n2 fenced` is a directory with nothing else. `size=11` sets the bytes of a record.
+ * `hole=2` declares offset 2 lost in a manifest, and `ttl` counts records with a TTL there.
  * `donor` in place of the nodes puts a copy into a donor. Saved metadata has the same form, and `open` marks an active segment.
  */
 import { addTo } from '../../../src/basics/lists.js';
@@ -42,6 +45,8 @@ function numbersOf(segment: string): [range: number, seq: number] {
 }
 
 const rangeId = (seq: number): Buffer => tuple('orders', seq);
+const replicaOf = (node: string): Buffer =>
+  tuple(atom('Elixir.Malachi.LogReplication'), atom(node));
 
 function valueOf(word: string): Value {
   if (/^\d+$/.test(word)) return Number(word);
@@ -49,7 +54,7 @@ function valueOf(word: string): Value {
   if (/^(r\d+)?s\d+$/.test(word)) return tuple(rangeId(numbersOf(word)[0]), numbersOf(word)[1]);
   if (/^other\d+$/.test(word)) return tuple('other', Number(word.slice(5)));
   if (!/^n\d/.test(word)) return atom(word);
-  return word.split('+').map((node) => tuple(atom('Elixir.Malachi.LogReplication'), atom(node)));
+  return word.split('+').map(replicaOf);
 }
 
 function commandOf(entry: string): [name: string, ...args: Value[]] {
@@ -75,7 +80,7 @@ function commandOf(entry: string): [name: string, ...args: Value[]] {
         'commit_offset',
         'billing',
         'orders',
-        map([rangeId(0), tuple(0, 0)]),
+        map([arg(1, rangeId(0)), tuple(0, 0)]),
         Number(words[0]) * 2 ** 32 + 1,
       ];
     case 'split':
@@ -109,7 +114,34 @@ function commandOf(entry: string): [name: string, ...args: Value[]] {
       return ['commit_offset', 'billing', 'orders', map(...positions)];
     }
     default:
-      return [verb, ...args];
+      return newerCommandOf(verb, words) ?? [verb, ...args];
+  }
+}
+
+/** The commands that only release 0.30 has. */
+function newerCommandOf(verb: string, words: readonly string[]): [string, ...Value[]] | null {
+  const [id = 0] = words.map(valueOf);
+  const [, length = 0, hole = 0] = words.map(Number);
+  const bytes = RECORD_BYTES * length;
+  switch (verb) {
+    case 'retire':
+      return ['retire_topic', 'orders', id];
+    case 'floors':
+      return ['raise_floors', id, 0];
+    case 'lose': {
+      const lost = [tuple(hole, 1, atom('exact'))];
+      return ['seal_segment', id, length, bytes - RECORD_BYTES, bytes, 0, lost];
+    }
+    case 'block': {
+      const [replicas, head] = [valueOf(ALL_NODES), replicaOf('n1')];
+      return ['seal_blocked_segment', id, replicas, head, length, length + 2 ** 40, bytes, 0];
+    }
+    case 'sealttl':
+      return ['seal_segment', id, length, bytes, bytes, 0, [], tuple(atom('all'), 1)];
+    case 'expire':
+      return ['delete_segment', id, atom('ttl')];
+    default:
+      return null;
   }
 }
 
@@ -126,6 +158,17 @@ export function survivorsOf(log: string): Survivors {
 
 const hasLogFile = (item: string): boolean => !/^\w+ [n\d+]+ fenced$/.test(item);
 
+/** Only the bits that all positions between the bounds share are constant. */
+function hashBitsOf(lowest: number, highest: number) {
+  const varying = 2 ** (32 - Math.clz32(lowest ^ highest)) - 1;
+  return { every: lowest & ~varying, any: (lowest | varying | ~0xff) >>> 0 };
+}
+
+function declarationOf(hole: number, bytes: number) {
+  const lost = [{ from: BigInt(hole), count: 1n, bound: 'exact' } as const];
+  return { lost, storedBytes: BigInt(bytes) };
+}
+
 /** By node. The volumes of n1 to n3 are always given. */
 export function evidenceOf(copies: string): Map<string, CopyEvidence[]> {
   const evidence = new Map(ALL_NODES.split('+').map((node) => [node, [] as CopyEvidence[]]));
@@ -135,6 +178,7 @@ export function evidenceOf(copies: string): Map<string, CopyEvidence[]> {
     const [start = 0, end = 0] = field(/ (\d+)-(\d+)/);
     const [[lowest, highest], [time]] = [field(/keys=(\d+)-(\d+)/), field(/time=(\d+)/)];
     const [recordBytes = RECORD_BYTES] = field(/size=(\d+)/);
+    const [hole = Infinity] = field(/hole=(\d+)/);
     const isBatch = item.endsWith('batch');
     const copy = {
       segment: `orders-r${range}-s${seq}`,
@@ -145,11 +189,14 @@ export function evidenceOf(copies: string): Map<string, CopyEvidence[]> {
       offsets: end > start ? [{ first: BigInt(start), last: BigInt(end - 1) }] : [],
       extents: Array.from({ length: isBatch ? 0 : end - start }, (_, n) => ({
         end: BigInt(start + n + 1),
-        bytes: BigInt((n + 1) * recordBytes),
+        bytes: BigInt((start + n < hole ? n + 1 : n) * recordBytes),
       })),
       earliest: time === undefined ? null : BigInt(time),
       firstTimestamp: time === undefined ? null : BigInt(time),
       keys: lowest === undefined || highest === undefined ? null : { lowest, highest },
+      ...(lowest !== undefined && { hashBits: hashBitsOf(lowest, Number(highest)) }),
+      ...(hole < end && { declared: declarationOf(hole, (end - start) * recordBytes) }),
+      ...(item.includes('ttl') && { hasTtls: true as const }),
     };
     const nodes = item.includes('donor') ? [DONOR] : item.match(/n\d/g);
     for (const node of nodes ?? ALL_NODES.split('+')) addTo(evidence, node, copy);
@@ -177,7 +224,16 @@ export function segmentIn(traces: Traces, segment: string) {
 }
 
 export type Circumstances = Partial<
-  Pick<SalvageInputs, 'lastSure' | 'isTailLost' | 'versions' | 'hasFlagsGroup' | 'prefer'>
+  Pick<
+    SalvageInputs,
+    | 'lastSure'
+    | 'isTailLost'
+    | 'versions'
+    | 'hasFlagsGroup'
+    | 'prefer'
+    | 'machineVersion'
+    | 'hasNewRelease'
+  >
 > & {
   readonly saved?: string;
 };
@@ -219,6 +275,9 @@ export function inputsOf(log: string, copies = '', circumstances: Circumstances 
     lastSure: Infinity,
     isTailLost: false,
     versions: [{ index: 0, version: 12 }],
+    machineVersion: 12 as number | null,
+    hasNewRelease: false,
+    hasAllVolumes: true,
     hasFlagsGroup: false,
     now: NOW,
     ...circumstances,
@@ -230,7 +289,12 @@ function describeInsertion({ name, subject, args }: Insertion): string {
   const nodes = args.flatMap((arg) => (Array.isArray(arg) ? arg.map(nodeOf).join('+') : []));
   const [length = 0, bytes] = numbers;
   const subjects = subject.replace(/orders-(r0-)?|and |-/g, '');
+  const hole = Array.isArray(args[5]) ? elementsOf(args[5][0])[0] : undefined;
+  if (hole !== undefined) return `+lose ${subjects} ${length} ${Number(hole)}`;
   const words = {
+    retire_topic: ['retire'],
+    raise_floors: ['floors', length],
+    seal_blocked_segment: ['block', subjects, length],
     create_topic: ['create', ...numbers],
     register_segment: ['register', subjects, ...numbers, ...nodes.filter((n) => n !== ALL_NODES)],
     seal_segment: ['seal', subjects, length, ...(bytes === RECORD_BYTES * length ? [] : [bytes])],

@@ -1,11 +1,10 @@
 /* Diagnoses and salvages the Raft state of whole nodes of release 0.30.0. */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { crc32 } from 'node:zlib';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readRaftMetadata } from '../../../src/library/raft-metadata.js';
 import { CurrentCluster, entriesOfWal } from '../../helpers/raft/current-cluster.js';
-import { uint } from '../../helpers/raft/encoder.js';
+import { DamagedCluster } from '../../helpers/raft/damaged-cluster.js';
 import { findFile } from '../../helpers/raft/volumes.js';
 
 const SALVAGE = '--salvage-raft';
@@ -34,38 +33,35 @@ test('a salvage keeps a pinned log at its machine version, and lists the same se
   expect(cluster.state()).toEqual(cluster.expected);
 });
 
-test('the offer of a salvage states its limit, and the salvage refuses a log that retires a topic', () => {
+test('a salvage keeps a surviving deletion, and leaves the directories to the sweep', () => {
   const cluster = withLostElection('deleted');
-  expect(cluster.plan('--rebuild-raft')).toContain(
-    "the salvage is refused after a topic's deletion",
+  cluster.repair(SALVAGE);
+  expect(cluster.state()).toEqual(cluster.expected);
+  expect(existsSync(join(cluster.cwd, 'v/n1/log/scratch-r0-s0'))).toBe(true);
+});
+
+test('without any entry, a salvage keeps only the later of two topics with one name, and saves the other', () => {
+  const cluster = new DamagedCluster('whole-0.30/three-retention');
+  cluster.loseRaft();
+  expect(cluster.repair(SALVAGE)).toMatch(
+    /their topic was deleted: again-r0-s0.*machine version 14\. Run Malachi 0\.30.*All API tokens are lost/,
   );
-  expect(cluster.run('diagnose', 'v', '--plan-out', 'plan.json', SALVAGE)).toMatchObject({
-    status: 4,
-    text: expect.stringMatching(/entry \d+ deletes topic scratch.*Start no node yet/) as string,
-  });
+  expect(cluster.paths('n1/log/again-*').map((path) => basename(path))).toEqual([
+    'again-r1-s0',
+    'again-r1-s1',
+  ]);
+  expect(readFileSync(cluster.at('plan.json.discarded'), 'utf8')).toContain('again:00000');
 });
 
-test('a salvage refuses a copy whose manifest declares lost offsets', () => {
-  const cluster = new CurrentCluster('raft-0.30/pinned');
-  const path = findFile(join(cluster.cwd, 'v/n1/log'), '.manifest');
-  writeFileSync(path, withHole(readFileSync(path)));
-  cluster.empty(cluster.nodes, 'ra');
-
-  expect(cluster.run('diagnose', 'v').text).toContain('or a declared loss');
-  expect(cluster.run('diagnose', 'v', '--plan-out', 'plan.json', SALVAGE)).toMatchObject({
-    status: 4,
-    text: expect.stringMatching(/a manifest of \S+ on \S+ declares lost offsets/) as string,
-  });
+test('without any entry, a salvage restores declared losses, and changes no copy', () => {
+  const cluster = new DamagedCluster('whole-0.30/rot-after');
+  const logs = () => [...cluster.files()].filter(([path]) => /(events|jobs)-r0-s1/.test(path));
+  const before = logs();
+  cluster.loseRaft();
+  cluster.repair(SALVAGE);
+  expect(logs()).toEqual(before);
+  expect(cluster.run('diagnose v').status).toBe(0);
 });
-
-/** Turns a manifest into one of version 2, without a segment name and with one hole. */
-function withHole(manifest: Buffer): Buffer {
-  const [commonBytes, holeBytes] = [34, 25];
-  const common = Buffer.from(manifest.subarray(0, commonBytes)).fill(2, 4, 5);
-  const [baseOffset, nameLength, holeCount] = [uint(0, 8), uint(0, 2), uint(1, 2)];
-  const body = Buffer.concat([common, baseOffset, nameLength, holeCount, Buffer.alloc(holeBytes)]);
-  return Buffer.concat([body, uint(crc32(body), 4)]);
-}
 
 test('the directories of a retired topic are leftovers, although its segment was active', () => {
   const { stdout } = new CurrentCluster('raft-0.30/deleted').run('diagnose', 'v', '--json');

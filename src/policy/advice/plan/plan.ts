@@ -162,6 +162,7 @@ export interface GroupSalvage {
  * - `hold`, `purge`, `binding`: such a surviving command of the topic is not in effect
  * - `early_purge`: a purge that follows a gap hides stored records of the segment
  * - `shortened_purge`: a purge now ends at the offset at which the range resumes
+ * - `deleted_topic`: the segment belongs to a deleted topic. The plan saves its records, and removes the copies
  */
 export const SALVAGE_FINDINGS = [
   'reused',
@@ -174,6 +175,7 @@ export const SALVAGE_FINDINGS = [
   'binding',
   'early_purge',
   'shortened_purge',
+  'deleted_topic',
 ] as const;
 
 export interface SalvageFinding {

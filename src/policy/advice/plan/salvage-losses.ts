@@ -44,13 +44,18 @@ function possibleVersion({ machineVersion, mayLackUpgrade }: GroupSalvage): numb
 }
 
 /** Whether the lost entries of the metadata can include commands of this feature. */
-export function mayLose(groups: readonly Salvaged[], feature: Feature): boolean {
+export function mayLose(groups: readonly Salvaged[], feature: Feature | 'retirement'): boolean {
   return groups.some(
     (one) =>
       storesTopics(one.group) &&
       hasLostCommands(one) &&
       possibleVersion(one) >= FEATURE_VERSIONS[feature],
   );
+}
+
+/** Whether the lost entries of the users can include API tokens, or their revocations. */
+export function mayLoseTokens(users: Salvaged): boolean {
+  return possibleVersion(users) >= FEATURE_VERSIONS.apiTokens;
 }
 
 export interface StalledVersion {

@@ -6,7 +6,6 @@ import { strandedNodes, laterNodes } from '../../nodes/start/decide-start.js';
 import { hasFailedFirstBoot } from '../../nodes/start/first-boot.js';
 import {
   decideRebuild,
-  maySalvageBeRefused,
   renamesOf,
   type OfferFacts,
   type RebuildOffer,
@@ -16,7 +15,7 @@ import type { StepInputs } from './step-inputs.js';
 import { does, movesManualCopy, type Choice, type Step } from './step.js';
 import { carriedInputs } from '../../commands/carried-inputs.js';
 import { diagnoseCall, planOutFor } from '../../commands/diagnose-call.js';
-import { BACKUP_LACKS, SALVAGE_REFUSES } from '../../common/old-raft-state.js';
+import { BACKUP_LACKS } from '../../common/old-raft-state.js';
 
 const SALVAGE: GivenOption = { flag: '--salvage-raft' };
 
@@ -139,8 +138,7 @@ function textOf(
   const when =
     offer.kind === 'salvage'
       ? `${salvageOpening(offer.reason, inputs)}, because ${REASONS[offer.reason]}. ` +
-        'It infers the missing metadata from the segments, and the plan lists what can be lost' +
-        (maySalvageBeRefused(inputs.raftRemains) ? `. ${SALVAGE_REFUSES}` : '')
+        'It infers the missing metadata from the segments, and the plan lists what can be lost'
       : isForbidden
         ? 'Plan a rebuild from the surviving Raft state. The plan lists any risk, and applying it backs up the old state'
         : strandedNodes(inputs.start).length > 0

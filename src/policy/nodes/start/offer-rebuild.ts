@@ -100,17 +100,6 @@ export function decideRebuild(facts: OfferFacts): RebuildOffer {
   return { kind: 'rebuild' };
 }
 
-/** Whether the cluster may have used a feature that a salvage refuses. A diagnosis does not read far enough to know. */
-export function maySalvageBeRefused({ directories }: RaftRemains): boolean {
-  const members = directories.flatMap((directory) => directory.members);
-  // A fault can hide the election that raised the version.
-  const isVersionKnown = members.some(({ readUntil }) => readUntil === 'end');
-  return (
-    !isVersionKnown ||
-    members.some(({ machineVersion }) => machineVersion >= FEATURE_VERSIONS.retirement)
-  );
-}
-
 /** The pairs of node names, if volumes were also started under exactly one other name each. */
 export function renamesOf({ leftovers }: StartDecision): { from: string; to: string }[] {
   if (leftovers.some(({ otherNames }) => otherNames.length > 1)) return [];

@@ -91,7 +91,7 @@ export function correctingCommands(
     dataLoss: true,
     reason:
       `Only if a salvage ${mistake}, move the Raft state aside and salvage again. ` +
-      'This discards its users, rights and consumer positions. ' +
+      'This discards its users, API tokens, rights and consumer positions. ' +
       'Delete ra/assumed-* once the cluster runs, because it contains password hashes.',
   };
   return rank([...(group === undefined ? [] : [keeping]), startingOver], null);

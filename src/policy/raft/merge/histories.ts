@@ -9,7 +9,6 @@ import {
 import { RefusedError } from '../../../errors.js';
 import { showsSharding } from '../../../format/raft/groups.js';
 import type { Remedy } from '../../commands/remedy.js';
-import { SALVAGE_REFUSES } from '../../common/old-raft-state.js';
 
 export interface SurvivingSnapshot {
   readonly index: number;
@@ -54,7 +53,8 @@ export function floorOf(snapshot: SurvivingSnapshot | null): number {
 export const SALVAGE: Remedy = {
   options: [{ flag: '--salvage-raft' }],
   dataLoss: true,
-  reason: `Plan a salvage. It infers the missing metadata from the segments, and the plan lists what can be lost. ${SALVAGE_REFUSES}.`,
+  reason:
+    'Plan a salvage. It infers the missing metadata from the segments, and the plan lists what can be lost.',
 };
 
 /** A salvage refuses sharded clusters, and cannot renumber a log with a snapshot or of a deleted group. */

@@ -76,8 +76,15 @@ export function versionSteps(
     index: first,
     version: elections.find(({ index }) => index > first)?.version ?? highest,
   }));
-  const steps: typeof elections = [];
-  for (const step of [...elections, ...afterGaps].sort((a, b) => a.index - b.index))
+  return risingSteps([...elections, ...afterGaps]);
+}
+
+/** Orders the steps, and keeps those that raise the version. */
+export function risingSteps<Step extends { readonly index: number; readonly version: number }>(
+  all: readonly Step[],
+): Step[] {
+  const steps: Step[] = [];
+  for (const step of all.toSorted((a, b) => a.index - b.index))
     if (step.version > 0 && steps.every(({ version }) => version < step.version)) steps.push(step);
   return steps;
 }

@@ -15,6 +15,7 @@ import type { SalvageFinding } from '../../advice/plan/plan.js';
 import type { Copies } from './copies.js';
 import type { DraftLog } from './draft.js';
 import { refuseSegment } from './refusal.js';
+import { recordsEndOf } from './seals.js';
 import { FIRST_OFFSET, type Losses } from './segments.js';
 import { seqOf, type RaftCommand, type Consumer, type ConsumerProgress } from './survivors.js';
 import {
@@ -55,6 +56,7 @@ export function checkResult(result: SalvageResult): SalvageFinding[] {
   const findings = [...traces.stored.values()].flatMap((segment) =>
     checkDirectory(result, segment),
   );
+  findings.push(...checkDeletedTopics(result));
   for (const { segment } of traces.unusedDonations)
     findings.push({
       kind: 'donor',
@@ -67,6 +69,19 @@ export function checkResult(result: SalvageResult): SalvageFinding[] {
   return [...findings, ...commands.flatMap((command) => checkSetting(result, command))];
 }
 
+/** The sweep removes the directories of a topic whose deletion survives. The plan saves the records of any other. */
+function checkDeletedTopics({ draft, traces, commands }: SalvageResult): SalvageFinding[] {
+  const logged = new Set(
+    commands.flatMap(({ kind, index }) => (kind === 'retire_topic' ? index : [])),
+  );
+  const retired = new Set(
+    draft.state.deleted.flatMap(({ name, isRetired }) => (isRetired ? name : [])),
+  );
+  return [...traces.ofDeletedTopics]
+    .filter(([name, { lifetime }]) => !logged.has(lifetime.deletedAt) || !retired.has(name))
+    .map(([name, topic]) => ({ kind: 'deleted_topic', topic: topic.name, subject: name }));
+}
+
 /** A listed directory has the start and the size of its entry, and its records are on its replicas. */
 function checkDirectory(result: SalvageResult, segment: SegmentTrace): SalvageFinding[] {
   const { draft, copies, lastCertain } = result;
@@ -77,9 +92,11 @@ function checkDirectory(result: SalvageResult, segment: SegmentTrace): SalvageFi
   if (diskStart !== null && diskStart !== startOffset)
     throw refuseSegment(name, 'does not start at the offset that the log registers');
   const end = seal ? startOffset + seal.length : (copies.longestEnd(segment) ?? startOffset);
+  const lost = seal?.lost;
+  const recordsEnd = recordsEndOf({ end, lost });
   // Copies that all end before the seal are an ordinary loss, unless they may be those of a later segment.
-  const isShorterSegment = mayBeReused(segment) && (copies.longestEnd(segment) ?? end) < end;
-  if (seal && (isShorterSegment || !copies.sizeFits(segment, { end, bytes: seal.byteSize })))
+  const isShorterSegment = mayBeReused(segment) && (copies.longestEnd(segment) ?? end) < recordsEnd;
+  if (seal && (isShorterSegment || !copies.sizeFits(segment, { end, bytes: seal.byteSize, lost })))
     throw refuseSegment(name, 'has another size than its seal');
   const isExceeded = copies.mostlyExceed(segment, end);
   if (isExceeded && !isOverrun(result, segment, end))
@@ -87,7 +104,7 @@ function checkDirectory(result: SalvageResult, segment: SegmentTrace): SalvageFi
   const better =
     isExceeded && needsConfirmation(result, segment, replicas, end)
       ? copies.holdingReplicas(segment, replicas)
-      : copies.betterReplicas(segment, replicas, end);
+      : copies.betterReplicas(segment, replicas, recordsEnd);
   if (better) draft.insert(range.topic.name, name, newCommand.setReplicas(id, better));
   // After a gap, nothing shows whether the server accepted a purge.
   const isHidden =
@@ -222,6 +239,7 @@ function rewind(
   { topic, group, progress }: Consumer,
 ): SalvageFinding[] {
   const positions = [...progress].flatMap(([seq, bySource]): (readonly [Term, Term])[] => {
+    if (seq < traces.topic(topic).lifetime.floor) return [];
     const range = rangeTraceOf(traces.topic(topic), seq);
     const state = draft.state.ranges.get(range.key);
     // A topic that is created again would inherit the position.
@@ -274,12 +292,18 @@ function parentOffset(
   return isCurrent && end !== null && last > end ? end : null;
 }
 
-/** A commit fences all lower generations, so a group whose openings are lost could never commit again. */
-function reopenGroups({ draft, consumers }: SalvageResult): void {
+/**
+ * A commit fences all lower generations, so a group whose openings are lost could never commit again. A group's epoch
+ * starts at the floor that the deleted topics have left, so the state machine must count the openings.
+ */
+function reopenGroups({ draft, traces, consumers }: SalvageResult): void {
   if (draft.version < FEATURE_VERSIONS.consumerGroups) return;
-  for (const { topic, group, epoch, opened } of consumers)
-    for (let openings = opened; openings < epoch; openings++)
+  for (const { topic, group, epoch, progress } of consumers) {
+    const { floor } = traces.topic(topic).lifetime;
+    if (floor > 0 && progress.keys().every((range) => range < floor)) continue;
+    while (draft.epochOf(topic, group) < epoch)
       draft.insert(topic, group, newCommand.openGroup(topic, group));
+  }
 }
 
 /** A purge beyond the offset at which its range resumes would hide the next records. It is made to end there. */

@@ -13,15 +13,16 @@ import { UNKNOWN_FACTS, type ClusterFiles } from '../../metadata/cluster-files.j
 import type { HistoryChoice } from '../../advice/plan/plan.js';
 import { DONOR, type ByNode, type CopyEvidence, type Extent } from './evidence.js';
 import type { RangeFacts } from './range-history.js';
+import { measurableExtent, type SealExtent } from './seals.js';
 import type { TiedHistory } from './ties.js';
-import type { RangeTrace, SegmentTrace } from './segment-trace.js';
+import type { RangeTrace, SegmentTrace, TopicTrace } from './segment-trace.js';
 import { isMajority, overlapsEveryMajority } from '../../../basics/majority.js';
 
 const REPLICA_SERVER = 'Elixir.Malachi.LogReplication';
 /** The server's default replication factor. */
 const USUAL_REPLICAS = 3;
 
-const replicaOf = (node: string): Term => ({ tuple: [REPLICA_SERVER, node] });
+export const replicaOf = (node: string): Term => ({ tuple: [REPLICA_SERVER, node] });
 
 type NodeCopy = CopyEvidence & { readonly node: string; readonly first: FirstRecord | null };
 
@@ -216,7 +217,11 @@ export class Copies {
   }
 
   /** Whether a copy that reaches the offset has that size there, or no copy reaches it. */
-  sizeFits(segment: SegmentTrace, { end, bytes }: Extent): boolean {
+  sizeFits(segment: SegmentTrace, seal: SealExtent): boolean {
+    const measurable = measurableExtent(seal);
+    if (!measurable) return true;
+
+    const { end, bytes } = measurable;
     const sizes = this.#of(segment)
       .filter(({ start }) => start === segment.diskStart)
       .flatMap(({ extents }) => extents.filter((extent) => extent.end === end));
@@ -270,6 +275,52 @@ export class Copies {
       .reduce(smaller, end);
     const bytes = extent.bytes + BigInt(MIN_FRAME_BYTES) * (next - extent.end);
     return next < end ? bytes + this.sizeOf(segment, next, end) : bytes;
+  }
+
+  /** The seal that the manifests of a live copy declare; `null` unless they declare holes. */
+  declaredSeal(segment: SegmentTrace, members: readonly string[]) {
+    for (const { start, end, extents, declared } of this.#live(segment, members)) {
+      const extent = extents.findLast((one) => one.end === end);
+      if (declared && extent && start === segment.diskStart) return { ...extent, ...declared };
+    }
+    return null;
+  }
+
+  /** Whether some record of the topic is known to have had a TTL. */
+  haveTtls({ ranges }: TopicTrace): boolean {
+    const segments = ranges.values().flatMap(({ proven }) => proven);
+    return segments.some((segment) => this.#of(segment).some(({ hasTtls }) => hasTtls));
+  }
+
+  isOnEveryReplica({ holders }: SegmentTrace): boolean {
+    return this.lostVolumes === 0 && holders.length >= this.#usualReplicas;
+  }
+
+  /**
+   * Whether two ranges cannot both be active in one topic, whatever its number of key bits. The keys of two active ranges
+   * differ in a bit that is constant within each. Range 0 has all keys.
+   */
+  shareKeys(earlier: RangeTrace, later: RangeTrace): boolean {
+    const [a, b] = [this.#constantBits(earlier), this.#constantBits(later)];
+    if (!b) return false;
+    if (!a) return earlier.seq === 0 || this.hasAllKeys(later);
+    return ((a.ones & b.zeros) | (a.zeros & b.ones)) === 0;
+  }
+
+  /** Whether the range is no half of another, whatever the number of key bits. */
+  hasAllKeys(range: RangeTrace): boolean {
+    const bits = this.#constantBits(range);
+    return bits !== null && (bits.ones | bits.zeros) === 0;
+  }
+
+  /** `null` if no key of the range was read. */
+  #constantBits({ proven }: RangeTrace): { ones: number; zeros: number } | null {
+    const bits = proven.flatMap((one) => this.#of(one).flatMap(({ hashBits }) => hashBits ?? []));
+    if (bits.length === 0) return null;
+    return {
+      ones: bits.reduce((ones, { every }) => ones & every, ~0),
+      zeros: bits.reduce((zeros, { any }) => zeros & ~any, ~0),
+    };
   }
 
   hasRecords(segment: SegmentTrace): boolean {

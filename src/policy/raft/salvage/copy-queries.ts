@@ -1,16 +1,22 @@
 /* Decides what each host must read from its copies, so that the salvage can test the traces against the files. */
-import { endOffset } from '../../../control-plane/listed-segment.js';
-import type { CopyQuery, Extent } from './evidence.js';
+import type { CopyQuery } from './evidence.js';
 import {
-  commandsOf,
+  acceptedBefore,
+  recordsEndOf,
+  savedExtentOf,
+  sealedExtentOf,
+  type SealExtent,
+} from './seals.js';
+import {
   firstUseOf,
   keyBitsOf,
   provenSuccessorOf,
-  sealedExtentOf,
+  sealsOf,
   startOf,
   type SegmentTrace,
   type TopicTrace,
 } from './segment-trace.js';
+import { isDeletion } from './survivors.js';
 import type { Traces } from './traces.js';
 
 /** What to ask about each segment on disk. Keys are needed only for the ranges that may date from after the first gap. */
@@ -45,23 +51,28 @@ function queryOf(
   const next = provenSuccessorOf(segment);
   // The fallback ignores the commands, and seals where the next stored segment starts.
   const nextStarts = [next && startOf(next), nextStored?.diskStart].flatMap((start) => start ?? []);
-  const probes = [...new Set([...seals.map(({ end }) => end), ...nextStarts])];
+  const accepted = nextStarts.flatMap(
+    (next) => acceptedBefore(next, segment.diskStart ?? next) ?? [],
+  );
+  const ends = seals.flatMap((seal) => [seal.end, recordsEndOf(seal)]);
+  const probes = [...new Set([...ends, ...nextStarts, ...accepted])];
 
   // If all evidence agrees on one seal, the size of a copy can confirm that seal without a full read.
   const isUnanimous = probes.length === 1 && new Set(seals.map(({ bytes }) => bytes)).size === 1;
-  const isDeleted = commandsOf(segment, 'delete_segment').length > 0;
+  const isDeleted = segment.commands.some(isDeletion);
   const seal = isUnanimous && !isDeleted && keyBits === null ? seals[0] : undefined;
 
-  return { segment: segment.name, probes, keyBits, seal: seal ?? null };
+  return {
+    segment: segment.name,
+    probes,
+    keyBits,
+    seal: seal ? { end: seal.end, bytes: seal.bytes } : null,
+  };
 }
 
 /** The extents that the surviving seals and the saved metadata give a segment on disk. */
-function claimedSeals(segment: SegmentTrace): Extent[] {
+function claimedSeals(segment: SegmentTrace): SealExtent[] {
   const { diskStart, saved } = segment;
-  const seals = commandsOf(segment, 'seal_segment').flatMap(
-    (seal) => sealedExtentOf(seal, diskStart) ?? [],
-  );
-  return saved?.state === 'sealed'
-    ? [...seals, { end: endOffset(saved), bytes: saved.byteSize }]
-    : seals;
+  const seals = sealsOf(segment).flatMap((seal) => sealedExtentOf(seal, diskStart) ?? []);
+  return saved?.state === 'sealed' ? [...seals, savedExtentOf(saved)] : seals;
 }

@@ -6,10 +6,11 @@ import {
   type RawCommand,
 } from '../../../control-plane/raft/command-shapes.js';
 import { applyCommand } from '../../../control-plane/raft/commands.js';
+import { commitOffsets } from '../../../control-plane/raft/consumer-groups.js';
 import { MachineState, type SegmentState } from '../../../control-plane/raft/machine-state.js';
 import { RaftFormatError } from '../../../format/raft/term.js';
-import { refuseSalvage } from './refusal.js';
-import type { RaftCommand } from './survivors.js';
+import { refuseSalvage, refuseTopic } from './refusal.js';
+import type { CommitShape, RaftCommand } from './survivors.js';
 import type { RangeTrace, SegmentTrace } from './segment-trace.js';
 import { keyOf } from '../../../format/raft/term-access.js';
 
@@ -33,11 +34,17 @@ export class DraftLog {
   index = 0;
   time: bigint;
   version = 0;
+  /** Where an insertion has raised the machine version. */
+  readonly raises: { readonly index: number; readonly version: number }[] = [];
   /** The position of the last insertion, not counting deletions. */
   lastAddition = 0;
 
-  constructor(time: bigint) {
+  readonly #highestVersion: number;
+
+  /** @param highestVersion the machine version that no insertion may exceed. */
+  constructor(time: bigint, highestVersion = 0) {
     this.time = time;
+    this.#highestVersion = highestVersion;
   }
 
   /** Applies a command by the rules of the newest release. @throws RefusedError `ERAFT` if it is malformed. */
@@ -52,11 +59,27 @@ export class DraftLog {
     }
   }
 
+  /**
+   * Raises the machine version as far as the command needs.
+   *
+   * @throws RefusedError `ERAFT` if no surviving election has that version. A node that is pinned below it would never become ready.
+   */
   insert(topic: string, subject: string, raw: RawCommand, time = this.time): void {
     const command = decodeCommand(raw);
+    if (command.since > this.version) this.#raiseVersion(command.since, topic, subject);
     this.apply(command);
     if (command.kind !== 'delete_segment') this.lastAddition = this.index;
     this.insertions.push({ index: this.index, time, topic, subject, kind: command.kind, ...raw });
+  }
+
+  #raiseVersion(version: number, topic: string, subject: string): void {
+    if (version > this.#highestVersion)
+      throw refuseTopic(
+        topic,
+        `${subject} needs machine version ${version}, but the surviving Raft state has only version ${this.#highestVersion}`,
+      );
+    this.version = version;
+    this.raises.push({ index: this.index, version });
   }
 
   /** Replaces an earlier survivor with a command of the same kind. `state` does not change. */
@@ -81,6 +104,17 @@ export class DraftLog {
       const range = this.state.ranges.get(keyOf(rangeId));
       return !range?.purges.some(({ index }) => index === command.index);
     });
+  }
+
+  /** The epoch of a consumer group; 0 if it has not been opened. */
+  epochOf(topic: string, group: string): number {
+    const epoch = this.state.consumers.get(topic)?.get(group)?.epoch;
+    return typeof epoch === 'number' ? epoch : 0;
+  }
+
+  /** A commit fixes the epoch of a group that has no opening, so a floor that rises later no longer counts for it. */
+  fixEpoch({ topic, group }: CommitShape): void {
+    commitOffsets(this.state, { topic, group, cursors: [], generation: Infinity }, this.index);
   }
 
   has({ key }: RangeTrace): boolean {

@@ -1,5 +1,6 @@
 /* What the log directories prove about the metadata. Each host lists its copies, and then answers a query for each. */
 import type { OffsetRange } from '../../../basics/offset-ranges.js';
+import type { LostStretch } from '../../../control-plane/lost-offsets.js';
 
 /** Stands for the donors among the nodes. */
 export const DONOR = '';
@@ -11,8 +12,6 @@ export interface SegmentDirectory {
   readonly start: bigint | null;
   /** It has the `SEALED` marker. Only a node's listing sets this. */
   readonly isFenced?: boolean;
-  /** One of its manifests declares lost offsets. Only a node's listing sets this. */
-  readonly hasHoles?: boolean;
 }
 
 /** The size of a copy up to an offset. */
@@ -38,7 +37,7 @@ export interface CopyQuery {
 export interface CopyEvidence extends SegmentDirectory {
   readonly start: bigint;
   readonly isBatch: boolean;
-  /** The offset after the last record; `start` if there is none. */
+  /** The offset after the last record or declared hole; `start` if there is none. */
   readonly end: bigint;
   readonly offsets: readonly OffsetRange[];
   /** Up to the last record below each probe, and up to `end`. Empty for batches. */
@@ -49,6 +48,12 @@ export interface CopyEvidence extends SegmentDirectory {
   readonly firstTimestamp: bigint | null;
   /** The bounds of the key positions, without placeholders; `null` if there are none or they were not requested. */
   readonly keys: { readonly lowest: number; readonly highest: number } | null;
+  /** With `keys`: the bits that are set in the hash of every key, and of any key. They need no number of key bits. */
+  readonly hashBits?: { readonly every: number; readonly any: number };
+  /** Only if its manifests declare holes: those holes, and the size of its files. */
+  readonly declared?: { readonly lost: readonly LostStretch[]; readonly storedBytes: bigint };
+  /** Only if a manifest counts records with a TTL. */
+  readonly hasTtls?: true;
   /** Only if `digestsOf` is given: the ranges of the intact records. */
   readonly intact?: readonly OffsetRange[];
   /** For each range of `digestsOf`, the CRC-32 of the checksums of its intact records. */

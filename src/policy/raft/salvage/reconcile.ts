@@ -3,9 +3,9 @@
  * over commands that describe an earlier segment of the same name, over saved metadata, and over donors.
  */
 import { itemAt } from '../../../basics/lists.js';
-import { endOffset } from '../../../control-plane/listed-segment.js';
 import type { SalvageFinding } from '../../advice/plan/plan.js';
 import type { Copies } from './copies.js';
+import { savedExtentOf } from './seals.js';
 import type { Losses } from './segments.js';
 import {
   hasDirectory,
@@ -16,6 +16,7 @@ import {
   type RangeTrace,
   type SegmentTrace,
 } from './segment-trace.js';
+import { isDeletion } from './survivors.js';
 import type { Traces } from './traces.js';
 
 export interface Reconciled extends Pick<Losses, 'gaps'> {
@@ -46,7 +47,7 @@ export function reconcile(
     for (const segment of unconfirmedDeletions(range, copies)) {
       findings.push({ kind: 'reused', topic, subject: segment.name });
       segment.isSpared = true;
-      traces.omit(segment, ({ kind }) => kind === 'delete_segment');
+      traces.omit(segment, isDeletion);
     }
     correctStarts(range, copies);
     followChosenHistory(range, copies);
@@ -196,7 +197,7 @@ function dropContradicted(range: RangeTrace, copies: Copies): SegmentTrace[] {
     if (!saved) return false;
     if (saved.startOffset !== (diskStart ?? start)) return true;
     if (saved.state === 'active') return false;
-    const seal = { end: endOffset(saved), bytes: saved.byteSize };
+    const seal = savedExtentOf(saved);
     if (!copies.sizeFits(segment, seal)) return true;
     return next?.seq === segment.seq + 1 && !isSupplied(next)
       ? (startOf(next) ?? seal.end) !== seal.end

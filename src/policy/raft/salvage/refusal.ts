@@ -1,7 +1,6 @@
 import { RefusedError } from '../../../errors.js';
 import { parseSegmentName } from '../../../format/layout/names.js';
 import { BACKUP_LACKS } from '../../common/old-raft-state.js';
-import type { ByNode, SegmentDirectory } from './evidence.js';
 
 const RESTORE_RAFT = `Restore ra/ from a backup. malachi dump can read the records without it. ${BACKUP_LACKS}`;
 
@@ -12,40 +11,31 @@ export function refuseSalvage(reason: string, advice = RESTORE_RAFT): RefusedErr
   return new RefusedError('ERAFT', `refused to salvage the Raft state: ${reason}. ${advice}`);
 }
 
-/** For a state that the server creates in ordinary operation, but that a salvage would misjudge. */
-export function refuseUnsupported(finding: string): RefusedError {
-  return refuseSalvage(
-    `${finding}. This malachi cannot salvage such a cluster`,
-    `Start no node yet. Add any other volume that has its ra/, upgrade malachi, or restore ra/ from a backup. malachi dump can read the records without it. ${BACKUP_LACKS}`,
-  );
-}
-
-/**
- * The seal of a copy with declared holes cannot be inferred yet. An ordinary seal would turn the holes into corruption.
- *
- * @throws RefusedError `ERAFT`
- */
-export function requireNoHoles(listings: ByNode<SegmentDirectory>): void {
-  for (const [node, copies] of listings) {
-    const copy = copies.find(({ hasHoles }) => hasHoles);
-    if (copy)
-      throw refuseUnsupported(`a manifest of ${copy.segment} on ${node} declares lost offsets`);
-  }
-}
-
 /** The copies that a salvage cannot list. Without them, the rest may be salvaged. */
-export type Obstacle = { readonly topic: string } | { readonly segment: string };
+export type Obstacle =
+  | {
+      readonly topic: string;
+      /** The ranges from this one on fit a topic of their own, so the lower ones may belong to a deleted topic. */
+      readonly laterFrom?: number | undefined;
+    }
+  | { readonly segment: string };
 
 /** `null` for a directory whose name is not that of a segment. */
 export function topicOf(obstacle: Obstacle): string | null {
   return 'topic' in obstacle ? obstacle.topic : (parseSegmentName(obstacle.segment)?.topic ?? null);
 }
 
+/** Names a topic, or only its ranges below `end`. */
+export function topicPart(topic: string, end?: number): string {
+  return end === undefined ? `topic ${topic}` : `the ranges of topic ${topic} below r${end}`;
+}
+
 export class ObstacleRefusal extends RefusedError {
   readonly obstacle: Obstacle;
 
   constructor(reason: string, obstacle: Obstacle) {
-    const name = 'topic' in obstacle ? `topic ${obstacle.topic}` : obstacle.segment;
+    const name =
+      'topic' in obstacle ? topicPart(obstacle.topic, obstacle.laterFrom) : obstacle.segment;
     const { code, message } = refuseSalvage(
       reason,
       `Restore ra/ from a backup, or move ${name} out of every log directory and export its records with malachi dump. ${BACKUP_LACKS}`,
@@ -61,8 +51,10 @@ export function refuseSegment(segment: string, finding: string): RefusedError {
 }
 
 /** @param reason a complete clause that names the topic. */
-export function refuseTopic(topic: string, reason: string): RefusedError {
-  return new ObstacleRefusal(reason, { topic });
+export function refuseTopic(topic: string, reason: string, laterFrom?: number): RefusedError {
+  if (laterFrom === undefined) return new ObstacleRefusal(reason, { topic });
+  const guess = `It may have been deleted, and created again at r${laterFrom}`;
+  return new ObstacleRefusal(`${reason}. ${guess}`, { topic, laterFrom });
 }
 
 export function isRaftRefusal(error: unknown): error is RefusedError {

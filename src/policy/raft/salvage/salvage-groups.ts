@@ -25,7 +25,14 @@ import {
   type MergeRequest,
   type RebuiltGroup,
 } from '../merge/merge-cluster.js';
-import { changesIn, claimedIndex, deletesGroup, mergeGroup, type MergedGroup, type Piece } from '../merge/merge-group.js';
+import {
+  changesIn,
+  claimedIndex,
+  deletesGroup,
+  mergeGroup,
+  type MergedGroup,
+  type Piece,
+} from '../merge/merge-group.js';
 import { electionsIn, gapsIn, survivingPieces, versionSteps } from './chain.js';
 import { clusterMembers, survivingVersion } from './members.js';
 import { UNVERIFIABLE_REASON, isRaftRefusal, refuseSalvage } from './refusal.js';
@@ -47,7 +54,7 @@ export interface Remains extends ChosenGroup, Losses {
   /** `null` if the entries do not form a complete log. */
   readonly merged: MergedGroup | null;
   readonly pieces: readonly Piece[];
-  readonly versions: ReturnType<typeof versionSteps>;
+  readonly versions: MetadataEdits['versions'];
   /** The configuration for a rewritten log; `undefined` if none survives or can be derived. */
   readonly model: ConfigModel | undefined;
   /** The log merges, but some node of the cluster would not vote, as in a backup from before that node joined. */
@@ -233,7 +240,7 @@ export function provenVersions(
 }
 
 /**
- * Drops the segment commands that the group refuses for its machine version. They are no evidence, and have no effect in
+ * Drops the segment commands and the deletions of topics that the group refuses for its machine version. They are no evidence, and have no effect in
  * the new log. Example: a node of 0.30 that is pinned at version 13 logs each seal twice, and only the second counts.
  */
 export function admittedCommands(
@@ -242,7 +249,9 @@ export function admittedCommands(
 ): RaftCommand[] {
   const isAdmitted = ({ index, since }: RaftCommand): boolean =>
     since === 0 || versions.some((step) => step.index <= index && step.version >= since);
-  return commands.filter((command) => !isSegmentCommand(command) || isAdmitted(command));
+  const isEvidence = (command: RaftCommand): boolean =>
+    isSegmentCommand(command) || command.kind === 'retire_topic';
+  return commands.filter((command) => !isEvidence(command) || isAdmitted(command));
 }
 
 export const NO_EDITS = { inserted: [], omitted: [], omittedCommits: [] };
@@ -260,7 +269,7 @@ export function keptGroup(
   return isSalvaged ? { ...group, summary: { ...group.summary, salvage } } : group;
 }
 
-export interface InferredMetadata extends MetadataEdits, Pick<Remains, 'versions'> {
+export interface InferredMetadata extends MetadataEdits {
   readonly commits: Survivors['commits'];
 }
 
@@ -296,9 +305,12 @@ export function rewrittenGroup(
     isElection: false,
   }));
   const omitted = new Set([
-    ...[...electionsIn(pieces), ...changesIn(pieces), ...(edits?.omitted ?? []), ...(edits?.refused ?? [])].map(
-      ({ index }) => index,
-    ),
+    ...[
+      ...electionsIn(pieces),
+      ...changesIn(pieces),
+      ...(edits?.omitted ?? []),
+      ...(edits?.refused ?? []),
+    ].map(({ index }) => index),
     ...[...(edits?.ambiguousCommits ?? [])].flatMap((shape) => edits?.commits.get(shape) ?? []),
   ]);
   const insertions = [...elections, ...commands].sort((a, b) => a.index - b.index);

@@ -5,6 +5,7 @@
  * - `chain.ts` finds the surviving entries and the gaps.
  * - `traces.ts`, `segment-trace.ts` and `reconcile.ts` collect the evidence, and resolve its contradictions.
  * - `omitted-nodes.ts` and `copied-topics.ts` keep the result from lacking a node, or gaining a topic.
+ * - `lifetimes.ts`, `first-range.ts` and `floors.ts` separate the topics of one name, and restore each first range.
  * - `range-history.ts` chooses each topic's history of splits and merges.
  * - `segments.ts` infers lost registrations, seals and deletions.
  * - `check-result.ts` checks the result, and corrects replica sets, consumer positions and purges.
@@ -34,18 +35,34 @@
  * The cost of these rules is that expired and unacknowledged records can be served.
  */
 import { itemAt } from '../../../basics/lists.js';
-import { newCommand } from '../../../control-plane/raft/command-shapes.js';
+import {
+  FEATURE_VERSIONS,
+  NEWEST_MACHINE_VERSION,
+  newCommand,
+} from '../../../control-plane/raft/command-shapes.js';
+import { firstRangeOf } from '../../../control-plane/raft/machine-state.js';
 import { followsStrictRules } from '../../../control-plane/raft/release-rules.js';
 import type { Snapshot } from '../../../control-plane/snapshot.js';
 import { UnlistedSegments } from '../../metadata/unlisted.js';
 import type { HistoryChoice, SalvageFinding } from '../../advice/plan/plan.js';
+import { risingSteps } from './chain.js';
 import { checkResult } from './check-result.js';
 import { Copies } from './copies.js';
 import { DraftLog, type Insertion } from './draft.js';
 import type { ByNode, CopyEvidence } from './evidence.js';
-import type { RangeChange, RangeHistory } from './range-history.js';
+import {
+  LostDeletion,
+  lifetimeBelow,
+  mayHaveVersion,
+  rootedHistoryOf,
+  type ReleaseFacts,
+  type RootedHistory,
+  type RootSources,
+} from './first-range.js';
+import { TopicFloors } from './floors.js';
+import type { RangeChange } from './range-history.js';
 import { reconcile } from './reconcile.js';
-import { ObstacleRefusal, refuseTopic, topicOf } from './refusal.js';
+import { ObstacleRefusal, topicOf } from './refusal.js';
 import { SegmentInference, type Losses, type CommandVerdict } from './segments.js';
 import {
   isRangeCommand,
@@ -56,17 +73,19 @@ import {
   type Consumer,
 } from './survivors.js';
 import type { Tie } from './ties.js';
-import { historyOf, type Sources } from './topic-history.js';
+import type { Sources } from './topic-history.js';
 import {
-  keyBitsOf,
+  hasDirectory,
   rangeTraceOf,
   NEVER,
+  type Lifetime,
   type RangeTrace,
   type TopicTrace,
 } from './segment-trace.js';
 import { isGivenUp, type Traces } from './traces.js';
 
-export interface SalvageInputs extends Losses, Pick<Sources, 'versions'> {
+export interface SalvageInputs
+  extends Losses, ReleaseFacts, Pick<RootSources, 'versions' | 'hasAllVolumes'> {
   readonly commands: readonly RaftCommand[];
   readonly consumers: readonly Consumer[];
   readonly traces: Traces;
@@ -91,6 +110,8 @@ export interface MetadataEdits {
   /** Commits whose positions depend on a lost split or merge. */
   readonly ambiguousCommits: ReadonlySet<CommitShape>;
   readonly findings: readonly SalvageFinding[];
+  /** The points at which the new log raises the machine version, including those that an insertion needs. */
+  readonly versions: Sources['versions'];
   /** If there are any, the edits are a guess and must not be written. */
   readonly ties: readonly Tie[];
 }
@@ -102,6 +123,7 @@ export interface MetadataEdits {
  */
 export function salvageMetadata(inputs: SalvageInputs): MetadataEdits {
   const copies = new Copies(inputs.evidence, inputs.prefer);
+  const lifetimes = new Map([...inputs.traces.lifetimes, ...savedLifetimes(inputs)]);
   const leftovers = leftoversOf(inputs, copies);
   const contradicted = new Set<string>();
   const emptied = new Set<string | null>();
@@ -109,12 +131,17 @@ export function salvageMetadata(inputs: SalvageInputs): MetadataEdits {
     const traces = inputs.traces.uncorrected(
       emptied,
       new Set(leftovers.map(({ subject }) => subject)),
+      new Map(lifetimes),
     );
     try {
       const { gaps, findings } = reconcile(traces, copies, inputs, contradicted);
       const salvage = new MetadataSalvage({ ...inputs, traces, gaps }, copies, emptied);
       return withFindings([...findings, ...leftovers], salvage.run());
     } catch (error) {
+      if (error instanceof LostDeletion) {
+        lifetimes.set(error.topic, error.lifetime);
+        continue;
+      }
       if (!(error instanceof ObstacleRefusal)) throw error;
       const range =
         'segment' in error.obstacle && traces.segmentNamed(error.obstacle.segment).range;
@@ -131,6 +158,26 @@ export function salvageMetadata(inputs: SalvageInputs): MetadataEdits {
   }
 }
 
+/** The deletions that only the saved metadata shows, by a topic that starts above range 0. The files must not end below it. */
+function savedLifetimes(inputs: SalvageInputs): [string, Lifetime][] {
+  const { snapshot, traces, gaps } = inputs;
+  const certain = replayToFirstGap(inputs).certain.roots;
+  return [...(snapshot?.firstRanges ?? [])].flatMap(([name, first]): [string, Lifetime][] => {
+    const [topic, floor] = [traces.topics.get(name), Number(first)];
+    if (!topic || floor <= (certain.get(name) ?? topic.lifetime.floor)) return [];
+
+    const ranges = [...topic.ranges.values()];
+    const stored = ranges.filter(({ proven }) => proven.some(hasDirectory));
+    if (stored.length > 0 && stored.every(({ seq }) => seq < floor)) return [];
+
+    const hasPredecessor = certain.has(name) || ranges.some(({ seq }) => seq < floor);
+    const lifetime = hasPredecessor
+      ? lifetimeBelow(topic, floor, gaps)
+      : { ...topic.lifetime, floor };
+    return lifetime ? [[name, lifetime]] : [];
+  });
+}
+
 /** The manual copies, and the directories that the saved metadata shows to have expired. */
 function leftoversOf(
   { snapshot, traces, manualCopies = [] }: SalvageInputs,
@@ -138,6 +185,7 @@ function leftoversOf(
 ): SalvageFinding[] {
   const unlisted = snapshot && new UnlistedSegments(snapshot, copies.asFiles());
   return [...traces.stored.values()]
+    .filter(({ range }) => range.seq >= (snapshot?.firstRanges?.get(range.topic.name) ?? range.seq))
     .filter(({ name }) => manualCopies.includes(name) || unlisted?.classify(name) === 'leftover')
     .map(({ name, range }) => ({ kind: 'unlisted', topic: range.topic.name, subject: name }));
 }
@@ -150,10 +198,12 @@ function withFindings(findings: readonly SalvageFinding[], edits: MetadataEdits)
 }
 
 /**
- * The indexes of the splits and merges before the first gap that the server refused. Example: a split is refused
+ * Returns the first ranges and the floor that the log gives before its first gap.
+ *
+ * `refused` has the indexes of the splits and merges that the server refused there. Example: a split is refused
  * while s1 is active, and s1 later expires. Accepting that split would seal s1 empty, and void a purge of its records.
  */
-function refusedChanges(inputs: SalvageInputs): Set<number> {
+function replayToFirstGap(inputs: SalvageInputs) {
   const { commands, gaps, versions, lastSure, hasFlagsGroup, now } = inputs;
   const refused = new Set<number>();
   const log = new DraftLog(now);
@@ -167,10 +217,14 @@ function refusedChanges(inputs: SalvageInputs): Set<number> {
     if (isRefused && index <= lastSure) refused.add(index);
   }
   // Release 0.7.8 retires a range that has an active segment.
-  return versions.length > 0 || followsStrictRules(hasFlagsGroup, log.state) ? refused : new Set();
+  if (versions.length === 0 && !followsStrictRules(hasFlagsGroup, log.state)) refused.clear();
+
+  const { topics, rangeSeqFloor } = log.state;
+  const roots = new Map([...topics].map(([name, topic]) => [name, Number(firstRangeOf(topic))]));
+  return { refused, certain: { roots, floor: Number(rangeSeqFloor) } };
 }
 
-interface TopicPlan extends Pick<RangeHistory, 'isUnambiguous'> {
+interface TopicPlan extends Omit<RootedHistory, 'changes'> {
   /** The changes that have yet to be made, in order. */
   readonly pending: RangeChange[];
 }
@@ -181,6 +235,7 @@ class MetadataSalvage {
   readonly #draft: DraftLog;
   readonly #copies: Copies;
   readonly #segments: SegmentInference;
+  readonly #floors: TopicFloors;
   readonly #plans = new Map<TopicTrace, TopicPlan>();
   readonly #ambiguousCommits = new Set<CommitShape>();
   /** The old log before its first gap, if the draft omits segment commands there. */
@@ -193,7 +248,8 @@ class MetadataSalvage {
     this.#inputs = inputs;
     this.#emptied = emptied;
     this.#firstGap = itemAt(inputs.gaps, 0);
-    this.#draft = new DraftLog(inputs.now);
+    // Without a surviving election, what the files prove decides.
+    this.#draft = new DraftLog(inputs.now, inputs.machineVersion ?? NEWEST_MACHINE_VERSION);
     this.#copies = copies;
     this.#segments = new SegmentInference(this.#draft, this.#copies, inputs);
     const { traces } = inputs;
@@ -203,14 +259,18 @@ class MetadataSalvage {
     // Otherwise the range would seem to be written to forever, and no split could have retired it.
     const hasFallback = traces.ranges().some(({ restartedAt }) => restartedAt === NEVER);
     const unedited = hasFallback ? traces.uncorrected() : traces;
-    const refused = refusedChanges(inputs);
+    const { refused, certain } = replayToFirstGap(inputs);
+    const sources = { ...inputs, copies, certain };
     for (const topic of traces.topics.values()) {
       const ranges = new Map(topic.ranges);
       for (const [seq, { restartedAt }] of topic.ranges)
         if (restartedAt === NEVER) ranges.set(seq, rangeTraceOf(unedited.topic(topic.name), seq));
       const changes = topic.changes.filter(({ index }) => !refused.has(index));
-      this.#plans.set(topic, this.#planOf({ ...topic, ranges, changes }));
+      const history = rootedHistoryOf({ ...topic, ranges, changes }, sources);
+      this.#plans.set(topic, { ...history, pending: [...history.changes] });
     }
+    const roots = [...this.#plans].map(([topic, { root }]) => [topic, root] as const);
+    this.#floors = new TopicFloors(this.#draft, new Map(roots));
   }
 
   run(): MetadataEdits {
@@ -218,10 +278,12 @@ class MetadataSalvage {
     const left: Record<Exclude<CommandVerdict, 'keep'>, RaftCommand[]> = { omit: [], refused: [] };
     for (const command of commands) {
       this.#moveTo(command.index, command.time ?? now);
+      this.#floors.deleteBefore(command.index);
       const verdict = isGivenUp(command, this.#emptied) ? 'omit' : this.#process(command);
       if (verdict !== 'keep') left[verdict].push(command);
     }
     this.#moveTo(itemAt(gaps, gaps.length - 1), now);
+    this.#floors.deleteBefore(Infinity);
     this.#finish();
     const findings = checkResult({
       draft: this.#draft,
@@ -237,6 +299,7 @@ class MetadataSalvage {
     return {
       insertions: this.#draft.insertions,
       findings,
+      versions: risingSteps([...this.#inputs.versions, ...this.#draft.raises]),
       omitted: [...left.omit, ...this.#draft.replaced],
       refused: left.refused,
       ties: [...this.#segments.ties.values()],
@@ -247,21 +310,10 @@ class MetadataSalvage {
   #moveTo(index: number, time: bigint): void {
     const draft = this.#draft;
     if (index >= this.#firstGap) this.#certainRanges ??= new Set(draft.state.ranges.keys());
-    draft.version =
-      this.#inputs.versions.findLast((one) => one.index <= index)?.version ?? draft.version;
+    const step = this.#inputs.versions.findLast((one) => one.index <= index);
+    if (step && step.version > draft.version) draft.version = step.version;
     draft.index = index;
     draft.time = time;
-  }
-
-  #planOf(topic: TopicTrace): TopicPlan {
-    const { gaps, versions } = this.#inputs;
-    const history = historyOf(topic, { copies: this.#copies, gaps, versions });
-    if (!history)
-      throw refuseTopic(
-        topic.name,
-        `no history of splits and merges was found that fits the keys of topic ${topic.name}`,
-      );
-    return { ...history, pending: [...history.changes] };
   }
 
   #pendingOf(topic: TopicTrace): RangeChange[] {
@@ -277,6 +329,12 @@ class MetadataSalvage {
     const isDoubtful = index > Math.min(this.#firstGap, lastSure);
     if (!isDoubtful && this.#wasRefusedPurge(command)) return 'refused';
     if (this.#isOmitted(command)) return 'omit';
+    if (kind === 'retire_topic' || kind === 'raise_floors') {
+      // A deletion that the topic has outlived was refused.
+      if (topic) return 'refused';
+      this.#floors.apply(command);
+      return 'keep';
+    }
     const segment = traces.segments.get(command);
     if (segment && topic) {
       if (isDoubtful && segment.rank !== null) this.#reach(segment.range, true);
@@ -294,7 +352,9 @@ class MetadataSalvage {
       if (!this.#prepareChange(topic, index)) return 'refused';
     } else if (topic && isDoubtful && kind === 'set_range_starts') {
       if (!this.#preparePurge(command, topic)) return 'omit';
-    } else if (topic && isDoubtful && kind !== 'create_topic') this.#prepareOther(command, topic);
+    } else if (topic && kind === 'create_topic') this.#floors.prepare(topic);
+    else if (topic && isDoubtful) this.#prepareOther(command, topic);
+    if (command.commit) this.#draft.fixEpoch(command.commit);
     this.#draft.apply(command);
     return 'keep';
   }
@@ -349,12 +409,17 @@ class MetadataSalvage {
 
   /** Whether a consumer's position may have meant other records in the lost history. */
   #isAmbiguous({ topic, seq, key }: RangeTrace, source: number): boolean {
+    const plan = this.#plans.get(topic);
+    const isRoot = seq === (plan?.root ?? topic.lifetime.floor) && plan?.isRootCertain !== false;
     const isCertain =
-      seq === 0 || this.#emptied.has(topic.name) || this.#certainRanges?.has(key) === true;
+      isRoot ||
+      seq < topic.lifetime.floor ||
+      this.#emptied.has(topic.name) ||
+      this.#certainRanges?.has(key) === true;
     if (isCertain) return false;
     // Without the topic's creation, its key bits are a guess, and so are the bounds of its ranges. A key that
     // belonged to r1 may now belong to r2. If r2's consumer is further ahead in r0, neither would read that record.
-    return topic.createdBits === null || !this.#plans.get(topic)?.isUnambiguous(seq, source);
+    return topic.createdBits === null || !plan?.isRootCertain || !plan.isUnambiguous(seq, source);
   }
 
   /**
@@ -363,10 +428,7 @@ class MetadataSalvage {
    * @param isNeeded `false` for a command that may simply precede a surviving creation, such as a commit.
    */
   #create(topic: TopicTrace, isNeeded: boolean): void {
-    const { name, ranges, createdBits } = topic;
-    if (this.#draft.state.topics.has(name) || (!isNeeded && createdBits !== null)) return;
-    if (createdBits !== null || [...ranges.values()].some(({ proven }) => proven.length > 0))
-      this.#draft.insert(name, name, newCommand.createTopic(name, keyBitsOf(topic)));
+    if (isNeeded || topic.createdBits === null) this.#floors.create(topic);
   }
 
   /** Inserts the lost splits and merges that lead to a range. Returns whether it then exists. */
@@ -406,9 +468,26 @@ class MetadataSalvage {
       this.#create(topic, true);
       while (this.#pendingOf(topic).length > 0) this.#insertChange(topic);
     }
+    this.#floors.finish();
     const ranges = traces.ranges();
     for (const range of ranges) segments.catchUp(range);
     for (const range of ranges) segments.sealLast(range);
     for (const range of ranges) segments.expire(range, 'at_end');
+    if (!mayHaveVersion(this.#inputs, FEATURE_VERSIONS.ttls)) return;
+    for (const topic of traces.topics.values()) {
+      const hasTtls = this.#usesTtls(topic);
+      for (const range of topic.ranges.values()) segments.expireByTtl(range, hasTtls);
+    }
+  }
+
+  #usesTtls(topic: TopicTrace): boolean {
+    const segments = [...topic.ranges.values()].flatMap(({ proven }) => proven);
+    const showsTtl = (command: RaftCommand): boolean =>
+      command.kind === 'expire_segment' || ('expiry' in command && command.expiry === 'all');
+    const { unowned } = this.#inputs.snapshot ?? {};
+    return (
+      this.#copies.haveTtls(topic) ||
+      segments.some(({ name, commands }) => unowned?.has(name) || commands.some(showsTtl))
+    );
   }
 }

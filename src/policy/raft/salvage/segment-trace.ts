@@ -6,8 +6,15 @@ import { segmentName } from '../../../format/layout/names.js';
 import type { ListedSegment } from '../../../control-plane/listed-segment.js';
 import { keyOf } from '../../../format/raft/term-access.js';
 import type { Term } from '../../../format/raft/term.js';
-import type { Extent } from './evidence.js';
-import type { RangeCommand, SegmentCommand, SurvivorOf } from './survivors.js';
+import {
+  isDeletion,
+  isSeal,
+  type Deletion,
+  type RangeCommand,
+  type SealCommand,
+  type SegmentCommand,
+  type SurvivorOf,
+} from './survivors.js';
 
 /** The server's default, for a topic whose creation is lost. */
 const DEFAULT_KEY_BITS = 8;
@@ -15,13 +22,25 @@ const DEFAULT_KEY_BITS = 8;
 /** The range is registered from its directories alone. */
 export const NEVER = Infinity;
 
+/** Where the last deleted topic of a name ends. */
+export interface Lifetime {
+  /** The commands up to this index belong to deleted topics; 0 if none does. */
+  readonly deletedAt: number;
+  /** So do the ranges below this number. The `delete_topic` of earlier releases leaves it at 0. */
+  readonly floor: number;
+}
+
 export interface TopicTrace {
   readonly name: string;
+  /** The trace has only what follows that deletion. */
+  readonly lifetime: Lifetime;
   readonly ranges: Map<number, RangeTrace>;
   /** The surviving splits and merges. */
   readonly changes: RangeCommand[];
   /** `null` if no valid creation survives. */
   createdBits: number | null;
+  /** The index of that creation. */
+  createdAt: number | null;
   /** The surviving commands that set or release a hold. */
   readonly holds: SurvivorOf<'set_topic_hold'>[];
 }
@@ -119,15 +138,19 @@ export function commandsOf<Kind extends SegmentCommand['kind']>(
   );
 }
 
-/** Whether the range's topic is under a surviving legal hold when the entry `index` is applied. */
-export function isHeldAt({ topic }: RangeTrace, index: number): boolean {
-  const hold = topic.holds.findLast((one) => one.index < index);
+export function sealsOf({ commands }: SegmentTrace): SealCommand[] {
+  return commands.filter(isSeal);
+}
+
+/** Whether the topic is under a surviving legal hold when the entry `index` is applied. */
+export function isHeldAt({ holds }: TopicTrace, index: number): boolean {
+  const hold = holds.findLast((one) => one.index < index);
   return hold !== undefined && hold.request !== 'release';
 }
 
 /** Omits the deletions that a surviving hold refuses. */
-export function deletionsOf(segment: SegmentTrace): SurvivorOf<'delete_segment'>[] {
-  return commandsOf(segment, 'delete_segment').filter((one) => !isHeldAt(segment.range, one.index));
+export function deletionsOf({ commands, range }: SegmentTrace): Deletion[] {
+  return commands.filter(isDeletion).filter((one) => !isHeldAt(range.topic, one.index));
 }
 
 export function hasGapBetween(gaps: readonly number[], after: number, before: number): boolean {
@@ -135,7 +158,7 @@ export function hasGapBetween(gaps: readonly number[], after: number, before: nu
 }
 
 export function hasSealBefore(segment: SegmentTrace, index: number): boolean {
-  return commandsOf(segment, 'seal_segment').some((seal) => seal.index < index);
+  return sealsOf(segment).some((seal) => seal.index < index);
 }
 
 /** Whether the log deletes the segment, or registers its name again after the seal. */
@@ -242,13 +265,4 @@ export function firstUseOf({ proven }: RangeTrace): number {
     (first, { commands }) => Math.min(first, commands[0]?.index ?? first),
     Infinity,
   );
-}
-
-/** The end and the size that a seal gives a segment; `null` if the seal is malformed or the start is unknown. */
-export function sealedExtentOf(
-  { length, byteSize }: SurvivorOf<'seal_segment'>,
-  start: bigint | null,
-): Extent | null {
-  if (start === null || length === null || byteSize === null) return null;
-  return { end: start + length, bytes: byteSize };
 }

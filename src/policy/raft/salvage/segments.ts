@@ -1,15 +1,26 @@
 /* Decides which surviving segment commands to keep, and inserts the registrations, seals and deletions that were lost. */
 import { larger, smaller } from '../../../basics/bigints.js';
-import { endOffset } from '../../../control-plane/listed-segment.js';
+import { itemAt } from '../../../basics/lists.js';
+import { isOperatorSeal } from '../../../control-plane/lost-offsets.js';
 import { newCommand, type RawCommand } from '../../../control-plane/raft/command-shapes.js';
-import type { Copies } from './copies.js';
+import { keyOf } from '../../../format/raft/term-access.js';
+import type { Term } from '../../../format/raft/term.js';
+import { replicaOf, type Copies } from './copies.js';
 import type { DraftLog } from './draft.js';
 import { UNVERIFIABLE_REASON, refuseSalvage, refuseSegment } from './refusal.js';
-import type { RaftCommand, SurvivorOf } from './survivors.js';
+import {
+  acceptedBefore,
+  lostAfter,
+  recordsEndOf,
+  savedExtentOf,
+  sealedExtentOf,
+  type SealExtent,
+} from './seals.js';
+import { isDeletion, isSeal, type RaftCommand, type SealCommand } from './survivors.js';
 import type { Tie } from './ties.js';
 import {
   commandsOf,
-  sealedExtentOf,
+  sealsOf,
   hasDirectory,
   hasSealBefore,
   segmentTraceOf,
@@ -84,12 +95,64 @@ export class SegmentInference {
       return 'keep';
     }
     this.catchUp(range, rank + 1);
+    if (kind === 'expire_segment') return this.#prepareExpiry(segment);
     if (this.#progressOf(range).active !== segment) return 'keep';
     const mayLackSeal = this.#mayLackSeal(segment);
     if (!mayLackSeal && index <= this.#losses.lastSure) return 'keep';
     // Only deletions that the files confirm remain, and the server deletes only sealed segments.
     if (kind === 'delete_segment' && mayLackSeal) this.#seal(segment, null);
-    return kind !== 'seal_segment' || this.#sealFits(segment, command) ? 'keep' : 'omit';
+    if (!isSeal(command)) return 'keep';
+    if (!this.#sealFits(segment, command)) return 'omit';
+    if (mayLackSeal && this.#replicasFor(segment, command)) this.#insertSurviving(segment, command);
+    return 'keep';
+  }
+
+  /**
+   * A TTL deletes only a segment whose seal says that all its records expire. An inferred seal does not, so an ordinary
+   * deletion stands in. It must follow the next registration, which starts where this segment ends.
+   */
+  #prepareExpiry(segment: SegmentTrace): CommandVerdict {
+    const { range, rank } = segment;
+    const progress = this.#progressOf(range);
+    if (progress.active === segment && !this.#mayLackSeal(segment)) return 'keep';
+    if (!progress.active || progress.active === segment) this.catchUp(range, Number(rank) + 2);
+
+    const listed = this.#draft.listed(segment);
+    if (!listed?.seal || this.#sealedAt.has(segment) || listed.range.topic.isHeld) return 'keep';
+    if (!listed.seal.canExpire && this.#isFollowed(segment)) this.#deleteEarly(segment);
+    return 'keep';
+  }
+
+  /** Whether the range keeps its end without this segment. */
+  #isFollowed(segment: SegmentTrace): boolean {
+    const { range, startOffset } = this.#listed(segment);
+    return !range.isActive || range.segments.values().some((one) => one.startOffset > startOffset);
+  }
+
+  /** Deletes a segment without any conclusion about older ones. */
+  #deleteEarly(segment: SegmentTrace): void {
+    const { range, name, id } = segment;
+    const insert = () => this.#draft.insert(range.topic.name, name, newCommand.deleteSegment(id));
+    this.#track(segment, insert, false);
+  }
+
+  /**
+   * Inserts lost deletions by a TTL, of segments that no replica has. Example: s0 has one record without a TTL, and stays
+   * while s1 and s2 expire. Listing those two would report their offsets as lost, and ask for placeholders.
+   *
+   * @param hasTtls whether the topic is known to use TTLs. Otherwise a segment without a surviving seal is a loss.
+   */
+  expireByTtl(range: RangeTrace, hasTtls: boolean): void {
+    const { segments = [], topic } = this.#draft.state.ranges.get(range.key) ?? {};
+    if (topic?.isHeld !== false) return;
+    for (const { seq, seal, replicas } of [...segments]) {
+      const segment = segmentTraceOf(range, Number(seq));
+      const isGone = !hasDirectory(segment) && this.#copies.haveVolumes(replicas);
+      if (!seal || !isGone || !this.#isLossAfterSeal(segment) || !this.#isFollowed(segment))
+        continue;
+      const isSealKnown = sealsOf(segment).length > 0;
+      if (isSealKnown ? seal.canExpire : hasTtls && seal.length > 0n) this.#deleteEarly(segment);
+    }
   }
 
   /**
@@ -126,11 +189,12 @@ export class SegmentInference {
   apply(command: RaftCommand, segment: SegmentTrace): boolean {
     // The seal that a split or merge needs may have been inserted before the server's own.
     const wasActive = () => !hasSealBefore(segment, command.index) && !this.#mayLackSeal(segment);
-    if (command.kind === 'delete_segment' && wasActive()) return false;
-    const isAccepted = this.#track(segment, () => this.#draft.apply(command));
+    if (isDeletion(command) && wasActive()) return false;
+    const isInOrder = command.kind !== 'expire_segment';
+    const isAccepted = this.#track(segment, () => this.#draft.apply(command), isInOrder);
     if (isAccepted && command.kind === 'register_segment')
       this.#registeredAt.set(segment, command.index);
-    if (isAccepted && command.kind === 'seal_segment') this.#sealedAt.set(segment, command.index);
+    if (isAccepted && isSeal(command)) this.#sealedAt.set(segment, command.index);
     return isAccepted;
   }
 
@@ -188,7 +252,9 @@ export class SegmentInference {
     const { active } = this.#progressOf(range);
     if (!active) return;
     const canInfer = !this.#listed(active).isBatch && !this.#copies.mayDiverge(active);
-    if (active.saved?.state === 'sealed' || (active.isFenced && canInfer)) this.#seal(active, null);
+    // The server writes the manifests that declare a loss before the fence.
+    const isSealed = active.isFenced || this.#copies.declaredSeal(active, []) !== null;
+    if (active.saved?.state === 'sealed' || (isSealed && canInfer)) this.#seal(active, null);
   }
 
   /** Whether entries were lost between the segment's registration and the current position. */
@@ -242,45 +308,100 @@ export class SegmentInference {
     this.#insert(segment, newCommand.registerSegment(range.id, id, replicas, start), openedAt);
   }
 
-  /** Inserts a seal: a later survivor that fits, else the saved one, else at the successor's start, else at the end of the longest copy. */
+  /** Inserts a seal: a later survivor that fits, else the saved one, else the one that manifests declare, else an inferred one. */
   #seal(segment: SegmentTrace, nextStart: bigint | null): void {
-    const draft = this.#draft;
     const later = this.#laterSeal(segment);
-    if (later) return this.#insert(segment, { name: later.name, args: later.args });
+    if (later) return this.#insertSurviving(segment, later);
     const { startOffset: start, isBatch, replicas } = this.#listed(segment);
     if (isBatch) throw batchRefusal(segment, 'seal');
+
     const { saved } = segment;
-    if (
-      saved?.state === 'sealed' &&
-      saved.startOffset === start &&
-      endOffset(saved) <= (nextStart ?? endOffset(saved))
-    ) {
-      const at = saved.sealedAt ?? draft.time;
-      return this.#insert(
-        segment,
-        newCommand.sealSegment(segment.id, saved.length, saved.byteSize, at),
-      );
-    }
+    const fits = ({ end }: SealExtent): boolean => end <= (nextStart ?? end);
+    if (saved?.state === 'sealed' && saved.startOffset === start && fits(savedExtentOf(saved)))
+      return this.#insertSeal(segment, savedExtentOf(saved), saved.sealedAt ?? this.#draft.time);
+
+    const declared = this.#copies.declaredSeal(segment, replicas);
+    const seal = declared && fits(declared) ? declared : this.#inferSeal(segment, nextStart);
+    this.#insertSeal(segment, seal, this.#draft.time);
+  }
+
+  /** Seals at the successor's start, or else at the end of the longest copy. */
+  #inferSeal(segment: SegmentTrace, nextStart: bigint | null): SealExtent {
+    const { startOffset: start, replicas } = this.#listed(segment);
     const next = provenSuccessorOf(segment);
     const limit = nextStart ?? (next ? startOf(next) : null);
     const longest = larger(start, this.#copies.longestEnd(segment, replicas) ?? start);
     const isBeforeHole = hasDirectory(segment) && next && next.seq > segment.seq + 1;
     const end = limit === null ? longest : isBeforeHole ? smaller(longest, limit) : limit;
     if (end < start) throw refuseSegment(segment.name, 'starts after its successor');
-    const bytes = this.#copies.sizeOf(segment, start, end, replicas);
-    const histories = this.#copies.tiedAt(segment, end, replicas);
+
+    const recordsEnd = acceptedBefore(end, start) ?? end;
+    const bytes = this.#copies.sizeOf(segment, start, recordsEnd, replicas);
+    const histories = this.#copies.tiedAt(segment, recordsEnd, replicas);
     if (histories.length > 0) this.ties.set(segment, { segment: segment.name, histories });
-    this.#insert(segment, newCommand.sealSegment(segment.id, end - start, bytes, draft.time));
+    return { end, bytes, lost: lostAfter(recordsEnd, end) };
   }
 
-  #laterSeal(segment: SegmentTrace): RaftCommand | undefined {
-    return commandsOf(segment, 'seal_segment').find(
+  #insertSeal(segment: SegmentTrace, { end, bytes, lost = [] }: SealExtent, at: bigint): void {
+    const { id } = segment;
+    const { startOffset, replicas } = this.#listed(segment);
+    const length = end - startOffset;
+    if (lost.length === 0)
+      return this.#insert(segment, newCommand.sealSegment(id, length, bytes, at));
+
+    if (isOperatorSeal(lost)) {
+      const accepted = recordsEndOf({ end, lost });
+      const seal = { replicas: replicas.map(replicaOf), accepted, next: end, byteSize: bytes };
+      return this.#insert(segment, newCommand.sealBlockedSegment(id, seal, at));
+    }
+    const storedBytes = this.#copies.declaredSeal(segment, replicas)?.storedBytes ?? bytes;
+    const seal = { length, byteSize: bytes, storedBytes, lost };
+    this.#insertOn(this.#singleReplica(segment), segment, newCommand.sealWithLosses(id, seal, at));
+  }
+
+  #insertSurviving(segment: SegmentTrace, seal: SealCommand): void {
+    this.#insertOn(this.#replicasFor(segment, seal), segment, { name: seal.name, args: seal.args });
+  }
+
+  /** The replica set that the server requires for this seal; `null` if the listed one will do. */
+  #replicasFor(segment: SegmentTrace, seal: SealCommand): Term | null {
+    if (seal.kind === 'seal_segment')
+      return seal.lost.length > 0 ? this.#singleReplica(segment) : null;
+    const listed = this.#listed(segment).replicas.map(replicaOf);
+    return keyOf(listed) === keyOf(seal.expected) ? null : (seal.expected ?? null);
+  }
+
+  /** Only a segment with one replica can declare a loss. Returns `null` if it is listed with one. */
+  #singleReplica(segment: SegmentTrace): Term | null {
+    const { replicas } = this.#listed(segment);
+    if (replicas.length === 1) return null;
+    const [first = replicaOf(itemAt(replicas, 0))] = this.#copies.holdingReplicas(
+      segment,
+      replicas,
+    );
+    return [first];
+  }
+
+  /** Inserts a seal that needs other replicas. The copies that healing has made since then stay listed. */
+  #insertOn(replicas: Term | null, segment: SegmentTrace, seal: RawCommand): void {
+    if (replicas === null) return this.#insert(segment, seal);
+    this.#insert(segment, newCommand.setReplicas(segment.id, replicas));
+    this.#insert(segment, seal);
+
+    const listed = this.#listed(segment).replicas;
+    const holders = this.#copies.holdingReplicas(segment, listed);
+    if (holders.length > listed.length)
+      this.#insert(segment, newCommand.setReplicas(segment.id, holders));
+  }
+
+  #laterSeal(segment: SegmentTrace): SealCommand | undefined {
+    return sealsOf(segment).find(
       (seal) => seal.index > this.#draft.index && this.#sealFits(segment, seal),
     );
   }
 
   /** Whether the directories agree with a surviving seal. If not, it was refused or never committed. */
-  #sealFits(segment: SegmentTrace, seal: SurvivorOf<'seal_segment'>): boolean {
+  #sealFits(segment: SegmentTrace, seal: SealCommand): boolean {
     const { startOffset, replicas } = this.#listed(segment);
     const extent = sealedExtentOf(seal, startOffset);
     if (!extent || !this.#copies.sizeFits(segment, extent)) return false;
@@ -291,7 +412,7 @@ export class SegmentInference {
       return end === nextStart || (end < nextStart && next.seq > segment.seq + 1);
     return (
       seal.index <= this.#losses.lastSure ||
-      !isMajority(this.#copies.countLonger(segment, end), replicas.length)
+      !isMajority(this.#copies.countLonger(segment, recordsEndOf(extent)), replicas.length)
     );
   }
 
@@ -310,8 +431,12 @@ export class SegmentInference {
       );
   }
 
-  /** Runs a command on a segment, and returns whether it had any effect. */
-  #track(segment: SegmentTrace, run: () => void): boolean {
+  /**
+   * Runs a command on a segment, and returns whether it had any effect.
+   *
+   * @param isInOrder a deletion shows that all older segments were deleted.
+   */
+  #track(segment: SegmentTrace, run: () => void, isInOrder = true): boolean {
     const [draft, progress] = [this.#draft, this.#progressOf(segment.range)];
     const before = draft.listed(segment);
     const replicas = before?.replicas;
@@ -321,7 +446,7 @@ export class SegmentInference {
     if (!after) {
       this.deleted.add(segment);
       this.ties.delete(segment);
-      progress.newestDeleted = Math.max(progress.newestDeleted, segment.seq);
+      if (isInOrder) progress.newestDeleted = Math.max(progress.newestDeleted, segment.seq);
       return true;
     }
     this.#registered.add(segment);

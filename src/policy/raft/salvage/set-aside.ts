@@ -7,7 +7,7 @@ import type { Candidate } from '../../commands/candidate.js';
 import type { Command } from '../../commands/command-call.js';
 import { rank } from '../../advice/next/candidates.js';
 import { BACKUP_DIRECTORY, SET_ASIDE, copyAsideCommands } from '../../advice/steps/backups.js';
-import { topicOf, type Obstacle } from './refusal.js';
+import { topicOf, topicPart, type Obstacle } from './refusal.js';
 
 export interface SetAsideFacts {
   readonly volumes: readonly {
@@ -22,16 +22,20 @@ export interface SetAsideFacts {
   readonly onHost: (node: string, command: Command) => Command;
 }
 
-/** Offers the smaller loss first: one segment, and then its whole topic. */
+/** Offers the smaller loss first: one segment, and then its whole topic. The ranges that fit a later topic of the same name stay. */
 export function setAsideCommands(obstacle: Obstacle, facts: SetAsideFacts): NextCommand[] {
   const topic = topicOf(obstacle);
   const stored = [...new Set(facts.volumes.flatMap(({ segments }) => segments))];
   const single = stored.filter((name) => 'segment' in obstacle && name === obstacle.segment);
-  const all = stored.filter((name) => topic !== null && parseSegmentName(name)?.topic === topic);
+  const end = 'topic' in obstacle ? obstacle.laterFrom : undefined;
+  const all = stored.filter((name) => {
+    const id = parseSegmentName(name);
+    return id?.topic === topic && id.range < (end ?? Infinity);
+  });
   const candidates = single.map((name) => moving(name, new Set(single), facts));
-  if (all.length > 0)
+  if (topic !== null && all.length > 0)
     candidates.push(
-      moving(`topic ${topic} (${count(all.length, 'segment')})`, new Set(all), facts),
+      moving(`${topicPart(topic, end)} (${count(all.length, 'segment')})`, new Set(all), facts),
     );
   return rank(candidates, null);
 }

@@ -21,15 +21,17 @@ import {
   type MaybeTerm,
 } from '../../../format/raft/term-access.js';
 import { RaftFormatError, TermReader } from '../../../format/raft/term.js';
-import { refuseSalvage, refuseUnsupported } from './refusal.js';
+import { refuseSalvage } from './refusal.js';
 import { BACKUP_LACKS } from '../../common/old-raft-state.js';
 
 /** A surviving command. Its raw form serves only to report it, and to write it again. */
 export type RaftCommand = MetadataCommand & RawCommand & LogPosition;
 export type SurvivorOf<Kind extends CommandKind> = Extract<RaftCommand, { kind: Kind }>;
 export type SegmentCommand = SurvivorOf<
-  'register_segment' | 'seal_segment' | 'delete_segment' | 'set_segment_replicas'
+  'register_segment' | 'set_segment_replicas' | SealCommand['kind'] | Deletion['kind']
 >;
+export type SealCommand = SurvivorOf<'seal_segment' | 'seal_blocked_segment'>;
+export type Deletion = SurvivorOf<'delete_segment' | 'expire_segment'>;
 export type RangeCommand = SurvivorOf<'split_range' | 'merge_ranges'>;
 
 interface LogPosition {
@@ -77,10 +79,18 @@ export function isSegmentCommand(command: RaftCommand): command is SegmentComman
   const { kind } = command;
   return (
     kind === 'register_segment' ||
-    kind === 'seal_segment' ||
-    kind === 'delete_segment' ||
-    kind === 'set_segment_replicas'
+    kind === 'set_segment_replicas' ||
+    isSeal(command) ||
+    isDeletion(command)
   );
+}
+
+export function isSeal(command: RaftCommand): command is SealCommand {
+  return command.kind === 'seal_segment' || command.kind === 'seal_blocked_segment';
+}
+
+export function isDeletion(command: RaftCommand): command is Deletion {
+  return command.kind === 'delete_segment' || command.kind === 'expire_segment';
 }
 
 export function isRangeCommand(command: RaftCommand): command is RangeCommand {
@@ -100,24 +110,9 @@ function refusalOf(command: MetadataCommand, index: number): Error | null {
     case 'begin_migration':
     case 'extract_topic':
     case 'insert_topic':
-      return refuseSalvage(`entry ${index} moves a topic between the groups of a sharded cluster`);
     case 'cede_arc':
     case 'reclaim_arc':
-    case 'raise_floors':
-      return refuseUnsupported(`entry ${index} belongs to a reshard`);
-    case 'retire_topic':
-      return refuseUnsupported(
-        `entry ${index} deletes topic ${command.topic}, which renumbers the ranges of later topics`,
-      );
-    case 'expire_segment':
-      return refuseUnsupported(
-        `entry ${index} deletes a segment of topic ${command.topic} by its TTL`,
-      );
-    case 'seal_blocked_segment':
-      return refuseUnsupported(`entry ${index} seals a blocked segment of topic ${command.topic}`);
-    case 'seal_segment':
-      if (command.lost.length === 0) return null;
-      return refuseUnsupported(`entry ${index} declares lost offsets in topic ${command.topic}`);
+      return refuseSalvage(`entry ${index} moves a topic between the groups of a sharded cluster`);
     case 'unknown':
       return refuseSalvage(
         `entry ${index} is an unknown command`,
@@ -126,13 +121,18 @@ function refusalOf(command: MetadataCommand, index: number): Error | null {
     case 'create_topic':
     case 'seal_topic':
     case 'delete_topic':
+    case 'retire_topic':
+    case 'raise_floors':
     case 'set_topic_hold':
     case 'bind_topic_policy':
     case 'set_range_starts':
     case 'split_range':
     case 'merge_ranges':
     case 'register_segment':
+    case 'seal_segment':
+    case 'seal_blocked_segment':
     case 'delete_segment':
+    case 'expire_segment':
     case 'set_segment_replicas':
     case 'open_group':
     case 'commit_offset':

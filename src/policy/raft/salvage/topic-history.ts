@@ -1,7 +1,12 @@
 /* Turns a topic's traces into the facts from which its history of splits and merges is chosen. */
 import { topicOfRange } from '../../../control-plane/raft/command-shapes.js';
 import type { Copies } from './copies.js';
-import { findRangeHistory, type RangeHistory, type TopicFacts } from './range-history.js';
+import {
+  findRangeHistory,
+  type RangeChange,
+  type RangeHistory,
+  type TopicFacts,
+} from './range-history.js';
 import { seqOf, type RaftCommand } from './survivors.js';
 import {
   commandsOf,
@@ -22,19 +27,41 @@ export interface Sources {
   readonly versions: readonly { readonly index: number; readonly version: number }[];
 }
 
-/** Returns `null` if no fitting history was found. */
-export function historyOf(topic: TopicTrace, sources: Sources): RangeHistory | null {
+/**
+ * Returns `null` if no fitting history was found.
+ *
+ * @param root the number of the topic's first range. The search numbers the ranges from 0.
+ */
+export function historyOf(topic: TopicTrace, sources: Sources, root = 0): RangeHistory | null {
   const used = [...topic.ranges.values()].filter(({ proven }) => proven.length > 0);
+  if (used.some(({ seq }) => seq < root)) return null;
+
   const ranges = used.map((range) => {
     const writes = range.proven.flatMap((one) => commandsOf(one, 'register_segment').slice(0, 1));
     const lastWrite = writes.reduce((last, { index }) => Math.max(last, index), range.restartedAt);
     return [
-      range.seq,
+      range.seq - root,
       { firstUse: firstUseOf(range), lastWrite, keys: sources.copies.keysOf(range) },
     ] as const;
   });
-  const facts = { keyBits: keyBitsOf(topic), gaps: sources.gaps, ranges: new Map(ranges) };
-  return findRangeHistory({ ...facts, changes: changesOf(topic, sources) });
+  const changes = changesOf(topic, sources)
+    .filter(({ parents }) => parents.every((seq) => seq >= root))
+    .map((change) => renumbered(change, -root));
+  // No change of this topic is lost before its predecessor was deleted.
+  const gaps = sources.gaps.filter((gap) => gap >= topic.lifetime.deletedAt || root === 0);
+
+  const facts = { keyBits: keyBitsOf(topic), gaps, ranges: new Map(ranges), changes };
+  const history = findRangeHistory(facts);
+  return (
+    history && {
+      changes: history.changes.map((change) => renumbered(change, root)),
+      isUnambiguous: (range, source) => history.isUnambiguous(range - root, source),
+    }
+  );
+}
+
+function renumbered<T extends Pick<RangeChange, 'parents'>>(change: T, shift: number): T {
+  return { ...change, parents: change.parents.map((seq) => seq + shift) };
 }
 
 /** The surviving splits and merges that the server may have accepted. */

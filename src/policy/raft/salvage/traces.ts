@@ -2,8 +2,8 @@
 import { smaller } from '../../../basics/bigints.js';
 import type { ListedSegment } from '../../../control-plane/listed-segment.js';
 import { isTopicName, parseSegmentName } from '../../../format/layout/names.js';
-import { elementsOf } from '../../../format/raft/term-access.js';
 import { DONOR, type ByNode, type SegmentDirectory } from './evidence.js';
+import { NEVER_DELETED, loggedLifetimes, rangeNamedBy, type Lifetimes } from './lifetimes.js';
 import { refuseSegment, topicOf } from './refusal.js';
 import {
   commandsOf,
@@ -14,6 +14,7 @@ import {
   rankSegments,
   registrationsOf,
   segmentTraceOf,
+  type Lifetime,
   type RangeTrace,
   type SegmentTrace,
   type TopicTrace,
@@ -35,8 +36,9 @@ export class Traces {
   readonly stored = new Map<string, SegmentTrace>();
   /** The segments that only a donor has, and that no node's segment continues. */
   readonly unusedDonations: SegmentDirectory[] = [];
-  /** By topic, the index of its last deletion. */
-  readonly #deletions = new Map<string | null, number>();
+  /** The directories of deleted topics, by name. No other field has them. */
+  readonly ofDeletedTopics = new Map<string, TopicTrace>();
+  readonly lifetimes: Lifetimes;
   readonly #sources: ConstructorParameters<typeof Traces>;
   readonly #superseded = new Set<RaftCommand>();
 
@@ -45,12 +47,12 @@ export class Traces {
     commands: readonly RaftCommand[],
     listings: ByNode<SegmentDirectory>,
     saved: readonly ListedSegment[] = [],
+    lifetimes = loggedLifetimes(commands, namesOnNodes(listings)),
   ) {
     this.#sources = [commands, listings, saved];
+    this.lifetimes = lifetimes;
 
-    for (const { kind, topic, index } of commands) {
-      if (kind === 'delete_topic') this.#deletions.set(topic, index);
-    }
+    for (const [name, { floor }] of lifetimes) if (name !== null && floor > 0) this.topic(name);
     for (const command of commands) {
       if (this.isCurrent(command)) this.#addCommand(command);
     }
@@ -60,7 +62,8 @@ export class Traces {
       for (const copy of copies) this.#addCopy(node, copy);
     }
     for (const entry of saved) {
-      if (!this.#deletions.has(entry.topic)) this.segmentNamed(entry.name).saved = entry;
+      const isCurrent = !this.#reusesNames(entry.topic) && !this.#deletedTopicOf(entry.name);
+      if (isCurrent) this.segmentNamed(entry.name).saved = entry;
     }
     // Donors come last, because they only fill in what the other sources lack.
     this.#addDonations(listings.get(DONOR) ?? []);
@@ -74,10 +77,12 @@ export class Traces {
    *
    * @param emptied topics whose ranges and segments are given up.
    * @param leftovers segments whose directories do not count.
+   * @param lifetimes with the deletions that the log has lost.
    */
   uncorrected(
     emptied: ReadonlySet<string | null> = new Set(),
     leftovers: ReadonlySet<string> = new Set(),
+    lifetimes = this.lifetimes,
   ): Traces {
     const [commands, listings, saved = []] = this.#sources;
     const isKept = ({ segment }: SegmentDirectory): boolean =>
@@ -86,13 +91,31 @@ export class Traces {
       commands.filter((command) => !isGivenUp(command, emptied)),
       new Map([...listings].map(([node, copies]) => [node, copies.filter(isKept)])),
       saved.filter(({ topic }) => !emptied.has(topic)),
+      lifetimes,
     );
   }
 
   /** A command says nothing about today's segments if its topic was deleted later, or its range began again. */
   isCurrent(command: RaftCommand): boolean {
-    const deletedAt = this.#deletions.get(command.topic);
-    return !this.#superseded.has(command) && (deletedAt === undefined || command.index > deletedAt);
+    const { deletedAt, floor } = this.#lifetimeOf(command.topic);
+    const isOfLiveTopic = command.index > deletedAt && (rangeNamedBy(command) ?? floor) >= floor;
+    return isOfLiveTopic && !this.#superseded.has(command);
+  }
+
+  #lifetimeOf(topic: string | null): Lifetime {
+    return this.lifetimes.get(topic) ?? NEVER_DELETED;
+  }
+
+  /** After the `delete_topic` of an earlier release, a topic of the same name starts at range 0 again. */
+  #reusesNames(topic: string): boolean {
+    const { deletedAt, floor } = this.#lifetimeOf(topic);
+    return deletedAt > 0 && floor === 0;
+  }
+
+  /** `null` unless the segment's range is below the floor of its name. */
+  #deletedTopicOf(segment: string): TopicTrace | null {
+    const id = parseSegmentName(segment);
+    return id && id.range < this.#lifetimeOf(id.topic).floor ? this.topic(id.topic) : null;
   }
 
   /** Assigns the range's commands before `index` to segments that have expired, although their names are in use again. */
@@ -120,9 +143,11 @@ export class Traces {
   topic(name: string): TopicTrace {
     const topic = this.topics.get(name) ?? {
       name,
+      lifetime: this.#lifetimeOf(name),
       ranges: new Map(),
       changes: [],
       createdBits: null,
+      createdAt: null,
       holds: [],
     };
     this.topics.set(name, topic);
@@ -144,12 +169,14 @@ export class Traces {
     if (isSegmentCommand(command)) this.#addSegmentCommand(topic, command);
     else if (isRangeCommand(command)) topic.changes.push(command);
     else if (command.kind === 'set_topic_hold') topic.holds.push(command);
-    else if (command.kind === 'create_topic' && isTopicName(topic.name))
+    else if (command.kind === 'create_topic' && isTopicName(topic.name)) {
       topic.createdBits ??= command.keyBits;
+      if (topic.createdBits !== null) topic.createdAt ??= command.index;
+    }
   }
 
   #addSegmentCommand(topic: TopicTrace, command: SegmentCommand): void {
-    const rangeSeq = seqOf(elementsOf(command.id)[0]);
+    const rangeSeq = rangeNamedBy(command);
     const seq = seqOf(command.id);
     if (rangeSeq === null || seq === null) return;
 
@@ -161,6 +188,12 @@ export class Traces {
   }
 
   #addCopy(node: string, { segment: name, start, isFenced }: SegmentDirectory): void {
+    const deletedTopic = this.#deletedTopicOf(name);
+    if (deletedTopic) {
+      this.ofDeletedTopics.set(name, deletedTopic);
+      return;
+    }
+
     const segment = this.segmentNamed(name);
     if (start !== null) segment.diskStart = smaller(segment.diskStart ?? start, start);
     segment.holders.push(node);
@@ -170,7 +203,7 @@ export class Traces {
 
   #addDonations(copies: readonly SegmentDirectory[]): void {
     const donated = copies
-      .filter(({ segment }) => parseSegmentName(segment))
+      .filter(({ segment }) => parseSegmentName(segment) && !this.#deletedTopicOf(segment))
       .map((copy) => ({ copy, segment: this.segmentNamed(copy.segment) }))
       .filter(({ segment }) => segment.diskStart === null && deletionsOf(segment).length === 0);
 
@@ -182,14 +215,19 @@ export class Traces {
     }
   }
 
-  /** After a deletion of its topic, only a later registration shows that a directory is live. */
+  /** If a later topic reuses the names of a deleted one, only a later registration shows that a directory is live. */
   #refuseDeletedTopics(): void {
     for (const segment of this.stored.values()) {
       const isRegistered = commandsOf(segment, 'register_segment').length > 0;
-      if (this.#deletions.has(segment.range.topic.name) && !isRegistered)
+      if (this.#reusesNames(segment.range.topic.name) && !isRegistered)
         throw refuseSegment(segment.name, 'may belong to a deleted topic');
     }
   }
+}
+
+function namesOnNodes(listings: ByNode<SegmentDirectory>): Set<string> {
+  const copies = [...listings].flatMap(([node, own]) => (node === DONOR ? [] : own));
+  return new Set(copies.map(({ segment }) => segment));
 }
 
 /** Whether a command is dropped with the ranges and segments of an emptied topic. The topic keeps its creation and its settings. */
@@ -220,9 +258,11 @@ function beginsAgain(
   return hasSuccessor || hasSealBefore(segment, deletion.index) || startsLower;
 }
 
-/** Whether the log seals the segment, and then deletes it. */
+/** Whether the log seals the segment, and then deletes it in order. A TTL can delete it before older ones. */
 function hasExpired(segment: SegmentTrace): boolean {
-  return deletionsOf(segment).some(({ index }) => hasSealBefore(segment, index));
+  return deletionsOf(segment).some(
+    ({ kind, index }) => kind === 'delete_segment' && hasSealBefore(segment, index),
+  );
 }
 
 /** A backup also has segments that have expired since. A donor's segment counts only if it directly precedes those that remain. */

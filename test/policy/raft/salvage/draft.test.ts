@@ -30,7 +30,7 @@ test('refuses the salvage for a malformed command', () => {
 });
 
 test('a replacement has the place and the time of its survivor, after the insertions that it needs', () => {
-  const draft = new DraftLog(0n);
+  const draft = new DraftLog(0n, 8);
   for (const index of [1, 2, 3, 4]) {
     draft.index = index;
     draft.insert('orders', `before ${index}`, newCommand.openGroup('orders', 'billing'));

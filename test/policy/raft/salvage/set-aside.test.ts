@@ -7,7 +7,7 @@ const offers = (obstacle: Obstacle) =>
   setAsideCommands(obstacle, {
     volumes: [
       { node: 'n1', root: '/1/log', segments: ['a-r0-s0', 'a-r0-s1', 'b-r0-s0', 'foreign'] },
-      { node: 'n2', root: '/2/log', segments: ['a-r0-s1'] },
+      { node: 'n2', root: '/2/log', segments: ['a-r0-s1', 'c-r0-s0', 'c-r1-s0'] },
     ],
     salvage: { name: 'diagnose' },
     run: 'T',
@@ -22,6 +22,7 @@ test.each<[Obstacle, string[][]]>([
   [{ segment: 'a-r0-s9' }, [TOPIC]],
   [{ segment: 'foreign' }, [['/1/log/foreign']]],
   [{ topic: 'absent' }, []],
+  [{ topic: 'c', laterFrom: 1 }, [['/2/log/c-r0-s0']]],
 ])('offers to move the fewest copies first for %j', (obstacle, moved) => {
   expect(offers(obstacle).map(({ command }) => command.match(/\/\d\/log\/\S+/g))).toEqual(moved);
 });

@@ -3,7 +3,7 @@ import type { Term } from '../../../../src/format/raft/term.js';
 import { Survivors, seqOf } from '../../../../src/policy/raft/salvage/survivors.js';
 import { TIME, atom, command, map, noop, term, tuple } from '../../../helpers/raft/encoder.js';
 import { survivorsOf } from '../../../helpers/raft/salvage-notation.js';
-import { CREATE, range, register, seal, segment } from '../../../helpers/raft/volumes.js';
+import { CREATE, range, register, seal } from '../../../helpers/raft/volumes.js';
 
 /** The entries follow a gap. */
 function afterGap(...entries: Buffer[]): Survivors {
@@ -66,20 +66,7 @@ test.each<[string, Buffer, RegExp]>([
     command(name, 'orders'),
     /entry 2 moves a topic .* sharded cluster/,
   ]),
-  ['a retired topic', command('retire_topic', 'orders', 0), /entry 2 deletes topic orders/],
-  ['raised floors', command('raise_floors', 1, 0), /entry 2 belongs to a reshard/],
-  ['a ceded arc', command('cede_arc', tuple(1, 2, 8)), /entry 2 belongs to a reshard/],
-  ['a deletion by TTL', command('delete_segment', segment(0), atom('ttl')), /by its TTL/],
-  [
-    'a seal with a loss',
-    command('seal_segment', segment(0), 5, 50, 50, 7, [tuple(1, 1, atom('exact'))], atom('none')),
-    /declares lost offsets in topic orders\. This malachi cannot salvage .* Start no node yet/,
-  ],
-  [
-    "an operator's seal",
-    command('seal_blocked_segment', segment(0), [], atom('n1'), 0, 0, 0, 7),
-    /seals a blocked segment/,
-  ],
+  ['a ceded arc', command('cede_arc', tuple(1, 2, 8)), /entry 2 moves a topic/],
   ['a truncated entry', CREATE.subarray(0, 40), /entry 2 cannot be decoded/],
 ])('refuses %s', (_, entry, reason) => {
   expect(() => afterGap(entry)).toThrow(reason);

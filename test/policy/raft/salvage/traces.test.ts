@@ -194,7 +194,7 @@ test('probes the end of a saved seal, but not of a saved active segment', () => 
 
 test('a hold protects the segments until it is released', () => {
   const { range } = segmentIn(tracesOf('create, hold, gap, release'), 's0');
-  expect([1, 3, 5].map((index) => isHeldAt(range, index))).toEqual([false, true, false]);
+  expect([1, 3, 5].map((index) => isHeldAt(range.topic, index))).toEqual([false, true, false]);
 });
 
 test.each([
