@@ -127,7 +127,12 @@ function readOwnConfig(disk: Disk, node: string, home: string) {
     const bytes = readSmallFile(disk, path, MAX_CONFIG_BYTES);
     const { config, fault } = parseConfig(bytes, basename(home));
     if (fault !== null || config.node !== node) return null;
-    return { ...config, bytes, settings: sharedSettings(bytes), isAdmitted: isAdmittedConfig(bytes) };
+    return {
+      ...config,
+      bytes,
+      settings: sharedSettings(bytes),
+      isAdmitted: isAdmittedConfig(bytes),
+    };
   });
 }
 

@@ -199,7 +199,10 @@ export function writeNodeDirectory(
  * A member finds its role in the log by its uid, so an admitted member gets the uid that the log gives it. Any other keeps
  * its own. A new uid is derived from its inputs, so that planning twice gives the same plan.
  */
-function uidOf({ members, model, group, term, admitted, newNames }: MergedGroup, node: string): string {
+function uidOf(
+  { members, model, group, term, admitted, newNames }: MergedGroup,
+  node: string,
+): string {
   const logged = newNames ? undefined : admitted.get(node);
   const own = members.find((member) => member.node === node && member.config);
   const digest = createHash('sha256').update(`${model.uid} ${node} ${term}`).digest('hex');

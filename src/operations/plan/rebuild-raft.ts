@@ -45,7 +45,11 @@ import {
   type MergeRequest,
   type RebuiltGroup,
 } from '../../policy/raft/merge/merge-cluster.js';
-import { hasMergedLog, memberNodes, type MergedGroup } from '../../policy/raft/merge/merge-group.js';
+import {
+  hasMergedLog,
+  memberNodes,
+  type MergedGroup,
+} from '../../policy/raft/merge/merge-group.js';
 import { admitsNodes } from '../../policy/raft/salvage/members.js';
 import { forbidStart, type StartDecision } from '../../policy/nodes/start/decide-start.js';
 import type { HashCache } from '../../format/raft/entry-hash.js';

@@ -47,7 +47,9 @@ export class DamagedCluster extends UnpackedCluster {
     expect(schemaViolations(this.run(`apply plan.json ${this.nodes} --json`).stdout)).toEqual([]);
 
     const confirmation = confirmVolumes(this.at('plan.json'));
-    const applied = this.run([`apply plan.json ${this.nodes} --apply --yes`, ...confirmation].join(' '));
+    const applied = this.run(
+      [`apply plan.json ${this.nodes} --apply --yes`, ...confirmation].join(' '),
+    );
     expect(applied.status, applied.stdout + applied.stderr).toBe(0);
     return review.replace(/\s+/g, ' ');
   }

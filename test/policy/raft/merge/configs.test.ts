@@ -1,5 +1,11 @@
 import { expect, test } from 'vitest';
-import { configFor, isAdmittedConfig, newConfig, parseConfig, sharedSettings } from '../../../../src/format/raft/config.js';
+import {
+  configFor,
+  isAdmittedConfig,
+  newConfig,
+  parseConfig,
+  sharedSettings,
+} from '../../../../src/format/raft/config.js';
 import { USERS_GROUP } from '../../../../src/format/raft/groups.js';
 import {
   agreedConfig,
