@@ -41,12 +41,6 @@ function jsonOf(cluster: UnpackedCluster, line: string) {
   return { status, json: JSON.parse(stdout) as Record<string, unknown> };
 }
 
-/** Returns the options for n2 alone. Its Raft log has an uncommitted seal after the overrun, which would be refused. */
-function withoutRaftState(cluster: UnpackedCluster): string {
-  rmSync(cluster.at('v/n2/ra'), { recursive: true });
-  return `--node ${STRAY.replica}=v/n2/log`;
-}
-
 function saveBatch(cluster: UnpackedCluster, inputs = 'v'): void {
   cluster.write('batch.json', cluster.run(`plan-overrun ${inputs} --json`).stdout);
 }
@@ -120,11 +114,12 @@ test('the library plans and settles the stray', async () => {
   expect(settled).toMatchObject({ isDone: true, results: [{ droppedRecords: 25 }] });
 });
 
-test('a saved batch settles the stray', () => {
+// The Raft log of n2 ends with a seal after its overrun, which was never committed.
+test.each(['v', 'v/n2'])('a saved batch settles the stray, given %s', (target) => {
   const cluster = formerPrimary();
   saveBatch(cluster);
 
-  expect(cluster.run(`settle v --plan batch.json ${APPLY}`).status).toBe(0);
+  expect(cluster.run(`settle ${target} --plan batch.json ${APPLY}`).status).toBe(0);
   expect(strayBytes(cluster)).toBe(SEALED_BYTES);
 });
 
@@ -142,11 +137,27 @@ test('a batch that has skipped the stray does not hide it', () => {
 test('the stray waits for its replicas, unless --partial is given', () => {
   const cluster = formerPrimary();
   cluster.run('metadata v --out now.json');
-  const line = `settle ${withoutRaftState(cluster)} --metadata now.json --segment ${SEGMENT} ${APPLY}`;
+  const line = `settle v/n2 --metadata now.json --segment ${SEGMENT} ${APPLY}`;
 
   expect(jsonOf(cluster, line)).toMatchObject({ status: 1, json: { skipped_overruns: 1 } });
   expect(cluster.run(`${line} --partial`).status).toBe(0);
   expect(strayBytes(cluster)).toBe(SEALED_BYTES);
+});
+
+test.each<[string, RegExp, string]>([
+  ['at which no segment starts', /"start_offset": 160/, '"start_offset": 185'],
+  ['from before the segment was opened', /"sealed_at": \d+/g, '"sealed_at": 1000'],
+  ['without a time', /"sealed_at": \d+/g, '"sealed_at": null'],
+])('the uncommitted seal of n2 still contradicts a seal %s', (_, pattern, replacement) => {
+  const cluster = formerPrimary();
+  cluster.run('metadata v --out now.json');
+  const { topics } = cluster.readJson<{ topics: unknown }>('now.json');
+  cluster.write('now.json', JSON.stringify({ topics }, null, 1).replace(pattern, replacement));
+
+  const { status, stderr } = cluster.run(`settle v/n2 --metadata now.json --partial ${APPLY}`);
+  expect(status).toBe(4);
+  expect(stderr).toMatch(/Raft\sstate\sat\s185/);
+  expect(strayBytes(cluster)).toBe(STRAY_BYTES);
 });
 
 test.each(['', ' --records'])('inventory%s shows the stray to plan-overrun', (option) => {
@@ -156,7 +167,7 @@ test.each(['', ' --records'])('inventory%s shows the stray to plan-overrun', (op
   cluster.write('all.json', cluster.run(`inventory ${nodes.join(' ')}${option}`).stdout);
   saveBatch(cluster, '--inventory all.json --metadata now.json');
 
-  const line = `settle ${withoutRaftState(cluster)} --plan batch.json ${APPLY}`;
+  const line = `settle v/n2 --plan batch.json ${APPLY}`;
   expect(cluster.run(line).status).toBe(0);
   expect(strayBytes(cluster)).toBe(SEALED_BYTES);
 });

@@ -217,7 +217,7 @@ function* doubtsAbout(
 
   // [contradicted] The nodes follow their own Raft state, and not the claim. Example: a batch seals s0 at
   // offset 5, and the Raft state at 8. Settling would remove three acknowledged records.
-  yield contradiction(segment, claim, own);
+  yield contradiction(segment, { ...claim, followedAt: followedAt(evidence, change, entry) }, own);
 
   // A purged segment has expired too, but needs no newer metadata: `classify` calls it a leftover.
   const isDeleted = expiry.isProven(segment) && !isPurged(entry);
@@ -233,6 +233,17 @@ function* doubtsAbout(
 
   if (claim.seal) yield doubtAboutSeal(evidence, change, entry, claim.seal, claim.source);
   else if (entry) yield* doubtsAboutActive(evidence, change, entry);
+}
+
+/** See `Claim.followedAt`. */
+function followedAt(
+  { snapshot }: SealEvidence,
+  { saved }: Change,
+  entry: ListedSegment | undefined,
+): bigint | null {
+  const isListed = snapshot !== null && entry?.state === 'sealed';
+  const context = isListed ? sealContextOf(entry, snapshot, NO_FILES.copiesOf) : saved?.context;
+  return context?.successorFollows ? (context.currentAt ?? context.sealedAt) : null;
 }
 
 /**

@@ -18,6 +18,8 @@ export interface Claim {
   readonly seal: Seal | null;
   /** A batch knows only the replica that it changes, unless that copy is a stray. */
   readonly replicaSet: readonly string[];
+  /** A time at which the seal was in force, if the next segment starts where it ends. */
+  readonly followedAt?: bigint | null;
 }
 
 const OWN = "the nodes' Raft state";
@@ -52,8 +54,23 @@ export function raftStanding(
  */
 export function contradiction(segment: string, claim: Claim, own: OwnState): Doubt | null {
   const entry = ownEntryOf(segment, own);
-  const detail = entry && differenceFrom(entry, claim, own.kind === 'majority');
+  if (!entry || (own.kind === 'minority' && isSuperseded(entry, claim))) return null;
+
+  const detail = differenceFrom(entry, claim, own.kind === 'majority');
   return detail ? { reason: 'contradicted', detail } : null;
+}
+
+/**
+ * Whether the cluster has gone on from another seal than the one that a minority has logged but not seen committed.
+ * Example: the primary n2 is cut off, fills s3 and proposes a seal at offset 185, which reaches no peer. The peers seal
+ * s3 at 160, and open s4 there. A mistyped seal has no such successor, and that of an earlier s3 precedes the opening.
+ */
+function isSuperseded(
+  { uncertain, openedAt = null }: ListedSegment,
+  { followedAt = null }: Claim,
+): boolean {
+  if (uncertain !== 'uncommitted' || openedAt === null || followedAt === null) return false;
+  return followedAt >= openedAt;
 }
 
 function differenceFrom(entry: ListedSegment, claim: Claim, isMajority: boolean): string | null {
