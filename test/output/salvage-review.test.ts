@@ -125,3 +125,12 @@ test('says that missing records may have expired only if metadata entries are lo
   expect(text('log')).toContain('a-r0-s1 may have expired');
   expect(text(USERS_GROUP)).not.toContain('expired');
 });
+
+test.each([
+  [15, false],
+  [16, true],
+])('at machine version %i, names API tokens: %s', (machineVersion, isNamed) => {
+  const users = group(USERS_GROUP, { machineVersion });
+  expect(review(users).includes('Revoked API tokens can be valid again')).toBe(isNamed);
+  expect(adviceFor(users).includes('including API tokens')).toBe(isNamed);
+});

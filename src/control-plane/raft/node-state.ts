@@ -21,6 +21,10 @@ export interface MemberState extends MemberConfig {
   readonly isRegistered: boolean;
   /** Whether `voters` was read from the log or a snapshot instead of the `config` file. */
   readonly hasChangedVoters: boolean;
+  /** Only if its `config` says that the peers admitted it later. It votes once the log promotes its uid. */
+  readonly isAdmitted?: true;
+  /** The uids that the last membership change has. Absent if the log has no such entry. */
+  readonly admittedUids?: readonly string[];
   /** The highest version of an election that could be read; 0 if there is none. */
   readonly machineVersion: number;
   readonly applied: number;

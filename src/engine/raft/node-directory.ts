@@ -6,6 +6,7 @@ import {
   type RaftFault,
   type RaftNode,
 } from '../../control-plane/raft/node-state.js';
+import type { Membership } from '../../control-plane/raft/surviving-log.js';
 import type { Disk } from '../../disk/disk.js';
 import { METADATA_MACHINE, isMisspelling } from '../../format/raft/config.js';
 import { FLAGS_GROUP } from '../../format/raft/groups.js';
@@ -37,7 +38,7 @@ import {
   sliceOf,
   type EntryBytes,
 } from '../../format/raft/log-files.js';
-import { votersOf } from '../../format/raft/state-files.js';
+import { admittedUidsOf, votersOf } from '../../format/raft/state-files.js';
 import { elementsOf, entryTime, textOf, type MaybeTerm } from '../../format/raft/term-access.js';
 import { decodeTerm } from '../../format/raft/term.js';
 import { releaseOfMachineVersion, rulesOf } from '../../format/server-rules.js';
@@ -53,8 +54,9 @@ class LogCheck implements MemberSink {
   writtenAt: bigint | null = null;
   needsTime = false;
   machineVersion = 0;
+  isAdmitted = false;
   readonly #snapshot: MemberSnapshot;
-  #changes: { readonly index: number; readonly voters: readonly string[] }[] = [];
+  #changes: (Membership & { readonly index: number })[] = [];
   #file = '';
   #isInWal = false;
   /** Why the log is broken, if it is. */
@@ -70,6 +72,14 @@ class LogCheck implements MemberSink {
   /** The voters according to the log or the snapshot; `null` if neither has them. */
   get changedVoters(): readonly string[] | null {
     return this.#changes.at(-1)?.voters ?? this.#snapshot.voters;
+  }
+
+  get admission(): Pick<MemberState, 'isAdmitted' | 'admittedUids'> {
+    const change = this.#changes.at(-1);
+    return {
+      ...(this.isAdmitted && { isAdmitted: true }),
+      ...(change && { admittedUids: [...change.admitted.values()] }),
+    };
   }
 
   enterFile(path: string): void {
@@ -96,7 +106,7 @@ class LogCheck implements MemberSink {
     if (version !== null) this.machineVersion = Math.max(this.machineVersion, version);
     if (kind !== 'membership') return;
     const [, , body] = elementsOf(decodeTerm(sliceOf(entry)));
-    this.#changes.push({ index, voters: votersOf(body) });
+    this.#changes.push({ index, voters: votersOf(body), admitted: admittedUidsOf(body) });
   }
 
   addCorrupt(index: number, fault: RaftFault): void {
@@ -254,6 +264,7 @@ class NodeReader {
     if (node !== config.node) faults.push(faultAt(path, `the member belongs to ${config.node}`));
     const member = { ...config, ...progress, ...flags, node, directory, snapshotPath, faults };
     const check = new LogCheck(member, snapshot);
+    check.isAdmitted = opened.isAdmitted;
     const fault =
       opened.fault ??
       (registeredAs === undefined || registeredAs === config.group
@@ -305,6 +316,7 @@ class NodeReader {
       machine,
       voters: changedVoters ?? voters,
       hasChangedVoters: changedVoters !== null,
+      ...check.admission,
       machineVersion: check.machineVersion,
       directory,
       isRegistered: this.#isRegistered(check),

@@ -8,7 +8,7 @@ import { readSmallFile, withBoundedFile } from '../../disk/file-source.js';
 import { hasCode, isMediaError, isMissing } from '../../errors.js';
 import { MAX_RAFT_FILE_BYTES } from '../../format/raft/log-files.js';
 import { HashCache } from '../../format/raft/entry-hash.js';
-import { isAdmittedConfig, parseConfig, sharedSettings } from '../../format/raft/config.js';
+import { parseConfig, sharedSettings } from '../../format/raft/config.js';
 import { salvageSegment, type SalvageSink } from '../../format/raft/salvage-log.js';
 import { salvageWal } from '../../format/raft/salvage-wal.js';
 import { textOf } from '../../format/raft/term-access.js';
@@ -125,13 +125,13 @@ function readOwnConfig(disk: Disk, node: string, home: string) {
   const path = join(home, 'config');
   return unlessCorrupt(node, path, () => {
     const bytes = readSmallFile(disk, path, MAX_CONFIG_BYTES);
-    const { config, fault } = parseConfig(bytes, basename(home));
+    const { config, fault, isAdmitted } = parseConfig(bytes, basename(home));
     if (fault !== null || config.node !== node) return null;
     return {
       ...config,
       bytes,
       settings: sharedSettings(bytes),
-      isAdmitted: isAdmittedConfig(bytes),
+      isAdmitted,
     };
   });
 }

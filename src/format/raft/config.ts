@@ -24,13 +24,15 @@ const MAX_DEPTH = 64;
 
 /**
  * @param uid the name of the member's directory.
- * @returns also why `ra` cannot resume a member whose configuration is otherwise readable.
+ * @returns also why `ra` cannot resume a member whose configuration is otherwise readable. `isAdmitted` means that the
+ *   peers admitted the member after the group was formed. It then votes only once the log promotes its own uid, and its
+ *   node does not serve before. The key `membership` stays after the promotion.
  * @throws RaftFormatError if the file does not identify a member.
  */
 export function parseConfig(
   bytes: Buffer,
   uid: string,
-): { config: MemberConfig; fault: string | null } {
+): { config: MemberConfig; fault: string | null; isAdmitted: boolean } {
   const term = parseTerm(bytes.toString('latin1'));
   const field = (name: string): MaybeTerm => fieldOf(term, name);
   const [kind, machine, options, ...rest] = elementsOf(field('machine'));
@@ -58,6 +60,7 @@ export function parseConfig(
   return {
     config: { group, node, machine, voters: ids.map(([, voter]) => voter) },
     fault: invalid ? `${invalid[0]} is missing or invalid` : null,
+    isAdmitted: (field('membership') ?? 'voter') !== 'voter',
   };
 }
 
@@ -140,15 +143,6 @@ export function sharedSettings(bytes: Buffer): string {
 const ID_FIELD = /(?<![\w'])(id\s*=>\s*\{[^,]+,)[^}]+\}/;
 /** With one of its commas. */
 const MEMBERSHIP_FIELD = /(?<=#\{\s*)membership\s*=>\s*\w+\s*,\s*|,\s*membership\s*=>\s*\w+/;
-
-/**
- * Whether the peers admitted this member after the group was formed. It then votes only once the log promotes its
- * own uid, and its node does not serve before. The key stays after the promotion.
- */
-export function isAdmittedConfig(bytes: Buffer): boolean {
-  const membership = fieldOf(parseTerm(bytes.toString('latin1')), 'membership');
-  return membership !== undefined && membership !== 'voter';
-}
 
 /** Adapts a valid configuration to a voting member of its group, and keeps every other key. */
 export function configFor(bytes: Buffer, oldUid: string, uid: string, node: string): Buffer {

@@ -57,7 +57,7 @@ function minoritySentences(groups: readonly PlannedGroup[]): string[] {
 
   const which = risky.length === groups.length ? 'each Raft group' : sentenceList(risky);
   const safeguards = [
-    ...(risky.includes(USERS_GROUP) ? ['users'] : []),
+    ...(risky.includes(USERS_GROUP) ? ['users', 'API tokens'] : []),
     ...(risky.includes(ACLS_GROUP) ? ['rights'] : []),
     ...(risky.includes(POLICIES_GROUP) ? ['policies'] : []),
     ...(risky.some(storesTopics) ? ['policy bindings', 'legal holds', 'purges'] : []),

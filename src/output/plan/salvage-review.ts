@@ -59,7 +59,7 @@ export function renderSalvage(plan: RaftPart, style: Style): string {
   const lines = [
     metadata.flatMap(inferenceSentences),
     metadata.flatMap(orderSentences),
-    metadata.some(hasLostCommands) ? expirySentences(plan) : [],
+    metadata.some(hasLostCommands) ? expirySentences(plan, mayLose(groups, 'ttls')) : [],
     metadata.flatMap(findingSentences),
     metadata.flatMap(releaseSentences),
     metadata.flatMap(consumerSentences),
@@ -211,7 +211,7 @@ function orderSentences({ inserted }: Salvaged): string[] {
  * A replica that was down keeps expired segments, so the offsets after them look lost. But a lower number does not make
  * a segment older: after a complete expiry, a restarted node begins at s0, and its peers can continue with s5.
  */
-function expirySentences({ unresolved = [] }: RaftPart): string[] {
+function expirySentences({ unresolved = [] }: RaftPart, mayHaveTtls: boolean): string[] {
   const segments = unresolved.flatMap(({ segment, reason }) => (reason === 'lost' ? segment : []));
   if (segments.length === 0) return [];
   const followsFirst = segments.some((segment) => parseSegmentName(segment)?.segment === 1n);
@@ -220,6 +220,10 @@ function expirySentences({ unresolved = [] }: RaftPart): string[] {
     followsFirst
       ? 'Keep the segments before them, which can be live: a range that has expired completely begins again at s0.'
       : 'Only if the stored records before them are older than your retention too, move the segments up to the missing ones out of every log directory, and plan again.',
+    ...when(
+      mayHaveTtls,
+      'A TTL can also delete a segment before older ones. In that case, keep the older segments, and plan again with a recent --metadata snapshot or accept the loss.',
+    ),
   ];
 }
 

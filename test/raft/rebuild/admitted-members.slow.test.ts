@@ -40,10 +40,13 @@ test('an admitted member gets the uid that the log gives it', () => {
   expect(uidsOn(cluster, 'n2')).toEqual(uids);
 });
 
-test('rebuilds a member that waits for a promotion which the log never gives it', () => {
+test('finds and rebuilds a member that waits for a promotion which the log never gives it', () => {
   const cluster = new DamagedCluster('raft-0.30/grown');
   for (const path of cluster.paths('n1/ra/*/*/config'))
     writeFileSync(path, textOf(path).replace('#{', '#{membership => promotable,'));
+  expect(JSON.parse(cluster.run('diagnose v --json').stdout)).toMatchObject({
+    raft_nodes: [{ state: 'damaged' }, { state: 'intact' }, { state: 'intact' }],
+  });
   cluster.repair('--rebuild-raft');
   expectVoters(cluster, ['n1']);
 });

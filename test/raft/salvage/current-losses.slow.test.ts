@@ -90,7 +90,9 @@ test('a rebuild from a minority keeps its state, and names what may be lost', ()
   cluster.empty(['n2', 'n3'], 'ra', 'log');
 
   for (const text of Object.values(cluster.repair('--rebuild-raft')))
-    expect(text).toContain('users, rights, policies, policy bindings, legal holds and purges.');
+    expect(text).toContain(
+      'users, API tokens, rights, policies, policy bindings, legal holds and purges.',
+    );
   expect(cluster.state()).toEqual(cluster.expected);
 });
 

@@ -44,7 +44,10 @@ function possibleVersion({ machineVersion, mayLackUpgrade }: GroupSalvage): numb
 }
 
 /** Whether the lost entries of the metadata can include commands of this feature. */
-export function mayLose(groups: readonly Salvaged[], feature: Feature | 'retirement'): boolean {
+export function mayLose(
+  groups: readonly Salvaged[],
+  feature: keyof typeof FEATURE_VERSIONS,
+): boolean {
   return groups.some(
     (one) =>
       storesTopics(one.group) &&

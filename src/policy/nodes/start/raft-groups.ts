@@ -156,12 +156,34 @@ function configFaults(members: readonly Peer[]): Map<Peer, NodeFault> {
       isStatic ? members.filter(({ node, voters }) => !voters.includes(node)) : [],
       'initial_members lacks the member itself',
     ],
+    [
+      members.filter((member) => neverVotes(member, members)),
+      'the member waits for a promotion that the log gives to no member of its uid, so it never votes',
+    ],
     [members.filter(({ node, home }) => node !== home.node), 'the member belongs to another node'],
   ];
   return new Map(
     reasons.flatMap(([faulty, reason]) =>
       faulty.map((member) => [member, faultOf(member, reason, 'config')] as const),
     ),
+  );
+}
+
+/**
+ * An admitted member votes only once the log promotes its own uid. Example: n1 has a `config` that was copied from the
+ * admitted n2. Its peers count it as a voter, so they never promote it. A member that is still catching up lacks its
+ * admission too, so only a peer with at least the same entries can show that there is none.
+ */
+function neverVotes(member: Peer, members: readonly Peer[]): boolean {
+  const { isAdmitted, log, node, directory } = member;
+  if (!isAdmitted || log.lastIndex === 0 || log.base > 0) return false;
+  if (members.some(({ admittedUids }) => admittedUids?.includes(basename(directory)))) return false;
+  return members.some(
+    (peer) =>
+      peer !== member &&
+      compareLogs(peer, member) <= 0 &&
+      peer.log.base === 0 &&
+      peer.voters.includes(node),
   );
 }
 

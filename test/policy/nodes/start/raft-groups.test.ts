@@ -236,3 +236,15 @@ describe('a node that is behind', () => {
     expect(nodesBehind(raftNodes(earlier), raftNodes(later))).toEqual(nodes);
   });
 });
+
+test.each<[string, MemberSpec, MemberSpec, boolean]>([
+  ['no log has its uid', {}, {}, true],
+  ['its own log has its uid', { admittedUids: ['log'] }, {}, false],
+  ['it is catching up to its admission', {}, { log: 'Aaa', admittedUids: ['log'] }, false],
+  ['its peer lags', { log: 'Aaa' }, {}, false],
+  ['it has no entry yet', { log: '', applied: 0 }, {}, false],
+  ['its peer does not count it', {}, { voters: ['n2'], hasChangedVoters: true }, false],
+])('decides whether an admitted member never votes if %s', (_, own, peer, isReported) => {
+  const { faults } = compareGroups(raftNodes([[{ ...own, isAdmitted: true }], [peer]]));
+  expect(faults.some(({ message }) => message.includes('never votes'))).toBe(isReported);
+});

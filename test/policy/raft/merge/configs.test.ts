@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import {
   configFor,
-  isAdmittedConfig,
   newConfig,
   parseConfig,
   sharedSettings,
@@ -37,7 +36,10 @@ test.each([
 ])('neither compares nor copies the key membership if it is %s', (_, text, replacement) => {
   const original = newConfig('log', 'Machine', VOTERS, 'U1');
   const admitted = Buffer.from(original.toString().replace(text, replacement));
-  expect([original, admitted].map(isAdmittedConfig)).toEqual([false, true]);
+  expect([original, admitted].map((bytes) => parseConfig(bytes, 'U1').isAdmitted)).toEqual([
+    false,
+    true,
+  ]);
   expect(sharedSettings(admitted)).toBe(sharedSettings(original));
   expect(configFor(admitted, 'U1', 'U2', 'n2')).toEqual(configFor(original, 'U1', 'U2', 'n2'));
 });
