@@ -1,11 +1,11 @@
-/* Finds the overruns outside the replica sets, by the rule of `policy/overruns/stray-overruns.ts`. Writes nothing. */
+/* Finds the overruns outside the replica sets, by the rule of `policy/metadata/stray-overruns.ts`. Writes nothing. */
 import type { Disk } from '../../disk/disk.js';
 import type { NodeCopies } from '../../documents/inventory.js';
 import {
   isOverrunStray,
   suspectStrays,
   withStrayOverruns,
-} from '../../policy/overruns/stray-overruns.js';
+} from '../../policy/metadata/stray-overruns.js';
 import { runningAndPeers, withEvidence, type ListedCluster } from './observe-cluster.js';
 import type { OverrunInputs } from './overrun-inputs.js';
 

@@ -6,7 +6,7 @@ import {
   UNKNOWN_FACTS,
   type CopyProbe,
 } from '../../../src/policy/metadata/cluster-files.js';
-import { isOverrunStray, suspectStrays } from '../../../src/policy/overruns/stray-overruns.js';
+import { isOverrunStray, suspectStrays } from '../../../src/policy/metadata/stray-overruns.js';
 
 const SEGMENT = 'orders-r0-s0';
 const SEAL = { state: 'sealed', length: 10, byte_size: 500 };

@@ -10,11 +10,11 @@
 import type { SealedSegment } from '../../control-plane/listed-segment.js';
 import { isSealedAroundRot, sealOf } from '../../control-plane/seal.js';
 import type { NodeCopies } from '../../documents/inventory.js';
-import type { KnownState } from '../metadata/authorize.js';
-import type { ClusterFiles } from '../metadata/cluster-files.js';
-import { ownEntryOf } from '../metadata/contradictions.js';
-import { excessOf, isLarger, sampledExcess } from '../metadata/exceeded-seals.js';
-import { isOtherHistory, measuredCopies } from '../metadata/protected-overruns.js';
+import type { KnownState } from './authorize.js';
+import type { ClusterFiles } from './cluster-files.js';
+import { ownEntryOf } from './contradictions.js';
+import { excessOf, isLarger, sampledExcess } from './exceeded-seals.js';
+import { isOtherHistory, measuredCopies } from './protected-overruns.js';
 
 export interface Stray {
   readonly node: string;
