@@ -24,7 +24,8 @@ const VERDICTS: [state: string, running: string[], status: number, verdict: stri
   ['fences/fenced-stopped', [], 1, '4 of 5 segments need attention.'],
   ['fences/fenced-healed', ALL, 0, 'Healthy: 8 segments'],
   ['fences/backfill', ALL, 1, 'Nothing to do: malachi@malachi1 will catch up'],
-  ['four-nodes/failed', [...PEERS, 'n4'], 1, 'malachi@malachi1 can start.'],
+  // Healing has replaced n1, which keeps two overruns.
+  ['four-nodes/failed', [...PEERS, 'n4'], 1, CANNOT_START],
   ['four-nodes/healed', [...ALL, 'n4'], 0, 'Healthy: 9 segments'],
   ['refill/damaged', PEERS, 1, CANNOT_START],
   ['refill/healed', ALL, 1, STOP_ONE],

@@ -11,8 +11,8 @@ import { WHOLE_CLUSTERS, WholeCluster } from '../helpers/advice/whole-nodes.js';
 import { select } from '../helpers/selection.js';
 
 const IN_QUICK_TIER = ['cut-serving', 'cut-empty'];
-/** A majority exceeds an operator's seal, so `settle` needs a confirmation: see `settling-lost-offsets.test.ts`. */
-const WITH_EXCEEDED_SEAL = 'blocked-sealed';
+/** A majority exceeds an operator's seal, so `settle` needs a confirmation: see `settling-lost-offsets.test.ts` and `stray-overruns.test.ts`. */
+const WITH_EXCEEDED_SEAL = ['blocked-sealed', 'blocked-returned'];
 
 const CASES = [
   ...WHOLE_CLUSTERS.filter((name) => !IN_QUICK_TIER.includes(name)).map(
@@ -31,7 +31,7 @@ test.each(CASES)("%s, %s, has the server's overrun plan", (name, access) => {
   checkPlan(new WholeCluster(name, access));
 });
 
-test.each(CASES.filter(([name]) => name !== WITH_EXCEEDED_SEAL))(
+test.each(CASES.filter(([name]) => !WITH_EXCEEDED_SEAL.includes(name)))(
   '%s, %s, is settled without losing an acknowledged record, and can be undone',
   (name, access) => checkSettle(new WholeCluster(name, access)),
 );
