@@ -12,8 +12,11 @@ export type Fate = 'acknowledged' | 'unacknowledged' | 'destroyed' | 'expired';
 /** By key, in the order of sending. A key is `TOPIC:NUMBER`. */
 export type Ledger = Map<string, Fate>;
 
+/** The end of every value. */
+export const PADDING = ` ${'x'.repeat(20)}`;
+
 /** Differs from the key, and from every other value, so that a search of the files finds it. */
-export const valueOf = (key: string): string => `${key} ${'x'.repeat(20)}`;
+export const valueOf = (key: string): string => key + PADDING;
 
 export function keysOf(ledger: Ledger, topic: string, fate?: Fate): string[] {
   return [...ledger.keys()].filter(

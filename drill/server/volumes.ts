@@ -1,7 +1,7 @@
 /* Finds records in a node's files by their values, and damages the files. */
 import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { valueOf } from '../ledger.ts';
+import { PADDING, valueOf } from '../ledger.ts';
 
 function find(volume: string, key: string) {
   for (const name of globSync('log/*/*.log', { cwd: volume })) {
@@ -42,11 +42,12 @@ export function loseWritesFrom(volume: string, key: string): void {
   edit(volume, key, (bytes) => bytes.fill(0));
 }
 
-/** Adds an empty sealed file after the file with that record. The record's number must be its offset. */
-export function addEmptySealedFile(volume: string, lastKey: string): void {
-  const { path } = locate(volume, lastKey);
-  const offset = Number(lastKey.split(':')[1]) + 1;
-  const stem = String(offset).padStart(basename(path, '.log').length, '0');
+/** Adds an empty sealed file after the file with that record. */
+export function addEmptySealedFile(volume: string, key: string): void {
+  const { path, bytes } = locate(volume, key);
+  const firstOffset = basename(path, '.log');
+  const records = bytes.toString('latin1').split(PADDING).length - 1;
+  const stem = String(Number(firstOffset) + records).padStart(firstOffset.length, '0');
   for (const extension of ['log', 'sealed'])
     writeFileSync(join(dirname(path), `${stem}.${extension}`), '');
 }
