@@ -97,8 +97,9 @@ function followSteps(steps: readonly Step[]): Action[] {
   return [...steps.flatMap(actionsOf), ...rewinds];
 }
 
+/** The server itself carries out a `seal` step. */
 const needsPerson = ({ kind, commands, consumer_groups }: Step): boolean =>
-  commands.length === 0 && kind !== 'start' && kind !== 'stop' && !consumer_groups;
+  commands.length === 0 && !['start', 'stop', 'seal'].includes(kind) && !consumer_groups;
 
 function actionsOf(step: Step): Action[] {
   const { kind, what, nodes, commands } = step;

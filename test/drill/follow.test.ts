@@ -88,6 +88,11 @@ test('rewinds a consumer group once the nodes are ready', async () => {
   ]);
 });
 
+test('leaves a seal to the server', async () => {
+  const steps = [step('start'), step('seal')];
+  expect(await follow({ [DIAGNOSE]: { steps } })).toEqual(['start a']);
+});
+
 test('accepts a loss only if the incident allows it', async () => {
   const outputs = { [DIAGNOSE]: { steps: [], next: offer('fill', true) }, 'fill --json': HEALTHY };
   await expect(follow(outputs)).rejects.toThrow('the advice loses data');
