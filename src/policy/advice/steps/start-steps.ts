@@ -22,7 +22,7 @@ import {
 } from './step.js';
 import type { StepList } from './step-list.js';
 import type { Move } from '../../commands/move-command.js';
-import { mustStopForRebuild, STOP_FOR_REBUILD } from '../../nodes/start/stop-for-rebuild.js';
+import { mustStopForRebuild, STOP_FOR_REBUILD } from '../../nodes/rejoin/stop-for-rebuild.js';
 
 interface HostPath {
   readonly node: string;

@@ -4,7 +4,7 @@ import {
   NOT_EXAMINED,
   type StartDecision,
 } from '../../../../src/policy/nodes/start/decide-start.js';
-import { mustStopForRebuild } from '../../../../src/policy/nodes/start/stop-for-rebuild.js';
+import { mustStopForRebuild } from '../../../../src/policy/nodes/rejoin/stop-for-rebuild.js';
 import { raftNodes, type ClusterSpec } from '../../../helpers/raft/node-states.js';
 
 const INTACT: ClusterSpec = [{}, {}, {}];

@@ -1,6 +1,6 @@
 /* Decides whether the running nodes should stop although no node may start. Only a plan can lift that ban. */
-import type { Situation } from '../rejoin/situation.js';
-import type { StartDecision } from './decide-start.js';
+import type { Situation } from './situation.js';
+import type { StartDecision } from '../start/decide-start.js';
 import type { RaftNode } from '../../../control-plane/raft/node-state.js';
 
 /** Without a final period. */
