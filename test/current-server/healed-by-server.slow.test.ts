@@ -87,6 +87,16 @@ test.each([
   expect(kindsOf(adviceOf(cluster)).includes('stop')).toBe(stops);
 });
 
+test('a fenced primary of 0.30.0 that is behind waits for the seal', () => {
+  const cluster = withFences(CURRENT, ['n2']);
+  emptyCopy(cluster, 'n2');
+  cluster.start(HOSTS);
+  expect(cluster.diagnose(HOSTS)).toMatchObject({
+    status: 1,
+    text: expect.stringMatching(/^Wait for the server to finish a seal/) as string,
+  });
+});
+
 describe.each(ACCESSES)('active copies that end in an empty sealed file, %s', (access) => {
   test('are reopened by a plan on 0.28.4, which can be undone', () => {
     const cluster = withEmptyFiles(OLD, HOSTS, access);

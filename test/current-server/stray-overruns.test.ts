@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { planOverrun, settle } from '../../src/index.js';
 import { UnpackedCluster, type Access } from '../helpers/advice/unpacked-cluster.js';
 import { WholeCluster } from '../helpers/advice/whole-nodes.js';
+import { followLossless, kindsOf } from '../helpers/advice/recovery-advice.js';
 
 const SEGMENT = 'bills-r0-s3';
 const LOG = `${SEGMENT}/00000000000000000140.log`;
@@ -234,14 +235,25 @@ describe("strays that had acknowledged records beyond an operator's seal", () =>
     const cluster = new WholeCluster('blocked-returned');
     cluster.start(cluster.hosts);
     expect(cluster.diagnose(cluster.hosts).status).toBe(0);
+    expect(jsonOf(cluster, 'plan-overrun v').json).not.toHaveProperty('stray_actions');
   });
 
-  test('keep their nodes from rejoining', () => {
+  test('are set aside before their nodes rejoin', () => {
     const cluster = new WholeCluster('blocked-returned');
     cluster.start(['n1', 'n3', 'n4']);
 
     expect(jsonOf(cluster, 'diagnose v').json).toMatchObject({
-      stopped_nodes: [{ verdict: 'stop_cluster' }, { verdict: 'stop_cluster' }],
+      stopped_nodes: [{ verdict: 'set_aside' }, { verdict: 'set_aside' }],
+      next: [{ data_loss: false }],
     });
+  });
+
+  test('are backed up before a stopped cluster starts, and keep their records', () => {
+    const cluster = new WholeCluster('blocked-returned');
+    const before = cluster.keys();
+
+    expect(kindsOf(followLossless(cluster))).toEqual(['keep', 'start', 'check']);
+
+    expect(cluster.keys()).toEqual(before);
   });
 });

@@ -10,8 +10,8 @@ import { runningAndPeers, withEvidence, type ListedCluster } from './observe-clu
 import type { OverrunInputs } from './overrun-inputs.js';
 
 /**
- * Returns the nodes with their `strayOverruns`. A stray on a serving peer is left out: the server does not truncate
- * it, and `settle` cannot. If it counted, a loop that settles the stopped node would never end.
+ * Returns the nodes with their `strayOverruns`. A stray on a running node is left out: the server does not truncate
+ * it, and `settle` cannot. If it counted, a cluster that serves normally would raise an alarm until the segment expires.
  */
 export async function markStrayOverruns<T extends NodeCopies>(
   disk: Disk,
@@ -27,7 +27,7 @@ export async function markStrayOverruns<T extends NodeCopies>(
   );
   if (overrun.length === 0) return nodes;
 
-  const { peers } = runningAndPeers(disk, inputs, cluster.state);
-  const reachable = overrun.filter(({ node }) => !peers.includes(node));
+  const { running } = runningAndPeers(disk, inputs, cluster.state);
+  const reachable = overrun.filter(({ node }) => !running.includes(node));
   return withStrayOverruns(nodes, reachable);
 }

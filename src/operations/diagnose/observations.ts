@@ -23,6 +23,7 @@ import { overrunOfStray } from '../../policy/segment/assess/stray-copies.js';
 import { standingOf } from '../compare/compared-segment.js';
 import type { ExaminedSegment } from '../compare/compare.js';
 import { pathOfCopy } from '../compare/copy-location.js';
+import { isMajority } from '../../basics/majority.js';
 
 interface FactsContext {
   readonly request: {
@@ -61,25 +62,33 @@ export function factsOf(
   return strayOverruns.size > 0 ? { ...facts, strayOverruns } : facts;
 }
 
-/** A stray on a running node is left out: the server ignores it, and it is no reason for a stop. */
+/**
+ * A stray on a running node is left out: the server ignores it, and it is no reason for a stop. Records that a majority
+ * has may have been acknowledged, so those strays get a backup, which needs no confirmation.
+ */
 function strayOverrunsOf(
-  { strays, control }: ComparedFacts,
+  { segment, strays, control }: ComparedFacts,
   { readings, repairPreview }: ExaminedSegment,
   snapshot: Snapshot,
   { request, isRunning }: FactsContext,
 ): Map<string, StrayOverrun> {
-  const overruns = new Map<string, StrayOverrun>();
   const seal = sealIn(control);
-  if (!seal) return overruns;
+  const replicaSet = snapshot.byName.get(segment)?.replicaSet;
+  if (!seal || !replicaSet) return new Map();
 
-  for (const [node, reading] of readings) {
-    const isOwnHistory = strays.has(node) && foreignKindOf(repairPreview, node) === null;
-    if (!isOwnHistory || isRunning(node)) continue;
-
+  const overruns = [...readings].flatMap(([node, reading]) => {
+    if (!strays.has(node) || foreignKindOf(repairPreview, node) !== null) return [];
     const need = overrunOfStray(reading.holding, seal, () => standingOf(reading, seal).standing);
-    if (need) overruns.set(node, isAcceptedBySettle(node, snapshot, request) ? need : 'keep');
-  }
-  return overruns;
+    return need ? { node, need } : [];
+  });
+  const areMajority = isMajority(overruns.length, replicaSet.length);
+  const canSettle = (node: string): boolean =>
+    !areMajority && isAcceptedBySettle(node, snapshot, request);
+  return new Map(
+    overruns
+      .filter(({ node }) => !isRunning(node))
+      .map(({ node, need }) => [node, canSettle(node) ? need : 'keep']),
+  );
 }
 
 /** Unless `settle` is given every listed node, it takes a node without any replica for a typo. */

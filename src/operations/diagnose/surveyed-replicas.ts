@@ -12,13 +12,7 @@ import type { Seal } from '../../control-plane/seal.js';
 type Readings = ReadonlyMap<string, CopyReading>;
 
 /** Only an intact overrun or a read error can protect a copy, so any other fault needs no further read. */
-export function mayBeExceeded(
-  { copies, strayOverruns }: ComparedFacts,
-  readings: Readings,
-  seal: Seal,
-): boolean {
-  if (strayOverruns) return true;
-
+export function mayBeExceeded({ copies }: ComparedFacts, readings: Readings, seal: Seal): boolean {
   return [...copies].some(
     ([node, holding]) =>
       hasReadError(holding, readings.get(node)) || compareWithSeal(holding, seal) === 'exceeds',

@@ -224,7 +224,7 @@ const SKIP_TERMS = {
   not_a_replica: {
     term: 'not_a_replica',
     summary: 'a copy on a node outside the replica set',
-    what: 'The cluster does not use this copy. It is skipped if it has no record beyond the seal, or if its node runs while another is stopped.',
+    what: 'The cluster does not use this copy. It is skipped if it has no record beyond the seal, or if its node runs.',
     node: 'The node keeps the copy while the segment name is listed. Healing can make it a replica again. With no more nodes than the replication factor, that happens as soon as the node starts.',
   },
 } satisfies Record<string, Explanation>;

@@ -15,7 +15,7 @@ import {
 /**
  * - `foreign_id`: the segment ID cannot be mapped to a directory
  * - `not_in_metadata`: the metadata does not list the segment
- * - `not_a_replica`: the node is not in the segment's replica set, and its copy has no record beyond the seal or is on a serving peer
+ * - `not_a_replica`: the node is not in the segment's replica set, and its copy has no record beyond the seal or is on a running node
  */
 export type SkipReason =
   ProbeSkipReason | 'foreign_id' | 'not_in_metadata' | 'not_a_replica' | 'uncertain';

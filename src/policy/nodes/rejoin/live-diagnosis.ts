@@ -48,7 +48,8 @@ export function diagnoseLiveSegment(
     if (faulty.includes(node) || state === 'bad_index') return need;
     const mayLag = facts.control?.state === 'active' && !returning.includes(node);
     if (mayLag || need === 'nothing' || facts.unlisted) return 'nothing';
-    return LAGGING.includes(state) ? 'backfill' : need === 'seal' ? need : 'nothing';
+    if (need === 'seal' || state === 'orphaned_fence') return 'seal';
+    return LAGGING.includes(state) ? 'backfill' : 'nothing';
   };
   const copies = diagnosis.copies.map((copy) => ({ ...copy, need: needOf(copy) }));
   if (copies.every(({ need }) => need === 'nothing')) return null;

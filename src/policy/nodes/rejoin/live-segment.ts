@@ -32,6 +32,7 @@ import { canSeal } from '../../common/failover.js';
  * - `intact`: consecutive records from the segment's start, and at most a torn write that a start drops
  * - `blank_tail`, `overrun`: every sealed record, followed by preallocated space or by other bytes
  * - `lasting_overrun`: an overrun that the server may never trim, because it has rot or the copy is marked as settled
+ * - `stray_overrun`: an intact stray with records beyond the seal, which `settle` would refuse to truncate
  * - `unfillable`: a short copy, or an open copy of an active segment, to which the server cannot append
  * - `expired`: the records of an earlier segment of this name, whose deletion is committed
  * - `foreign`: records that belong to another segment, without that proof
@@ -43,6 +44,7 @@ export type Condition =
   | 'blank_tail'
   | 'overrun'
   | 'lasting_overrun'
+  | 'stray_overrun'
   | 'unfillable'
   | 'corrupt'
   | 'expired'
@@ -166,7 +168,7 @@ function conditionOf(
   if (hidesRecords(copy, facts)) return 'corrupt';
   if (facts.strayOverruns?.get(node) === 'settle')
     return conditionOfComplete(copy, 'good_after_settle', length);
-  if (facts.strayOverruns?.has(node)) return 'corrupt';
+  if (facts.strayOverruns?.has(node)) return hasIntactLogs(copy) ? 'stray_overrun' : 'corrupt';
   if (atSeal?.standing === 'good' || atSeal?.standing === 'good_after_settle') {
     return conditionOfComplete(copy, atSeal.standing, length);
   }
@@ -316,12 +318,15 @@ export function isFencedOut({ role, isFenced }: LiveCopy, segment: LiveSegment):
   return staysOpen && role === 'follower' && isFenced;
 }
 
-/** Whether the server is about to seal an active segment at its longest running copy, and to refill the others. */
+/**
+ * Whether the server seals an active segment at its longest running copy before it assigns another offset. A fenced
+ * follower starts that failover too, but a short primary that is open can take writes until then.
+ */
 export function sealsAtLongest(segment: LiveSegment): boolean {
   const peers = peersIn(segment);
   return (
     assuredRules(segment).sealsFencedSegments &&
-    peers.some(({ isFenced }) => isFenced) &&
+    peers.some(({ role, isFenced }) => role === 'primary' && isFenced) &&
     canSeal(peers.length, replicasIn(segment).length + segment.lost.length)
   );
 }

@@ -46,6 +46,8 @@ const REASONS: Readonly<Record<Cause | 'misnamed', (nodes: string, segments: str
   fenced: (nodes, segments) => `A fence would keep ${nodes} from catching up in ${segments}`,
   unfillable: (nodes, segments) =>
     `An empty file or blank space would keep ${nodes} from storing the records of ${segments}`,
+  stray_overrun: (nodes, segments) =>
+    `After a start, healing can add ${nodes} to ${segments} again, and would then truncate the records beyond the seal without a backup`,
   overrun: (nodes, segments) =>
     `After a start, ${nodes} would truncate ${segments} without a backup`,
   lasting_overrun: (nodes, segments) =>

@@ -41,6 +41,7 @@ export const VERDICT_OF = {
   expired: 'set_aside',
   fenced: 'set_aside',
   unfillable: 'set_aside',
+  stray_overrun: 'set_aside',
   overrun: 'settle',
   lasting_overrun: 'settle',
 } as const satisfies Record<string, Verdict>;
@@ -129,7 +130,9 @@ function defectOf(copy: LiveCopy, segment: LiveSegment): Cause | null {
   const peers = peersIn(segment);
   if (copy.condition === 'expired') return 'expired';
   if (copy.condition === 'foreign' || differsFrom(copy, peers)) return 'diverged';
-  if (copy.condition === 'corrupt' || copy.condition === 'unfillable') return copy.condition;
+  const { condition } = copy;
+  if (condition === 'corrupt' || condition === 'unfillable' || condition === 'stray_overrun')
+    return condition;
   return isFencedOut(copy, segment) ? 'fenced' : null;
 }
 

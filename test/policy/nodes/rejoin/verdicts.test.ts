@@ -201,7 +201,7 @@ test.each<[string, string, bigint?]>([
   ['5 primary, 4 fenced, 4 fenced 0.30', ''],
   ['5 primary fenced, 6, 5', 'a'],
   ['5 primary fenced, 6, 5 0.30', ''],
-  ['5 primary, 6 fenced, 5 0.30', ''],
+  ['5 primary, 6 fenced, 5 0.30', 'a'],
   ['5 primary, 6, 5 0.30', 'a'],
   ['5 primary, 6, 5 down fenced 0.30', 'a'],
   ['5 primary fenced, 6, 5 down, 5 down, 5 down 0.30', 'a'],
