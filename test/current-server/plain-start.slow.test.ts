@@ -1,25 +1,48 @@
 /* The outages in which a plain start of whole nodes lost, hid or blocked acknowledged records. */
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { adviceOf, followLossless, kindsOf } from '../helpers/advice/recovery-advice.js';
 import { UnpackedCluster, type Access } from '../helpers/advice/unpacked-cluster.js';
 import { WholeCluster } from '../helpers/advice/whole-nodes.js';
 
 const ACCESSES: readonly Access[] = ['local', 'remote'];
+/** Of each record in `leftover-failover`. */
+const RECORD_BYTES = 89;
+
+/** Appends the expired records of n3 to a live copy, as healing does after the start. */
+function healFromLeftover(cluster: WholeCluster, host: string): void {
+  const stemOn = (one: string): string => cluster.at(`v/${one}/log/logs-r1-s0/${'0'.repeat(20)}`);
+  const [live, expired] = [
+    readFileSync(`${stemOn(host)}.log`),
+    readFileSync(`${stemOn('n3')}.log`),
+  ];
+  const liveBytes = 10 * RECORD_BYTES;
+  writeFileSync(
+    `${stemOn(host)}.log`,
+    Buffer.concat([live.subarray(0, liveBytes), expired.subarray(liveBytes)]),
+  );
+  for (const suffix of ['idx', 'manifest', 'sealed'])
+    rmSync(`${stemOn(host)}.${suffix}`, { force: true });
+}
 
 describe.each(ACCESSES)('a seal at the end of an expired copy, %s', (access) => {
-  test('is repaired without a loss, and only the acknowledged records stay', () => {
-    const cluster = new WholeCluster('leftover-failover', access);
-    const live = cluster.keys().get('n1/logs-r1-s0');
-    expect(live).toHaveLength(10);
-    expect(adviceOf(cluster)).toMatchObject({ status: 1, summary: { lost_records: 0 } });
+  test.each([[[]], [['n2']], [['n1', 'n2']]])(
+    'keeps exactly the acknowledged records if %j were healed from it',
+    (healed) => {
+      const cluster = new WholeCluster('leftover-failover', access);
+      const live = cluster.keys().get('n1/logs-r1-s0');
+      expect(live).toHaveLength(10);
+      for (const host of healed) healFromLeftover(cluster, host);
+      expect(adviceOf(cluster)).toMatchObject({ status: 1, summary: { lost_records: 0 } });
 
-    expect(followLossless(cluster).status).toBe(0);
+      expect(followLossless(cluster).status).toBe(0);
 
-    const copies = cluster.hosts.map((host) => cluster.keys().get(`${host}/logs-r1-s0`));
-    expect(copies).toEqual([live, live, live]);
-    // A replay would bring the expired records back.
-    expect(cluster.has('plan.json.discarded')).toBe(false);
-  });
+      const copies = cluster.hosts.map((host) => cluster.keys().get(`${host}/logs-r1-s0`));
+      expect(copies).toEqual([live, live, live]);
+      // A replay would bring the expired records back.
+      expect(cluster.has('plan.json.discarded')).toBe(false);
+    },
+  );
 });
 
 test('the offsets that were never written are named in every format', () => {

@@ -17,7 +17,7 @@ import { StorageError } from '../../errors.js';
 import { recordJson } from '../../format/frame/record-json.js';
 import { readStoredRecord } from '../../format/frame/stored-record.js';
 import { readInChunks, type ByteSource } from '../../format/scan/byte-source.js';
-import { edgesOf, type OffsetRange } from '../../basics/offset-ranges.js';
+import { edgesOf, type OffsetRange, containsOffset } from '../../basics/offset-ranges.js';
 import { extentOfRuns } from '../../policy/segment/digests/differ-by-records.js';
 import { embeddedRuns } from '../../policy/segment/proof/placement.js';
 import { offsetsOf, type SpanBounds } from '../../policy/segment/model/choice.js';
@@ -62,17 +62,25 @@ export class DiscardedRecords {
     this.#fd = disk.open(path, 'create');
   }
 
-  /** Saves the discarded records of one segment, in order, starting at offset `from`. Yields the bytes read. */
+  /**
+   * Saves the discarded records of one segment, in order. Yields the bytes read.
+   *
+   * @param from the first offset to save.
+   * @param expired the offsets at which any discarded record had expired.
+   */
   *add(
     disk: Disk,
     segment: string,
     copies: readonly StagedCopy[],
     from = 0n,
+    expired: readonly OffsetRange[] = [],
   ): Interruptible<SegmentDiscards> {
     const fields = `"segment":${quoted(segment)},`;
     const files = new OpenFiles(disk);
     try {
-      const { spans, bytesOf } = yield* discardedSpans(disk, copies, files, from);
+      const { spans: all, bytesOf } = yield* discardedSpans(disk, copies, files, from);
+      // Placeholders replace those offsets, so no span crosses their bounds.
+      const spans = all.filter(({ first }) => !containsOffset(expired, first));
       for (const { first, end, versions } of spans) {
         const cursors = versions.flatMap(({ version }) => cursorAt(version, first, bytesOf) ?? []);
         for (let offset = first; offset < end; offset++)

@@ -330,7 +330,9 @@ async function saveDiscarded(
     if (copies.every(({ superseded }) => superseded === null)) continue;
     const entry = examination.snapshot?.byName.get(segment);
     const from = isPurged(entry) ? entry?.logicalStart : undefined;
-    const discards = await runCooperatively(discarded.add(staging.disk, segment, copies, from));
+    const discards = await runCooperatively(
+      discarded.add(staging.disk, segment, copies, from, preview.unwritten),
+    );
     effects.addDiscards(segment, discards, entry, {
       isOverruled: trusted.includes(segment),
       isByOperator: isSealedByOperator(entry),

@@ -26,7 +26,13 @@ import {
 } from '../model/choice.js';
 import { paddedEnd } from '../model/consumer-gap.js';
 import { remainderOf, type Evidence } from '../model/evidence.js';
-import { ownerOf, sourceOf, type FileOutline, type Outline } from '../model/outline.js';
+import {
+  ownerOf,
+  sourceOf,
+  type FileOutline,
+  type Outline,
+  type Source,
+} from '../model/outline.js';
 import { NO_RECONSTRUCTION, type ReconstructionOptions } from '../model/reconstructed-record.js';
 import type { UnprovenRecords } from '../model/unproven.js';
 import { assessCopy, type CopyOutcome } from './assess-copy.js';
@@ -48,7 +54,7 @@ import {
 import { recordCount } from '../../../control-plane/seal.js';
 import { rangeOfStretch } from '../../../control-plane/lost-offsets.js';
 import { offsetRangesText } from '../../../basics/counting.js';
-import { unwrittenOffsets } from '../proof/unwritten-offsets.js';
+import { unwrittenOffsets, findExpiredTails } from '../proof/unwritten-offsets.js';
 
 export interface Assessment<V, Copy> {
   /** Replicas that are unavailable and may have records that no other copy has. */
@@ -101,7 +107,7 @@ export function* assess<
   const question = withUnread(request);
   const leftovers = yield* findAllLeftovers(allSources, copies, question);
   const foreignCopies = findForeignCopies(allSources, leftovers, question);
-  const evidence = withoutLeftovers(allSources, leftovers, question);
+  const evidence = yield* withoutLeftovers(allSources, leftovers, question);
   const reason =
     describeStartMismatch(evidence.outline, question) ??
     describeHoleMismatch(evidence.outline, question);
@@ -142,22 +148,27 @@ export function* assess<
   };
 }
 
-/** A leftover supplies no records, whichever source the operator prefers. */
-function withoutLeftovers<V extends VersionOutline>(
+/** A leftover supplies no records, whichever source the operator prefers. Nor does a tail that was copied from one. */
+function* withoutLeftovers<V extends VersionOutline>(
   evidence: Evidence<V>,
   leftovers: ReadonlySet<number>,
   question: AssessmentRequest,
-): Evidence<V> {
+): Interruptible<Evidence<V>> {
   const { outline } = evidence;
   const rejectedFrom = question.seal?.startOffset ?? question.activeFrom;
   if (leftovers.size === 0 || rejectedFrom === null) return evidence;
+
+  const tails = yield* findExpiredTails(evidence, leftovers, question.seal);
+  const marked = (source: Source, at: number): Source => {
+    if (leftovers.has(at)) return { ...source, rejectedFrom, isLeftover: true };
+    const tail = tails.get(at);
+    return tail === undefined ? source : { ...source, rejectedFrom: tail, hasExpiredTail: true };
+  };
   return evidence.withRuns({
     embedded: new Set(outline.runs.filter((run) => leftovers.has(sourceOf(outline, run)))),
     rejected: new Set(),
     unproven: new Set(),
-    sources: outline.sources.map((source, at) =>
-      leftovers.has(at) ? { ...source, rejectedFrom, isLeftover: true } : source,
-    ),
+    sources: outline.sources.map(marked),
   });
 }
 
@@ -391,6 +402,7 @@ function* findAllVersions<V extends VersionOutline>(
   const holes = declaredHoles(question, evidence.outline.files);
   const spans = yield* evidence.versions(bounds.first, bounds.end, [
     ...holes.flatMap(edgesOf),
+    ...evidence.outline.sources.flatMap(({ rejectedFrom }) => rejectedFrom ?? []),
     ...ranges.flatMap(({ start, end }) => [start, end]),
     ...evidence.outline.files.flatMap(({ baseOffset, namedEnd }) =>
       [baseOffset, namedEnd].filter((offset) => offset !== null),

@@ -71,7 +71,7 @@ export function findLeftovers(
     const wasPromoted =
       seal !== null &&
       areMost(rivals.length) &&
-      entries.some((entry) => isWholeOf(entry, { time, bytes }));
+      entries.some((entry) => isWholeOf(entry, { time, bytes, rivals }));
     if (isServed && !wasPromoted) return false;
     if (start < liveStart) return true;
     // A producer's wrong clock can only cause a needless question here, and discards nothing.
@@ -92,15 +92,14 @@ export function findLeftovers(
   return new Set(leftovers.map(({ source }) => source));
 }
 
-/** Whether a copy has the size of a segment whose deletion is committed, and began before that segment was sealed. */
+/** Whether a copy has the size of a segment whose deletion is committed, and began before that segment was sealed, unlike its rivals. */
 function isWholeOf(
   entry: DeletedSegment,
-  { time, bytes }: Pick<Holder, 'time' | 'bytes'>,
+  { time, bytes, rivals }: Pick<Holder, 'time' | 'bytes' | 'rivals'>,
 ): boolean {
   const { byteSize, sealedAt } = entry;
-  return (
-    isDeletionCommitted(entry) && byteSize === bytes && sealedAt !== undefined && time <= sealedAt
-  );
+  if (!isDeletionCommitted(entry) || byteSize !== bytes || sealedAt === undefined) return false;
+  return time <= sealedAt && rivals.every((rival) => rival.time > sealedAt);
 }
 
 /**

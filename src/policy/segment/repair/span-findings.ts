@@ -157,7 +157,7 @@ function unusedFrames(catalogue: Catalogue): Pick<SpanFindings, 'unverified' | '
   const { sources, unverified: runs = [] } = catalogue;
   const unverified = runs.map((run) => ({ in: ownerOf(catalogue, run).name, ...rangeOfRun(run) }));
   const rejected = sources
-    .filter(({ isLeftover }) => !isLeftover)
+    .filter(({ isLeftover, hasExpiredTail }) => !isLeftover && !hasExpiredTail)
     .flatMap(({ name, rejectedFrom, rejectedRange: range }) => {
       if (range) return { in: name, fromOffset: range.first, toOffset: range.last };
       return rejectedFrom === undefined ? [] : { in: name, fromOffset: rejectedFrom };

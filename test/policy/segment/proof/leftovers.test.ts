@@ -79,6 +79,7 @@ test.each<[string, Record<string, Copy>, Partial<SegmentTarget>, string]>([
   ['the primary alone does not fit the seal', { a: SHORT, b: LIVE, c: LIVE }, sealedAt(50n), 'a'],
   ['a failover has promoted the whole deleted segment', PROMOTED, promotedAfter(1n), 'a'],
   ['that primary began after the deleted seal', PROMOTED, promotedAfter(0n), ''],
+  ['its rivals began before that seal too', PROMOTED, promotedAfter(2n), ''],
   ['that deletion is not committed', PROMOTED, promotedAfter(1n, { isUncommitted: true }), ''],
   ['that deletion has another size', PROMOTED, promotedAfter(1n, { byteSize: 99n }), ''],
   ['that primary has one rival', { a: OLD, b: LIVE }, promotedAfter(1n), ''],
