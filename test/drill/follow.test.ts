@@ -51,8 +51,8 @@ test('stops nodes before the next command, and starts them with the settings of 
   });
   expect(done).toEqual([
     'stop a',
-    'malachi apply p v',
     'malachi apply p v --apply --json',
+    'malachi apply p v',
     'start a,b MALACHI_A report',
   ]);
 });
