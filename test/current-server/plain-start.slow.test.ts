@@ -1,7 +1,12 @@
 /* The outages in which a plain start of whole nodes lost, hid or blocked acknowledged records. */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { adviceOf, followLossless, kindsOf } from '../helpers/advice/recovery-advice.js';
+import {
+  adviceOf,
+  followLossless,
+  kindsOf,
+  loseRaftState,
+} from '../helpers/advice/recovery-advice.js';
 import { UnpackedCluster, type Access } from '../helpers/advice/unpacked-cluster.js';
 import { WholeCluster } from '../helpers/advice/whole-nodes.js';
 
@@ -101,4 +106,16 @@ describe.each(ACCESSES)('the running survivor of two lost Raft states, %s', (acc
       expect([state.includes('alice'), state.includes('case 7')], host).toEqual([true, true]);
     }
   });
+});
+
+test('the JSON of a salvage has the settings that its text lists', () => {
+  const cluster = new WholeCluster('three-clean');
+  for (const host of cluster.hosts) loseRaftState(cluster, host);
+  cluster.run('diagnose v --plan-out plan.json --salvage-raft');
+
+  const { stdout } = cluster.run('apply plan.json v --apply --yes --json');
+
+  const listed = cluster.run('apply plan.json v').stdout.match(/(?<=^ +)MALACHI_\w+=\w+$/gm);
+  expect(listed).toContain('MALACHI_RETENTION_ORPHAN_SWEEP=report');
+  expect(JSON.parse(stdout)).toMatchObject({ start_settings: listed });
 });

@@ -11,7 +11,7 @@ import { errorsBesidePage } from '../../output/diagnosis/remarks.js';
 import { removalPrompt, warnOfUnkeptRecords } from '../../output/pages/removed-records.js';
 import { renderApply } from '../../output/plan/apply-page.js';
 import { planRunDocument } from '../../output/plan/plan-documents.js';
-import { changesText, countPending } from '../../output/plan/plan-run-view.js';
+import { changesText, countPending, type PlanRunView } from '../../output/plan/plan-run-view.js';
 import { renderUndo } from '../../output/plan/undo-page.js';
 import { inputsOf } from '../../policy/commands/next-calls.js';
 import { REPLACED_PLAN } from '../../policy/commands/plan-defaults.js';
@@ -76,6 +76,11 @@ export async function runPlanCommand(
     sealWarnings(plan).forEach(context.output.warn);
   const controller = controllerOf(context, options);
   const render = goal === 'apply' ? renderApply : renderUndo;
+  const history: Pick<PlanRunView, 'runId' | 'wasFinished' | 'replacedPlans'> = {
+    runId: record.id,
+    wasFinished: (stored) => wasFinishedHere(context.disk, request, stored),
+    replacedPlans: () => keptPlans(context.disk, path),
+  };
   const run = await confirmAndRun<PlanRun>(context, options, {
     printsResume: true,
     run: async (apply) =>
@@ -87,14 +92,12 @@ export async function runPlanCommand(
             applied: apply,
             copies,
             path,
-            runId: record.id,
-            wasFinished: (stored) => wasFinishedHere(context.disk, request, stored),
-            replacedPlans: () => keptPlans(context.disk, path),
+            ...history,
             appliedPlan: () => findApplied(context.disk, request, { path, plan }),
             appliedEarlier: () => findAppliedEarlier(context.disk, request),
             diagnosisAfter: () => diagnosisAfter(controller, request),
           }),
-        (result) => planRunDocument(result, { goal, call: context.call, runId: record.id }, path),
+        (result) => planRunDocument(result, { goal, call: context.call, ...history }, path),
       ),
     errorsBesideText: (result) =>
       result.diagnosis ? errorsBesidePage(result.diagnosis) : failures(result),

@@ -10,6 +10,9 @@ import {
 } from '../../policy/advice/plan/plan.js';
 import { diagnosisDocument } from '../diagnosis/diagnosis-document.js';
 import { undoOfApply, type PlanRunView } from './plan-run-view.js';
+import { startSettings } from '../../policy/advice/plan/salvage-losses.js';
+import { findEarlierSalvage } from '../../policy/advice/plan/earlier-salvage.js';
+import { nonEmptyLists } from '../../basics/lists.js';
 
 /** A plan without its file digests. */
 export function planDocument(plan: ClusterPlan, path: string): object {
@@ -54,8 +57,17 @@ function changesOf({ nodes }: ClusterPlan): object[] {
   );
 }
 
-interface RunIdentity extends Pick<PlanRunView, 'call' | 'runId'> {
+interface RunIdentity extends Pick<
+  PlanRunView,
+  'call' | 'runId' | 'replacedPlans' | 'wasFinished'
+> {
   readonly goal: 'apply' | 'undo';
+}
+
+/** A plan that completes a salvage repeats its settings, because the nodes start only now. */
+function settingsAfter(plan: ClusterPlan, { replacedPlans, wasFinished }: RunIdentity): string[] {
+  const earlier = findEarlierSalvage(plan, replacedPlans().filter(wasFinished));
+  return startSettings(earlier?.isContinued ? earlier.plan : plan);
 }
 
 export function planRunDocument(run: PlanRun, identity: RunIdentity, path: string): object {
@@ -68,6 +80,8 @@ export function planRunDocument(run: PlanRun, identity: RunIdentity, path: strin
     nodes,
     removed,
     putBack: putBack?.commands.map(renderCommand),
+    ...(identity.goal === 'apply' &&
+      nonEmptyLists({ startSettings: settingsAfter(plan, identity) })),
     diagnosis: diagnosis && diagnosisDocument(diagnosis),
     errors,
     next,

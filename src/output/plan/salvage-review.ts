@@ -21,6 +21,8 @@ import {
   type Feature,
   type RaftPart,
   type Salvaged,
+  pausesExpiry,
+  startSettings,
 } from '../../policy/advice/plan/salvage-losses.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
 import { paragraph, paragraphs, type Instruction } from '../prose.js';
@@ -85,22 +87,16 @@ export function salvageInstructions(
   const groups = salvagedGroups(plan);
   if (groups.length === 0) return [];
 
-  // Unsetting the limits is not enough, because a topic's policy expires segments without them.
-  const pausesExpiry =
-    mayLose(groups, 'bindings') || lostGroup(groups, POLICIES_GROUP) !== undefined;
   const checks = checksAfterStart(groups);
 
   return [
     {
       text:
         `Until the cluster is verified, set the following on every node, so that none deletes a segment. ${RECREATE_CONTAINER} The names come from Malachi's source code: check them against your release.` +
-        (pausesExpiry
+        (pausesExpiry(groups)
           ? ' Expiry is suspended for 23 days. Never set a retention limit to 0: that expires every sealed segment.'
           : ''),
-      lines: [
-        'MALACHI_RETENTION_ORPHAN_SWEEP=report',
-        ...when(pausesExpiry, 'MALACHI_RETENTION_INTERVAL_MS=2000000000'),
-      ],
+      lines: startSettings(plan),
     },
     ...when(survivesNowhere(plan), {
       text: 'Unset MALACHI_LOG_VNODES: the new state is not sharded.',

@@ -96,3 +96,16 @@ export function stalledVersion(plan: RaftPart): StalledVersion | null {
 
   return absent.length > 0 && refused.length > 0 ? { absent, version, refused } : null;
 }
+
+/** Unsetting the limits is not enough, because a topic's policy expires segments without them. */
+export function pausesExpiry(groups: readonly Salvaged[]): boolean {
+  return mayLose(groups, 'bindings') || lostGroup(groups, POLICIES_GROUP) !== undefined;
+}
+
+/** The settings that keep the nodes from deleting a segment until a salvaged cluster is verified. Empty for any other plan. */
+export function startSettings(plan: RaftPart): string[] {
+  const groups = salvagedGroups(plan);
+  if (groups.length === 0) return [];
+  const expiry = pausesExpiry(groups) ? ['MALACHI_RETENTION_INTERVAL_MS=2000000000'] : [];
+  return ['MALACHI_RETENTION_ORPHAN_SWEEP=report', ...expiry];
+}
