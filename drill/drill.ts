@@ -70,11 +70,11 @@ export class Drill {
   }
 
   /** A stopped cluster on a copy of the volumes in `source`, or on empty volumes. */
-  #cluster({ members }: StartingPoint, source?: string): Cluster {
+  #cluster({ members, settings }: StartingPoint, source?: string): Cluster {
     const directory = join(this.#scratch, 'cluster');
     rmSync(directory, { recursive: true, force: true });
     if (source !== undefined) copyVolumes(source, directory);
-    return new Cluster(this.#release, directory, members);
+    return new Cluster(this.#release, directory, members, settings);
   }
 }
 

@@ -31,6 +31,7 @@ export interface Output {
   readonly summary?: { readonly is_healthy?: boolean };
   /** The result of `apply` includes a new diagnosis. */
   readonly diagnosis?: Output | null;
+  readonly start_settings?: readonly string[];
   readonly errors?: readonly { readonly message: string }[];
 }
 

@@ -89,16 +89,10 @@ export class Operator {
   async #consult(command: string): Promise<Output> {
     // A refusal exits 4, and can still offer a command.
     const stdout = await this.#run(`${command} --json`, [0, 1, 4]);
-    if (/^malachi apply .* --apply$/.test(command)) await this.#readSettings(command);
     // In a line with several commands, only the last prints JSON.
-    return JSON.parse(stdout.slice(stdout.lastIndexOf('\n{\n') + 1)) as Output;
-  }
-
-  /** The JSON lacks a plan's settings. The dry run of an applied plan prints them, one per line. */
-  async #readSettings(apply: string): Promise<void> {
-    const { stdout } = await this.#controls.run(apply.replace(/ --apply$/, ''));
-    const lines = stdout.split('\n').filter((line) => /^\s*\w+=\w+$/.test(line));
-    this.#planSettings = { ...this.#planSettings, ...settingsIn(lines.join('\n')) };
+    const output = JSON.parse(stdout.slice(stdout.lastIndexOf('\n{\n') + 1)) as Output;
+    if (output.start_settings) this.#planSettings = settingsIn(output.start_settings.join(' '));
+    return output;
   }
 
   async #run(command: string, expectedCodes: readonly number[]): Promise<string> {

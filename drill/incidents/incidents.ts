@@ -5,6 +5,7 @@ import { keysOf, setFate } from '../ledger.ts';
 import { N1, N2, N3 } from '../server/settings.ts';
 import {
   addEmptySealedFile,
+  fenceCopy,
   flipBit,
   loseWritesFrom,
   overwriteValue,
@@ -13,7 +14,13 @@ import {
 } from '../server/volumes.ts';
 import { waitFor } from '../waiting.ts';
 import { TOPICS, type Scene } from './scene.ts';
-import { AFTER_REPLACED_DISK, ONE_NODE, THREE, type StartingPoint } from './starting-points.ts';
+import {
+  AFTER_REPLACED_DISK,
+  ONE_NODE,
+  SHARDED,
+  THREE,
+  type StartingPoint,
+} from './starting-points.ts';
 
 export interface Incident {
   readonly name: string;
@@ -107,11 +114,20 @@ const CRASHES: Incident[] = [
   },
   {
     name: 'empty-sealed-file',
-    story: 'Every copy of an active segment ends in an empty sealed file.',
+    story: 'The active copies of both followers end in an empty sealed file.',
     from: THREE,
     cause(scene) {
-      for (const node of scene.cluster.members)
-        addEmptySealedFile(scene.cluster.volumeOf(node), scene.key('orders', -1));
+      for (const volume of scene.volumesOf('orders').followers)
+        addEmptySealedFile(volume, scene.key('orders', -1));
+    },
+  },
+  {
+    name: 'fenced-followers',
+    story: 'All nodes stopped after a failover had fenced the followers, and before its seal.',
+    from: THREE,
+    cause(scene) {
+      for (const volume of scene.volumesOf('orders').followers)
+        fenceCopy(volume, scene.key('orders', -1));
     },
   },
 ];
@@ -214,11 +230,19 @@ const RUNNING_SURVIVOR: Incident = {
   },
 };
 
+const VNODE_MEMBER: Incident = {
+  name: 'raft-lost-sharded',
+  story: 'In a cluster with two vnodes, the Raft state was lost on one node.',
+  from: SHARDED,
+  cause: ({ cluster }) => removeRaftState(cluster.volumeOf(N1)),
+};
+
 export const INCIDENTS: readonly Incident[] = [
   ...CRASHES,
   ...EXPIRIES,
   ...DISK_FAULTS,
   ...raftLosses(THREE, '', ''),
   RUNNING_SURVIVOR,
+  VNODE_MEMBER,
   ...raftLosses(AFTER_REPLACED_DISK, '-after-disk', ` Before that, ${N3} got a new disk.`),
 ];

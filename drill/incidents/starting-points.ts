@@ -1,13 +1,15 @@
 /* The stopped, healthy clusters from which the incidents start. Each is built once, and then copied. */
 import { createTopic, createUser } from '../client/requests.ts';
 import { keysOf } from '../ledger.ts';
-import { N1, N3, THREE_NODES } from '../server/settings.ts';
+import { N1, N3, THREE_NODES, type Settings } from '../server/settings.ts';
 import { replaceDisk } from '../server/volumes.ts';
 import { READER, TOPICS, type Scene } from './scene.ts';
 
 export interface StartingPoint {
   readonly name: string;
   readonly members: readonly string[];
+  /** For every start of every node. */
+  readonly settings?: Settings;
   /** Gets empty volumes, and leaves the nodes stopped. */
   build(scene: Scene): Promise<void>;
 }
@@ -39,6 +41,12 @@ async function fillAndStop(scene: Scene): Promise<void> {
 export const ONE_NODE: StartingPoint = { name: 'one-node', members: [N1], build: fillAndStop };
 
 export const THREE: StartingPoint = { name: 'three', members: THREE_NODES, build: fillAndStop };
+
+export const SHARDED: StartingPoint = {
+  ...THREE,
+  name: 'sharded',
+  settings: { MALACHI_LOG_VNODES: '2' },
+};
 
 /** The third node has rejoined with an empty disk. From 0.30.0, that changes the Raft membership. */
 export const AFTER_REPLACED_DISK: StartingPoint = {

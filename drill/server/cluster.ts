@@ -12,11 +12,18 @@ export class Cluster implements AsyncDisposable {
   readonly directory: string;
   readonly members: readonly string[];
   readonly #release: string;
+  readonly #settings: Settings;
   readonly #processes = new Map<string, ChildProcess>();
   readonly #cutOff = new Set<string>();
 
-  constructor(release: string, directory: string, members: readonly string[]) {
+  constructor(
+    release: string,
+    directory: string,
+    members: readonly string[],
+    settings: Settings = {},
+  ) {
     this.#release = release;
+    this.#settings = settings;
     this.directory = directory;
     this.members = members;
     mkdirSync(join(directory, 'server'), { recursive: true });
@@ -46,7 +53,7 @@ export class Cluster implements AsyncDisposable {
       const output = openSync(join(scratch, `${hostOf(node)}.log`), 'a');
       const child = spawn(join(this.#release, 'bin', 'malachi'), ['start'], {
         cwd: scratch,
-        env: { ...environmentOf(node, this.members, places), ...settings },
+        env: { ...environmentOf(node, this.members, places), ...this.#settings, ...settings },
         stdio: ['ignore', output, output],
       });
       closeSync(output);

@@ -52,6 +52,11 @@ export function addEmptySealedFile(volume: string, key: string): void {
     writeFileSync(join(dirname(path), `${stem}.${extension}`), '');
 }
 
+/** Fences the copy that has the record. */
+export function fenceCopy(volume: string, key: string): void {
+  writeFileSync(join(dirname(locate(volume, key).path), 'SEALED'), '');
+}
+
 export function removeRaftState(volume: string): void {
   rmSync(join(volume, 'ra'), { recursive: true });
 }

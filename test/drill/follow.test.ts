@@ -46,13 +46,15 @@ test('starts all nodes of a healthy cluster', async () => {
 test('stops nodes before the next command, and starts them with the settings of the plan', async () => {
   const done = await follow({
     [DIAGNOSE]: { steps: [step('stop')], next: offer('malachi apply p v --apply') },
-    'malachi apply p v': 'Never set MALACHI_B=0.\n  MALACHI_A=report\n',
-    'malachi apply p v --apply --json': { diagnosis: HEALTHY, next: [] },
+    'malachi apply p v --apply --json': {
+      diagnosis: HEALTHY,
+      next: [],
+      start_settings: ['MALACHI_A=report'],
+    },
   });
   expect(done).toEqual([
     'stop a',
     'malachi apply p v --apply --json',
-    'malachi apply p v',
     'start a,b MALACHI_A report',
   ]);
 });
