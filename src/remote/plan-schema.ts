@@ -233,6 +233,7 @@ export const planContents: Schema<PlanContents> = v.object({
   donated: v.optional(v.array(v.object({ segment, nodes: names, offsets }))),
   discardedRecords: v.optional(u64),
   readsManifestV3: v.optional(v.literal(true)),
+  legalHolds: v.optional(names),
   recheck: v.optional(names),
   raftGroups: v.optional(
     v.array(

@@ -59,7 +59,17 @@ test('the offsets that were never written are named in every format', () => {
     const text = cluster.run(line).stdout.replace(/\s+/g, ' ');
     expect(text, line).toContain('No record was ever written at offsets 10 to 23');
     expect(text, line).not.toContain('DATA LOSS');
+    expect(text, line).not.toContain('--donor');
   }
+});
+
+test('a plan that rebuilds the Raft state warns about a legal hold when it is applied', () => {
+  const cluster = new WholeCluster('lost-volume');
+  cluster.run('diagnose v/n1 v/n2 v/n3 --plan-out plan.json --rebuild-raft');
+  const { stderr } = cluster.run('apply plan.json v/n1 v/n2 v/n3');
+  expect(stderr.match(/topic \w+ is under legal hold/g)).toEqual([
+    'topic audit is under legal hold',
+  ]);
 });
 
 test('a leftover is removed before its name is used again', () => {

@@ -41,6 +41,13 @@ test('says nothing about a plain rebuild', () => {
   expect([review(...raftGroups), adviceFor(...raftGroups)]).toEqual(['', '']);
 });
 
+test('asks for a check of assumed node names before the start', () => {
+  expect(adviceFor(group('log', { assumed: ['members'] }))).toMatch(
+    /^1\. Check that the name of each node is exactly as in the plan: m@a\. .* undo the plan/,
+  );
+  expect(adviceFor(group('log'))).not.toContain('name of each node');
+});
+
 test('lists what was lost, inferred and left out', () => {
   const edits = {
     gaps: [

@@ -4,7 +4,11 @@ import { FORMAT_MARKER } from '../../format/layout/names.js';
 import type { Diagnosis } from '../diagnose/diagnosis.js';
 import type { Examination } from '../diagnose/examine.js';
 import { isMajorityReason, requiresNewerMetadata } from '../../policy/metadata/staleness.js';
-import { changedCopies, supersedesManifestV3 } from '../../policy/advice/plan/copy-files.js';
+import {
+  supersedesManifestV3,
+  changedCopies,
+  segmentOf,
+} from '../../policy/advice/plan/copy-files.js';
 import { whyUnresolved, type OpenQuestions } from '../../policy/advice/plan/plan-steps.js';
 import type {
   NodePlan,
@@ -23,6 +27,8 @@ import type { StagedDiagnosis } from './effects.js';
 import { isBlank } from '../../policy/nodes/start/assess-volumes.js';
 import { does } from '../../policy/advice/steps/step.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
+import { nonEmptyLists } from '../../basics/lists.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
 
 export function planContentsOf(
   request: PlanInvocation & { readonly hasExplicitMetadata: boolean },
@@ -61,10 +67,19 @@ export function planContentsOf(
     ...(effects.expired.length > 0 && { expired: effects.expired }),
     donated: effects.donated,
     discardedRecords: effects.discardedRecords,
+    ...nonEmptyLists({ legalHolds: heldTopics(nodes, survey.metadata.state.snapshot) }),
     recheck: segmentsToRecheck(diagnosis, examination, staged.completed),
     ...(supersedesManifestV3({ nodes }) && { readsManifestV3: true }),
     nodes,
   };
+}
+
+function heldTopics(nodes: PlanContents['nodes'], snapshot: Snapshot | null): string[] {
+  const topics = nodes.flatMap(changedCopies).flatMap((copy) => {
+    const entry = snapshot?.byName.get(segmentOf(copy));
+    return entry?.legalHold ? entry.topic : [];
+  });
+  return [...new Set(topics)];
 }
 
 /** A pipe cannot be read again, so the plan records the file in which the operator saves its contents. */

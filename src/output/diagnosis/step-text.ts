@@ -413,8 +413,8 @@ function openRangeText(gaps: readonly ConsumerGap[]): string {
         : `appends at most ${number(MAX_PADDING_RECORDS)} placeholders`,
     );
   return (
-    `Stop the consumers of ${list(gaps.map(groupName))}. Once the nodes are running, use a client to commit ${list(commits)}, ` +
-    'and only then restart the consumers.' +
+    `Stop the consumers of ${list(gaps.map(groupName))}. Keep them stopped until the nodes are running ` +
+    `and you have used a client to commit ${list(commits)}.` +
     (reasons.length > 0 ? ` Placeholders cannot close this gap: --fill-lost ${list(reasons)}.` : '')
   );
 }

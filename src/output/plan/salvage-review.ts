@@ -88,11 +88,13 @@ export function salvageInstructions(
   if (groups.length === 0) return [];
 
   const checks = checksAfterStart(groups);
+  const assumedNodes = groups.find(({ assumed }) => assumed.includes('members'))?.voters;
 
   return [
+    ...(assumedNodes ? [{ text: nodeNamesText(assumedNodes) }] : []),
     {
       text:
-        `Until the cluster is verified, set the following on every node, so that none deletes a segment. ${RECREATE_CONTAINER} The names come from Malachi's source code: check them against your release.` +
+        `Until the cluster is verified, set the following on every node, so that none deletes a segment. ${RECREATE_CONTAINER} The names of the settings come from Malachi's source code: check them against your release.` +
         (pausesExpiry(groups)
           ? ' Expiry is suspended for 23 days. Never set a retention limit to 0: that expires every sealed segment.'
           : ''),
@@ -102,7 +104,7 @@ export function salvageInstructions(
       text: 'Unset MALACHI_LOG_VNODES: the new state is not sharded.',
     }),
     ...when(lostGroup(groups, USERS_GROUP)?.sources.length === 0, {
-      text: 'Set MALACHI_ADMIN_PASS, or one node logs a random admin password, once.',
+      text: 'Set MALACHI_ADMIN_PASS. Otherwise one node generates an admin password and logs it only once.',
     }),
     { text: `${start} Afterwards, never put an old Raft directory back.` },
     // This precedes the checks, because a stalled cluster refuses to repeat holds and purges.
@@ -111,6 +113,14 @@ export function salvageInstructions(
     })),
     ...when(checks.length > 0, { text: `Before you admit clients, ${checks.join('. Then ')}.` }),
   ];
+}
+
+function nodeNamesText(nodes: readonly string[]): string {
+  return (
+    `Check that the name of each node is exactly as in the plan: ${sentenceList(nodes)}. ` +
+    'Under any other name, a node does not find its Raft state. If a name differs, start no node: ' +
+    'undo the plan, and plan again with --node NAME=LOG_DIR for each node.'
+  );
 }
 
 /** Holds come before purges, because a hold must be in effect to refuse a purge. */

@@ -351,6 +351,8 @@ export interface PlanContents {
   readonly readsManifestV3?: true | undefined;
   /** The segments with findings. The verification reads these, and any that have changed. */
   readonly recheck?: readonly string[] | undefined;
+  /** The topics under legal hold whose copies the plan changes. Absent if there are none. */
+  readonly legalHolds?: readonly string[] | undefined;
   /** Only in a plan that rebuilds the Raft state. */
   readonly raftGroups?: readonly PlannedGroup[] | undefined;
   /** Only in a plan that renames nodes. Every other key uses the old names. */

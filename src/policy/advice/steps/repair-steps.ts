@@ -4,6 +4,7 @@ import {
   countOffsets,
   subtractFromRange,
   type OffsetRange,
+  subtractRanges,
 } from '../../../basics/offset-ranges.js';
 import { addTransferSteps, needsFullCopies } from './transfer-steps.js';
 import { hasLogFile } from '../../segment/assess/copy-state.js';
@@ -69,9 +70,11 @@ export function addRepairSteps(
   if (inputs.isRemote) addTransferSteps(steps, segments, inputs);
 
   const decidesLosses = !isMetadataOutdated(inputs);
+  // No backup has an offset that was never written. An expired copy would only seem to have it.
   const damagedSegments = [...knownSegments].filter(
-    ({ control, lost, copies }) =>
-      (control !== null && lost.length > 0) || copies.some(truncatesCorruption),
+    ({ control, lost, unwritten = [], copies }) =>
+      (control !== null && subtractRanges(lost, unwritten).length > 0) ||
+      copies.some(truncatesCorruption),
   );
   // One dry run is enough, because every host would report the same result.
   const samples = inputs.isRemote
