@@ -268,7 +268,7 @@ async function infer(
       versions,
       machineVersion: remains.report.machineVersion,
       hasNewRelease: hosts.some(({ hasNewRelease }) => hasNewRelease),
-      hasAllVolumes: !request.without?.length,
+      absentVolumes: (request.without ?? []).length,
       hasFlagsGroup,
       commands,
       consumers,

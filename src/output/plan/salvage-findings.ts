@@ -9,7 +9,10 @@ const TEXT: Readonly<Record<SalvageFinding['kind'], (names: string) => string>> 
   unlisted: (names) =>
     `Left unlisted, because they seem to have expired, are manual copies, or every copy is lost: ${names}.`,
   deleted_topic: (names) =>
-    `Left unlisted, because their topic was deleted: ${names}. A later topic of the same name keeps its own ranges.`,
+    `Left unlisted, because their topic seems to have been deleted: ${names}. A later topic of the same name keeps its own ranges.`,
+  joined_topic: (names) =>
+    `A topic may have been deleted and created again at ${names}. The files do not prove that, so its lower ranges stay listed. ` +
+    'If you did delete the topic, move the directories of those ranges out of every log directory, and plan again.',
   saved: (names) =>
     `The files contradict the saved metadata of ${names}, so it is ignored for the whole range.`,
   donor: (names) =>

@@ -94,7 +94,7 @@ export class LossyLog {
       versions,
       machineVersion: hasElection ? this.version : null,
       hasNewRelease: true,
-      hasAllVolumes: true,
+      absentVolumes: 0,
       hasFlagsGroup: true,
       now: 0n,
     });

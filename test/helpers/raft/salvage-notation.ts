@@ -233,6 +233,7 @@ export type Circumstances = Partial<
     | 'prefer'
     | 'machineVersion'
     | 'hasNewRelease'
+    | 'absentVolumes'
   >
 > & {
   readonly saved?: string;
@@ -277,7 +278,7 @@ export function inputsOf(log: string, copies = '', circumstances: Circumstances 
     versions: [{ index: 0, version: 12 }],
     machineVersion: 12 as number | null,
     hasNewRelease: false,
-    hasAllVolumes: true,
+    absentVolumes: 0,
     hasFlagsGroup: false,
     now: NOW,
     ...circumstances,

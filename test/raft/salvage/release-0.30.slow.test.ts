@@ -1,5 +1,5 @@
 /* Diagnoses and salvages the Raft state of whole nodes of release 0.30.0. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readRaftMetadata } from '../../../src/library/raft-metadata.js';
@@ -44,13 +44,26 @@ test('without any entry, a salvage keeps only the later of two topics with one n
   const cluster = new DamagedCluster('whole-0.30/three-retention');
   cluster.loseRaft();
   expect(cluster.repair(SALVAGE)).toMatch(
-    /their topic was deleted: again-r0-s0.*machine version 14\. Run Malachi 0\.30.*All API tokens are lost/,
+    /their topic seems to have been deleted: again-r0-s0.*machine version 14\. Run Malachi 0\.30.*All API tokens are lost/,
   );
   expect(cluster.paths('n1/log/again-*').map((path) => basename(path))).toEqual([
     'again-r1-s0',
     'again-r1-s1',
   ]);
   expect(readFileSync(cluster.at('plan.json.discarded'), 'utf8')).toContain('again:00000');
+});
+
+test("a salvage keeps a split range whose primary's disk was refilled from a follower", () => {
+  const cluster = new DamagedCluster('whole-0.30/lost-volume');
+  cluster.remove('*/log/orders-r2-s0');
+  for (const host of ['n1', 'n2']) {
+    cluster.remove(host);
+    cpSync(cluster.at('v/n3'), cluster.at(`v/${host}`), { recursive: true });
+  }
+  cluster.loseRaft();
+  expect(cluster.repair(SALVAGE)).toMatch(/1 split.*deleted and created again at orders-r1/);
+  expect(cluster.paths('*/log/orders-r0-*')).toHaveLength(6);
+  expect(cluster.has('plan.json.discarded')).toBe(false);
 });
 
 test('without any entry, a salvage restores declared losses, and changes no copy', () => {

@@ -163,6 +163,7 @@ export interface GroupSalvage {
  * - `early_purge`: a purge that follows a gap hides stored records of the segment
  * - `shortened_purge`: a purge now ends at the offset at which the range resumes
  * - `deleted_topic`: the segment belongs to a deleted topic. The plan saves its records, and removes the copies
+ * - `joined_topic`: the range may be the first of a later topic of the same name. The lower ranges stay listed
  */
 export const SALVAGE_FINDINGS = [
   'reused',
@@ -176,6 +177,7 @@ export const SALVAGE_FINDINGS = [
   'early_purge',
   'shortened_purge',
   'deleted_topic',
+  'joined_topic',
 ] as const;
 
 export interface SalvageFinding {
@@ -349,10 +351,10 @@ export interface PlanContents {
   readonly discardedRecords?: bigint | undefined;
   /** The plan replaces or removes a manifest of version 3, and its release could read that version. */
   readonly readsManifestV3?: true | undefined;
-  /** The segments with findings. The verification reads these, and any that have changed. */
-  readonly recheck?: readonly string[] | undefined;
   /** The topics under legal hold whose copies the plan changes. Absent if there are none. */
   readonly legalHolds?: readonly string[] | undefined;
+  /** The segments with findings. The verification reads these, and any that have changed. */
+  readonly recheck?: readonly string[] | undefined;
   /** Only in a plan that rebuilds the Raft state. */
   readonly raftGroups?: readonly PlannedGroup[] | undefined;
   /** Only in a plan that renames nodes. Every other key uses the old names. */

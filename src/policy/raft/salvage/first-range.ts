@@ -19,6 +19,7 @@ import {
 } from './segment-trace.js';
 import { seqOf } from './survivors.js';
 import { historyOf, type Sources } from './topic-history.js';
+import type { Copies } from './copies.js';
 
 /** What the files show of the release. */
 export interface ReleaseFacts {
@@ -31,8 +32,8 @@ export interface ReleaseFacts {
 export interface RootSources extends Sources, ReleaseFacts {
   /** The first range of each topic that exists at the first gap, and the group's floor there. */
   readonly certain: { readonly roots: ReadonlyMap<string, number>; readonly floor: number };
-  /** No node was declared lost. */
-  readonly hasAllVolumes: boolean;
+  /** See `showsEveryFence`. */
+  readonly hasEveryFence: boolean;
 }
 
 export interface RootedHistory extends RangeHistory {
@@ -40,6 +41,8 @@ export interface RootedHistory extends RangeHistory {
   readonly root: number | null;
   /** `false` if the range may have had parents, which the positions of its consumers would count. */
   readonly isRootCertain: boolean;
+  /** The first range of a later topic of this name, if the files suggest one, but do not prove it. */
+  readonly possibleRoot?: number;
 }
 
 /** The salvage must start again, with this end of an earlier topic. */
@@ -66,12 +69,17 @@ export function mayHaveVersion(
 /** @throws LostDeletion; RefusedError `ERAFT` if no history fits. */
 export function rootedHistoryOf(topic: TopicTrace, sources: RootSources): RootedHistory {
   const mayRetire = mayHaveVersion(sources, FEATURE_VERSIONS.retirement);
-  const shown = mayRetire ? shownDeletion(topic, sources) : null;
+  const deletionAfter = (test: (range: RangeTrace, sources: RootSources) => boolean) =>
+    mayRetire ? deletionAfterOpenRange(topic, test, sources) : null;
+  const shown = deletionAfter(isOpen);
   if (shown) throw new LostDeletion(topic.name, shown);
 
   const roots = rootsOf(topic, sources, mayRetire);
   const history = firstFitting(topic, roots, sources);
-  if (history) return history;
+  if (history) {
+    const possible = deletionAfter(looksOpen);
+    return possible ? { ...history, possibleRoot: possible.floor } : history;
+  }
 
   const highestRoot = Math.max(...roots.map(({ seq }) => Number(seq)));
   const candidates = usedRanges(topic).filter(({ seq }) => seq > highestRoot);
@@ -182,9 +190,13 @@ function firstFitting(
  * A range that still has its active segment was never split or merged, so no later range of its topic has one of its keys.
  * Example: no replica of the last segment of r0 is fenced, and r1 has records. Then r0 belongs to a deleted topic.
  */
-function shownDeletion(topic: TopicTrace, sources: RootSources): Lifetime | null {
+function deletionAfterOpenRange(
+  topic: TopicTrace,
+  test: (range: RangeTrace, sources: RootSources) => boolean,
+  sources: RootSources,
+): Lifetime | null {
   const used = usedRanges(topic);
-  for (const range of used.filter((one) => isOpen(one, sources)).reverse()) {
+  for (const range of used.filter((one) => test(one, sources)).reverse()) {
     const later = used.filter(({ seq }) => seq > range.seq);
     const rival = later.findIndex((other) => sources.copies.shareKeys(range, other));
     if (rival >= 0) return laterTopic(topic, later.slice(0, rival + 1), sources);
@@ -192,16 +204,28 @@ function shownDeletion(topic: TopicTrace, sources: RootSources): Lifetime | null
   return null;
 }
 
-/** Every seal fences a replica, so all of them must be present. */
-function isOpen({ proven }: RangeTrace, { copies, hasAllVolumes }: RootSources): boolean {
+/** Whether nothing shows that the last segment of a range was sealed. */
+function looksOpen({ proven }: RangeTrace, { copies }: RootSources): boolean {
   const last = proven.at(-1);
   if (!last || last.isFenced || last.saved?.state === 'sealed') return false;
-  return (
-    hasAllVolumes &&
-    !hasSealBefore(last, Infinity) &&
-    copies.hasRecords(last) &&
-    copies.isOnEveryReplica(last)
-  );
+  return !hasSealBefore(last, Infinity) && copies.hasRecords(last);
+}
+
+/** Every seal fences a replica, so all of them must be present. */
+function isOpen(range: RangeTrace, sources: RootSources): boolean {
+  const last = range.proven.at(-1);
+  if (!last || !looksOpen(range, sources)) return false;
+  return sources.hasEveryFence && sources.copies.isOnEveryReplica(last);
+}
+
+/**
+ * Whether each stored segment that has a successor is fenced on some volume. If not, a primary's volume is missing, and
+ * the lack of a fence proves nothing. Example: the disk of n1 was refilled with a copy of its follower n3.
+ */
+export function showsEveryFence(ranges: readonly RangeTrace[], copies: Copies): boolean {
+  return ranges
+    .flatMap(({ proven }) => proven.slice(0, -1))
+    .every((segment) => segment.isFenced || !copies.hasRecords(segment));
 }
 
 /** Finds the lowest of these ranges that can be the first one of a later topic. Returns the end of the earlier topic. */

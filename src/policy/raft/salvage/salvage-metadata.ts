@@ -58,6 +58,7 @@ import {
   type ReleaseFacts,
   type RootedHistory,
   type RootSources,
+  showsEveryFence,
 } from './first-range.js';
 import { TopicFloors } from './floors.js';
 import type { RangeChange } from './range-history.js';
@@ -84,8 +85,9 @@ import {
 } from './segment-trace.js';
 import { isGivenUp, type Traces } from './traces.js';
 
-export interface SalvageInputs
-  extends Losses, ReleaseFacts, Pick<RootSources, 'versions' | 'hasAllVolumes'> {
+export interface SalvageInputs extends Losses, ReleaseFacts, Pick<RootSources, 'versions'> {
+  /** The number of nodes that were declared lost. */
+  readonly absentVolumes: number;
   readonly commands: readonly RaftCommand[];
   readonly consumers: readonly Consumer[];
   readonly traces: Traces;
@@ -260,7 +262,8 @@ class MetadataSalvage {
     const hasFallback = traces.ranges().some(({ restartedAt }) => restartedAt === NEVER);
     const unedited = hasFallback ? traces.uncorrected() : traces;
     const { refused, certain } = replayToFirstGap(inputs);
-    const sources = { ...inputs, copies, certain };
+    const hasEveryFence = inputs.absentVolumes === 0 && showsEveryFence(unedited.ranges(), copies);
+    const sources = { ...inputs, copies, certain, hasEveryFence };
     for (const topic of traces.topics.values()) {
       const ranges = new Map(topic.ranges);
       for (const [seq, { restartedAt }] of topic.ranges)
@@ -298,13 +301,21 @@ class MetadataSalvage {
     });
     return {
       insertions: this.#draft.insertions,
-      findings,
+      findings: [...findings, ...this.#joinedTopics()],
       versions: risingSteps([...this.#inputs.versions, ...this.#draft.raises]),
       omitted: [...left.omit, ...this.#draft.replaced],
       refused: left.refused,
       ties: [...this.#segments.ties.values()],
       ambiguousCommits: this.#ambiguousCommits,
     };
+  }
+
+  #joinedTopics(): SalvageFinding[] {
+    return [...this.#plans].flatMap(([{ name }, { possibleRoot }]) =>
+      possibleRoot === undefined
+        ? []
+        : { kind: 'joined_topic', topic: name, subject: `${name}-r${possibleRoot}` },
+    );
   }
 
   #moveTo(index: number, time: bigint): void {
@@ -474,9 +485,11 @@ class MetadataSalvage {
     for (const range of ranges) segments.sealLast(range);
     for (const range of ranges) segments.expire(range, 'at_end');
     if (!mayHaveVersion(this.#inputs, FEATURE_VERSIONS.ttls)) return;
+    const unreadVolumes = this.#inputs.absentVolumes + this.#copies.lostVolumes;
     for (const topic of traces.topics.values()) {
       const hasTtls = this.#usesTtls(topic);
-      for (const range of topic.ranges.values()) segments.expireByTtl(range, hasTtls);
+      for (const range of topic.ranges.values())
+        segments.expireByTtl(range, hasTtls, unreadVolumes);
     }
   }
 

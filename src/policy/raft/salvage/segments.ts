@@ -141,13 +141,18 @@ export class SegmentInference {
    * while s1 and s2 expire. Listing those two would report their offsets as lost, and ask for placeholders.
    *
    * @param hasTtls whether the topic is known to use TTLs. Otherwise a segment without a surviving seal is a loss.
+   * @param unreadVolumes the number of volumes that are empty or were declared lost.
    */
-  expireByTtl(range: RangeTrace, hasTtls: boolean): void {
+  expireByTtl(range: RangeTrace, hasTtls: boolean, unreadVolumes: number): void {
     const { segments = [], topic } = this.#draft.state.ranges.get(range.key) ?? {};
     if (topic?.isHeld !== false) return;
     for (const { seq, seal, replicas } of [...segments]) {
       const segment = segmentTraceOf(range, Number(seq));
-      const isGone = !hasDirectory(segment) && this.#copies.haveVolumes(replicas);
+      // An inferred replica set is a guess. With one replica per segment, any lost volume may have had the only copy.
+      const mayBeElsewhere =
+        !this.#registeredAt.has(segment) && isMajority(unreadVolumes, replicas.length);
+      const isGone =
+        !hasDirectory(segment) && this.#copies.haveVolumes(replicas) && !mayBeElsewhere;
       if (!seal || !isGone || !this.#isLossAfterSeal(segment) || !this.#isFollowed(segment))
         continue;
       const isSealKnown = sealsOf(segment).length > 0;

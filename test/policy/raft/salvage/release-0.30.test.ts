@@ -121,6 +121,16 @@ describe('a deleted topic', () => {
       `s0 0-5 n1+n2, r1s0 0-3 n1+n2 ${LOWER}`,
     ],
     [
+      'is not presumed if an earlier seal has left no fence either',
+      '+create 8, +register s0 0, +seal s0 5, +register s1 5, +seal s1 2, +split r0, +register r1s0 0',
+      `s0 0-5, s1 5-7, r1s0 0-3 ${LOWER}`,
+    ],
+    [
+      'shows if every earlier seal has left a fence',
+      '+floors 1, +create 8, +register r1s0 0',
+      `s0 0-5 fenced, s1 5-7, r1s0 0-3 ${LOWER}`,
+    ],
+    [
       'is not presumed if both halves follow',
       '+create 8, +register s0 0, +seal s0 5, +split r0, +register r1s0 0, +register r2s0 0',
       `s0 0-5, r1s0 0-3 ${LOWER}, r2s0 0-3 ${UPPER}`,
@@ -136,6 +146,18 @@ describe('a deleted topic', () => {
       AGAIN,
     ],
   ]);
+
+  test.each([
+    ['a volume is empty', `s0 0-5 n1+n2, r1s0 0-3 n1+n2 ${LOWER}`, CURRENT],
+    ['a node is lost', `s0 0-5, r1s0 0-3 ${LOWER}`, { ...CURRENT, absentVolumes: 1 }],
+    ['fences are missing', `s0 0-5, s1 5-7, r1s0 0-3 ${LOWER}`, CURRENT],
+  ])('is only suspected if %s', (_, copies, circumstances) => {
+    expect(findingsOf('', copies, circumstances)).toEqual(['joined_topic orders-r1']);
+  });
+
+  test('is not suspected after a split that has left a fence', () => {
+    expect(findingsOf('', `s0 0-5 fenced, r1s0 0-3 ${LOWER}`, CURRENT)).toEqual([]);
+  });
 
   test('is named unless its deletion survives', () => {
     expect(findingsOf('', AGAIN, CURRENT)).toEqual(['deleted_topic orders-r0-s0']);
@@ -228,6 +250,17 @@ describe('a deletion by TTL', () => {
     ],
     ['is presumed in a topic with TTLs', `${FILLED}, +delete s1`, 's0 0-5 ttl, s2 9-12'],
     ['is not presumed in any other topic', FILLED, ENDS],
+    [
+      'is not presumed if a lost volume may have had the only copy',
+      '+create 8, +register s0 0 n1, +seal s0 5, +register s1 5 n1, +seal s1 4 156, +register s2 9 n2',
+      's0 0-5 n1 ttl, s2 9-12 n2',
+    ],
+    [
+      'is presumed although a minority of the volumes is lost',
+      `${FILLED}, +delete s1`,
+      's0 0-5 ttl, s2 9-12',
+      { ...CURRENT, absentVolumes: 1 },
+    ],
     ['is not presumed below its machine version', FILLED, 's0 0-5 ttl, s2 9-12', atVersion(20)],
     [
       'is not presumed for a segment that could not expire',
