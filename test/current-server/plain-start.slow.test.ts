@@ -9,45 +9,88 @@ import {
 } from '../helpers/advice/recovery-advice.js';
 import { UnpackedCluster, type Access } from '../helpers/advice/unpacked-cluster.js';
 import { WholeCluster } from '../helpers/advice/whole-nodes.js';
+import { encodeFrame, TIMESTAMP_AT } from '../../src/format/frame/frame.js';
 
 const ACCESSES: readonly Access[] = ['local', 'remote'];
 /** Of each record in `leftover-failover`. */
 const RECORD_BYTES = 89;
 
-/** Appends the expired records of n3 to a live copy, as healing does after the start. */
-function healFromLeftover(cluster: WholeCluster, host: string): void {
-  const stemOn = (one: string): string => cluster.at(`v/${one}/log/logs-r1-s0/${'0'.repeat(20)}`);
-  const [live, expired] = [
-    readFileSync(`${stemOn(host)}.log`),
-    readFileSync(`${stemOn('n3')}.log`),
-  ];
-  const liveBytes = 10 * RECORD_BYTES;
-  writeFileSync(
-    `${stemOn(host)}.log`,
-    Buffer.concat([live.subarray(0, liveBytes), expired.subarray(liveBytes)]),
-  );
-  for (const suffix of ['idx', 'manifest', 'sealed'])
-    rmSync(`${stemOn(host)}.${suffix}`, { force: true });
+const stemOn = (cluster: WholeCluster, host: string): string =>
+  cluster.at(`v/${host}/log/logs-r1-s0/${'0'.repeat(20)}`);
+
+const logOn = (cluster: WholeCluster, host: string): Buffer =>
+  readFileSync(`${stemOn(cluster, host)}.log`);
+
+function rewrite(cluster: WholeCluster, host: string, parts: readonly Uint8Array[]): void {
+  const stem = stemOn(cluster, host);
+  writeFileSync(`${stem}.log`, Buffer.concat(parts));
+  for (const suffix of ['idx', 'manifest', 'sealed']) rmSync(`${stem}.${suffix}`, { force: true });
 }
 
-describe.each(ACCESSES)('a seal at the end of an expired copy, %s', (access) => {
-  test.each([[[]], [['n2']], [['n1', 'n2']]])(
-    'keeps exactly the acknowledged records if %j were healed from it',
-    (healed) => {
-      const cluster = new WholeCluster('leftover-failover', access);
-      const live = cluster.keys().get('n1/logs-r1-s0');
-      expect(live).toHaveLength(10);
-      for (const host of healed) healFromLeftover(cluster, host);
-      expect(adviceOf(cluster)).toMatchObject({ status: 1, summary: { lost_records: 0 } });
+/** Appends the records of `source` to the first records of `host`, as healing does after the start. */
+function heal(cluster: WholeCluster, host: string, source: string, records: number): void {
+  const bytes = records * RECORD_BYTES;
+  const [own, other] = [logOn(cluster, host), logOn(cluster, source)];
+  rewrite(cluster, host, [own.subarray(0, bytes), other.subarray(bytes)]);
+}
 
-      expect(followLossless(cluster).status).toBe(0);
+function corruptRecord(cluster: WholeCluster, host: string, offset: number): void {
+  const end = (offset + 1) * RECORD_BYTES;
+  writeFileSync(`${stemOn(cluster, host)}.log`, logOn(cluster, host).fill('?', end - 20, end - 19));
+}
 
-      const copies = cluster.hosts.map((host) => cluster.keys().get(`${host}/logs-r1-s0`));
-      expect(copies).toEqual([live, live, live]);
-      // A replay would bring the expired records back.
-      expect(cluster.has('plan.json.discarded')).toBe(false);
-    },
+/** Extends the 10 live records of n1 and n2 to the seal. */
+function writeLiveRecords(cluster: WholeCluster): void {
+  const live = logOn(cluster, 'n2').subarray(0, 10 * RECORD_BYTES);
+  const timestamp = live.readBigUInt64BE(9 * RECORD_BYTES + TIMESTAMP_AT);
+  const later = Array.from({ length: 14 }, (_, n) =>
+    encodeFrame({
+      offset: BigInt(10 + n),
+      timestamp,
+      key: Buffer.from(`logs:000${70 + n}`),
+      value: Buffer.alloc(40, 'x'),
+      headers: [],
+    }),
   );
+  for (const host of ['n1', 'n2']) rewrite(cluster, host, [live, ...later]);
+}
+
+const keysOfCopies = (cluster: WholeCluster) =>
+  cluster.hosts.map((host) => cluster.keys().get(`${host}/logs-r1-s0`));
+
+describe.each(ACCESSES)('a seal at the end of an expired copy, %s', (access) => {
+  test.each<[string, Record<string, number>, string?]>([
+    ['no copy was healed', {}],
+    ['one copy was healed from it', { n2: 10 }],
+    ['a lagging copy was healed from it', { n1: 10, n2: 8 }],
+    ['a healed tail is corrupt', { n1: 10, n2: 10 }, 'n1'],
+    ['it became corrupt after the healing', { n1: 10, n2: 10 }, 'n3'],
+  ])('keeps exactly the acknowledged records if %s', (_, healed, corrupt) => {
+    const cluster = new WholeCluster('leftover-failover', access);
+    const live = cluster.keys().get('n1/logs-r1-s0');
+    expect(live).toHaveLength(10);
+    for (const [host, records] of Object.entries(healed)) heal(cluster, host, 'n3', records);
+    if (corrupt) corruptRecord(cluster, corrupt, 15);
+    expect(adviceOf(cluster)).toMatchObject({ status: 1, summary: { lost_records: 0 } });
+
+    expect(followLossless(cluster).status).toBe(0);
+
+    expect(keysOfCopies(cluster)).toEqual([live, live, live]);
+    // A replay would bring the expired records back.
+    expect(cluster.has('plan.json.discarded')).toBe(false);
+  });
+
+  test('keeps the live records that healing has appended to a short leftover', () => {
+    const cluster = new WholeCluster('leftover-failover', access);
+    writeLiveRecords(cluster);
+    const live = cluster.keys().get('n1/logs-r1-s0');
+    expect(live).toHaveLength(24);
+    heal(cluster, 'n3', 'n1', 6);
+
+    expect(followLossless(cluster).status).toBe(0);
+
+    expect(keysOfCopies(cluster)).toEqual([live, live, live]);
+  });
 });
 
 test('the offsets that were never written are named in every format', () => {

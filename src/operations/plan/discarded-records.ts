@@ -17,7 +17,7 @@ import { StorageError } from '../../errors.js';
 import { recordJson } from '../../format/frame/record-json.js';
 import { readStoredRecord } from '../../format/frame/stored-record.js';
 import { readInChunks, type ByteSource } from '../../format/scan/byte-source.js';
-import { edgesOf, type OffsetRange, containsOffset } from '../../basics/offset-ranges.js';
+import { edgesOf, type OffsetRange } from '../../basics/offset-ranges.js';
 import { extentOfRuns } from '../../policy/segment/digests/differ-by-records.js';
 import { embeddedRuns } from '../../policy/segment/proof/placement.js';
 import { offsetsOf, type SpanBounds } from '../../policy/segment/model/choice.js';
@@ -35,6 +35,8 @@ export interface StagedCopy {
   readonly superseded: string | null;
   /** The copy after the repair; `null` if it does not exist. */
   readonly repaired: string | null;
+  /** The records from this offset on had expired, so a replay must not bring them back. */
+  readonly expiredFrom?: bigint | undefined;
 }
 
 export interface SegmentDiscards {
@@ -62,25 +64,17 @@ export class DiscardedRecords {
     this.#fd = disk.open(path, 'create');
   }
 
-  /**
-   * Saves the discarded records of one segment, in order. Yields the bytes read.
-   *
-   * @param from the first offset to save.
-   * @param expired the offsets at which any discarded record had expired.
-   */
+  /** Saves the discarded records of one segment, in order, starting at offset `from`. Yields the bytes read. */
   *add(
     disk: Disk,
     segment: string,
     copies: readonly StagedCopy[],
     from = 0n,
-    expired: readonly OffsetRange[] = [],
   ): Interruptible<SegmentDiscards> {
     const fields = `"segment":${quoted(segment)},`;
     const files = new OpenFiles(disk);
     try {
-      const { spans: all, bytesOf } = yield* discardedSpans(disk, copies, files, from);
-      // Placeholders replace those offsets, so no span crosses their bounds.
-      const spans = all.filter(({ first }) => !containsOffset(expired, first));
+      const { spans, bytesOf } = yield* discardedSpans(disk, copies, files, from);
       for (const { first, end, versions } of spans) {
         const cursors = versions.flatMap(({ version }) => cursorAt(version, first, bytesOf) ?? []);
         for (let offset = first; offset < end; offset++)
@@ -216,20 +210,24 @@ function* discardedSpans(
   const embedded = new Set(embeddedRuns(catalogue, remaining, bytesOf));
   const runs = catalogue.runs.filter((run) => !embedded.has(run));
   const extent = extentOfRuns(runs);
-  const cuts = files.flatMap(({ filled }) => filled.flatMap(edgesOf));
+  const cuts = [
+    ...files.flatMap(({ filled }) => filled.flatMap(edgesOf)),
+    ...copies.flatMap(({ expiredFrom }) => expiredFrom ?? []),
+  ];
   const spans = extent ? yield* findVersions(runs, extent.first, extent.end, cuts, bytesOf) : [];
-  const losersOf = ({ holders }: Version): string[] => {
+  const losersOf = ({ holders }: Version, first: bigint): string[] => {
     const owners = holders.map(({ run }) => placeOf(run));
     const keepers = owners.filter(({ isOld }) => !isOld).map(({ copy }) => copy);
     const isLost = (copy: StagedCopy) =>
-      copy.repaired ? !keepers.includes(copy) : keepers.length === 0;
+      (copy.expiredFrom === undefined || first < copy.expiredFrom) &&
+      (copy.repaired ? !keepers.includes(copy) : keepers.length === 0);
     return [
       ...new Set(owners.flatMap(({ copy, isOld }) => (isOld && isLost(copy) ? copy.node : []))),
     ];
   };
   const discarded = spans.flatMap(({ first, end, versions: all }) => {
     const versions = all
-      .map((version) => ({ version, nodes: losersOf(version) }))
+      .map((version) => ({ version, nodes: losersOf(version, first) }))
       .filter(({ version, nodes }) => nodes.length > 0 && !isPlaceholderVersion(version, bytesOf));
     return versions.length > 0 && end > from ? { first: larger(first, from), end, versions } : [];
   });

@@ -326,13 +326,13 @@ async function saveDiscarded(
         await runCooperatively(countDiscards(staging.disk, expired, from)),
       );
     }
-    const copies = all.filter((copy) => !hasExpired(copy));
+    const copies = all
+      .filter((copy) => !hasExpired(copy))
+      .map((copy) => ({ ...copy, expiredFrom: preview.expiredTails?.get(copy.node) }));
     if (copies.every(({ superseded }) => superseded === null)) continue;
     const entry = examination.snapshot?.byName.get(segment);
     const from = isPurged(entry) ? entry?.logicalStart : undefined;
-    const discards = await runCooperatively(
-      discarded.add(staging.disk, segment, copies, from, preview.unwritten),
-    );
+    const discards = await runCooperatively(discarded.add(staging.disk, segment, copies, from));
     effects.addDiscards(segment, discards, entry, {
       isOverruled: trusted.includes(segment),
       isByOperator: isSealedByOperator(entry),

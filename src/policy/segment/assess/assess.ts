@@ -158,7 +158,7 @@ function* withoutLeftovers<V extends VersionOutline>(
   const rejectedFrom = question.seal?.startOffset ?? question.activeFrom;
   if (leftovers.size === 0 || rejectedFrom === null) return evidence;
 
-  const tails = yield* findExpiredTails(evidence, leftovers, question.seal);
+  const tails = yield* findExpiredTails(evidence, leftovers, question);
   const marked = (source: Source, at: number): Source => {
     if (leftovers.has(at)) return { ...source, rejectedFrom, isLeftover: true };
     const tail = tails.get(at);

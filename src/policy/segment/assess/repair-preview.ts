@@ -45,6 +45,8 @@ export interface RepairPreview extends SegmentLosses {
   readonly unproven: readonly UnprovenRecords[];
   /** The part of `lost` that never had a record. Absent if there is none. */
   readonly unwritten?: readonly OffsetRange[];
+  /** For each source that ends in expired records, the offset of the first one. Absent if there are none. */
+  readonly expiredTails?: ReadonlyMap<string, bigint>;
   /** See `Assessment.fencedFollowers`. Absent if there are none. */
   readonly fencedFollowers?: readonly string[];
   /** Set if every conflict has this cause, instead of divergent replicas. */
@@ -179,8 +181,12 @@ export function repairPreviewOf(
   const differing = offsetsOf(conflicts);
   const suspects = rivals.length > 0 || causes.some(Boolean) ? [] : conflicts.flatMap(versionsOf);
   const holes = provenHoles(result, suspects.length > 0 ? differing[0] : undefined);
+  const expiredTails = outline.sources.flatMap(({ name, hasExpiredTail, rejectedFrom }) =>
+    hasExpiredTail && rejectedFrom !== undefined ? [[name, rejectedFrom] as const] : [],
+  );
   return {
     ...EMPTY_REPAIR_PREVIEW,
+    ...(expiredTails.length > 0 && { expiredTails: new Map(expiredTails) }),
     ...(endBeforeCommit !== undefined && { endBeforeCommit }),
     ...(fencedFollowers.length > 0 && { fencedFollowers }),
     ...nonEmptyLists({ unwritten: commonRanges(result.unwritten, holes) }),

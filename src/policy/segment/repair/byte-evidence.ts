@@ -35,6 +35,7 @@ import { reconstructUncontested, type Contest, type Voters } from './contested-f
 import { compareFramesBefore, tailComparisons } from './compare-tails.js';
 import { checkManifests } from './check-manifests.js';
 import { disprovenRuns } from '../proof/placement.js';
+import { cursorAt } from '../frame-runs/span-records.js';
 
 /** A corrupt tail can contain any number of records. The reconstruction has its own limits. */
 const MAX_TAIL_RECORDS = 2n ** 40n;
@@ -79,6 +80,8 @@ export function byteEvidence(
       const first = runs.find((run) => sourceOf(catalogue, run) === source);
       return firstTimestampOf(first, files, bytesOf);
     },
+
+    timestampOf: (version, offset) => cursorAt(version, offset, bytesOf)?.timestamp() ?? null,
 
     hasPlaceholder: (source, offset) =>
       files.some((file) => file.source === source && containsOffset(file.filled, offset)),

@@ -24,7 +24,12 @@ function unwrittenIn(specs: readonly CopySpec[], request: object = {}) {
     return [{ ...file, ...sizes, ...intact, ...details }];
   });
   const copies = specs.map((spec, source) => ({ source: spec ? source : null }));
-  return unwrittenOffsets({ sources, files }, copies, { seal: SEAL, absent: [], ...request });
+  return unwrittenOffsets({ sources, files }, copies, {
+    seal: SEAL,
+    primary: 'n0',
+    absent: [],
+    ...request,
+  });
 }
 
 test.each<[string, bigint | null, CopySpec[], object?]>([
@@ -33,6 +38,8 @@ test.each<[string, bigint | null, CopySpec[], object?]>([
   ['a blank tail', 10n, [[24], [10, { verdict: 'blank' }], [10]]],
   ['a replica that reaches the seal', null, [[24], [24], [10]]],
   ['a leftover of another size', null, [[23], [10], [10]]],
+  ['a leftover that no failover has made the primary', null, [[24], [10], [10]], { primary: 'n1' }],
+  ['a corrupt leftover', 10n, [[15, { verdict: 'rot', sizeBytes: 1200 }], [10], [10]]],
   ['a corrupt tail', null, [[24], [10], [9, { verdict: 'rot' }]]],
   ['a torn tail', null, [[24], [10], [10, { verdict: 'torn' }]]],
   ['a manifest that counts more records', null, [[24], [10], [10, { namedEnd: 12n }]]],
