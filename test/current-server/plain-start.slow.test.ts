@@ -80,14 +80,27 @@ describe.each(ACCESSES)('a seal at the end of an expired copy, %s', (access) => 
     expect(cluster.has('plan.json.discarded')).toBe(false);
   });
 
+  test('leaves only the offsets after the live records unwritten', () => {
+    expect(adviceOf(new WholeCluster('leftover-failover', access)).segments).toMatchObject([
+      { segment: 'logs-r1-s0', lost: [], unwritten: [{ first: 10, last: 23 }] },
+    ]);
+  });
+
   test('keeps the live records that healing has appended to a short leftover', () => {
     const cluster = new WholeCluster('leftover-failover', access);
     writeLiveRecords(cluster);
     const live = cluster.keys().get('n1/logs-r1-s0');
     expect(live).toHaveLength(24);
     heal(cluster, 'n3', 'n1', 6);
+    // Only the leftover has the last four live records.
+    for (const host of ['n1', 'n2'])
+      rewrite(cluster, host, [logOn(cluster, host).subarray(0, 20 * RECORD_BYTES)]);
 
-    expect(followLossless(cluster).status).toBe(0);
+    const plan = `diagnose ${cluster.targets} --plan-out plan.json`;
+    const [choice] = adviceOf(cluster, plan).next;
+    expect(choice?.command).toBe(`malachi ${plan} --prefer logs-r1-s0=malachi@malachi1`);
+    cluster.run(`${plan} --prefer logs-r1-s0=malachi@malachi1`);
+    expect(cluster.run(`apply plan.json ${cluster.targets} --apply --yes`).status).toBe(0);
 
     expect(keysOfCopies(cluster)).toEqual([live, live, live]);
   });
@@ -95,9 +108,6 @@ describe.each(ACCESSES)('a seal at the end of an expired copy, %s', (access) => 
 
 test('the offsets that were never written are named in every format', () => {
   const cluster = new WholeCluster('leftover-failover');
-  expect(adviceOf(cluster).segments).toMatchObject([
-    { segment: 'logs-r1-s0', lost: [], unwritten: [{ first: 10, last: 23 }] },
-  ]);
   for (const line of ['diagnose v', 'diagnose v --steps', 'report v --format markdown --out -']) {
     const text = cluster.run(line).stdout.replace(/\s+/g, ' ');
     expect(text, line).toContain('No record was ever written at offsets 10 to 23');

@@ -54,7 +54,11 @@ import {
 import { recordCount } from '../../../control-plane/seal.js';
 import { rangeOfStretch } from '../../../control-plane/lost-offsets.js';
 import { offsetRangesText } from '../../../basics/counting.js';
-import { unwrittenOffsets, findExpiredTails } from '../proof/unwritten-offsets.js';
+import {
+  unwrittenOffsets,
+  findExpiredTails,
+  findSealedLeftover,
+} from '../proof/unwritten-offsets.js';
 
 export interface Assessment<V, Copy> {
   /** Replicas that are unavailable and may have records that no other copy has. */
@@ -158,8 +162,11 @@ function* withoutLeftovers<V extends VersionOutline>(
   const rejectedFrom = question.seal?.startOffset ?? question.activeFrom;
   if (leftovers.size === 0 || rejectedFrom === null) return evidence;
 
-  const tails = yield* findExpiredTails(evidence, leftovers, question);
+  const sealedLeftover = findSealedLeftover(evidence, leftovers, question);
+  const tails = yield* findExpiredTails(evidence, sealedLeftover, question.seal);
   const marked = (source: Source, at: number): Source => {
+    if (at === sealedLeftover)
+      return { ...source, rejectedFrom, isLeftover: true, isSealedLeftover: true };
     if (leftovers.has(at)) return { ...source, rejectedFrom, isLeftover: true };
     const tail = tails.get(at);
     return tail === undefined ? source : { ...source, rejectedFrom: tail, hasExpiredTail: true };

@@ -71,7 +71,10 @@ export function findLeftovers(
     const wasPromoted =
       seal !== null &&
       areMost(rivals.length) &&
-      entries.some((entry) => isWholeOf(entry, { time, bytes, rivals }));
+      entries.some(
+        (entry) =>
+          isWholeOf(entry, { time, bytes, rivals }) && predatesSeal(evidence, source, entry),
+      );
     if (isServed && !wasPromoted) return false;
     if (start < liveStart) return true;
     // A producer's wrong clock can only cause a needless question here, and discards nothing.
@@ -100,6 +103,21 @@ function isWholeOf(
   const { byteSize, sealedAt } = entry;
   if (!isDeletionCommitted(entry) || byteSize !== bytes || sealedAt === undefined) return false;
   return time <= sealedAt && rivals.every((rival) => rival.time > sealedAt);
+}
+
+/**
+ * Whether no record of a source is newer than the seal of a deleted segment. An inventory has only the first timestamp,
+ * and passes. A repair has the files.
+ *
+ * Example: n3 returns with 6 of the 24 expired records, and healing appends the live records 6 to 23. With records of
+ * one size, the copy then looks like the whole deleted segment, but it may have the only intact copy of a live record.
+ */
+export function predatesSeal(
+  evidence: Pick<Evidence<VersionOutline>, 'latestTimestamp'>,
+  source: number,
+  { sealedAt }: DeletedSegment,
+): boolean {
+  return sealedAt !== undefined && (evidence.latestTimestamp?.(source) ?? sealedAt) <= sealedAt;
 }
 
 /**
@@ -164,7 +182,10 @@ export function hasOutdatedPrimary(
   return groupByHistory(newer).some(({ length }) => isMajority(length, replicas));
 }
 
-type FirstRecords = Pick<Evidence<VersionOutline>, 'outline' | 'firstTimestamp' | 'hasPlaceholder'>;
+type FirstRecords = Pick<
+  Evidence<VersionOutline>,
+  'outline' | 'firstTimestamp' | 'latestTimestamp' | 'hasPlaceholder'
+>;
 
 /** A source whose first record is intact. */
 interface KnownSource extends Pick<Source, 'name' | 'role'> {

@@ -12,25 +12,49 @@ import type { OffsetRange } from '../../../basics/offset-ranges.js';
 import { isDamage } from '../../../format/scan/tail.js';
 import { endOfRecords } from '../../common/file-offsets.js';
 import type { AssessmentRequest, CopyToAssess } from '../model/assessment-request.js';
-import { filesOf, type NamedFile, type Outline } from '../model/outline.js';
+import { filesOf, type Outline } from '../model/outline.js';
 import type { Interruptible } from '../../../basics/interruptible.js';
 import type { VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
 import { sourcesOf } from './histories.js';
+import type { Seal } from '../../../control-plane/seal.js';
+import { predatesSeal } from './reused-names.js';
 
-type Request = Pick<AssessmentRequest, 'seal' | 'primary'>;
+/**
+ * Finds the leftover that a failover has sealed: the primary, if it is the whole of a deleted segment. After a roll, a
+ * leftover can have the sealed size by chance, but it is not the primary.
+ */
+export function findSealedLeftover(
+  evidence: Pick<Evidence<VersionOutline>, 'outline' | 'latestTimestamp'>,
+  leftovers: ReadonlySet<number>,
+  { seal, primary, earlier = [] }: Pick<AssessmentRequest, 'seal' | 'primary' | 'earlier'>,
+): number | null {
+  const { sources, files } = evidence.outline;
+  const source = sources.findIndex(({ name }, at) => name === primary && leftovers.has(at));
+  if (!seal || source < 0) return null;
+
+  // The valid bytes of a corrupt copy end early, and the files of an open one include blank space.
+  const own = filesOf(files, source);
+  const sizes = [
+    sumOf(own, ({ validBytes }) => validBytes),
+    sumOf(own, ({ sizeBytes }) => sizeBytes),
+  ];
+  if (!sizes.map(BigInt).includes(seal.byteSize)) return null;
+
+  const isWhole = earlier.some(
+    (entry) => entry.byteSize === seal.byteSize && predatesSeal(evidence, source, entry),
+  );
+  return isWhole ? source : null;
+}
 
 /** Returns nothing if a replica that is missing, unread or corrupt may have had later records. */
 export function unwrittenOffsets(
   { sources, files }: Pick<Outline, 'sources' | 'files'>,
   copies: readonly Pick<CopyToAssess, 'source'>[],
-  request: Request & Pick<AssessmentRequest, 'absent' | 'lost'>,
+  { seal, absent, lost = [] }: Pick<AssessmentRequest, 'seal' | 'absent' | 'lost'>,
 ): OffsetRange[] {
-  const { seal, absent, lost = [] } = request;
   if (!seal || absent.length + lost.length > 0) return [];
-
-  const leftovers = sources.flatMap(({ isLeftover }, source) => (isLeftover ? source : []));
-  if (findSealedLeftover({ sources, files }, leftovers, request) === undefined) return [];
+  if (!sources.some(({ isSealedLeftover }) => isSealedLeftover)) return [];
 
   const liveEndOf = (source: number | null): bigint | null => {
     const last = filesOf(files, source).at(-1);
@@ -42,7 +66,7 @@ export function unwrittenOffsets(
     return isDamage(last.verdict) || last.namedEnd !== null ? null : end;
   };
   const ends = copies
-    .filter(({ source }) => source === null || !leftovers.includes(source))
+    .filter(({ source }) => source === null || !itemAt(sources, source).isLeftover)
     .map(({ source }) => liveEndOf(source));
   if (!ends.every((end) => end !== null)) return [];
 
@@ -51,58 +75,31 @@ export function unwrittenOffsets(
 }
 
 /**
- * Finds the sources that end in the records of the leftover which was sealed, and the offset of the first such record.
- *
- * Healing also copies the other way: if a leftover has 6 records and the live segment 24, it appends the live records
- * 6 to 23 to the leftover. Those are shared too, but they are newer than the seal of the deleted segment.
+ * Finds the sources that end in the records of the sealed leftover, and the offset of the first such record.
+ * An inventory proves neither that records are equal nor that they have expired, so it yields none.
  */
 export function* findExpiredTails<V extends VersionOutline>(
-  evidence: Pick<Evidence<V>, 'outline' | 'versions' | 'timestampOf'>,
-  leftovers: ReadonlySet<number>,
-  request: Request & Pick<AssessmentRequest, 'earlier'>,
+  evidence: Pick<Evidence<V>, 'outline' | 'versions' | 'latestTimestamp'>,
+  sealedLeftover: number | null,
+  seal: Seal | null,
 ): Interruptible<Map<number, bigint>> {
   const { outline } = evidence;
-  const { seal, earlier = [] } = request;
   const tails = new Map<number, bigint>();
-  const leftover = findSealedLeftover(outline, [...leftovers], request);
-  if (!seal || leftover === undefined) return tails;
-
-  const deleted = earlier.findLast(
-    ({ endOffset, byteSize }) => endOffset === seal.endOffset && byteSize === seal.byteSize,
-  );
-  if (deleted?.sealedAt === undefined) return tails;
+  if (!seal || sealedLeftover === null || !evidence.latestTimestamp) return tails;
 
   const spans = yield* evidence.versions(seal.startOffset, seal.endOffset, []);
-  for (const { first, end, versions } of spans) {
-    const own = versions.find((version) => sourcesOf(outline, version).includes(leftover));
-    // Where the leftover is corrupt, the records on either side decide.
-    if (!own) continue;
+  for (const { first, versions } of spans) {
+    const expired = versions.find((one) => sourcesOf(outline, one).includes(sealedLeftover));
+    // Where the leftover is corrupt, no tail begins or ends.
+    if (!expired) continue;
 
-    // An inventory has no times. Only a repair, which has the files, changes a copy.
-    const time = evidence.timestampOf?.(own, end - 1n) ?? null;
-    const isExpired = time === null || time <= deleted.sealedAt;
     for (const version of versions) {
-      for (const source of sourcesOf(outline, version).filter((one) => !leftovers.has(one))) {
+      for (const source of sourcesOf(outline, version)) {
         // A live record after a shared one shows that healing did not write the shared one.
-        if (isExpired && version === own) tails.getOrInsert(source, first);
+        if (version === expired) tails.getOrInsert(source, first);
         else tails.delete(source);
       }
     }
   }
   return tails;
-}
-
-/** A failover makes the copy that it seals the primary. After a roll, a leftover can have the sealed size by chance. */
-function findSealedLeftover(
-  { sources, files }: Pick<Outline, 'sources' | 'files'>,
-  leftovers: readonly number[],
-  { seal, primary }: Request,
-): number | undefined {
-  const hasSealedSize = (own: readonly NamedFile[]): boolean =>
-    [sumOf(own, ({ validBytes }) => validBytes), sumOf(own, ({ sizeBytes }) => sizeBytes)].some(
-      (bytes) => BigInt(bytes) === seal?.byteSize,
-    );
-  return leftovers.find(
-    (source) => itemAt(sources, source).name === primary && hasSealedSize(filesOf(files, source)),
-  );
 }

@@ -35,7 +35,7 @@ import { reconstructUncontested, type Contest, type Voters } from './contested-f
 import { compareFramesBefore, tailComparisons } from './compare-tails.js';
 import { checkManifests } from './check-manifests.js';
 import { disprovenRuns } from '../proof/placement.js';
-import { cursorAt } from '../frame-runs/span-records.js';
+import { larger } from '../../../basics/bigints.js';
 
 /** A corrupt tail can contain any number of records. The reconstruction has its own limits. */
 const MAX_TAIL_RECORDS = 2n ** 40n;
@@ -81,7 +81,17 @@ export function byteEvidence(
       return firstTimestampOf(first, files, bytesOf);
     },
 
-    timestampOf: (version, offset) => cursorAt(version, offset, bytesOf)?.timestamp() ?? null,
+    latestTimestamp(source) {
+      let latest = 0n;
+      for (const run of runs.filter((one) => sourceOf(catalogue, one) === source)) {
+        const cursor = new RunCursor(run, bytesOf);
+        for (let offset = run.firstOffset; offset < endOf(run); offset++) {
+          cursor.seekOffset(offset);
+          latest = larger(latest, cursor.timestamp());
+        }
+      }
+      return latest;
+    },
 
     hasPlaceholder: (source, offset) =>
       files.some((file) => file.source === source && containsOffset(file.filled, offset)),

@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
 import type { Seal } from '../../../../src/control-plane/seal.js';
 import type { FileOutline, Source } from '../../../../src/policy/segment/model/outline.js';
-import { unwrittenOffsets } from '../../../../src/policy/segment/proof/unwritten-offsets.js';
+import {
+  unwrittenOffsets,
+  findSealedLeftover,
+} from '../../../../src/policy/segment/proof/unwritten-offsets.js';
 
 const RECORD_BYTES = 50;
 const SEAL: Seal = { startOffset: 0n, endOffset: 24n, byteSize: 1200n, lost: [] };
@@ -10,10 +13,10 @@ const SEAL: Seal = { startOffset: 0n, endOffset: 24n, byteSize: 1200n, lost: [] 
 type CopySpec = readonly [number, Partial<FileOutline>?] | null;
 
 /** The first copy is a leftover. */
-function unwrittenIn(specs: readonly CopySpec[], request: object = {}) {
+function outlineOf(specs: readonly CopySpec[]) {
   const sources = specs.map((_, at): Source => {
     const source = { name: `n${at}`, role: 'replica' } as const;
-    return at === 0 ? { ...source, isLeftover: true } : source;
+    return at === 0 ? { ...source, isLeftover: true, isSealedLeftover: true } : source;
   });
   const files = specs.flatMap((spec, source): FileOutline[] => {
     if (!spec) return [];
@@ -23,10 +26,14 @@ function unwrittenIn(specs: readonly CopySpec[], request: object = {}) {
     const file = { source, format: 'record', baseOffset: 0n, records, sealed: true } as const;
     return [{ ...file, ...sizes, ...intact, ...details }];
   });
+  return { sources, files, runs: [] };
+}
+
+function unwrittenIn(specs: readonly CopySpec[], request: object = {}) {
   const copies = specs.map((spec, source) => ({ source: spec ? source : null }));
-  return unwrittenOffsets({ sources, files }, copies, {
+  return unwrittenOffsets(outlineOf(specs), copies, {
     seal: SEAL,
-    primary: 'n0',
+
     absent: [],
     ...request,
   });
@@ -37,9 +44,6 @@ test.each<[string, bigint | null, CopySpec[], object?]>([
   ['a lagging replica', 10n, [[24], [7], [10]]],
   ['a blank tail', 10n, [[24], [10, { verdict: 'blank' }], [10]]],
   ['a replica that reaches the seal', null, [[24], [24], [10]]],
-  ['a leftover of another size', null, [[23], [10], [10]]],
-  ['a leftover that no failover has made the primary', null, [[24], [10], [10]], { primary: 'n1' }],
-  ['a corrupt leftover', 10n, [[15, { verdict: 'rot', sizeBytes: 1200 }], [10], [10]]],
   ['a corrupt tail', null, [[24], [10], [9, { verdict: 'rot' }]]],
   ['a torn tail', null, [[24], [10], [10, { verdict: 'torn' }]]],
   ['a manifest that counts more records', null, [[24], [10], [10, { namedEnd: 12n }]]],
@@ -49,4 +53,31 @@ test.each<[string, bigint | null, CopySpec[], object?]>([
   ['an active segment', null, [[24], [10], [10]], { seal: null }],
 ])('with %s, the unwritten offsets start at %s', (_, first, specs, request) => {
   expect(unwrittenIn(specs, request)).toEqual(first === null ? [] : [{ first, last: 23n }]);
+});
+
+const DELETED = {
+  name: 'a-r0-s0',
+  startOffset: 0n,
+  replicaSet: [],
+  byteSize: 1200n,
+  sealedAt: 100n,
+};
+
+test.each<[string, boolean, CopySpec, bigint | null, object?]>([
+  ['is the whole deleted segment', true, [24], 100n],
+  ['is corrupt', true, [15, { verdict: 'rot', sizeBytes: 1200 }], 100n],
+  ['has a blank tail', true, [24, { verdict: 'blank', sizeBytes: 4096 }], 100n],
+  ['is known only from an inventory', true, [24], null],
+  ['has a record from after the deleted seal', false, [24], 101n],
+  ['has another size', false, [23], 100n],
+  ['is not the primary', false, [24], 100n, { primary: 'n1' }],
+  ['was deleted at another size', false, [24], 100n, { earlier: [{ ...DELETED, byteSize: 50n }] }],
+  ['is in an active segment', false, [24], 100n, { seal: null }],
+])('a leftover that %s was sealed by a failover: %s', (_, isSealed, copy, latest, request) => {
+  const evidence = {
+    outline: outlineOf([copy, [10], [10]]),
+    ...(latest !== null && { latestTimestamp: () => latest }),
+  };
+  const target = { seal: SEAL, primary: 'n0', earlier: [DELETED], ...request };
+  expect(findSealedLeftover(evidence, new Set([0]), target)).toBe(isSealed ? 0 : null);
 });
