@@ -86,33 +86,42 @@ describe.each(ACCESSES)('a seal at the end of an expired copy, %s', (access) => 
     ]);
   });
 
-  test('keeps the live records that healing has appended to a short leftover', () => {
-    const cluster = new WholeCluster('leftover-failover', access);
-    writeLiveRecords(cluster);
-    const live = cluster.keys().get('n1/logs-r1-s0');
-    expect(live).toHaveLength(24);
-    heal(cluster, 'n3', 'n1', 6);
-    // Only the leftover has the last four live records.
-    for (const host of ['n1', 'n2'])
-      rewrite(cluster, host, [logOn(cluster, host).subarray(0, 20 * RECORD_BYTES)]);
+  test.each(['an intact', 'a corrupt'])(
+    'keeps the live records that healing has appended to %s leftover',
+    (state) => {
+      const cluster = new WholeCluster('leftover-failover', access);
+      writeLiveRecords(cluster);
+      const live = cluster.keys().get('n1/logs-r1-s0');
+      expect(live).toHaveLength(24);
+      heal(cluster, 'n3', 'n1', 6);
+      if (state === 'a corrupt') corruptRecord(cluster, 'n3', 3);
+      // Only the leftover has the last four live records.
+      for (const host of ['n1', 'n2'])
+        rewrite(cluster, host, [logOn(cluster, host).subarray(0, 20 * RECORD_BYTES)]);
 
-    const plan = `diagnose ${cluster.targets} --plan-out plan.json`;
-    const [choice] = adviceOf(cluster, plan).next;
-    expect(choice?.command).toBe(`malachi ${plan} --prefer logs-r1-s0=malachi@malachi1`);
-    cluster.run(`${plan} --prefer logs-r1-s0=malachi@malachi1`);
-    expect(cluster.run(`apply plan.json ${cluster.targets} --apply --yes`).status).toBe(0);
+      const plan = `diagnose ${cluster.targets} --plan-out plan.json`;
+      const [choice] = adviceOf(cluster, plan).next;
+      expect(choice?.command).toBe(`malachi ${plan} --prefer logs-r1-s0=malachi@malachi1`);
+      cluster.run(`${plan} --prefer logs-r1-s0=malachi@malachi1`);
+      expect(cluster.run(`apply plan.json ${cluster.targets} --apply --yes`).status).toBe(0);
 
-    expect(keysOfCopies(cluster)).toEqual([live, live, live]);
-  });
+      expect(keysOfCopies(cluster)).toEqual([live, live, live]);
+    },
+  );
 });
 
 test('the offsets that were never written are named in every format', () => {
   const cluster = new WholeCluster('leftover-failover');
-  for (const line of ['diagnose v', 'diagnose v --steps', 'report v --format markdown --out -']) {
+  for (const line of [
+    'diagnose v',
+    'diagnose v --steps',
+    'report v --format markdown --out -',
+    'repair v --fill-lost',
+  ]) {
     const text = cluster.run(line).stdout.replace(/\s+/g, ' ');
     expect(text, line).toContain('No record was ever written at offsets 10 to 23');
     expect(text, line).not.toContain('DATA LOSS');
-    expect(text, line).not.toContain('--donor');
+    expect(text, line).not.toMatch(/search backups/i);
   }
 });
 

@@ -3,7 +3,12 @@ import { itemAt } from '../../basics/lists.js';
 import { REMOVED_RECORDS_SUFFIX } from '../../engine/quarantine/quarantine-name.js';
 import type { RepairedCopy, RepairedSegment } from '../../operations/repair/repair-result.js';
 import { renderCommand } from '../../policy/commands/command-call.js';
-import { countOffsets, mergeRanges, subtractRanges } from '../../basics/offset-ranges.js';
+import {
+  countOffsets,
+  mergeRanges,
+  subtractRanges,
+  type OffsetRange,
+} from '../../basics/offset-ranges.js';
 import { consumerSentences } from '../../policy/segment/findings/consumer-groups.js';
 import type { LostRecords } from '../../policy/segment/findings/segment-facts.js';
 import { writtenTimes, suspectSentence } from '../../policy/segment/findings/segments.js';
@@ -37,6 +42,14 @@ export function missingText(losses: readonly LostRecords[], allCopiesRead: boole
   const where = allCopiesRead ? 'every copy and donor' : 'every copy that could be read';
   const sum = `${count(records, 'record is', 'records are')} corrupt or missing in ${where}.`;
   return [sum, ...lines, ...more(losses.length)];
+}
+
+export function unwrittenText(unwritten: readonly OffsetRange[]): string[] {
+  return unwritten.map(
+    (range) =>
+      `No record was ever written at ${offsetsText(range)}, because the segment was sealed at the end of an expired copy. ` +
+      'No backup is needed there, and --fill-lost loses no data.',
+  );
 }
 
 /** Lists the groups that would skip new records after the repair. */

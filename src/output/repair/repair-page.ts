@@ -37,8 +37,10 @@ import {
   splicedText,
   unusedText,
   versionLines,
+  unwrittenText,
 } from './repair-findings.js';
 import { nextSteps, remarksOf, verdictOf, type RepairTally } from './repair-summary.js';
+import { subtractFromRange, subtractRanges } from '../../basics/offset-ranges.js';
 
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
@@ -155,10 +157,13 @@ function findingsText(
   isApplied: boolean,
   style: Style,
 ): string {
-  const { missing, conflicts, conflictRecords, healed, spliced, copies } = rest;
+  const { missing, conflicts, conflictRecords, healed, spliced, copies, unwritten = [] } = rest;
   const lines = [
+    ...unwrittenText(unwritten),
     ...missingText(
-      missing,
+      missing.flatMap((range) =>
+        subtractFromRange(range, unwritten).map((part) => ({ ...range, ...part })),
+      ),
       copies.every(({ error }) => error === null),
     ),
     ...consumerText(segment, rest.consumerGroups),
@@ -167,7 +172,7 @@ function findingsText(
     ...healedText(healed),
     ...splicedText(spliced),
     ...(copies.some(({ outcome }) => outcome === 'filled')
-      ? placeholderText(rest.filled, isApplied)
+      ? placeholderText(subtractRanges(rest.filled, unwritten), isApplied)
       : placeholderLines(rest.filled.map((range) => ({ ...range, segment })))),
     ...copies.flatMap((copy) =>
       copy.begun ? `${nameOf(copy)}: ${interruptedText(copy.begun, isApplied)}` : [],

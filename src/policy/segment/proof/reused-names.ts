@@ -66,16 +66,17 @@ export function findLeftovers(
     if (entries.length === 0 || areMost(allies.length + absent.length)) return false;
     // A restart serves the primary's records, and a roll seals at their end. But a failover makes the longest copy
     // the primary, even if that is the whole deleted segment.
-    const isServed =
-      allies.some((ally) => ally.name === primary) && (seal?.byteSize ?? bytes) === bytes;
+    const isOfPrimary = allies.some((ally) => ally.name === primary);
+    const isServed = isOfPrimary && (seal?.byteSize ?? bytes) === bytes;
     const wasPromoted =
       seal !== null &&
       areMost(rivals.length) &&
-      entries.some(
-        (entry) =>
-          isWholeOf(entry, { time, bytes, rivals }) && predatesSeal(evidence, source, entry),
-      );
+      entries.some((entry) => isWholeOf(entry, { time, bytes, rivals }));
     if (isServed && !wasPromoted) return false;
+    // Corruption hides the size of such a primary, but not the live records that healing has appended to it.
+    const isOutlived = (entry: DeletedSegment): boolean =>
+      entry.sealedAt !== undefined && !predatesSeal(evidence, source, entry);
+    if (seal && isOfPrimary && areMost(rivals.length) && entries.every(isOutlived)) return false;
     if (start < liveStart) return true;
     // A producer's wrong clock can only cause a needless question here, and discards nothing.
     if (isNewer) return false;

@@ -12,7 +12,7 @@ import type { OffsetRange } from '../../../basics/offset-ranges.js';
 import { isDamage } from '../../../format/scan/tail.js';
 import { endOfRecords } from '../../common/file-offsets.js';
 import type { AssessmentRequest, CopyToAssess } from '../model/assessment-request.js';
-import { filesOf, type Outline } from '../model/outline.js';
+import { filesOf, type Outline, endOf, sourceOf, type RunOutline } from '../model/outline.js';
 import type { Interruptible } from '../../../basics/interruptible.js';
 import type { VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
@@ -40,6 +40,11 @@ export function findSealedLeftover(
     sumOf(own, ({ sizeBytes }) => sizeBytes),
   ];
   if (!sizes.map(BigInt).includes(seal.byteSize)) return null;
+
+  // A corrupt last record has no known time, and may be a live one.
+  const reachesSeal = (run: RunOutline): boolean =>
+    sourceOf(evidence.outline, run) === source && endOf(run) === seal.endOffset;
+  if (!evidence.outline.runs.some(reachesSeal)) return null;
 
   const isWhole = earlier.some(
     (entry) => entry.byteSize === seal.byteSize && predatesSeal(evidence, source, entry),

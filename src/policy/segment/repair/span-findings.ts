@@ -1,9 +1,14 @@
 import { createHash } from 'node:crypto';
-import { itemAt } from '../../../basics/lists.js';
+import { itemAt, nonEmptyLists } from '../../../basics/lists.js';
 import type { HealedBit } from '../../../format/healing/heal-bits.js';
 import { readInChunks, readBytes } from '../../../format/scan/byte-source.js';
 import type { LostRecords } from '../findings/segment-facts.js';
-import { countOffsets, type OffsetRange } from '../../../basics/offset-ranges.js';
+import {
+  countOffsets,
+  type OffsetRange,
+  commonRanges,
+  mergeRanges,
+} from '../../../basics/offset-ranges.js';
 import { offsetsOf, type ChosenSpan, type ConflictCause } from '../model/choice.js';
 import { ownerOf, rangeOfRun, runContains } from '../model/outline.js';
 import type { Catalogue } from '../frame-runs/catalogue.js';
@@ -60,6 +65,8 @@ export interface SpanFindings {
   /** Offsets with placeholders from this repair or an earlier one. */
   readonly filled: readonly OffsetRange[];
   readonly filledRecords: bigint;
+  /** The part of `missing` or `filled` that never had a record. Absent if there is none. */
+  readonly unwritten?: readonly OffsetRange[];
   /** Intact frames without evidence that they belong to the segment. Absent if there are none. */
   readonly unverified?: readonly (OffsetRange & { readonly in: string })[];
   /** Absent if there are none. */
@@ -77,7 +84,11 @@ const LISTED_CONFLICTS = 100;
 
 export function findingsOf(
   catalogue: Catalogue,
-  { spans, unproven }: Pick<Assessment<Version, unknown>, 'spans' | 'unproven'>,
+  {
+    spans,
+    unproven,
+    unwritten,
+  }: Pick<Assessment<Version, unknown>, 'spans' | 'unproven' | 'unwritten'>,
   bytesOf: FileBytes,
 ): SpanFindings {
   const missing: LostRecords[] = [];
@@ -112,6 +123,7 @@ export function findingsOf(
     conflictRecords,
     filled,
     filledRecords: countOffsets(filled),
+    ...nonEmptyLists({ unwritten: commonRanges(unwritten, mergeRanges([...missing, ...filled])) }),
     ...reconstructedRecordsOf(catalogue, spans),
     ...unusedFrames(catalogue),
     ...(unproven.length > 0 && {

@@ -26,7 +26,14 @@ function outlineOf(specs: readonly CopySpec[]) {
     const file = { source, format: 'record', baseOffset: 0n, records, sealed: true } as const;
     return [{ ...file, ...sizes, ...intact, ...details }];
   });
-  return { sources, files, runs: [] };
+  // Any corruption is a single record, and the records after it are intact.
+  const runs = files.flatMap(({ records, sizeBytes, verdict }, file) => {
+    const later = verdict === 'rot' ? sizeBytes / RECORD_BYTES - records - 1 : 0;
+    const chain = { file, chain: true, firstOffset: 0n, records };
+    const rest = { file, chain: false, firstOffset: BigInt(records + 1), records: later };
+    return later > 0 ? [chain, rest] : [chain];
+  });
+  return { sources, files, runs };
 }
 
 function unwrittenIn(specs: readonly CopySpec[], request: object = {}) {
@@ -66,6 +73,7 @@ const DELETED = {
 test.each<[string, boolean, CopySpec, bigint | null, object?]>([
   ['is the whole deleted segment', true, [24], 100n],
   ['is corrupt', true, [15, { verdict: 'rot', sizeBytes: 1200 }], 100n],
+  ['ends in a corrupt record', false, [23, { verdict: 'rot', sizeBytes: 1200 }], 100n],
   ['has a blank tail', true, [24, { verdict: 'blank', sizeBytes: 4096 }], 100n],
   ['is known only from an inventory', true, [24], null],
   ['has a record from after the deleted seal', false, [24], 101n],
