@@ -181,12 +181,9 @@ export function repairPreviewOf(
   const differing = offsetsOf(conflicts);
   const suspects = rivals.length > 0 || causes.some(Boolean) ? [] : conflicts.flatMap(versionsOf);
   const holes = provenHoles(result, suspects.length > 0 ? differing[0] : undefined);
-  const expiredTails = outline.sources.flatMap(({ name, hasExpiredTail, rejectedFrom }) =>
-    hasExpiredTail && rejectedFrom !== undefined ? [[name, rejectedFrom] as const] : [],
-  );
   return {
     ...EMPTY_REPAIR_PREVIEW,
-    ...(expiredTails.length > 0 && { expiredTails: new Map(expiredTails) }),
+    ...expiredTailsOf(outline),
     ...(endBeforeCommit !== undefined && { endBeforeCommit }),
     ...(fencedFollowers.length > 0 && { fencedFollowers }),
     ...nonEmptyLists({ unwritten: commonRanges(result.unwritten, holes) }),
@@ -203,6 +200,13 @@ export function repairPreviewOf(
     ...(isPrimaryOutdated && { isPrimaryOutdated }),
     suspects: [...new Set(suspects.flatMap((one) => namesOf(outline, one)))],
   };
+}
+
+function expiredTailsOf({ sources }: Outline): Pick<RepairPreview, 'expiredTails'> {
+  const tails = sources.flatMap(({ name, hasExpiredTail, rejectedFrom }) =>
+    hasExpiredTail && rejectedFrom !== undefined ? [[name, rejectedFrom] as const] : [],
+  );
+  return tails.length > 0 ? { expiredTails: new Map(tails) } : {};
 }
 
 /** Omits the gap before a suspect's records, if only the choice of that suspect would make it a loss. */

@@ -74,9 +74,10 @@ export function findLeftovers(
       entries.some((entry) => isWholeOf(entry, { time, bytes, rivals }));
     if (isServed && !wasPromoted) return false;
     // Corruption hides the size of such a primary, but not the live records that healing has appended to it.
-    const isOutlived = (entry: DeletedSegment): boolean =>
-      entry.sealedAt !== undefined && !predatesSeal(evidence, source, entry);
-    if (seal && isOfPrimary && areMost(rivals.length) && entries.every(isOutlived)) return false;
+    const sealed = entries.filter(({ sealedAt }) => sealedAt !== undefined);
+    const hasNewerRecords = (): boolean =>
+      sealed.length > 0 && !sealed.some((entry) => predatesSeal(evidence, source, entry));
+    if (seal && isOfPrimary && areMost(rivals.length) && hasNewerRecords()) return false;
     if (start < liveStart) return true;
     // A producer's wrong clock can only cause a needless question here, and discards nothing.
     if (isNewer) return false;

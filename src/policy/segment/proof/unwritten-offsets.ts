@@ -52,7 +52,7 @@ export function findSealedLeftover(
   return isWhole ? source : null;
 }
 
-/** Returns nothing if a replica that is missing, unread or corrupt may have had later records. */
+/** Returns nothing if a replica that is missing or unread, or any corrupt source, may have had later records. */
 export function unwrittenOffsets(
   { sources, files }: Pick<Outline, 'sources' | 'files'>,
   copies: readonly Pick<CopyToAssess, 'source'>[],
@@ -70,9 +70,11 @@ export function unwrittenOffsets(
     if (hasExpiredTail && rejectedFrom !== undefined && rejectedFrom <= end) return rejectedFrom;
     return isDamage(last.verdict) || last.namedEnd !== null ? null : end;
   };
-  const ends = copies
-    .filter(({ source }) => source === null || !itemAt(sources, source).isLeftover)
-    .map(({ source }) => liveEndOf(source));
+  // A donor can have later records than the replicas.
+  const witnesses = new Set([...copies, ...files].map(({ source }) => source));
+  const ends = [...witnesses]
+    .filter((source) => source === null || !itemAt(sources, source).isLeftover)
+    .map(liveEndOf);
   if (!ends.every((end) => end !== null)) return [];
 
   const first = ends.reduce(larger, seal.startOffset);

@@ -81,17 +81,7 @@ export function byteEvidence(
       return firstTimestampOf(first, files, bytesOf);
     },
 
-    latestTimestamp(source) {
-      let latest = 0n;
-      for (const run of runs.filter((one) => sourceOf(catalogue, one) === source)) {
-        const cursor = new RunCursor(run, bytesOf);
-        for (let offset = run.firstOffset; offset < endOf(run); offset++) {
-          cursor.seekOffset(offset);
-          latest = larger(latest, cursor.timestamp());
-        }
-      }
-      return latest;
-    },
+    latestTimestamp: (source) => latestTimestampOf(catalogue, source, bytesOf),
 
     hasPlaceholder: (source, offset) =>
       files.some((file) => file.source === source && containsOffset(file.filled, offset)),
@@ -333,4 +323,16 @@ function frameBytes(places: readonly LostRecordLocation[], bytesOf: FileBytes): 
   }
   const [first = null] = lengths;
   return lengths.every((length) => length === first) ? first : null;
+}
+
+function latestTimestampOf(catalogue: Catalogue, source: number, bytesOf: FileBytes): bigint {
+  let latest = 0n;
+  for (const run of catalogue.runs.filter((one) => sourceOf(catalogue, one) === source)) {
+    const cursor = new RunCursor(run, bytesOf);
+    for (let offset = run.firstOffset; offset < endOf(run); offset++) {
+      cursor.seekOffset(offset);
+      latest = larger(latest, cursor.timestamp());
+    }
+  }
+  return latest;
 }

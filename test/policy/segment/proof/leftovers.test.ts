@@ -169,3 +169,15 @@ test.each<[string, Record<string, Copy>, Partial<SegmentTarget>, string]>([
 ])('the leftovers if %s', (_, copies, target, expected) => {
   expect(leftoversOf(copies, target)).toBe(expected);
 });
+
+test.each([
+  ['no newer record', 1n, [], 'a'],
+  ['a newer record', 2n, [], ''],
+  ['a newer record, and another deletion without a seal', 2n, [{ ...DELETED, byteSize: null }], ''],
+])('the leftovers if the promoted copy has %s', (_, latest, others, expected) => {
+  const { earlier = [], ...target } = promotedAfter(1n);
+  const changes = { ...target, earlier: [...earlier, ...others] };
+  const { evidence, replicas, request, namesOf } = historiesOf(PROMOTED, changes);
+  const dated = { ...evidence, latestTimestamp: () => latest };
+  expect(namesOf(findLeftovers(dated, replicas, request))).toBe(expected);
+});

@@ -62,6 +62,17 @@ test.each<[string, bigint | null, CopySpec[], object?]>([
   expect(unwrittenIn(specs, request)).toEqual(first === null ? [] : [{ first, last: 23n }]);
 });
 
+test.each<[string, bigint | null, CopySpec]>([
+  ['is longer than the replicas', 15n, [15]],
+  ['is corrupt', null, [12, { verdict: 'rot' }]],
+])('if a donor %s, the unwritten offsets start at %s', (_, first, donor) => {
+  const replicas = [0, 1, 2].map((source) => ({ source }));
+  const outline = outlineOf([[24], [10], [10], donor]);
+  expect(unwrittenOffsets(outline, replicas, { seal: SEAL, absent: [] })).toEqual(
+    first === null ? [] : [{ first, last: 23n }],
+  );
+});
+
 const DELETED = {
   name: 'a-r0-s0',
   startOffset: 0n,
