@@ -23,6 +23,8 @@ export const jsonValueMeanings: Readonly<Record<string, string>> = {
   grant_access: 'A Raft directory must be made readable before any node starts.',
   intact: 'The node can resume every Raft member with all its entries.',
   invalid: 'The test case is invalid and was not run.',
+  joined_topic:
+    'A salvage keeps the lower ranges of a topic that may have been deleted and created again.',
   journal: 'The results that scrub has recorded since it last saved its state.',
   keep_stopped: 'The step forbids a start because of the Raft state.',
   magic: 'The two bytes that each record starts with: 4d 51.',

@@ -42,10 +42,11 @@ describe.each([
     expect(result.steps[0]?.what).toContain('commit offset 0 for group "billing"');
   });
 
-  test('a position in an empty range is reported with exit code 0', () => {
+  test('a position in an empty range is rewound before the start', () => {
     const outage = outageOf('emptied-range');
     expect(outage.run(planOf(outage))).toMatchObject({
-      status: 0,
+      status: 1,
+      steps: [{ kind: 'rescue' }, { kind: 'start' }, { kind: 'check' }],
       consumer_groups: [{ ...OLD_POSITION, end: 0 }],
     });
   });

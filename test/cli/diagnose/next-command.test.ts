@@ -67,7 +67,7 @@ test('offers placeholders only as an explicit choice when every copy is missing'
   const fill = diagnose(cluster.cwd).steps.find(({ kind }) => kind === 'fill');
   expect(fill?.commands).toEqual([]);
   cluster.run(fill?.choices?.[0]?.commands);
-  expect(cluster.text('diagnose')).toMatch(/^Healthy.* Filled with 10 placeholders/);
+  expect(cluster.text('diagnose')).toMatch(/^Healthy.* Missing and replaced with 10 placeholders/);
 });
 
 test('includes the recommended --prefer in the command that repair suggests', () => {

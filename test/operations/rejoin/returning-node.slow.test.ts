@@ -79,7 +79,7 @@ const CASES: readonly [name: string, cause: Cause | null, actions: string, ...Ch
   ['a blank tail on a peer', null, '', (cluster) => cluster.append(['n2'], SEALED, BLANK)],
   ['a lagging peer', null, '', (cluster) => cluster.store(['n2'], ACTIVE, frames(20, 22))],
   ['an expired segment', null, '', (cluster) => cluster.expire(OLDEST)],
-  ['a stray copy with an overrun', null, '', healed, sealed(frames(10, 23))],
+  ['a stray copy without an overrun', null, '', healed, sealed(frames(10, 20))],
 
   ['a short copy with blank space', null, START, sealed(frames(10, 15), BLANK)],
   ['a torn copy', null, START, sealed(torn(frames(10, 20)))],
@@ -210,6 +210,7 @@ const CASES: readonly [name: string, cause: Cause | null, actions: string, ...Ch
     ASIDE,
     sealed(corrupt(frames(10, 15)), frames(15, 20, 'excess')),
   ],
+  ['a stray copy with an overrun', 'overrun', 'settle diagnose', healed, sealed(frames(10, 23))],
   [
     'corruption in an overrun',
     'lasting_overrun',

@@ -43,6 +43,6 @@ export function placeholderLines(placeholders: readonly PlaceholderRange[]): str
   const places = parts.slice(0, SHOWN).map((place) => `${offsetsText(place)} of ${place.segment}`);
   if (parts.length > SHOWN) places.push('more (see --json)');
   return [
-    `Filled with ${count(countOffsets(parts), 'placeholder')} instead of records: ${sentenceList(places)}.`,
+    `Missing and replaced with ${count(countOffsets(parts), 'placeholder')}: ${sentenceList(places)}.`,
   ];
 }
