@@ -6,8 +6,9 @@ import type { LogRecord } from './client/wire.ts';
  * - `unacknowledged`: consumers may get it.
  * - `destroyed`: it was acknowledged, and the incident then destroyed every copy.
  * - `expired`: consumers must not get it.
+ * - `resealed`: it expired, and a seal then covered its offset again. Consumers must not get it.
  */
-export type Fate = 'acknowledged' | 'unacknowledged' | 'destroyed' | 'expired';
+export type Fate = 'acknowledged' | 'unacknowledged' | 'destroyed' | 'expired' | 'resealed';
 
 /** By key, in the order of sending. A key is `TOPIC:NUMBER`. */
 export type Ledger = Map<string, Fate>;
@@ -43,15 +44,17 @@ export function audit(ledger: Ledger, topic: string, read: readonly LogRecord[])
     key !== null && sent.has(key) && value === valueOf(key) ? [key] : [],
   );
   const seen = new Set(genuine);
-  // A placeholder is empty, and may only stand for a destroyed record.
+  const resealed = keysOf(ledger, topic, 'resealed');
+  const expired = new Set([...keysOf(ledger, topic, 'expired'), ...resealed]);
+  // A placeholder is empty, and may only stand for a destroyed or a resealed record.
   const placeholders = Math.min(
     read.filter(({ value }) => value === '').length,
-    keysOf(ledger, topic, 'destroyed').length,
+    keysOf(ledger, topic, 'destroyed').length + resealed.length,
   );
   const acknowledged = [...seen].filter((key) => ledger.get(key) === 'acknowledged');
   const counts = {
     missing: keysOf(ledger, topic, 'acknowledged').length - acknowledged.length,
-    'expired but served': genuine.filter((key) => ledger.get(key) === 'expired').length,
+    'expired but served': genuine.filter((key) => expired.has(key)).length,
     foreign: read.length - genuine.length - placeholders,
     duplicated: genuine.length - seen.size,
     'out of order': acknowledged.filter((key, at) => key < (acknowledged[at - 1] ?? key)).length,

@@ -11,6 +11,7 @@ import {
   overwriteValue,
   removeRaftState,
   replaceDisk,
+  stores,
 } from '../server/volumes.ts';
 import { waitFor } from '../waiting.ts';
 import { TOPICS, type Scene } from './scene.ts';
@@ -145,6 +146,32 @@ const EXPIRIES: Incident[] = [
     },
     // The first write has reused the name of a leftover. A failover seals at the longest copy.
     aftermath: (scene) => scene.failOver('orders'),
+  },
+  {
+    name: 'leftover-promoted',
+    story: 'A failover sealed a reused name at the end of a leftover, and healing copied from it.',
+    from: THREE,
+    async cause(scene) {
+      const { cluster, client, history } = scene;
+      await scene.boot();
+      // The reused name gets the same primary, which would refuse writes if it had the leftover.
+      const primary = await scene.failOver('orders');
+      await scene.boot([primary]);
+      await scene.killAndFailOver(primary === N1 ? N2 : N1);
+      await expireOrders(scene);
+      await cluster.stop();
+
+      await scene.boot();
+      await client.write('orders', 2);
+      await scene.boot([await scene.failOver('orders')]);
+      const written = keysOf(history.ledger, 'orders', 'acknowledged').length;
+      const later = keysOf(history.ledger, 'orders', 'expired').slice(written);
+      await scene.awaitStored(cluster.members, later.slice(0, 1));
+      await cluster.stop();
+
+      const copied = later.filter((key) => stores(cluster.volumeOf(primary), key));
+      setFate(history.ledger, copied, 'resealed');
+    },
   },
   {
     name: 'expired-range',

@@ -21,18 +21,21 @@ test.for<[Fate, number[], string[]]>([
   ['unacknowledged', [0, 2], []],
   ['expired', [0, 2], []],
   ['expired', [0, 1, 2], ['orders: 1 expired but served']],
+  ['resealed', [0, 1, 2], ['orders: 1 expired but served']],
   ['destroyed', [0], ['orders: 1 missing']],
 ])('if the second record is %s, reading %j reports %j', ([fate, read, problems]) => {
   const { ledger, pick } = sent(fate);
   expect(audit(ledger, 'orders', pick(...read))).toEqual(problems);
 });
 
-test('accepts a placeholder only for a destroyed record', () => {
+test('accepts a placeholder only for a destroyed or a resealed record', () => {
   const auditWith = (fate: Fate) => {
     const { ledger, pick } = sent(fate);
     return audit(ledger, 'orders', [...pick(0), { key: null, value: '' }, ...pick(2)]);
   };
   expect(auditWith('destroyed')).toEqual([]);
+  expect(auditWith('resealed')).toEqual([]);
+  expect(auditWith('expired')).toEqual(['orders: 1 foreign']);
   expect(auditWith('acknowledged')).toEqual(['orders: 1 missing', 'orders: 1 foreign']);
 });
 
