@@ -1,5 +1,5 @@
 /* The outages in which a plain start of whole nodes lost, hid or blocked acknowledged records. */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import {
   adviceOf,
@@ -40,7 +40,7 @@ function corruptRecord(cluster: WholeCluster, host: string, offset: number): voi
 }
 
 /** Extends the 10 live records of n1 and n2 to the seal. */
-function writeLiveRecords(cluster: WholeCluster): void {
+function liveRecordsToSeal(cluster: WholeCluster): Uint8Array[] {
   const live = logOn(cluster, 'n2').subarray(0, 10 * RECORD_BYTES);
   const timestamp = live.readBigUInt64BE(9 * RECORD_BYTES + TIMESTAMP_AT);
   const later = Array.from({ length: 14 }, (_, n) =>
@@ -52,25 +52,26 @@ function writeLiveRecords(cluster: WholeCluster): void {
       headers: [],
     }),
   );
-  for (const host of ['n1', 'n2']) rewrite(cluster, host, [live, ...later]);
+  return [live, ...later];
 }
 
 const keysOfCopies = (cluster: WholeCluster) =>
   cluster.hosts.map((host) => cluster.keys().get(`${host}/logs-r1-s0`));
 
 describe.each(ACCESSES)('a seal at the end of an expired copy, %s', (access) => {
-  test.each<[string, Record<string, number>, string?]>([
+  test.each<[string, Record<string, number>, string?, number?]>([
     ['no copy was healed', {}],
     ['one copy was healed from it', { n2: 10 }],
     ['a lagging copy was healed from it', { n1: 10, n2: 8 }],
     ['a healed tail is corrupt', { n1: 10, n2: 10 }, 'n1'],
     ['it became corrupt after the healing', { n1: 10, n2: 10 }, 'n3'],
-  ])('keeps exactly the acknowledged records if %s', (_, healed, corrupt) => {
+    ['its last record became corrupt after the healing', { n2: 10 }, 'n3', 23],
+  ])('keeps exactly the acknowledged records if %s', (_, healed, corrupt, offset = 15) => {
     const cluster = new WholeCluster('leftover-failover', access);
     const live = cluster.keys().get('n1/logs-r1-s0');
     expect(live).toHaveLength(10);
     for (const [host, records] of Object.entries(healed)) heal(cluster, host, 'n3', records);
-    if (corrupt) corruptRecord(cluster, corrupt, 15);
+    if (corrupt) corruptRecord(cluster, corrupt, offset);
     expect(adviceOf(cluster)).toMatchObject({ status: 1, summary: { lost_records: 0 } });
 
     expect(followLossless(cluster).status).toBe(0);
@@ -90,7 +91,7 @@ describe.each(ACCESSES)('a seal at the end of an expired copy, %s', (access) => 
     'keeps the live records that healing has appended to %s leftover',
     (state) => {
       const cluster = new WholeCluster('leftover-failover', access);
-      writeLiveRecords(cluster);
+      for (const host of ['n1', 'n2']) rewrite(cluster, host, liveRecordsToSeal(cluster));
       const live = cluster.keys().get('n1/logs-r1-s0');
       expect(live).toHaveLength(24);
       heal(cluster, 'n3', 'n1', 6);
@@ -108,6 +109,60 @@ describe.each(ACCESSES)('a seal at the end of an expired copy, %s', (access) => 
       expect(keysOfCopies(cluster)).toEqual([live, live, live]);
     },
   );
+});
+
+describe('a donor of a segment that was sealed at the end of an expired copy', () => {
+  const FIRST_LOG = `${'0'.repeat(20)}.log`;
+  const records = (log: Buffer, first: number, end: number): Buffer =>
+    log.subarray(first * RECORD_BYTES, end * RECORD_BYTES);
+  const corrupted = (log: Buffer): Buffer => Buffer.from(log).fill('?', 69, 70);
+  type Files = (live: Buffer, expired: Buffer) => Record<string, Buffer[]>;
+
+  // The replicas have offsets 0 to 9. `live` continues them to the seal.
+  test.each<[string, number, number | null, Files]>([
+    ['is an exported range', 0, 10, (live) => ({ 'range.log': [records(live, 0, 10)] })],
+    ['exports later records', 0, 15, (live) => ({ 'range.log': [records(live, 8, 15)] })],
+    [
+      'exports records after a gap',
+      2,
+      15,
+      (live) => ({ [FIRST_LOG]: [records(live, 0, 10)], 'range.log': [records(live, 12, 15)] }),
+    ],
+    [
+      'was salvaged with a gap',
+      3,
+      15,
+      (live) => ({ [FIRST_LOG]: [records(live, 0, 10), records(live, 13, 15)] }),
+    ],
+    ['is torn early', 0, 10, (live) => ({ [FIRST_LOG]: [records(live, 0, 6).subarray(0, -30)] })],
+    [
+      'is corrupt in the middle',
+      0,
+      10,
+      (live) => ({ [FIRST_LOG]: [records(live, 0, 3), corrupted(records(live, 3, 10))] }),
+    ],
+    ['is expired and starts corrupt', 0, 10, (_, old) => ({ [FIRST_LOG]: [corrupted(old)] })],
+    [
+      'ends in a later corrupt record',
+      12,
+      null,
+      (live) => ({ [FIRST_LOG]: [records(live, 0, 12), corrupted(records(live, 12, 13))] }),
+    ],
+  ])('%s: %i records are lost, and unwritten offsets start at %s', (_, lost, first, filesOf) => {
+    const cluster = new WholeCluster('leftover-failover');
+    const log = Buffer.concat(liveRecordsToSeal(cluster));
+    mkdirSync(cluster.at('backup/logs-r1-s0'), { recursive: true });
+    for (const [name, parts] of Object.entries(filesOf(log, logOn(cluster, 'n3'))))
+      writeFileSync(cluster.at(`backup/logs-r1-s0/${name}`), Buffer.concat(parts));
+
+    const { summary, segments } = adviceOf(
+      cluster,
+      'diagnose v --plan-out plan.json --donor backup/logs-r1-s0',
+    );
+
+    expect(summary.lost_records).toBe(lost);
+    expect(segments[0]?.['unwritten']).toEqual(first === null ? undefined : [{ first, last: 23 }]);
+  });
 });
 
 test('the offsets that were never written are named in every format', () => {

@@ -54,11 +54,8 @@ import {
 import { recordCount } from '../../../control-plane/seal.js';
 import { rangeOfStretch } from '../../../control-plane/lost-offsets.js';
 import { offsetRangesText } from '../../../basics/counting.js';
-import {
-  unwrittenOffsets,
-  findExpiredTails,
-  findSealedLeftover,
-} from '../proof/unwritten-offsets.js';
+import { findSealedLeftover } from '../proof/sealed-leftover.js';
+import { unwrittenOffsets } from '../proof/unwritten-offsets.js';
 
 export interface Assessment<V, Copy> {
   /** Replicas that are unavailable and may have records that no other copy has. */
@@ -162,13 +159,12 @@ function* withoutLeftovers<V extends VersionOutline>(
   const rejectedFrom = question.seal?.startOffset ?? question.activeFrom;
   if (leftovers.size === 0 || rejectedFrom === null) return evidence;
 
-  const sealedLeftover = findSealedLeftover(evidence, leftovers, question);
-  const tails = yield* findExpiredTails(evidence, sealedLeftover, question.seal);
+  const sealed = yield* findSealedLeftover(evidence, leftovers, question);
   const marked = (source: Source, at: number): Source => {
-    if (at === sealedLeftover)
-      return { ...source, rejectedFrom, isLeftover: true, isSealedLeftover: true };
+    if (at === sealed?.source && sealed.endsExpired)
+      return { ...source, rejectedFrom, isLeftover: true, endsExpiredAtSeal: true };
     if (leftovers.has(at)) return { ...source, rejectedFrom, isLeftover: true };
-    const tail = tails.get(at);
+    const tail = sealed?.tails.get(at);
     return tail === undefined ? source : { ...source, rejectedFrom: tail, hasExpiredTail: true };
   };
   return evidence.withRuns({
@@ -271,7 +267,7 @@ function compareCopies<
     bounds: boundsOf(finalRanges),
     endBeforeCommit: tail.endBeforeCommit,
     fencedFollowers,
-    unwritten: unwrittenOffsets(outline, copies, question),
+    unwritten: unwrittenOffsets(evidence, copies, question),
     spans,
     outline,
     unproven: listUnproven(outline, unprovenSpans(outline, padded, manifests)),

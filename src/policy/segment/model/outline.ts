@@ -35,8 +35,8 @@ export interface Source {
   readonly rejectedRange?: OffsetRange;
   /** The source is left over from a deleted segment of the same name, and is rejected from the start. */
   readonly isLeftover?: true;
-  /** A failover has sealed the segment at the end of this leftover. */
-  readonly isSealedLeftover?: true;
+  /** A failover has sealed the segment at the end of this leftover, and the last record is known to have expired. */
+  readonly endsExpiredAtSeal?: true;
   /** The records from `rejectedFrom` on are expired ones, which healing has copied from a leftover. */
   readonly hasExpiredTail?: true;
 }

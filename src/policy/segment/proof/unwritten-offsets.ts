@@ -1,112 +1,74 @@
 /*
- * A failover seals a segment at the end of its longest copy. If that copy is a leftover of a deleted segment, the seal
- * covers offsets that the live segment never assigned. They need placeholders, but no record is lost.
- *
- * Example: n3 still has the 24 expired records of an earlier s0. The new s0 has 10 records on n1 and n2 when its
- * primary fails, and the failover seals it at 24. Offsets 10 to 23 were never written. Healing then appends the
- * expired records at those offsets to n1 and n2.
+ * A seal at the end of a leftover (sealed-leftover.ts) covers offsets that the live segment never assigned. They need
+ * placeholders, but no record is lost.
  */
 import { larger } from '../../../basics/bigints.js';
-import { sumOf, itemAt } from '../../../basics/lists.js';
+import { itemAt } from '../../../basics/lists.js';
 import type { OffsetRange } from '../../../basics/offset-ranges.js';
 import { isDamage } from '../../../format/scan/tail.js';
 import { endOfRecords } from '../../common/file-offsets.js';
 import type { AssessmentRequest, CopyToAssess } from '../model/assessment-request.js';
-import { filesOf, type Outline, endOf, sourceOf, type RunOutline } from '../model/outline.js';
-import type { Interruptible } from '../../../basics/interruptible.js';
 import type { VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
-import { sourcesOf } from './histories.js';
-import type { Seal } from '../../../control-plane/seal.js';
-import { predatesSeal } from './reused-names.js';
+import { endOf, filesOf, type FileOutline } from '../model/outline.js';
+
+type EndEvidence = Pick<Evidence<VersionOutline>, 'outline' | 'corruptTail'>;
 
 /**
- * Finds the leftover that a failover has sealed: the primary, if it is the whole of a deleted segment. After a roll, a
- * leftover can have the sealed size by chance, but it is not the primary.
+ * The offsets after the last live record of any source. A donor or a stray can have later records than the replicas.
+ * Returns nothing if a replica is missing or unread, or if a damaged end may have had later records.
  */
-export function findSealedLeftover(
-  evidence: Pick<Evidence<VersionOutline>, 'outline' | 'latestTimestamp'>,
-  leftovers: ReadonlySet<number>,
-  { seal, primary, earlier = [] }: Pick<AssessmentRequest, 'seal' | 'primary' | 'earlier'>,
-): number | null {
-  const { sources, files } = evidence.outline;
-  const source = sources.findIndex(({ name }, at) => name === primary && leftovers.has(at));
-  if (!seal || source < 0) return null;
-
-  // The valid bytes of a corrupt copy end early, and the files of an open one include blank space.
-  const own = filesOf(files, source);
-  const sizes = [
-    sumOf(own, ({ validBytes }) => validBytes),
-    sumOf(own, ({ sizeBytes }) => sizeBytes),
-  ];
-  if (!sizes.map(BigInt).includes(seal.byteSize)) return null;
-
-  // A corrupt last record has no known time, and may be a live one.
-  const reachesSeal = (run: RunOutline): boolean =>
-    sourceOf(evidence.outline, run) === source && endOf(run) === seal.endOffset;
-  if (!evidence.outline.runs.some(reachesSeal)) return null;
-
-  const isWhole = earlier.some(
-    (entry) => entry.byteSize === seal.byteSize && predatesSeal(evidence, source, entry),
-  );
-  return isWhole ? source : null;
-}
-
-/** Returns nothing if a replica that is missing or unread, or any corrupt source, may have had later records. */
 export function unwrittenOffsets(
-  { sources, files }: Pick<Outline, 'sources' | 'files'>,
+  evidence: EndEvidence,
   copies: readonly Pick<CopyToAssess, 'source'>[],
   { seal, absent, lost = [] }: Pick<AssessmentRequest, 'seal' | 'absent' | 'lost'>,
 ): OffsetRange[] {
+  const { sources, files } = evidence.outline;
   if (!seal || absent.length + lost.length > 0) return [];
-  if (!sources.some(({ isSealedLeftover }) => isSealedLeftover)) return [];
+  if (!sources.some(({ endsExpiredAtSeal }) => endsExpiredAtSeal)) return [];
+  if (copies.some(({ source }) => filesOf(files, source).length === 0)) return [];
 
-  const liveEndOf = (source: number | null): bigint | null => {
-    const last = filesOf(files, source).at(-1);
-    if (!last) return null;
-    const end = endOfRecords(last);
-    const { hasExpiredTail, rejectedFrom } = itemAt(sources, last.source);
-    // Corruption within an expired tail hides no live record.
-    if (hasExpiredTail && rejectedFrom !== undefined && rejectedFrom <= end) return rejectedFrom;
-    return isDamage(last.verdict) || last.namedEnd !== null ? null : end;
-  };
-  // A donor can have later records than the replicas.
-  const witnesses = new Set([...copies, ...files].map(({ source }) => source));
-  const ends = [...witnesses]
-    .filter((source) => source === null || !itemAt(sources, source).isLeftover)
-    .map(liveEndOf);
-  if (!ends.every((end) => end !== null)) return [];
-
+  // An expired tail ends its source's live records, so corruption within it hides none.
+  const tailStarts = sources.flatMap(({ hasExpiredTail, rejectedFrom }) =>
+    hasExpiredTail && rejectedFrom !== undefined ? rejectedFrom : [],
+  );
+  const liveFiles = files.filter(({ source }) => {
+    const { isLeftover, hasExpiredTail } = itemAt(sources, source);
+    return !isLeftover && !hasExpiredTail;
+  });
+  const ends = [...tailStarts, ...liveFiles.map((file) => intactEndOf(evidence, file))];
   const first = ends.reduce(larger, seal.startOffset);
-  return first < seal.endOffset ? [{ first, last: seal.endOffset - 1n }] : [];
+  if (first >= seal.endOffset) return [];
+
+  // An exported range has no offset in its name, and so no place among a donor's files.
+  const lastFiles = liveFiles.filter(
+    (file) => file.baseOffset === null || file === filesOf(files, file.source).at(-1),
+  );
+  if (lastFiles.some((file) => mayReach(evidence, file, first))) return [];
+  return [{ first, last: seal.endOffset - 1n }];
+}
+
+/** The offset after a file's last intact record, which can follow a gap. */
+function intactEndOf({ outline }: EndEvidence, file: FileOutline): bigint {
+  const { baseOffset } = file;
+  return outline.runs
+    .filter((run) => outline.files[run.file] === file)
+    .map(endOf)
+    .reduce(larger, baseOffset === null ? 0n : endOfRecords({ ...file, baseOffset }));
 }
 
 /**
- * Finds the sources that end in the records of the sealed leftover, and the offset of the first such record.
- * An inventory proves neither that records are equal nor that they have expired, so it yields none.
+ * Whether a file may have had a record at this offset, which is not before its intact end. The replicas prove
+ * where the records end, so any damage at their ends leaves that open. Another source can only show later records.
+ * Example: a backup that is torn at offset 5 says nothing about offset 10. One that is torn at offset 10 does.
  */
-export function* findExpiredTails<V extends VersionOutline>(
-  evidence: Pick<Evidence<V>, 'outline' | 'versions' | 'latestTimestamp'>,
-  sealedLeftover: number | null,
-  seal: Seal | null,
-): Interruptible<Map<number, bigint>> {
-  const { outline } = evidence;
-  const tails = new Map<number, bigint>();
-  if (!seal || sealedLeftover === null || !evidence.latestTimestamp) return tails;
+function mayReach(evidence: EndEvidence, file: FileOutline, offset: bigint): boolean {
+  if (file.namedEnd !== null && file.namedEnd > offset) return true;
+  const tail = isDamage(file.verdict) && evidence.corruptTail(evidence.outline.files.indexOf(file));
+  if (!tail) return false;
+  if (itemAt(evidence.outline.sources, file.source).role === 'replica') return true;
 
-  const spans = yield* evidence.versions(seal.startOffset, seal.endOffset, []);
-  for (const { first, versions } of spans) {
-    const expired = versions.find((one) => sourcesOf(outline, one).includes(sealedLeftover));
-    // Where the leftover is corrupt, no tail begins or ends.
-    if (!expired) continue;
-
-    for (const version of versions) {
-      for (const source of sourcesOf(outline, version)) {
-        // A live record after a shared one shows that healing did not write the shared one.
-        if (version === expired) tails.getOrInsert(source, first);
-        else tails.delete(source);
-      }
-    }
-  }
-  return tails;
+  const { frames } = tail;
+  if (!frames || frames.unidentifiedBytes > 0) return true;
+  return intactEndOf(evidence, file) === offset || frames.end > offset;
 }

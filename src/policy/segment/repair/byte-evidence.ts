@@ -81,7 +81,7 @@ export function byteEvidence(
       return firstTimestampOf(first, files, bytesOf);
     },
 
-    latestTimestamp: (source) => latestTimestampOf(catalogue, source, bytesOf),
+    latestTimestamp: (source, from) => latestTimestampOf(catalogue, source, from, bytesOf),
 
     hasPlaceholder: (source, offset) =>
       files.some((file) => file.source === source && containsOffset(file.filled, offset)),
@@ -325,11 +325,16 @@ function frameBytes(places: readonly LostRecordLocation[], bytesOf: FileBytes): 
   return lengths.every((length) => length === first) ? first : null;
 }
 
-function latestTimestampOf(catalogue: Catalogue, source: number, bytesOf: FileBytes): bigint {
+function latestTimestampOf(
+  catalogue: Catalogue,
+  source: number,
+  from: bigint,
+  bytesOf: FileBytes,
+): bigint {
   let latest = 0n;
   for (const run of catalogue.runs.filter((one) => sourceOf(catalogue, one) === source)) {
     const cursor = new RunCursor(run, bytesOf);
-    for (let offset = run.firstOffset; offset < endOf(run); offset++) {
+    for (let offset = larger(run.firstOffset, from); offset < endOf(run); offset++) {
       cursor.seekOffset(offset);
       latest = larger(latest, cursor.timestamp());
     }

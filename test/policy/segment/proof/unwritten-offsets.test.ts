@@ -1,50 +1,31 @@
 import { expect, test } from 'vitest';
-import type { Seal } from '../../../../src/control-plane/seal.js';
-import type { FileOutline, Source } from '../../../../src/policy/segment/model/outline.js';
+import type { TailFrames } from '../../../../src/policy/segment/model/evidence.js';
+import { unwrittenOffsets } from '../../../../src/policy/segment/proof/unwritten-offsets.js';
 import {
-  unwrittenOffsets,
-  findSealedLeftover,
-} from '../../../../src/policy/segment/proof/unwritten-offsets.js';
+  outlineOf,
+  SEAL,
+  type CopySpec,
+} from '../../../helpers/records/sealed-leftover-outline.js';
 
-const RECORD_BYTES = 50;
-const SEAL: Seal = { startOffset: 0n, endOffset: 24n, byteSize: 1200n, lost: [] };
+const REPLICAS = 3;
 
-/** The number of records of a copy, and how its only file differs from an intact one. `null` is a missing copy. */
-type CopySpec = readonly [number, Partial<FileOutline>?] | null;
-
-/** The first copy is a leftover. */
-function outlineOf(specs: readonly CopySpec[]) {
-  const sources = specs.map((_, at): Source => {
-    const source = { name: `n${at}`, role: 'replica' } as const;
-    return at === 0 ? { ...source, isLeftover: true, isSealedLeftover: true } : source;
-  });
-  const files = specs.flatMap((spec, source): FileOutline[] => {
-    if (!spec) return [];
-    const [records, details] = spec;
-    const sizes = { sizeBytes: records * RECORD_BYTES, validBytes: records * RECORD_BYTES };
-    const intact = { verdict: 'clean', badIndex: false, namedEnd: null, unfinished: null } as const;
-    const file = { source, format: 'record', baseOffset: 0n, records, sealed: true } as const;
-    return [{ ...file, ...sizes, ...intact, ...details }];
-  });
-  // Any corruption is a single record, and the records after it are intact.
-  const runs = files.flatMap(({ records, sizeBytes, verdict }, file) => {
-    const later = verdict === 'rot' ? sizeBytes / RECORD_BYTES - records - 1 : 0;
-    const chain = { file, chain: true, firstOffset: 0n, records };
-    const rest = { file, chain: false, firstOffset: BigInt(records + 1), records: later };
-    return later > 0 ? [chain, rest] : [chain];
-  });
-  return { sources, files, runs };
+/** @param frames those of any corrupt tail. `null` means that the damage is followed by intact records. */
+function unwrittenIn(specs: readonly CopySpec[], request: object = {}, frames?: TailFrames | null) {
+  const copies = specs.slice(0, REPLICAS).map((spec, source) => ({ source: spec ? source : null }));
+  const evidence = {
+    outline: outlineOf(specs),
+    corruptTail: () => (frames === null ? null : { bytes: 20, frames }),
+  };
+  return unwrittenOffsets(evidence, copies, { seal: SEAL, absent: [], ...request });
 }
 
-function unwrittenIn(specs: readonly CopySpec[], request: object = {}) {
-  const copies = specs.map((spec, source) => ({ source: spec ? source : null }));
-  return unwrittenOffsets(outlineOf(specs), copies, {
-    seal: SEAL,
+const from = (first: bigint | null) => (first === null ? [] : [{ first, last: 23n }]);
 
-    absent: [],
-    ...request,
-  });
-}
+const framesTo = (end: bigint, unidentifiedBytes = 0): TailFrames => ({
+  end,
+  position: 0,
+  unidentifiedBytes,
+});
 
 test.each<[string, bigint | null, CopySpec[], object?]>([
   ['replicas in sync', 10n, [[24], [10], [10]]],
@@ -59,44 +40,23 @@ test.each<[string, bigint | null, CopySpec[], object?]>([
   ['a lost replica', null, [[24], [10], [10]], { lost: ['n4'] }],
   ['an active segment', null, [[24], [10], [10]], { seal: null }],
 ])('with %s, the unwritten offsets start at %s', (_, first, specs, request) => {
-  expect(unwrittenIn(specs, request)).toEqual(first === null ? [] : [{ first, last: 23n }]);
+  expect(unwrittenIn(specs, request)).toEqual(from(first));
 });
 
-test.each<[string, bigint | null, CopySpec]>([
+test('a replica that is torn early may have lost later records', () => {
+  expect(unwrittenIn([[24], [10], [5, { verdict: 'torn' }]], {}, framesTo(5n))).toEqual([]);
+});
+
+test.each<[string, bigint | null, CopySpec, (TailFrames | null)?]>([
   ['is longer than the replicas', 15n, [15]],
-  ['is corrupt', null, [12, { verdict: 'rot' }]],
-])('if a donor %s, the unwritten offsets start at %s', (_, first, donor) => {
-  const replicas = [0, 1, 2].map((source) => ({ source }));
-  const outline = outlineOf([[24], [10], [10], donor]);
-  expect(unwrittenOffsets(outline, replicas, { seal: SEAL, absent: [] })).toEqual(
-    first === null ? [] : [{ first, last: 23n }],
-  );
-});
-
-const DELETED = {
-  name: 'a-r0-s0',
-  startOffset: 0n,
-  replicaSet: [],
-  byteSize: 1200n,
-  sealedAt: 100n,
-};
-
-test.each<[string, boolean, CopySpec, bigint | null, object?]>([
-  ['is the whole deleted segment', true, [24], 100n],
-  ['is corrupt', true, [15, { verdict: 'rot', sizeBytes: 1200 }], 100n],
-  ['ends in a corrupt record', false, [23, { verdict: 'rot', sizeBytes: 1200 }], 100n],
-  ['has a blank tail', true, [24, { verdict: 'blank', sizeBytes: 4096 }], 100n],
-  ['is known only from an inventory', true, [24], null],
-  ['has a record from after the deleted seal', false, [24], 101n],
-  ['has another size', false, [23], 100n],
-  ['is not the primary', false, [24], 100n, { primary: 'n1' }],
-  ['was deleted at another size', false, [24], 100n, { earlier: [{ ...DELETED, byteSize: 50n }] }],
-  ['is in an active segment', false, [24], 100n, { seal: null }],
-])('a leftover that %s was sealed by a failover: %s', (_, isSealed, copy, latest, request) => {
-  const evidence = {
-    outline: outlineOf([copy, [10], [10]]),
-    ...(latest !== null && { latestTimestamp: () => latest }),
-  };
-  const target = { seal: SEAL, primary: 'n0', earlier: [DELETED], ...request };
-  expect(findSealedLeftover(evidence, new Set([0]), target)).toBe(isSealed ? 0 : null);
+  ['is an exported range', 15n, [15, { baseOffset: null }]],
+  ['is corrupt in the middle', 15n, [3, { verdict: 'rot', sizeBytes: 750 }], null],
+  ['is torn before their end', 10n, [9, { verdict: 'torn' }], framesTo(9n)],
+  ['is torn at their end', null, [10, { verdict: 'torn' }], framesTo(10n)],
+  ['has corrupt frames up to their end', 10n, [8, { verdict: 'rot' }], framesTo(10n)],
+  ['has corrupt frames beyond their end', null, [8, { verdict: 'rot' }], framesTo(11n)],
+  ['ends in unidentified bytes', null, [8, { verdict: 'rot' }], framesTo(8n, 20)],
+  ['ends in unknown damage', null, [12, { verdict: 'rot' }]],
+])('if a donor %s, the unwritten offsets start at %s', (_, first, donor, frames) => {
+  expect(unwrittenIn([[24], [10], [10], donor], {}, frames)).toEqual(from(first));
 });
