@@ -14,9 +14,11 @@ import { encodeFrame, TIMESTAMP_AT } from '../../src/format/frame/frame.js';
 const ACCESSES: readonly Access[] = ['local', 'remote'];
 /** Of each record in `leftover-failover`. */
 const RECORD_BYTES = 89;
+/** The live replica whose file the failover has sealed. */
+const SURVIVOR = 'n2';
 
-const stemOn = (cluster: WholeCluster, host: string): string =>
-  cluster.at(`v/${host}/log/logs-r1-s0/${'0'.repeat(20)}`);
+const stemOn = (cluster: WholeCluster, host: string, offset = 0): string =>
+  cluster.at(`v/${host}/log/logs-r1-s0/${String(offset).padStart(20, '0')}`);
 
 const logOn = (cluster: WholeCluster, host: string): Buffer =>
   readFileSync(`${stemOn(cluster, host)}.log`);
@@ -30,8 +32,15 @@ function rewrite(cluster: WholeCluster, host: string, parts: readonly Uint8Array
 /** Appends the records of `source` to the first records of `host`, as healing does after the start. */
 function heal(cluster: WholeCluster, host: string, source: string, records: number): void {
   const bytes = records * RECORD_BYTES;
-  const [own, other] = [logOn(cluster, host), logOn(cluster, source)];
-  rewrite(cluster, host, [own.subarray(0, bytes), other.subarray(bytes)]);
+  const [own, other] = [
+    logOn(cluster, host).subarray(0, bytes),
+    logOn(cluster, source).subarray(bytes),
+  ];
+  if (host !== SURVIVOR) return rewrite(cluster, host, [own, other]);
+
+  rewrite(cluster, host, [own]);
+  writeFileSync(`${stemOn(cluster, host)}.sealed`, '');
+  writeFileSync(`${stemOn(cluster, host, records)}.log`, other);
 }
 
 function corruptRecord(cluster: WholeCluster, host: string, offset: number): void {
@@ -39,10 +48,10 @@ function corruptRecord(cluster: WholeCluster, host: string, offset: number): voi
   writeFileSync(`${stemOn(cluster, host)}.log`, logOn(cluster, host).fill('?', end - 20, end - 19));
 }
 
-/** Extends the 10 live records of n1 and n2 to the seal. */
-function liveRecordsToSeal(cluster: WholeCluster): Uint8Array[] {
+/** Extends the 10 live records of n1 and n2 to the seal, with the timestamp of a host's tenth record. */
+function liveRecordsToSeal(cluster: WholeCluster, timeFrom = 'n2'): Uint8Array[] {
   const live = logOn(cluster, 'n2').subarray(0, 10 * RECORD_BYTES);
-  const timestamp = live.readBigUInt64BE(9 * RECORD_BYTES + TIMESTAMP_AT);
+  const timestamp = logOn(cluster, timeFrom).readBigUInt64BE(9 * RECORD_BYTES + TIMESTAMP_AT);
   const later = Array.from({ length: 14 }, (_, n) =>
     encodeFrame({
       offset: BigInt(10 + n),
@@ -80,6 +89,23 @@ describe.each(ACCESSES)('a seal at the end of an expired copy, %s', (access) => 
     // A replay would bring the expired records back.
     expect(cluster.has('plan.json.discarded')).toBe(false);
   });
+
+  test.each([15, 23])(
+    'keeps backdated live records that healing has appended to a leftover, which is corrupt at %i',
+    (offset) => {
+      const cluster = new WholeCluster('leftover-failover', access);
+      const records = liveRecordsToSeal(cluster, 'n3');
+      for (const host of ['n1', 'n2']) rewrite(cluster, host, records);
+      const live = cluster.keys().get('n1/logs-r1-s0');
+      expect(live).toHaveLength(24);
+      heal(cluster, 'n3', 'n1', 10);
+      corruptRecord(cluster, 'n3', offset);
+
+      expect(followLossless(cluster).status).toBe(0);
+
+      expect(keysOfCopies(cluster)).toEqual([live, live, live]);
+    },
+  );
 
   test('leaves only the offsets after the live records unwritten', () => {
     expect(adviceOf(new WholeCluster('leftover-failover', access)).segments).toMatchObject([

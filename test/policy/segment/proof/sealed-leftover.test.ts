@@ -18,11 +18,14 @@ const DELETED = {
 
 const LIVE_RECORDS = 10n;
 
+/** The highest timestamps. */
+type Times = [leftover: bigint, shared?: bigint, live?: bigint];
+
 /**
  * The other copies share the leftover's records from offset 10 on.
- * @param latest the highest timestamp of the leftover, and of any other copy's tail. `null` is an inventory.
+ * @param latest `null` is an inventory.
  */
-function find(specs: CopySpec[], latest: [bigint, bigint?] | null, request: object = {}) {
+function find(specs: CopySpec[], latest: Times | null, request: object = {}) {
   const outline = outlineOf(specs);
   const spanAt = (first: bigint) => {
     const runs = outline.runs.filter((run) => runContains(run, first));
@@ -39,7 +42,7 @@ function find(specs: CopySpec[], latest: [bigint, bigint?] | null, request: obje
     ...(latest && {
       latestTimestamp(source: number, from: bigint) {
         if (source === 0) return latest[0];
-        return from < LIVE_RECORDS ? 200n : (latest[1] ?? 100n);
+        return from < LIVE_RECORDS ? (latest[2] ?? 200n) : (latest[1] ?? 100n);
       },
     }),
   };
@@ -66,20 +69,36 @@ test.each<[string, boolean, CopySpec, bigint | null, object?]>([
   },
 );
 
-test.each<[string, CopySpec, bigint, boolean, boolean]>([
-  ['was not healed', [10], 100n, false, false],
-  ['was partly healed', [20], 100n, true, false],
-  ['was healed to the seal', [24], 100n, true, true],
-  ['has a newer record in that place', [24], 101n, false, false],
+const ENDS_CORRUPT: CopySpec = [23, { verdict: 'rot', sizeBytes: 1200 }];
+
+test.each<[string, CopySpec, boolean, boolean]>([
+  ['was not healed', [10], false, false],
+  ['was partly healed', [20], true, false],
+  ['was healed to the seal', [24], true, true],
 ])(
   'the last record of the leftover is corrupt, and a copy %s',
-  async (_, copy, latest, hasTail, endsExpired) => {
-    const leftover: CopySpec = [23, { verdict: 'rot', sizeBytes: 1200 }];
+  async (_, copy, hasTail, endsExpired) => {
     const tails = new Map(hasTail ? [[1, LIVE_RECORDS]] : []);
-    expect(await find([leftover, copy, [10]], [100n, latest])).toEqual({
+    expect(await find([ENDS_CORRUPT, copy, [10]], [100n])).toEqual({
       source: 0,
       tails,
       endsExpired,
     });
+  },
+);
+
+test.each<[string, boolean, CopySpec, Times]>([
+  ['another replica was fenced where they begin', true, [10], [100n]],
+  ['a lagging replica was fenced earlier', true, [7], [100n]],
+  ['the other replica has an open file', false, [10, { sealed: false }], [100n]],
+  ['the other replica has them in its sealed file', false, [11], [100n]],
+  ['one of them is newer than the deleted seal', false, [10], [100n, 101n]],
+  ['the record before them is old too', false, [10], [100n, 100n, 100n]],
+])(
+  'if %s, records that equal the leftover have expired: %s',
+  async (_, isExpired, other, times) => {
+    expect((await find([[24], [24], other], times))?.tails).toEqual(
+      isExpired ? new Map([[1, LIVE_RECORDS]]) : undefined,
+    );
   },
 );
