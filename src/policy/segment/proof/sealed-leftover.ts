@@ -29,7 +29,7 @@ export interface SealedLeftover {
  * leftover can have the sealed size by chance, but it is not the primary.
  */
 export function* findSealedLeftover<V extends VersionOutline>(
-  evidence: Pick<Evidence<V>, 'outline' | 'versions' | 'latestTimestamp'>,
+  evidence: Pick<Evidence<V>, 'outline' | 'versions' | 'latestTimestamp' | 'hasPlaceholder'>,
   leftovers: ReadonlySet<number>,
   { seal, primary, earlier = [] }: Pick<AssessmentRequest, 'seal' | 'primary' | 'earlier'>,
 ): Interruptible<SealedLeftover | null> {
@@ -59,7 +59,13 @@ export function* findSealedLeftover<V extends VersionOutline>(
     if (!isOldFrom(sharedFrom) || (lastOwn !== undefined && isOldFrom(lastOwn))) return null;
     tails.set(holder, sharedFrom);
   }
-  if (tails.size > 0 && !wasFencedEarlier(outline, endings, seal)) return null;
+  // A plan that was applied to only some replicas has replaced their fenced files, and left placeholders instead.
+  const isFilledAt = (offset: bigint): boolean =>
+    outline.sources.some(
+      ({ role }, at) => role === 'replica' && evidence.hasPlaceholder(at, offset),
+    );
+  const isConfirmed = wasFencedEarlier(outline, endings, seal) || tails.values().some(isFilledAt);
+  if (tails.size > 0 && !isConfirmed) return null;
 
   const endsExpired = outline.runs.some((run) => {
     const holder = sourceOf(outline, run);

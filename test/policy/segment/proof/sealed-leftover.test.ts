@@ -24,8 +24,9 @@ type Times = [leftover: bigint, shared?: bigint, live?: bigint];
 /**
  * The other copies share the leftover's records from offset 10 on.
  * @param latest `null` is an inventory.
+ * @param filled the offset of a placeholder in the third copy.
  */
-function find(specs: CopySpec[], latest: Times | null, request: object = {}) {
+function find(specs: CopySpec[], latest: Times | null, request: object = {}, filled?: bigint) {
   const outline = outlineOf(specs);
   const spanAt = (first: bigint) => {
     const runs = outline.runs.filter((run) => runContains(run, first));
@@ -35,6 +36,7 @@ function find(specs: CopySpec[], latest: Times | null, request: object = {}) {
   };
   const evidence = {
     outline,
+    hasPlaceholder: (source: number, offset: bigint) => source === 2 && offset === filled,
     *versions() {
       yield 0;
       return Array.from({ length: 24 }, (_, offset) => spanAt(BigInt(offset)));
@@ -102,3 +104,11 @@ test.each<[string, boolean, CopySpec, Times]>([
     );
   },
 );
+
+test.each([
+  [10n, true],
+  [9n, false],
+])('a placeholder at offset %s stands for the fence: %s', async (filled, isFence) => {
+  const found = await find([[24], [24], [10, { sealed: false }]], [100n], {}, filled);
+  expect(found?.tails).toEqual(isFence ? new Map([[1, LIVE_RECORDS]]) : undefined);
+});
