@@ -84,7 +84,7 @@ async function followAdvice(scene: Scene, incident: Incident, transcript: string
   const advised = await outcomeOf(scene, incident, [
     () => operator.recover().then(() => checkBackups(scene)),
     () => verify(scene, incident, PATIENCE_MS),
-    () => untilClear(() => checkHealth(controls)),
+    () => untilClear(() => checkHealth(scene, controls)),
     () => verifyAftermath(scene, incident, PATIENCE_MS),
   ]);
   return { advised, commands: operator.commands.length + 1 };
@@ -127,7 +127,9 @@ function checkBackups({ cluster, history }: Scene): string[] {
   return unsaved.length > 0 ? [`${unsaved.length} records of the overrun have no backup`] : [];
 }
 
-async function checkHealth(controls: Controls): Promise<string[]> {
+async function checkHealth(scene: Scene, controls: Controls): Promise<string[]> {
   const { status, stdout } = await controls.run(`${DIAGNOSE} --running`);
+  // An active copy that has missed a write stays behind while its topic is idle.
+  if (stdout.includes('will catch up with the next writes')) await scene.writeToAll(1);
   return status === 0 ? [] : [`the final check exits ${status}: ${stdout.split('\n\n')[0]}`];
 }
