@@ -52,8 +52,17 @@ export type Action =
 
 export const DIAGNOSE = 'malachi diagnose v';
 
-/** The advice has ended unless the last action is `consult`. */
-export function decide(output: Output, members: readonly string[]): Action[] {
+/**
+ * The advice has ended unless the last action is `consult`.
+ *
+ * @param answer the option to choose, if a diagnosis offers it.
+ */
+export function decide(output: Output, members: readonly string[], answer?: string): Action[] {
+  const answered = output.next?.find(
+    ({ command }) => answer && command.split(' ').includes(answer),
+  );
+  if (answered) return [{ kind: 'consult', command: answered.command }];
+
   const { steps, summary } = output.diagnosis ?? output;
   // A command with --url needs a host and a login, which only a person can supply.
   const next = output.next?.find(({ command }) => !command.includes(' --url '));

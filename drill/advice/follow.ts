@@ -30,17 +30,24 @@ export interface Controls {
   rewind(position: GroupPosition): Promise<void>;
 }
 
+/** What the operator knows about the incident. */
+export interface Briefing {
+  readonly mayAcceptLoss: boolean;
+  /** See `Incident.answer`. */
+  readonly answer?: string | undefined;
+}
+
 export class Operator {
   /** The advised commands that were run, from the first diagnosis. */
   readonly commands: string[] = [];
   readonly #controls: Controls;
-  readonly #mayAcceptLoss: boolean;
+  readonly #briefing: Briefing;
   /** The settings that a plan asks for on every node. */
   #planSettings: Settings = {};
 
-  constructor(controls: Controls, mayAcceptLoss: boolean) {
+  constructor(controls: Controls, briefing: Briefing) {
     this.#controls = controls;
-    this.#mayAcceptLoss = mayAcceptLoss;
+    this.#briefing = briefing;
   }
 
   /** Throws if the advice fails, loops, or loses data without need. */
@@ -48,7 +55,7 @@ export class Operator {
     let output: Output | undefined = await this.#consult(DIAGNOSE);
     for (let round = 0; output; round++) {
       if (round === MAX_ROUNDS) throw new Error(`the advice loops at: ${this.commands.at(-1)}`);
-      const actions = decide(output, this.#controls.members);
+      const actions = decide(output, this.#controls.members, this.#briefing.answer);
       for (const action of actions) output = await this.#perform(action);
       if (actions.length === 0) return;
     }
@@ -73,7 +80,8 @@ export class Operator {
         await this.#controls.rewind(action.position);
         break;
       case 'accept_loss':
-        if (!this.#mayAcceptLoss) throw new Error(`the advice loses data: ${action.warning}`);
+        if (!this.#briefing.mayAcceptLoss)
+          throw new Error(`the advice loses data: ${action.warning}`);
         break;
       case 'give_up':
         throw new Error(action.reason);

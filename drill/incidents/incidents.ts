@@ -29,6 +29,8 @@ export interface Incident {
   readonly from: StartingPoint;
   /** What no volume has any more. Only then may the operator follow advice marked `DATA LOSS`. */
   readonly destroys?: 'records' | 'raft_state';
+  /** The option that the operator chooses if the advice asks which records to keep. The ledger checks that choice. */
+  readonly answer?: string;
   /** Gets the stopped cluster. The nodes that it leaves running still run during the diagnosis. */
   cause(scene: Scene): Promise<void> | void;
   /** An ordinary later event that reveals hidden damage. The cluster is then verified again. */
@@ -151,6 +153,7 @@ const EXPIRIES: Incident[] = [
     name: 'leftover-promoted',
     story: 'A failover sealed a reused name at the end of a leftover, and healing copied from it.',
     from: THREE,
+    answer: '--discard-unproven',
     async cause(scene) {
       const { cluster, client, history } = scene;
       await scene.boot();

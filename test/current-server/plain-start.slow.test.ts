@@ -1,5 +1,5 @@
 /* The outages in which a plain start of whole nodes lost, hid or blocked acknowledged records. */
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import {
   adviceOf,
@@ -67,20 +67,38 @@ function liveRecordsToSeal(cluster: WholeCluster, timeFrom = 'n2'): Uint8Array[]
 const keysOfCopies = (cluster: WholeCluster) =>
   cluster.hosts.map((host) => cluster.keys().get(`${host}/logs-r1-s0`));
 
+/** Plans with the default options, and expects the question about a tail. Returns the options of each answer. */
+function answersOf(cluster: WholeCluster, options = ''): string[] {
+  const plan = `diagnose ${cluster.targets} --plan-out plan.json${options}`;
+  const { status, segments, next } = adviceOf(cluster, plan);
+  expect([status, segments]).toMatchObject([1, [{ conflict_cause: 'expired' }]]);
+  for (const { command, data_loss } of next)
+    if (command.includes('--discard-unproven')) expect(data_loss).toBe(true);
+  return next.map(({ command }) => command.replace(`malachi ${plan} `, ''));
+}
+
+function applyAnswer(cluster: WholeCluster, options: string): void {
+  cluster.run(`diagnose ${cluster.targets} --plan-out plan.json ${options}`);
+  expect(cluster.run(`apply plan.json ${cluster.targets} --apply --yes`).status).toBe(0);
+}
+
+const savedOffsets = (cluster: WholeCluster): number[] =>
+  readFileSync(cluster.at('plan.json.discarded'), 'utf8')
+    .trim()
+    .split('\n')
+    .map((line) => (JSON.parse(line) as { offset: number }).offset);
+
+const offsetsFrom = (first: number): number[] =>
+  Array.from({ length: 24 - first }, (_, n) => first + n);
+
+const KEEP = '--prefer logs-r1-s0=malachi@malachi1';
+const DISCARD = '--discard-unproven logs-r1-s0 --fill-lost logs-r1-s0';
+
 describe.each(ACCESSES)('a seal at the end of an expired copy, %s', (access) => {
-  test.each<[string, Record<string, number>, string?, number?]>([
-    ['no copy was healed', {}],
-    ['one copy was healed from it', { n2: 10 }],
-    ['a lagging copy was healed from it', { n1: 10, n2: 8 }],
-    ['a healed tail is corrupt', { n1: 10, n2: 10 }, 'n1'],
-    ['it became corrupt after the healing', { n1: 10, n2: 10 }, 'n3'],
-    ['its last record became corrupt after the healing', { n2: 10 }, 'n3', 23],
-  ])('keeps exactly the acknowledged records if %s', (_, healed, corrupt, offset = 15) => {
+  test('is repaired without a question or a loss if no copy was healed', () => {
     const cluster = new WholeCluster('leftover-failover', access);
     const live = cluster.keys().get('n1/logs-r1-s0');
     expect(live).toHaveLength(10);
-    for (const [host, records] of Object.entries(healed)) heal(cluster, host, 'n3', records);
-    if (corrupt) corruptRecord(cluster, corrupt, offset);
     expect(adviceOf(cluster)).toMatchObject({ status: 1, summary: { lost_records: 0 } });
 
     expect(followLossless(cluster).status).toBe(0);
@@ -90,22 +108,50 @@ describe.each(ACCESSES)('a seal at the end of an expired copy, %s', (access) => 
     expect(cluster.has('plan.json.discarded')).toBe(false);
   });
 
-  test.each([15, 23])(
-    'keeps backdated live records that healing has appended to a leftover, which is corrupt at %i',
-    (offset) => {
-      const cluster = new WholeCluster('leftover-failover', access);
-      const records = liveRecordsToSeal(cluster, 'n3');
-      for (const host of ['n1', 'n2']) rewrite(cluster, host, records);
-      const live = cluster.keys().get('n1/logs-r1-s0');
-      expect(live).toHaveLength(24);
-      heal(cluster, 'n3', 'n1', 10);
-      corruptRecord(cluster, 'n3', offset);
+  test.each<[string, Record<string, number>, number, string?, number?]>([
+    ['one copy was healed from it', { n2: 10 }, 10],
+    ['a lagging copy was healed from it', { n1: 10, n2: 8 }, 8],
+    ['a healed tail is corrupt', { n1: 10, n2: 10 }, 10, 'n1', 15],
+    ['it is corrupt where the tails begin', { n1: 10, n2: 10 }, 10, 'n3', 10],
+    ['its last record is corrupt', { n2: 10 }, 10, 'n3', 23],
+  ])('saves the tails that the operator discards if %s', (_, healed, first, corrupt, offset) => {
+    const cluster = new WholeCluster('leftover-failover', access);
+    const live = cluster.keys().get('n1/logs-r1-s0');
+    for (const [host, records] of Object.entries(healed)) heal(cluster, host, 'n3', records);
+    if (corrupt && offset) corruptRecord(cluster, corrupt, offset);
+    expect(answersOf(cluster)).toContain(DISCARD);
 
-      expect(followLossless(cluster).status).toBe(0);
+    applyAnswer(cluster, DISCARD);
 
-      expect(keysOfCopies(cluster)).toEqual([live, live, live]);
-    },
-  );
+    expect(keysOfCopies(cluster)).toEqual([live, live, live]);
+    expect(savedOffsets(cluster)).toEqual(offsetsFrom(first));
+  });
+
+  test.each<[string, (cluster: WholeCluster) => void]>([
+    ['a survivor was fenced where they begin', (cluster) => heal(cluster, 'n2', 'n1', 10)],
+    ['the leftover is corrupt', (cluster) => corruptRecord(cluster, 'n3', 23)],
+    [
+      'only the leftover has the last ones',
+      (cluster) => {
+        for (const host of ['n1', 'n2'])
+          rewrite(cluster, host, [logOn(cluster, host).subarray(0, 20 * RECORD_BYTES)]);
+      },
+    ],
+  ])('keeps backdated live records that healing appended to a leftover if %s', (_, change) => {
+    const cluster = new WholeCluster('leftover-failover', access);
+    const records = liveRecordsToSeal(cluster, 'n3');
+    for (const host of ['n1', 'n2']) rewrite(cluster, host, records);
+    const live = cluster.keys().get('n1/logs-r1-s0');
+    expect(live).toHaveLength(24);
+    heal(cluster, 'n3', 'n1', 10);
+    change(cluster);
+    expect(answersOf(cluster)).toEqual([KEEP, DISCARD]);
+
+    applyAnswer(cluster, KEEP);
+
+    expect(keysOfCopies(cluster)).toEqual([live, live, live]);
+    expect(cluster.has('plan.json.discarded')).toBe(false);
+  });
 
   test('leaves only the offsets after the live records unwritten', () => {
     expect(adviceOf(new WholeCluster('leftover-failover', access)).segments).toMatchObject([
@@ -135,6 +181,64 @@ describe.each(ACCESSES)('a seal at the end of an expired copy, %s', (access) => 
       expect(keysOfCopies(cluster)).toEqual([live, live, live]);
     },
   );
+});
+
+describe('a tail that may have expired', () => {
+  const directoryOn = (cluster: WholeCluster, host: string): string =>
+    cluster.at(`v/${host}/log/logs-r1-s0`);
+
+  test.each(['--fill-lost logs-r1-s0', '--prefer logs-r1-s0=malachi@malachi1'])(
+    'is neither copied nor dropped with %s, which does not answer the question',
+    (options) => {
+      const cluster = new WholeCluster('leftover-failover');
+      heal(cluster, 'n2', 'n3', 10);
+      const before = keysOfCopies(cluster);
+
+      expect(cluster.run(`diagnose v --plan-out plan.json ${options}`).status).not.toBe(0);
+      cluster.run('apply plan.json v --apply --yes');
+
+      expect(keysOfCopies(cluster)).toEqual(before);
+    },
+  );
+
+  test('is named in every format', () => {
+    const cluster = new WholeCluster('leftover-failover');
+    heal(cluster, 'n2', 'n3', 10);
+    for (const line of ['diagnose v', 'explain logs-r1-s0 v', 'report v --format markdown --out -'])
+      expect(cluster.run(line).stdout.replace(/\s+/g, ' '), line).toContain(
+        'the records at offsets 10 to 23 may have come from it',
+      );
+  });
+
+  test('is in question if the only other live copy is missing', () => {
+    const cluster = new WholeCluster('leftover-failover');
+    const live = cluster.keys().get('n1/logs-r1-s0');
+    heal(cluster, 'n1', 'n3', 10);
+    rmSync(directoryOn(cluster, 'n2'), { recursive: true });
+    expect(answersOf(cluster)).toContain(DISCARD);
+
+    applyAnswer(cluster, DISCARD);
+
+    expect(keysOfCopies(cluster)).toEqual([live, live, live]);
+  });
+
+  test.each([
+    ['a replica that an interrupted plan did not reach', 'v/n1/log/logs-r1-s0', ''],
+    ['a backup', 'backup/logs-r1-s0', ' --donor backup/logs-r1-s0'],
+  ])('is still in question in %s, once the leftover is replaced', (_, place, options) => {
+    const cluster = new WholeCluster('leftover-failover');
+    const live = cluster.keys().get('n1/logs-r1-s0');
+    heal(cluster, 'n1', 'n3', 10);
+    cpSync(directoryOn(cluster, 'n1'), cluster.at('healed'), { recursive: true });
+    applyAnswer(cluster, DISCARD);
+    rmSync(cluster.at(place), { recursive: true, force: true });
+    cpSync(cluster.at('healed'), cluster.at(place), { recursive: true });
+
+    cluster.run(`diagnose v --plan-out second.json${options}`);
+    cluster.run('apply second.json v --apply --yes');
+
+    expect(keysOfCopies(cluster).slice(1)).toEqual([live, live]);
+  });
 });
 
 describe('a donor of a segment that was sealed at the end of an expired copy', () => {

@@ -15,7 +15,11 @@ const step = (kind: string, rest: object = {}) => ({
 });
 
 /** Follows scripted outputs, and returns what the operator did. */
-async function follow(outputs: Record<string, Output | string>, mayAcceptLoss = false) {
+async function follow(
+  outputs: Record<string, Output | string>,
+  mayAcceptLoss = false,
+  answer?: string,
+) {
   const done: string[] = [];
   const controls = {
     members: ['a', 'b'],
@@ -35,12 +39,25 @@ async function follow(outputs: Record<string, Output | string>, mayAcceptLoss = 
       return Promise.resolve([]);
     },
   };
-  await new Operator(controls, mayAcceptLoss).recover();
+  await new Operator(controls, { mayAcceptLoss, answer }).recover();
   return done.slice(1);
 }
 
 test('starts all nodes of a healthy cluster', async () => {
   expect(await follow({ [DIAGNOSE]: HEALTHY })).toEqual(['start a,b']);
+});
+
+test('answers a question as the incident says, and accepts no other loss', async () => {
+  const outputs = {
+    [DIAGNOSE]: {
+      steps: [],
+      next: [...offer('malachi x --keep'), ...offer('malachi x --drop', true)],
+    },
+    'malachi x --drop --json': { steps: [], next: offer('malachi y', true) },
+  };
+  await expect(follow(outputs, false, '--drop')).rejects.toThrow('the advice loses data');
+  const healed = { ...outputs, 'malachi x --drop --json': HEALTHY };
+  expect(await follow(healed, false, '--drop')).toEqual(['malachi x --drop --json', 'start a,b']);
 });
 
 test('stops nodes before the next command, and starts them with the settings of the plan', async () => {

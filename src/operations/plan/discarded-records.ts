@@ -35,8 +35,6 @@ export interface StagedCopy {
   readonly superseded: string | null;
   /** The copy after the repair; `null` if it does not exist. */
   readonly repaired: string | null;
-  /** The records from this offset on had expired, so a replay must not bring them back. */
-  readonly expiredFrom?: bigint | undefined;
 }
 
 export interface SegmentDiscards {
@@ -210,24 +208,20 @@ function* discardedSpans(
   const embedded = new Set(embeddedRuns(catalogue, remaining, bytesOf));
   const runs = catalogue.runs.filter((run) => !embedded.has(run));
   const extent = extentOfRuns(runs);
-  const cuts = [
-    ...files.flatMap(({ filled }) => filled.flatMap(edgesOf)),
-    ...copies.flatMap(({ expiredFrom }) => expiredFrom ?? []),
-  ];
+  const cuts = files.flatMap(({ filled }) => filled.flatMap(edgesOf));
   const spans = extent ? yield* findVersions(runs, extent.first, extent.end, cuts, bytesOf) : [];
-  const losersOf = ({ holders }: Version, first: bigint): string[] => {
+  const losersOf = ({ holders }: Version): string[] => {
     const owners = holders.map(({ run }) => placeOf(run));
     const keepers = owners.filter(({ isOld }) => !isOld).map(({ copy }) => copy);
     const isLost = (copy: StagedCopy) =>
-      (copy.expiredFrom === undefined || first < copy.expiredFrom) &&
-      (copy.repaired ? !keepers.includes(copy) : keepers.length === 0);
+      copy.repaired ? !keepers.includes(copy) : keepers.length === 0;
     return [
       ...new Set(owners.flatMap(({ copy, isOld }) => (isOld && isLost(copy) ? copy.node : []))),
     ];
   };
   const discarded = spans.flatMap(({ first, end, versions: all }) => {
     const versions = all
-      .map((version) => ({ version, nodes: losersOf(version, first) }))
+      .map((version) => ({ version, nodes: losersOf(version) }))
       .filter(({ version, nodes }) => nodes.length > 0 && !isPlaceholderVersion(version, bytesOf));
     return versions.length > 0 && end > from ? { first: larger(first, from), end, versions } : [];
   });

@@ -326,9 +326,7 @@ async function saveDiscarded(
         await runCooperatively(countDiscards(staging.disk, expired, from)),
       );
     }
-    const copies = all
-      .filter((copy) => !hasExpired(copy))
-      .map((copy) => ({ ...copy, expiredFrom: preview.expiredTails?.get(copy.node) }));
+    const copies = all.filter((copy) => !hasExpired(copy));
     if (copies.every(({ superseded }) => superseded === null)) continue;
     const entry = examination.snapshot?.byName.get(segment);
     const from = isPurged(entry) ? entry?.logicalStart : undefined;

@@ -10,6 +10,8 @@ const UNCHECKED = 'A node that was not checked may have the only copy of some re
 export const CAUSE_TEXT: Readonly<Record<ConflictCause, string>> = {
   unproven: 'they follow corruption, and nothing proves that they belong to this segment',
   manifest: 'they do not match the hash in their manifest',
+  expired:
+    'healing has probably copied them from an expired segment of the same name, but live records with old timestamps would look the same',
 };
 
 /** Follows the text of a `fill` step. */

@@ -159,12 +159,14 @@ function effectOf(
     const lost = cost ? count(cost.lostRecords, 'missing record') : 'any unrecoverable records';
     costs.push(`replace ${lost} with placeholders`);
   }
+  const ofNodes = `keep the records of ${sentenceList(nodes)}`;
   const kept = conflictCause
     ? {
         unproven: 'keep the unproven records and copy them to the other replicas',
         manifest: 'accept the records as they are',
+        expired: cost?.discardedRecords === 0n ? 'keep them as live records' : ofNodes,
       }[conflictCause]
-    : `keep the records of ${sentenceList(nodes)}`;
+    : ofNodes;
   const effect = sentenceList([...(nodes.length > 0 ? [kept] : []), ...costs]);
   return { effect, isLossy: costs.length > 0 };
 }

@@ -3,7 +3,7 @@ import type { Interruptible } from '../../../basics/interruptible.js';
 import { itemAt, sumOf } from '../../../basics/lists.js';
 import { isDamage } from '../../../format/scan/tail.js';
 import { classifyRuns } from '../proof/classify-runs.js';
-import { chooseHistory } from '../proof/histories.js';
+import { chooseHistory, withoutRejected } from '../proof/histories.js';
 import {
   findForeignCopies,
   findSuspects,
@@ -26,13 +26,7 @@ import {
 } from '../model/choice.js';
 import { paddedEnd } from '../model/consumer-gap.js';
 import { remainderOf, type Evidence } from '../model/evidence.js';
-import {
-  ownerOf,
-  sourceOf,
-  type FileOutline,
-  type Outline,
-  type Source,
-} from '../model/outline.js';
+import { ownerOf, type FileOutline, type Outline } from '../model/outline.js';
 import { NO_RECONSTRUCTION, type ReconstructionOptions } from '../model/reconstructed-record.js';
 import type { UnprovenRecords } from '../model/unproven.js';
 import { assessCopy, type CopyOutcome } from './assess-copy.js';
@@ -54,7 +48,7 @@ import {
 import { recordCount } from '../../../control-plane/seal.js';
 import { rangeOfStretch } from '../../../control-plane/lost-offsets.js';
 import { offsetRangesText } from '../../../basics/counting.js';
-import { findSealedLeftover } from '../proof/sealed-leftover.js';
+import { withoutDiscardedTails, withoutLeftovers, withTailsInQuestion } from './expired-records.js';
 import { unwrittenOffsets } from '../proof/unwritten-offsets.js';
 
 export interface Assessment<V, Copy> {
@@ -125,7 +119,8 @@ export function* assess<
   const isAboutUnproven = result.spans.some(
     (span) =>
       span.kind === 'conflict' &&
-      span.versions.some((version) => isUnprovenSpan(result.outline, { version })),
+      (span.cause === 'expired' ||
+        span.versions.some((version) => isUnprovenSpan(result.outline, { version }))),
   );
   const alternatives: Alternative<V>[] = [];
   for (const node of [...new Set(names), ...(isAboutUnproven ? [null] : [])]) {
@@ -149,32 +144,6 @@ export function* assess<
   };
 }
 
-/** A leftover supplies no records, whichever source the operator prefers. Nor does a tail that was copied from one. */
-function* withoutLeftovers<V extends VersionOutline>(
-  evidence: Evidence<V>,
-  leftovers: ReadonlySet<number>,
-  question: AssessmentRequest,
-): Interruptible<Evidence<V>> {
-  const { outline } = evidence;
-  const rejectedFrom = question.seal?.startOffset ?? question.activeFrom;
-  if (leftovers.size === 0 || rejectedFrom === null) return evidence;
-
-  const sealed = yield* findSealedLeftover(evidence, leftovers, question);
-  const marked = (source: Source, at: number): Source => {
-    if (at === sealed?.source && sealed.endsExpired)
-      return { ...source, rejectedFrom, isLeftover: true, endsExpiredAtSeal: true };
-    if (leftovers.has(at)) return { ...source, rejectedFrom, isLeftover: true };
-    const tail = sealed?.tails.get(at);
-    return tail === undefined ? source : { ...source, rejectedFrom: tail, hasExpiredTail: true };
-  };
-  return evidence.withRuns({
-    embedded: new Set(outline.runs.filter((run) => leftovers.has(sourceOf(outline, run)))),
-    rejected: new Set(),
-    unproven: new Set(),
-    sources: outline.sources.map(marked),
-  });
-}
-
 /** The records that the copies should have, before any padding. */
 interface ChosenRecords<V extends VersionOutline> {
   /** For the runs that are not rejected. */
@@ -192,15 +161,20 @@ function* chooseRecords<V extends VersionOutline>(
   copies: readonly CopyToAssess[],
   question: AssessmentRequest,
 ): Interruptible<ChosenRecords<V>> {
-  const evidence = yield* classifyRuns(allRuns, question);
-  const versions = yield* findAllVersions(evidence, copies, question);
+  const evidence = yield* classifyRuns(withoutDiscardedTails(allRuns, question), question);
+  const allVersions = yield* findAllVersions(evidence, copies, question);
+  const versions = withoutRejected(allVersions, evidence.outline);
   const suspects = findSuspects(evidence, versions, copies, question);
   const choice = { prefer: question.prefer, isActive: question.activeFrom !== null, suspects };
   const { outline, spans: allSpans } = chooseHistory(versions, evidence.outline, choice);
   const history = { ...evidence, outline };
   const ranges = copies.map((copy) => rangeOf(history, copy, question));
   const bounds = boundsOf(ranges);
-  let spans: readonly ChosenSpan<V>[] = allSpans.filter(({ first, end }) =>
+  let spans: readonly ChosenSpan<V>[] = withTailsInQuestion(
+    allSpans,
+    outline,
+    question.prefer,
+  ).filter(({ first, end }) =>
     ranges.some((range) => range && range.start <= first && range.end >= end),
   );
   if (bounds && evidence.reconstruct) {
@@ -405,7 +379,9 @@ function* findAllVersions<V extends VersionOutline>(
   const holes = declaredHoles(question, evidence.outline.files);
   const spans = yield* evidence.versions(bounds.first, bounds.end, [
     ...holes.flatMap(edgesOf),
-    ...evidence.outline.sources.flatMap(({ rejectedFrom }) => rejectedFrom ?? []),
+    ...evidence.outline.sources.flatMap(
+      ({ rejectedFrom, doubtfulFrom }) => rejectedFrom ?? doubtfulFrom ?? [],
+    ),
     ...ranges.flatMap(({ start, end }) => [start, end]),
     ...evidence.outline.files.flatMap(({ baseOffset, namedEnd }) =>
       [baseOffset, namedEnd].filter((offset) => offset !== null),

@@ -38,8 +38,6 @@ const FENCES_PRIMARY =
   'fenced followers block all writes, so the repair fences this primary too. The server then seals the segment';
 const REPLACES_LEFTOVER =
   'the copy is left over from a deleted segment of the same name, so the repair replaces it';
-const REPLACES_EXPIRED_TAIL =
-  'the copy ends in records of a deleted segment of the same name, so the repair replaces those';
 
 export function reasonOf(
   outline: Outline,
@@ -53,8 +51,6 @@ export function reasonOf(
     const { source } = copy.range;
     if (source !== null && outline.sources[source]?.isLeftover)
       return { reason: REPLACES_LEFTOVER };
-    if (source !== null && outline.sources[source]?.hasExpiredTail)
-      return { reason: REPLACES_EXPIRED_TAIL };
     const cut = describeTruncation(outline, copy.range, question.reconstruction);
     const reasons = [
       describeRejection(outline, copy.range) ?? describeOutOfRange(outline, copy.range),

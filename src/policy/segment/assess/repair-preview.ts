@@ -45,8 +45,6 @@ export interface RepairPreview extends SegmentLosses {
   readonly unproven: readonly UnprovenRecords[];
   /** The part of `lost` that never had a record. Absent if there is none. */
   readonly unwritten?: readonly OffsetRange[];
-  /** For each source that ends in expired records, the offset of the first one. Absent if there are none. */
-  readonly expiredTails?: ReadonlyMap<string, bigint>;
   /** See `Assessment.fencedFollowers`. Absent if there are none. */
   readonly fencedFollowers?: readonly string[];
   /** Set if every conflict has this cause, instead of divergent replicas. */
@@ -183,7 +181,6 @@ export function repairPreviewOf(
   const holes = provenHoles(result, suspects.length > 0 ? differing[0] : undefined);
   return {
     ...EMPTY_REPAIR_PREVIEW,
-    ...expiredTailsOf(outline),
     ...(endBeforeCommit !== undefined && { endBeforeCommit }),
     ...(fencedFollowers.length > 0 && { fencedFollowers }),
     ...nonEmptyLists({ unwritten: commonRanges(result.unwritten, holes) }),
@@ -200,13 +197,6 @@ export function repairPreviewOf(
     ...(isPrimaryOutdated && { isPrimaryOutdated }),
     suspects: [...new Set(suspects.flatMap((one) => namesOf(outline, one)))],
   };
-}
-
-function expiredTailsOf({ sources }: Outline): Pick<RepairPreview, 'expiredTails'> {
-  const tails = sources.flatMap(({ name, hasExpiredTail, rejectedFrom }) =>
-    hasExpiredTail && rejectedFrom !== undefined ? [[name, rejectedFrom] as const] : [],
-  );
-  return tails.length > 0 ? { expiredTails: new Map(tails) } : {};
 }
 
 /** Omits the gap before a suspect's records, if only the choice of that suspect would make it a loss. */

@@ -28,6 +28,7 @@ import { changedFile, gaps, unreadableFile, unstableFile } from './logs.js';
 import { filledRecords } from './placeholders.js';
 import {
   changedRecords,
+  expiredTails,
   conflictingRecords,
   fencedFollowers,
   emptySealedFiles,
@@ -96,6 +97,7 @@ export const SEGMENT_FINDINGS = {
   fencedFollowers,
   emptySealedFiles,
   unwritten: unwrittenOffsets,
+  expired: expiredTails,
   unowned: unownedRecords,
   lost: lostRecords,
   unsure: unsureRecords,

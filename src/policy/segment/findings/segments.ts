@@ -92,6 +92,23 @@ export const unwrittenOffsets: SegmentFinding = {
     ),
 };
 
+export const expiredTails: SegmentFinding = {
+  term: 'expired tail',
+  summary: 'records at the end of a copy that may have expired',
+  what:
+    'A failover sealed the segment at the end of an expired copy with the same name, and healing then appends expired records to the ' +
+    'live copies. Live records with old timestamps would look the same, so you decide.',
+  node: 'Consumers get these records.',
+  next: `Review the records. If they are live, keep them with --segment SEGMENT --prefer NODE, for a node that has them. ${DATA_LOSS}if they have expired, drop them with --discard-unproven SEGMENT --fill-lost.`,
+  describe: (segments) =>
+    segments
+      .filter(({ conflictCause }) => conflictCause === 'expired')
+      .map(
+        ({ segment, differing }) =>
+          `${segment} was sealed at the end of an expired copy, and the records at ${offsetRangesText(differing)} may have come from it.`,
+      ),
+};
+
 export const recordsAtRisk: SegmentFinding = {
   term: 'at_risk',
   summary: 'records that the primary of an active segment lacks',

@@ -40,9 +40,9 @@ export type ChosenSpan<V> =
 
 /**
  * Why a span with a single version needs a decision, unless its sources may hold an earlier segment:
- * it is `unproven`, or it disagrees with a `manifest`.
+ * it is `unproven`, it disagrees with a `manifest`, or it may have `expired`. The last can also be one of several.
  */
-export type ConflictCause = 'unproven' | 'manifest';
+export type ConflictCause = 'unproven' | 'manifest' | 'expired';
 
 /** Whether only unproven runs have the chosen version. */
 export function isUnprovenSpan(

@@ -25,8 +25,8 @@ export interface Evidence<V extends VersionOutline> {
   sizeOf(spans: readonly KnownSpan<V>[]): SizeBounds;
   /** The timestamp of a source's first record, in epoch milliseconds; `null` if unknown. */
   firstTimestamp(source: number): bigint | null;
-  /** The highest timestamp of a source's records from an offset on, or 0. Requires the file contents, and reads all those records. */
-  latestTimestamp?(source: number, from: bigint): bigint;
+  /** The offset of a source's last record that is newer than `time`, or `null`. Requires the file contents, and reads the records. */
+  lastNewerOffset?(source: number, time: bigint, within?: SpanBounds): bigint | null;
   /** Whether a source has a placeholder at this offset. */
   hasPlaceholder(source: number, offset: bigint): boolean;
   /** The corruption after the last intact record of the file at this index, or `null`. */

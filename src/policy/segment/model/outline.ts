@@ -33,11 +33,13 @@ export interface Source {
   readonly rejectedFrom?: bigint;
   /** Set instead if the source agrees with the chosen history again: the offsets in between. */
   readonly rejectedRange?: OffsetRange;
-  /** The source is left over from a deleted segment of the same name, and is rejected from the start. */
+  /** The source is left over from a deleted segment of the same name, and is rejected up to any doubtful tail. */
   readonly isLeftover?: true;
   /** A failover has sealed the segment at the end of this leftover, and the last record is known to have expired. */
   readonly endsExpiredAtSeal?: true;
-  /** The records from `rejectedFrom` on are expired ones, which healing has copied from a leftover. */
+  /** The records from this offset on may belong to a deleted segment of the same name. See `doubtful-tails.ts`. */
+  readonly doubtfulFrom?: bigint;
+  /** Set instead if the operator has discarded those records, which `rejectedFrom` then covers. */
   readonly hasExpiredTail?: true;
 }
 

@@ -46,12 +46,7 @@ export function chooseHistory<V extends VersionOutline>(
       : { ...source, rejectedRange: { first: from, last: until - 1n } };
   });
   const outline = { ...input, sources };
-  const remaining = spans.map((span) => ({
-    ...span,
-    versions: span.versions.filter(({ holders }) =>
-      holders.some(({ run }) => !isRejectedIn(ownerOf(outline, run), span.first, span.end)),
-    ),
-  }));
+  const remaining = withoutRejected(spans, outline);
   return {
     outline,
     spans: chooseVersions(remaining, outline, prefer, isActive).map((span) =>
@@ -62,6 +57,19 @@ export function chooseHistory<V extends VersionOutline>(
         : span,
     ),
   };
+}
+
+/** Omits the versions that only rejected sources have. */
+export function withoutRejected<V extends VersionOutline>(
+  spans: readonly Span<V>[],
+  outline: Outline,
+): Span<V>[] {
+  return spans.map((span) => ({
+    ...span,
+    versions: span.versions.filter(({ holders }) =>
+      holders.some(({ run }) => !isRejectedIn(ownerOf(outline, run), span.first, span.end)),
+    ),
+  }));
 }
 
 export function sourcesOf(outline: Outline, { holders }: VersionOutline): number[] {

@@ -108,21 +108,18 @@ function isWholeOf(
 }
 
 /**
- * Whether no record of a source, from an offset on, is newer than the seal of a deleted segment. An inventory has only
+ * Whether no record of a source is newer than the seal of a deleted segment. An inventory has only
  * the first timestamp, and passes. A repair has the files.
  *
  * Example: n3 returns with 6 of the 24 expired records, and healing appends the live records 6 to 23. With records of
  * one size, the copy then looks like the whole deleted segment, but it may have the only intact copy of a live record.
  */
 export function predatesSeal(
-  evidence: Pick<Evidence<VersionOutline>, 'latestTimestamp'>,
+  evidence: Pick<Evidence<VersionOutline>, 'lastNewerOffset'>,
   source: number,
   { sealedAt }: DeletedSegment,
-  from = 0n,
 ): boolean {
-  return (
-    sealedAt !== undefined && (evidence.latestTimestamp?.(source, from) ?? sealedAt) <= sealedAt
-  );
+  return sealedAt !== undefined && (evidence.lastNewerOffset?.(source, sealedAt) ?? null) === null;
 }
 
 /**
@@ -189,7 +186,7 @@ export function hasOutdatedPrimary(
 
 type FirstRecords = Pick<
   Evidence<VersionOutline>,
-  'outline' | 'firstTimestamp' | 'latestTimestamp' | 'hasPlaceholder'
+  'outline' | 'firstTimestamp' | 'lastNewerOffset' | 'hasPlaceholder'
 >;
 
 /** A source whose first record is intact. */

@@ -10,7 +10,7 @@ import { endOfRecords } from '../../common/file-offsets.js';
 import type { AssessmentRequest, CopyToAssess } from '../model/assessment-request.js';
 import type { VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
-import { endOf, filesOf, type FileOutline } from '../model/outline.js';
+import { endOf, filesOf, ownerOf, type FileOutline } from '../model/outline.js';
 
 type EndEvidence = Pick<Evidence<VersionOutline>, 'outline' | 'corruptTail'>;
 
@@ -23,9 +23,13 @@ export function unwrittenOffsets(
   copies: readonly Pick<CopyToAssess, 'source'>[],
   { seal, absent, lost = [] }: Pick<AssessmentRequest, 'seal' | 'absent' | 'lost'>,
 ): OffsetRange[] {
-  const { sources, files } = evidence.outline;
+  const { outline } = evidence;
+  const { sources, files, runs } = outline;
   if (!seal || absent.length + lost.length > 0) return [];
-  if (!sources.some(({ endsExpiredAtSeal }) => endsExpiredAtSeal)) return [];
+  const endsExpired =
+    sources.some(({ endsExpiredAtSeal }) => endsExpiredAtSeal) ||
+    runs.some((run) => endOf(run) === seal.endOffset && ownerOf(outline, run).hasExpiredTail);
+  if (!endsExpired) return [];
   if (copies.some(({ source }) => filesOf(files, source).length === 0)) return [];
 
   // An expired tail ends its source's live records, so corruption within it hides none.

@@ -4,7 +4,7 @@ import { containsOffset, edgesOf } from '../../../basics/offset-ranges.js';
 import { selectRuns, type Evidence, type TailComparison } from '../model/evidence.js';
 import { endOf, runContains, ownerOf, sourceOf } from '../model/outline.js';
 import type { AssessmentRequest } from '../model/assessment-request.js';
-import { bytesWrittenAfter, type Catalogue } from '../frame-runs/catalogue.js';
+import { bytesWrittenAfter, type Catalogue, type Run } from '../frame-runs/catalogue.js';
 import {
   insertPlaceholders,
   paddingSpan,
@@ -27,7 +27,7 @@ import { offsetAt, readU32, startsWithMagic } from '../../../format/frame/frame-
 import { healFrame } from '../../../format/healing/heal-bits.js';
 import { spliceFrame } from '../../../format/healing/splice.js';
 import { readBytes } from '../../../format/scan/byte-source.js';
-import type { ChosenSpan } from '../model/choice.js';
+import type { ChosenSpan, SpanBounds } from '../model/choice.js';
 import { LostRecordLocator, type LostRecordLocation } from './lost-record-locator.js';
 import type { ReconstructedRecord, ReconstructionOptions } from '../model/reconstructed-record.js';
 import { compareWithFrame } from './compare-frames.js';
@@ -35,7 +35,7 @@ import { reconstructUncontested, type Contest, type Voters } from './contested-f
 import { compareFramesBefore, tailComparisons } from './compare-tails.js';
 import { checkManifests } from './check-manifests.js';
 import { disprovenRuns } from '../proof/placement.js';
-import { larger } from '../../../basics/bigints.js';
+import { larger, MAX_U64, smaller } from '../../../basics/bigints.js';
 
 /** A corrupt tail can contain any number of records. The reconstruction has its own limits. */
 const MAX_TAIL_RECORDS = 2n ** 40n;
@@ -81,7 +81,10 @@ export function byteEvidence(
       return firstTimestampOf(first, files, bytesOf);
     },
 
-    latestTimestamp: (source, from) => latestTimestampOf(catalogue, source, from, bytesOf),
+    lastNewerOffset(source, time, within = { first: 0n, end: MAX_U64 }) {
+      const ownRuns = runs.filter((run) => sourceOf(catalogue, run) === source);
+      return lastNewerOffsetIn(ownRuns, time, within, bytesOf);
+    },
 
     hasPlaceholder: (source, offset) =>
       files.some((file) => file.source === source && containsOffset(file.filled, offset)),
@@ -325,19 +328,20 @@ function frameBytes(places: readonly LostRecordLocation[], bytesOf: FileBytes): 
   return lengths.every((length) => length === first) ? first : null;
 }
 
-function latestTimestampOf(
-  catalogue: Catalogue,
-  source: number,
-  from: bigint,
+function lastNewerOffsetIn(
+  runs: readonly Run[],
+  time: bigint,
+  { first, end }: SpanBounds,
   bytesOf: FileBytes,
-): bigint {
-  let latest = 0n;
-  for (const run of catalogue.runs.filter((one) => sourceOf(catalogue, one) === source)) {
+): bigint | null {
+  let last: bigint | null = null;
+  for (const run of runs) {
     const cursor = new RunCursor(run, bytesOf);
-    for (let offset = larger(run.firstOffset, from); offset < endOf(run); offset++) {
+    const runEnd = smaller(endOf(run), end);
+    for (let offset = larger(run.firstOffset, first); offset < runEnd; offset++) {
       cursor.seekOffset(offset);
-      latest = larger(latest, cursor.timestamp());
+      if (cursor.timestamp() > time) last = larger(last ?? offset, offset);
     }
   }
-  return latest;
+  return last;
 }

@@ -169,7 +169,7 @@ function unusedFrames(catalogue: Catalogue): Pick<SpanFindings, 'unverified' | '
   const { sources, unverified: runs = [] } = catalogue;
   const unverified = runs.map((run) => ({ in: ownerOf(catalogue, run).name, ...rangeOfRun(run) }));
   const rejected = sources
-    .filter(({ isLeftover, hasExpiredTail }) => !isLeftover && !hasExpiredTail)
+    .filter(({ isLeftover }) => !isLeftover)
     .flatMap(({ name, rejectedFrom, rejectedRange: range }) => {
       if (range) return { in: name, fromOffset: range.first, toOffset: range.last };
       return rejectedFrom === undefined ? [] : { in: name, fromOffset: rejectedFrom };

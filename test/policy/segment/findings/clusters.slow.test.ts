@@ -97,8 +97,8 @@ test.each(Object.entries(COPY_SCENARIOS))(
   },
 );
 
-/** `unwritten` needs a Raft log with a deletion: see `test/current-server/plain-start.slow.test.ts`. */
-type SegmentKind = Exclude<keyof typeof SEGMENT_FINDINGS, 'unwritten'>;
+/** `unwritten` and `expired` need a Raft log with a deletion: see `test/current-server/plain-start.slow.test.ts`. */
+type SegmentKind = Exclude<keyof typeof SEGMENT_FINDINGS, 'unwritten' | 'expired'>;
 const inventories = (cluster: SmallCluster) => cluster.inventories();
 
 const SEGMENT_SCENARIOS: Record<

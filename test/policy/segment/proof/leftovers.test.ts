@@ -178,6 +178,9 @@ test.each([
   const { earlier = [], ...target } = promotedAfter(1n);
   const changes = { ...target, earlier: [...earlier, ...others] };
   const { evidence, replicas, request, namesOf } = historiesOf(PROMOTED, changes);
-  const dated = { ...evidence, latestTimestamp: () => latest };
+  const dated = {
+    ...evidence,
+    lastNewerOffset: (_source: number, time: bigint) => (latest > time ? 0n : null),
+  };
   expect(namesOf(findLeftovers(dated, replicas, request))).toBe(expected);
 });
