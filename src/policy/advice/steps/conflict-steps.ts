@@ -152,7 +152,8 @@ function effectOf(
   if (!cost) costs.push('discard the other versions (inventories cannot show how many records)');
   else if (cost.discardedRecords > 0n) {
     const remark = suspects.length > 0 ? ' that may belong to an earlier segment' : '';
-    const records = count(cost.discardedRecords, nodes.length > 0 ? 'record' : 'unproven record');
+    const doubted = conflictCause === 'expired' ? 'probably expired record' : 'unproven record';
+    const records = count(cost.discardedRecords, nodes.length > 0 ? 'record' : doubted);
     costs.push(`discard ${records} (${offsetRangesText(cost.discarded)})${remark}`);
   }
   if (needsFill) {
@@ -164,7 +165,10 @@ function effectOf(
     ? {
         unproven: 'keep the unproven records and copy them to the other replicas',
         manifest: 'accept the records as they are',
-        expired: cost?.discardedRecords === 0n ? 'keep them as live records' : ofNodes,
+        expired:
+          cost?.discardedRecords === 0n
+            ? 'keep these records as live ones, which consumers then get'
+            : ofNodes,
       }[conflictCause]
     : ofNodes;
   const effect = sentenceList([...(nodes.length > 0 ? [kept] : []), ...costs]);
