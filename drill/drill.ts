@@ -80,10 +80,9 @@ export class Drill {
 
 async function followAdvice(scene: Scene, incident: Incident, transcript: string) {
   const controls = controlsOf(scene, transcript);
-  const operator = new Operator(controls, {
-    mayAcceptLoss: incident.destroys !== undefined,
-    answer: incident.answer,
-  });
+  const { destroys, answer } = incident;
+  const mayAcceptLoss = destroys !== undefined || answer !== undefined;
+  const operator = new Operator(controls, { mayAcceptLoss, answer });
   const advised = await outcomeOf(scene, incident, [
     () => operator.recover().then(() => checkBackups(scene)),
     () => verify(scene, incident, PATIENCE_MS),

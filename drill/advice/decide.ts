@@ -55,17 +55,13 @@ export const DIAGNOSE = 'malachi diagnose v';
 /**
  * The advice has ended unless the last action is `consult`.
  *
- * @param answer the option to choose, if a diagnosis offers it.
+ * @param answer the option to choose, if the advice offers it.
  */
 export function decide(output: Output, members: readonly string[], answer?: string): Action[] {
-  const answered = output.next?.find(
-    ({ command }) => answer && command.split(' ').includes(answer),
-  );
-  if (answered) return [{ kind: 'consult', command: answered.command }];
-
   const { steps, summary } = output.diagnosis ?? output;
   // A command with --url needs a host and a login, which only a person can supply.
-  const next = output.next?.find(({ command }) => !command.includes(' --url '));
+  const offers = output.next?.filter(({ command }) => !command.includes(' --url ')) ?? [];
+  const next = offers.find(({ command }) => answer && command.includes(` ${answer} `)) ?? offers[0];
   // After a `settle`, the next command is the check that follows the start.
   const isStartCleared = steps?.some(({ kind }) => kind === 'start') && isCheck(next);
 

@@ -27,7 +27,7 @@ export interface Incident {
   readonly name: string;
   readonly story: string;
   readonly from: StartingPoint;
-  /** What no volume has any more. Only then may the operator follow advice marked `DATA LOSS`. */
+  /** What no volume has any more. Only with this or an `answer` may the operator follow advice marked `DATA LOSS`. */
   readonly destroys?: 'records' | 'raft_state';
   /** The option that the operator chooses if the advice asks which records to keep. The ledger checks that choice. */
   readonly answer?: string;

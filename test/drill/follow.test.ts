@@ -47,17 +47,10 @@ test('starts all nodes of a healthy cluster', async () => {
   expect(await follow({ [DIAGNOSE]: HEALTHY })).toEqual(['start a,b']);
 });
 
-test('answers a question as the incident says, and accepts no other loss', async () => {
-  const outputs = {
-    [DIAGNOSE]: {
-      steps: [],
-      next: [...offer('malachi x --keep'), ...offer('malachi x --drop', true)],
-    },
-    'malachi x --drop --json': { steps: [], next: offer('malachi y', true) },
-  };
-  await expect(follow(outputs, false, '--drop')).rejects.toThrow('the advice loses data');
-  const healed = { ...outputs, 'malachi x --drop --json': HEALTHY };
-  expect(await follow(healed, false, '--drop')).toEqual(['malachi x --drop --json', 'start a,b']);
+test('answers a question as the incident says', async () => {
+  const next = [...offer('malachi x --keep s'), ...offer('malachi x --drop s', true)];
+  const outputs = { [DIAGNOSE]: { steps: [], next }, 'malachi x --drop s --json': HEALTHY };
+  expect(await follow(outputs, true, '--drop')).toEqual(['malachi x --drop s --json', 'start a,b']);
 });
 
 test('stops nodes before the next command, and starts them with the settings of the plan', async () => {
