@@ -210,6 +210,19 @@ describe('a tail that may have expired', () => {
       );
   });
 
+  test('has commands with no needless option for an operator who changes the answer', () => {
+    const cluster = new WholeCluster('leftover-failover');
+    heal(cluster, 'n1', 'n3', 10);
+    const plan = 'diagnose v --plan-out plan.json';
+
+    expect(adviceOf(cluster, `${plan} ${DISCARD}`).next.at(-1)?.command).toBe(
+      `malachi ${plan} ${KEEP}`,
+    );
+    expect(answersOf(cluster, ' --fill-lost logs-r1-s0')).toContain(
+      '--discard-unproven logs-r1-s0',
+    );
+  });
+
   test('is in question if the only other live copy is missing', () => {
     const cluster = new WholeCluster('leftover-failover');
     const live = cluster.keys().get('n1/logs-r1-s0');
@@ -220,6 +233,41 @@ describe('a tail that may have expired', () => {
     applyAnswer(cluster, DISCARD);
 
     expect(keysOfCopies(cluster)).toEqual([live, live, live]);
+  });
+
+  test("is in question if the primary's copy is missing", () => {
+    const cluster = new WholeCluster('leftover-failover');
+    const live = cluster.keys().get('n1/logs-r1-s0');
+    heal(cluster, 'n2', 'n3', 10);
+    rmSync(directoryOn(cluster, 'n3'), { recursive: true });
+    expect(answersOf(cluster)).toContain(DISCARD);
+
+    applyAnswer(cluster, DISCARD);
+
+    expect(keysOfCopies(cluster)).toEqual([live, live, live]);
+  });
+
+  test('disproves no live record after corruption, and is discarded without it', () => {
+    const cluster = new WholeCluster('leftover-failover');
+    const live = cluster.keys().get('n1/logs-r1-s0')?.toSpliced(5, 1);
+    heal(cluster, 'n2', 'n3', 5);
+    corruptRecord(cluster, 'n1', 5);
+    const { next } = adviceOf(cluster, 'diagnose v --plan-out plan.json --no-reconstruct');
+    expect(next.filter(({ data_loss }) => !data_loss)).toEqual([]);
+
+    applyAnswer(cluster, `${DISCARD} --no-reconstruct`);
+
+    expect(keysOfCopies(cluster)).toEqual([live, live, live]);
+  });
+
+  test('is saved in full if only the leftover has its end', () => {
+    const cluster = new WholeCluster('leftover-failover');
+    heal(cluster, 'n1', 'n3', 10);
+    rewrite(cluster, 'n1', [logOn(cluster, 'n1').subarray(0, 15 * RECORD_BYTES)]);
+
+    applyAnswer(cluster, DISCARD);
+
+    expect(savedOffsets(cluster)).toEqual(offsetsFrom(10));
   });
 
   test.each([

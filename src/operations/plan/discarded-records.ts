@@ -17,7 +17,7 @@ import { StorageError } from '../../errors.js';
 import { recordJson } from '../../format/frame/record-json.js';
 import { readStoredRecord } from '../../format/frame/stored-record.js';
 import { readInChunks, type ByteSource } from '../../format/scan/byte-source.js';
-import { edgesOf, type OffsetRange } from '../../basics/offset-ranges.js';
+import { containsOffset, edgesOf, type OffsetRange } from '../../basics/offset-ranges.js';
 import { extentOfRuns } from '../../policy/segment/digests/differ-by-records.js';
 import { embeddedRuns } from '../../policy/segment/proof/placement.js';
 import { offsetsOf, type SpanBounds } from '../../policy/segment/model/choice.js';
@@ -35,6 +35,8 @@ export interface StagedCopy {
   readonly superseded: string | null;
   /** The copy after the repair; `null` if it does not exist. */
   readonly repaired: string | null;
+  /** Only the records at these offsets count. The default is all. */
+  readonly within?: OffsetRange;
 }
 
 export interface SegmentDiscards {
@@ -208,20 +210,24 @@ function* discardedSpans(
   const embedded = new Set(embeddedRuns(catalogue, remaining, bytesOf));
   const runs = catalogue.runs.filter((run) => !embedded.has(run));
   const extent = extentOfRuns(runs);
-  const cuts = files.flatMap(({ filled }) => filled.flatMap(edgesOf));
+  const cuts = [
+    ...files.flatMap(({ filled }) => filled),
+    ...copies.flatMap(({ within }) => within ?? []),
+  ].flatMap(edgesOf);
   const spans = extent ? yield* findVersions(runs, extent.first, extent.end, cuts, bytesOf) : [];
-  const losersOf = ({ holders }: Version): string[] => {
+  const losersOf = ({ holders }: Version, offset: bigint): string[] => {
     const owners = holders.map(({ run }) => placeOf(run));
     const keepers = owners.filter(({ isOld }) => !isOld).map(({ copy }) => copy);
     const isLost = (copy: StagedCopy) =>
-      copy.repaired ? !keepers.includes(copy) : keepers.length === 0;
+      (!copy.within || containsOffset([copy.within], offset)) &&
+      (copy.repaired ? !keepers.includes(copy) : keepers.length === 0);
     return [
       ...new Set(owners.flatMap(({ copy, isOld }) => (isOld && isLost(copy) ? copy.node : []))),
     ];
   };
   const discarded = spans.flatMap(({ first, end, versions: all }) => {
     const versions = all
-      .map((version) => ({ version, nodes: losersOf(version) }))
+      .map((version) => ({ version, nodes: losersOf(version, first) }))
       .filter(({ version, nodes }) => nodes.length > 0 && !isPlaceholderVersion(version, bytesOf));
     return versions.length > 0 && end > from ? { first: larger(first, from), end, versions } : [];
   });

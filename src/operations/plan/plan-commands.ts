@@ -47,6 +47,8 @@ export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanC
     ...optionsOf('--fill-lost', choices.fillLost),
     ...optionsOf('--trust-metadata', choices.trustMetadata),
   ];
+  const isNew = ({ flag, value }: GivenOption): boolean =>
+    planOptions.every((given) => given.flag !== flag || given.value !== value);
   const cluster = { options: inputs, without, backfill };
   // Of the inputs, `apply` needs only those that say how to reach the hosts.
   const targets = nodeOptions(
@@ -61,7 +63,7 @@ export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanC
   });
   return {
     planOptions,
-    diagnose: (options) => diagnoseCall(cluster, [...planOptions, ...options]),
+    diagnose: (options) => diagnoseCall(cluster, [...planOptions, ...options.filter(isNew)]),
     check: diagnoseCall(cluster, request.running ? [{ flag: '--running' }] : []),
     apply: plan ? [apply([]), apply([...confirmations(plan), { flag: '--apply' }])] : [],
   };

@@ -3,6 +3,7 @@
  * questions that inventories leave open, and repairing them there yields the files of a plan.
  */
 import { basename, join } from 'node:path';
+import { MAX_U64 } from '../../basics/bigints.js';
 import { RETRY_IF_CHANGED } from '../../basics/stop-advice.js';
 import { addTo, sumOf } from '../../basics/lists.js';
 import { requireFreeSpace } from '../../disk/durable.js';
@@ -14,7 +15,11 @@ import { MIN_PARALLEL_BYTES, autoRunner } from '../../engine/runtime/auto-runner
 import { runCooperatively } from '../../engine/runtime/event-loop.js';
 import { RefusedError } from '../../errors.js';
 import { isCopyName } from '../../format/layout/names.js';
-import { EMPTY_REPAIR_PREVIEW, foreignKindOf } from '../../policy/segment/assess/repair-preview.js';
+import {
+  EMPTY_REPAIR_PREVIEW,
+  foreignKindOf,
+  type RepairPreview,
+} from '../../policy/segment/assess/repair-preview.js';
 import { isPurged } from '../../policy/metadata/check-metadata.js';
 import { batchesOf, stagingBytes } from '../../policy/advice/plan/batches.js';
 import {
@@ -317,7 +322,8 @@ async function saveDiscarded(
       examination.dangerous.has(segment) ||
       (preview.leftovers.includes(node) && foreignKindOf(preview, node) !== 'outvoted');
     const all = staging.copiesOf(segment);
-    const expired = all.filter(hasExpired).filter(({ superseded }) => superseded !== null);
+    const parts = all.filter(hasExpired).map((copy) => splitAtTail(copy, preview));
+    const expired = parts.map(({ head }) => head).filter(({ superseded }) => superseded !== null);
     if (expired.length > 0) {
       const from = examination.snapshot?.deleted?.get(segment)?.at(-1)?.logicalStart;
       effects.addExpired(
@@ -326,7 +332,10 @@ async function saveDiscarded(
         await runCooperatively(countDiscards(staging.disk, expired, from)),
       );
     }
-    const copies = all.filter((copy) => !hasExpired(copy));
+    const copies = [
+      ...all.filter((copy) => !hasExpired(copy)),
+      ...parts.flatMap(({ tail }) => tail ?? []),
+    ];
     if (copies.every(({ superseded }) => superseded === null)) continue;
     const entry = examination.snapshot?.byName.get(segment);
     const from = isPurged(entry) ? entry?.logicalStart : undefined;
@@ -338,6 +347,19 @@ async function saveDiscarded(
       copies: countCopies(examination, segment),
     });
   }
+}
+
+/** The discarded tail of a leftover may be live, so it is saved like any other discarded record. */
+function splitAtTail(
+  copy: StagedCopy,
+  { discardedTails }: RepairPreview,
+): { readonly head: StagedCopy; readonly tail?: StagedCopy } {
+  const first = discardedTails?.get(copy.node);
+  if (first === undefined) return { head: copy };
+  return {
+    head: { ...copy, within: { first: 0n, last: first - 1n } },
+    tail: { ...copy, within: { first, last: MAX_U64 } },
+  };
 }
 
 /** The number of replicas that had a directory before the plan. */

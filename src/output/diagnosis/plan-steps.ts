@@ -11,7 +11,7 @@ export const CAUSE_TEXT: Readonly<Record<ConflictCause, string>> = {
   unproven: 'they follow corruption, and nothing proves that they belong to this segment',
   manifest: 'they do not match the hash in their manifest',
   expired:
-    'healing has probably copied them from an expired segment of the same name, but live records with old timestamps would look the same',
+    'healing may have copied them from an expired segment of the same name, although live records with old timestamps would look the same',
 };
 
 /** Follows the text of a `fill` step. */

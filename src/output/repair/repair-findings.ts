@@ -48,7 +48,7 @@ export function unwrittenText(unwritten: readonly OffsetRange[]): string[] {
   return unwritten.map(
     (range) =>
       `No record was ever written at ${offsetsText(range)}, because the segment was sealed at the end of an expired copy. ` +
-      'No backup is needed there, and --fill-lost loses no data.',
+      'No backup is needed there, and the placeholders of --fill-lost are no loss.',
   );
 }
 

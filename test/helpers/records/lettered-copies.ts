@@ -63,7 +63,10 @@ export function evidenceOf(text: string) {
       yield 0;
       return offsets.map(spanAt);
     },
-    firstTimestamp: (source: number) => (isNewer(source, 0n) ? SEALED_AT + 1n : SEALED_AT),
+    firstTimestamp(source: number) {
+      if (copies[source] === '') return null;
+      return isNewer(source, 0n) ? SEALED_AT + 1n : SEALED_AT;
+    },
     hasPlaceholder: (source: number, offset: bigint) => letterAt(source, offset) === '_',
     lastNewerOffset: (source: number, _time: bigint, within?: SpanBounds) =>
       offsets

@@ -42,7 +42,9 @@ export function preferring(
     ...choices,
     prefer: [...prefer.filter((one) => one.segment !== segment), { segment, node }],
     discardUnproven: discardUnproven?.filter((name) => name !== segment),
-    fillLost: needsPlaceholders ? [...new Set([...fillLost, segment])] : fillLost,
+    fillLost: needsPlaceholders
+      ? [...new Set([...fillLost, segment])]
+      : fillLost.filter((name) => name !== segment),
   };
 }
 

@@ -151,14 +151,16 @@ function effectOf(
   const costs: string[] = [];
   if (!cost) costs.push('discard the other versions (inventories cannot show how many records)');
   else if (cost.discardedRecords > 0n) {
+    const isTail = conflictCause === 'expired' && nodes.length === 0;
+    const noun = nodes.length > 0 || isTail ? 'record' : 'unproven record';
     const remark = suspects.length > 0 ? ' that may belong to an earlier segment' : '';
-    const doubted = conflictCause === 'expired' ? 'probably expired record' : 'unproven record';
-    const records = count(cost.discardedRecords, nodes.length > 0 ? 'record' : doubted);
-    costs.push(`discard ${records} (${offsetRangesText(cost.discarded)})${remark}`);
+    const records = `${count(cost.discardedRecords, noun)} (${offsetRangesText(cost.discarded)})`;
+    costs.push(`discard ${records}${isTail ? ' as expired' : remark}`);
   }
   if (needsFill) {
     const lost = cost ? count(cost.lostRecords, 'missing record') : 'any unrecoverable records';
-    costs.push(`replace ${lost} with placeholders`);
+    const isSame = cost?.lostRecords === cost?.discardedRecords && conflictCause === 'expired';
+    costs.push(isSame ? 'insert placeholders instead' : `replace ${lost} with placeholders`);
   }
   const ofNodes = `keep the records of ${sentenceList(nodes)}`;
   const kept = conflictCause
@@ -167,8 +169,8 @@ function effectOf(
         manifest: 'accept the records as they are',
         expired:
           cost?.discardedRecords === 0n
-            ? 'keep these records as live ones, which consumers then get'
-            : ofNodes,
+            ? 'keep these records (only if they are live)'
+            : `${ofNodes} (only if all are live)`,
       }[conflictCause]
     : ofNodes;
   const effect = sentenceList([...(nodes.length > 0 ? [kept] : []), ...costs]);

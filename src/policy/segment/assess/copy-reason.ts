@@ -9,6 +9,7 @@ import { offsetsOf, type KnownSpan, type VersionOutline } from '../model/choice.
 import { remainderOf } from '../model/evidence.js';
 import {
   filesOf,
+  isOnlyLeftover,
   runContains,
   ownerOf,
   segmentFormat,
@@ -49,8 +50,8 @@ export function reasonOf(
     return { reason: REUSED_NAME, reasonCode: 'reused_name' };
   if (copy.outcome === 'mended') {
     const { source } = copy.range;
-    if (source !== null && outline.sources[source]?.isLeftover)
-      return { reason: REPLACES_LEFTOVER };
+    const own = source === null ? null : outline.sources[source];
+    if (own && isOnlyLeftover(own)) return { reason: REPLACES_LEFTOVER };
     const cut = describeTruncation(outline, copy.range, question.reconstruction);
     const reasons = [
       describeRejection(outline, copy.range) ?? describeOutOfRange(outline, copy.range),
@@ -87,7 +88,10 @@ function whyIncomplete(
 }
 
 function describeRejection({ sources }: Outline, { source }: CopyRange): string | null {
-  const { rejectedFrom: offset, rejectedRange } = (source === null ? null : sources[source]) ?? {};
+  const own = source === null ? null : sources[source];
+  const { rejectedFrom: offset, rejectedRange, discardedFrom } = own ?? {};
+  if (discardedFrom !== undefined)
+    return `the repair replaces the records from offset ${discardedFrom} onward as expired, so produce none of them again unless it is live`;
   if (rejectedRange)
     return `the repair replaces its records at ${offsetRangesText([rejectedRange])} with the chosen history`;
   return offset === undefined

@@ -52,7 +52,11 @@ export function withoutDiscardedTails<V extends VersionOutline>(
   const rejected = sources.map((source): Source => {
     if (source.doubtfulFrom === undefined) return source;
     const { doubtfulFrom, rejectedRange, ...rest } = source;
-    return { ...rest, rejectedFrom: rejectedRange?.first ?? doubtfulFrom, hasExpiredTail: true };
+    return {
+      ...rest,
+      rejectedFrom: rejectedRange?.first ?? doubtfulFrom,
+      discardedFrom: doubtfulFrom,
+    };
   });
   return withSources(evidence, rejected, []);
 }

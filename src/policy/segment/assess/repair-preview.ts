@@ -45,6 +45,8 @@ export interface RepairPreview extends SegmentLosses {
   readonly unproven: readonly UnprovenRecords[];
   /** The part of `lost` that never had a record. Absent if there is none. */
   readonly unwritten?: readonly OffsetRange[];
+  /** For each source whose doubtful tail the operator has discarded, its first offset. Absent if there are none. */
+  readonly discardedTails?: ReadonlyMap<string, bigint>;
   /** See `Assessment.fencedFollowers`. Absent if there are none. */
   readonly fencedFollowers?: readonly string[];
   /** Set if every conflict has this cause, instead of divergent replicas. */
@@ -181,6 +183,7 @@ export function repairPreviewOf(
   const holes = provenHoles(result, suspects.length > 0 ? differing[0] : undefined);
   return {
     ...EMPTY_REPAIR_PREVIEW,
+    ...discardedTailsOf(outline),
     ...(endBeforeCommit !== undefined && { endBeforeCommit }),
     ...(fencedFollowers.length > 0 && { fencedFollowers }),
     ...nonEmptyLists({ unwritten: commonRanges(result.unwritten, holes) }),
@@ -197,6 +200,13 @@ export function repairPreviewOf(
     ...(isPrimaryOutdated && { isPrimaryOutdated }),
     suspects: [...new Set(suspects.flatMap((one) => namesOf(outline, one)))],
   };
+}
+
+function discardedTailsOf({ sources }: Outline): Pick<RepairPreview, 'discardedTails'> {
+  const tails = sources.flatMap(({ name, discardedFrom }) =>
+    discardedFrom === undefined ? [] : [[name, discardedFrom] as const],
+  );
+  return tails.length > 0 ? { discardedTails: new Map(tails) } : {};
 }
 
 /** Omits the gap before a suspect's records, if only the choice of that suspect would make it a loss. */

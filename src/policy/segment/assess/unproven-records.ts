@@ -16,7 +16,14 @@ import {
   type VersionOutline,
 } from '../model/choice.js';
 import type { ManifestVerdicts } from '../model/evidence.js';
-import { ownerOf, rangeOfRun, sourceOf, type Outline, type RunOutline } from '../model/outline.js';
+import {
+  hasDiscardedTail,
+  ownerOf,
+  rangeOfRun,
+  sourceOf,
+  type Outline,
+  type RunOutline,
+} from '../model/outline.js';
 import type { UnprovenRecords } from '../model/unproven.js';
 import type { CopyOutcome } from './assess-copy.js';
 
@@ -52,7 +59,8 @@ export function withOpenDecisions<V extends VersionOutline>(
   // A copy is only rewritten if it matches the sealed size. Placeholders are made to match.
   const isComplete =
     seal !== null && spans.every((span) => span.kind === 'known' && !span.version.isFilled);
-  const isAllowed = isComplete || choice === 'keep' || reconstruction.fillLost === true;
+  const isKept = choice === 'keep' || hasDiscardedTail(outline);
+  const isAllowed = isComplete || isKept || reconstruction.fillLost === true;
   const hasWrongSize = isComplete && outcomes.some(({ outcome }) => outcome === 'conflict');
   const undecided = hasWrongSize
     ? unproven

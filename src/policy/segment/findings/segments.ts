@@ -83,7 +83,7 @@ export const unwrittenOffsets: SegmentFinding = {
   summary: 'sealed offsets that never had a record',
   what: 'A node still had the copy of an expired segment with the same name. A failover took it for the longest copy, and sealed the new segment at its end.',
   node: 'Consumers get the expired records instead of the acknowledged ones, and healing appends expired records to the other copies.',
-  next: 'Run "malachi diagnose" on all volumes, and follow its steps. The repair replaces the expired copy, and fills the rest of the seal with placeholders. No record is lost.',
+  next: 'Run "malachi diagnose" on all volumes, and follow its steps. The repair replaces the expired copy, and fills the rest of the seal with placeholders. No record is lost, but consumers get the placeholders.',
   describe: (segments) =>
     segments.flatMap(({ segment, unwritten }) =>
       unwritten

@@ -39,8 +39,8 @@ export interface Source {
   readonly endsExpiredAtSeal?: true;
   /** The records from this offset on may belong to a deleted segment of the same name. See `doubtful-tails.ts`. */
   readonly doubtfulFrom?: bigint;
-  /** Set instead if the operator has discarded those records, which `rejectedFrom` then covers. */
-  readonly hasExpiredTail?: true;
+  /** Set instead if the operator has discarded those records. `rejectedFrom` then covers them. */
+  readonly discardedFrom?: bigint;
 }
 
 /** Sizes are in bytes, with the records encoded as record frames. */
@@ -149,6 +149,16 @@ export function isRejectedIn(
 ): boolean {
   if (rejectedRange) return first <= rejectedRange.last && rejectedRange.first < end;
   return rejectedFrom !== undefined && rejectedFrom < end;
+}
+
+/** Whether a source is a leftover whose replacement discards nothing that may be live. */
+export function isOnlyLeftover({ isLeftover, discardedFrom }: Source): boolean {
+  return isLeftover === true && discardedFrom === undefined;
+}
+
+/** Whether the operator has discarded a tail that may have expired. */
+export function hasDiscardedTail({ sources }: Outline): boolean {
+  return sources.some(({ discardedFrom }) => discardedFrom !== undefined);
 }
 
 /**

@@ -17,15 +17,16 @@
  */
 import { larger, smaller } from '../../../basics/bigints.js';
 import type { Interruptible } from '../../../basics/interruptible.js';
-import { addTo, itemAt } from '../../../basics/lists.js';
+import { addTo } from '../../../basics/lists.js';
 import { isDamage } from '../../../format/scan/tail.js';
 import { mergeRanges, subtractRanges } from '../../../basics/offset-ranges.js';
 import { isCommittedBeyond, type AssessmentRequest } from '../model/assessment-request.js';
-import type { Span, VersionOutline } from '../model/choice.js';
+import type { Span, SpanBounds, VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
 import {
   endOf,
   filesOf,
+  hasDiscardedTail,
   ownerOf,
   sourceOf,
   startsFile,
@@ -87,16 +88,31 @@ export function* classifyRuns<V extends VersionOutline>(
 
 /** Compares all offsets, because sources that differ before the corruption have different histories. */
 function* compareRuns<V extends VersionOutline>(evidence: Evidence<V>): Interruptible<Comparison> {
-  const { runs } = evidence.outline;
+  const { outline } = evidence;
+  const { runs } = outline;
   const first = runs.map(({ firstOffset }) => firstOffset).reduce(smaller);
   const end = runs.map(endOf).reduce(larger);
   const spans = yield* evidence.versions(first, end, []);
 
-  const rivalries = spans.map(runsByVersion);
-  const groups = spans.flatMap(({ first: offset }, at) =>
-    itemAt(rivalries, at).map((holders) => ({ offset, runs: holders })),
+  const rivalries = spans.map((span) =>
+    runsByVersion(span).filter(
+      (holders) => !holders.every((run) => mayHaveExpired(outline, run, span)),
+    ),
+  );
+  const groups = spans.flatMap((span) =>
+    runsByVersion(span).map((holders) => ({ offset: span.first, runs: holders })),
   );
   return { rivalries, groups };
+}
+
+/**
+ * Such records disprove no others. Example: n1 has live records at offsets 6 to 9, after corruption. n2 lagged, and
+ * healing gave it expired ones there.
+ */
+function mayHaveExpired(outline: Outline, run: RunOutline, { first }: SpanBounds): boolean {
+  const { isLeftover, doubtfulFrom, discardedFrom } = ownerOf(outline, run);
+  const tail = doubtfulFrom ?? discardedFrom;
+  return isLeftover === true || (tail !== undefined && tail <= first);
 }
 
 /** @param starts the runs that are proven by their place in a file. */
@@ -121,7 +137,8 @@ function rejectionRule(
   { proven, related }: Proof,
   misplaced: Iterable<RunOutline>,
 ): (run: RunOutline) => boolean {
-  if (request.unproven === 'discard') return () => true;
+  // With a doubtful tail, the option decides only about that. Live records after corruption can precede it.
+  if (request.unproven === 'discard' && !hasDiscardedTail(outline)) return () => true;
 
   const { seal } = request;
   const isOutsideSeal = (run: RunOutline): boolean =>

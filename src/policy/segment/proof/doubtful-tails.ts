@@ -6,14 +6,14 @@
  * Example: n3 differs from n1 at offsets 0 to 5, and both have the same old records at 6 to 23. Either n1 got 18
  * expired records from n3, or n3 got 18 backdated live records from n1.
  */
-import { smaller } from '../../../basics/bigints.js';
+import { larger, smaller } from '../../../basics/bigints.js';
 import type { Interruptible } from '../../../basics/interruptible.js';
 import { itemAt } from '../../../basics/lists.js';
 import type { Span, SpanBounds, VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
 import type { Outline } from '../model/outline.js';
 import { sourcesOf } from './histories.js';
-import { deletedAtSealedSize, primaryAtSealedSize, type SealedTarget } from './sealed-leftover.js';
+import { deletedAtSealedSize, reachesSeal, type SealedTarget } from './sealed-leftover.js';
 
 /** For each source that ends in records that may have expired, the offset of the first one. */
 export type DoubtfulTails = ReadonlyMap<number, bigint>;
@@ -42,51 +42,71 @@ export function* findDoubtfulTails<V extends VersionOutline>(
   const sealedAt = deletedAtSealedSize(target)?.sealedAt;
   if (!seal || sealedAt === undefined || !evidence.lastNewerOffset) return new Map();
 
-  const primary = primaryAtSealedSize(outline, target);
-  const startsOld = primary !== null && (evidence.firstTimestamp(primary) ?? sealedAt) <= sealedAt;
-  const filled = [...outline.sources.keys()].filter((source) =>
-    evidence.hasPlaceholder(source, seal.endOffset - 1n),
-  );
-  if (!startsOld && filled.length === 0) return new Map();
+  const primary = outline.sources.findIndex(({ name }) => name === target.primary);
+  const firstTime = primary < 0 ? null : evidence.firstTimestamp(primary);
+  const startsOld = firstTime !== null && firstTime <= sealedAt;
+  const isFilled = evidence.hasPlaceholder(primary, seal.endOffset - 1n);
+  // The usual case: a live primary has the last offset, so no leftover was sealed.
+  if (!startsOld && !isFilled && reachesSeal(outline, primary, seal)) return new Map();
 
   const spans = yield* evidence.versions(seal.startOffset, seal.endOffset, []);
   const oldFrom = (source: number, bounds: SpanBounds): bigint => {
     const newer = evidence.lastNewerOffset?.(source, sealedAt, bounds) ?? null;
     return newer === null ? bounds.first : newer + 1n;
   };
-  if (startsOld) {
-    const tails = tailsSharedWith(primary, { outline, spans, oldFrom }, leftovers);
-    if (tails.size > 0) return tails;
-  }
-
-  // Once a repair has replaced the leftover, a backup or an unrepaired replica can still have its records.
-  const lastUnfilled = spans.findLastIndex(({ first }) =>
-    filled.every((source) => !evidence.hasPlaceholder(source, first)),
-  );
-  const filledEnd = { outline, spans: spans.slice(lastUnfilled + 1), oldFrom };
-  return new Map(findEndings(filledEnd, null, leftovers).map(({ source, from }) => [source, from]));
+  const records = { outline, spans, oldFrom };
+  return startsOld && !isFilled
+    ? tailsSharedWith(primary, records, leftovers)
+    : tailsBeyond(primary, records, leftovers);
 }
 
-/** If the primary is a known leftover, only its tail is in doubt. Otherwise all of it is. */
+/**
+ * The primary may be the leftover. If it is known to be one, only a tail that it shares is in doubt. Otherwise all of
+ * it is.
+ */
 function tailsSharedWith(
   primary: number,
   records: Records,
   leftovers: ReadonlySet<number>,
 ): DoubtfulTails {
-  const { outline, spans, oldFrom } = records;
+  const { spans, oldFrom } = records;
   const endings = findEndings(records, primary, leftovers);
   const isLeftover = leftovers.has(primary);
   // A healthy replica equals its primary throughout, and a diverged one shares nothing with its end.
-  const wasHealed = ({ source, followsOwn, isShared }: Ending): boolean =>
-    followsOwn && isShared && itemAt(outline.sources, source).role === 'replica';
+  const wasHealed = ({ followsOwn, isShared }: Ending): boolean => followsOwn && isShared;
   const startsOld = ({ source, from }: Ending): boolean =>
     oldFrom(source, { first: from, end: from + 1n }) === from;
   if (!endings.some((ending) => (isLeftover || wasHealed(ending)) && startsOld(ending)))
     return new Map();
 
   const tails = new Map(endings.map(({ source, from }) => [source, from]));
-  const earliest = tails.values().reduce(smaller);
-  return tails.set(primary, isLeftover ? earliest : itemAt(spans, 0).first);
+  const shared = endings.flatMap(({ from, isShared }) => (isShared ? from : []));
+  if (shared.length === 0) return tails;
+  return tails.set(primary, isLeftover ? shared.reduce(smaller) : itemAt(spans, 0).first);
+}
+
+/**
+ * The leftover is gone: the primary has lost its copy, or a repair has replaced it. A replica or a backup can still
+ * end in old records that the primary lacks. They count only after a newer record, or after the primary's last one.
+ */
+function tailsBeyond(
+  primary: number,
+  { outline, spans, oldFrom }: Records,
+  leftovers: ReadonlySet<number>,
+): DoubtfulTails {
+  const endOfRecords = (source: number): bigint | undefined =>
+    spans.findLast(({ versions }) =>
+      versions.some((one) => !one.isFilled && sourcesOf(outline, one).includes(source)),
+    )?.end;
+  const tails = new Map<number, bigint>();
+  for (const source of outline.sources.keys()) {
+    const end = endOfRecords(source);
+    if (end === undefined || leftovers.has(source)) continue;
+    const { first } = itemAt(spans, 0);
+    const from = larger(oldFrom(source, { first, end }), endOfRecords(primary) ?? first);
+    if (first < from && from < end) tails.set(source, from);
+  }
+  return tails;
 }
 
 /** The last records of a source, which may have come from the primary. */
@@ -102,14 +122,14 @@ interface Ending {
 /** An ending begins with a record that equals the primary's, or with an old one where the primary has none intact. */
 function findEndings(
   { outline, spans, oldFrom }: Records,
-  primary: number | null,
+  primary: number,
   leftovers: ReadonlySet<number>,
 ): Ending[] {
   const endings = new Map<number, Ending>();
   const differing = new Set<number>();
   for (const span of spans) {
     const versions = span.versions.filter(({ isFilled }) => !isFilled);
-    const ofPrimary = versions.find((one) => sourcesOf(outline, one).some((at) => at === primary));
+    const ofPrimary = versions.find((one) => sourcesOf(outline, one).includes(primary));
     for (const version of versions) {
       for (const source of sourcesOf(outline, version)) {
         if (source === primary || leftovers.has(source)) continue;

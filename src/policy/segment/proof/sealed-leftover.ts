@@ -8,6 +8,7 @@ import type { Interruptible } from '../../../basics/interruptible.js';
 import { itemAt, sumOf } from '../../../basics/lists.js';
 import { isMajority } from '../../../basics/majority.js';
 import type { DeletedSegment } from '../../../control-plane/listed-segment.js';
+import type { Seal } from '../../../control-plane/seal.js';
 import type { AssessmentRequest } from '../model/assessment-request.js';
 import type { VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
@@ -29,7 +30,7 @@ export function deletedAtSealedSize({
  * The primary's copy, if it has the size of the seal. After a roll, a leftover can have that size by chance, but it is
  * not the primary.
  */
-export function primaryAtSealedSize(
+function primaryAtSealedSize(
   { sources, files }: Outline,
   { seal, primary }: SealedTarget,
 ): number | null {
@@ -57,12 +58,15 @@ export function findSealedLeftover(
   const { outline } = evidence;
   const source = primaryAtSealedSize(outline, target);
   const deleted = deletedAtSealedSize(target);
-  if (source === null || !leftovers.has(source) || !deleted) return null;
+  if (!target.seal || source === null || !leftovers.has(source) || !deleted) return null;
+  const isWhole =
+    reachesSeal(outline, source, target.seal) && predatesSeal(evidence, source, deleted);
+  return isWhole ? source : null;
+}
 
-  const endsIntact = outline.runs.some(
-    (run) => sourceOf(outline, run) === source && endOf(run) === target.seal?.endOffset,
-  );
-  return endsIntact && predatesSeal(evidence, source, deleted) ? source : null;
+/** Whether a source has an intact record at the last sealed offset, or beyond it. */
+export function reachesSeal(outline: Outline, source: number, { endOffset }: Seal): boolean {
+  return outline.runs.some((run) => sourceOf(outline, run) === source && endOf(run) >= endOffset);
 }
 
 /**

@@ -10,7 +10,7 @@ import { endOfRecords } from '../../common/file-offsets.js';
 import type { AssessmentRequest, CopyToAssess } from '../model/assessment-request.js';
 import type { VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
-import { endOf, filesOf, ownerOf, type FileOutline } from '../model/outline.js';
+import { endOf, filesOf, type FileOutline } from '../model/outline.js';
 
 type EndEvidence = Pick<Evidence<VersionOutline>, 'outline' | 'corruptTail'>;
 
@@ -23,24 +23,13 @@ export function unwrittenOffsets(
   copies: readonly Pick<CopyToAssess, 'source'>[],
   { seal, absent, lost = [] }: Pick<AssessmentRequest, 'seal' | 'absent' | 'lost'>,
 ): OffsetRange[] {
-  const { outline } = evidence;
-  const { sources, files, runs } = outline;
+  const { sources, files } = evidence.outline;
   if (!seal || absent.length + lost.length > 0) return [];
-  const endsExpired =
-    sources.some(({ endsExpiredAtSeal }) => endsExpiredAtSeal) ||
-    runs.some((run) => endOf(run) === seal.endOffset && ownerOf(outline, run).hasExpiredTail);
-  if (!endsExpired) return [];
+  if (!sources.some(({ endsExpiredAtSeal }) => endsExpiredAtSeal)) return [];
   if (copies.some(({ source }) => filesOf(files, source).length === 0)) return [];
 
-  // An expired tail ends its source's live records, so corruption within it hides none.
-  const tailStarts = sources.flatMap(({ hasExpiredTail, rejectedFrom }) =>
-    hasExpiredTail && rejectedFrom !== undefined ? rejectedFrom : [],
-  );
-  const liveFiles = files.filter(({ source }) => {
-    const { isLeftover, hasExpiredTail } = itemAt(sources, source);
-    return !isLeftover && !hasExpiredTail;
-  });
-  const ends = [...tailStarts, ...liveFiles.map((file) => intactEndOf(evidence, file))];
+  const liveFiles = files.filter(({ source }) => !itemAt(sources, source).isLeftover);
+  const ends = liveFiles.map((file) => intactEndOf(evidence, file));
   const first = ends.reduce(larger, seal.startOffset);
   if (first >= seal.endOffset) return [];
 

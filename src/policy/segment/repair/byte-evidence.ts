@@ -54,6 +54,7 @@ export function byteEvidence(
   const { seal, prefer } = question;
   const damagedBytesOf = toleratingReadErrors(bytesOf);
   const { files, runs } = catalogue;
+  const runsOf = (source: number) => runs.filter((run) => sourceOf(catalogue, run) === source);
   return {
     outline: catalogue,
     bytesOf,
@@ -76,15 +77,9 @@ export function byteEvidence(
       return { least: bytes, most: bytes };
     },
 
-    firstTimestamp(source) {
-      const first = runs.find((run) => sourceOf(catalogue, run) === source);
-      return firstTimestampOf(first, files, bytesOf);
-    },
+    firstTimestamp: (source) => firstTimestampOf(runsOf(source)[0], files, bytesOf),
 
-    lastNewerOffset(source, time, within = { first: 0n, end: MAX_U64 }) {
-      const ownRuns = runs.filter((run) => sourceOf(catalogue, run) === source);
-      return lastNewerOffsetIn(ownRuns, time, within, bytesOf);
-    },
+    lastNewerOffset: (source, time, within) => lastNewerIn(runsOf(source), time, bytesOf, within),
 
     hasPlaceholder: (source, offset) =>
       files.some((file) => file.source === source && containsOffset(file.filled, offset)),
@@ -328,11 +323,11 @@ function frameBytes(places: readonly LostRecordLocation[], bytesOf: FileBytes): 
   return lengths.every((length) => length === first) ? first : null;
 }
 
-function lastNewerOffsetIn(
+function lastNewerIn(
   runs: readonly Run[],
   time: bigint,
-  { first, end }: SpanBounds,
   bytesOf: FileBytes,
+  { first, end }: SpanBounds = { first: 0n, end: MAX_U64 },
 ): bigint | null {
   let last: bigint | null = null;
   for (const run of runs) {

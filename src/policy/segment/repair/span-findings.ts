@@ -10,7 +10,7 @@ import {
   mergeRanges,
 } from '../../../basics/offset-ranges.js';
 import { offsetsOf, type ChosenSpan, type ConflictCause } from '../model/choice.js';
-import { ownerOf, rangeOfRun, runContains } from '../model/outline.js';
+import { isOnlyLeftover, ownerOf, rangeOfRun, runContains } from '../model/outline.js';
 import type { Catalogue } from '../frame-runs/catalogue.js';
 import { isPlaceholderSpan } from './insert-placeholders.js';
 import { RunCursor, type FileBytes } from '../frame-runs/run-cursor.js';
@@ -169,7 +169,7 @@ function unusedFrames(catalogue: Catalogue): Pick<SpanFindings, 'unverified' | '
   const { sources, unverified: runs = [] } = catalogue;
   const unverified = runs.map((run) => ({ in: ownerOf(catalogue, run).name, ...rangeOfRun(run) }));
   const rejected = sources
-    .filter(({ isLeftover }) => !isLeftover)
+    .filter((source) => !isOnlyLeftover(source))
     .flatMap(({ name, rejectedFrom, rejectedRange: range }) => {
       if (range) return { in: name, fromOffset: range.first, toOffset: range.last };
       return rejectedFrom === undefined ? [] : { in: name, fromOffset: rejectedFrom };
