@@ -206,7 +206,7 @@ describe('a tail that may have expired', () => {
     heal(cluster, 'n2', 'n3', 10);
     for (const line of ['diagnose v', 'explain logs-r1-s0 v', 'report v --format markdown --out -'])
       expect(cluster.run(line).stdout.replace(/\s+/g, ' '), line).toContain(
-        'the records at offsets 10 to 23 may have come from it',
+        'the records at offsets 10 to 23 may belong to an expired segment',
       );
   });
 
@@ -235,8 +235,8 @@ describe('a tail that may have expired', () => {
     expect(keysOfCopies(cluster)).toEqual([live, live, live]);
   });
 
-  test("is in question if the primary's copy is missing", () => {
-    const cluster = new WholeCluster('leftover-failover');
+  test.each(ACCESSES)("is in question if the primary's copy is missing, %s", (access) => {
+    const cluster = new WholeCluster('leftover-failover', access);
     const live = cluster.keys().get('n1/logs-r1-s0');
     heal(cluster, 'n2', 'n3', 10);
     rmSync(directoryOn(cluster, 'n3'), { recursive: true });

@@ -79,7 +79,7 @@ const OPTIONS = {
     ),
     discardUnproven: listOption(
       '--discard-unproven <segment>',
-      'DATA LOSS: drop the intact records that nothing proves to belong to this segment: those after corruption, and those that may have expired',
+      'DATA LOSS: drop the intact records that nothing proves to belong to this segment: a tail that may have expired, or else those after corruption',
       String,
     ),
   }),

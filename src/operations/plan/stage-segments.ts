@@ -59,7 +59,9 @@ import {
 import { Staging, type ListedHost, type StagedNode } from './staging.js';
 import { effectiveOptions, keepingChoices } from './try-options.js';
 import { defersLoss } from '../../policy/metadata/expiry.js';
+import { deletedAtSealedSize } from '../../policy/segment/proof/sealed-leftover.js';
 import { isSealedByOperator } from '../../control-plane/listed-segment.js';
+import { sealOf } from '../../control-plane/seal.js';
 
 export interface StagingRequest {
   readonly survey: HostSurvey;
@@ -299,13 +301,22 @@ async function findKeepingChoices(
 
 /** Omits the segments for which the repair engine has more to consider than the replicas. */
 function withoutQuestions(request: StagingRequest, segments: readonly string[]): Set<string> {
-  const { donors, diagnosis } = request;
+  const { donors, diagnosis, examination } = request;
   const questioned = new Set([
     ...namedSegments(request),
     ...(diagnosis.consumerGroups ?? []).map(({ segment }) => segment),
     ...donors.keys(),
   ]);
-  return new Set(segments.filter((name) => !questioned.has(name)));
+  return new Set(
+    segments.filter((name) => !questioned.has(name) && !mayHaveExpiredTail(name, examination)),
+  );
+}
+
+/** Only the bytes show such a tail: see `doubtful-tails.ts`. */
+function mayHaveExpiredTail(segment: string, { snapshot }: Examination): boolean {
+  const entry = snapshot?.byName.get(segment);
+  const seal = entry?.state === 'sealed' ? sealOf(entry) : null;
+  return deletedAtSealedSize({ seal, earlier: snapshot?.deleted?.get(segment) }) !== undefined;
 }
 
 /** Purged and expired records are never saved, because a replay would undo their deletion. */

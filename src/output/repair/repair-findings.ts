@@ -105,7 +105,7 @@ export function unusedText({
 export function conflictText(conflicts: readonly Conflict[], records: bigint): string[] {
   if (records === 0n) return [];
   const cause = conflicts.every((one) => one.cause) ? conflicts[0]?.cause : undefined;
-  if (cause)
+  if (cause && !conflicts.some(hasSeveralVersions))
     return [`${count(records, 'record needs', 'records need')} a decision: ${CAUSE_TEXT[cause]}.`];
   const lines = conflicts.slice(0, SHOWN).map(({ offset, versions }) => {
     const texts = versions.map((version) => {

@@ -102,7 +102,7 @@ export function* assess<
   const question = withUnread(request);
   const leftovers = yield* findAllLeftovers(allSources, copies, question);
   const foreignCopies = findForeignCopies(allSources, leftovers, question);
-  const evidence = yield* withoutLeftovers(allSources, leftovers, question);
+  const evidence = yield* withoutLeftovers(allSources, copies, leftovers, question);
   const reason =
     describeStartMismatch(evidence.outline, question) ??
     describeHoleMismatch(evidence.outline, question);

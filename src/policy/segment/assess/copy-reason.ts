@@ -91,7 +91,7 @@ function describeRejection({ sources }: Outline, { source }: CopyRange): string 
   const own = source === null ? null : sources[source];
   const { rejectedFrom: offset, rejectedRange, discardedFrom } = own ?? {};
   if (discardedFrom !== undefined)
-    return `the repair replaces the records from offset ${discardedFrom} onward as expired, so produce none of them again unless it is live`;
+    return `the repair replaces the records from offset ${discardedFrom} onward as expired. Do not produce expired records again`;
   if (rejectedRange)
     return `the repair replaces its records at ${offsetRangesText([rejectedRange])} with the chosen history`;
   return offset === undefined

@@ -1,6 +1,6 @@
 /* Keeps the records of a deleted segment out of a repair, and asks about those that may be live. */
 import type { Interruptible } from '../../../basics/interruptible.js';
-import type { AssessmentRequest } from '../model/assessment-request.js';
+import type { AssessmentRequest, CopyToAssess } from '../model/assessment-request.js';
 import { versionsOf, type ChosenSpan, type VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
 import { ownerOf, sourceOf, type Outline, type RunOutline, type Source } from '../model/outline.js';
@@ -10,15 +10,16 @@ import { findCopiesOfLeftover, findSealedLeftover } from '../proof/sealed-leftov
 /** A leftover supplies no records, whichever source the operator prefers, except for a tail that may be live. */
 export function* withoutLeftovers<V extends VersionOutline>(
   evidence: Evidence<V>,
+  copies: readonly CopyToAssess[],
   identified: ReadonlySet<number>,
   question: AssessmentRequest,
 ): Interruptible<Evidence<V>> {
   const start = question.seal?.startOffset ?? question.activeFrom;
   if (start === null) return evidence;
   const sealed = findSealedLeftover(evidence, identified, question);
-  const copies = sealed === null ? [] : yield* findCopiesOfLeftover(evidence, sealed, question);
-  const leftovers = new Set([...identified, ...copies]);
-  const tails = yield* findDoubtfulTails(evidence, leftovers, question);
+  const others = sealed === null ? [] : yield* findCopiesOfLeftover(evidence, sealed, question);
+  const leftovers = new Set([...identified, ...others]);
+  const tails = yield* findDoubtfulTails(evidence, copies, leftovers, question);
   if (leftovers.size + tails.size === 0) return evidence;
 
   const { outline } = evidence;

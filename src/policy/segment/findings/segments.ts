@@ -96,16 +96,16 @@ export const expiredTails: SegmentFinding = {
   term: 'expired tail',
   summary: 'records at the end of a copy that may have expired',
   what:
-    'A failover sealed the segment at the end of an expired copy with the same name, and healing then appends expired records to the ' +
+    'A failover may have sealed the segment at the end of an expired copy with the same name. Healing then appends expired records to the ' +
     'live copies. Live records with old timestamps would look the same, so you decide.',
   node: 'Consumers get these records.',
-  next: `Review the records. If they are live, keep them with --segment SEGMENT --prefer NODE, for a node that has them. ${DATA_LOSS}if they have expired, drop them with --discard-unproven SEGMENT --fill-lost.`,
+  next: `Run "malachi diagnose" with --plan-out. It prints commands that show the records, and the cost of each choice. --prefer keeps them, but discards any other version. ${DATA_LOSS}--discard-unproven SEGMENT --fill-lost drops them.`,
   describe: (segments) =>
     segments
       .filter(({ conflictCause }) => conflictCause === 'expired')
       .map(
         ({ segment, differing }) =>
-          `${segment} was sealed at the end of an expired copy, and the records at ${offsetRangesText(differing)} may have come from it.`,
+          `${segment}: the records at ${offsetRangesText(differing)} may belong to an expired segment of the same name.`,
       ),
 };
 
@@ -287,7 +287,7 @@ export const unprovenRecords: SegmentFinding = {
     'even with the same offsets. No other replica, donor or manifest confirms these records. A repair drops them if their position ' +
     'in the file or most replicas contradict them. Otherwise it keeps them in their own copy, provided that no record is missing. ' +
     'It also copies them to other replicas if they complete a sealed segment at exactly its sealed size. In any other case, you decide.',
-  next: `Print the records with the given command. --prefer and --fill-lost keep them. ${DATA_LOSS}--discard-unproven SEGMENT drops them.`,
+  next: `Print the records with the given command. --prefer and --fill-lost keep them. ${DATA_LOSS}--discard-unproven SEGMENT drops them, unless the segment has an expired tail, which it drops instead.`,
   describe: (segments) =>
     segments.flatMap(({ segment, unproven = [] }) =>
       unproven

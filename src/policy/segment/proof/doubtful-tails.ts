@@ -9,11 +9,17 @@
 import { larger, smaller } from '../../../basics/bigints.js';
 import type { Interruptible } from '../../../basics/interruptible.js';
 import { itemAt } from '../../../basics/lists.js';
+import type { CopyToAssess } from '../model/assessment-request.js';
 import type { Span, SpanBounds, VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
 import type { Outline } from '../model/outline.js';
 import { sourcesOf } from './histories.js';
-import { deletedAtSealedSize, reachesSeal, type SealedTarget } from './sealed-leftover.js';
+import {
+  deletedAtSealedSize,
+  hasSealedSize,
+  reachesSeal,
+  type SealedTarget,
+} from './sealed-leftover.js';
 
 /** For each source that ends in records that may have expired, the offset of the first one. */
 export type DoubtfulTails = ReadonlyMap<number, bigint>;
@@ -34,6 +40,7 @@ interface Records {
 /** An inventory proves neither that records are equal nor that they are old, so it yields no tails. */
 export function* findDoubtfulTails<V extends VersionOutline>(
   evidence: TailEvidence<V>,
+  copies: readonly Pick<CopyToAssess, 'source'>[],
   leftovers: ReadonlySet<number>,
   target: SealedTarget,
 ): Interruptible<DoubtfulTails> {
@@ -44,10 +51,16 @@ export function* findDoubtfulTails<V extends VersionOutline>(
 
   const primary = outline.sources.findIndex(({ name }) => name === target.primary);
   const firstTime = primary < 0 ? null : evidence.firstTimestamp(primary);
-  const startsOld = firstTime !== null && firstTime <= sealedAt;
-  const isFilled = evidence.hasPlaceholder(primary, seal.endOffset - 1n);
-  // The usual case: a live primary has the last offset, so no leftover was sealed.
-  if (!startsOld && !isFilled && reachesSeal(outline, primary, seal)) return new Map();
+  const isFilled = (source: number): boolean =>
+    evidence.hasPlaceholder(source, seal.endOffset - 1n);
+  const mayBeLeftover = firstTime !== null && firstTime <= sealedAt && !isFilled(primary);
+  const hasEnd = (source: number | null): boolean =>
+    source !== null &&
+    !isFilled(source) &&
+    (reachesSeal(outline, source, seal) || hasSealedSize(outline, source, seal));
+  // A live primary that has the end shows that no leftover was sealed. If every copy has it, a repair spreads nothing.
+  if (!mayBeLeftover && (hasEnd(primary) || copies.every(({ source }) => hasEnd(source))))
+    return new Map();
 
   const spans = yield* evidence.versions(seal.startOffset, seal.endOffset, []);
   const oldFrom = (source: number, bounds: SpanBounds): bigint => {
@@ -55,7 +68,7 @@ export function* findDoubtfulTails<V extends VersionOutline>(
     return newer === null ? bounds.first : newer + 1n;
   };
   const records = { outline, spans, oldFrom };
-  return startsOld && !isFilled
+  return mayBeLeftover
     ? tailsSharedWith(primary, records, leftovers)
     : tailsBeyond(primary, records, leftovers);
 }

@@ -22,33 +22,14 @@ export type SealedTarget = Pick<AssessmentRequest, 'seal' | 'primary' | 'earlier
 export function deletedAtSealedSize({
   seal,
   earlier = [],
-}: SealedTarget): DeletedSegment | undefined {
+}: Omit<SealedTarget, 'primary'>): DeletedSegment | undefined {
   return seal ? earlier.findLast(({ byteSize }) => byteSize === seal.byteSize) : undefined;
 }
 
 /**
- * The primary's copy, if it has the size of the seal. After a roll, a leftover can have that size by chance, but it is
- * not the primary.
- */
-function primaryAtSealedSize(
-  { sources, files }: Outline,
-  { seal, primary }: SealedTarget,
-): number | null {
-  const source = sources.findIndex(({ name }) => name === primary);
-  if (!seal || source < 0) return null;
-
-  // The valid bytes of a corrupt copy end early, and the files of an open one include blank space.
-  const own = filesOf(files, source);
-  const sizes = [
-    sumOf(own, ({ validBytes }) => validBytes),
-    sumOf(own, ({ sizeBytes }) => sizeBytes),
-  ];
-  return sizes.map(BigInt).includes(seal.byteSize) ? source : null;
-}
-
-/**
- * Finds the leftover that a failover has sealed: the primary, if it is the whole of a deleted segment. Its last record
- * must be intact, because a corrupt one has no known time, and may be a live one.
+ * Finds the leftover that a failover has sealed: the primary, if it is the whole of a deleted segment. After a roll, a
+ * leftover can have the sealed size by chance, but it is not the primary. Its last record must be intact, because a
+ * corrupt one has no known time, and may be a live one.
  */
 export function findSealedLeftover(
   evidence: Pick<Evidence<VersionOutline>, 'outline' | 'lastNewerOffset'>,
@@ -56,12 +37,23 @@ export function findSealedLeftover(
   target: SealedTarget,
 ): number | null {
   const { outline } = evidence;
-  const source = primaryAtSealedSize(outline, target);
+  const { seal, primary } = target;
+  const source = outline.sources.findIndex(({ name }) => name === primary);
   const deleted = deletedAtSealedSize(target);
-  if (!target.seal || source === null || !leftovers.has(source) || !deleted) return null;
-  const isWhole =
-    reachesSeal(outline, source, target.seal) && predatesSeal(evidence, source, deleted);
-  return isWhole ? source : null;
+  if (!seal || !deleted || !leftovers.has(source)) return null;
+
+  const isWhole = hasSealedSize(outline, source, seal) && reachesSeal(outline, source, seal);
+  return isWhole && predatesSeal(evidence, source, deleted) ? source : null;
+}
+
+/** The valid bytes of a corrupt copy end early, and the files of an open one include blank space, so either sum counts. */
+export function hasSealedSize({ files }: Outline, source: number, { byteSize }: Seal): boolean {
+  const own = filesOf(files, source);
+  const sizes = [
+    sumOf(own, ({ validBytes }) => validBytes),
+    sumOf(own, ({ sizeBytes }) => sizeBytes),
+  ];
+  return sizes.map(BigInt).includes(byteSize);
 }
 
 /** Whether a source has an intact record at the last sealed offset, or beyond it. */

@@ -5,8 +5,9 @@ import { DELETED, evidenceOf, TARGET } from '../../../helpers/records/lettered-c
 
 /** Returns the first offset of each copy's tail, or `-` if it has none. */
 async function tailsOf(copies: string, leftovers: number[], changes: object = {}) {
+  const replicas = [...copies.split(' ').keys()].slice(0, 3).map((source) => ({ source }));
   const tails = await runCooperatively(
-    findDoubtfulTails(evidenceOf(copies), new Set(leftovers), { ...TARGET, ...changes }),
+    findDoubtfulTails(evidenceOf(copies), replicas, new Set(leftovers), { ...TARGET, ...changes }),
   );
   return copies
     .split(' ')
@@ -43,6 +44,7 @@ test.each([
   ['the primary has lost its copy', ' LLLeee LLL', '- 3 -'],
   ['the primary has lost a copy of backdated records', ' llllll lll', '- - -'],
   ['a live primary ends in backdated records', 'LLLlll LLLlll LLL', '- - -'],
+  ['the last backdated record of a live primary is corrupt', 'LLLll? LLLlll LLLlll', '- - -'],
   ['a plan has replaced the leftover', 'LLL___ LLLeee LLL', '- 3 -'],
   ['a backup has old records for placeholders', 'LLL___ LLL___ LLL___ LLLLee', '- - - 4'],
   ['a backup has newer records for placeholders', 'LLL___ LLL___ LLL___ LLLLLL', '- - - -'],
@@ -61,4 +63,11 @@ test.each([
   ['a seal of another size than the deleted one', { earlier: [{ ...DELETED, byteSize: 50n }] }],
 ])('%s has no doubtful tails', async (_, changes) => {
   expect(await tailsOf('eeeeee LLLeee LLL', [0], changes)).toBe('- - -');
+});
+
+test.each([
+  ['LLLlll LLLlll', '- -'],
+  ['LLLeee LLL', '3 -'],
+])('if the primary was not given, %s have the tails %s', async (copies, expected) => {
+  expect(await tailsOf(copies, [], { primary: 'n9' })).toBe(expected);
 });
