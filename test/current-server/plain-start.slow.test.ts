@@ -247,6 +247,16 @@ describe('a tail that may have expired', () => {
     expect(keysOfCopies(cluster)).toEqual([live, live, live]);
   });
 
+  test('is in question over SSH, although the server could backfill the missing copy', () => {
+    const cluster = new WholeCluster('leftover-failover', 'remote');
+    for (const host of ['n1', 'n2']) heal(cluster, host, 'n3', 10);
+    rmSync(directoryOn(cluster, 'n3'), { recursive: true });
+
+    const plan = `diagnose ${cluster.targets} --backfill --plan-out plan.json`;
+
+    expect(adviceOf(cluster, plan).segments).toMatchObject([{ conflict_cause: 'expired' }]);
+  });
+
   test('disproves no live record after corruption, and is discarded without it', () => {
     const cluster = new WholeCluster('leftover-failover');
     const live = cluster.keys().get('n1/logs-r1-s0')?.toSpliced(5, 1);

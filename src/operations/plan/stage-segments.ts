@@ -184,7 +184,7 @@ function affectedSegments(request: StagingRequest): string[] {
   const { examination, diagnosis, donors, removed } = request;
   const { staleness, awaitingReplicas, expiries, unlisted } = examination.review;
   const unhealthy = diagnosis.segments
-    .filter(needsStaging)
+    .filter((one) => needsStaging(one) || mayHaveExpiredTail(one.segment, examination))
     .filter(({ segment }) => !defersLoss(expiries.get(segment)))
     .map(({ segment }) => segment);
   // A healthy segment only has donors if they might add records to it.

@@ -64,7 +64,7 @@ export function evidenceOf(text: string) {
       return offsets.map(spanAt);
     },
     firstTimestamp(source: number) {
-      if (copies[source] === '') return null;
+      if (outline.runs.every(({ file }) => file !== source)) return null;
       return isNewer(source, 0n) ? SEALED_AT + 1n : SEALED_AT;
     },
     hasPlaceholder: (source: number, offset: bigint) => letterAt(source, offset) === '_',

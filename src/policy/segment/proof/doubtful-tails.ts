@@ -51,16 +51,11 @@ export function* findDoubtfulTails<V extends VersionOutline>(
 
   const primary = outline.sources.findIndex(({ name }) => name === target.primary);
   const firstTime = primary < 0 ? null : evidence.firstTimestamp(primary);
-  const isFilled = (source: number): boolean =>
-    evidence.hasPlaceholder(source, seal.endOffset - 1n);
-  const mayBeLeftover = firstTime !== null && firstTime <= sealedAt && !isFilled(primary);
-  const hasEnd = (source: number | null): boolean =>
-    source !== null &&
-    !isFilled(source) &&
-    (reachesSeal(outline, source, seal) || hasSealedSize(outline, source, seal));
-  // A live primary that has the end shows that no leftover was sealed. If every copy has it, a repair spreads nothing.
-  if (!mayBeLeftover && (hasEnd(primary) || copies.every(({ source }) => hasEnd(source))))
-    return new Map();
+  const isUnrepaired = firstTime !== null && !evidence.hasPlaceholder(primary, seal.endOffset - 1n);
+  const mayBeLeftover = isUnrepaired && firstTime <= sealedAt;
+  const hasEnd = reachesSeal(outline, primary, seal) || hasSealedSize(outline, primary, seal);
+  // The usual case: the primary starts with live records and is complete, so no leftover was sealed.
+  if (isUnrepaired && !mayBeLeftover && hasEnd) return new Map();
 
   const spans = yield* evidence.versions(seal.startOffset, seal.endOffset, []);
   const oldFrom = (source: number, bounds: SpanBounds): bigint => {
@@ -68,9 +63,24 @@ export function* findDoubtfulTails<V extends VersionOutline>(
     return newer === null ? bounds.first : newer + 1n;
   };
   const records = { outline, spans, oldFrom };
-  return mayBeLeftover
-    ? tailsSharedWith(primary, records, leftovers)
-    : tailsBeyond(primary, records, leftovers);
+  if (mayBeLeftover) return tailsSharedWith(primary, records, leftovers);
+
+  const tails = tailsBeyond(primary, records, leftovers);
+  return tails.values().some((from) => differFrom(from, copies, records)) ? tails : new Map();
+}
+
+/**
+ * Whether a repair would copy any record from this offset on. If not, a primary that was not given is no reason for
+ * a question.
+ */
+function differFrom(
+  offset: bigint,
+  copies: readonly Pick<CopyToAssess, 'source'>[],
+  { outline, spans }: Records,
+): boolean {
+  const isOnAll = (version: VersionOutline): boolean =>
+    copies.every(({ source }) => source !== null && sourcesOf(outline, version).includes(source));
+  return spans.some(({ end, versions }) => end > offset && !versions.every(isOnAll));
 }
 
 /**
@@ -99,7 +109,7 @@ function tailsSharedWith(
 }
 
 /**
- * The leftover is gone: the primary has lost its copy, or a repair has replaced it. A replica or a backup can still
+ * The leftover is gone: the primary's copy is lost or was not given, or a repair has replaced it. A replica or a backup can still
  * end in old records that the primary lacks. They count only after a newer record, or after the primary's last one.
  */
 function tailsBeyond(

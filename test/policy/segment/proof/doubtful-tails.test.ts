@@ -45,6 +45,7 @@ test.each([
   ['the primary has lost a copy of backdated records', ' llllll lll', '- - -'],
   ['a live primary ends in backdated records', 'LLLlll LLLlll LLL', '- - -'],
   ['the last backdated record of a live primary is corrupt', 'LLLll? LLLlll LLLlll', '- - -'],
+  ['no record of the primary is intact', '?????? LLLeee LLL', '- 3 -'],
   ['a plan has replaced the leftover', 'LLL___ LLLeee LLL', '- 3 -'],
   ['a backup has old records for placeholders', 'LLL___ LLL___ LLL___ LLLLee', '- - - 4'],
   ['a backup has newer records for placeholders', 'LLL___ LLL___ LLL___ LLLLLL', '- - - -'],
@@ -68,6 +69,8 @@ test.each([
 test.each([
   ['LLLlll LLLlll', '- -'],
   ['LLLeee LLL', '3 -'],
+  ['LLLeee LLeeee', '3 2'],
+  ['LL?eee LLeeee', '2 2'],
 ])('if the primary was not given, %s have the tails %s', async (copies, expected) => {
   expect(await tailsOf(copies, [], { primary: 'n9' })).toBe(expected);
 });
