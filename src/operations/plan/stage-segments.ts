@@ -61,7 +61,7 @@ import { effectiveOptions, keepingChoices } from './try-options.js';
 import { defersLoss } from '../../policy/metadata/expiry.js';
 import { deletedAtSealedSize } from '../../policy/segment/proof/sealed-leftover.js';
 import { isSealedByOperator } from '../../control-plane/listed-segment.js';
-import { sealOf } from '../../control-plane/seal.js';
+import { segmentTargetOf } from '../../policy/segment/model/assessment-request.js';
 
 export interface StagingRequest {
   readonly survey: HostSurvey;
@@ -312,11 +312,10 @@ function withoutQuestions(request: StagingRequest, segments: readonly string[]):
   );
 }
 
-/** Only the bytes show such a tail: see `doubtful-tails.ts`. */
+/** Whether the segment needs staging to rule out an expired tail, which inventories cannot show (`doubtful-tails.ts`). */
 function mayHaveExpiredTail(segment: string, { snapshot }: Examination): boolean {
-  const entry = snapshot?.byName.get(segment);
-  const seal = entry?.state === 'sealed' ? sealOf(entry) : null;
-  return deletedAtSealedSize({ seal, earlier: snapshot?.deleted?.get(segment) }) !== undefined;
+  const target = segmentTargetOf(snapshot?.byName.get(segment) ?? null, [], [], snapshot);
+  return deletedAtSealedSize(target) !== undefined;
 }
 
 /** Purged and expired records are never saved, because a replay would undo their deletion. */

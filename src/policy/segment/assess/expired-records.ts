@@ -66,7 +66,7 @@ export function withoutDiscardedTails<V extends VersionOutline>(
  * Turns the spans with a doubtful version into conflicts, unless the operator keeps the tails.
  *
  * Only a preference for a node that has such a tail keeps them. Example: n1 ends at offset 9, and n2 has a doubtful
- * tail from offset 10. Whoever prefers n1 has not asked for that tail. If only donors have one, any node will do.
+ * tail from offset 10. Preferring n1 does not keep that tail. If only donors have a tail, any preference keeps it.
  */
 export function withTailsInQuestion<V extends VersionOutline>(
   spans: readonly ChosenSpan<V>[],

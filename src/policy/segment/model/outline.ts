@@ -151,7 +151,7 @@ export function isRejectedIn(
   return rejectedFrom !== undefined && rejectedFrom < end;
 }
 
-/** Whether a source is a leftover whose replacement discards nothing that may be live. */
+/** Whether a source is a leftover without a discarded tail. Replacing such a copy loses no live record. */
 export function isOnlyLeftover({ isLeftover, discardedFrom }: Source): boolean {
   return isLeftover === true && discardedFrom === undefined;
 }

@@ -21,7 +21,7 @@ import { addTo } from '../../../basics/lists.js';
 import { isDamage } from '../../../format/scan/tail.js';
 import { mergeRanges, subtractRanges } from '../../../basics/offset-ranges.js';
 import { isCommittedBeyond, type AssessmentRequest } from '../model/assessment-request.js';
-import type { Span, SpanBounds, VersionOutline } from '../model/choice.js';
+import type { Span, VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
 import {
   endOf,
@@ -94,25 +94,25 @@ function* compareRuns<V extends VersionOutline>(evidence: Evidence<V>): Interrup
   const end = runs.map(endOf).reduce(larger);
   const spans = yield* evidence.versions(first, end, []);
 
-  const rivalries = spans.map((span) =>
-    runsByVersion(span).filter(
-      (holders) => !holders.every((run) => mayHaveExpired(outline, run, span)),
-    ),
+  const groupsBySpan = spans.map((span) =>
+    runsByVersion(span).map((holders): Group => ({ offset: span.first, runs: holders })),
   );
-  const groups = spans.flatMap((span) =>
-    runsByVersion(span).map((holders) => ({ offset: span.first, runs: holders })),
+  const rivalries = groupsBySpan.map((groups) =>
+    groups.filter((group) => !mayHaveExpired(outline, group)).map((group) => group.runs),
   );
-  return { rivalries, groups };
+  return { rivalries, groups: groupsBySpan.flat() };
 }
 
 /**
- * Such records disprove no others. Example: n1 has live records at offsets 6 to 9, after corruption. n2 lagged, and
- * healing gave it expired ones there.
+ * Whether only leftovers and doubtful tails have this version. Such a version cannot disprove another.
+ * Example: n1 has live records at offsets 6 to 9, after corruption. n2 lagged, and healing gave it expired ones there.
  */
-function mayHaveExpired(outline: Outline, run: RunOutline, { first }: SpanBounds): boolean {
-  const { isLeftover, doubtfulFrom, discardedFrom } = ownerOf(outline, run);
-  const tail = doubtfulFrom ?? discardedFrom;
-  return isLeftover === true || (tail !== undefined && tail <= first);
+function mayHaveExpired(outline: Outline, { offset, runs }: Group): boolean {
+  return runs.every((run) => {
+    const { isLeftover, doubtfulFrom, discardedFrom } = ownerOf(outline, run);
+    const tail = doubtfulFrom ?? discardedFrom;
+    return isLeftover === true || (tail !== undefined && tail <= offset);
+  });
 }
 
 /** @param starts the runs that are proven by their place in a file. */
@@ -137,7 +137,7 @@ function rejectionRule(
   { proven, related }: Proof,
   misplaced: Iterable<RunOutline>,
 ): (run: RunOutline) => boolean {
-  // With a doubtful tail, the option decides only about that. Live records after corruption can precede it.
+  // If there is a doubtful tail, the option discards only the tail: the unproven records before it may be live.
   if (request.unproven === 'discard' && !hasDiscardedTail(outline)) return () => true;
 
   const { seal } = request;

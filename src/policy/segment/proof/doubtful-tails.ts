@@ -69,10 +69,7 @@ export function* findDoubtfulTails<V extends VersionOutline>(
   return tails.values().some((from) => differFrom(from, copies, records)) ? tails : new Map();
 }
 
-/**
- * Whether a repair would copy any record from this offset on. If not, a primary that was not given is no reason for
- * a question.
- */
+/** Whether the given copies differ from this offset on. If they agree, a repair copies nothing there. */
 function differFrom(
   offset: bigint,
   copies: readonly Pick<CopyToAssess, 'source'>[],
@@ -84,8 +81,8 @@ function differFrom(
 }
 
 /**
- * The primary may be the leftover. If it is known to be one, only a tail that it shares is in doubt. Otherwise all of
- * it is.
+ * Finds the tails that other sources share with a primary that may be the leftover. If the primary is a known leftover,
+ * only its shared tail is in doubt. Otherwise its entire copy is.
  */
 function tailsSharedWith(
   primary: number,
@@ -109,24 +106,25 @@ function tailsSharedWith(
 }
 
 /**
- * The leftover is gone: the primary's copy is lost or was not given, or a repair has replaced it. A replica or a backup can still
- * end in old records that the primary lacks. They count only after a newer record, or after the primary's last one.
+ * Finds the old records that a source has beyond the primary's last record. This applies if the primary's copy is lost,
+ * was not given, or has been repaired. A tail must follow a newer record, or a record of the primary.
  */
 function tailsBeyond(
   primary: number,
   { outline, spans, oldFrom }: Records,
   leftovers: ReadonlySet<number>,
 ): DoubtfulTails {
-  const endOfRecords = (source: number): bigint | undefined =>
+  const realEndOf = (source: number): bigint | undefined =>
     spans.findLast(({ versions }) =>
       versions.some((one) => !one.isFilled && sourcesOf(outline, one).includes(source)),
     )?.end;
+  const primaryEnd = realEndOf(primary);
   const tails = new Map<number, bigint>();
   for (const source of outline.sources.keys()) {
-    const end = endOfRecords(source);
+    const end = realEndOf(source);
     if (end === undefined || leftovers.has(source)) continue;
     const { first } = itemAt(spans, 0);
-    const from = larger(oldFrom(source, { first, end }), endOfRecords(primary) ?? first);
+    const from = larger(oldFrom(source, { first, end }), primaryEnd ?? first);
     if (first < from && from < end) tails.set(source, from);
   }
   return tails;

@@ -22,7 +22,7 @@ export type SealedTarget = Pick<AssessmentRequest, 'seal' | 'primary' | 'earlier
 export function deletedAtSealedSize({
   seal,
   earlier = [],
-}: Omit<SealedTarget, 'primary'>): DeletedSegment | undefined {
+}: SealedTarget): DeletedSegment | undefined {
   return seal ? earlier.findLast(({ byteSize }) => byteSize === seal.byteSize) : undefined;
 }
 
