@@ -113,6 +113,7 @@ describe.each(ACCESSES)('a seal at the end of an expired copy, %s', (access) => 
     ['a lagging copy was healed from it', { n1: 10, n2: 8 }, 8],
     ['a healed tail is corrupt', { n1: 10, n2: 10 }, 10, 'n1', 15],
     ['it is corrupt where the tails begin', { n1: 10, n2: 10 }, 10, 'n3', 10],
+    ['it is corrupt within the tails', { n1: 10, n2: 10 }, 10, 'n3', 15],
     ['its last record is corrupt', { n2: 10 }, 10, 'n3', 23],
   ])('saves the tails that the operator discards if %s', (_, healed, first, corrupt, offset) => {
     const cluster = new WholeCluster('leftover-failover', access);
@@ -129,7 +130,8 @@ describe.each(ACCESSES)('a seal at the end of an expired copy, %s', (access) => 
 
   test.each<[string, (cluster: WholeCluster) => void]>([
     ['a survivor was fenced where they begin', (cluster) => heal(cluster, 'n2', 'n1', 10)],
-    ['the leftover is corrupt', (cluster) => corruptRecord(cluster, 'n3', 23)],
+    ['the leftover is corrupt within them', (cluster) => corruptRecord(cluster, 'n3', 15)],
+    ['the leftover ends in a corrupt record', (cluster) => corruptRecord(cluster, 'n3', 23)],
     [
       'only the leftover has the last ones',
       (cluster) => {
@@ -283,7 +285,7 @@ describe('a tail that may have expired', () => {
   test.each([
     ['a replica that an interrupted plan did not reach', 'v/n1/log/logs-r1-s0', ''],
     ['a backup', 'backup/logs-r1-s0', ' --donor backup/logs-r1-s0'],
-  ])('is still in question in %s, once the leftover is replaced', (_, place, options) => {
+  ])('is not copied back from %s, once the leftover is replaced', (_, place, options) => {
     const cluster = new WholeCluster('leftover-failover');
     const live = cluster.keys().get('n1/logs-r1-s0');
     heal(cluster, 'n1', 'n3', 10);
@@ -292,9 +294,12 @@ describe('a tail that may have expired', () => {
     rmSync(cluster.at(place), { recursive: true, force: true });
     cpSync(cluster.at('healed'), cluster.at(place), { recursive: true });
 
+    const repair = cluster.run(`repair v --segment logs-r1-s0${options}`);
     cluster.run(`diagnose v --plan-out second.json${options}`);
     cluster.run('apply second.json v --apply --yes');
 
+    expect(repair.status).toBe(1);
+    expect(repair.stdout).toContain('14 records need a decision');
     expect(keysOfCopies(cluster).slice(1)).toEqual([live, live]);
   });
 });
