@@ -1,5 +1,7 @@
 /* The layout that all results share: the verdict, the rows, the exceptions, the undo and the next step, with blank lines between them. */
-import type { Candidate } from '../policy/commands/candidate.js';
+import type { Problem } from '../engine/runtime/problem.js';
+import { isNewerData } from '../format/newer-data.js';
+import { offer, type Candidate } from '../policy/commands/candidate.js';
 import { renderNext } from './next.js';
 import type { ChangeView } from './page.js';
 import { joinSections, paragraph } from './prose.js';
@@ -22,9 +24,14 @@ export interface ResultParts {
   readonly exceptions?: string | readonly string[];
   readonly undo?: Candidate | undefined;
   readonly next?: readonly Candidate[];
+  /** The caller prints the errors. If one reports newer data, an upgrade precedes `next`. */
+  readonly errors?: readonly Pick<Problem, 'code'>[];
   /** The rendered steps of a recovery, which follow `next`. */
   readonly steps?: string;
 }
+
+const UPGRADE_FIRST =
+  'Upgrade malachi, and run this command again: a newer server wrote some of the data.';
 
 /** A reading command has no `applied`. */
 export type ResultView = Pick<ChangeView, 'style' | 'willPrompt' | 'previewText'> &
@@ -32,7 +39,8 @@ export type ResultView = Pick<ChangeView, 'style' | 'willPrompt' | 'previewText'
 
 /** A prompt takes the place of the next step. The result after it omits the rows, and any unchanged exception. */
 export function renderResult(parts: ResultParts, view: ResultView): string {
-  const { rows = '', exceptions = '', undo, next = [], steps = '' } = parts;
+  const { rows = '', exceptions = '', undo, errors = [], steps = '' } = parts;
+  const next = [...(errors.some(isNewerData) ? [offer(UPGRADE_FIRST)] : []), ...(parts.next ?? [])];
   const unseen = [exceptions].flat().filter((one) => !view.previewText?.includes(one));
   const sections = [
     verdictText(parts, view),

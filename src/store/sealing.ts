@@ -4,6 +4,7 @@ import { pathExists, removeIfExists, replaceFile } from '../disk/durable.js';
 import { RefusedError } from '../errors.js';
 import { manifestPath } from '../format/layout/names.js';
 import type { SegmentFiles } from './segment-files.js';
+import { requireKnownManifest } from './newer-manifest.js';
 
 /** Whether the file's `.sealed` marker exists. @throws StorageError */
 export function isSealed(disk: Disk, files: SegmentFiles): boolean {
@@ -17,6 +18,7 @@ export function isSealed(disk: Disk, files: SegmentFiles): boolean {
  * @throws StorageError
  */
 export function writeSeal(disk: Disk, files: SegmentFiles, sidecar: Uint8Array): void {
+  requireKnownManifest(disk, manifestPath(files.logPath));
   // This store does not write manifests, so remove any existing manifest, which may be stale.
   removeIfExists(disk, manifestPath(files.logPath));
   replaceFile(disk, files.sidecarPath, sidecar);
@@ -44,6 +46,7 @@ export function writeMarker(disk: Disk, path: string): void {
  * @throws StorageError
  */
 export function removeCompanions(disk: Disk, files: SegmentFiles): void {
+  requireKnownManifest(disk, manifestPath(files.logPath));
   const paths = [files.sealedPath, files.sidecarPath, manifestPath(files.logPath)];
   const removedPaths = paths.filter((path) => removeIfExists(disk, path));
   if (removedPaths.length > 0) disk.syncDirectory(files.directory);

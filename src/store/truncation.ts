@@ -11,6 +11,7 @@ import { requireRecords } from './recovery.js';
 import { isSealed } from './sealing.js';
 import type { SegmentFiles } from './segment-files.js';
 import type { ScanSettings } from './verification.js';
+import { requireKnownManifest } from './newer-manifest.js';
 
 /** Where to truncate a log file, and the resulting index. */
 export interface TruncationPoint {
@@ -22,10 +23,11 @@ export interface TruncationPoint {
 
 /**
  * Like the server, refuses to truncate a log with declared holes. A manifest declares nothing once its file has
- * another size, so the records after the first hole would become unreadable.
- * @throws RefusedError `ELOSTOFFSETS`; StorageError.
+ * another size, so the records after the first hole would become unreadable. A newer manifest may declare holes too.
+ * @throws RefusedError `ELOSTOFFSETS`, `ENEWER`; StorageError.
  */
 export function requireNoHoles(disk: Disk, { logPath }: SegmentFiles): void {
+  requireKnownManifest(disk, manifestPath(logPath));
   if (!isManifestWithHoles(disk, manifestPath(logPath))) return;
   throw new RefusedError(
     'ELOSTOFFSETS',

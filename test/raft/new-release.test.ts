@@ -77,6 +77,6 @@ test('an unknown command blocks repairs, and no advice asks for more Raft direct
   const { status, stdout } = run('diagnose . --json');
   expect(status).toBe(1);
   expect(schemaViolations(stdout)).toEqual([]);
-  expect(stdout).toContain('Upgrade malachi and diagnose again');
+  expect(stdout).toContain('Upgrade malachi on every host, and diagnose again');
   expect(stdout + repaired.stderr).not.toContain('Raft directories of all nodes');
 });

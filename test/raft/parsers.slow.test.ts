@@ -183,7 +183,7 @@ test('reads entries that cross or exceed the read buffer', () => {
 
 test('reads segment version 1 and rejects version 3', () => {
   expect(readSegment(segmentFile(ENTRIES, 1))).toEqual(BODIES);
-  expect(() => readSegment(segmentFile(ENTRIES, 3))).toThrow('version 3 is not supported');
+  expect(() => readSegment(segmentFile(ENTRIES, 3))).toThrow('the Raft file has version 3');
 });
 
 test('accepts a padded snapshot', () => {

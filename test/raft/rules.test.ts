@@ -31,7 +31,7 @@ function replay(version: number, commands: Buffer[], uncommitted = 0, hasFlagsGr
   const result = readRaftMetadata(
     writeMember('n1', entries, { applied: entries.length - uncommitted, hasFlagsGroup }),
   );
-  expect(result.faults).toEqual([]);
+  if (!kindsOf(result).includes('unknown_rules')) expect(result.faults).toEqual([]);
   return result;
 }
 
@@ -190,8 +190,9 @@ test.each<[string, number, Buffer[]]>([
   ],
   ['a split that the server evidently refused', 0, [OPEN, SPLIT, seal(1, 5), register(2, 15)]],
   ['a registration that the server evidently refused', 0, [register(1, 7), OPEN]],
-])('%s makes the topic uncertain', (_, version, commands) => {
+])('%s makes the topic uncertain', (title, version, commands) => {
   const result = replay(version, commands);
+  expect(result.faults).toMatchObject(title.startsWith('an unknown') ? [{ newer: 'command' }] : []);
   expect(kindsOf(result)).toEqual(['unknown_rules']);
   expect(segmentsOf(result)[0]?.uncertain).toBe('unknown_rules');
 });

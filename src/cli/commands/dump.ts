@@ -92,7 +92,7 @@ export const dumpCommand: CommandSpec<typeof OPTIONS> = {
       'not shown (with --limit, only corruption found before the limit is reached counts)',
     2: 'invalid input',
     3: 'a file could not be read, or a host could not be reached',
-    4: 'unknown log directory format',
+    4: 'unknown log directory format, or a batch from a newer server',
   },
   run: runDump,
 };

@@ -67,7 +67,7 @@ export const inventoryCommand: CommandSpec<typeof OPTIONS> = {
     0: 'every copy was measured',
     2: 'invalid input',
     3: 'a copy could not be measured; it is listed without sizes',
-    4: 'unknown log directory format',
+    4: 'unknown log directory format, or a batch from a newer server',
   },
   run: runInventory,
 };

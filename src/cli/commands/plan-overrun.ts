@@ -47,7 +47,7 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
     1: 'overruns (even if skipped because a replica was not read), short copies, orphaned fences, fenced followers, copies for which a Raft minority has no seal, or no copy could be compared',
     2: 'invalid input',
     3: 'a copy could not be measured, or a host could not be reached',
-    4: 'unknown log directory format',
+    4: 'unknown log directory format, or a batch from a newer server',
   },
   run: runPlanOverrun,
 };

@@ -1,16 +1,29 @@
 /* What one node's Raft directory contains, as plain data. It includes no entries. */
 import type { MemberConfig } from '../../format/raft/config.js';
 import type { LogSummary } from './member-log.js';
+import { newerDataText } from '../../format/newer-data.js';
 
-/** A file that is corrupt, unsupported or unreadable. The message starts with the path. */
+/** A file that is corrupt, newer or unreadable. The message starts with the path. */
 export interface RaftFault {
   readonly path: string;
   readonly message: string;
+  /** Set if nothing is corrupt, but a newer server wrote the file, or a command in the log. */
+  readonly newer?: 'file' | 'command';
 }
 
 export function faultAt(path: string, reason: string): RaftFault {
   return { path, message: `${path}: ${reason}` };
 }
+
+export function newerAt(
+  path: string,
+  finding: string,
+  newer: 'file' | 'command' = 'file',
+): RaftFault {
+  return { ...faultAt(path, newerDataText(finding)), newer };
+}
+
+export const isNewer = ({ newer }: RaftFault): boolean => newer !== undefined;
 
 export const LOG_ENDS = ['end', 'gap', 'corrupt_wal', 'lost_wal'] as const;
 

@@ -7,7 +7,12 @@ import {
   unsignedOf,
   keyOf,
 } from '../../format/raft/term-access.js';
-import { RaftFormatError, TermReader, decodeTerm } from '../../format/raft/term.js';
+import {
+  RaftFormatError,
+  TermReader,
+  decodeTerm,
+  NewerVersionError,
+} from '../../format/raft/term.js';
 import {
   FEATURE_VERSIONS,
   NEWEST_MACHINE_VERSION,
@@ -86,9 +91,16 @@ export class Replay implements EntrySink {
   loadSnapshot({ index, voters, machineVersion }: SnapshotHeader, state: Buffer): void {
     this.voters = voters;
     this.version = machineVersion;
-    const stored = decodeTerm(state);
-    this.state.load(stored, index);
-    loadPositions(this.state, stored, index);
+    try {
+      const stored = decodeTerm(state);
+      this.state.load(stored, index);
+      loadPositions(this.state, stored, index);
+    } catch (error) {
+      // The snapshot has a valid checksum, so a later machine version has changed the shape of the state.
+      if (error instanceof RaftFormatError && machineVersion > NEWEST_MACHINE_VERSION)
+        throw new NewerVersionError(`the snapshot has machine version ${machineVersion}`);
+      throw error;
+    }
   }
 
   add(index: number, term: number, entry: EntryBytes): void {
@@ -98,6 +110,12 @@ export class Replay implements EntrySink {
       this.index = index;
     } catch (error) {
       if (!(error instanceof RaftFormatError)) throw error;
+      // The entry has a valid checksum, so a later machine version has given it another shape.
+      if (this.version > NEWEST_MACHINE_VERSION) {
+        this.#unknownEntry ??= index;
+        this.index = index;
+        return;
+      }
       this.fault = `entry ${index} cannot be decoded: ${error.message}`;
     }
   }

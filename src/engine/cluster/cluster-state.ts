@@ -12,7 +12,7 @@ import { completeMetadata } from '../../policy/metadata/complete-metadata.js';
 import { storedElsewhere } from '../../policy/nodes/start/stored-elsewhere.js';
 import { RaftReplays } from '../raft/raft-replays.js';
 import { findRaftDirectories } from '../raft/raft-sources.js';
-import { isMinority, realPathOf, type RaftState } from '../raft/read-raft.js';
+import { isMinority, realPathOf, type RaftState, dependsOnNewerData } from '../raft/read-raft.js';
 import { readSupplied, snapshotOf } from './metadata.js';
 import type { NodeRoot } from './nodes.js';
 import { withRequiredReleases } from '../../control-plane/assured-rules.js';
@@ -94,10 +94,10 @@ export function suppliedState(snapshot: Snapshot | null, raft: RaftState | null)
 }
 
 export function withOwnState(supplied: ClusterState, separate: RaftState): ClusterState {
-  const own = ownStateOf(
-    separate,
-    orNull(() => snapshotOf(separate), isExpected),
-  );
+  const replayed = dependsOnNewerData(separate)
+    ? null
+    : orNull(() => snapshotOf(separate), isExpected);
+  const own = ownStateOf(separate, replayed);
   const snapshot =
     supplied.snapshot && own.kind !== 'absent'
       ? completeMetadata(supplied.snapshot, own.snapshot)

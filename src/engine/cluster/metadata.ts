@@ -5,7 +5,7 @@ import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { InvalidInputError, StorageError, isMissing } from '../../errors.js';
 import { topicJson } from '../../control-plane/raft/topic-json.js';
-import { isRaftDirectory } from '../raft/raft-sources.js';
+import { isRaftDirectory, requireKnownRaft } from '../raft/raft-sources.js';
 import { isComplete, isMinority, lastRaftChangeOf, type RaftState } from '../raft/read-raft.js';
 import { RaftReplays } from '../raft/raft-replays.js';
 import { withRequiredReleases } from '../../control-plane/assured-rules.js';
@@ -108,6 +108,7 @@ interface UnreadFile {
 
 function snapshotFrom(files: readonly UnreadFile[], raft: RaftState | null): Snapshot {
   if (raft?.groups.length === 0) {
+    requireKnownRaft(raft.faults);
     const reason = raft.faults[0]?.message ?? 'no Raft group stores topics';
     throw new InvalidInputError(`cannot read the metadata from the Raft state: ${reason}`, 'ERAFT');
   }

@@ -39,6 +39,7 @@ import { requireSpace, spaceForChange, writeOf } from './space.js';
 import { requireWritableSteps } from './writable.js';
 import type { LockedVolume } from './write-session.js';
 import { requireNoDeclaredHoles } from '../copies/declared-holes.js';
+import { requireKnownManifests } from '../reading/newer-files.js';
 
 /** A copy and its file listing at the time of the assessment. */
 type ListedCopy = Pick<CopyToBackUp, 'logRoot' | 'directory' | 'presentFiles'>;
@@ -86,7 +87,7 @@ export interface ChangeOptions {
  *
  * @param verify checks the changed copy. If it throws, the intent marker stays in place.
  * @returns the quarantine entry.
- * @throws RefusedError `EINUSE`, `EUNCHECKED`, `EOUTDATED`: the copy is unchanged, and no new entry
+ * @throws RefusedError `EINUSE`, `EUNCHECKED`, `EOUTDATED`, `ENEWER`: the copy is unchanged, and no new entry
  *   or prepared file remains.
  * @throws StorageError
  */
@@ -106,6 +107,7 @@ export function changeCopy(
   if ('permit' in copy) requirePermit(copy);
 
   try {
+    requireKnownManifests(disk, directory, copy.presentFiles);
     // A change with a permit has had its seal compared with the manifests.
     if (!('permit' in copy)) requireNoDeclaredHoles(disk, directory, copy.presentFiles);
     requireWritableSteps(disk, directory, changes);
@@ -172,6 +174,7 @@ export function resumeChange(
   verify?: () => void,
 ): void {
   requirePermit(copy);
+  requireKnownManifests(disk, copy.directory, copy.presentFiles);
   requireUntouched(disk, volume, copy);
   if (entry !== null) run?.resume(disk, entry);
 

@@ -6,6 +6,7 @@ import { REPAIRING_MARKER, RESTORING_MARKER, SETTLING_MARKER } from '../../forma
 import { listWithIntentMarkers, type CopyListing } from './copy-directory.js';
 import type { FileTarget } from './file-targets.js';
 import { logRootOfCopy } from './log-root.js';
+import { requireKnownManifests } from '../reading/newer-files.js';
 
 /** The location of a copy to change. Symlinks are resolved in its parent directories only. */
 export interface CopyPlace {
@@ -40,11 +41,12 @@ const UNFINISHED: Readonly<Record<string, string>> = {
 /**
  * Lists a copy that is about to be changed.
  *
- * @throws RefusedError `ELINK`, `EBADNAME`, or `EUNFINISHED` if another command was interrupted.
+ * @throws RefusedError `ELINK`, `EBADNAME`, `ENEWER`, or `EUNFINISHED` if another command was interrupted.
  * @throws StorageError
  */
 export function listPlace(disk: Disk, { logRoot, directory }: CopyPlace): CopyListing {
   const listing = listWithIntentMarkers(disk, logRoot, directory);
+  requireKnownManifests(disk, directory, listing.presentFiles);
   requireNotInterrupted(directory, listing.intentMarkers);
   return listing;
 }

@@ -5,7 +5,6 @@ import { pathExists } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
 import {
-  KNOWN_FORMAT,
   formatMarkerFault,
   parseFormatMarker,
   type FormatVerdict,
@@ -14,6 +13,7 @@ import { FORMAT_MARKER, mayHoldCopies } from '../../format/layout/names.js';
 import type { Problem } from '../runtime/problem.js';
 import { MARKER_LIMIT_BYTES, bootProblem } from './boot-markers.js';
 import { isAboveLogRoot } from './find-volumes.js';
+import { refuseNewerData } from '../../format/newer-data.js';
 
 export { logRootOfCopy, withoutShard } from '../../format/layout/names.js';
 
@@ -45,7 +45,7 @@ export function readFormat(disk: Disk, root: string): FormatMarker | null {
  * Validates a log directory's `malachi.format`, if it exists.
  *
  * @returns defects that prevent a node from starting but do not prevent reading.
- * @throws RefusedError `EFORMAT` if the format is too new or the marker has no format number.
+ * @throws RefusedError `ENEWER` if the format is too new, `EFORMAT` if the marker has no format number.
  */
 export function checkFormat(disk: Disk, root: string, marker = readFormat(disk, root)): Problem[] {
   if (!marker) return [];
@@ -57,10 +57,10 @@ export function checkFormat(disk: Disk, root: string, marker = readFormat(disk, 
     );
   }
   if (verdict.kind === 'too_new') {
-    const release = verdict.requires === null ? 'a newer release' : `release ${verdict.requires}`;
-    throw refusedFormat(
-      root,
-      `${FORMAT_MARKER} has format ${verdict.format}, expected at most ${KNOWN_FORMAT}: it requires ${release}`,
+    const release = verdict.requires === null ? '' : ` of server release ${verdict.requires}`;
+    throw refuseNewerData(
+      join(root, FORMAT_MARKER),
+      `the log directory has format ${verdict.format}${release}`,
     );
   }
   const fault = marker.isPlain

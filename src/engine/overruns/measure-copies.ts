@@ -22,6 +22,7 @@ import type { Progress } from '../runtime/progress.js';
 import { markStrayOverruns } from './mark-strays.js';
 import { observeSituation } from './observe-cluster.js';
 import type { MeasuredNode, OverrunInputs } from './overrun-inputs.js';
+import { requireKnownRaft, newerMetadataProblems } from '../raft/raft-sources.js';
 
 /** An inventory file has only the sizes. */
 type SuppliedNode = NodeCopies & Partial<Pick<MeasuredNode, 'settling' | 'hasLogicalSizes'>>;
@@ -94,14 +95,21 @@ export async function measureCopies(
     skippedExpired,
     supplied,
     listings,
-    errors: [...selection.errors, ...selectedErrors, ...remote.errors],
+    errors: [
+      ...newerMetadataProblems(state.raft),
+      ...selection.errors,
+      ...selectedErrors,
+      ...remote.errors,
+    ],
   };
 }
 
 function loadMetadata(disk: Disk, inputs: OverrunInputs): Pick<Measurement, 'state' | 'metadata'> {
   const state = inputs.metadata.length > 0 ? readClusterState(disk, inputs, inputs.nodes) : null;
-  if (!state?.snapshot) throw new NoMetadataError();
-  return { state, metadata: state.snapshot };
+  if (state?.snapshot) return { state, metadata: state.snapshot };
+
+  requireKnownRaft(readClusterState(disk, inputs, inputs.nodes).separate?.faults ?? []);
+  throw new NoMetadataError();
 }
 
 function loadInventory(disk: Disk, name: string, metadata: Snapshot) {

@@ -2,7 +2,12 @@
 import { dirname } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import { commitmentOf, compareLogs } from '../../control-plane/raft/commitment.js';
-import type { RaftFault, RaftNode } from '../../control-plane/raft/node-state.js';
+import {
+  newerAt,
+  type RaftFault,
+  type RaftNode,
+  isNewer,
+} from '../../control-plane/raft/node-state.js';
 import type { ReplayResult } from '../../control-plane/raft/replay.js';
 import {
   describeTopic,
@@ -19,6 +24,7 @@ import type { NodeReading } from './node-directory.js';
 import { countSegments } from './replay-members.js';
 import type { DeletedSegment } from '../../control-plane/listed-segment.js';
 import { isMajority } from '../../basics/majority.js';
+import { NEWEST_MACHINE_VERSION } from '../../control-plane/raft/command-shapes.js';
 
 export interface RaftGroup {
   readonly name: string;
@@ -83,7 +89,8 @@ export function combineMembers(
   const byGroup = Map.groupBy(members.sort(compareLogs), ({ group }) => group);
   const uncertainties: RaftUncertainty[] = [];
   const { conflicts } = compareGroups(nodes);
-  const results = [...replay([...byGroup.values()])].map(([member, result]) =>
+  const replays = [...replay([...byGroup.values()])];
+  const results = replays.map(([member, result]) =>
     describeGroup(
       member,
       result,
@@ -94,7 +101,8 @@ export function combineMembers(
   );
   for (const [group, candidates] of byGroup) {
     const message = 'no member is intact, so the topics of this group are missing';
-    if (!candidates.some(isIntact)) uncertainties.push({ kind: 'outdated', group, message });
+    const kind = candidates.some(hasNewerFile) ? 'unknown_rules' : 'outdated';
+    if (!candidates.some(isIntact)) uncertainties.push({ kind, group, message });
   }
   const claims = Map.groupBy(
     results.flatMap(({ topics }) => topics),
@@ -111,12 +119,29 @@ export function combineMembers(
         [...readings, ...members].flatMap(({ faults }) => faults),
         ({ message }) => message,
       ).values(),
-    ].map((same) => itemAt(same, 0)),
+    ]
+      .map((same) => itemAt(same, 0))
+      .concat(replays.flatMap(([member, result]) => newerCommands(member, result))),
     conflicts: conflicts.map(({ path, message }) => ({ path, message })),
     nodes,
     deleted: results.flatMap(({ deleted }) => deleted),
     uncommitted: new Map(results.map(({ group, uncommitted }) => [group.name, uncommitted])),
   };
+}
+
+const hasNewerFile = ({ faults }: Member): boolean => faults.some(isNewer);
+
+/** The finding about the commands that the server may have applied, but that the replay could not. */
+function newerCommands(
+  { directory }: Member,
+  { unknownRules, version, topics }: ReplayResult,
+): RaftFault[] {
+  const hasUnknownArgument =
+    version > NEWEST_MACHINE_VERSION && topics.some(({ isDisputed }) => isDisputed);
+  const finding = unknownRules ?? (hasUnknownArgument ? 'a command has an unknown argument' : null);
+  return finding === null
+    ? []
+    : [newerAt(directory, `${finding} (machine version ${version})`, 'command')];
 }
 
 /** One group's version of a topic. */
@@ -143,9 +168,11 @@ function describeGroup(
     uncertainties.push({ kind, group, message });
     return kind;
   };
-  const [groupWide = null] = groupDoubts(source, replay, members, { replaced, isOutdated }).map(
-    ([kind, message]) => report(kind, message),
-  );
+  const [groupWide = null] = groupDoubts(source, replay, members, {
+    replaced,
+    isOutdated,
+    hasMajority,
+  }).map(([kind, message]) => report(kind, message));
   if (replay.lastChange > committedIndex)
     report(
       'uncommitted',
@@ -191,7 +218,11 @@ function groupDoubts(
   { node, log }: Member,
   replay: ReplayResult,
   members: readonly Member[],
-  { replaced, isOutdated }: { replaced: RaftFault | undefined; isOutdated: boolean },
+  {
+    replaced,
+    isOutdated,
+    hasMajority,
+  }: { replaced: RaftFault | undefined; isOutdated: boolean; hasMajority: boolean },
 ): (readonly [Uncertainty, string])[] {
   const { voters, unknownRules } = replay;
   const intact = members.filter(isIntact);
@@ -202,6 +233,13 @@ function groupDoubts(
   const unrelated = members.find((member) => member.log.isUnrelatedTo(log));
   return [
     unknownRules !== null && doubt('unknown_rules', unknownRules),
+    // Those files can have any command, including one that changes a committed seal.
+    !hasMajority &&
+      members.some(hasNewerFile) &&
+      doubt(
+        'unknown_rules',
+        'without the members that have newer files, the others are no majority',
+      ),
     isOutdated &&
       doubt('outdated', `entries after ${log.lastIndex} were applied, but no intact log has them`),
     unrelated &&

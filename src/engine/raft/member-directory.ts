@@ -2,7 +2,7 @@
 import { basename, join } from 'node:path';
 import type { MemberProgress } from '../../control-plane/raft/commitment.js';
 import { MemberLog } from '../../control-plane/raft/member-log.js';
-import { faultAt, type RaftFault } from '../../control-plane/raft/node-state.js';
+import { faultAt, type RaftFault, newerAt } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile, withBoundedFile } from '../../disk/file-source.js';
 import { StorageError, hasCode, isMediaError, unlessMissing } from '../../errors.js';
@@ -15,7 +15,7 @@ import {
   type EntrySink,
 } from '../../format/raft/log-files.js';
 import { parseSnapshot } from '../../format/raft/state-files.js';
-import { MAX_TERM_BYTES, RaftFormatError } from '../../format/raft/term.js';
+import { MAX_TERM_BYTES, RaftFormatError, NewerVersionError } from '../../format/raft/term.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { BLOCK_BYTES } from '../../policy/advice/plan/plan.js';
@@ -37,6 +37,13 @@ export interface Member extends MemberConfig, MemberProgress {
 }
 
 export const isIntact = ({ faults }: Member): boolean => faults.length === 0;
+
+/** A later `ra` may keep the snapshots of all members in this directory. */
+export const SNAPSHOT_STORE = 'snapshot_store';
+
+export function snapshotStoreFault(path: string): RaftFault {
+  return newerAt(path, 'the Raft directory has a shared snapshot store');
+}
 
 export const BLANK_HEADER = 'the file has only a header of zeros';
 export const MAX_CONFIG_BYTES = 64 * 1024;
@@ -60,6 +67,10 @@ export function orFault<T>(path: string, faults: RaftFault[], read: () => T): T 
   } catch (error) {
     if (!(error instanceof RaftFormatError || error instanceof StorageError)) throw error;
     const { message } = error;
+    if (error instanceof NewerVersionError) {
+      faults.push(newerAt(path, message));
+      return null;
+    }
     const fault = error instanceof StorageError ? { path, message } : faultAt(path, message);
     if (error instanceof StorageError) storageFaults.add(fault);
     if (isAccessError(error)) accessFaults.add(fault);

@@ -5,6 +5,7 @@ import {
   type MemberState,
   type RaftFault,
   type RaftNode,
+  isNewer,
 } from '../../control-plane/raft/node-state.js';
 import type { Membership } from '../../control-plane/raft/surviving-log.js';
 import type { Disk } from '../../disk/disk.js';
@@ -23,6 +24,8 @@ import {
   type Member,
   type MemberSink,
   type MemberSnapshot,
+  SNAPSHOT_STORE,
+  snapshotStoreFault,
 } from './member-directory.js';
 import { countSegments, replayGroups } from './replay-members.js';
 import { isMetaRow, isNamesRow, readTable } from './node-tables.js';
@@ -237,8 +240,10 @@ class NodeReader {
 
   #open(directory: string): LogCheck | null {
     const [uid, path] = [basename(directory), join(directory, 'config')];
-    if (uid === 'snapshot_store') {
-      this.#metadataFaults.push(faultAt(directory, 'shared snapshot stores are not supported'));
+    if (uid === SNAPSHOT_STORE) {
+      const fault = snapshotStoreFault(directory);
+      this.#metadataFaults.push(fault);
+      this.#bootFaults.push(fault);
       return null;
     }
     const faults: RaftFault[] = [];
@@ -254,6 +259,8 @@ class NodeReader {
     if (!opened) return null;
     const { config, snapshot } = opened;
     const { log, snapshotPath } = snapshot;
+    // The node would load a newer snapshot, whereas it skips a corrupt one.
+    faults.push(...snapshot.skipped.filter(isNewer));
     const saved = this.#tables.progress.get(uid);
     const applied = Math.max(snapshot.applied, Number(saved?.applied ?? log.base));
     const progress = { log, applied, term: saved?.term ?? null };

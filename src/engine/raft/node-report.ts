@@ -75,5 +75,9 @@ function withPrefix<T extends { readonly directory: string }>(prefix: string, it
 }
 
 function located(prefix: string, faults: readonly RaftFault[]): RaftFault[] {
-  return faults.map(({ path, message }) => ({ path: prefix + path, message: prefix + message }));
+  return faults.map((fault) => ({
+    ...fault,
+    path: prefix + fault.path,
+    message: prefix + fault.message,
+  }));
 }

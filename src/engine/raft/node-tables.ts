@@ -16,7 +16,8 @@ export function readTable(disk: Disk, path: string, isValid: (row: DetsRow) => b
   const bytes = orFault(path, faults, () =>
     unlessMissing(() => readSmallFile(disk, path, MAX_DETS_BYTES)),
   );
-  const { rows, fault } = bytes ? parseDets(bytes) : { rows: [], fault: null };
+  const table = bytes && orFault(path, faults, () => parseDets(bytes));
+  const { rows, fault } = table ?? { rows: [], fault: null };
   const reason = fault ?? (rows.every(isValid) ? null : 'a row is corrupt');
   if (reason !== null) faults.push(faultAt(path, reason));
   return { path, rows: rows.filter(isValid), faults, isMissing: !bytes && faults.length === 0 };

@@ -1,13 +1,14 @@
 import { basename, join } from 'node:path';
-import type { RaftFault } from '../../control-plane/raft/node-state.js';
+import { isNewer, type RaftFault } from '../../control-plane/raft/node-state.js';
 import { versionWarnings } from '../../control-plane/raft/version-warnings.js';
 import type { Disk } from '../../disk/disk.js';
-import { isStorageError, orNull, unlessMissing } from '../../errors.js';
+import { isStorageError, orNull, unlessMissing, RefusedError } from '../../errors.js';
 import type { NodeRoot } from '../cluster/nodes.js';
 import type { Problem } from '../runtime/problem.js';
-import { raftNodeDirectories, type RaftMetadata } from './read-raft.js';
+import { raftNodeDirectories, type RaftMetadata, dependsOnNewerData } from './read-raft.js';
 import { logRootOn, raftParentsOf } from '../copies/find-volumes.js';
 import { interruptedPlanOn } from '../copies/plan-traces.js';
+import { NEWER_DATA } from '../../format/newer-data.js';
 
 /** Whether a path is a Raft directory, or the directory of one node in it. */
 export function isRaftDirectory(disk: Disk, path: string): boolean {
@@ -84,11 +85,27 @@ export function interruptedPlansOf(
   return [...new Map(problems.map((problem) => [problem.path, problem])).values()];
 }
 
-/** The problem code of a `RaftFault`. */
+/** The problem code of a `RaftFault`, unless it reports newer data. */
 export const RAFT_FAULT = 'ERAFT';
 
 export function faultProblems(faults: readonly RaftFault[]): Problem[] {
-  return faults.map((fault) => ({ ...fault, code: RAFT_FAULT, exitCode: 1 }));
+  return faults.map(({ path, message, newer }) => ({
+    path,
+    message,
+    code: newer ? NEWER_DATA : RAFT_FAULT,
+    exitCode: 1,
+  }));
+}
+
+/** The findings of every command that takes its metadata from this Raft state, if newer data leaves that uncertain. */
+export function newerMetadataProblems(raft: RaftMetadata | null): Problem[] {
+  return raft && dependsOnNewerData(raft) ? faultProblems(raft.faults.filter(isNewer)) : [];
+}
+
+/** @throws RefusedError `ENEWER` if any of the faults reports newer data. */
+export function requireKnownRaft(faults: readonly RaftFault[]): void {
+  const newer = faults.find(isNewer);
+  if (newer) throw new RefusedError(NEWER_DATA, newer.message);
 }
 
 /** Describes what limits the result, one sentence per line. */

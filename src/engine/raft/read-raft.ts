@@ -14,6 +14,7 @@ import { replayGroups } from './replay-members.js';
 import { nodeDirectoriesIn } from './sibling-directories.js';
 import { larger } from '../../basics/bigints.js';
 import { RAFT_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
+import { isNewer } from '../../control-plane/raft/node-state.js';
 
 export type { RaftGroup, RaftMetadata, RaftState } from './combine-members.js';
 
@@ -79,6 +80,15 @@ export function isComplete({ faults, conflicts, uncertainties, groups }: RaftSta
     faults.length + conflicts.length + uncertainties.length === 0 &&
     groups.every(({ hasMajority }) => hasMajority)
   );
+}
+
+/**
+ * Whether newer data leaves the metadata uncertain: the replay has skipped a command, or newer files hide the majority.
+ * The result then neither confirms nor contradicts a snapshot. Example: a later release seals with a new command, so
+ * the replay lists a sealed segment as active.
+ */
+export function dependsOnNewerData({ faults, uncertainties }: RaftMetadata): boolean {
+  return faults.some(isNewer) && uncertainties.some(({ kind }) => kind === 'unknown_rules');
 }
 
 /** The time of the last change to a topic, in epoch milliseconds; `null` if unknown. */

@@ -12,7 +12,7 @@ import { parseConfig, sharedSettings } from '../../format/raft/config.js';
 import { salvageSegment, type SalvageSink } from '../../format/raft/salvage-log.js';
 import { salvageWal } from '../../format/raft/salvage-wal.js';
 import { textOf } from '../../format/raft/term-access.js';
-import { RaftFormatError, UnsupportedVersionError } from '../../format/raft/term.js';
+import { RaftFormatError, NewerVersionError } from '../../format/raft/term.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import {
   floorOf,
@@ -21,13 +21,22 @@ import {
   type SurvivingMember,
   type SurvivingSnapshot,
 } from '../../policy/raft/merge/histories.js';
-import { MAX_CONFIG_BYTES, pathsIn, readRaftSnapshot } from './member-directory.js';
+import {
+  MAX_CONFIG_BYTES,
+  pathsIn,
+  readRaftSnapshot,
+  SNAPSHOT_STORE,
+  findSnapshot,
+  snapshotStoreFault,
+} from './member-directory.js';
 import { START_MARKER } from './node-directory.js';
 import { isMetaRow, readTable, registeredGroups } from './node-tables.js';
+import { refuseNewerData } from '../../format/newer-data.js';
+import { requireKnownRaft } from './raft-sources.js';
 
 /**
  * @param caches by group, shared between the nodes.
- * @throws RefusedError `ERAFT` for an unknown file version; StorageError.
+ * @throws RefusedError `ENEWER` for a newer file, `ERAFT` for a corrupt header; StorageError.
  */
 export function readSurvivors(
   disk: Disk,
@@ -35,12 +44,11 @@ export function readSurvivors(
   directory: string,
   caches: Map<string | undefined, HashCache>,
 ): SurvivingMember[] {
-  if (pathExists(disk, join(directory, 'snapshot_store')))
-    throw refuseRebuild(`${node} has a shared snapshot store, which is not supported`);
   const groups = registeredGroups(disk, directory);
   const { rows } = readTable(disk, join(directory, 'meta.dets'), isMetaRow);
   const progress = new Map(rows.map((row) => [textOf(row[0]), row]));
   const homes = pathsIn(disk, directory).filter((path) => realDirectory(disk, path) !== null);
+  requireKnownStateFiles(disk, directory, homes);
   const nodeUids = [...new Set([...homes.map((home) => basename(home)), ...groups.keys()])];
   const members = nodeUids.map((uid) => {
     const home = join(directory, uid);
@@ -61,7 +69,7 @@ export function readSurvivors(
       term,
       applied: Math.max(applied, ...snapshots.map(indexInName)),
       isRegistered: group === groups.get(uid),
-      snapshot: newestSnapshot(disk, node, snapshots),
+      snapshot: newestSnapshot(disk, snapshots),
       log: new SurvivingLog(term, cache),
     };
   });
@@ -83,6 +91,20 @@ export function readSurvivors(
   return members;
 }
 
+/** The other readers skip what they cannot parse, and a rebuild would then replace it. */
+function requireKnownStateFiles(disk: Disk, directory: string, homes: readonly string[]): void {
+  requireKnownRaft([
+    ...['names.dets', 'meta.dets'].flatMap(
+      (name) => readTable(disk, join(directory, name), () => true).faults,
+    ),
+    ...homes.flatMap((home) =>
+      basename(home) === SNAPSHOT_STORE
+        ? snapshotStoreFault(home)
+        : findSnapshot(disk, home).skipped,
+    ),
+  ]);
+}
+
 /** Passes the intact entries of a segment or WAL to the sinks, which are keyed by uid. */
 export function salvageFile(
   disk: Disk,
@@ -98,23 +120,23 @@ export function salvageFile(
       else if (sink) salvageSegment(source, floorOf(snapshot), sink);
     });
   } catch (error) {
-    throw error instanceof RaftFormatError ? unsupported(node, path, error) : error;
+    throw error instanceof RaftFormatError ? refusalOfFile(node, path, error) : error;
   }
 }
 
-function unsupported(node: string, path: string, { message }: RaftFormatError): Error {
-  const name = join(basename(dirname(path)), basename(path));
+function refusalOfFile(node: string, path: string, error: RaftFormatError): Error {
+  const name = `${node}: ${join(basename(dirname(path)), basename(path))}`;
+  if (error instanceof NewerVersionError) return refuseNewerData(name, error.message);
   return refuseRebuild(
-    `${node}: ${name}: ${message}. Upgrade malachi. ${DATA_LOSS}if the file is corrupt, move it out of ra/. The rebuild then lacks whatever no other member has`,
+    `${name}: ${error.message}. ${DATA_LOSS}move the file out of ra/. The rebuild then lacks whatever no other member has`,
   );
 }
 
 /** Returns `null` if the file is missing or corrupt. */
-function unlessCorrupt<T>(node: string, path: string, read: () => T): T | null {
+function unlessCorrupt<T>(read: () => T): T | null {
   try {
     return read();
   } catch (error) {
-    if (error instanceof UnsupportedVersionError) throw unsupported(node, path, error);
     const isDamage = [isMissing, isMediaError, hasCode('EFBIG')].some((matches) => matches(error));
     if (isDamage || error instanceof RaftFormatError) return null;
     throw error;
@@ -123,7 +145,7 @@ function unlessCorrupt<T>(node: string, path: string, read: () => T): T | null {
 
 function readOwnConfig(disk: Disk, node: string, home: string) {
   const path = join(home, 'config');
-  return unlessCorrupt(node, path, () => {
+  return unlessCorrupt(() => {
     const bytes = readSmallFile(disk, path, MAX_CONFIG_BYTES);
     const { config, fault, isAdmitted } = parseConfig(bytes, basename(home));
     if (fault !== null || config.node !== node) return null;
@@ -141,14 +163,10 @@ function indexInName(directory: string): number {
   return parseInt(/_([\dA-F]{16})$/i.exec(directory)?.[1] ?? '0', 16);
 }
 
-function newestSnapshot(
-  disk: Disk,
-  node: string,
-  directories: readonly string[],
-): SurvivingSnapshot | null {
+function newestSnapshot(disk: Disk, directories: readonly string[]): SurvivingSnapshot | null {
   for (const directory of directories.toSorted((a, b) => indexInName(b) - indexInName(a))) {
     const path = join(directory, 'snapshot.dat');
-    const header = unlessCorrupt(node, path, () => readRaftSnapshot(disk, path).header);
+    const header = unlessCorrupt(() => readRaftSnapshot(disk, path).header);
     if (header) return { ...header, directory };
   }
   return null;

@@ -3,7 +3,7 @@ import type { Interruptible } from '../../basics/interruptible.js';
 import { itemAt, sumOf } from '../../basics/lists.js';
 import type { LostStretch } from '../../control-plane/lost-offsets.js';
 import type { Disk } from '../../disk/disk.js';
-import { withFile } from '../../disk/file-source.js';
+import { withFile, type FileSource } from '../../disk/file-source.js';
 import { keyPosition } from '../../format/digest/key-position.js';
 import { formatOf } from '../../format/frame-format.js';
 import { DamagedRecords } from '../../format/frame/damaged-record.js';
@@ -36,6 +36,9 @@ import { declaredHolesOf } from '../copies/declared-holes.js';
 import { findManifest } from './check-manifest.js';
 import { RecordDigests } from './record-digests.js';
 import { withLogFile } from './scan-log-file.js';
+import { requireKnownBatches } from './newer-files.js';
+import { manifestPath } from '../../format/layout/names.js';
+import { requireKnownManifest } from '../../store/newer-manifest.js';
 
 const KEY_AT = FRAME_HEADER_BYTES + KEY_LENGTH_AT + 4;
 const FLAGS_AT = FRAME_HEADER_BYTES + KEY_LENGTH_AT - 1;
@@ -102,6 +105,7 @@ export function* readCopyEvidence(
 
 function readSidecars(disk: Disk, { sealed = false, manifested = false, ...rest }: EvidenceFile) {
   const file = { ...rest, sealed, manifested };
+  if (manifested) requireKnownManifest(disk, manifestPath(file.path));
   const bytes = findManifest(disk, file, true);
   const holes = declaredHolesOf(disk, file, { manifest: bytes });
   return { ...file, manifest: parseManifest(bytes), holes };
@@ -138,13 +142,14 @@ function timestampAt(source: ByteSource, position: number): bigint {
 }
 
 function* readFile(
-  source: ByteSource,
+  source: FileSource,
   kernel: FrameKernel,
   baseOffset: bigint,
   tally: Tally,
 ): Interruptible<void> {
   const format = formatOf(source);
   const scan = yield* scanRuns(source, kernel, { number: 0, baseOffset, format });
+  yield* requireKnownBatches(source.path, source, scan.stored);
   const { view } = scan;
   const damaged = new DamagedRecords(view);
   let before = tally.beginFile(baseOffset, format.name === 'batch');

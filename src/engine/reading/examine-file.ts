@@ -27,6 +27,7 @@ import type { ScanState } from '../../format/kernel/scan-state.js';
 import type { DeclaredHole } from '../../format/sidecar/holes.js';
 import { declaredHolesOf } from '../copies/declared-holes.js';
 import { locateHoles } from './locate-holes.js';
+import { newerManifestOf, requireKnownBatches } from './newer-files.js';
 
 export interface Examination {
   /** The rules that classify the tail. */
@@ -45,7 +46,7 @@ export interface Examination {
 
 export interface ExaminedFile {
   readonly facts: FileFacts;
-  /** A problem for each sidecar that could not be read. */
+  /** A problem for each sidecar that could not be read, or is newer. */
   readonly problems: readonly Problem[];
   /** The scan, for judging its tail by other rules. */
   readonly reading: LogFileReading;
@@ -56,7 +57,7 @@ export interface ExaminedFile {
  * derive from this result. The caller must check for concurrent writes. Periodically yields the
  * position reached.
  *
- * @throws StorageError if the log file cannot be read.
+ * @throws StorageError if the log file cannot be read; RefusedError `ENEWER` for a newer batch.
  */
 export function* examineFile(
   disk: Disk,
@@ -88,6 +89,7 @@ export function* examineFile(
     ...options.listeners,
     ...(builder && { sidecar: builder }),
   });
+  yield* requireKnownBatches(target.path, source, reading);
   const { validBytes, state } = reading;
   const verdict = judgeTail(source, reading, { rules: options.rules, sealed });
   const { halt, tail, classification } = verdict;
@@ -161,7 +163,7 @@ interface Sidecars {
 
 /**
  * The scan rebuilds each sidecar that exists, so that one pass over the file checks them all.
- * @param problems receives the error if the manifest cannot be read.
+ * @param problems receives the error if the manifest cannot be read, or is newer.
  */
 function findSidecars(
   disk: Disk,
@@ -170,7 +172,10 @@ function findSidecars(
   problems: Problem[],
 ): Sidecars {
   const index = target.indexed ? findIndex(disk, target.path, fileBytes) : null;
-  const manifest = orProblem(manifestPath(target.path), problems, () => findManifest(disk, target));
+  const onDisk = orProblem(manifestPath(target.path), problems, () => findManifest(disk, target));
+  const newer = newerManifestOf(disk, target, onDisk);
+  if (newer) problems.push(newer);
+  const manifest = newer ? null : onDisk;
   return {
     index,
     builder: index && builderLike(index),

@@ -16,6 +16,7 @@ import { rulesOfCopy } from '../../store/node-release.js';
 import type { LogFile } from '../copies/copy-files.js';
 import { findIndex } from './check-index.js';
 import { findManifest, isBadManifest } from './check-manifest.js';
+import { newerManifestOf, requireKnownBatches } from './newer-files.js';
 
 export interface ProbedFile {
   /** The logical size. It is 0 with a fault. */
@@ -44,9 +45,11 @@ export function probeFileInDetail(
   return withFile(disk, path, (source): ProbedFile => {
     const format = probedFormat(source, rules);
     if (format.countsBySize) return { bytes: source.size };
-    const content = sealed && manifest ? new FileContent() : undefined;
+    const isCompared = sealed && manifest && !newerManifestOf(disk, { path, manifested }, manifest);
+    const content = isCompared ? new FileContent() : undefined;
     const options = { baseOffset, format, parse: false, content };
     const reading = runToEnd(withKernel((kernel) => readLogFile(source, kernel, options)));
+    runToEnd(requireKnownBatches(path, source, reading));
     const index = indexed ? findIndex(disk, path, source.size) : null;
     const { validBytes, logicalBytes, state } = reading;
 

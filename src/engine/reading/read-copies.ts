@@ -48,6 +48,8 @@ import {
 } from './read-in-lockstep.js';
 import { isSealedAroundRot, type Seal } from '../../control-plane/seal.js';
 import { nextOffsetOf, hasInvalidFrames } from '../../policy/common/file-offsets.js';
+import { newerManifestAt } from './newer-files.js';
+import { isNewerData } from '../../format/newer-data.js';
 
 export interface CopiesToRead extends LockstepOptions {
   /** The segment directories. */
@@ -151,6 +153,17 @@ function listCopies(
     });
     return { path, listing, files: [], failures };
   });
+}
+
+/** The findings about the newer batches and manifests of a copy, including a manifest whose log file is missing. */
+export function newerDataIn(disk: Disk, { listing, files, failures }: ReadCopy): Problem[] {
+  const orphans = listing?.problems.filter(isMissingLog) ?? [];
+  return [
+    // The other files are still read, so the refusal of one is only a finding.
+    ...failures.filter(isNewerData).map((failure) => ({ ...failure, exitCode: 1 as const })),
+    ...files.flatMap(({ newerManifest }) => newerManifest ?? []),
+    ...orphans.flatMap(({ path }) => newerManifestAt(disk, path) ?? []),
+  ];
 }
 
 /** Returns the copy's runs of intact records. */

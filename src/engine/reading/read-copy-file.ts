@@ -32,6 +32,7 @@ import { locateHoles, type LossInFile } from './locate-holes.js';
 import { summaryOfScan } from './check-manifest.js';
 import type { LogFileReading } from '../../format/scan/read-log-file.js';
 import type { SidecarBuilder } from '../../format/sidecar/sidecar.js';
+import { requireKnownBatches } from './newer-files.js';
 
 /** The parameters for scanning one file of a copy or donor. */
 export interface CopyFileToRead extends TailContext {
@@ -119,6 +120,7 @@ export function* readCopyFile(
     },
   });
   const { stored, shown, view, runs, filled, unreadablePosition } = scan;
+  yield* requireKnownBatches(path, file, stored);
   const storedClass = classOfTail(source, stored, request);
   const isDamaged = isDamage(storedClass);
   const badIndex = !isDamaged && isBadIndex(index, sidecar, source, stored);

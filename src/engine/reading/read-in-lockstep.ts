@@ -33,6 +33,7 @@ import { NO_HOLES, type DeclaredHole } from '../../format/sidecar/holes.js';
 import type { LossInFile } from './locate-holes.js';
 import { declaredHolesOf } from '../copies/declared-holes.js';
 import { nextOffsetOf } from '../../policy/common/file-offsets.js';
+import { newerManifestOf } from './newer-files.js';
 
 export interface FileToRead extends Omit<LogFile, 'baseOffset'> {
   /** `null` if the file name has no base offset. */
@@ -62,6 +63,8 @@ export interface ReadFile extends Pick<CopyFileReading, 'scanned' | 'runs' | 'di
   readonly unread: Problem | null;
   /** Why the sidecar index could not be read. */
   readonly unreadIndex: Problem | null;
+  /** The file was read as if it had no manifest, because that is newer. */
+  readonly newerManifest: Problem | null;
 }
 
 export interface LockstepOptions {
@@ -84,6 +87,7 @@ interface OpenedFile extends FileReadRequest {
   readonly source: FileSource;
   readonly index: FoundIndex | null;
   readonly manifest: Uint8Array | null;
+  readonly newerManifest: Problem | null;
   readonly declared: readonly DeclaredHole[];
   diff: (FileDiff & { readonly deviations: Deviation[] }) | null;
 }
@@ -144,7 +148,9 @@ function open(
   { tolerant = false }: LockstepOptions,
 ): OpenedFile | null {
   try {
-    const manifest = findManifest(disk, file, tolerant);
+    const onDisk = findManifest(disk, file, tolerant);
+    const newerManifest = newerManifestOf(disk, file, onDisk);
+    const manifest = newerManifest ? null : onDisk;
     const source = FileSource.open(disk, file.path);
     const index = file.indexed ? findIndex(disk, file.path, source.size) : null;
     const { baseOffset } = file;
@@ -152,7 +158,7 @@ function open(
       baseOffset === null
         ? NO_HOLES
         : declaredHolesOf(disk, { ...file, baseOffset }, { manifest, fileBytes: source.size });
-    return { ...file, source, index, manifest, declared, diff: null };
+    return { ...file, source, index, manifest, newerManifest, declared, diff: null };
   } catch (error) {
     file.onFailed(toProblem(file.path, error));
     return null;
@@ -250,7 +256,7 @@ function* scanLead(
 /** Applies the reading of the lead to a file with the same contents. Their sidecars may differ. */
 function readFileOf(
   disk: Disk,
-  { path, sealed, index, manifest, declared, diff, source }: OpenedFile,
+  { path, sealed, index, manifest, newerManifest, declared, diff, source }: OpenedFile,
   lead: OpenedFile,
   reading: CopyFileReading,
   tolerantSource: TolerantSource | null,
@@ -293,6 +299,7 @@ function readFileOf(
       !sealed &&
       tornBy.length > 0 &&
       possibleRules(disk, dirname(path)).some((rules) => tornBy.includes(rules)),
+    newerManifest,
     unread: tolerantSource && badSectorsIn(path, tolerantSource),
     unreadIndex:
       index instanceof StorageError && readable.badIndex

@@ -30,7 +30,7 @@ import { orProblem } from '../runtime/problem.js';
 import { unreadable, type CopyReading } from './copy-reading.js';
 import type { FileDigests } from './digester.js';
 import { OpenFiles } from './open-files.js';
-import { flawsOf, type ReadCopy } from './read-copies.js';
+import { flawsOf, type ReadCopy, newerDataIn } from './read-copies.js';
 import type { ReadFile } from './read-in-lockstep.js';
 import { findReplacedOffsets } from './replaced-offsets.js';
 import { isBadSector } from '../runtime/bad-sectors.js';
@@ -44,6 +44,7 @@ import {
 } from '../copies/saved-copies.js';
 import { endOfRecords, nextOffsetOf, startOfRecords } from '../../policy/common/file-offsets.js';
 import { lossIfSealed } from './loss-if-sealed.js';
+import { isNewerData } from '../../format/newer-data.js';
 
 /**
  * Summarises a copy in the form that inventories use. The copy must have been read with digests.
@@ -51,6 +52,16 @@ import { lossIfSealed } from './loss-if-sealed.js';
  * @param substitute the value to report as the copy's digest. Required if records were not hashed.
  */
 export function sumUpCopy(disk: Disk, copy: ReadCopy, substitute?: string): CopyReading {
+  const reading = sumUpFiles(disk, copy, substitute);
+  const newer = newerDataIn(disk, copy);
+  if (newer.length === 0) return reading;
+
+  // An unreadable copy reports only its first error, but no error may hide that the copy must stay as it is.
+  const others = reading.problems.filter((problem) => !isNewerData(problem));
+  return { ...reading, problems: [...newer, ...others] };
+}
+
+function sumUpFiles(disk: Disk, copy: ReadCopy, substitute: string | undefined): CopyReading {
   const { path, listing, files: readings, failures } = copy;
   const errors = readings.flatMap(({ unread, unreadIndex }) => unread ?? unreadIndex ?? []);
   const problems = [...failures, ...errors.filter((error) => !isBadSector(error))].slice(0, 1);

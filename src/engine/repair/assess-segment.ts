@@ -22,7 +22,7 @@ import { logRootOfCopy } from '../copies/log-root.js';
 import { supportsBatches } from '../copies/root-release.js';
 import { checkStrayFiles, strayFileProblems } from '../copies/stray-files.js';
 import { OpenFiles } from '../reading/open-files.js';
-import { readCopiesSteps, type CopiesRead } from '../reading/read-copies.js';
+import { readCopiesSteps, type CopiesRead, newerDataIn } from '../reading/read-copies.js';
 import type { Problem } from '../runtime/problem.js';
 import { gatherSourcesSteps, readablePaths } from './gather-sources.js';
 import type { RepairTask } from './repair-task.js';
@@ -45,6 +45,10 @@ export function* readAndAssessSteps(disk: Disk, task: RepairTask): Interruptible
     hashing: null,
     live: task.runningNodes !== undefined,
   });
+  // A repair decides from all replicas, so one newer copy leaves the whole segment undecided.
+  const [newer] = segmentRead.copies.flatMap((copy) => newerDataIn(disk, copy));
+  if (newer) throw new RefusedError(newer.code, newer.message);
+
   const files = new OpenFiles(disk);
   try {
     const failures = segmentRead.copies.flatMap((copy) => copy.failures);

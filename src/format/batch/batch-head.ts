@@ -21,6 +21,7 @@ export const BATCH_MAGIC = Buffer.from('MB');
 export const BATCH_CHECKSUM_AT = 10;
 export const BATCH_LENGTH_AT = 14;
 export const BATCH_HEADER_BYTES = 18;
+const BATCH_ATTRIBUTES_AT = 19;
 export const BATCH_CODEC_AT = 21;
 export const BATCH_COUNT_AT = 22;
 export const BATCH_ENTRIES_CHECKSUM_AT = 54;
@@ -28,7 +29,7 @@ export const BATCH_ENTRIES_CHECKSUM_AT = 54;
 export const BATCH_FRONT_BYTES = 62;
 export const FIXED_BODY_BYTES = BATCH_FRONT_BYTES - BATCH_HEADER_BYTES;
 const MAX_FRAME_BYTES = 269_484_094;
-const VERSION = 1;
+export const BATCH_VERSION = 1;
 
 /** Indexed by the value of the codec field. */
 export const CODECS = ['none', 'zstd'] as const;
@@ -168,10 +169,42 @@ function headOf(front: Uint8Array, bytes: number): BatchHead {
 }
 
 function faultOf(front: DataView): Halt | null {
-  if (front.getUint8(18) !== VERSION) return 'unknown_version';
-  if (front.getUint16(19) !== 0) return 'bad_attributes';
+  if (front.getUint8(18) !== BATCH_VERSION) return 'unknown_version';
+  if (front.getUint16(BATCH_ATTRIBUTES_AT) !== 0) return 'bad_attributes';
   if (front.getUint32(BATCH_COUNT_AT) === 0) return 'bad_length';
   return front.getUint8(21) < CODECS.length ? null : 'unknown_codec';
+}
+
+/** The header fields that every version of a batch is assumed to keep. */
+export type BatchEnvelope = Pick<BatchHead, 'bytes' | 'checksum'>;
+
+/**
+ * Parses the start of a batch with a later version, attribute or codec; `null` for anything else. The checksum has not
+ * been verified. A later version may arrange its body differently, so only its first byte is read.
+ *
+ * @param front at least 62 bytes that start with the magic, or fewer at the end of the file.
+ */
+export function parseNewerHead(
+  front: Buffer,
+  leftBytes: number,
+): (BatchEnvelope & { readonly field: string }) | null {
+  if (leftBytes <= BATCH_HEADER_BYTES) return null;
+  const bytes = BATCH_HEADER_BYTES + readU32(front, BATCH_LENGTH_AT);
+  if (bytes === BATCH_HEADER_BYTES || bytes > leftBytes) return null;
+
+  const field = newerField(front, bytes);
+  return field === null ? null : { bytes, checksum: readU32(front, BATCH_CHECKSUM_AT), field };
+}
+
+function newerField(front: Buffer, frameBytes: number): string | null {
+  const version = front.readUInt8(BATCH_HEADER_BYTES);
+  if (version > BATCH_VERSION) return `version ${version}`;
+  if (version < BATCH_VERSION || frameBytes < BATCH_FRONT_BYTES) return null;
+
+  const attributes = front.readUInt16BE(BATCH_ATTRIBUTES_AT);
+  if (attributes !== 0) return `attributes ${attributes}`;
+  const codec = front.readUInt8(BATCH_CODEC_AT);
+  return codec < CODECS.length ? null : `codec ${codec}`;
 }
 
 /** Wraps encoded entries in a batch frame. */
@@ -186,7 +219,7 @@ export function frameBatch(
   frame.set(BATCH_MAGIC);
   frame.writeBigUInt64BE(offset, 2);
   frame.writeUInt32BE(FIXED_BODY_BYTES + payload.length, 14);
-  frame.writeUInt8(VERSION, 18);
+  frame.writeUInt8(BATCH_VERSION, 18);
   frame.writeUInt8(CODECS.indexOf(codec), 21);
   frame.writeUInt32BE(content.records, BATCH_COUNT_AT);
   frame.writeBigUInt64BE(content.firstTimestamp, 26);
@@ -203,7 +236,7 @@ export function frameBatch(
 export function batchChecksumMatches(
   window: SlidingWindow,
   position: number,
-  head: BatchHead,
+  head: BatchEnvelope,
 ): boolean {
   let checksum = 0;
   let headerBytes = BATCH_HEADER_BYTES;

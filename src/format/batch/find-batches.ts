@@ -11,6 +11,8 @@ import {
   parseBatchHead,
   batchChecksumMatches,
   type BatchHead,
+  parseNewerHead,
+  type BatchEnvelope,
 } from './batch-head.js';
 import { SlidingWindow } from '../scan/sliding-window.js';
 
@@ -58,7 +60,30 @@ export class BatchSearch {
     return null;
   }
 
-  checksumMatches(position: number, head: BatchHead): boolean {
+  /** Describes the first intact batch at or after `from` that is newer; `null` if there is none. Yields the current position. */
+  *findNewer(from: number): Interruptible<string | null> {
+    const { size } = this.#source;
+    for (let position = from; position + BATCH_HEADER_BYTES < size; yield position) {
+      const leftBytes = size - position;
+      const bytes = this.#window.from(position, Math.min(leftBytes, BATCH_FRONT_BYTES));
+      const at = bytes.indexOf(BATCH_MAGIC);
+      if (at !== 0) {
+        position += at < 0 ? bytes.length - 1 : at;
+        continue;
+      }
+
+      const newer = parseNewerHead(bytes, leftBytes);
+      if (newer && this.checksumMatches(position, newer))
+        return `the batch at byte ${position} has ${newer.field}`;
+
+      // The values inside a known batch are not searched: they can be copies of any frame.
+      const known = parseBatchHead(bytes, leftBytes);
+      position += typeof known === 'string' ? 1 : known.bytes;
+    }
+    return null;
+  }
+
+  checksumMatches(position: number, head: BatchEnvelope): boolean {
     const source = this.#source;
     if (this.#wastedBytes > source.size) {
       this.#table ??= runToEnd(

@@ -1,7 +1,7 @@
 /* Reads the DETS tables `names.dets` and `meta.dets`, and predicts whether Erlang can use them. */
 import { Md5 } from '../digest/md5.js';
 import { elementsOf, keyOf } from './term-access.js';
-import { RaftFormatError, decodeTerm, type Term } from './term.js';
+import { RaftFormatError, decodeTerm, type Term, NewerVersionError } from './term.js';
 
 export type DetsRow = readonly Term[];
 
@@ -27,6 +27,7 @@ const AT = {
   base: 184,
   slotDirectory: 312,
 };
+const DETS_VERSION = 9;
 const HEADER_BYTES = 188;
 const MAGIC = { file: 0x00abcdef, block: 0x12345678, freeList: 0x03abcdef };
 const BLOCK_MAGIC = Buffer.of(0x12, 0x34, 0x56, 0x78);
@@ -40,6 +41,7 @@ const MAX_BLOCK_ROWS = 10_000;
 const REPAIR_CHUNK_BYTES = 8192;
 const COMPRESSED = 80;
 
+/** @throws NewerVersionError */
 export function parseDets(bytes: Buffer): DetsTable {
   try {
     checkHeader(bytes);
@@ -47,7 +49,7 @@ export function parseDets(bytes: Buffer): DetsTable {
     const isClosed = hasRecordedSize(bytes) && u32(bytes, AT.closed) !== 0;
     return { rows: isClosed ? indexedRows(bytes) : scannedRows(bytes), fault: null };
   } catch (error) {
-    if (!(error instanceof RaftFormatError)) throw error;
+    if (!(error instanceof RaftFormatError) || error instanceof NewerVersionError) throw error;
     return { rows: scannedRows(bytes), fault: error.message };
   }
 }
@@ -57,12 +59,18 @@ function checkHeader(bytes: Buffer): void {
     throw new RaftFormatError(`the file is ${bytes.length === 0 ? 'empty' : 'truncated'}`);
   const md5 = new Md5();
   md5.update(bytes.subarray(AT.type, AT.md5));
+  const hasMagic = u32(bytes, AT.magic) === MAGIC.file;
+  const [version, checksum] = [u32(bytes, AT.version), bytes.toString('hex', AT.md5, AT.base)];
+  const isChecked = checksum === md5.digest();
+  if (hasMagic && isChecked && version > DETS_VERSION)
+    throw new NewerVersionError(`the table has version ${version}`);
+
   const isValid =
-    u32(bytes, AT.magic) === MAGIC.file &&
+    hasMagic &&
     u32(bytes, AT.type) === 1 &&
-    u32(bytes, AT.version) === 9 &&
+    version === DETS_VERSION &&
     u32(bytes, AT.keyPosition) === 1 &&
-    [md5.digest(), '0'.repeat(32)].includes(bytes.toString('hex', AT.md5, AT.base)) &&
+    (isChecked || checksum === '0'.repeat(32)) &&
     !(hasRecordedSize(bytes) && Math.max(u32(bytes, AT.closed), u32(bytes, AT.hashMethod)) > 1);
   if (!isValid) throw new RaftFormatError('the header is corrupt');
 }

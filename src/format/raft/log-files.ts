@@ -5,7 +5,7 @@ import { createKernel } from '../kernel/create-kernel.js';
 import type { FrameKernel } from '../kernel/frame-kernel.js';
 import { isAllZero, type ByteSource } from '../scan/byte-source.js';
 import { writtenEnd } from '../scan/written-end.js';
-import { MAX_TERM_BYTES, RaftFormatError, UnsupportedVersionError, decodeTerm } from './term.js';
+import { MAX_TERM_BYTES, RaftFormatError, NewerVersionError, decodeTerm } from './term.js';
 import { elementsOf } from './term-access.js';
 
 /** An encoded entry inside a larger buffer. Slicing a buffer costs more than checking most entries. */
@@ -116,13 +116,16 @@ export function readIndex(bytes: Buffer, at: number): number {
   return high === 0 ? low : high * 2 ** 32 + low;
 }
 
-/** Checks the magic, and returns the version that follows it. */
+/**
+ * Checks the magic, and returns the version that follows it. No checksum covers a version, so any higher one counts as newer.
+ * @throws NewerVersionError; RaftFormatError.
+ */
 export function readVersion(header: Buffer, magic: string, bytes: number, newest: number): number {
   if (header.length < 4 + bytes || header.toString('latin1', 0, 4) !== magic)
     throw new RaftFormatError(`expected a ${magic} header`);
   const version = header.readUIntBE(4, bytes);
-  if (version < 1 || version > newest)
-    throw new UnsupportedVersionError(`file version ${version} is not supported`);
+  if (version === 0) throw new RaftFormatError('the header is corrupt');
+  if (version > newest) throw new NewerVersionError(`the Raft file has version ${version}`);
   return version;
 }
 

@@ -23,7 +23,7 @@ const SEGMENT_MAGIC = 'RASG';
  * slot count in the header is not trusted either: the table ends where the first entry starts.
  *
  * @param floor the index of the member's snapshot. Indexes may jump up to it.
- * @throws UnsupportedVersionError
+ * @throws NewerVersionError
  */
 export function salvageSegment(source: ByteSource, floor: number, sink: SalvageSink): void {
   const { size } = source;

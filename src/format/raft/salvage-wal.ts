@@ -32,7 +32,7 @@ interface WalRecord {
  *
  * @param sinks by uid, for every member of the node: the uids help to recognize a corrupt first record.
  *   The groups share the file, so each sink is told of every hole.
- * @throws UnsupportedVersionError
+ * @throws NewerVersionError
  */
 export function salvageWal(source: ByteSource, sinks: ReadonlyMap<string, SalvageSink>): void {
   const { size } = source;

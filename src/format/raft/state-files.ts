@@ -21,9 +21,10 @@ export interface SnapshotHeader {
 
 /** Verifies a `snapshot.dat`. The machine's state is returned undecoded. */
 export function parseSnapshot(bytes: Buffer): { header: SnapshotHeader; state: Buffer } {
-  readVersion(bytes, 'RASN', 1, 1);
+  // The checksum comes first, because only an intact file shows a newer version.
   if (bytes.length < 13 || crc32(bytes.subarray(9)) !== bytes.readUInt32BE(5))
     throw new RaftFormatError('the snapshot has a wrong checksum');
+  readVersion(bytes, 'RASN', 1, 1);
   const end = 13 + bytes.readUInt32BE(9);
   const meta = decodeTerm(bytes.subarray(13, end));
   const number = (name: string): number => Number(asUnsigned(fieldOf(meta, name)));

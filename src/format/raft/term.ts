@@ -21,7 +21,8 @@ export type Term =
 
 export class RaftFormatError extends Error {}
 
-export class UnsupportedVersionError extends RaftFormatError {}
+/** The message names the structure and its version. See `format/newer-data.ts`. */
+export class NewerVersionError extends RaftFormatError {}
 
 /** The tag is valid, but `TermReader` cannot read its type. */
 export class UnsupportedTypeError extends RaftFormatError {}

@@ -24,7 +24,11 @@ import type { DeclaredHole, HoleDeclaration } from './holes.js';
 /** Far more than a manifest with the 64 holes that a seal can declare. */
 export const MAX_MANIFEST_BYTES = 65536;
 
+export const NEWEST_MANIFEST_VERSION = 3;
+
 const MAGIC = 'MLMF';
+const VERSION_AT = 4;
+const FORMAT_AT = 5;
 const RECORD_FORMAT = 0;
 const BATCH_FORMAT = 1;
 const COMMON_BYTES = 34;
@@ -54,13 +58,10 @@ export interface Manifest extends FileSummary {
 
 /** Returns `null` unless the manifest is intact and has a known version. */
 export function parseManifest(bytes: Uint8Array | null): Manifest | null {
-  if (bytes === null || bytes.length < COMMON_BYTES + CHECKSUM_BYTES) return null;
-  const file = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  const body = file.subarray(0, -CHECKSUM_BYTES);
-  if (file.readUInt32BE(body.length) !== crc32(body)) return null;
-  if (body.toString('latin1', 0, MAGIC.length) !== MAGIC) return null;
+  const body = bytes && intactBody(bytes);
+  if (!body || body.length < COMMON_BYTES) return null;
 
-  const format = body.readUInt8(5);
+  const format = body.readUInt8(FORMAT_AT);
   const records = body.readBigUInt64BE(6);
   const rest = parseRest(body, records);
   if (!rest || format > BATCH_FORMAT) return null;
@@ -74,12 +75,32 @@ export function parseManifest(bytes: Uint8Array | null): Manifest | null {
   };
 }
 
+/** Says which field of an intact manifest has a later value than the known ones; `null` if none has, or it is corrupt. */
+export function describeNewerManifest(bytes: Uint8Array): string | null {
+  const body = intactBody(bytes);
+  if (!body) return null;
+
+  const version = body.readUInt8(VERSION_AT);
+  if (version > NEWEST_MANIFEST_VERSION) return `the manifest has version ${version}`;
+  const format = body.readUInt8(FORMAT_AT);
+  return format > BATCH_FORMAT ? `the manifest has frame format ${format}` : null;
+}
+
+/** The bytes before the checksum; `null` unless the magic and the checksum are valid. */
+function intactBody(bytes: Uint8Array): Buffer | null {
+  if (bytes.length <= FORMAT_AT + CHECKSUM_BYTES) return null;
+  const file = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  const body = file.subarray(0, -CHECKSUM_BYTES);
+  if (file.readUInt32BE(body.length) !== crc32(body)) return null;
+  return body.toString('latin1', 0, MAGIC.length) === MAGIC ? body : null;
+}
+
 /** Parses the fields that depend on the version. */
 function parseRest(
   body: Buffer,
   records: bigint,
 ): Pick<Manifest, 'version' | 'expiry' | 'declaration'> | null {
-  const version = body.readUInt8(4);
+  const version = body.readUInt8(VERSION_AT);
   if (version === 1) return body.length === COMMON_BYTES ? { version, expiry: null } : null;
   if (version === 2) {
     const declaration = parseDeclaration(body);
@@ -126,8 +147,8 @@ export function encodeManifest(summary: FileSummary): Uint8Array {
   const bodyBytes = COMMON_BYTES + (expiry ? EXPIRY_BYTES : 0);
   const bytes = Buffer.alloc(bodyBytes + CHECKSUM_BYTES);
   bytes.write(MAGIC, 'latin1');
-  bytes.writeUInt8(expiry ? 3 : 1, 4);
-  bytes.writeUInt8(summary.isBatch ? BATCH_FORMAT : RECORD_FORMAT, 5);
+  bytes.writeUInt8(expiry ? 3 : 1, VERSION_AT);
+  bytes.writeUInt8(summary.isBatch ? BATCH_FORMAT : RECORD_FORMAT, FORMAT_AT);
   bytes.writeBigUInt64BE(summary.records, 6);
   bytes.writeBigUInt64BE(summary.logicalBytes, 14);
   bytes.writeUInt32BE(summary.hash, 22);

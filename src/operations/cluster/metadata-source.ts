@@ -14,6 +14,8 @@ import type { Controller } from '../../remote/transport/host.js';
 import type { Cluster } from './cluster.js';
 import type { MetadataSearch } from './metadata-search.js';
 import type { RaftReplays } from '../../engine/raft/raft-replays.js';
+import { dependsOnNewerData } from '../../engine/raft/read-raft.js';
+import { isNewer } from '../../control-plane/raft/node-state.js';
 
 type Services = Pick<Controller, 'disk' | 'note'> & { readonly replays: RaftReplays };
 export type MetadataChoice = Pick<Cluster, 'metadata' | 'metadataSource' | 'snapshotFault'>;
@@ -69,6 +71,10 @@ export function chooseMetadata(
   if (!source) return cluster;
   const { raft, snapshot } = source;
   const faults = listsFaults ? [] : raft.faults;
+  if (files.length > 0 && dependsOnNewerData(raft)) {
+    for (const { message } of raft.faults) note(`Cannot use the Raft state: ${message}`);
+    return cluster;
+  }
   if (files.length > 0) {
     const file = readMetadata(disk, files, replays);
     const { newer, isPartial, text } = describeAge(file, snapshot, 'on disk');
@@ -89,6 +95,8 @@ export function chooseMetadata(
       : `at ${sentenceList(paths)}`;
   note(`Using the metadata in the Raft state ${places}.`);
   for (const line of raftWarnings(raft)) note(line);
-  for (const { message } of faults) note(`Warning: ${message}`);
+  // The result reports the newer data on which it depends.
+  const unreported = dependsOnNewerData(raft) ? faults.filter((one) => !isNewer(one)) : faults;
+  for (const { message } of unreported) note(`Warning: ${message}`);
   return { metadata: paths, metadataSource: isExplicit ? 'ra-dir' : 'volumes' };
 }

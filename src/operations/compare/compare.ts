@@ -61,7 +61,6 @@ import { basename } from 'node:path';
 import { ruleFor } from '../../policy/segment/model/digested-range.js';
 import { segmentTargetOf } from '../../policy/segment/model/assessment-request.js';
 import { unprovenChoice } from '../../policy/segment/model/unproven.js';
-import type { KnownState } from '../../policy/metadata/authorize.js';
 import { differingSegments } from '../../policy/metadata/hidden-findings.js';
 import { hiddenFindingProblems } from '../../engine/cluster/cluster-files.js';
 import { strayFileProblems } from '../../engine/copies/stray-files.js';
@@ -76,6 +75,8 @@ import {
   deletedTopicTest,
   type DeletedTopicFindings,
 } from '../../policy/metadata/deleted-topics.js';
+import { newerMetadataProblems } from '../../engine/raft/raft-sources.js';
+import { type ClusterState } from '../../engine/cluster/cluster-state.js';
 
 /** A range to export, with the receiving node's log directory (`null` if unknown). */
 export type PlacedPiece = SegmentExport & { readonly logRoot: string | null };
@@ -148,7 +149,7 @@ export async function* compareStream(
 export async function* compareCluster(
   disk: Disk,
   roots: readonly NodeRoot[],
-  state: KnownState,
+  state: ClusterState,
   options: ListOptions,
   runner: JobRunner,
 ): AnswerStream<ComparedSegment, ComparisonEnd> {
@@ -158,6 +159,14 @@ export async function* compareCluster(
     unreached: withoutExpired(listed.unreached, state),
     ...expiredAmong(listed.unreached, state),
   };
+  const newer = newerMetadataProblems(state.raft);
+  if (newer.length > 0)
+    return {
+      ...end,
+      summary: { ...end.summary, passed: false },
+      errors: [...newer, ...end.errors],
+    };
+
   const segments = end.summary.passed ? differingSegments(state, options.segments) : [];
   if (state.own.kind === 'absent' || segments.length === 0) return end;
   const hidden: string[] = [];

@@ -24,6 +24,11 @@ export function directoriesOf(copies: readonly CopyToCompare[]): string[] {
   return copies.flatMap(({ place }) => (place.kind === 'directory' ? place.path : []));
 }
 
+/** The errors that kept the copies from being listed. Their readings do not repeat them. */
+export function listingErrorsOf(copies: readonly CopyToCompare[]): Problem[] {
+  return copies.flatMap(({ place }) => (place.kind === 'unreadable' && place.readError) || []);
+}
+
 /** The directory of a copy that was read, on its own host. */
 export function pathOfCopy(
   name: string,

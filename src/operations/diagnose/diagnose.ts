@@ -45,6 +45,7 @@ import {
 } from '../../policy/metadata/deleted-topics.js';
 import { lostOffsetFields } from './lost-offset-findings.js';
 import { lostRecordsOf } from '../../policy/advice/steps/lost-records.js';
+import { isNewerData } from '../../format/newer-data.js';
 
 /**
  * Finds the problems in a cluster's copies and plans the recovery steps. Read-only.
@@ -73,8 +74,11 @@ export function conclude(
   // 1. Determine what is wrong.
   const hazards = hazardsIn(examination);
   const findings = segmentFindings(request, examination, hazards);
-  const { segments, rejoin } = findings;
   const errors = errorsOf(request, examination);
+  const { segments } = findings;
+  // Whether a node may start or stop depends on all of its data.
+  const hasNewerData = errors.some(isNewerData);
+  const rejoin = hasNewerData ? null : findings.rejoin;
   const { repairPreviews: previews, placement } = cluster;
   const ends = { previews, onDisk: placement.onDisk, staleness: review.staleness };
   const consumerGroups = consumerGaps(snapshot, ends, request.segments);
@@ -88,9 +92,10 @@ export function conclude(
     examination.start && offeredBan(steps) ? forbidStart(examination.start) : examination.start;
 
   // 3. Report the findings in a way that agrees with the steps.
-  const reported = asReported(segments, inputs, examination, rejoin !== null);
+  const reported = asReported(segments, inputs, examination, findings.rejoin !== null);
   const names = new Set(segments.map(({ segment }) => segment));
-  const situation = errors.some(isHeldLock) ? {} : situationFields(rejoin, inputs, examination);
+  const isUndecided = errors.some(isHeldLock) || (hasNewerData && cluster.running.length > 0);
+  const situation = isUndecided ? {} : situationFields(rejoin, inputs, examination);
 
   return unlessLocked({
     directory: disk.realPath('.'),
@@ -114,9 +119,10 @@ export function conclude(
 
 function errorsOf(
   { hosts }: DiagnoseRequest,
-  { cluster, problems, start }: Examination,
+  { cluster, problems, start, newerRaft }: Examination,
 ): Problem[] {
   return uniqueProblems([
+    ...faultProblems(newerRaft),
     ...cluster.comparison.errors,
     ...problems,
     ...cluster.problems,
@@ -243,7 +249,7 @@ function metadataFields({ wrongSizes }: SegmentFindings, inputs: StepInputs) {
 function clusterNotices(
   segments: readonly SegmentDiagnosis[],
   snapshot: Snapshot | null,
-  { rangeGaps, comparison: { skipped } }: Survey,
+  { rangeGaps, newerSegments, comparison: { skipped } }: Survey,
   start: StartDecision | null,
   selected: readonly string[] | undefined,
 ): ClusterNotices {
@@ -260,7 +266,7 @@ function clusterNotices(
 
   const lists = nonEmptyLists({
     uncertainSegments,
-    uncheckedSegments: skipped.map(({ segment }) => segment),
+    uncheckedSegments: [...skipped.map(({ segment }) => segment), ...newerSegments],
     rangeGaps,
     legalHolds: [...heldTopics],
     withoutRaftState: start ? [...nodesIn(start, 'missing'), ...start.suspects] : [],
@@ -274,7 +280,7 @@ function clusterNotices(
 
 function summaryOf(
   request: DiagnoseRequest,
-  { comparison }: Survey,
+  { comparison, newerSegments }: Survey,
   reported: readonly SegmentDiagnosis[],
   steps: readonly Step[],
 ): DiagnosisSummary {
@@ -284,7 +290,7 @@ function summaryOf(
 
   return {
     segments: total,
-    healthy: total - reported.length,
+    healthy: total - reported.length - newerSegments.length,
     ...(sizeOnly !== null && { sizeOnly }),
     lostRecords: countOffsets(reported.flatMap(unrecoverableIn)),
     ...(hasUncountedLoss && { uncountedLoss: true }),

@@ -126,7 +126,7 @@ export interface DiagnosisSummary {
 
 /** Findings about the cluster as a whole. Each list is absent if it is empty. */
 export interface ClusterNotices {
-  /** Listed segments that were not read, because none of their replicas was given or their names are unknown. */
+  /** Segments without a verdict: none of their replicas was given, their names are unknown, or they have newer data. */
   readonly uncheckedSegments?: readonly string[];
   /** The metadata leaves offsets between two segments of a range unassigned. */
   readonly hasUnownedOffsets?: true;

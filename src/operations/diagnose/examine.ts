@@ -1,5 +1,6 @@
 import { join, relative, basename } from 'node:path';
 import { addTo } from '../../basics/lists.js';
+import type { RaftFault } from '../../control-plane/raft/node-state.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
@@ -35,7 +36,7 @@ import type { StartDecision } from '../../policy/nodes/start/decide-start.js';
 import type { RaftRemains } from '../../policy/nodes/start/offer-rebuild.js';
 import { MetadataReview, isEarlierBackup, type MetadataFindings } from './metadata-review.js';
 import { examineBoot, findHidden, type HiddenFindings } from './own-state-findings.js';
-import { examineStart } from './raft-findings.js';
+import { examineStart, besideNewerRaft } from './raft-findings.js';
 import { recordsOnlyInBackup } from './compare-backups.js';
 import { comparableWith, type RereadContext } from './reread.js';
 import { confirmFindings, type RunningState } from './running-cluster.js';
@@ -75,9 +76,11 @@ export interface Examination extends RunningState, ClusterState {
   readonly review: MetadataFindings;
   /** The leftovers whose names can be listed again. */
   readonly dangerous: ReadonlyMap<string, LeftoverProof>;
-  /** `null` if only some segments were selected, which is not enough to allow a start. */
+  /** `null` if only some segments were selected, or the Raft state is newer. Neither is enough to allow a start. */
   readonly start: StartDecision | null;
   readonly raftRemains: RaftRemains;
+  /** The newer Raft files, and the newer commands of the Raft state that supplied the metadata. */
+  readonly newerRaft: readonly RaftFault[];
   /** Unlike in `cluster`, omits expired segments. */
   readonly unhealthy: readonly ComparedFacts[];
   readonly backupRecords: readonly BackupRecords[];
@@ -140,6 +143,9 @@ export async function examine(
       else if (offsets.length > 0) backupRecords.push({ ...found, offsets });
     }
   }
+  const raftFindings = request.segments
+    ? { start: null, raftRemains: { directories: [], volumes } }
+    : examineStart(disk, { ...request, nodes }, { state, boot, volumes }, cluster);
   return {
     nodes,
     volumes,
@@ -153,9 +159,7 @@ export async function examine(
     cluster,
     review: findings,
     dangerous: dangerousLeftovers([...findings.leftovers], state, findings.files),
-    ...(request.segments
-      ? { start: null, raftRemains: { directories: [], volumes } }
-      : examineStart(disk, { ...request, nodes }, { state, boot, volumes }, cluster)),
+    ...besideNewerRaft(raftFindings, state),
     unhealthy,
     ...runningState,
     backupRecords,

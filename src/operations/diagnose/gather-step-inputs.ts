@@ -32,6 +32,8 @@ import { badMarkersIn } from './segment-findings.js';
 import { alreadyBackedUp } from './existing-backups.js';
 import { nodeValue } from '../../policy/commands/node-value.js';
 import type { Diagnosis } from './diagnosis.js';
+import { isNewerData } from '../../format/newer-data.js';
+import { dependsOnNewerData } from '../../engine/raft/read-raft.js';
 
 const NOTHING_CHECKED = 'no segment was found: check the paths and the mounts';
 
@@ -60,6 +62,8 @@ export function gatherStepInputs(
     raftRemains: examination.raftRemains,
     plannedRaft: plannedRaftOf(request),
     otherFindings: otherFindings(request, examination, errors),
+    newerData: errors.filter(isNewerData).map(({ message }) => message),
+    newerRaft: reachOfNewerRaft(examination),
     hazards,
     hasAgents: hosts !== undefined,
     hasOutdatedAgent: hosts?.failures.some(({ hasOtherBuild }) => hasOtherBuild) === true,
@@ -96,6 +100,11 @@ export function gatherStepInputs(
     alreadyBackedUp: isRemote ? new Set() : alreadyBackedUp(disk, backups, segments),
     run: stampOf(new Date()),
   };
+}
+
+function reachOfNewerRaft({ newerRaft, snapshot, raft }: Examination): StepInputs['newerRaft'] {
+  if (newerRaft.length === 0) return null;
+  return snapshot === null || (raft && dependsOnNewerData(raft)) ? 'metadata' : 'start';
 }
 
 function plannedRaftOf({ salvagesRaft, plannedRaft }: DiagnoseRequest): StepInputs['plannedRaft'] {

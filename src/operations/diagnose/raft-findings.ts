@@ -1,5 +1,5 @@
 import { basename, resolve } from 'node:path';
-import type { RaftNode } from '../../control-plane/raft/node-state.js';
+import { isNewer, type RaftFault, type RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
 import type { ClusterState } from '../../engine/cluster/cluster-state.js';
 import { storedElsewhere } from '../../policy/nodes/start/stored-elsewhere.js';
@@ -89,4 +89,28 @@ export function examineStart(
     start: { ...start, offVolume, unwritable },
     raftRemains: { directories: usable, volumes: planned },
   };
+}
+
+interface RaftFindings {
+  readonly start: StartDecision | null;
+  readonly raftRemains: RaftRemains;
+}
+
+/**
+ * Withdraws every conclusion about Raft state that is partly newer, because the unread parts look like damage.
+ * Example: a WAL of a later version hides all entries, so the other files seem to need a salvage.
+ * Newer commands count only if the metadata depends on them. A start needs only intact files.
+ */
+export function besideNewerRaft(
+  findings: RaftFindings,
+  { raft, separate }: ClusterState,
+): RaftFindings & { readonly newerRaft: readonly RaftFault[] } {
+  const { directories, volumes } = findings.raftRemains;
+  const ofOwnState = findings.start ? [...directories, ...(separate ? [separate] : [])] : [];
+  const newerRaft = [
+    ...(raft?.faults ?? []).filter(isNewer),
+    ...ofOwnState.flatMap(({ faults }) => faults).filter(({ newer }) => newer === 'file'),
+  ];
+  if (newerRaft.length === 0) return { ...findings, newerRaft };
+  return { start: null, raftRemains: { directories: [], volumes }, newerRaft };
 }

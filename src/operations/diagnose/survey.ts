@@ -30,6 +30,8 @@ import type { ReconstructionOptions } from '../../policy/segment/model/reconstru
 import type { NodeVolume } from '../../policy/nodes/start/assess-volumes.js';
 import type { StateSources } from '../../engine/cluster/cluster-state.js';
 import { excludedRecordsOf, type ExcludedRecords } from './excluded-records.js';
+import { isNewerData } from '../../format/newer-data.js';
+import { listingErrorsOf } from '../compare/copy-location.js';
 
 /** What agents found on their hosts, in addition to the inventories. */
 export interface HostFacts {
@@ -149,6 +151,8 @@ export interface Survey extends Pick<
   readonly problemsBySegment: ReadonlyMap<string, readonly Problem[]>;
   /** Segments that have backups and whose replicas agree. */
   readonly backedUp: readonly LocatedSegment[];
+  /** Segments that would need attention, but have newer data. They are not in `unhealthy`, so no step changes them. */
+  readonly newerSegments: readonly string[];
   readonly filled: readonly SegmentOffsetRange[];
   /** The copies of healthy segments that end in a torn write. */
   readonly tornCopies: readonly TornCopy[];
@@ -275,6 +279,7 @@ class SegmentFindings {
   readonly problems: Problem[] = [];
   readonly problemsBySegment = new Map<string, readonly Problem[]>();
   readonly backedUp: LocatedSegment[] = [];
+  readonly newerSegments: string[] = [];
   readonly filled: SegmentOffsetRange[] = [];
   readonly tornCopies: TornCopy[] = [];
   readonly excludedRecords: ExcludedRecords[] = [];
@@ -288,10 +293,15 @@ class SegmentFindings {
     const { readings, repairPreview } = examination;
     const { segment: name, copies } = examination.segment;
     if (!healthy) {
+      const readErrors = [...readings.values()].flatMap((reading) => reading.problems);
+      if ([...readErrors, ...listingErrorsOf(examination.copies)].some(isNewerData)) {
+        this.newerSegments.push(name);
+        return;
+      }
+
       this.unhealthy.push({ ...facts, locations: examination.copies });
       this.repairPreviews.set(name, repairPreview);
       this.problems.push(...examination.problems);
-      const readErrors = [...readings.values()].flatMap((reading) => reading.problems);
       this.problemsBySegment.set(name, [...readErrors, ...examination.problems]);
     }
     for (const [node, { status }] of copies)

@@ -27,6 +27,7 @@ import { loadMetadata } from './cluster-metadata.js';
 import { requireSeparateVolumes } from './survey-hosts.js';
 import { withHostFiles } from './host-files.js';
 import { big, flag, measuredCopy, problems, shaped, text } from './schemas.js';
+import { requireKnownRaft } from '../../engine/raft/raft-sources.js';
 
 type HostMeasurement = Responses['inventory'] &
   Omit<MeasuredNode, 'copies'> & {
@@ -101,7 +102,13 @@ export async function measureHosts(
   for (const { host, isEmpty } of values) if (isEmpty) controller.note(emptyRootText(host.target));
   const clusters = values.map(({ node, cluster }) => ({ name: node, cluster }));
   requireOneCluster(controller.disk, [], clusters);
-  const { paths: metadata, state } = loadMetadata(controller, request, values, { needsMetadata });
+  const {
+    paths: metadata,
+    state,
+    raftNodes,
+  } = loadMetadata(controller, request, values, { needsMetadata });
+  if (needsMetadata && !state.snapshot)
+    for (const { faults } of raftNodes.values()) requireKnownRaft(faults);
   await requireMatchingSegments(request.unconfirmedVolumes ?? [], state.snapshot, {
     list: () => Promise.resolve(values.map(copyNamesOf)),
     isRunning: (volume) =>

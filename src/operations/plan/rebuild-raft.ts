@@ -65,6 +65,7 @@ import { listCopiesOnHosts, salvageRaft } from './salvage-raft.js';
 import { checkRenames, leftoversOf, renamedGroup } from '../../policy/raft/merge/rename-nodes.js';
 import { suppliedState, type ClusterState } from '../../engine/cluster/cluster-state.js';
 import { BACKUP_LACKS } from '../../policy/common/old-raft-state.js';
+import { requireKnownRaft } from '../../engine/raft/raft-sources.js';
 
 export interface RaftRebuild {
   /** The merged metadata, for operations. */
@@ -91,7 +92,7 @@ interface RebuiltNode {
   readonly isSound: boolean;
 }
 
-/** @throws RefusedError `ERAFT` if the result would be a guess; MultipleErrors if hosts fail. */
+/** @throws RefusedError `ERAFT` if the result would be a guess, `ENEWER` for newer data; MultipleErrors if hosts fail. */
 export async function rebuildRaft(
   controller: Controller,
   request: PlanInvocation,
@@ -147,6 +148,7 @@ export async function rebuildRaft(
     await yieldToEventLoop();
   }
   const raft = combineMembers([...readings.values()], (each) => replayGroups(disk, each));
+  requireKnownRaft(raft.faults);
   const [fault] = [...raft.faults, ...raft.conflicts];
   if (fault) throw refuseRebuild(`the merged state is not usable: ${fault.message}`);
   if (raft.groups.length === 0)

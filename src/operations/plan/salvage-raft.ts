@@ -136,7 +136,7 @@ export function listCopiesOnHosts(
   }));
 }
 
-/** @throws RefusedError `ERAFT` for a command whose effect is not known. */
+/** @throws RefusedError for a command whose effect is not known. */
 export function readCommands(disk: Disk, pieces: readonly Piece[]): Survivors {
   const survivors = new Survivors();
   readPieces(disk, pieces, { add: (index, _, bytes) => survivors.add(index, bytes) });

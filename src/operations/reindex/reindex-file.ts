@@ -38,6 +38,7 @@ import type { FileChange } from '../../policy/changes/copy-change.js';
 import type { ManifestStatus } from '../../policy/segment/findings/file-facts.js';
 import { rulesOfCopy } from '../../store/node-release.js';
 import { declaredHolesOf } from '../../engine/copies/declared-holes.js';
+import { requireKnownBatches } from '../../engine/reading/newer-files.js';
 
 export interface ReindexOptions extends WriteOptions, Previewed {
   /**
@@ -167,6 +168,7 @@ function* planSteps(
   const holes = declaredHolesOf(disk, target, { manifest: oldManifest, fileBytes: source.size });
   const scan = { baseOffset, holes, parse: true };
   const reading = yield* readLogFile(source, kernel, { ...scan, sidecar, content });
+  yield* requireKnownBatches(path, source, reading);
   requireUnchanged(source, RETRY_IF_CHANGED);
   const { validBytes } = reading;
   const rules = rulesOfCopy(disk, dirname(path));

@@ -73,7 +73,7 @@ import {
   withoutSample,
   type SegmentUnproven,
 } from '../../policy/segment/model/unproven.js';
-import { withRaftDirectories } from '../../engine/raft/raft-sources.js';
+import { withRaftDirectories, newerMetadataProblems } from '../../engine/raft/raft-sources.js';
 import { clusterFiles } from '../../engine/cluster/cluster-files.js';
 import { evidenceOf, type SealEvidence } from '../../policy/metadata/authorize.js';
 import type { SpaceNeed } from '../../engine/commit/space.js';
@@ -171,7 +171,12 @@ export async function* repairStream(
       startOrder: request.nodes.map(({ node }) => node),
       ...forecastRefusal(disk, changedDirectories(forecast), request),
       summary,
-      errors: uniqueProblems([...inputs.problems, ...errors, ...leftOvers]),
+      errors: uniqueProblems([
+        ...newerMetadataProblems(state.raft),
+        ...inputs.problems,
+        ...errors,
+        ...leftOvers,
+      ]),
       ...request.run?.result(),
     };
   } finally {

@@ -20,6 +20,7 @@ import {
   unhealthySegment,
   type DamageByNode,
   type ReportedSegment,
+  uncheckedSegment,
 } from './reported-segment.js';
 import { BATCH_MAGIC } from '../../format/batch/batch-head.js';
 import { MAGIC } from '../../format/frame/frame.js';
@@ -72,21 +73,23 @@ export async function report(
     progress,
   );
   const { damaged, unmapped } = chooseDamaged(diagnosis.segments, corruptionMaps);
-  const segments = () => reportSegments(comparisons, diagnosis.segments, damaged);
+  const segments = () => reportSegments(comparisons, diagnosis, damaged);
   const origin = originOf(disk, request.nodes, inventories, metadata);
   return { origin, diagnosis, unmapped, segments };
 }
 
 function* reportSegments(
   comparisons: readonly (ReportedSegment | ComparedSegment)[],
-  diagnoses: readonly SegmentDiagnosis[],
+  { segments: diagnoses, uncheckedSegments }: Diagnosis,
   damage: ReadonlyMap<string, DamageByNode>,
 ): Generator<ReportedSegment> {
   const bySegment = new Map(diagnoses.map((diagnosis) => [diagnosis.segment, diagnosis]));
+  const unchecked = new Set(uncheckedSegments);
   for (const segment of comparisons) {
     const diagnosis = bySegment.get(segment.segment);
     if ('need' in segment) yield segment;
     else if (diagnosis) yield unhealthySegment(segment, diagnosis, damage.get(segment.segment));
+    else if (unchecked.has(segment.segment)) yield uncheckedSegment(segment);
     else yield healthySegment(segment, damage.get(segment.segment));
   }
 }

@@ -83,6 +83,13 @@ export function healthySegment(
   };
 }
 
+/** A segment that has newer data, and so no diagnosis. */
+export function uncheckedSegment(compared: ComparedSegment): ReportedSegment {
+  const segment = healthySegment(compared);
+  const copies = segment.copies.map((copy) => ({ ...copy, state: 'unknown' as const }));
+  return { ...segment, need: 'look', copies };
+}
+
 function harmlessTailDetails(
   { fenced, firstOffset, nextOffset, digest, files }: CopyHolding,
   damaged: readonly DamagedFile[],

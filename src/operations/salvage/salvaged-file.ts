@@ -1,7 +1,7 @@
 import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import type { Disk, FileStat } from '../../disk/disk.js';
 import { FileSource, requireUnchanged, concurrentWriteError } from '../../disk/file-source.js';
-import { FORMATS, formatOf } from '../../format/frame-format.js';
+import { FORMATS, formatOf, hasMagic } from '../../format/frame-format.js';
 import { LOWEST_OFFSET } from '../../format/frame/frame.js';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
 import { HealedSource } from '../../format/healing/healed-source.js';
@@ -10,6 +10,8 @@ import type { InputFile } from './salvage-input.js';
 import { TolerantSource, type Hole } from '../../format/scan/tolerant-source.js';
 import { badSectorsIn } from '../../engine/runtime/bad-sectors.js';
 import type { Problem } from '../../engine/runtime/problem.js';
+import { requireKnownBatchesFrom } from '../../engine/reading/newer-files.js';
+import { runCooperatively } from '../../engine/runtime/event-loop.js';
 
 const ADVICE = `salvage a copy of the file. ${BEFORE_A_STOP}`;
 
@@ -36,7 +38,7 @@ export class SalvagedFile {
   /**
    * Passes the file's records to `use` as record frames, skipping bad sectors.
    *
-   * @throws StorageError `ECHANGED`
+   * @throws StorageError `ECHANGED`; RefusedError `ENEWER` for a newer batch.
    */
   scan<T>(use: (source: ByteSource) => Promise<T>): Promise<T> {
     return this.#open(use, (source) => {
@@ -56,6 +58,7 @@ export class SalvagedFile {
   ): Promise<T> {
     const source = FileSource.open(this.#disk, this.path);
     try {
+      const isFirstRead = this.#firstStat === null;
       this.#firstStat ??= source.opened;
       const { size, mtimeNs, identity } = source.opened;
       const isSame =
@@ -66,6 +69,9 @@ export class SalvagedFile {
       this.size = size;
       const tolerant = new TolerantSource(source, onScanned ? null : this.#holes);
       this.format = formatOf(tolerant);
+      const mayHaveBatches = this.format.name === 'batch' || !hasMagic(tolerant);
+      if (isFirstRead && mayHaveBatches)
+        await runCooperatively(requireKnownBatchesFrom(this.path, tolerant, 0));
       const stored =
         this.#healed.length === 0 ? tolerant : new HealedSource(tolerant, this.#healed);
       const result = await use(this.format.view(stored, this.baseOffset));

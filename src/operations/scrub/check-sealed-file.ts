@@ -10,7 +10,7 @@
  */
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk, FileStat } from '../../disk/disk.js';
-import { StorageError, isMissing, unlessMissing } from '../../errors.js';
+import { StorageError, isMissing, unlessMissing, isExpected } from '../../errors.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { sidecarPath } from '../../format/layout/names.js';
 import { mapPositions, zerosReachEnd } from '../../format/scan/walk.js';
@@ -40,6 +40,7 @@ import type { LogFileReading } from '../../format/scan/read-log-file.js';
 import { sumFrames, type Beyond } from '../../format/scan/find-frames.js';
 import { examineFile } from '../../engine/reading/examine-file.js';
 import { rulesOfCopy } from '../../store/node-release.js';
+import { isNewerData } from '../../format/newer-data.js';
 
 /** Delay before a recheck, to let an in-flight write finish. */
 const RECHECK_DELAY_MS = 20;
@@ -60,7 +61,7 @@ export type Unchecked =
 
 export interface CheckedFile extends SealedRead {
   readonly kind: 'checked';
-  /** The error that stopped the read, if any. */
+  /** The error that stopped the read, or the finding about a newer manifest. */
   readonly problem: Problem | null;
 }
 
@@ -126,7 +127,7 @@ function* checkOnce(
   try {
     stamp = stampOf(disk, file);
     const source = new ReopeningSource(disk, file.path);
-    const scan = yield* mapPositions(
+    const { newerManifest, ...scan } = yield* mapPositions(
       scanSealedFile(disk, source, kernel, file, baseline),
       (at) => (position = at),
     );
@@ -138,9 +139,11 @@ function* checkOnce(
     // A seal can only explain findings, so an intact file needs no evidence of the release.
     const isIntact = findingsInSealed(facts).length === 0;
     const findings = isIntact ? [] : findingsInSealed({ ...facts, loss: files.lossOf(file) });
-    return { kind: 'checked', findings, facts, problem: null, stamp };
+    return { kind: 'checked', findings, facts, problem: newerManifest, stamp };
   } catch (error) {
     if (isMissing(error)) return GONE;
+    if (isExpected(error) && isNewerData(error))
+      return { kind: 'failed', problem: toProblem(file.path, error) };
     if (!(error instanceof StorageError)) throw error;
     if (error.code === 'ECHANGED') return GROWING;
     const problem = toProblem(file.path, error);
@@ -247,7 +250,7 @@ function* scanSealedFile(
   kernel: FrameKernel,
   file: SealedFile,
   baseline: Baseline | null,
-): Interruptible<Omit<SealedFacts, 'end' | 'loss'>> {
+): Interruptible<Omit<SealedFacts, 'end' | 'loss'> & { readonly newerManifest: Problem | null }> {
   const { path, baseOffset, segment, fenced, indexed, sealed: marked, loss } = file;
   // The file is sealed even without a seal marker, but its manifest is then only a cache.
   const target = {
@@ -276,9 +279,10 @@ function* scanSealedFile(
       }),
   });
   // A listed sidecar may have been deleted or replaced concurrently.
-  const problem = problems.find(({ code }) => code !== 'ENOENT');
+  const problem = problems.find((one) => one.code !== 'ENOENT' && !isNewerData(one));
   if (problem) throw new StorageError(problem.code, problem.path, problem.message);
   return {
+    newerManifest: problems.find(isNewerData) ?? null,
     file: facts,
     marked,
     damages,

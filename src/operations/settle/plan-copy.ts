@@ -54,6 +54,7 @@ import type { Rewrite } from './rewrite.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { requireNoDeclaredHoles } from '../../engine/copies/declared-holes.js';
 import { rulesOfCopy } from '../../store/node-release.js';
+import { requireKnownBatches, requireKnownManifests } from '../../engine/reading/newer-files.js';
 
 /** A copy to compare with the seal recorded by the control plane. */
 export interface CopyToSettle {
@@ -100,6 +101,7 @@ export function* planCopy(
   if (!listing) throw new RefusedError('EOUTDATED', `${segment}: the copy no longer exists`);
   const { presentFiles, intentMarkers } = listing;
 
+  requireKnownManifests(disk, directory, presentFiles);
   requireNoDeclaredHoles(disk, directory, presentFiles);
 
   // An interrupted settle is resumed, but any other interrupted change must be finished first.
@@ -234,6 +236,7 @@ function* readAgainstSeal(
     sidecar,
     onUnreadable: ({ position }) => void unreadable.push(position),
   });
+  yield* requireKnownBatches(source.path, tolerant, reading);
   const classification = classOfTail(tolerant, reading, context);
   const file = yield* scannedOf(tolerant, kernel, name, reading, classification);
   const beyond = isDamage(file.classification)

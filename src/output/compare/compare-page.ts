@@ -132,6 +132,7 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
       exceptions:
         lines.map((line) => listEntry('', line, style, 2)).join('') +
         unreachedText(result.unreached, style),
+      errors: result.errors,
       next: nextSteps(result, notes, this.#call),
       steps: hasAgents ? '' : renderExportSteps({ pieces: result.pieces, run }, this.#call, style),
     };

@@ -42,6 +42,8 @@ function findingsHeadline(diagnosis: Diagnosis): Headline {
     };
   if (diagnosis.interruptedPlan)
     return { tone: 'bad', verdict: 'A plan was interrupted, and no node may be started' };
+  if (segments.length === 0 && diagnosis.steps.some(does('upgrade')))
+    return inconclusive('Some data is newer than this malachi, so the diagnosis is incomplete');
   if (segments.length === 0 && !rejoin) return clusterHeadline(diagnosis, total);
   const verdict = rejoin
     ? rejoinVerdict(rejoin, diagnosis)

@@ -27,6 +27,8 @@ export const METADATA_TEXT = {
       ? `Remove "metadata" and "ra_dirs" from ${clusterFile}.`
       : 'Omit --metadata and --ra-dir.'),
   fetch_metadata: (step, { segments }) => fetchMetadataText(segments, step),
+  replace_metadata: () =>
+    'Until you can upgrade, check the segments against a snapshot from a running node, in place of the Raft state.',
   save_metadata: (_, { nodes }) =>
     `Save the metadata as a file, which inventories require. If possible, copy the Raft state of ${nodes} to this host and add ` +
     '--ra-dir for each copy: a minority of the nodes can lack recent changes. Delete the copies afterwards, because they contain ' +

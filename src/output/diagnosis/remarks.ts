@@ -34,6 +34,7 @@ import { segmentsOfDeletedTopics } from '../../policy/metadata/deleted-topics.js
 import { deletedTopicNotes } from '../deleted-topic-text.js';
 import { lostOffsetNotes } from './lost-offset-text.js';
 import { possibleCauseOf, type RangeGap } from '../../policy/metadata/range-gaps.js';
+import { isNewerData } from '../../format/newer-data.js';
 
 const MAX_LISTED_BACKUPS = 3;
 
@@ -150,8 +151,11 @@ function unreadHolderRemarks({ unreadHolders }: Diagnosis): string[] {
 }
 
 /** Without a lost node, the steps ask for the nodes that have these segments. */
-function uncheckedRemarks({ uncheckedSegments, without }: Diagnosis): string[] {
-  if (!uncheckedSegments || without.length === 0) return [];
+function uncheckedRemarks({ uncheckedSegments, without, errors }: Diagnosis): string[] {
+  if (!uncheckedSegments) return [];
+  if (errors.some(isNewerData))
+    return [`Not checked: ${shortList(uncheckedSegments, SHOWN_NAMES)}.`];
+  if (without.length === 0) return [];
   return [
     `Not checked: ${shortList(uncheckedSegments, SHOWN_NAMES)}. A segment whose only replicas were on ${sentenceList(without)} is lost, unless you have a backup. ` +
       'To restore such a segment or accept its loss, give a new, empty volume for the node instead of --without.',
@@ -268,7 +272,7 @@ function writeRemarks(diagnosis: Diagnosis): string[] {
 export function errorsBesidePage({ errors, start }: Diagnosis): Diagnosis['errors'] {
   const faultPaths = new Set(start?.findings.map(({ path }) => path));
   const isRemarked = ({ code, path }: Problem) => code === RAFT_FAULT && faultPaths.has(path);
-  return errors.filter((error) => !isRemarked(error) && !isHeldLock(error));
+  return errors.filter((error) => !isRemarked(error) && !isHeldLock(error) && !isNewerData(error));
 }
 
 export function ageRemarks({ takenAt }: Diagnosis): Note[] {
@@ -311,7 +315,7 @@ function uncertaintySentences(diagnosis: Diagnosis): string[] {
   if (healthy.length === 0) return [];
   const names = shortList(healthy, SHOWN_NAMES);
   const finding = `The Raft state does not prove the metadata of ${names}. No copy needs a change.`;
-  if (start?.order.kind === 'forbidden') return [finding];
+  if (start?.order.kind === 'forbidden' || diagnosis.errors.some(isNewerData)) return [finding];
   // A busy cluster often has an entry in flight, and would outdate a snapshot at once.
   if (hasLiveAdvice(diagnosis)) return [`${finding} This is normal during a roll or an expiry.`];
   const fetch = running.length === nodes.length ? 'Fetch' : 'Once the nodes are running, fetch';

@@ -37,6 +37,7 @@ import { CHECK_AFTER_START, REJOIN_TEXT } from './rejoin-text.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
 import { withPrefix } from '../next.js';
 import { SITUATION_TEXT } from './situation-text.js';
+import { NEWER_DATA } from '../../format/newer-data.js';
 
 const UNLESS_RECONSTRUCTED = 'Records that can be reconstructed are restored instead.';
 const KEEPS_FOREIGN_COPY =
@@ -59,6 +60,9 @@ const TEXT_OF: StepTexts = {
       : `Fix the errors that prevent reading or changing ${segments} on ${nodes}${obstacleText(step.obstacles)}.`,
   wait: ({ obstacles }) =>
     `${abbreviatedList(obstacles)}. ${WAIT_FOR_LOCK} Then refresh any saved inventory, and diagnose again.`,
+  upgrade: ({ obstacles }) =>
+    `${firstOf(obstacles, 1, (rest) => `The same applies to ${count(rest, 'more file')} (see --json)`).join('. ')}. ` +
+    `Until then, leave the newer data as it is: malachi cannot check it, or tell whether a start is safe. See "malachi explain ${NEWER_DATA}".`,
   fix_markers: ({ obstacles }) => `Correct the marker files. ${abbreviatedList(obstacles)}.`,
   remove_hazards: ({ obstacles }) => `${obstacleSentences(obstacles)}.`,
   use_stray_files: (_, { segments, nodes }) =>

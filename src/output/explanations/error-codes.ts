@@ -99,9 +99,18 @@ export const errorCodes: ExplanationGroup = {
     code(
       'EFORMAT',
       'the log directory has an unknown format',
-      'malachi.format is malformed or specifies an unsupported version. Replace a malformed file with a copy from another node of the cluster. ' +
-        'For a newer format, upgrade malachi. To only read the files, add --ignore-format. ' +
+      'malachi.format is malformed. Replace the file with a copy from another node of the cluster. To only read the files, add --ignore-format. ' +
         `${DATA_LOSS}with --ignore-format and --apply, records of a newer format can be truncated as corrupt.`,
+    ),
+    code(
+      'ENEWER',
+      'data from a newer server',
+      'A manifest, a batch, malachi.format, a Raft file or a Raft command is well formed, but has a version that this malachi does not know. ' +
+        'Upgrade malachi. Until then, no command changes that data, and the other data can still be checked and repaired. ' +
+        'In place of newer Raft state, pass a snapshot from a running node with --metadata. To read a newer log directory, add --ignore-format. ' +
+        `${DATA_LOSS}with --ignore-format and --apply, its records can be truncated as corrupt. ` +
+        'No checksum covers the version of a .wal or .segment file. If no newer server has run, the version is corrupt. ' +
+        `${DATA_LOSS}in that case, move that file out of ra/ and diagnose again. A rebuild then lacks whatever no other member has.`,
     ),
     code(
       'ENOSTART',

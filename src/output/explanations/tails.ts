@@ -124,8 +124,8 @@ export const halts: ExplanationGroup = {
       aliases: ['bad_attributes', 'unknown_codec'],
       summary: 'an intact batch that nodes up to 0.30 cannot read',
       what:
-        'The version, attributes or codec are unknown. If a later server release wrote the ' +
-        'file, upgrade malachi.',
+        'The version, attributes or codec are unknown, although the checksum is valid. ' +
+        'A later server release wrote the batch, so upgrade malachi (see ENEWER).',
     },
     {
       term: 'batch',

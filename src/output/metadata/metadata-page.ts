@@ -43,7 +43,14 @@ export function renderRaftMetadata(result: RaftMetadataResult, view: RunView): s
   const needsDiagnosis = !written || bootFaults.length + errors.length > 0;
   const next = needsDiagnosis ? [offer(DIAGNOSE_FIRST)] : [];
   if (groups.length === 0)
-    return renderResult({ verdict: `Not written: ${out}. No Raft member is intact.`, next }, view);
+    return renderResult(
+      {
+        verdict: `Not written: ${out}. No Raft member could be read.`,
+        next,
+        errors: result.errors,
+      },
+      view,
+    );
   const names = firstOf(uncertainSegments, SHOWN_NAMES, (rest) => `${rest} more`);
   const lines = [
     ...groups.map(
@@ -67,7 +74,10 @@ export function renderRaftMetadata(result: RaftMetadataResult, view: RunView): s
   const verdict = written
     ? `Written: ${out}, ${totalOf(result)}.${doubt}`
     : `Not written: ${out}. The existing file is more reliable.`;
-  return renderResult({ verdict, exceptions: paragraphs(lines, view.style), next }, view);
+  return renderResult(
+    { verdict, exceptions: paragraphs(lines, view.style), next, errors: result.errors },
+    view,
+  );
 }
 
 function totalOf({ topics }: Pick<MetadataResult, 'topics'>): string {

@@ -26,6 +26,7 @@ import {
 } from './volume-advice.js';
 import { sumOf } from '../../basics/lists.js';
 import type { FileHole } from '../../policy/segment/findings/file-facts.js';
+import { isNewerData } from '../../format/newer-data.js';
 
 export interface InspectionView extends PathsView {
   /** Some paths are on other hosts, so one `recover` or `reindex` cannot reach them all. */
@@ -136,7 +137,7 @@ export class InspectionAdvice {
     // The other replicas can replace an unreadable file, but invalid input or an unknown format also stops a diagnosis.
     const unsearched = new Set(unsearchedDirectories);
     const failures = errors.filter(
-      ({ path, unreadFolder }) => !unreadFolder && !unsearched.has(path),
+      (error) => !error.unreadFolder && !unsearched.has(error.path) && !isNewerData(error),
     );
     const stopsDiagnosis = failures.some(({ exitCode }) => exitCode === 2 || exitCode === 4);
     if (failures.length > 0 && !stopsDiagnosis)

@@ -114,7 +114,7 @@ export class InspectionPage {
       style,
     );
     const verdict = verdictOf(end, style);
-    return details + renderResult({ verdict, exceptions, next }, { style });
+    return details + renderResult({ verdict, exceptions, next, errors: end.errors }, { style });
   }
 }
 

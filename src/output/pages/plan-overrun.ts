@@ -89,7 +89,7 @@ export function renderOverrunPlan(batch: OverrunPlanResult, view: PlanView): str
     paragraphs(exceptionsOf(batch, view), style);
   const next = nextSteps(batch, view);
 
-  return renderResult({ verdict, rows, exceptions, next }, view);
+  return renderResult({ verdict, rows, exceptions, next, errors: batch.errors }, view);
 }
 
 /**

@@ -100,6 +100,7 @@ export class RecoveryPage {
         ...separateParagraphs([...declaredLossRemarks(this.#losses), ...remarks(end, view)], style),
       ],
       undo: undoOf(end.run),
+      errors: end.errors,
       next: waitingOffers(end.errors) ?? this.#nextStep(end),
     };
     return this.#tables.end() + renderResult(parts, view);

@@ -41,6 +41,7 @@ export function renderReindex(result: ReindexResult, view: PathsView): string {
       ],
       style,
     ),
+    errors: result.errors,
     next: nextSteps(result, view),
   };
   return renderResult(parts, run);

@@ -75,6 +75,7 @@ export function renderSettling(result: SettleResult, runView: SettlingView): str
       rows: joinSections([renderBatch(result, view), renderUnresolved(result, view.style)]),
       exceptions: exceptionsOf(result, view),
       undo: undoOf(result.run),
+      errors: [...result.errors, ...result.results.flatMap(({ error }) => error ?? [])],
       next: nextSteps(result, view),
     },
     view,

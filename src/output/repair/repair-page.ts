@@ -116,6 +116,7 @@ export class RepairPage {
       rows: this.#rows.length === 0 ? '' : renderTable(COLUMNS, this.#rows, view.style),
       exceptions: [...sections.map((text) => `${text}\n`), ...remarksOf(end, this.#tally, view)],
       undo: undoOf(end.run),
+      errors: end.errors,
       next: nextSteps(end, this.#tally, view),
     };
     return renderResult(parts, view);

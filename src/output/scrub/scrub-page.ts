@@ -26,6 +26,7 @@ export function renderScrub(result: ScrubResult, style: Style): string {
     verdict: [summaryLine(result), ...failures(result)].join(' '),
     rows: findings.join(''),
     exceptions: [...skips, ...prose].join(''),
+    errors: result.errors,
     next: commands.length > 0 ? [offer('To see what to do:', ...commands)] : [],
   };
   return renderResult(parts, { style });

@@ -176,7 +176,10 @@ describe('exit codes', () => {
   });
 
   test.each([
-    ['format=4\nwritten_by=1.0.0\nrequires=1.0.0\n', /requires release 1\.0\.0/],
+    [
+      'format=4\nwritten_by=1.0.0\nrequires=1.0.0\n',
+      /format 4 of server release 1\.0\.0, .* Upgrade malachi/,
+    ],
     ['nonsense', /not a valid format marker/],
   ])('exits 4 for the unknown format marker %j', (marker, message) => {
     const root = tempCopy(join(fixtures, 'golden-cluster', 'n3'));

@@ -32,7 +32,7 @@ const NEEDS_A_PERSON: Readonly<Record<string, RegExp>> = {
   'no history of splits and merges fits the keys': /^refused .* no history of splits .* Restore ra/,
   'a member has entries, but no known group': /^refused .* neither its config file nor names.dets/,
   'a volume has metadata under two names': /^refused .* has metadata under another name/,
-  'a Raft file has an unknown version': /^refused .* file version \d+ is not supported. Upgrade/,
+  'a Raft file has an unknown version': /the Raft file has version \d+, .* Upgrade malachi/,
   'no record survives': /^Resolve these findings: no segment was found/,
   'an empty log directory may be an unmounted volume':
     /^Check that the correct volume.*\nStart .*\nVerify.*$/,

@@ -68,13 +68,13 @@ test('keeps intact Raft state under another node name, if the first advice is fo
   expect(run('apply plan.json --apply --yes').status).toBe(0);
 });
 
-test('marks the removal of a Raft file with an unknown version as a loss', () => {
+test('explains the way on from a corrupt version of a Raft file, which looks newer', () => {
   const { cwd, run, find } = realVolumes('single-wal');
   const wal = find(/\.wal$/);
   writeFileSync(wal, readFileSync(wal).fill(9, 4, 5));
-  expect(run(`diagnose v ${SALVAGE}`).stderr).toContain(
-    'DATA LOSS: if the file is corrupt, move it out of ra/',
-  );
+  expect(run(`diagnose v ${SALVAGE}`).stderr).toContain('Upgrade malachi');
+  expect(oneLine(run('diagnose v').stdout)).toContain('malachi explain ENEWER');
+  expect(oneLine(run('explain ENEWER').stdout)).toMatch(/DATA LOSS: [^.]* move that file out/);
   execSync(`mv ${wal} .`, { cwd });
   expect(run(`diagnose v ${SALVAGE}`).stdout).toContain('DATA LOSS: Raft entries are lost');
   expect(run('apply plan.json v --apply --yes').status).toBe(0);

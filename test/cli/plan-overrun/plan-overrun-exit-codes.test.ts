@@ -242,7 +242,7 @@ describe('exit codes', () => {
     const args = [...metadata, ...nodesOf(cluster), '--batch-size', '1000'];
     const { status, stderr, answer } = plan(...args);
     expect(status).toBe(4);
-    expect(stderr).toContain('requires release 1.0.0');
+    expect(stderr).toContain('format 4 of server release 1.0.0');
     expect(answer.skipped).toContainEqual({
       segment: 'Z-r0-s0',
       replica: 'malachi@n2',

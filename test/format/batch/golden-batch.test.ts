@@ -18,6 +18,10 @@ import { schemaViolations } from '../../helpers/cli/schema.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
+import { withKernel } from '../../../src/format/kernel/kernel-pool.js';
+import { readLogFile } from '../../../src/format/scan/read-log-file.js';
+import { judgeTailBy } from '../../../src/format/scan/judge-tail.js';
+import { NEWEST_RULES } from '../../../src/format/server-rules.js';
 
 /** Results recorded from the Malachi server's store. */
 interface Expected extends Record<string, unknown> {
@@ -45,7 +49,34 @@ const TAIL = [
   'zeros_reach_the_end',
 ];
 
-describe.each(readdirSync(golden))('%s', (name) => {
+/** The server calls these batches rot. They are intact, but newer. */
+const NEWER = ['attributes-set', 'codec-7', 'version-2'];
+
+test.each(NEWER)('%s is newer data, at the byte at which the server stops', async (name) => {
+  const directory = join(golden, name);
+  const expected = parseLossless<Expected>(readFileSync(join(directory, 'expected.json'), 'utf8'));
+  const finding = `the batch at byte ${String(expected['valid_bytes'])} has`;
+
+  const out = join(tempDirectory(), 'piece.log');
+  for (const words of [['inspect'], ['dump'], ['salvage', '--out', out]]) {
+    const { exitCode, stderr } = await runInProcess([...words, directory]);
+    expect([exitCode, stderr]).toEqual([4, expect.stringContaining(finding)]);
+  }
+  const dump = await runInProcess(['dump', '--format', 'ndjson', directory]);
+  expect(BigInt(dump.stdout.split('\n').length - 1)).toBe(expected['records']);
+
+  // The store mirrors the server.
+  const source = memorySource(readFileSync(segmentFiles(directory, 0n).logPath));
+  const reading = runToEnd(
+    withKernel((kernel) => readLogFile(source, kernel, { baseOffset: 0n, parse: false })),
+  );
+  expect(judgeTailBy(source, reading, NEWEST_RULES, false)).toMatchObject({
+    halt: expected['halt'],
+    classification: expected['classification'],
+  });
+});
+
+describe.each(readdirSync(golden).filter((name) => !NEWER.includes(name)))('%s', (name) => {
   const directory = join(golden, name);
   const expected = parseLossless<Expected>(readFileSync(join(directory, 'expected.json'), 'utf8'));
   const some = (keys: string[]) => Object.fromEntries(keys.map((key) => [key, expected[key]]));

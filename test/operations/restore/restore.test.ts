@@ -176,7 +176,7 @@ describe('restore', () => {
     [
       'has an unknown format',
       ({ logRoot }) => writeFileSync(join(logRoot, 'malachi.format'), 'format=4\n'),
-      'EFORMAT',
+      'ENEWER',
     ],
   ])('refuses a copy that %s', async (_, change, code) => {
     const { root, entry, ...copy } = settledCopy();

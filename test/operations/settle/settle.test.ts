@@ -91,7 +91,7 @@ describe('a run over several nodes', () => {
     writeFileSync(join(cluster, 'n1/malachi.format'), 'format=4\nrequires=9.0.0\n');
     const asked = request(cluster);
     const answer = await run(nodeDisk, { ...asked, inputs: { ...asked.inputs, partial: true } });
-    expect(answer.errors).toMatchObject([{ code: 'EFORMAT', exitCode: 4 }]);
+    expect(answer.errors).toMatchObject([{ code: 'ENEWER', exitCode: 4 }]);
     expect(new Set(answer.results.map(({ replica }) => replica))).toEqual(
       new Set(['malachi@n2', 'malachi@n3']),
     );

@@ -88,7 +88,7 @@ describe('refuses to guess', () => {
     [
       'an unknown version',
       (root) => flip(String(metadataSegments(root)[0]), 5),
-      /file version 253 is not supported/,
+      /the Raft file has version 253, .* Upgrade malachi/,
     ],
     [
       'a lone survivor that does not list a segment',

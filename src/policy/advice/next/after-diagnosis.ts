@@ -58,7 +58,7 @@ export function adviseAfterDiagnosis(facts: NextFacts): Advice {
   // 1. Collect and rank the commands.
   const absent = steps.filter(asksForNode).flatMap(({ nodes }) => nodes);
   const unblocking = blockedBy(absent, facts);
-  const candidates = withSudoFirst(unblocking ?? waysOn(facts), facts);
+  const candidates = [...upgrading(facts), ...withSudoFirst(unblocking ?? waysOn(facts), facts)];
   const next = rank(candidates, after === 'plan' ? commands.diagnose([]) : null);
   if (next.length === 0) return { next, operatorSteps: steps };
 
@@ -72,6 +72,11 @@ export function adviseAfterDiagnosis(facts: NextFacts): Advice {
 
   if (unblocking) return { next, operatorSteps };
   return { next, operatorSteps, templates: templatesOf(facts) };
+}
+
+function upgrading({ steps, commands }: NextFacts): Candidate[] {
+  const reason = 'Upgrade malachi on every host, and diagnose again.';
+  return steps.some(does('upgrade')) ? [offer(reason, commands.check)] : [];
 }
 
 /** The other commands assume that the nodes are stopped. */

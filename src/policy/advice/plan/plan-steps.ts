@@ -69,7 +69,8 @@ export function offersPlaceholders({ kind, choices = [] }: Step): boolean {
 /** Whether the operator must first do something that changes the files or their location. */
 export function preventsPlanning(step: Step): boolean {
   return (
-    does('wait', 'reach_hosts', 'observe_nodes', 'stop', 'resume')(step) || correctsLayout(step)
+    does('wait', 'reach_hosts', 'observe_nodes', 'stop', 'resume', 'replace_metadata')(step) ||
+    correctsLayout(step)
   );
 }
 
@@ -79,7 +80,7 @@ export function preventsPlanning(step: Step): boolean {
  */
 export function withStop(steps: readonly Step[], situation: Situation): readonly Step[] {
   const { running } = situation;
-  const isDecided = steps.some(does('stop', 'keep_stopped', 'reach_hosts'));
+  const isDecided = steps.some(does('stop', 'keep_stopped', 'reach_hosts', 'upgrade'));
   if (mayBeServing(situation) || running.length === 0 || steps.length === 0 || isDecided)
     return steps;
   const list = new StepList();

@@ -98,6 +98,7 @@ function offerFacts(steps: readonly Step[], inputs: StepInputs): OfferFacts {
     start,
     canPlan:
       !isPartial &&
+      inputs.newerRaft === null &&
       running.length === 0 &&
       inputs.situation.kind !== 'unobserved' &&
       absent.every((node) => blank.includes(node)) &&

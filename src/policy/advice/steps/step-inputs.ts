@@ -63,6 +63,10 @@ export interface StepInputs extends BackupLocation {
   readonly plannedRaft: 'rebuild' | 'salvage' | null;
   /** Why the cluster is not healthy, even if no copy needs attention. */
   readonly otherFindings: readonly string[];
+  /** A message for each file that is newer than this malachi. Segments with such a file have no diagnosis. */
+  readonly newerData: readonly string[];
+  /** What newer Raft state leaves unknown: only the `start`, or the `metadata` too. `start` and `raftRemains` are then empty. */
+  readonly newerRaft: 'start' | 'metadata' | null;
   readonly hazards: readonly StartHazard[];
   readonly consumerGroups: readonly ConsumerGap[];
   readonly volumeFixes: readonly VolumeFix[];

@@ -11,10 +11,11 @@ import type { SwappedVolume } from './placement.js';
 /** The actions of each kind of step. The kinds are in execution order, and each has an entry in `malachi explain`. */
 export const ACTIONS_OF = {
   retake: ['refresh_metadata', 'omit_metadata'],
-  metadata: ['fetch_metadata', 'save_metadata'],
+  metadata: ['fetch_metadata', 'replace_metadata', 'save_metadata'],
   stop: ['stop'],
   look: [
     'wait',
+    'upgrade',
     'first_inventory',
     'add_nodes',
     'reach_hosts',
@@ -190,6 +191,7 @@ interface Details {
   /** The obstacles say why no smaller step is enough. */
   readonly stop: Partial<Obstacles> & Pick<StartConditions, 'keepRunning'>;
   readonly wait: Obstacles;
+  readonly upgrade: Obstacles;
   readonly fix_errors: Obstacles;
   readonly fix_markers: Obstacles;
   readonly remove_hazards: Obstacles;

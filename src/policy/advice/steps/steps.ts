@@ -31,6 +31,7 @@ import { addCorrections, addMoves, addResumeSteps } from './correction-steps.js'
 import { lacksLogDirectory } from '../../nodes/start/assess-volumes.js';
 import { awaitsMovedLog } from '../../nodes/start/start-hazards.js';
 import { addStrayFileSteps, awaitsStrayFile, addStrayFileReview } from './stray-file-steps.js';
+import { addUpgradeStep, canAdviseBesideNewerData, upgradeSteps } from './upgrade-steps.js';
 
 /**
  * Plans the recovery steps: collect missing inputs, resume interrupted commands, back up, repair,
@@ -38,6 +39,8 @@ import { addStrayFileSteps, awaitsStrayFile, addStrayFileReview } from './stray-
  * another diagnosis. Returns no steps for a healthy cluster.
  */
 export function recoverySteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): Step[] {
+  if (inputs.newerData.length > 0 && !canAdviseBesideNewerData(inputs)) return upgradeSteps(inputs);
+
   const usedRaftState = (step: Step): Step =>
     inputs.usesRaftState && does('refresh_metadata', 'omit_metadata', 'fetch_metadata')(step)
       ? { ...step, raftState: 'used' }
@@ -62,6 +65,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): 
   const newerSegments = diagnoses.filter(({ segment }) => inputs.unlisted.get(segment) === 'newer');
   const runbook = { steps, inputs, diagnoses, deferred: deferredSegments(diagnoses, inputs) };
   const { failedHosts = [] } = inputs;
+  addUpgradeStep(steps, inputs);
   // Any other advice would rest on a part of the cluster.
   if (failedHosts.length > 0) {
     steps.add({ action: 'reach_hosts', nodes: failedHosts });

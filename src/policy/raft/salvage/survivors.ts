@@ -22,7 +22,8 @@ import {
 } from '../../../format/raft/term-access.js';
 import { RaftFormatError, TermReader } from '../../../format/raft/term.js';
 import { refuseSalvage } from './refusal.js';
-import { BACKUP_LACKS } from '../../common/old-raft-state.js';
+import { refuseNewerData } from '../../../format/newer-data.js';
+import { electionVersion } from '../../../format/raft/log-files.js';
 
 /** A surviving command. Its raw form serves only to report it, and to write it again. */
 export type RaftCommand = MetadataCommand & RawCommand & LogPosition;
@@ -105,7 +106,7 @@ export function seqOf(id: MaybeTerm): number | null {
 }
 
 /** Why a log with this command cannot be salvaged; `null` if it can. */
-function refusalOf(command: MetadataCommand, index: number): Error | null {
+function refusalOf(command: MetadataCommand, index: number, version: number): Error | null {
   switch (command.kind) {
     case 'begin_migration':
     case 'extract_topic':
@@ -114,9 +115,9 @@ function refusalOf(command: MetadataCommand, index: number): Error | null {
     case 'reclaim_arc':
       return refuseSalvage(`entry ${index} moves a topic between the groups of a sharded cluster`);
     case 'unknown':
-      return refuseSalvage(
-        `entry ${index} is an unknown command`,
-        `Upgrade malachi, or restore ra/ from a backup. ${BACKUP_LACKS}`,
+      return refuseNewerData(
+        'the Raft log',
+        `entry ${index} is an unknown command (machine version ${version})`,
       );
     case 'create_topic':
     case 'seal_topic':
@@ -176,8 +177,10 @@ export class Survivors {
   readonly #listed = new Set<CommitShape>();
   #next = 1;
   #isAfterGap = false;
+  /** The highest machine version of the elections so far. */
+  #version = 0;
 
-  /** Takes the entries in order. @throws RefusedError `ERAFT` for a command whose effect is not known. */
+  /** Takes the entries in order. @throws RefusedError `ENEWER` for an unknown command, `ERAFT` for another that cannot be salvaged. */
   add(index: number, bytes: Buffer): void {
     if (index !== this.#next) {
       this.#isAfterGap = true;
@@ -186,7 +189,11 @@ export class Survivors {
     this.#next = index + 1;
     try {
       const reader = new TermReader(bytes);
-      if (!reader.enterTuple('$usr')) return;
+      if (!reader.enterTuple('$usr')) {
+        const version = electionVersion({ buffer: bytes, start: 0, end: bytes.length });
+        this.#version = Math.max(this.#version, version ?? 0);
+        return;
+      }
       reader.skip();
       const start = reader.position;
       if (this.#addCommit(index, bytes, reader)) return;
@@ -261,7 +268,7 @@ export class Survivors {
 
   #addCommand(index: number, bytes: Buffer, raw: RawCommand): void {
     const command = decodeCommand(raw);
-    const refusal = refusalOf(command, index);
+    const refusal = refusalOf(command, index, this.#version);
     if (refusal) throw refusal;
 
     this.#listed.clear();

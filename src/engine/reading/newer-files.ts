@@ -1,0 +1,77 @@
+/* Finds the manifests and batches that a newer server wrote. See `format/newer-data.ts`. */
+import { join } from 'node:path';
+import type { Interruptible } from '../../basics/interruptible.js';
+import type { Disk } from '../../disk/disk.js';
+import { BatchSearch } from '../../format/batch/find-batches.js';
+import { manifestPath } from '../../format/layout/names.js';
+import { refuseNewerData } from '../../format/newer-data.js';
+import type { ByteSource } from '../../format/scan/byte-source.js';
+import type { ScanEnd } from '../../format/scan/judge-tail.js';
+import { isDamagedEnd } from '../../format/scan/tail.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
+import { parseManifest } from '../../format/sidecar/file-manifest.js';
+import type { PresentFile } from '../copies/copy-directory.js';
+import type { LogFile } from '../copies/copy-files.js';
+import { toProblem, type Problem } from '../runtime/problem.js';
+import { refusalOfManifest, requireKnownManifest } from '../../store/newer-manifest.js';
+
+/**
+ * Returns the finding about a log file's manifest if that is newer. The frames can still be verified without it.
+ *
+ * @param onDisk the manifest, if the caller has read it. A known one then costs no system call.
+ */
+export function newerManifestOf(
+  disk: Disk,
+  { path, manifested }: Pick<LogFile, 'path' | 'manifested'>,
+  onDisk: Uint8Array | null = null,
+): Problem | null {
+  return manifested && !parseManifest(onDisk) ? newerManifestAt(disk, manifestPath(path)) : null;
+}
+
+/** Like `newerManifestOf`, for the path of the manifest itself. */
+export function newerManifestAt(disk: Disk, path: string): Problem | null {
+  const refusal = refusalOfManifest(disk, path);
+  return refusal && { ...toProblem(path, refusal), exitCode: 1 };
+}
+
+/**
+ * Refuses to change any file of a copy that has a newer manifest. Example: version 2 made a manifest depend on the size
+ * of its file, so trimming a blank tail would have erased the only record of the holes.
+ *
+ * @throws RefusedError `ENEWER`
+ */
+export function requireKnownManifests(
+  disk: Disk,
+  directory: string,
+  presentFiles: readonly PresentFile[],
+): void {
+  for (const { kind, name } of presentFiles)
+    if (kind === 'manifest') requireKnownManifest(disk, join(directory, name));
+}
+
+/**
+ * Refuses a log file whose tail has a newer batch. Call this before the tail is classified. The whole tail is searched,
+ * because a repair of earlier corruption would take such a batch for more of it. Yields the position reached.
+ *
+ * @throws RefusedError `ENEWER`
+ */
+export function* requireKnownBatches(
+  path: string,
+  source: ByteSource,
+  end: Omit<ScanEnd, 'state'>,
+): Interruptible<void> {
+  // If its first frame is corrupt, a file of newer batches passes for a record file.
+  const mayHaveBatches = end.format.name === 'batch' || end.validBytes === 0;
+  if (mayHaveBatches && isDamagedEnd(end, source.size))
+    yield* requireKnownBatchesFrom(path, source, end.validBytes);
+}
+
+/** Like `requireKnownBatches`, for a caller that has not scanned the file. */
+export function* requireKnownBatchesFrom(
+  path: string,
+  source: ByteSource,
+  position: number,
+): Interruptible<void> {
+  const finding = yield* new BatchSearch(new TolerantSource(source)).findNewer(position);
+  if (finding !== null) throw refuseNewerData(path, finding);
+}
