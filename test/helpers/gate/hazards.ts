@@ -5,6 +5,7 @@ import { closeSync, openSync, symlinkSync } from 'node:fs';
 import { copyVolume } from '../disk/volumes.js';
 import { corrupt, FRAME_BYTES, frames, nodeOf, WAL, type Segment } from './metadata.js';
 import { copyPath, logPath, Site, type Confirmation } from './site.js';
+import { manifestOf, NEXT_MANIFEST_VERSION } from '../clusters/newer-data.js';
 
 /** The metadata seals the only segment at 5 records. */
 export const SEALED: Segment = { seq: 0, start: 0, length: 5 };
@@ -94,6 +95,13 @@ export function startNode(site: Site): Undo {
 export function lock(site: Site): Undo {
   const path = 'v/n1/log/malachi-toolkit.lock.9';
   symlinkSync('another run', site.at(path));
+  return () => site.remove(path);
+}
+
+/** A corrupt manifest proves no version, so the flipped bit of this hazard is elsewhere. */
+function addNewerManifest(site: Site): Undo {
+  const path = logPath('n1', SEALED, '.manifest');
+  site.write(path, manifestOf(NEXT_MANIFEST_VERSION));
   return () => site.remove(path);
 }
 
@@ -194,6 +202,7 @@ export const HAZARDS = {
   // A lock is a symbolic link, and this one is already unintelligible.
   lock: { layout: 'default', begin: lock, evidence: inSealCommand },
   'unknown format': otherMarker('malachi.format', 'format=99\n'),
+  'newer manifest': { layout: 'default', begin: addNewerManifest, evidence: inSealCommand },
   'another cluster': otherMarker('malachi.cluster', 'cluster=other\n'),
   "another node's volume": {
     layout: 'default',
