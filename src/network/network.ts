@@ -7,8 +7,8 @@ export interface Network {
    * Sends one request on a new connection and returns the full response, whatever its status.
    * Redirects are not followed.
    *
-   * @throws StorageError if no response arrives. The code is an errno name or one of
-   *   `RETRYABLE_CODES`.
+   * @throws StorageError if no response arrives. The code is an errno name, `TLS_REQUIRED_CODE` or
+   *   one of `RETRYABLE_CODES`.
    */
   send(request: HttpRequest): Promise<HttpResponse>;
 }
@@ -23,6 +23,11 @@ export interface HttpRequest {
   readonly address?: string;
   /** Size limit for the response body. A larger response fails with `EFBIG`. */
   readonly maxBytes: number;
+  /**
+   * For an event stream, which never ends: whether the body so far is enough. That much must arrive
+   * within the idle timeout. If the stream ends earlier, the request fails with `ECONNRESET`.
+   */
+  readonly isComplete?: (body: Uint8Array) => boolean;
 }
 
 export interface HttpResponse {
@@ -36,3 +41,6 @@ export interface HttpResponse {
 
 /** The node accepted the connection but closed it or timed out. A retry may succeed. */
 export const RETRYABLE_CODES: readonly string[] = ['ECONNRESET', 'ESILENT'];
+
+/** A plain HTTP request was answered with a TLS alert. */
+export const TLS_REQUIRED_CODE = 'ETLSREQUIRED';

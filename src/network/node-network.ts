@@ -4,6 +4,7 @@ import { isIP, type LookupFunction } from 'node:net';
 import { isError } from '../basics/realms.js';
 import { startTimer } from '../basics/timer.js';
 import { StorageError } from '../errors.js';
+import { networkError, timeoutError, type ClientError, type Stage } from './network-error.js';
 import type { HttpResponse, HttpRequest, Network } from './network.js';
 
 export interface Timeouts {
@@ -17,7 +18,7 @@ export interface Timeouts {
 const ADDRESS_MS = 2500;
 
 interface RequestState {
-  isConnected: boolean;
+  stage: Stage;
   /** Saved on connect, because the peer address is unavailable after a connection reset. */
   address: string | undefined;
   /** Set when the request times out. */
@@ -31,10 +32,11 @@ export function nodeNetwork(timeouts: Timeouts): Network {
 
 async function sendRequest(request: HttpRequest, timeouts: Timeouts): Promise<HttpResponse> {
   const { url, headers, body, address } = request;
-  const send = url.startsWith('https:') ? requestSecure : requestPlain;
+  const isSecure = url.startsWith('https:');
+  const send = isSecure ? requestSecure : requestPlain;
   const options = {
     method: body === undefined ? 'GET' : 'POST',
-    // The dashboard silently closes the connection after each response, so it cannot be reused.
+    // Before 0.30.0, a node silently closes the connection after each response, so it cannot be reused.
     agent: false as const,
     headers: {
       ...headers,
@@ -45,19 +47,20 @@ async function sendRequest(request: HttpRequest, timeouts: Timeouts): Promise<Ht
     ...(address !== undefined && { lookup: pinnedLookup(address) }),
   };
   const call = send(url, options);
-  const state: RequestState = { isConnected: false, address: undefined, timeoutError: null };
+  const state: RequestState = { stage: 'connecting', address: undefined, timeoutError: null };
   call.once('socket', (socket) => {
     socket.once('connect', () => {
-      state.isConnected = true;
+      state.stage = isSecure ? 'handshake' : 'open';
       state.address = socket.remoteAddress;
     });
+    socket.once('secureConnect', () => (state.stage = 'open'));
   });
   const onTimeout = (): void => {
-    state.timeoutError ??= createTimeoutError(url, state.isConnected);
+    state.timeoutError ??= timeoutError(url, state.stage);
     call.destroy(state.timeoutError);
   };
   const silence = startTimer(onTimeout, timeouts.idleMs);
-  const end = startTimer(onTimeout, timeouts.totalMs);
+  const end = startTimer(onTimeout, request.isComplete ? timeouts.idleMs : timeouts.totalMs);
   try {
     const response = await awaitResponse(call, body);
     const bytes = await bodyOf(response, request, () => silence.restart());
@@ -66,7 +69,8 @@ async function sendRequest(request: HttpRequest, timeouts: Timeouts): Promise<Ht
   } catch (error) {
     // A timeout during the body surfaces as a connection reset, so report the timeout instead.
     if (state.timeoutError) throw state.timeoutError;
-    throw error instanceof StorageError ? error : networkError(url, error);
+    if (error instanceof StorageError || !isClientError(error)) throw error;
+    throw networkError(url, error, state.stage);
   } finally {
     silence.cancel();
     end.cancel();
@@ -85,9 +89,10 @@ function awaitResponse(call: ClientRequest, body: string | undefined): Promise<I
 
 async function bodyOf(
   response: IncomingMessage,
-  { url, maxBytes }: HttpRequest,
+  { url, maxBytes, isComplete }: HttpRequest,
   onBytes: () => void,
 ): Promise<Uint8Array> {
+  const isStream = isComplete !== undefined && response.statusCode === 200;
   const chunks: Buffer[] = [];
   let length = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
@@ -98,7 +103,13 @@ async function bodyOf(
       throw new StorageError('EFBIG', url, message);
     }
     chunks.push(chunk);
+    // An event ends with a line, and the first one can have megabytes.
+    if (isStream && chunk.includes('\n')) {
+      const body = Buffer.concat(chunks, length);
+      if (isComplete(body)) return body;
+    }
   }
+  if (isStream) throw new StorageError('ECONNRESET', url, `${url}: the event stream ended early`);
   return Buffer.concat(chunks, length);
 }
 
@@ -111,42 +122,6 @@ function pinnedLookup(address: string): LookupFunction {
   };
 }
 
-function createTimeoutError(url: string, isConnected: boolean): StorageError {
-  return isConnected
-    ? new StorageError('ESILENT', url, `${url}: connected, but timed out waiting for a response`)
-    : new StorageError('ETIMEDOUT', url, `${url}: connection timed out: check that the host is up`);
-}
-
-const REASONS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'connection refused: check that the node is running and this is its dashboard port',
-  ECONNRESET: 'the connection was closed before the response was complete',
-  EPIPE: 'the connection was closed without a response',
-  ENOTFOUND: 'host not found',
-  EAI_AGAIN: 'temporary DNS failure',
-  EHOSTUNREACH: 'no route to host',
-  ENETUNREACH: 'network is unreachable',
-};
-
-/** Describes a network failure without quoting the request, which may contain credentials. */
-function networkError(url: string, error: unknown): StorageError {
-  const code = codeOf(error);
-  if (code === null) throw error;
-  const reason = reasonFor(code, error as Error);
-  const text = reason === undefined ? code : `${reason} (${code})`;
-  return new StorageError(code === 'EPIPE' ? 'ECONNRESET' : code, url, `${url}: ${text}`);
-}
-
-function reasonFor(code: string, { message }: Error): string | undefined {
-  // Node reports several certificate errors as UNSPECIFIED, such as a weak key or a SHA-1 signature.
-  // Only the message identifies the cause.
-  if (code === 'UNSPECIFIED') return `the TLS certificate must be replaced: ${message}`;
-  if (/CERT|SIGNATURE|ISSUER/.test(code))
-    return 'the TLS certificate is not trusted: set NODE_EXTRA_CA_CERTS to the CA certificate file';
-  if (code.startsWith('HPE_') || code.includes('SSL') || code === 'EPROTO')
-    return 'protocol error: check whether the URL should use http or https';
-  return REASONS[code];
-}
-
-function codeOf(error: unknown): string | null {
-  return isError(error) && 'code' in error && typeof error.code === 'string' ? error.code : null;
+function isClientError(error: unknown): error is ClientError {
+  return isError(error) && 'code' in error && typeof error.code === 'string';
 }

@@ -2,6 +2,7 @@ import { Socket, connect, createServer, type AddressInfo } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { nodeNetwork } from '../../src/network/node-network.js';
 import { startFakeNode, send } from '../helpers/network/played-node.js';
+import { trustFakeNodes } from '../helpers/network/taking.js';
 
 const network = nodeNetwork({ idleMs: 5000, totalMs: 10_000 });
 const impatient = nodeNetwork({ idleMs: 150, totalMs: 400 });
@@ -17,6 +18,7 @@ test('opens a new connection per request, because nodes close them without notic
 
 test('returns a redirect without following it', async () => {
   const node = await startFakeNode();
+  node.release = '0.28.4';
   const { status, headers } = await network.send({ ...plain, url: `${node.url}/logout` });
   expect([status, headers['location'], node.requests]).toEqual([302, '/login', ['GET /logout']]);
 });
@@ -84,11 +86,22 @@ test('explains refused connections and protocol mismatches', async () => {
   await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(other.address() as AddressInfo).port}`;
   await expect(network.send({ ...plain, url })).rejects.toThrow(
-    /protocol error: check whether the URL should use http or https/,
+    /does not speak HTTP: check that this is the dashboard port/,
   );
   await expect(
     network.send({ ...plain, url: node.url.replace('http:', 'https:') }),
-  ).rejects.toThrow(/protocol error: check whether the URL should use http or https/);
+  ).rejects.toThrow(/speaks plain HTTP, not TLS/);
+});
+
+test('tells an untrusted certificate from one that names another host', async () => {
+  const node = await startFakeNode();
+  node.hasTls = true;
+  const url = `${node.url.replace('127.0.0.1', 'n1.invalid')}/ready`;
+  const misnamed = () => network.send({ ...plain, url, address: '127.0.0.1' });
+  await expect(misnamed()).rejects.toThrow(/not trusted: set NODE_EXTRA_CA_CERTS/);
+  trustFakeNodes();
+  await expect(misnamed()).rejects.toThrow(/does not name this host.*IP Address:127\.0\.0\.1/);
+  expect(await network.send({ ...plain, url: `${node.url}/ready` })).toMatchObject({ status: 200 });
 });
 
 test('explains the unnamed error that Node reports for a weak certificate', async () => {

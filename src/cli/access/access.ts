@@ -13,15 +13,15 @@ import { withNamedFile } from '../../engine/cluster/metadata.js';
 
 /** Credentials for a node's dashboard. */
 export const ACCESS_OPTIONS = {
-  user: textOption('--user <name>', 'user name to log in with'),
+  tokenFile: textOption(
+    '--token-file <file>',
+    'file containing an API token or a session token, or - for stdin',
+  ).conflicts('user'),
+  user: textOption('--user <name>', 'user name to log in with, instead of a token'),
   passwordFile: textOption(
     '--password-file <file>',
     'file containing the password on one line, or - for stdin',
   ).conflicts('tokenFile'),
-  tokenFile: textOption(
-    '--token-file <file>',
-    'file containing a session token, instead of --user',
-  ).conflicts('user'),
   // Declared only so that a secret passed by mistake is not echoed in an error message.
   password: parsedOption('--password [text]', '', refuseSecret).hideHelp(),
   token: parsedOption('--token [text]', '', refuseSecret).hideHelp(),
@@ -39,10 +39,11 @@ export function checkedUrl(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : null;
   const quotation = /[@?#]/.test(text) ? 'something else' : JSON.stringify(text);
   if (url === null || !['http:', 'https:'].includes(url.protocol)) {
-    throw new InvalidInputError(`--url: expected a URL like http://n1:4041, found ${quotation}`);
+    throw new InvalidInputError(`--url: expected a URL like https://n1:4041, found ${quotation}`);
   }
   if (url.username !== '' || url.password !== '') {
-    const message = '--url: must not contain credentials: use --user and --password-file';
+    const message =
+      '--url: must not contain credentials: use --token-file, or --user and --password-file';
     throw new InvalidInputError(message);
   }
   if (url.search !== '' || url.hash !== '') {
@@ -59,12 +60,7 @@ export async function readCredentials(
   options: ValuesOf<typeof ACCESS_OPTIONS>,
 ): Promise<Credentials> {
   const { user, passwordFile, tokenFile } = options;
-  if (tokenFile !== null) {
-    const token = await readSecret(context, '--token-file', tokenFile);
-    if (NOT_IN_HEADER.test(token))
-      throw new InvalidInputError('--token-file: expected printable ASCII, found other characters');
-    return { kind: 'token', token };
-  }
+  if (tokenFile !== null) return tokenOf(await readSecret(context, '--token-file', tokenFile));
   if (user === null) {
     if (passwordFile === null) return { kind: 'none' };
     throw new InvalidInputError('--password-file: requires --user');
@@ -76,15 +72,23 @@ export async function readCredentials(
   return { kind: 'login', user, password };
 }
 
-/** Prompts for credentials. Returns `null` if there is no terminal or the user name is empty. */
+function tokenOf(token: string): Credentials {
+  if (NOT_IN_HEADER.test(token))
+    throw new InvalidInputError('--token-file: expected printable ASCII, found other characters');
+  return { kind: 'token', token };
+}
+
+/** Prompts for credentials. Returns `null` if there is no terminal or the operator enters none. */
 export async function promptForLogin(context: Context): Promise<Credentials | null> {
   if (!canPrompt()) return null;
-  const user = await askLine('The node requires a login. User: ');
+  const token = await askSecret('The node requires a login. API token (Enter for a password): ');
+  if (token !== '') return tokenOf(token);
+  const user = await askLine('User: ');
   if (user === '') return null;
   return { kind: 'login', user, password: await readSecret(context, '--password-file', '-') };
 }
 
-export function isLoginRequired(error: unknown, access: Credentials): boolean {
+export function isLoginRequired(error: unknown, access: Credentials): error is MalachiError {
   return error instanceof MalachiError && error.code === 'ELOGIN' && access.kind === 'none';
 }
 
@@ -98,7 +102,8 @@ const MAX_SECRET_BYTES = 4096;
  */
 async function readSecret({ disk, output }: Context, flag: string, path: string): Promise<string> {
   const isStdin = path === '-' || isStdinPath(path);
-  if (isStdin && canPrompt()) return requireSecret(flag, await askSecret('Password: '));
+  const prompt = flag === '--token-file' ? 'Token: ' : 'Password: ';
+  if (isStdin && canPrompt()) return requireSecret(flag, await askSecret(prompt));
   const bytes =
     path === '-'
       ? await readStdin(flag)

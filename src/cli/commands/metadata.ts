@@ -2,6 +2,7 @@ import { sleep } from '../../basics/timer.js';
 import { InvalidInputError, MalachiError } from '../../errors.js';
 import type { Credentials } from '../../operations/metadata/access.js';
 import { LoginLimiter } from '../../operations/metadata/login-limiter.js';
+import { NodeUrl } from '../../operations/metadata/node-url.js';
 import type { MetadataResult, SaveRequest } from '../../operations/metadata/save-metadata.js';
 import { monotonicMs } from '../../engine/runtime/monotonic.js';
 import {
@@ -11,6 +12,7 @@ import {
   isLoginRequired,
   ACCESS_OPTIONS,
 } from '../access/access.js';
+import { LoginRequiredError } from '../access/login-required.js';
 import { printResult, reportProblems, completeResult } from '../print-result.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
@@ -29,7 +31,7 @@ const DEFAULT_URL_TIMEOUT_SECONDS = 15;
 
 const OPTIONS = {
   raDirs: RA_DIRS,
-  url: textOption('--url <url>', "a node's dashboard, http://HOST:4041"),
+  url: textOption('--url <url>', "a node's dashboard, https://HOST:4041"),
   ...ACCESS_OPTIONS,
   topics: listOption('--topic <name>', 'save only this topic', String),
   nodeName: textOption(
@@ -66,9 +68,11 @@ export const metadataCommand: CommandSpec<typeof OPTIONS> = {
     'Give a target or --ra-dir for each node. The state of a minority never replaces a snapshot of ' +
       'a majority. Segments that depend on an entry that is not known to be ' +
       'committed are marked uncertain in the file, and no command truncates them.',
-    'Use the dashboard URL of any running node; all nodes have the same metadata. Proxy URLs ' +
-      'with https:// or a path also work. If the node requires a login and none is given, ' +
-      'malachi prompts for one on a terminal. The viewer role is sufficient.',
+    'With --url, ask a node that can reach its peers: one that is cut off has old metadata. From ' +
+      'Malachi 0.30.0 on, such a node is refused. An http:// URL switches to HTTPS if the node ' +
+      'requires it, and https:// never falls back. For a private CA, set NODE_EXTRA_CA_CERTS.',
+    'Use an API token (from 0.30.0 on), or a user with the viewer role. Without either, malachi ' +
+      'prompts on a terminal.',
     'With --url, the file is replaced only if every topic was fetched. Nodes with several ' +
       'data shards (MALACHI_DATA_SHARDS) report only the topics of the first shard.',
     'With --every, a failed refresh is logged and retried. A rejected password ends the command ' +
@@ -77,9 +81,10 @@ export const metadataCommand: CommandSpec<typeof OPTIONS> = {
   examples: [
     '$ malachi metadata n{1,2,3}:/var/lib/malachi --sudo --out metadata.json',
     '$ malachi metadata --ra-dir /mnt/n1/ra --ra-dir /mnt/n2/ra --out metadata.json',
-    '$ malachi metadata --url http://n1:4041 --out metadata.json',
-    '$ malachi metadata --url http://n1:4041 --user kit \\',
-    '    --password-file /etc/malachi/kit.password --out metadata.json',
+    '$ malachi metadata --url https://n1:4041 --out metadata.json \\',
+    '    --token-file /etc/malachi/kit.token',
+    '$ malachi metadata --url https://n1:4041 --out metadata.json \\',
+    '    --user kit --password-file /etc/malachi/kit.password',
     '$ malachi diagnose /var/lib/malachi --metadata metadata.json',
     '$ malachi metadata … --every 5m    # keep a recent snapshot for an outage',
   ],
@@ -87,7 +92,7 @@ export const metadataCommand: CommandSpec<typeof OPTIONS> = {
     0: 'every topic is in the file',
     1: 'a topic could not be fetched, or there are no topics; the file is unchanged. With Raft state: an entry is uncertain, a member is corrupt or was replaced, logs are unrelated, or no majority was read',
     2: 'invalid input, a rejected login, or the URL is not a Malachi dashboard',
-    3: 'the node is unreachable or not ready, or the file cannot be written. If a host cannot be reached, the state of the others is still saved',
+    3: 'the node is unreachable, not ready or cut off from its peers, its certificate is rejected, or the file cannot be written. If a host cannot be reached, the state of the others is still saved',
     4: '--out is inside a log directory or a Raft directory',
   },
   run: runMetadata,
@@ -113,15 +118,17 @@ async function runMetadata(context: Context, options: Options): Promise<void> {
   requireOneSource(options);
   if (options.out === '-') throw new InvalidInputError('--out: expected a file, found - (stdout)');
   if (options.url === null) return readFromRaft(context, options);
-  const url = checkedUrl(options.url);
+  const url = new NodeUrl(checkedUrl(options.url));
   const access = await readCredentials(context, options);
   const request = await createRequest(context, options, url, access);
-  if (options.every !== null) return refreshPeriodically(context, options, request, options.every);
   try {
-    await printSummary(context, options, await fetchAndSave(context, options, request));
+    if (options.every === null)
+      await printSummary(context, options, await fetchAndSave(context, options, request));
+    else await refreshPeriodically(context, options, request, options.every);
   } catch (error) {
-    const login = isLoginRequired(error, access) ? await promptForLogin(context) : null;
-    if (login === null) throw error;
+    if (!isLoginRequired(error, access)) throw error;
+    const login = options.every === null ? await promptForLogin(context) : null;
+    if (login === null) throw new LoginRequiredError(error, context.call, url.base);
     const result = await fetchAndSave(context, options, { ...request, access: login });
     await printSummary(context, options, result);
   }
@@ -148,7 +155,7 @@ async function readFromRaft(context: Context, options: Options): Promise<void> {
 async function createRequest(
   { onInterrupt }: Context,
   { topics, nodeName, out, timeoutSeconds }: Options,
-  url: string,
+  url: NodeUrl,
   access: Credentials,
 ): Promise<SaveRequest> {
   const { nodeNetwork } = await import('../../network/node-network.js');

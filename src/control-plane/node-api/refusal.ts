@@ -1,21 +1,30 @@
-import { isObject } from '../../json/json-node.js';
-import { parseJsonText } from '../../json/json-text.js';
+/* Classifies a node's refusals. One status has several causes, so the `type` in the body decides. */
+import { objectIn } from './lenient-json.js';
 
-/**
- * Why a node rejected a request.
- *
- * - `login`: wrong credentials, or the node cannot read its user store
- * - `token`: a valid token is required
- * - `role`: the user lacks permission
- * - `not_found`: the topic does not exist, or this release lacks the route
- * - `busy`: rate limited; retry after `waitMs`
- * - `unavailable`: temporarily unavailable
- * - `other`: an unexpected HTTP status
- */
+/** The refusals that have no details. */
+type Cause =
+  /** A wrong user or password, or the node cannot read its user store. */
+  | 'wrong_password'
+  /** The request had no token. Before 0.30.0, this also answers a `POST` to an unknown route. */
+  | 'unauthenticated'
+  /** Before 0.30.0, this also answers an API token. */
+  | 'invalid_session'
+  | 'unknown_api_token'
+  | 'expired_api_token'
+  /** The release lacks the route, or the console is disabled. `/topic` also says so of an unknown topic. */
+  | 'not_found'
+  | 'unknown_topic'
+  | 'too_many_streams'
+  | 'unreadable_user_store'
+  | 'busy_broker'
+  | 'not_ready'
+  | 'redirect';
+
 export type ApiRefusal =
-  | { readonly kind: 'login' | 'token' | 'not_found' | 'unavailable' }
-  | { readonly kind: 'role'; readonly role: string | null }
-  | { readonly kind: 'busy'; readonly waitMs: number }
+  | { readonly kind: Cause }
+  | { readonly kind: 'missing_role'; readonly role: string | null }
+  | { readonly kind: 'rate_limited'; readonly waitMs: number }
+  | { readonly kind: 'bad_request'; readonly type: string }
   | { readonly kind: 'other'; readonly status: number };
 
 export interface ErrorResponse {
@@ -24,25 +33,68 @@ export interface ErrorResponse {
   readonly body: Uint8Array;
 }
 
+/** `optional`: only some releases have the route. */
+export type RouteKind = 'login' | 'required' | 'optional';
+
+const CAUSES = new Map<string, Cause>([
+  ['errors.auth.invalid_credentials', 'wrong_password'],
+  ['errors.auth.unauthenticated', 'unauthenticated'],
+  ['errors.auth.session_invalid', 'invalid_session'],
+  ['errors.auth.session_expired', 'invalid_session'],
+  ['errors.auth.session_rejected', 'invalid_session'],
+  ['errors.auth.token_invalid', 'unknown_api_token'],
+  ['errors.auth.token_expired', 'expired_api_token'],
+  ['errors.auth.unavailable', 'unreadable_user_store'],
+  ['errors.http.not_found', 'not_found'],
+  ['errors.http.unavailable', 'not_ready'],
+  ['errors.topics.not_found', 'unknown_topic'],
+  ['errors.streams.limit_reached', 'too_many_streams'],
+]);
+
+const BAD_REQUESTS = [
+  'errors.auth.csrf_rejected',
+  'errors.http.invalid_request',
+  'errors.http.length_required',
+  'errors.http.unsupported_media_type',
+];
+
 /** Releases that send no retry delay allow ten requests per minute. */
 const DEFAULT_WAIT_MS = 6000;
 const MAX_WAIT_MS = 60_000;
 
-/**
- * Classifies a non-200 response from any Malachi release.
- * @param isLogin whether the request contained a password.
- */
-export function apiRefusalOf(response: ErrorResponse, isLogin = false): ApiRefusal {
-  const { status } = response;
-  const problem = problemIn(response.body);
-  // Up to release 0.20 a wrong password or token is a 403, and there are no roles.
-  const isOld = problem['s'] === 'err';
-  if (isLogin && (status === 401 || status === 403)) return { kind: 'login' };
-  if (status === 401 || (status === 403 && isOld)) return { kind: 'token' };
-  if (status === 403) return { kind: 'role', role: wordOrNull(problem['role']) };
+/** Classifies a response whose status is not 200. */
+export function apiRefusalOf(response: ErrorResponse, route: RouteKind): ApiRefusal {
+  const { status, headers, body } = response;
+  const problem = objectIn(body) ?? {};
+  const type = typeof problem['type'] === 'string' ? problem['type'] : '';
+
+  const cause = CAUSES.get(type);
+  if (cause !== undefined) return { kind: cause };
+  if (BAD_REQUESTS.includes(type)) return { kind: 'bad_request', type };
+  if (type === 'errors.auth.missing_role') {
+    // Before 0.30.0, an unknown route requires an administrator. No route that we use does.
+    if (problem['required_role'] === 'admin') return { kind: 'not_found' };
+    return { kind: 'missing_role', role: wordOrNull(problem['role']) };
+  }
+  if (status === 429) return { kind: 'rate_limited', waitMs: waitOf(problem, headers) };
+  // Up to release 0.20, a refusal has no type, and every denial of access is a 403.
+  if (status === 403 && problem['s'] === 'err') return { kind: UNTYPED_DENIALS[route] };
+  return refusalOfStatus(status);
+}
+
+const UNTYPED_DENIALS: Readonly<Record<RouteKind, Cause>> = {
+  login: 'wrong_password',
+  required: 'invalid_session',
+  optional: 'not_found',
+};
+
+/** For a response without a known type, such as a proxy's error page. */
+function refusalOfStatus(status: number): ApiRefusal {
+  if (status >= 300 && status < 400) return { kind: 'redirect' };
+  if (status === 401) return { kind: 'unauthenticated' };
   if (status === 404) return { kind: 'not_found' };
-  if (status === 429) return { kind: 'busy', waitMs: waitOf(problem, response.headers) };
-  if (status === 502 || status === 503 || status === 504) return { kind: 'unavailable' };
+  if (status === 500) return { kind: 'busy_broker' };
+  if (status === 502 || status === 503 || status === 504) return { kind: 'not_ready' };
   return { kind: 'other', status };
 }
 
@@ -56,17 +108,20 @@ function waitOf(
   return Math.min(delayMs, MAX_WAIT_MS);
 }
 
-/** Parses an error body. Returns `{}` if it is not a JSON object, such as a proxy's error page. */
-function problemIn(body: Uint8Array): Readonly<Record<string, unknown>> {
-  try {
-    const value = parseJsonText('', Buffer.from(body).toString('utf8'));
-    return isObject(value) ? value : {};
-  } catch {
-    return {};
-  }
-}
-
 /** Accepts only short identifiers. Other text could echo credentials and must not be printed. */
 function wordOrNull(value: unknown): string | null {
   return typeof value === 'string' && /^[a-z_]{1,20}$/.test(value) ? value : null;
 }
+
+/** Whether the same request can succeed a moment later. */
+export function isTransient({ kind }: ApiRefusal): boolean {
+  return TRANSIENT.includes(kind);
+}
+
+const TRANSIENT: readonly ApiRefusal['kind'][] = [
+  'rate_limited',
+  'too_many_streams',
+  'unreadable_user_store',
+  'busy_broker',
+  'not_ready',
+];

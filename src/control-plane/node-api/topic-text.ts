@@ -1,8 +1,10 @@
+import { stringify } from 'lossless-json';
 import { refuseOverlaps } from '../offset-ranges.js';
-import { parseJson } from '../../json/json-node.js';
+import { parseJson, type JsonNode } from '../../json/json-node.js';
 import { decodeUtf8 } from '../../json/document-text.js';
 import { readTopics, type PlacedSegment } from '../topic-response.js';
 import { topicsOf } from '../topic-texts.js';
+import type { PurgePoints } from './lists.js';
 
 /** One topic's metadata, ready to be written to a metadata file. */
 export interface TopicText {
@@ -24,6 +26,8 @@ export interface TopicResponse {
   /** Origin of the response, for error messages. */
   readonly source: string;
   readonly body: Uint8Array;
+  /** A node reports them apart from the topic. */
+  readonly purgePoints?: PurgePoints;
   readonly takenAt: number;
   /** Replaces the process IDs that a standalone node reports; `null` leaves them unchanged. */
   readonly nodeName: string | null;
@@ -32,11 +36,11 @@ export interface TopicResponse {
 const PROCESS_NAME = /"(#PID<[\d.]+>)"/g;
 
 /**
- * Validates a `/topic` response by the same rules as `--metadata`, and adds a timestamp.
+ * Validates a `/topic` response by the same rules as `--metadata`, and adds a timestamp and the purge points.
  * @throws InvalidInputError with the location of the invalid value.
  */
 export function topicText(name: string, response: TopicResponse): TopicText {
-  const { source, takenAt, nodeName } = response;
+  const { source, purgePoints, takenAt, nodeName } = response;
   const bodyText = decodeUtf8(source, response.body).trim();
   // A topic name cannot look like a process ID, so every match is a replica name.
   const text =
@@ -50,15 +54,26 @@ export function topicText(name: string, response: TopicResponse): TopicText {
   const { segments, foreign } = readTopics([root], new Map());
   refuseOverlaps(segments);
   const processNames = new Set([...text.matchAll(PROCESS_NAME)].map(([, node = '']) => node));
+  const fullText = purgePoints?.size ? withPurgePoints(root, purgePoints) : text;
   return {
     name,
     // Prepend the key as text, so that the node's numbers are preserved exactly.
-    text: root.has('taken_at') ? text : `{"taken_at":${takenAt},${text.slice(1)}`,
+    text: root.has('taken_at') ? fullText : `{"taken_at":${takenAt},${fullText.slice(1)}`,
     takenAt,
     segments: segments.length + foreign.length,
     heads: headsOf(segments),
     processNames: [...processNames],
   };
+}
+
+function withPurgePoints(topic: JsonNode, purgePoints: PurgePoints): string {
+  const ranges = [...topic.field('ranges').elements('an array of ranges')].map((range) => {
+    const seq = range.field('seq').nullable((number) => number.u64());
+    const start = seq === null ? undefined : purgePoints.get(seq);
+    return start === undefined ? range.value : { ...(range.value as object), logical_start: start };
+  });
+  // `stringify` never returns `undefined` for an object.
+  return stringify({ ...(topic.value as object), ranges }) as string;
 }
 
 function headsOf(segments: readonly PlacedSegment[]): RangeHeads {

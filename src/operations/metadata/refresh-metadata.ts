@@ -2,9 +2,9 @@
 import type { Disk } from '../../disk/disk.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import { InvalidInputError, MalachiError } from '../../errors.js';
-import { createSession } from './fetch-metadata.js';
 import { LOGIN_WINDOW_MS, type Clock } from './login-limiter.js';
 import { saveMetadata, type MetadataResult, type SaveRequest } from './save-metadata.js';
+import { Session } from './session.js';
 
 export interface RefreshRequest extends SaveRequest, Clock {
   readonly everyMs: number;
@@ -35,7 +35,7 @@ export async function* refreshMetadata(
   progress?: Progress,
 ): AsyncGenerator<Refresh, never> {
   const { access, everyMs, monotonicMs, sleep } = request;
-  let session = createSession(request);
+  let session = new Session(request);
   let hasPasswordWorked = false;
   let refusedSinceMs: number | null = null;
 
@@ -46,7 +46,7 @@ export async function* refreshMetadata(
     // Short intervals reuse the session, because one login per refresh would hit the rate limit.
     if (hasFailed || everyMs >= LOGIN_WINDOW_MS) {
       await session.close();
-      session = createSession(request);
+      session = new Session(request);
     }
 
     const isRefused = hasFailed && refresh.code === 'ELOGIN' && access.kind === 'login';

@@ -1,5 +1,5 @@
 /*
- * `malachi metadata` fetches segment metadata from one node's dashboard or console API and
+ * `malachi metadata` fetches segment metadata from one node's dashboard and
  * atomically replaces the output file. An incomplete snapshot is never written.
  */
 import type { Disk } from '../../disk/disk.js';
@@ -11,7 +11,10 @@ import { fetchMetadata, type MetadataRequest, type FetchedMetadata } from './fet
 import { writeMetadata, type MetadataBackup } from './write-metadata.js';
 
 export interface MetadataResult {
+  /** Starts with `https:` if the node required it, whatever the request said. */
   readonly url: string;
+  /** Absent for Raft state. */
+  readonly checkedForIsolation?: boolean;
   readonly out: string;
   /** If false, the output file is unchanged. */
   readonly written: boolean;
@@ -42,11 +45,12 @@ export async function saveMetadata(
   request: SaveRequest,
   progress?: Progress,
 ): Promise<MetadataResult> {
-  const { url, out, now, onInterrupt } = request;
+  const { out, now, onInterrupt } = request;
   const placeOf = () => checkOutputPlace(disk, out, { logRoots: [], replace: true });
   // Validate the output path before contacting the node.
   placeOf();
   const metadata = await fetchMetadata(request, progress);
+  const url = request.url.base;
   const errors = [...metadata.errors, ...noTopics(url, metadata)];
   const isWritten = errors.length === 0;
   const keptAside = isWritten
@@ -55,6 +59,7 @@ export async function saveMetadata(
   const processNames = new Set(metadata.topics.flatMap((topic) => topic.processNames));
   return {
     url,
+    checkedForIsolation: metadata.checkedForIsolation,
     out,
     written: isWritten,
     topics: metadata.topics.map(({ name, segments, takenAt }) => ({ name, segments, takenAt })),

@@ -1,10 +1,25 @@
-import { apiRefusalOf, type ApiRefusal } from '../../control-plane/node-api/refusal.js';
-import { MalachiError, StorageError, InvalidInputError } from '../../errors.js';
-import { RETRYABLE_CODES, type HttpResponse, type Network } from '../../network/network.js';
+import { objectIn } from '../../control-plane/node-api/lenient-json.js';
+import {
+  apiRefusalOf,
+  isTransient,
+  type ApiRefusal,
+  type RouteKind,
+} from '../../control-plane/node-api/refusal.js';
+import { hasCode, isStorageError, type MalachiError } from '../../errors.js';
+import {
+  RETRYABLE_CODES,
+  TLS_REQUIRED_CODE,
+  type HttpRequest,
+  type HttpResponse,
+  type Network,
+} from '../../network/network.js';
 import type { Credentials } from './access.js';
 import type { LoginLimiter } from './login-limiter.js';
+import type { NodeUrl } from './node-url.js';
+import { notNodeError, refusalError } from './refusal-errors.js';
 
-export interface LoginOptions {
+export interface SessionOptions {
+  readonly url: NodeUrl;
   readonly network: Network;
   readonly access: Credentials;
   readonly loginLimiter: LoginLimiter;
@@ -12,9 +27,16 @@ export interface LoginOptions {
   readonly sleep: (ms: number) => Promise<void>;
 }
 
+interface Refused {
+  readonly kind: 'refused';
+  readonly url: string;
+  readonly refusal: ApiRefusal;
+}
+
 export type Reply =
-  | { readonly kind: 'answer'; readonly body: Uint8Array }
-  | { readonly kind: 'refused'; readonly refusal: ApiRefusal };
+  { readonly kind: 'answer'; readonly url: string; readonly body: Uint8Array } | Refused;
+
+type RequestParts = Partial<Pick<HttpRequest, 'headers' | 'body' | 'isComplete'>>;
 
 /** Maximum response size, within the file size limit of `--metadata`. */
 const MAX_RESPONSE_BYTES = 400_000_000;
@@ -25,185 +47,154 @@ const MAX_BUSY_ATTEMPTS = 5;
 const MAX_NETWORK_ATTEMPTS = 3;
 const FIRST_PAUSE_MS = 500;
 
-/** An authenticated HTTP session with one node. The caller must call `close`. */
+/** How a release before 0.29.2 refuses `POST /token`, with and without authentication. */
+const WITHOUT_TOKEN_ROUTE: readonly ApiRefusal['kind'][] = ['unauthenticated', 'not_found'];
+
+/** An authenticated HTTP session with one node. Call `requireReady` first, and `close` last. */
 export class Session {
-  readonly #options: LoginOptions;
-  /** Base URL for login, without a trailing slash. */
-  readonly #loginUrl: string;
+  readonly #options: SessionOptions;
   #token: string | null;
   /**
-   * Pins the first address that responded. A host name can resolve to several nodes, but a token is
+   * Pins the first address that responded. A host name can resolve to several nodes, but a session is
    * valid only on the node that issued it.
    */
   #address: string | undefined;
-  #failedLogin: MalachiError | null = null;
 
-  constructor(loginUrl: string, options: LoginOptions) {
-    this.#loginUrl = loginUrl;
+  constructor(options: SessionOptions) {
     this.#options = options;
     this.#token = options.access.kind === 'token' ? options.access.token : null;
   }
 
+  urlOf(path: string): string {
+    return this.#options.url.base + path;
+  }
+
   /**
-   * Sends a GET request, logging in first unless `isPublic`. Retries transient failures.
+   * Settles the scheme, with a request that has no credentials. Only a node's own answer passes,
+   * because a proxy's redirect or error page can mean that it expects HTTPS.
    *
-   * @throws StorageError if the node does not respond or remains busy.
-   * @throws InvalidInputError if the login is refused.
+   * @throws StorageError if the node does not respond or is not ready.
+   * @throws InvalidInputError if the server is not a node.
    */
-  async get(url: string, isPublic = false): Promise<Reply> {
-    let isRenewed = false;
-    for (let tries = 1; ; tries++) {
-      if (!isPublic && this.#token === null) await this.#logIn();
-      const response = await this.#tryGet(url, isPublic, tries);
-      if (response === null) continue;
-      if (response.status === 200) return { kind: 'answer', body: response.body };
-      const refusal = apiRefusalOf(response);
-      if (refusal.kind === 'token' && this.#options.access.kind === 'login' && !isRenewed) {
-        // The token expired or the node restarted.
-        isRenewed = true;
-        this.#token = null;
-      } else if (
-        (refusal.kind === 'busy' || refusal.kind === 'unavailable') &&
-        tries < MAX_BUSY_ATTEMPTS
-      ) {
-        await this.#pause(refusal, tries);
-      } else {
-        return { kind: 'refused', refusal };
-      }
-    }
+  async requireReady(): Promise<void> {
+    const ask = () => this.#withRetries(() => this.#ask('/ready', 'required'));
+    const reply = await ask().catch((error: unknown) => {
+      if (!hasCode(TLS_REQUIRED_CODE)(error)) throw error;
+      this.#options.url.switchToHttps();
+      return ask();
+    });
+    if (reply.kind === 'refused') throw this.errorOf(reply);
+    // The console answers any unknown path with its page, and with status 200.
+    if (objectIn(reply.body) === null) throw notNodeError(reply.url);
   }
 
-  refused(url: string, refusal: ApiRefusal): MalachiError {
-    return refusedError(url, refusal, this.#options.access);
+  /**
+   * Sends a GET request, after a login if necessary. Retries transient failures.
+   *
+   * @param isComplete ends a response that the node never ends.
+   * @throws StorageError if the node does not respond.
+   * @throws MalachiError if the login fails.
+   */
+  async get(
+    path: string,
+    route: RouteKind = 'required',
+    isComplete?: HttpRequest['isComplete'],
+  ): Promise<Reply> {
+    const ask = async (): Promise<Reply> => {
+      this.#token ??= await this.#logIn();
+      const parts = { headers: bearer(this.#token), ...(isComplete && { isComplete }) };
+      return this.#withRetries(() => this.#ask(path, route, parts));
+    };
+    const reply = await ask();
+    const isSessionLost = reply.kind === 'refused' && reply.refusal.kind === 'invalid_session';
+    if (!isSessionLost || this.#options.access.kind !== 'login') return reply;
+    // The session expired, or the node restarted.
+    this.#token = null;
+    return ask();
   }
 
-  /** Logs out on a best-effort basis. */
+  errorOf({ url, refusal }: Refused): MalachiError {
+    return refusalError(url, refusal, this.#options.access);
+  }
+
+  /** Logs out on a best-effort basis. A token that the operator supplied stays valid. */
   async close(): Promise<void> {
     const token = this.#token;
     if (token === null || this.#options.access.kind !== 'login') return;
     this.#token = null;
     try {
-      // Older releases read the token only from the cookie. The redirect response is ignored.
+      const { status } = await this.#send('/logout', { headers: bearer(token), body: '{}' });
+      if (status === 200) return;
+      // Before 0.30.0, the logout is a GET. Older releases read the token only from the cookie.
       const headers = { ...bearer(token), Cookie: `malachi_token=${token}` };
-      await this.#send(`${this.#loginUrl}/logout`, headers);
+      await this.#send('/logout', { headers });
     } catch (error) {
-      // The token will expire anyway.
-      if (!(error instanceof StorageError)) throw error;
+      // The session will expire anyway.
+      if (!isStorageError(error)) throw error;
     }
   }
 
-  /** @returns `null` if no response arrived and the request should be retried. */
-  async #tryGet(url: string, isPublic: boolean, tries: number): Promise<HttpResponse | null> {
-    try {
-      const headers = isPublic || this.#token === null ? {} : bearer(this.#token);
-      return await this.#send(url, headers);
-    } catch (error) {
-      const isLost = error instanceof StorageError && RETRYABLE_CODES.includes(error.code);
-      if (!isLost || tries >= MAX_NETWORK_ATTEMPTS) throw error;
-      await this.#pause(null, tries);
-      return null;
+  /** @returns `null` without a user name. */
+  async #logIn(): Promise<string | null> {
+    const { access, loginLimiter } = this.#options;
+    if (access.kind !== 'login') return null;
+    const body = JSON.stringify({ username: access.user, password: access.password });
+
+    const reply = await this.#withRetries(async () => {
+      await loginLimiter.admit();
+      const first = await this.#ask('/token', 'login', { body });
+      const lacksRoute =
+        first.kind === 'refused' && WITHOUT_TOKEN_ROUTE.includes(first.refusal.kind);
+      return lacksRoute ? this.#ask('/login', 'login', { body }) : first;
+    });
+    if (reply.kind === 'refused') throw this.errorOf(reply);
+
+    const token = objectIn(reply.body)?.['token'];
+    if (typeof token !== 'string' || !/^[\w-]+=*$/.test(token)) throw notNodeError(reply.url);
+    return token;
+  }
+
+  async #withRetries(attempt: () => Promise<Reply>): Promise<Reply> {
+    for (let tries = 1; ; tries++) {
+      let pauseMs = FIRST_PAUSE_MS * 2 ** (tries - 1);
+      try {
+        const reply = await attempt();
+        if (reply.kind === 'answer') return reply;
+        if (!isTransient(reply.refusal) || tries >= MAX_BUSY_ATTEMPTS) return reply;
+        if (reply.refusal.kind === 'rate_limited') pauseMs = reply.refusal.waitMs;
+      } catch (error) {
+        if (!hasCode(...RETRYABLE_CODES)(error) || tries >= MAX_NETWORK_ATTEMPTS) throw error;
+      }
+      await this.#options.sleep(pauseMs);
     }
   }
 
-  async #send(url: string, headers: Readonly<Record<string, string>>, body?: string) {
+  async #ask(path: string, route: RouteKind, parts: RequestParts = {}): Promise<Reply> {
+    const url = this.urlOf(path);
+    const response = await this.#send(path, parts);
+    return response.status === 200
+      ? { kind: 'answer', url, body: response.body }
+      : { kind: 'refused', url, refusal: apiRefusalOf(response, route) };
+  }
+
+  async #send(path: string, parts: RequestParts): Promise<HttpResponse> {
+    const isPost = parts.body !== undefined;
     const response = await this.#options.network.send({
-      url,
-      headers: { Accept: 'application/json', ...headers },
-      maxBytes: body === undefined ? MAX_RESPONSE_BYTES : MAX_LOGIN_BYTES,
-      ...(body !== undefined && { body }),
+      ...parts,
+      url: this.urlOf(path),
+      headers: {
+        Accept: parts.isComplete ? 'text/event-stream' : 'application/json',
+        ...(isPost && { 'Content-Type': 'application/json' }),
+        ...parts.headers,
+      },
+      maxBytes: isPost ? MAX_LOGIN_BYTES : MAX_RESPONSE_BYTES,
       ...(this.#address !== undefined && { address: this.#address }),
     });
     this.#address ??= response.address;
     return response;
   }
-
-  /** A failed login is cached and rethrown, so that the fallback to the console does not repeat it. */
-  async #logIn(): Promise<void> {
-    const { access } = this.#options;
-    if (access.kind !== 'login') return;
-    if (this.#failedLogin) throw this.#failedLogin;
-    const body = JSON.stringify({ username: access.user, password: access.password });
-    try {
-      this.#token = await this.#newToken(`${this.#loginUrl}/login`, body);
-    } catch (error) {
-      if (error instanceof MalachiError) this.#failedLogin = error;
-      throw error;
-    }
-  }
-
-  async #newToken(url: string, body: string): Promise<string> {
-    for (let tries = 1; ; tries++) {
-      await this.#options.loginLimiter.admit();
-      const response = await this.#send(url, { 'Content-Type': 'application/json' }, body);
-      if (response.status === 200) return tokenIn(url, response.body);
-      const refusal = apiRefusalOf(response, true);
-      const isTransient = refusal.kind === 'busy' || refusal.kind === 'unavailable';
-      if (!isTransient || tries >= MAX_BUSY_ATTEMPTS) throw this.refused(url, refusal);
-      await this.#pause(refusal, tries);
-    }
-  }
-
-  async #pause(refusal: ApiRefusal | null, tries: number): Promise<void> {
-    const backoffMs = FIRST_PAUSE_MS * 2 ** (tries - 1);
-    await this.#options.sleep(refusal?.kind === 'busy' ? refusal.waitMs : backoffMs);
-  }
 }
 
-function bearer(token: string): Record<string, string> {
-  return { Authorization: `Bearer ${token}` };
-}
-
-function tokenIn(url: string, body: Uint8Array): string {
-  const text = Buffer.from(body).toString('utf8');
-  const token = /^\s*\{[^]*"token"\s*:\s*"([\w-]+=*)"/.exec(text)?.[1];
-  if (token === undefined) throw notNodeError(url);
-  return token;
-}
-
-/** Builds the error for a final rejection. Never includes a password, token or response body. */
-function refusedError(url: string, refusal: ApiRefusal, access: Credentials): MalachiError {
-  switch (refusal.kind) {
-    case 'login':
-      return new InvalidInputError(
-        `${url}: the login was refused. Check the user name and password. If they are right, the node may be unable to read its user store: retry later or use another node`,
-        'ELOGIN',
-      );
-    case 'token':
-      return new InvalidInputError(`${url}: ${TOKEN_TEXTS[access.kind]}`, 'ELOGIN');
-    case 'role': {
-      const has = refusal.role === null ? '' : `, but has ${refusal.role}`;
-      return new InvalidInputError(`${url}: the user needs the role viewer${has}`, 'EROLE');
-    }
-    case 'busy':
-      return new StorageError(
-        'EBUSY',
-        url,
-        `${url}: too many requests, even after several retries. Try again later`,
-      );
-    case 'unavailable':
-      return new StorageError(
-        'EBUSY',
-        url,
-        `${url}: the node is not ready, so its topic list may be incomplete. Retry later or use another node`,
-      );
-    case 'not_found':
-    case 'other':
-      return notNodeError(url, refusal.kind === 'other' ? refusal.status : 404);
-  }
-}
-
-const TOKEN_TEXTS: Readonly<Record<Credentials['kind'], string>> = {
-  none: 'the node requires a login: add --user NAME',
-  token:
-    'the token was refused: a token is valid for one hour, only on the node that issued it and only from the host that logged in',
-  login: 'the node refused a newly issued token: use the URL of a single node, not a load balancer',
-};
-
-/** The server responded, but is not a Malachi dashboard. */
-function notNodeError(url: string, status: number | null = null): InvalidInputError {
-  const response = status === null ? 'an unrecognized response' : `status ${status}`;
-  return new InvalidInputError(
-    `${url}: expected a node's dashboard, found ${response}: its port is 4041 by default`,
-    'ENOTNODE',
-  );
+function bearer(token: string | null): Record<string, string> {
+  return token === null ? {} : { Authorization: `Bearer ${token}` };
 }

@@ -20,9 +20,10 @@ export const metadataTerms: ExplanationGroup = {
     code(
       'ELOGIN',
       'a node rejected the login or token',
-      'The user name or password is wrong, or the node cannot read its user store. The reply is ' +
-        'the same, so if the password is right, retry later or use another node. A token is valid ' +
-        'for one hour, only on the node that issued it and from the host that logged in.',
+      'A node rejects a wrong password, and also a correct one while it cannot read its user ' +
+        'store, so retry later or use another node. An API token (mlc_…) needs Malachi 0.30.0, and ' +
+        'works on every node until it expires or is revoked. A session token is valid for one ' +
+        'hour, only on the node that issued it and from the host that logged in.',
     ),
     code(
       'EROLE',
@@ -34,7 +35,26 @@ export const metadataTerms: ExplanationGroup = {
       'ENOTNODE',
       'the server is not a Malachi dashboard',
       'Check the port (4041 unless MALACHI_DASHBOARD_PORT is set). A proxy may require a ' +
-        'path in the URL.',
+        'path in the URL. Redirects are not followed.',
+    ),
+    code(
+      'EREQUEST',
+      'a node rejected the form of a request',
+      'The credentials were not checked. A proxy may have changed the request, or the node is ' +
+        "newer than this malachi. Use the node's own URL, or upgrade malachi.",
+    ),
+    code(
+      'EISOLATED',
+      'a node is cut off from the control plane',
+      'The node has not reached a Raft majority for over 10 seconds, so its metadata may lack ' +
+        'the seals of a failover. The output file is unchanged. Ask another node. If most nodes ' +
+        'are down, give their volumes to malachi metadata instead of --url. After the network ' +
+        'is restored, the node can repeat this verdict for 15 seconds.',
+    ),
+    code(
+      'ETLSREQUIRED',
+      'a node began to require TLS during the fetch',
+      'Run the command again. It switches to HTTPS before it sends any credentials.',
     ),
     code(
       'ENOTOPIC',
@@ -45,8 +65,8 @@ export const metadataTerms: ExplanationGroup = {
     code(
       'EBUSY',
       'a node is temporarily unable to serve the request',
-      'The node is starting or is receiving too many requests. Retry later or use another ' +
-        'node.',
+      'The node is starting, its broker is busy, or it is receiving too many requests. Retry ' +
+        'later or use another node.',
     ),
     code(
       'ESILENT',

@@ -17,6 +17,9 @@ const SHOWN_NAMES = 10;
 const SHARDS_NOTE =
   "With multiple data shards (MALACHI_DATA_SHARDS), nodes report only the first shard's topics.";
 
+const UNCHECKED_NOTE =
+  'This node reports neither whether it is cut off from its peers nor its purge points. Both need Malachi 0.30.0 with the console enabled.';
+
 const DIAGNOSE_FIRST = 'Run malachi diagnose on the volumes before you start any node.';
 
 /** Text output of `metadata`. */
@@ -27,7 +30,12 @@ export function renderMetadata(result: MetadataResult, view: RunView): string {
   const verdict = written
     ? `Written: ${out}, ${totalOf(result)}.`
     : `Not written: ${out}. ${topics.length === 0 ? 'No topic' : `Only ${totalOf(result)}`} could be fetched.`;
-  const lines = [`Fetched from ${url}${timeOf(result)}.`, ...remarks(result), SHARDS_NOTE];
+  const lines = [
+    `Fetched from ${url}${timeOf(result)}.`,
+    ...remarks(result),
+    ...(result.checkedForIsolation ? [] : [UNCHECKED_NOTE]),
+    SHARDS_NOTE,
+  ];
   const isPartial = errors.length > 0 && topics.length > 0 && topics.length <= SHOWN_NAMES;
   const others = topics.map(({ name }) => ({ flag: '--topic', value: name }));
   const next = isPartial
@@ -85,7 +93,10 @@ function totalOf({ topics }: Pick<MetadataResult, 'topics'>): string {
   return `${count(topics.length, 'topic')} with ${count(segments, 'segment')}`;
 }
 
-function remarks({ keptAside: oldFile, processNames }: Omit<MetadataResult, 'url'>): string[] {
+function remarks({
+  keptAside: oldFile,
+  processNames,
+}: Pick<MetadataResult, 'keptAside' | 'processNames'>): string[] {
   const lines: string[] = [];
   if (oldFile) {
     const topics = sentenceList(oldFile.topics.slice(0, SHOWN_NAMES));

@@ -98,10 +98,10 @@ test('rejects a wrong password, output in a log directory and invalid options', 
   );
   expect([refused.status, refused.stdout]).toEqual([2, '']);
   expect(refused.stderr).toMatch(
-    /^malachi: \S+\/login: the login was refused\. Check the user name and password\. [^\n]*\n$/,
+    /^malachi: \S+\/token: the login was refused\. Check the user name and password\. [^\n]*\n$/,
   );
   expect(refused.stderr).not.toContain('Mandarin');
-  expect(node.requests).toEqual(['GET /ready', 'POST /login']);
+  expect(node.requests).toEqual(['GET /ready', 'POST /token']);
   const wrong: [number, string[]][] = [
     [4, ['--out', 'n1/metadata.json']],
     [2, ['--out', 'nowhere/at/all.json']],
@@ -161,7 +161,7 @@ test('--every retries after a rejected first login and after a transient error',
     while (!condition()) await new Promise((resolve) => setTimeout(resolve, 20));
   };
   node.interfere = (path, answer) => {
-    if (path !== '/login' || node.count('POST /login') > 1) return false;
+    if (path !== '/token' || node.count('POST /token') > 1) return false;
     node.refuse(answer, 401, 'auth.invalid_credentials');
     return true;
   };
@@ -170,8 +170,8 @@ test('--every retries after a rejected first login and after a transient error',
   // Fail one refresh with an unexpected status.
   let isBroken = true;
   node.interfere = (path, answer) => {
-    if (!isBroken || path === '/login') return false;
-    isBroken = !path.startsWith('/api');
+    if (!isBroken || path !== '/metrics') return false;
+    isBroken = false;
     node.refuse(answer, 418, 'http.teapot');
     return true;
   };
@@ -181,6 +181,6 @@ test('--every retries after a rejected first login and after a transient error',
   const ended = await running.ended;
   expect(ended.status).toBe(143);
   expect(ended.stderr).toMatch(
-    /^malachi: \S+\/login: the login was refused.*\nmalachi: \S+\/metrics: expected a node's dashboard, found status 418/,
+    /^malachi: \S+\/token: the login was refused.*\nmalachi: \S+\/metrics: expected a node's dashboard, found status 418/,
   );
 });

@@ -33,17 +33,29 @@ function earlierCluster(writtenAt = OLD.sealedAt): Site {
 const saved = (site: Site): string => String(site.read('metadata.json'));
 const segmentsIn = (text: string) => readSnapshot([{ name: 'snapshot', text }]).segments;
 
-async function fetched(site: Site, hasDashboard: boolean): Promise<string> {
+async function fetched(site: Site): Promise<string> {
   const { topics } = JSON.parse(saved(site)) as { topics: Record<string, unknown>[] };
   const node = await startFakeNode(topics);
-  node.hasDashboard = hasDashboard;
   return String((await fetchMetadata(requestOf(node))).topics[0]?.text);
+}
+
+/** Such a file has only the number and the segments of each range. */
+function savedFromConsole(site: Site): string {
+  const { topics } = JSON.parse(saved(site)) as {
+    topics: { name: string; ranges: Record<string, unknown>[] }[];
+  };
+  return JSON.stringify({
+    topics: topics.map(({ name, ranges }) => ({
+      name,
+      ranges: ranges.map(({ seq, segments }) => ({ seq, segments })),
+    })),
+  });
 }
 
 test.each<[string, (site: Site) => string | Promise<string>]>([
   ['the Raft state', saved],
-  ['the dashboard', (site) => fetched(site, true)],
-  ['the console', (site) => fetched(site, false)],
+  ['the dashboard', fetched],
+  ['the console, as malachi 0.14.0 saved it', savedFromConsole],
   [
     'an editor, with a date',
     (site) => saved(site).replace(String(OLD.sealedAt), JSON.stringify(new Date(OLD.sealedAt))),

@@ -1,15 +1,27 @@
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { readFileSync } from 'node:fs';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createServer as createSecureServer } from 'node:https';
+import { createServer as createListener, type AddressInfo, type Socket } from 'node:net';
+import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { jsonText } from '../clusters/snapshots.js';
+import {
+  CERTIFICATE_FILE,
+  NODE_API,
+  recorded,
+  recordedHttp,
+  recordedJson,
+  type Release,
+} from './recordings.js';
 
 type Json = Record<string, unknown>;
 
-/** Releases up to 0.20 use a different error format and have no roles. */
-export type Release = 'new' | 'old';
-
 export const USER = 'kit';
 export const PASSWORD = 'Zebra-crossing-93';
+export const API_TOKEN = `mlc_${'t0k3n-'.repeat(7)}A`;
+export const EXPIRED_API_TOKEN = `mlc_${'t0k3n-'.repeat(7)}B`;
+
+const TLS_HANDSHAKE = 22;
 
 /** Intercepts a request. Returns whether it replaced the normal response. */
 export type Interference = (
@@ -18,33 +30,37 @@ export type Interference = (
   request: IncomingMessage,
 ) => boolean;
 
-/** A mock of a running node's HTTP endpoints. Listens only on 127.0.0.1. */
+/** A mock of a node's dashboard port. It serves the test's topics, and otherwise replays a real node. */
 export class FakeNode {
   /** The `/topic` responses by topic name, as JSON or raw text. */
   readonly topics = new Map<string, Json | string>();
+  /** The purge point of each range of a topic, in the order of the ranges. */
+  readonly purgePoints = new Map<string, readonly (number | bigint)[]>();
   /** Every request, such as `GET /topic?name=events`, in order. */
   readonly requests: string[] = [];
+  /** The first bytes of each connection without TLS. */
+  readonly plainTexts: string[] = [];
+  /** The valid sessions. */
   readonly tokens = new Set<string>();
-  release: Release = 'new';
+  release: Release = '0.30.0';
+  hasTls = false;
+  hasConsole = true;
   wantsLogin = true;
-  role = 'viewer';
+  hasRole = true;
   isReady = true;
-  hasDashboard = true;
-  /** Maximum page size of the console API. */
+  isCutOff = false;
+  /** Maximum page size below `/api/v1`. */
   pageSize = 1000;
   interfere: Interference = () => false;
-  /** When the console sampled the control plane. May change between pages. */
-  sampledAt: () => string | null = () => '2026-12-01T08:00:00.000Z';
   #given = 0;
-  readonly #server: Server;
+  readonly #port: number;
 
-  constructor(server: Server) {
-    this.#server = server;
-    server.on('request', (request, answer) => void this.#answer(request, answer));
+  constructor(port: number) {
+    this.#port = port;
   }
 
   get url(): string {
-    return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+    return `${this.hasTls ? 'https' : 'http'}://127.0.0.1:${this.#port}`;
   }
 
   /** Counts the requests that start with the given prefix. */
@@ -52,7 +68,20 @@ export class FakeNode {
     return this.requests.filter((request) => request.startsWith(start)).length;
   }
 
-  async #answer(request: IncomingMessage, answer: ServerResponse): Promise<void> {
+  /** Sends a recorded answer of the node's release. */
+  replay(answer: ServerResponse, name: string): void {
+    const recording = recorded(this.release, name);
+    if ('bytes' in recording) answer.socket?.end(Buffer.from(recording.bytes, 'hex'));
+    else answer.writeHead(recording.status, recording.headers).end(recording.body);
+  }
+
+  /** Sends a refusal of which there is no recording. */
+  refuse(answer: ServerResponse, status: number, type: string, more: Json = {}): void {
+    answer.setHeader('Content-Type', 'application/problem+json');
+    send(answer, status, { type: `errors.${type}`, status, ...more });
+  }
+
+  async answer(request: IncomingMessage, answer: ServerResponse): Promise<void> {
     const { method = '', url = '' } = request;
     this.requests.push(`${method} ${url}`);
     let body = '';
@@ -62,106 +91,101 @@ export class FakeNode {
     answer.removeHeader('connection');
     answer.on('finish', () => request.socket.end());
     if (this.interfere(url, answer, request)) return;
+
     const [path = '', query = ''] = url.split('?');
-    if (path === '/login') return this.#login(request, answer, body);
-    if (path === '/logout') return this.#logout(request, answer);
-    if (path === '/ready') return send(answer, this.isReady ? 200 : 503, '');
+    if (path === '/token' || path === '/login') return this.#logIn(request, answer, body);
+    if (path === '/logout') return this.#logOut(request, answer);
+    if (path === '/ready') return this.replay(answer, this.isReady ? 'ready' : 'not-ready');
     const refusal = this.#refusal(request);
-    if (refusal !== null) return this.refuse(answer, ...refusal);
+    if (refusal !== null) return this.replay(answer, refusal);
+
     const parameters = new URLSearchParams(query);
     if (path.startsWith('/api/v1/')) return this.#console(answer, path, parameters);
-    if (!this.hasDashboard) return this.refuse(answer, 403, 'auth.missing_role');
-    if (path === '/metrics') {
-      if (/text\/plain|openmetrics/.test(request.headers.accept ?? '')) {
-        return send(answer, 200, '# TYPE malachi_topics gauge\nmalachi_topics 1\n');
-      }
-      return send(answer, 200, { system: { memory: 1 }, topics: this.#list() });
-    }
+    if (path === '/metrics') return this.#metrics(request, answer);
+    if (path !== '/topic') return this.replay(answer, 'unknown-route');
     const topic = this.topics.get(parameters.get('name') ?? '');
-    if (path !== '/topic') return this.refuse(answer, 403, 'auth.missing_role');
-    if (topic === undefined) return this.refuse(answer, 404, 'http.not_found');
-    return send(answer, 200, topic);
+    return topic === undefined ? this.replay(answer, 'topic-unknown') : send(answer, 200, topic);
   }
 
-  /** Sends an error in the format of the configured release. */
-  refuse(answer: ServerResponse, status: number, type: string, more: Json = {}): void {
-    const body =
-      this.release === 'old'
-        ? { s: 'err', reason: `no: ${type}` }
-        : { type: `errors.${type}`, status, ...more };
-    answer.setHeader('Content-Type', 'application/problem+json');
-    send(answer, status, body);
-  }
+  #logIn({ url = '', headers }: IncomingMessage, answer: ServerResponse, body: string): void {
+    const route = url.slice(1);
+    const isOldest = this.release === '0.28.4';
+    if (!isOldest && !isJson(headers)) return this.replay(answer, 'login-as-form');
+    if (route !== (isOldest ? 'login' : 'token')) return this.replay(answer, route);
+    if (headers['content-length'] !== String(Buffer.byteLength(body)))
+      return this.replay(answer, 'login-not-json');
 
-  #login({ headers }: IncomingMessage, answer: ServerResponse, body: string): void {
-    const isCounted = headers['content-length'] === String(Buffer.byteLength(body));
-    if (!isCounted || headers['transfer-encoding'] !== undefined) {
-      return this.refuse(answer, 400, 'http.invalid_request');
-    }
     const { username, password } = JSON.parse(body) as Json;
-    if (username !== USER || password !== PASSWORD) {
-      return this.refuse(answer, this.release === 'old' ? 403 : 401, 'auth.invalid_credentials');
-    }
+    if (username !== USER || password !== PASSWORD)
+      return this.replay(answer, `${route}-wrong-password`);
     const token = `${'t0k3n-'.repeat(6)}_${++this.#given}`;
     this.tokens.add(token);
-    answer.setHeader('Set-Cookie', `malachi_token=${token}`);
-    send(answer, 200, { s: 'ok', token });
+    send(answer, 200, { ...recordedJson(this.release, route), token });
   }
 
-  #logout({ headers }: IncomingMessage, answer: ServerResponse): void {
-    const token = /malachi_token=(.*)/.exec(headers.cookie ?? '')?.[1];
-    if (token !== undefined) this.tokens.delete(token);
-    answer.setHeader('Location', '/login');
-    send(answer, 302, '');
+  #logOut({ method = '', headers }: IncomingMessage, answer: ServerResponse): void {
+    if (method === 'POST' && !isJson(headers)) return this.replay(answer, 'logout-post-no-type');
+    if (method === (this.release === '0.30.0' ? 'POST' : 'GET'))
+      this.tokens.delete(String(tokenIn(headers)));
+    this.replay(answer, `logout-${method.toLowerCase()}`);
   }
 
-  #refusal({ headers }: IncomingMessage): [number, string, Json?] | null {
+  /** @returns the name of a recording. */
+  #refusal({ headers }: IncomingMessage): string | null {
     if (!this.wantsLogin) return null;
-    const [, token] = /^Bearer (.+)$/.exec(headers.authorization ?? '') ?? [];
-    if (token === undefined) return [401, 'auth.unauthenticated'];
-    if (!this.tokens.has(token)) return [this.release === 'old' ? 403 : 401, 'auth.invalid_token'];
-    if (this.role === 'viewer') return null;
-    return [403, 'auth.missing_role', { required_role: 'viewer', role: this.role }];
+    const token = tokenIn(headers);
+    if (token === undefined) return 'metrics-no-token';
+    if (this.release === '0.30.0' && token === API_TOKEN) return null;
+    if (this.release === '0.30.0' && token === EXPIRED_API_TOKEN) return 'api-token-expired';
+    if (token.startsWith('mlc_')) return 'metrics-bad-api-token';
+    if (!this.tokens.has(token)) return 'metrics-bad-token';
+    return this.hasRole ? null : 'metrics-no-role';
   }
 
-  #list(): Json[] {
-    return [...this.topics.keys()]
-      .sort()
-      .map((name) => ({ name, state: 'active', range_count: 1 }));
+  #metrics({ headers }: IncomingMessage, answer: ServerResponse): void {
+    if (/text\/plain|openmetrics/.test(headers.accept ?? ''))
+      return send(answer, 200, '# TYPE malachi_topics gauge\nmalachi_topics 1\n');
+    const topics = [...this.topics.keys()].sort().map((name) => ({ name, state: 'active' }));
+    send(answer, 200, { system: { memory: 1 }, topics });
   }
 
   #console(answer: ServerResponse, path: string, parameters: URLSearchParams): void {
-    if (this.release === 'old') return this.refuse(answer, 404, 'http.not_found');
-    const name = /^\/api\/v1\/topics\/([^/]+)\/segments$/.exec(path)?.[1];
-    if (name === undefined) return this.#page(answer, parameters, 'topics', this.#list());
-    const topic = this.topics.get(name);
-    if (topic === undefined) return this.refuse(answer, 404, 'topics.not_found', { topic: name });
-    const { ranges } = topic as { ranges: { seq: number; segments: Json[] }[] };
-    const segments = ranges.flatMap(({ seq: range, segments: of }) =>
-      of.map(({ seq: segment, ...rest }) => ({
-        range,
-        segment,
-        ...rest,
-        opened_at: dateOf(rest['opened_at']),
-        sealed_at: dateOf(rest['sealed_at']),
-        copies: [],
-      })),
-    );
-    this.#page(answer, parameters, 'segments', segments);
-  }
+    if (this.release !== '0.30.0') return this.replay(answer, 'api-on-4041');
+    if (!this.hasConsole) return this.replay(answer, 'console-off-ranges');
+    if (path === '/api/v1/stream') {
+      const name = this.isCutOff ? 'cut-api-stream' : 'majority-api-stream';
+      const { status, headers, body } = recordedHttp(this.release, name);
+      // The stream never ends.
+      return void answer.writeHead(status, headers).write(body);
+    }
 
-  #page(answer: ServerResponse, parameters: URLSearchParams, key: string, all: Json[]): void {
-    const size = Math.min(Number(parameters.get('page_size') ?? 100), this.pageSize);
+    const name = decodeURIComponent(/^\/api\/v1\/topics\/(.+)\/ranges$/.exec(path)?.[1] ?? '');
+    if (!this.topics.has(name)) return this.replay(answer, 'api-unknown-topic');
+    const page = recordedJson(this.release, 'api-ranges-purged');
+    const [template] = page['ranges'] as Json[];
+    const all = (this.purgePoints.get(name) ?? [0]).map((start, range) => ({
+      ...template,
+      range,
+      logical_start: start,
+    }));
     const from = Number(parameters.get('page_token') ?? 0);
-    const next = from + size < all.length ? String(from + size) : '';
-    const page = { [key]: all.slice(from, from + size), next_page_token: next, complete: true };
-    send(answer, 200, { ...page, sampled_at: this.sampledAt(), stale: false });
+    const end = from + Math.min(Number(parameters.get('page_size') ?? 100), this.pageSize);
+    const next = end < all.length ? String(end) : '';
+    send(answer, 200, {
+      ...page,
+      topic: name,
+      ranges: all.slice(from, end),
+      next_page_token: next,
+    });
   }
 }
 
-/** The console has dates where the dashboard has milliseconds. */
-function dateOf(time: unknown): string | null {
-  return time === undefined || time === null ? null : new Date(Number(time)).toISOString();
+function isJson(headers: IncomingMessage['headers']): boolean {
+  return headers['content-type'] === 'application/json';
+}
+
+function tokenIn(headers: IncomingMessage['headers']): string | undefined {
+  return /^Bearer (.+)$/.exec(headers.authorization ?? '')?.[1];
 }
 
 export function send(answer: ServerResponse, status: number, body: Json | string): void {
@@ -169,15 +193,46 @@ export function send(answer: ServerResponse, status: number, body: Json | string
   answer.end(typeof body === 'string' ? body : jsonText(body));
 }
 
-/** Starts a mock node that serves these topics until the test ends. */
+/** Starts a mock node on 127.0.0.1 that serves these topics until the test ends. */
 export async function startFakeNode(topics: readonly Json[] = []): Promise<FakeNode> {
-  const server = createServer();
-  const node = new FakeNode(server);
+  const listener = createListener();
+  await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
+  const node = new FakeNode((listener.address() as AddressInfo).port);
   for (const topic of topics) node.topics.set(String(topic['name']), topic);
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+
+  const onRequest = (request: IncomingMessage, answer: ServerResponse) =>
+    void node.answer(request, answer);
+  const plain = createServer(onRequest);
+  const secure = createSecureServer(
+    { cert: readFileSync(CERTIFICATE_FILE), key: readFileSync(join(NODE_API, 'tls-key.pem')) },
+    onRequest,
+  );
+
+  const route = (socket: Socket, start: Buffer): void => {
+    const isHandshake = start[0] === TLS_HANDSHAKE;
+    if (!isHandshake) node.plainTexts.push(String(start));
+    if (node.hasTls && !isHandshake) {
+      const { bytes } = recorded('0.30.0', 'tls-plain-request') as { bytes: string };
+      return void socket.end(Buffer.from(bytes, 'hex'));
+    }
+    if (!node.hasTls && isHandshake) return void socket.end();
+    socket.unshift(start);
+    (node.hasTls ? secure : plain).emit('connection', socket);
+  };
+
+  const sockets = new Set<Socket>();
+  listener.on('connection', (socket) => {
+    sockets.add(socket);
+    // A client may close its connection at any time.
+    socket.on('error', () => undefined);
+    socket.once('readable', () => {
+      const start = socket.read() as Buffer | null;
+      if (start !== null) route(socket, start);
+    });
+  });
   onTestFinished(() => {
-    server.closeAllConnections();
-    server.close();
+    for (const socket of sockets) socket.destroy();
+    listener.close();
   });
   return node;
 }

@@ -7,8 +7,14 @@ import {
   type FetchedMetadata,
 } from '../../../src/operations/metadata/fetch-metadata.js';
 import { activeJson, sealedJson, topicJson } from '../../helpers/clusters/snapshots.js';
-import { startFakeNode, type FakeNode, type Release } from '../../helpers/network/played-node.js';
-import { requestOf } from '../../helpers/network/taking.js';
+import {
+  API_TOKEN,
+  EXPIRED_API_TOKEN,
+  startFakeNode,
+  type FakeNode,
+} from '../../helpers/network/played-node.js';
+import { recordedJson, RELEASES } from '../../helpers/network/recordings.js';
+import { apiToken, requestOf } from '../../helpers/network/taking.js';
 
 const bills = topicJson('bills', [sealedJson(0), activeJson(1, { start_offset: 3 })]);
 const events = topicJson('events', [activeJson(0)]);
@@ -36,14 +42,26 @@ function refuseFirst(
   };
 }
 
-describe.each<Release>(['new', 'old'])('a node whose release is %s', (release) => {
+describe.each(RELEASES)('a node of %s', (release) => {
+  const LOGIN = release === '0.28.4' ? 'POST /login' : 'POST /token';
+
+  test('saves the real answers unchanged, with empty and retired ranges', async () => {
+    const real = ['empty', 'orders', 'split'].map((name) => recordedJson(release, `topic-${name}`));
+    const node = await startFakeNode(real);
+    node.release = release;
+    const { topics, checkedForIsolation } = await fetchMetadata(requestOf(node));
+    expect(topics.map(({ text }): unknown => JSON.parse(text))).toEqual(
+      real.map((topic) => ({ ...topic, taken_at: 1_790_000_000_000 })),
+    );
+    expect(checkedForIsolation).toBe(release === '0.30.0');
+  });
+
   test('fetches every topic with one login, then logs out', async () => {
     const node = await startFakeNode([bills, events]);
     node.release = release;
     const taken = await fetchMetadata(requestOf(node));
     expect([segmentsIn(taken), taken.errors]).toEqual([ALL, []]);
-    expect([node.count('POST /login'), node.count('GET /logout')]).toEqual([1, 1]);
-    expect(node.tokens.size).toBe(0);
+    expect([node.count(LOGIN), node.tokens.size]).toEqual([1, 0]);
     expect(taken.topics[0]?.text).toContain('{"taken_at":1790000000000,"name":"bills"');
   });
 
@@ -56,7 +74,7 @@ describe.each<Release>(['new', 'old'])('a node whose release is %s', (release) =
     );
     expect(error).toMatchObject({ code: 'ELOGIN', exitCode: 2 });
     expect(String(error)).not.toContain('Tangerine');
-    expect(node.count('POST /login')).toBe(1);
+    expect(node.count(LOGIN)).toBe(1);
   });
 
   test('renews a token once after expiry or a node restart', async () => {
@@ -71,7 +89,7 @@ describe.each<Release>(['new', 'old'])('a node whose release is %s', (release) =
       return false;
     };
     expect(segmentsIn(await fetchMetadata(requestOf(node)))).toEqual(ALL);
-    expect(node.count('POST /login')).toBe(2);
+    expect(node.count(LOGIN)).toBe(2);
     // Behind a load balancer, every request may reach a node that rejects the token.
     node.interfere = () => {
       node.tokens.clear();
@@ -79,7 +97,7 @@ describe.each<Release>(['new', 'old'])('a node whose release is %s', (release) =
     };
     const asked = fetchMetadata(requestOf(node));
     await expect(asked).rejects.toThrow(/a single node, not a load balancer/);
-    expect(node.count('POST /login')).toBe(4);
+    expect(node.count(LOGIN)).toBe(4);
   });
 
   test('reports a missing login and an invalid token', async () => {
@@ -87,13 +105,69 @@ describe.each<Release>(['new', 'old'])('a node whose release is %s', (release) =
     node.release = release;
     const none = fetchMetadata(requestOf(node, { access: { kind: 'none' } }));
     await expect(none).rejects.toMatchObject({ code: 'ELOGIN', exitCode: 2 });
-    await expect(none).rejects.toThrow(/add --user NAME$/);
+    await expect(none).rejects.toThrow(/add --token-file or --user$/);
     const old = requestOf(node, { access: { kind: 'token', token: 'of-yesterday' } });
     await expect(fetchMetadata(old)).rejects.toThrow(
-      /token was refused: a token is valid for one hour/,
+      /token was refused.* A session token is valid for one hour/,
     );
-    expect(node.count('POST /login')).toBe(0);
+    expect(node.count('POST')).toBe(0);
   });
+
+  test('reports the required role to a user who lacks it', async () => {
+    const node = await startFakeNode([bills]);
+    node.release = release;
+    node.hasRole = false;
+    const asked = fetchMetadata(requestOf(node));
+    await expect(asked).rejects.toThrow(/\/metrics: the user needs the role viewer$/);
+    expect(node.tokens.size).toBe(0);
+  });
+
+  test.each(['/token', '/metrics', '/topic'])(
+    'retries %s while the broker is busy, and then exits 3',
+    async (route) => {
+      const node = await startFakeNode([bills, events]);
+      node.release = release;
+      let left = 2;
+      node.interfere = (path, answer) => {
+        if (!path.startsWith(route) || left-- <= 0) return false;
+        node.replay(answer, 'busy-topic');
+        return true;
+      };
+      expect(segmentsIn(await fetchMetadata(requestOf(node)))).toEqual(ALL);
+      left = Infinity;
+      const asked = fetchMetadata(requestOf(node));
+      await expect(asked).rejects.toMatchObject({ exitCode: 3 });
+      await expect(asked).rejects.toThrow(/busy/);
+    },
+  );
+});
+
+test.each([
+  ['0.30.0', EXPIRED_API_TOKEN, /the API token has expired/],
+  ['0.30.0', API_TOKEN.replace(/A$/, 'C'), /does not know this API token/],
+  ['0.29.3', API_TOKEN, /Before Malachi 0.30.0, log in with --user/],
+] as const)('says why %s refuses the API token %s', async (release, token, message) => {
+  const node = await startFakeNode([bills]);
+  node.release = release;
+  const asked = fetchMetadata(requestOf(node, { access: { kind: 'token', token } }));
+  await expect(asked).rejects.toMatchObject({ code: 'ELOGIN', exitCode: 2 });
+  await expect(asked).rejects.toThrow(message);
+  await expect(asked).rejects.not.toThrow(/hour|t0k3n/);
+  expect(node.requests).toEqual(['GET /ready', 'GET /metrics']);
+});
+
+test.each<[string, [number, string, Record<string, unknown>?], string, RegExp]>([
+  ['/token', [403, 'auth.csrf_rejected'], 'EREQUEST', /form of the request \(errors.auth.csrf/],
+  ['/token', [503, 'auth.unavailable'], 'EBUSY', /cannot read its user store/],
+  ['/metrics', [401, 'auth.unauthenticated'], 'ELOGIN', /proxy removes the Authorization/],
+  ['/metrics', [403, 'auth.missing_role', { role: 'produce' }], 'EROLE', /but has produce$/],
+  ['/topic', [429, 'http.rate_limited'], 'EBUSY', /too many requests/],
+])('reports the cause if %s answers %j', async (path, refusal, code, message) => {
+  const node = await startFakeNode([bills]);
+  refuseFirst(node, path, Infinity, refusal);
+  const asked = fetchMetadata(requestOf(node));
+  await expect(asked).rejects.toMatchObject({ code });
+  await expect(asked).rejects.toThrow(message);
 });
 
 test('works without authentication or with a supplied token', async () => {
@@ -101,20 +175,12 @@ test('works without authentication or with a supplied token', async () => {
   node.tokens.add('given');
   const token = { kind: 'token', token: 'given' } as const;
   expect(segmentsIn(await fetchMetadata(requestOf(node, { access: token })))).toEqual(ALL);
+  expect(segmentsIn(await fetchMetadata(requestOf(node, { access: apiToken })))).toEqual(ALL);
   // A supplied token belongs to the caller and must not be revoked.
-  expect(node.count('GET /logout')).toBe(0);
+  expect(node.requests.join()).not.toContain('/logout');
   node.wantsLogin = false;
   const none = requestOf(node, { access: { kind: 'none' } });
   expect(segmentsIn(await fetchMetadata(none))).toEqual(ALL);
-});
-
-test('reports the required role to a user who lacks it', async () => {
-  const node = await startFakeNode([bills]);
-  node.role = 'produce';
-  const asked = fetchMetadata(requestOf(node));
-  await expect(asked).rejects.toThrow(
-    /\/metrics: the user needs the role viewer, but has produce$/,
-  );
 });
 
 test.each<[string, [number, string, Record<string, unknown>?], number[]]>([
@@ -122,7 +188,7 @@ test.each<[string, [number, string, Record<string, unknown>?], number[]]>([
   ['429 without a retry delay', [429, 'http.rate_limited'], [6000, 6000]],
   ['503', [503, 'http.unavailable'], [500, 1000]],
 ])('%s: retries after a suitable delay', async (_, refusal, waited) => {
-  for (const path of ['/login', '/metrics', '/topic?name=bills']) {
+  for (const path of ['/token', '/metrics', '/topic?name=bills', '/api/v1/topics']) {
     const node = await startFakeNode([bills, events]);
     refuseFirst(node, path, 2, refusal);
     const request = requestOf(node);
@@ -191,16 +257,6 @@ test('fetches only the requested topics and reports unknown names', async () => 
   await expect(wrong).rejects.toThrow(/found "event": did you mean events\?$/);
 });
 
-test('preserves 64-bit integers through both APIs', async () => {
-  const byte_size = 18_446_744_073_709_551_615n;
-  const node = await startFakeNode([topicJson('big', [sealedJson(0, { byte_size })])]);
-  for (const hasDashboard of [true, false]) {
-    node.hasDashboard = hasDashboard;
-    const { topics } = await fetchMetadata(requestOf(node));
-    expect(topics[0]?.text).toContain(`"byte_size":${byte_size}`);
-  }
-});
-
 test('replaces the process ID of a standalone node with the given node name', async () => {
   const lone = { primary: '#PID<0.807.0>', replica_set: ['#PID<0.807.0>'] };
   const node = await startFakeNode([topicJson('bills', [sealedJson(0, lone)])]);
@@ -211,15 +267,12 @@ test('replaces the process ID of a standalone node with the given node name', as
   expect(named?.text).toContain('"replica_set":["malachi@n1"]');
 });
 
-test('reports a server that is not a dashboard and sends the password only once', async () => {
+test('reports a login whose answer has no token, and sends the password only once', async () => {
   const node = await startFakeNode();
-  node.interfere = (_, answer) => {
-    answer.end('<html>Welcome</html>');
-    return true;
-  };
+  node.interfere = (path, answer) => path !== '/ready' && Boolean(answer.end('<html>Welcome'));
   const asked = fetchMetadata(requestOf(node));
   await expect(asked).rejects.toMatchObject({ code: 'ENOTNODE', exitCode: 2 });
-  expect(node.count('POST /login')).toBe(1);
+  expect(node.count('POST')).toBe(1);
 });
 
 test('fails without a partial result whenever the node stops responding', async () => {
