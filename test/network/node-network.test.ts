@@ -1,3 +1,4 @@
+import { createServer as createHttpServer } from 'node:http';
 import { Socket, connect, createServer, type AddressInfo } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { nodeNetwork } from '../../src/network/node-network.js';
@@ -88,9 +89,14 @@ test('explains refused connections and protocol mismatches', async () => {
   await expect(network.send({ ...plain, url })).rejects.toThrow(
     /does not speak HTTP: check that this is the dashboard port/,
   );
-  await expect(
-    network.send({ ...plain, url: node.url.replace('http:', 'https:') }),
-  ).rejects.toThrow(/speaks plain HTTP, not TLS/);
+});
+
+test('reports a proxy that answers a TLS handshake in plain HTTP', async () => {
+  const proxy = createHttpServer();
+  onTestFinished(() => void proxy.close());
+  await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve));
+  const url = `https://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  await expect(network.send({ ...plain, url })).rejects.toThrow(/speaks plain HTTP, not TLS/);
 });
 
 test('tells an untrusted certificate from one that names another host', async () => {
