@@ -8,12 +8,17 @@
 malachi_metadata: '{{ malachi_metadata_of_hosts }}'
 malachi_kept_metadata: /var/lib/malachi-metadata/{{ malachi_metadata_instance }}.json
 
-# Settings for the metadata service. The dashboard user needs the viewer role. Store the password in
-# Ansible Vault.
+# Settings for the metadata service. It uses the API token if one is set, and otherwise the user and
+# password. Either needs the viewer role. Store the secret in Ansible Vault.
 malachi_metadata_instance: '{{ inventory_hostname }}'
-malachi_metadata_url: http://127.0.0.1:4041
+malachi_metadata_token:
 malachi_metadata_user: kit
 malachi_metadata_password:
+# The certificate of a private CA: a file on the hosts that the service's user can read, outside /home.
+malachi_metadata_ca_file:
+# With HTTPS, the node's certificate must list the host name of this URL.
+malachi_metadata_url: >-
+  {{ 'https://' ~ inventory_hostname if malachi_metadata_token or malachi_metadata_ca_file else 'http://127.0.0.1' }}:4041
 
 # The malachi command on the hosts and on the controller.
 malachi_program: [malachi]

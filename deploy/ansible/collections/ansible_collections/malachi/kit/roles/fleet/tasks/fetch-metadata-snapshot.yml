@@ -24,3 +24,11 @@
   when: inventory_hostname == malachi_metadata_keepers | last
   check_mode: false
   changed_when: false
+
+# A service that cannot reach its node keeps the old file, so even the newest one can be old.
+- name: Report the source and time of the snapshot
+  ansible.builtin.debug:
+    msg: >-
+      Using the metadata snapshot of {{ inventory_hostname }}, saved at
+      {{ '%Y-%m-%d %H:%M:%S %Z' | strftime(malachi_metadata_found.stat.mtime) }}.
+  when: inventory_hostname == malachi_metadata_keepers | last

@@ -7,6 +7,9 @@ malachi_metadata_keepers: >-
   {{ ansible_play_hosts | map('extract', hostvars) | selectattr('malachi_metadata_found.stat.exists')
    | sort(attribute='malachi_metadata_found.stat.mtime') | map(attribute='inventory_hostname') }}
 
+# The kind of secret that the metadata service uses, which is also the suffix of its file.
+malachi_metadata_login: "{{ 'token' if malachi_metadata_token else 'password' if malachi_metadata_password else 'none' }}"
+
 # Hosts that returned an inventory, and hosts that did not.
 malachi_seen: >-
   {{ groups.malachi | map('extract', hostvars) | selectattr('malachi_inventory.exit_code', 'defined')
