@@ -23,7 +23,7 @@ before(() => {
 });
 after(() => bed.close());
 
-test('uses only the newest metadata snapshot', async () => {
+test('uses only the recent snapshot that has the latest seal', async () => {
   const variables = {
     malachi_metadata: '{{ malachi_metadata_of_hosts }}',
     malachi_kept_metadata: `${bed.home}/{{ inventory_hostname }}/kept.json`,
@@ -33,10 +33,23 @@ test('uses only the newest metadata snapshot', async () => {
   assert.notEqual(none.status, 0);
   assert.match(none.text, /No host has a metadata snapshot\./);
 
-  copyFileSync(join(bed.home, 'cluster/metadata.json'), join(bed.home, 'n2/kept.json'));
-  const old = join(bed.home, 'n3/kept.json');
-  writeFileSync(old, '{"topics": []}');
-  utimesSync(old, 1e9, 1e9);
+  const now = Date.now();
+  const save = (host, ageMinutes, snapshot) => {
+    const path = join(bed.home, host, 'kept.json');
+    const time = new Date(now - ageMinutes * 60_000);
+    writeFileSync(path, JSON.stringify(snapshot));
+    utimesSync(path, time, time);
+  };
+  const sealedAt = (time) => {
+    const snapshot = JSON.parse(readFileSync(join(bed.home, 'cluster/metadata.json'), 'utf8'));
+    const segments = snapshot.topics.flatMap(({ ranges }) => ranges.flatMap((one) => one.segments));
+    segments.find(({ state }) => state === 'sealed').sealed_at = time;
+    return snapshot;
+  };
+  // n1 is cut off and has missed a seal. n3 stopped saving long ago, and its latest seal has expired since.
+  save('n1', 0, sealedAt(now - 2000));
+  save('n2', 4, sealedAt(now - 1000));
+  save('n3', 60, sealedAt(now));
   const run = await bed.play('inventory', args);
   assert.equal(run.status, 0, run.text);
   assert.match(run.text, /Using the metadata snapshot of n2, saved at \d{4}-\d\d-\d\d \d\d:/);

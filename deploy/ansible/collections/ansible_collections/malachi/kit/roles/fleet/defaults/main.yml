@@ -3,8 +3,8 @@
 #   malachi_node       the node name used by the control plane
 #   malachi_log_root   the node's log directory (MALACHI_LOG_DATA_DIR)
 
-# A list of files on the controller, written by malachi metadata. Defaults to the newest snapshot
-# saved on any host by the service that metadata.yml installs.
+# A list of files on the controller, written by malachi metadata. Defaults to the most current
+# snapshot saved on any host by the service that metadata.yml installs.
 malachi_metadata: '{{ malachi_metadata_of_hosts }}'
 malachi_kept_metadata: /var/lib/malachi-metadata/{{ malachi_metadata_instance }}.json
 

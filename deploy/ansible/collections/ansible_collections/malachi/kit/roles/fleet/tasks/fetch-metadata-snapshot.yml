@@ -1,5 +1,5 @@
 ---
-# Use only the newest snapshot. The hosts take theirs at different times, and malachi rejects
+# Use only one snapshot. The hosts take theirs at different times, and malachi rejects
 # conflicting metadata files.
 - name: Check the age of the metadata snapshot
   ansible.builtin.stat:
@@ -16,12 +16,27 @@
       file in malachi_metadata. To save snapshots automatically in future, run metadata.yml.
   run_once: true
 
-- name: Fetch the newest snapshot
+- name: Find the time of the latest seal in the snapshot
+  ansible.builtin.command:
+    argv:
+      - awk
+      - '-F:'
+      - -v
+      - RS=,
+      # The padding makes the results sort as text.
+      - '/"sealed_at"/ && $NF + 0 > latest { latest = $NF + 0 } END { printf "%020.0f", latest }'
+      - '{{ malachi_kept_metadata }}'
+  register: malachi_metadata_last_seal
+  when: malachi_metadata_found.stat.exists
+  check_mode: false
+  changed_when: false
+
+- name: Fetch the most current snapshot
   ansible.builtin.fetch:
     src: '{{ malachi_kept_metadata }}'
     dest: '{{ malachi_metadata | first }}'
     flat: true
-  when: inventory_hostname == malachi_metadata_keepers | last
+  when: inventory_hostname == malachi_metadata_source
   check_mode: false
   changed_when: false
 
@@ -31,4 +46,4 @@
     msg: >-
       Using the metadata snapshot of {{ inventory_hostname }}, saved at
       {{ '%Y-%m-%d %H:%M:%S %Z' | strftime(malachi_metadata_found.stat.mtime) }}.
-  when: inventory_hostname == malachi_metadata_keepers | last
+  when: inventory_hostname == malachi_metadata_source

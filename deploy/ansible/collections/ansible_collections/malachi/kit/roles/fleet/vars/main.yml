@@ -6,6 +6,13 @@ malachi_metadata_of_hosts: ["{{ malachi_scratch ~ '/metadata.json' }}"]
 malachi_metadata_keepers: >-
   {{ ansible_play_hosts | map('extract', hostvars) | selectattr('malachi_metadata_found.stat.exists')
    | sort(attribute='malachi_metadata_found.stat.mtime') | map(attribute='inventory_hostname') }}
+# The host whose snapshot is used. A node that is cut off can keep saving old metadata, so the latest seal decides.
+# Only the last 15 minutes count, because the latest seal of an older snapshot may have expired since.
+malachi_metadata_source: >-
+  {{ malachi_metadata_keepers | map('extract', hostvars)
+   | selectattr('malachi_metadata_found.stat.mtime', 'ge',
+     hostvars[malachi_metadata_keepers | last].malachi_metadata_found.stat.mtime - 15 * 60)
+   | sort(attribute='malachi_metadata_last_seal.stdout') | map(attribute='inventory_hostname') | last }}
 
 # The kind of secret that the metadata service uses, which is also the suffix of its file.
 malachi_metadata_login: "{{ 'token' if malachi_metadata_token else 'password' if malachi_metadata_password else 'none' }}"
