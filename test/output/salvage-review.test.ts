@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { Chalk } from 'chalk';
 import { expect, test } from 'vitest';
 import { ACLS_GROUP, POLICIES_GROUP, USERS_GROUP } from '../../src/format/raft/groups.js';
@@ -102,18 +103,36 @@ test('counts the end of a group that only a minority has kept as lost', () => {
   expect(review(group('log'), { ...users, survivors: ['m@a', 'm@b'] })).not.toContain('users');
 });
 
-const SETTINGS = ['INTERVAL_MS=2000000000', 'limit to 0', 'malachi.policy get', 'ADMIN_PASS'];
+const SETTINGS = ['INTERVAL_MS=2000000000', 'limit to 0', "topic's retention policy", 'ADMIN_PASS'];
 
 test.each<[string, PlannedGroup, string[]]>([
   ['metadata before bindings', group('log', { machineVersion: 3 }), []],
   ['metadata with bindings', group('log', { machineVersion: 4 }), SETTINGS.slice(0, 3)],
   ['policies', group(POLICIES_GROUP), SETTINGS.slice(0, 2)],
   ['some users', group(USERS_GROUP), []],
+  ['every account', group(USERS_GROUP, {}, 1), ['ADMIN_PASS']],
   ['the users group', group(USERS_GROUP, {}, 0), ['ADMIN_PASS']],
 ])('names only the settings that apply after a loss of %s', (_, lost, settings) => {
   const advice = adviceFor(lost);
   expect(SETTINGS.filter((setting) => advice.includes(setting))).toEqual(settings);
-  expect(review(lost).includes('lose its retention policy')).toBe(advice.includes('policy get'));
+  expect(review(lost).includes('lose its retention policy')).toBe(
+    advice.includes('check each topic'),
+  );
+});
+
+test('does not ask a node with a password file for MALACHI_ADMIN_PASS', () => {
+  expect(adviceFor(group(USERS_GROUP, {}, 0))).toContain(
+    'Set MALACHI_ADMIN_PASS, unless the node has MALACHI_ADMIN_PASS_FILE',
+  );
+});
+
+test('refers to a section of the manual whose commands need no source checkout', () => {
+  const advice = adviceFor(group('log', { machineVersion: 11 }));
+  expect(advice).toContain('see "Before you admit clients" in docs/raft-state.md');
+
+  const page = readFileSync(new URL('../../docs/raft-state.md', import.meta.url), 'utf8');
+  expect(page).toContain('### Before you admit clients\n');
+  expect(advice + page).not.toContain('mix malachi');
 });
 
 test('warns of the key order only in topics with an inferred split or merge', () => {

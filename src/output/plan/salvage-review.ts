@@ -50,6 +50,14 @@ const INFERRED: Readonly<Record<string, string>> = {
   set_segment_replicas: 'replica change',
 };
 
+/** Malachi 0.30.0 added the second setting, and its cluster examples use it. */
+const ADMIN_PASSWORD =
+  'Set MALACHI_ADMIN_PASS, unless the node has MALACHI_ADMIN_PASS_FILE: with both, it does not start. ' +
+  'With neither, one node generates an admin password and logs it only once. ' +
+  'MALACHI_DEFAULT_USERS and MALACHI_DISABLE_DEFAULT_USERS override both.';
+
+const SERVER_COMMANDS = 'For the commands, see "Before you admit clients" in docs/raft-state.md.';
+
 const when = <T>(condition: boolean, item: T): T[] => (condition ? [item] : []);
 
 /** Empty if the plan salvages nothing. */
@@ -87,7 +95,7 @@ export function salvageInstructions(
   const groups = salvagedGroups(plan);
   if (groups.length === 0) return [];
 
-  const checks = checksAfterStart(groups);
+  const users = lostGroup(groups, USERS_GROUP);
   const assumedNodes = groups.find(({ assumed }) => assumed.includes('members'))?.voters;
 
   return [
@@ -103,15 +111,13 @@ export function salvageInstructions(
     ...when(survivesNowhere(plan), {
       text: 'Unset MALACHI_LOG_VNODES: the new state is not sharded.',
     }),
-    ...when(lostGroup(groups, USERS_GROUP)?.sources.length === 0, {
-      text: 'Set MALACHI_ADMIN_PASS. Otherwise one node generates an admin password and logs it only once.',
-    }),
+    ...when(users !== undefined && hasNoAccounts(users), { text: ADMIN_PASSWORD }),
     { text: `${start} Afterwards, never put an old Raft directory back.` },
     // This precedes the checks, because a stalled cluster refuses to repeat holds and purges.
     ...versionSentences(plan).map((warning) => ({
       text: `${warning} Replace each lost disk now: run diagnose with all volumes, including the empty ones, and follow its steps.`,
     })),
-    ...when(checks.length > 0, { text: `Before you admit clients, ${checks.join('. Then ')}.` }),
+    ...checksAfterStart(groups),
   ];
 }
 
@@ -124,21 +130,23 @@ function nodeNamesText(nodes: readonly string[]): string {
 }
 
 /** Holds come before purges, because a hold must be in effect to refuse a purge. */
-function checksAfterStart(groups: readonly Salvaged[]): string[] {
+function checksAfterStart(groups: readonly Salvaged[]): Instruction[] {
   const users = lostGroup(groups, USERS_GROUP);
   const tokens = users && mayLoseTokens(users) ? ', including API tokens' : '';
   const audits = [
     ...when(accessSentences(groups).length > 0, `audit the users and their rights${tokens}`),
-    ...when(mayLose(groups, 'bindings'), 'check each topic with mix malachi.policy get TOPIC'),
+    ...when(mayLose(groups, 'bindings'), "check each topic's retention policy"),
   ];
   const repeats = (['holds', 'purges'] as const)
     .filter((feature) => mayLose(groups, feature))
     .map((feature) => FEATURE_NAMES[feature]);
-
-  return [
+  const checks = [
     ...when(audits.length > 0, audits.join(', and ')),
     ...when(repeats.length > 0, `repeat any lost ${repeats.join(' and ')}`),
   ];
+  if (checks.length === 0) return [];
+
+  return [{ text: `Before you admit clients, ${checks.join('. Then ')}. ${SERVER_COMMANDS}` }];
 }
 
 function versionSentences(plan: RaftPart): string[] {
@@ -245,6 +253,11 @@ function consumerSentences(metadata: Salvaged): string[] {
   ];
 }
 
+/** The new log has at most one election for each machine version, so only further entries can be accounts. */
+function hasNoAccounts({ sources, entries, machineVersion }: Salvaged): boolean {
+  return sources.length === 0 || entries <= 1 + Number(machineVersion);
+}
+
 function accessSentences(groups: readonly Salvaged[]): string[] {
   const [users, rights] = [USERS_GROUP, ACLS_GROUP].map((name) => lostGroup(groups, name));
   const sentences: string[] = [];
@@ -252,9 +265,7 @@ function accessSentences(groups: readonly Salvaged[]): string[] {
     sentences.push('All users are lost, and the default accounts return.');
   else if (users) {
     sentences.push('Deleted users, old passwords and old roles can return, and new users vanish.');
-    // The new log has at most one election for each machine version.
-    if (users.entries <= 1 + Number(users.machineVersion))
-      sentences.push('The default accounts can return.');
+    if (hasNoAccounts(users)) sentences.push('The default accounts can return.');
   }
   if (users && mayLoseTokens(users))
     sentences.push(
