@@ -274,7 +274,9 @@ test.each([[[]], [['n1', 'n3', 'n4']]])(
         offsets: [{ first: 30, last: 34 }],
       },
     ]);
-    expect(cluster.diagnose(running).text).toContain('discard 5 records (offsets 30 to 34)');
+    expect(cluster.diagnose(running).text).toContain(
+      'Do not seal the range manually: that would permanently discard 5 records (offsets 30 to 34)',
+    );
   },
 );
 

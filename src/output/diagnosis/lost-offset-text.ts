@@ -51,7 +51,7 @@ function declaredSentences(losses: NonNullable<LostOffsetFindings['declaredLosse
 function blockedSentences({ segment, nodes, offsets }: BlockedSegment): string {
   const [have, are] = nodes.length === 1 ? ['has', 'is'] : ['have', 'are'];
   return (
-    `${segment} takes no writes while ${sentenceList(nodes)} ${are} down. Do not seal it with "mix malachi.range seal": ` +
+    `${segment} takes no writes while ${sentenceList(nodes)} ${are} down. Do not seal the range manually: ` +
     `that would permanently discard ${recordsText({ offsets })}, which only ${nodes.length === 1 ? 'that node' : 'those nodes'} ${have}. ` +
     'Follow the advice below instead.'
   );
