@@ -20,7 +20,7 @@ export const copies: ExplanationGroup = {
       summary: 'a file or segment that accepts no more records',
       what:
         'A file gets a .sealed marker when the log rolls to a new file. A segment is sealed by ' +
-        'the control plane, which records its sealed length (records) and sealed size (bytes). ' +
+        'the control plane, which records its sealed length (offsets) and sealed size (bytes). ' +
         'Most copies on disk do not show that their segment is sealed.',
     },
     {

@@ -37,7 +37,7 @@ export function suspectSentence(records: string, suspects: readonly string[]): s
 export const reusedName: SegmentFinding = {
   term: 'reused name',
   summary: 'a copy that may belong to a deleted segment of the same name',
-  what: 'A recreated topic starts again at segment 0. A node that missed the deletion still has the old files.',
+  what: 'A range that has expired completely starts again at segment 0. Before Malachi 0.30, a recreated topic also reuses its names. A node that missed the deletion still has the old files.',
   next: `Check the records with "malachi dump". To keep them, repair with --segment SEGMENT and --prefer for that node. ${DATA_LOSS}to discard them, prefer another node.`,
   describe: (segments) =>
     segments.flatMap(({ segment, copies }) =>
