@@ -9,7 +9,7 @@ import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { snapshotOf } from '../../engine/cluster/metadata.js';
-import { combineMembers } from '../../engine/raft/combine-members.js';
+import { combineMembers, type RaftState } from '../../engine/raft/combine-members.js';
 import { START_MARKER, readNode, type NodeReading } from '../../engine/raft/node-directory.js';
 import { readSurvivors } from '../../engine/raft/read-survivors.js';
 import { replayGroups } from '../../engine/raft/replay-members.js';
@@ -148,14 +148,7 @@ export async function rebuildRaft(
     await yieldToEventLoop();
   }
   const raft = combineMembers([...readings.values()], (each) => replayGroups(disk, each));
-  requireKnownRaft(raft.faults);
-  const [fault] = [...raft.faults, ...raft.conflicts];
-  if (fault) throw refuseRebuild(`the merged state is not usable: ${fault.message}`);
-  if (raft.groups.length === 0)
-    throw refuseRebuild(
-      `no surviving group stores topics. Restore the Raft directories from a backup. ${BACKUP_LACKS}`,
-      salvageIfPossible(groups.map(({ group }) => group)),
-    );
+  requireUsable(raft, groups);
   return {
     metadata: [scratch],
     state: suppliedState(snapshotOf(raft), raft),
@@ -164,6 +157,18 @@ export async function rebuildRaft(
     nodes: rebuilt,
     ifUnlisted,
   };
+}
+
+/** @throws RefusedError `ENEWER`, `ERAFT` */
+function requireUsable(raft: RaftState, groups: readonly RebuiltGroup[]): void {
+  requireKnownRaft(raft.faults);
+  const [fault] = [...raft.faults, ...raft.conflicts];
+  if (fault) throw refuseRebuild(`the merged state is not usable: ${fault.message}`);
+  if (raft.groups.length === 0)
+    throw refuseRebuild(
+      `no surviving group stores topics. Restore the Raft directories from a backup. ${BACKUP_LACKS}`,
+      salvageIfPossible(groups.map(({ group }) => group)),
+    );
 }
 
 /** A refusal that asks for a choice between histories gets the evidence for each. */

@@ -15,7 +15,7 @@ import type { ChangeOptions } from '../../engine/commit/change-copy.js';
 import { listCopyFiles } from '../../engine/copies/copy-files.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
-import { readClusterState } from '../../engine/cluster/cluster-state.js';
+import { readClusterState, type ClusterState } from '../../engine/cluster/cluster-state.js';
 import { observeNodes } from '../../engine/cluster/running-nodes.js';
 import { nodesThatAre } from '../../policy/nodes/rejoin/situation.js';
 import { hasDeclaredHoles } from '../../engine/inventory/take-inventory.js';
@@ -150,7 +150,7 @@ export async function* repairStream(
       : pendingStream;
     const summary = emptyRepairSummary();
     const unproven: SegmentUnproven[] = [];
-    const errors = listedNodes.flatMap((node) => node.listing?.problems ?? []);
+    const errors = initialProblems(state, listedNodes);
     const forecast: SpaceNeed[] = [];
     for await (const pending of results) {
       const { segment, problems } = pending;
@@ -171,18 +171,18 @@ export async function* repairStream(
       startOrder: request.nodes.map(({ node }) => node),
       ...forecastRefusal(disk, changedDirectories(forecast), request),
       summary,
-      errors: uniqueProblems([
-        ...newerMetadataProblems(state.raft),
-        ...inputs.problems,
-        ...errors,
-        ...leftOvers,
-      ]),
+      errors: uniqueProblems([...inputs.problems, ...errors, ...leftOvers]),
       ...request.run?.result(),
     };
   } finally {
     if (!listener.archives) archives.close();
     session.close();
   }
+}
+
+/** The problems that are known before any segment is read. */
+function initialProblems({ raft }: ClusterState, nodes: TaskInputs['nodes']): Problem[] {
+  return [...newerMetadataProblems(raft), ...nodes.flatMap((node) => node.listing?.problems ?? [])];
 }
 
 /** Narrows a put-back to the segments that a given node has, or should have. */

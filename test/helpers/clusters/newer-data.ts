@@ -77,7 +77,7 @@ function metadataMemberOf(cluster: UnpackedCluster, host: string): string {
 }
 
 /** Appends entries to the log of the metadata group. */
-export function appendEntries(cluster: UnpackedCluster, host: string, bodies: Buffer[]): string {
+function appendEntries(cluster: UnpackedCluster, host: string, bodies: Buffer[]): string {
   const [path, member] = [walOf(cluster, host), metadataMemberOf(cluster, host)];
   const wal = readFileSync(cluster.at(path));
   const stored = [...entriesOfWal(wal)];

@@ -191,7 +191,7 @@ export class Survivors {
       const reader = new TermReader(bytes);
       if (!reader.enterTuple('$usr')) {
         const version = electionVersion({ buffer: bytes, start: 0, end: bytes.length });
-        this.#version = Math.max(this.#version, version ?? 0);
+        if (version !== null) this.#version = Math.max(this.#version, version);
         return;
       }
       reader.skip();
