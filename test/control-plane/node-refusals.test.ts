@@ -42,7 +42,7 @@ test.each<[number, string, RouteKind, object]>([
   [403, UNTYPED, 'optional', { kind: 'not_found' }],
   [308, '', 'login', { kind: 'redirect' }],
   [403, '<html>', 'optional', { kind: 'other', status: 403 }],
-  [502, '<html>', 'required', { kind: 'not_ready' }],
+  [502, '<html>', 'required', { kind: 'unavailable' }],
 ])('classifies %i %s on a route of the kind %s', (status, body, route, expected) => {
   const response = { status, headers: {}, body: Buffer.from(body) };
   expect(apiRefusalOf(response, route)).toMatchObject(expected);

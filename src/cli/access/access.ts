@@ -1,6 +1,6 @@
 import { isStdinPath } from '../../basics/paths.js';
 import { documentText } from '../../json/document-text.js';
-import { InvalidInputError, MalachiError } from '../../errors.js';
+import { InvalidInputError, MalachiError, isExpected } from '../../errors.js';
 import type { Credentials } from '../../operations/metadata/access.js';
 import { askLine, canPrompt } from '../confirm.js';
 import type { Context } from '../context.js';
@@ -72,16 +72,26 @@ export async function readCredentials(
   return { kind: 'login', user, password };
 }
 
-function tokenOf(token: string): Credentials {
+/** What gets copied with a token, as in `"mlc_…"`, `Bearer mlc_…` or `TOKEN=mlc_…`. Only padding follows the `=` of a token. */
+const AROUND_TOKEN = /["'\s]|=[^=]/;
+
+function tokenOf(text: string): Credentials {
+  const token = text.trim();
   if (NOT_IN_HEADER.test(token))
     throw new InvalidInputError('--token-file: expected printable ASCII, found other characters');
+  if (token === '' || AROUND_TOKEN.test(token))
+    throw new InvalidInputError(
+      '--token-file: expected only the token, found quotes, spaces or a prefix',
+    );
   return { kind: 'token', token };
 }
 
 /** Prompts for credentials. Returns `null` if there is no terminal or the operator enters none. */
 export async function promptForLogin(context: Context): Promise<Credentials | null> {
   if (!canPrompt()) return null;
-  const token = await askSecret('The node requires a login. API token (Enter for a password): ');
+  const token = await askSecret(
+    'Enter an API token, or leave this empty to log in with a password: ',
+  );
   if (token !== '') return tokenOf(token);
   const user = await askLine('User: ');
   if (user === '') return null;
@@ -104,15 +114,31 @@ async function readSecret({ disk, output }: Context, flag: string, path: string)
   const isStdin = path === '-' || isStdinPath(path);
   const prompt = flag === '--token-file' ? 'Token: ' : 'Password: ';
   if (isStdin && canPrompt()) return requireSecret(flag, await askSecret(prompt));
-  const bytes =
-    path === '-'
-      ? await readStdin(flag)
-      : ((await readPipe(disk, path, MAX_SECRET_BYTES)) ??
-        withNamedFile(path, () => readSmallFile(disk, path, MAX_SECRET_BYTES)));
+  const bytes = path === '-' ? await readStdin(flag) : await readSecretFile(disk, flag, path);
   if (!isStdin && isWorldReadable(disk.stat(path))) {
     output.note(`${path}: readable by all users of this host. Run:`, `chmod go= ${path}`);
   }
   return requireSecret(flag, documentText(flag, bytes));
+}
+
+/** A path that names no file is not quoted, because it may be the secret itself, as in `--token-file $TOKEN`. */
+async function readSecretFile(
+  disk: Context['disk'],
+  flag: string,
+  path: string,
+): Promise<Uint8Array> {
+  try {
+    return (
+      (await readPipe(disk, path, MAX_SECRET_BYTES)) ??
+      withNamedFile(path, () => readSmallFile(disk, path, MAX_SECRET_BYTES))
+    );
+  } catch (error) {
+    if (!isExpected(error) || !['ENOENT', 'ENAMETOOLONG'].includes(error.code)) throw error;
+    throw new InvalidInputError(
+      `${flag}: no such file. Give the path of a file, and not the secret itself`,
+      'ENOENT',
+    );
+  }
 }
 
 const READABLE_BY_OTHERS = 0o004;
@@ -121,9 +147,9 @@ function isWorldReadable({ kind, permissions }: { kind: string; permissions: num
   return kind === 'file' && (permissions & READABLE_BY_OTHERS) !== 0;
 }
 
-/** Requires exactly one line, and strips the trailing newline that editors and `echo` add. */
+/** Requires exactly one line, and strips the trailing newlines that editors and `echo` add. */
 function requireSecret(flag: string, text: string): string {
-  const secret = text.replace(/\r?\n$/, '');
+  const secret = text.replace(/(?:\r?\n)+$/, '');
   if (secret !== '' && !/[\r\n]/.test(secret)) return secret;
   const content = secret === '' ? 'nothing' : 'several lines';
   throw new InvalidInputError(`${flag}: expected one line, found ${content}`);

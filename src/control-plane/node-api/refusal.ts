@@ -18,6 +18,8 @@ type Cause =
   | 'unreadable_user_store'
   | 'busy_broker'
   | 'not_ready'
+  /** A proxy without its node, or a node without the console that is asked for an unknown path. */
+  | 'unavailable'
   | 'redirect';
 
 export type ApiRefusal =
@@ -76,6 +78,7 @@ export function apiRefusalOf(response: ErrorResponse, route: RouteKind): ApiRefu
     if (problem['required_role'] === 'admin') return { kind: 'not_found' };
     return { kind: 'missing_role', role: wordOrNull(problem['role']) };
   }
+  if (problem['status'] === 'not_ready') return { kind: 'not_ready' };
   if (status === 429) return { kind: 'rate_limited', waitMs: waitOf(problem, headers) };
   // Up to release 0.20, a refusal has no type, and every denial of access is a 403.
   if (status === 403 && problem['s'] === 'err') return { kind: UNTYPED_DENIALS[route] };
@@ -94,7 +97,7 @@ function refusalOfStatus(status: number): ApiRefusal {
   if (status === 401) return { kind: 'unauthenticated' };
   if (status === 404) return { kind: 'not_found' };
   if (status === 500) return { kind: 'busy_broker' };
-  if (status === 502 || status === 503 || status === 504) return { kind: 'not_ready' };
+  if (status === 502 || status === 503 || status === 504) return { kind: 'unavailable' };
   return { kind: 'other', status };
 }
 
@@ -124,4 +127,5 @@ const TRANSIENT: readonly ApiRefusal['kind'][] = [
   'unreadable_user_store',
   'busy_broker',
   'not_ready',
+  'unavailable',
 ];

@@ -30,7 +30,10 @@ export function refusalError(url: string, refusal: ApiRefusal, access: Credentia
       return invalid('ELOGIN', 'the API token has expired. Create a new one');
     case 'missing_role': {
       const has = refusal.role === null ? '' : `, but has ${refusal.role}`;
-      return invalid('EROLE', `the user needs the role viewer${has}`);
+      return invalid(
+        'EROLE',
+        `the user needs the role viewer${has}. Ask an administrator for that role, or use another user`,
+      );
     }
     case 'bad_request':
       return invalid(
@@ -49,6 +52,10 @@ export function refusalError(url: string, refusal: ApiRefusal, access: Credentia
       return busy(`the node's broker is too busy to answer (status 500). ${RETRY}`);
     case 'not_ready':
       return busy(`the node is not ready: it is starting, or its broker is busy. ${RETRY}`);
+    case 'unavailable':
+      return busy(
+        `the server has no answer from a node at this path. Check the path of --url, and that the node behind any proxy is running`,
+      );
     case 'redirect':
       return invalid(
         'ENOTNODE',

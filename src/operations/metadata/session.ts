@@ -83,6 +83,9 @@ export class Session {
       this.#options.url.switchToHttps();
       return ask();
     });
+    // A node asks for no credentials here. Before 0.30.0, it does for any unknown path.
+    if (reply.kind === 'refused' && reply.refusal.kind === 'unauthenticated')
+      throw notNodeError(reply.url, 'a request for a login');
     if (reply.kind === 'refused') throw this.errorOf(reply);
     // The console answers any unknown path with its page, and with status 200.
     if (objectIn(reply.body) === null) throw notNodeError(reply.url);

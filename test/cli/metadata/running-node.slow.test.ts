@@ -60,6 +60,27 @@ test('reports the URL that it used', async () => {
   expect(parseResult(stdout)).toMatchObject({ url: node.url, checked_for_isolation: true });
 });
 
+test.each([
+  ['blank lines after it', `${API_TOKEN}\r\n\r\n`, 0, /^$/],
+  ['spaces around it', ` ${API_TOKEN} \n`, 0, /^$/],
+  ['quotes', `"${API_TOKEN}"\n`, 2, /expected only the token/],
+  ['the scheme of the header', `Bearer ${API_TOKEN}\n`, 2, /expected only the token/],
+  ['the name of a variable', `TOKEN=${API_TOKEN}\n`, 2, /expected only the token/],
+])('a token with %s is used, or refused with the cause', async (_, text, exitCode, message) => {
+  const { cwd, fetch } = site();
+  writeFileSync(join(cwd, 'token'), text);
+  const { status, stderr } = await fetch((await startFakeNode([purged])).url);
+  expect([status, stderr]).toEqual([exitCode, expect.stringMatching(message)]);
+});
+
+test('does not print a token that was given in place of its file', async () => {
+  const { url } = await startFakeNode([purged]);
+  const line = `malachi metadata --url ${url} --token-file ${API_TOKEN} --out m.json`;
+  const { status, stdout, stderr } = await site().run(line);
+  expect([status, stderr]).toEqual([2, expect.stringContaining('--token-file: no such file')]);
+  expect(stdout + stderr).not.toContain(API_TOKEN);
+});
+
 test('keeps the previous file if the node is cut off', async () => {
   const { cwd, fetch } = site();
   writeFileSync(join(cwd, 'm.json'), 'previous');

@@ -52,7 +52,7 @@ test('reads the password from a process substitution', async () => {
   expect(status, text).toBe(0);
 });
 
-const TOKEN_PROMPT = 'API token (Enter for a password): ';
+const TOKEN_PROMPT = 'Enter an API token, or leave this empty to log in with a password: ';
 
 // util-linux script(1) provides the terminal.
 test.each<[string, Reply[]]>([
