@@ -1,5 +1,5 @@
 /* Every versioned structure against every command, on the volumes of a healthy cluster of 0.30.0. */
-import { appendFileSync, readFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { commandGroups } from '../../src/cli/command-table.js';
 import { diagnose, inspect, planOverrun, nodeDisk } from '../../src/index.js';
@@ -172,7 +172,7 @@ test('a snapshot is the way on from newer commands', () => {
   expect(jsonOf(cluster, 'diagnose v').next.map(({ command }) => command)).toEqual([
     'malachi diagnose v',
     expect.stringMatching(
-      /^malachi metadata --url .*; malachi diagnose v --metadata metadata.json$/,
+      /^malachi metadata --url .* && malachi diagnose v --metadata metadata.json$/,
     ),
   ]);
   expect(cluster.run('diagnose v --metadata saved.json').status).toBe(0);
@@ -192,6 +192,42 @@ test.each<[NewerKind, string[]]>([
   expect(['look', 'metadata', 'diagnose']).toEqual(
     expect.arrayContaining(diagnosis.steps.map((step) => step.kind)),
   );
+});
+
+test('a snapshot leads to no rebuild of newer commands', () => {
+  const cluster = healthyCluster();
+  addNewerData(cluster, 'command');
+  rmSync(cluster.at('v/n2/ra/malachi@malachi2'), { recursive: true });
+  const { next } = jsonOf(cluster, 'diagnose v --metadata saved.json');
+  expect(next.map(({ reason }) => reason)).toEqual([expect.stringMatching(/^Upgrade malachi/)]);
+});
+
+test('a corrupt configuration does not hide a newer file of its member', () => {
+  const cluster = healthyCluster();
+  const [segment] = addNewerData(cluster, 'Raft segment', ['n1']);
+  writeFileSync(cluster.at(`${String(segment)}/../config`), '');
+  const { stdout } = cluster.run('diagnose v');
+  expect(stdout).toContain(String(segment));
+  expect(stdout).not.toMatch(OFFER);
+});
+
+test('scrub reports the newer Raft state from which it takes the metadata', () => {
+  const cluster = healthyCluster();
+  addNewerData(cluster, 'command');
+  const line = 'scrub --node malachi@malachi1=v/n1 --state scrub.state --metadata v/n1/ra';
+  expect(jsonOf(cluster, line).errors).toMatchObject([{ code: 'ENEWER' }]);
+  expect(cluster.run(line).status).toBe(1);
+});
+
+test('advice marks each write that inherits --ignore-format as a loss', () => {
+  const cluster = healthyCluster();
+  appendFileSync(cluster.at('v/n2/log/orders-r0-s0/00000000000000000000.log'), frames(24, 26));
+  addNewerData(cluster, 'marker');
+  const warning = 'DATA LOSS: with --ignore-format';
+  expect(cluster.run('settle v --ignore-format').stdout).toContain(warning);
+  const { next } = jsonOf(cluster, 'diagnose v --ignore-format --plan-out plan.json');
+  expect(next).toMatchObject([{ command: 'malachi apply plan.json v --apply', data_loss: true }]);
+  expect(cluster.run('apply plan.json v').stdout).toContain(warning);
 });
 
 test('inspect verifies the frames beside a newer manifest', async () => {
@@ -222,6 +258,9 @@ test('the library and the report agree with the diagnosis', async () => {
   });
   expect(await planOverrun({ targets })).toMatchObject({ isDone: false });
 
+  expect(cluster.run(`explain ${ACTIVE_SEGMENT} v`).stdout).toMatch(
+    /malachi1 +\? +unknown +investigate/,
+  );
   const { segments } = jsonOf(cluster, 'report v') as unknown as { segments: object[] };
   expect(segments).toContainEqual(
     expect.objectContaining({ segment: ACTIVE_SEGMENT, need: 'look' }),

@@ -61,6 +61,7 @@ test.each<[string, Buffer, string | null]>([
 const FIRST = knownBatch(0, 2);
 const NEXT = editedBatch(2, 4, 0, NEXT_BATCH_VERSION);
 const OTHER_LAYOUT = batchWithBody(2, Buffer.alloc(200, NEXT_BATCH_VERSION));
+const FOREIGN = editedBatch(9000, 9002, 0, NEXT_BATCH_VERSION);
 const VERSION = `version ${NEXT_BATCH_VERSION}`;
 const BLANK = Buffer.alloc(4096);
 
@@ -76,6 +77,11 @@ test.each<[string, Buffer[], string]>([
   ['the next version after a corrupt batch', [damaged(FIRST, 70), NEXT], VERSION],
   ['the next version after a corrupt magic', [damaged(NEXT, 0), NEXT], VERSION],
   ['the next version after a zeroed page', [FIRST, BLANK, NEXT], VERSION],
+  [
+    'the next version inside the extent of an incomplete batch',
+    [FIRST, knownBatch(2, 30).subarray(0, 100), NEXT, BLANK],
+    VERSION,
+  ],
   ['the next version before a torn write', [FIRST, NEXT, NEXT.subarray(0, 70)], VERSION],
 ])('a log file with %s is newer', async (_, parts, field) => {
   const path = join(newCopy(), `${STEM}.log`);
@@ -91,6 +97,12 @@ test.each<[string, Buffer[], string]>([
   ['a damaged codec', [damaged(FIRST, 21), knownBatch(2, 4)], 'rot'],
   ['version 0', [FIRST, editedBatch(2, 4, 0, 0), knownBatch(4, 6)], 'rot'],
   ['an incomplete batch of the next version', [FIRST, NEXT.subarray(0, -30)], 'torn'],
+  [
+    'a torn write whose value is a batch of another log',
+    [FIRST, knownBatch(2, 30).subarray(0, 100), FOREIGN, BLANK],
+    'torn',
+  ],
+  ['a corrupt first record whose value is a newer batch', [damaged(frames(0, 1), 20), NEXT], 'rot'],
   ['a newer batch in the tail of a record file', [frames(0, 2), NEXT], 'rot'],
 ])('a log file with %s stays corrupt', async (_, parts, classification) => {
   const path = join(newCopy(), `${STEM}.log`);

@@ -15,7 +15,9 @@ import {
   requiredOption,
   textOption,
 } from '../options/kinds.js';
-import { METADATA, NODES, snapshotOf, requireNodes } from '../options/nodes.js';
+import type { StateSources } from '../../engine/cluster/cluster-state.js';
+import type { ScrubRequest } from '../../operations/scrub/scrub.js';
+import { METADATA, NODES, requireNodes } from '../options/nodes.js';
 import { parseBytes, parseSeconds } from '../options/parsers.js';
 import { packageVersion } from '../../disk/package-files.js';
 
@@ -107,7 +109,7 @@ async function runScrub(context: Context, options: Options): Promise<void> {
   const { systemClock } = await import('../../operations/scrub/clock.js');
   const { checkOutputFile, writeMetrics } = await import('../../operations/scrub/output-file.js');
   const { renderScrubMetrics } = await import('../../output/scrub/scrub-metrics.js');
-  const snapshot = await snapshotOf(disk, options);
+  const { snapshot, metadataProblems } = await metadataOf(disk, options);
   if (metrics !== null) {
     if (!metrics.endsWith('.prom')) {
       const message = `--metrics: expected a name that ends in .prom, found ${JSON.stringify(metrics)}`;
@@ -119,6 +121,7 @@ async function runScrub(context: Context, options: Options): Promise<void> {
   const run = new ScrubRun(disk, {
     ...options,
     snapshot,
+    metadataProblems,
     quarantine: options.quarantine ?? undefined,
     clock: systemClock,
     progress: context.progress(options),
@@ -201,6 +204,19 @@ async function rendererFor(
 
 /** Exit code of a process terminated by SIGTERM. */
 const TERMINATED = 143;
+
+/** Reads `--metadata`, which can also be a Raft directory. */
+async function metadataOf(
+  disk: Context['disk'],
+  sources: StateSources,
+): Promise<Required<Pick<ScrubRequest, 'snapshot' | 'metadataProblems'>>> {
+  if (sources.metadata.length === 0) return { snapshot: null, metadataProblems: [] };
+  const { readClusterState } = await import('../../engine/cluster/cluster-state.js');
+  const { newerMetadataProblems } = await import('../../engine/raft/raft-sources.js');
+  const { metadata, replays } = sources;
+  const { snapshot, raft } = readClusterState(disk, { metadata, replays }, []);
+  return { snapshot, metadataProblems: newerMetadataProblems(raft) };
+}
 
 function exitCodes({ errors, summary, nodes, state }: ScrubResult): ExitCode[] {
   const isSuspect =

@@ -59,7 +59,7 @@ export const RESTART_OPTIONS = optionGroup(GROUPS.input, {
 
 export const IGNORE_FORMAT = flagOption(
   '--ignore-format',
-  'proceed even if malachi.format is not recognized',
+  'proceed even if malachi.format is not recognized; a write or a plan can then truncate newer records',
 ).helpGroup(GROUPS.input);
 
 export function onlyFindingsOption(items: 'files' | 'segments'): TypedOption<boolean> {

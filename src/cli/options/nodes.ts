@@ -1,9 +1,6 @@
-import type { Snapshot } from '../../control-plane/snapshot.js';
-import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError } from '../../errors.js';
 import { parseNodeRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { flagOption, GROUPS, listOption, optionGroup, type ValuesOf } from './kinds.js';
-import type { StateSources } from '../../engine/cluster/cluster-state.js';
 
 export const NODES = listOption(
   '--node <name=root>',
@@ -68,17 +65,6 @@ export function requireNodes(nodes: readonly NodeRoot[]): void {
   if (nodes.length === 0) {
     throw new InvalidInputError('expected a --node NAME=LOG_DIR, found none');
   }
-}
-
-/** Reads the `--metadata` files. Returns `null` if none were given. */
-export async function snapshotOf(
-  disk: Disk,
-  { metadata, replays, state }: StateSources,
-): Promise<Snapshot | null> {
-  if (state) return state.snapshot;
-  if (metadata.length === 0) return null;
-  const { readMetadata } = await import('../../engine/cluster/metadata.js');
-  return readMetadata(disk, metadata, replays);
 }
 
 /** @throws InvalidInputError if there are no nodes and no inventories. */

@@ -6,7 +6,13 @@ import { readSmallFile } from '../../disk/file-source.js';
 import { InvalidInputError, StorageError, isMissing } from '../../errors.js';
 import { topicJson } from '../../control-plane/raft/topic-json.js';
 import { isRaftDirectory, requireKnownRaft } from '../raft/raft-sources.js';
-import { isComplete, isMinority, lastRaftChangeOf, type RaftState } from '../raft/read-raft.js';
+import {
+  isComplete,
+  isMinority,
+  lastRaftChangeOf,
+  type RaftState,
+  dependsOnNewerData,
+} from '../raft/read-raft.js';
 import { RaftReplays } from '../raft/raft-replays.js';
 import { withRequiredReleases } from '../../control-plane/assured-rules.js';
 import { releaseOfMachineVersion } from '../../format/server-rules.js';
@@ -115,10 +121,16 @@ function snapshotFrom(files: readonly UnreadFile[], raft: RaftState | null): Sna
   const read = () => readSnapshot(textsOf(files, raft));
   const snapshot = files.length > 0 ? withFormatAdvice(read) : read();
   if (!raft) return snapshot;
+  // A node's replicas may all belong to a group that newer data hides.
+  const unreadNodes = dependsOnNewerData(raft) ? raft.nodes.map(({ node }) => node) : [];
   const releases = raft.groups.map(({ machineVersion }) => releaseOfMachineVersion(machineVersion));
   return {
     ...withRequiredReleases(snapshot, releases),
-    nodes: new Set([...snapshot.nodes, ...raft.groups.flatMap(({ voters }) => voters)]),
+    nodes: new Set([
+      ...snapshot.nodes,
+      ...raft.groups.flatMap(({ voters }) => voters),
+      ...unreadNodes,
+    ]),
     isCurrent: isComplete(raft),
     ...(isMinority(raft) && { isFromMinority: true }),
     changedAt: lastRaftChangeOf(raft),

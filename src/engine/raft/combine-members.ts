@@ -141,7 +141,7 @@ function newerCommands(
   const finding = unknownRules ?? (hasUnknownArgument ? 'a command has an unknown argument' : null);
   return finding === null
     ? []
-    : [newerAt(directory, `${finding} (machine version ${version})`, 'command')];
+    : [newerAt(directory, `at machine version ${version}, ${finding}`, 'command')];
 }
 
 /** One group's version of a topic. */

@@ -2,7 +2,7 @@
 import { basename, join } from 'node:path';
 import type { MemberProgress } from '../../control-plane/raft/commitment.js';
 import { MemberLog } from '../../control-plane/raft/member-log.js';
-import { faultAt, type RaftFault, newerAt } from '../../control-plane/raft/node-state.js';
+import { faultAt, type RaftFault, newerAt, isNewer } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile, withBoundedFile } from '../../disk/file-source.js';
 import { StorageError, hasCode, isMediaError, unlessMissing } from '../../errors.js';
@@ -13,6 +13,7 @@ import {
   scanSegment,
   scanWal,
   type EntrySink,
+  readSegmentVersion,
 } from '../../format/raft/log-files.js';
 import { parseSnapshot } from '../../format/raft/state-files.js';
 import { MAX_TERM_BYTES, RaftFormatError, NewerVersionError } from '../../format/raft/term.js';
@@ -40,10 +41,6 @@ export const isIntact = ({ faults }: Member): boolean => faults.length === 0;
 
 /** A later `ra` may keep the snapshots of all members in this directory. */
 export const SNAPSHOT_STORE = 'snapshot_store';
-
-export function snapshotStoreFault(path: string): RaftFault {
-  return newerAt(path, 'the Raft directory has a shared snapshot store');
-}
 
 export const BLANK_HEADER = 'the file has only a header of zeros';
 export const MAX_CONFIG_BYTES = 64 * 1024;
@@ -134,6 +131,22 @@ export function findSnapshot(disk: Disk, directory: string): MemberSnapshot {
     return { snapshotPath, log, voters, applied: Math.max(applied, index), skipped };
   }
   return { snapshotPath: null, log: new MemberLog(), voters: null, applied, skipped };
+}
+
+/** Finds the newer files of a member without reading its entries. */
+export function newerFilesOf(disk: Disk, directory: string): RaftFault[] {
+  if (basename(directory) === SNAPSHOT_STORE)
+    return [newerAt(directory, 'the Raft directory has a shared snapshot store')];
+
+  const faults: RaftFault[] = [];
+  orFault(directory, faults, () => {
+    for (const path of pathsIn(disk, directory, '.segment'))
+      orFault(path, faults, () =>
+        withBoundedFile(disk, path, MAX_RAFT_FILE_BYTES, readSegmentVersion),
+      );
+    faults.push(...findSnapshot(disk, directory).skipped);
+  });
+  return faults.filter(isNewer);
 }
 
 /** Receives a member's entries, and optionally the events of the scan. */

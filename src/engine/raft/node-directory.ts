@@ -25,7 +25,7 @@ import {
   type MemberSink,
   type MemberSnapshot,
   SNAPSHOT_STORE,
-  snapshotStoreFault,
+  newerFilesOf,
 } from './member-directory.js';
 import { countSegments, replayGroups } from './replay-members.js';
 import { isMetaRow, isNamesRow, readTable } from './node-tables.js';
@@ -214,7 +214,12 @@ class NodeReader {
     const withoutWalEntries = inUse.filter((check) => !check.hasWalEntries).map(uidOf);
     const lostWal = walFaults(disk, directory, withoutWalEntries, wal.otherUids);
     const walEnd = wal.faults.length > 0 ? 'corrupt_wal' : lostWal.length > 0 ? 'lost_wal' : 'end';
+    // No scan has covered these directories, and advice for their other faults would move the newer files too.
+    const unscanned = homes.filter(
+      (home) => !inUse.some(({ member }) => member.directory === home),
+    );
     const faults = [
+      ...unscanned.flatMap((home) => newerFilesOf(disk, home)),
       ...(homes.length > 0 ? tables.faults : []),
       ...this.#bootFaults,
       ...wal.faults,
@@ -241,9 +246,7 @@ class NodeReader {
   #open(directory: string): LogCheck | null {
     const [uid, path] = [basename(directory), join(directory, 'config')];
     if (uid === SNAPSHOT_STORE) {
-      const fault = snapshotStoreFault(directory);
-      this.#metadataFaults.push(fault);
-      this.#bootFaults.push(fault);
+      this.#metadataFaults.push(...newerFilesOf(this.#disk, directory));
       return null;
     }
     const faults: RaftFault[] = [];

@@ -21,14 +21,7 @@ import {
   type SurvivingMember,
   type SurvivingSnapshot,
 } from '../../policy/raft/merge/histories.js';
-import {
-  MAX_CONFIG_BYTES,
-  pathsIn,
-  readRaftSnapshot,
-  SNAPSHOT_STORE,
-  findSnapshot,
-  snapshotStoreFault,
-} from './member-directory.js';
+import { MAX_CONFIG_BYTES, pathsIn, readRaftSnapshot, newerFilesOf } from './member-directory.js';
 import { START_MARKER } from './node-directory.js';
 import { isMetaRow, readTable, registeredGroups } from './node-tables.js';
 import { refuseNewerData } from '../../format/newer-data.js';
@@ -97,11 +90,7 @@ function requireKnownStateFiles(disk: Disk, directory: string, homes: readonly s
     ...['names.dets', 'meta.dets'].flatMap(
       (name) => readTable(disk, join(directory, name), () => true).faults,
     ),
-    ...homes.flatMap((home) =>
-      basename(home) === SNAPSHOT_STORE
-        ? snapshotStoreFault(home)
-        : findSnapshot(disk, home).skipped,
-    ),
+    ...homes.flatMap((home) => newerFilesOf(disk, home)),
   ]);
 }
 

@@ -16,6 +16,7 @@ import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { runToEnd } from '../../format/scan/walk.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import { framesFrom } from '../../policy/segment/frame-runs/corrupt-regions.js';
+import { requireKnownBatches } from './newer-files.js';
 
 /** These facts are defined in `COPY_FACTS`. */
 export interface LogEnd {
@@ -25,10 +26,12 @@ export interface LogEnd {
 }
 
 interface FileStart {
+  readonly path: string;
   readonly baseOffset: bigint;
   readonly sealed: boolean;
 }
 
+/** @throws RefusedError `ENEWER` if a newer batch hides the end. */
 export function readLogEnd(file: ByteSource, start: FileStart): LogEnd {
   return runToEnd(withKernel((kernel) => findEnd(new TolerantSource(file), kernel, start)));
 }
@@ -36,13 +39,14 @@ export function readLogEnd(file: ByteSource, start: FileStart): LogEnd {
 function* findEnd(
   file: TolerantSource,
   kernel: FrameKernel,
-  { baseOffset, sealed }: FileStart,
+  { path, baseOffset, sealed }: FileStart,
 ): Interruptible<LogEnd> {
   const reading = yield* readLogFile(file, kernel, { baseOffset, parse: false });
   const { format, validBytes, isDamaged, state } = reading;
   const endOffset = baseOffset + BigInt(state.records);
   const intactEnd = { endOffset, corruptTailOffset: null, framesEndOffset: endOffset };
   if (!isDamaged) return intactEnd;
+  yield* requireKnownBatches(path, file, reading);
 
   const later = format.findAfterCorruption(file, validBytes, endOffset, kernel);
   const { lastOffset, endPosition } = yield* sumFrames(later, endOffset);

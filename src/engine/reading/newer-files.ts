@@ -2,7 +2,8 @@
 import { join } from 'node:path';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
-import { BatchSearch } from '../../format/batch/find-batches.js';
+import { findNewerBatch, type FrameBoundary } from '../../format/batch/newer-batches.js';
+import { hasMagic, type FrameFormat } from '../../format/frame-format.js';
 import { manifestPath } from '../../format/layout/names.js';
 import { refuseNewerData } from '../../format/newer-data.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
@@ -58,20 +59,24 @@ export function requireKnownManifests(
 export function* requireKnownBatches(
   path: string,
   source: ByteSource,
-  end: Omit<ScanEnd, 'state'>,
+  end: ScanEnd,
 ): Interruptible<void> {
-  // If its first frame is corrupt, a file of newer batches passes for a record file.
-  const mayHaveBatches = end.format.name === 'batch' || end.validBytes === 0;
-  if (mayHaveBatches && isDamagedEnd(end, source.size))
-    yield* requireKnownBatchesFrom(path, source, end.validBytes);
+  if (!isDamagedEnd(end, source.size)) return;
+  const start = { position: end.validBytes, offset: end.state.nextOffset };
+  yield* requireKnownBatchesFrom(path, source, end.format, start);
 }
 
 /** Like `requireKnownBatches`, for a caller that has not scanned the file. */
 export function* requireKnownBatchesFrom(
   path: string,
-  source: ByteSource,
-  position: number,
+  file: ByteSource,
+  format: FrameFormat,
+  start: FrameBoundary,
 ): Interruptible<void> {
-  const finding = yield* new BatchSearch(new TolerantSource(source)).findNewer(position);
+  const source = new TolerantSource(file);
+  // If its first magic is corrupt, a file of newer batches passes for a record file.
+  if (format.name !== 'batch' && hasMagic(source)) return;
+
+  const finding = yield* findNewerBatch(source, start);
   if (finding !== null) throw refuseNewerData(path, finding);
 }

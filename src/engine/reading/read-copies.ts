@@ -246,7 +246,7 @@ function tailOf(
   const source = () =>
     file.format === 'batch' ? openFiles.sourceOf(file) : sourceOf(lastFile, openFiles);
   const { end, frames } = damagedBytes > 0 ? measureTail(runs, file, source()) : {};
-  const start = { baseOffset: file.baseOffset ?? LOWEST_OFFSET, sealed: file.sealed };
+  const start = { ...file, baseOffset: file.baseOffset ?? LOWEST_OFFSET };
   const logEnd =
     lastFile.unread && openFiles.withStored(file, (stored) => readLogEnd(stored, start));
   const tail = {

@@ -11,7 +11,6 @@ import {
   parseBatchHead,
   batchChecksumMatches,
   type BatchHead,
-  parseNewerHead,
   type BatchEnvelope,
 } from './batch-head.js';
 import { SlidingWindow } from '../scan/sliding-window.js';
@@ -56,29 +55,6 @@ export class BatchSearch {
       if (typeof head !== 'string' && !head.fault && this.checksumMatches(position, head))
         return { ...head, position };
       position++;
-    }
-    return null;
-  }
-
-  /** Describes the first intact batch at or after `from` that is newer; `null` if there is none. Yields the current position. */
-  *findNewer(from: number): Interruptible<string | null> {
-    const { size } = this.#source;
-    for (let position = from; position + BATCH_HEADER_BYTES < size; yield position) {
-      const leftBytes = size - position;
-      const bytes = this.#window.from(position, Math.min(leftBytes, BATCH_FRONT_BYTES));
-      const at = bytes.indexOf(BATCH_MAGIC);
-      if (at !== 0) {
-        position += at < 0 ? bytes.length - 1 : at;
-        continue;
-      }
-
-      const newer = parseNewerHead(bytes, leftBytes);
-      if (newer && this.checksumMatches(position, newer))
-        return `the batch at byte ${position} has ${newer.field}`;
-
-      // The values inside a known batch are not searched: they can be copies of any frame.
-      const known = parseBatchHead(bytes, leftBytes);
-      position += typeof known === 'string' ? 1 : known.bytes;
     }
     return null;
   }

@@ -3,7 +3,7 @@ import ADLER32 from 'adler-32';
 import { crc32 } from '../frame/crc32.js';
 import { createKernel } from '../kernel/create-kernel.js';
 import type { FrameKernel } from '../kernel/frame-kernel.js';
-import { isAllZero, type ByteSource } from '../scan/byte-source.js';
+import { isAllZero, type ByteSource, readBytes } from '../scan/byte-source.js';
 import { writtenEnd } from '../scan/written-end.js';
 import { MAX_TERM_BYTES, RaftFormatError, NewerVersionError, decodeTerm } from './term.js';
 import { elementsOf } from './term-access.js';
@@ -225,7 +225,7 @@ export function scanSegment(
   const { size } = source;
   const window = new Window(source);
   const header = window.slice(0, Math.min(size, SEGMENT_HEADER_BYTES));
-  const slotBytes = readVersion(header, 'RASG', 2, 2) === 1 ? 28 : 32;
+  const slotBytes = readSegmentVersion(source) === 1 ? 28 : 32;
   if (size < SEGMENT_HEADER_BYTES) throw new RaftFormatError('the header is truncated');
   const dataStart = SEGMENT_HEADER_BYTES + header.readUInt16BE(6) * slotBytes;
   const tableBytes = Math.min(size, dataStart) - SEGMENT_HEADER_BYTES;
@@ -262,6 +262,12 @@ export function scanSegment(
   const hasMore = !isAllZero(table.subarray(at)) || writtenEnd(source, dataEnd) > dataEnd;
   if (hasMore)
     onCorrupt(nextIndex ?? Infinity, `the slot at byte ${SEGMENT_HEADER_BYTES + at} is missing`);
+}
+
+/** @throws NewerVersionError; RaftFormatError. */
+export function readSegmentVersion(source: ByteSource): number {
+  const header = readBytes(source, 0, Math.min(source.size, SEGMENT_HEADER_BYTES));
+  return readVersion(Buffer.from(header), 'RASG', 2, 2);
 }
 
 /** Like `readIndex`. A view is faster where it serves many reads. */

@@ -13,6 +13,7 @@ import type { RaftRemains } from '../../policy/nodes/start/offer-rebuild.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import { nodesWithoutRaftState, type NodeVolume } from '../../policy/nodes/start/assess-volumes.js';
 import { assuredRules } from '../../control-plane/assured-rules.js';
+import { newerInOwnState } from '../../policy/nodes/start/newer-state.js';
 
 interface StartInputs {
   readonly state: ClusterState;
@@ -99,18 +100,16 @@ interface RaftFindings {
 /**
  * Withdraws every conclusion about Raft state that is partly newer, because the unread parts look like damage.
  * Example: a WAL of a later version hides all entries, so the other files seem to need a salvage.
- * Newer commands count only if the metadata depends on them. A start needs only intact files.
  */
 export function besideNewerRaft(
   findings: RaftFindings,
   { raft, separate }: ClusterState,
 ): RaftFindings & { readonly newerRaft: readonly RaftFault[] } {
-  const { directories, volumes } = findings.raftRemains;
-  const ofOwnState = findings.start ? [...directories, ...(separate ? [separate] : [])] : [];
+  const { start, raftRemains } = findings;
   const newerRaft = [
     ...(raft?.faults ?? []).filter(isNewer),
-    ...ofOwnState.flatMap(({ faults }) => faults).filter(({ newer }) => newer === 'file'),
+    ...(start ? newerInOwnState(start, raftRemains.directories, separate ?? raft) : []),
   ];
   if (newerRaft.length === 0) return { ...findings, newerRaft };
-  return { start: null, raftRemains: { directories: [], volumes }, newerRaft };
+  return { start: null, raftRemains: { ...raftRemains, directories: [] }, newerRaft };
 }

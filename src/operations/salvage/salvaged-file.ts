@@ -1,7 +1,7 @@
 import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import type { Disk, FileStat } from '../../disk/disk.js';
 import { FileSource, requireUnchanged, concurrentWriteError } from '../../disk/file-source.js';
-import { FORMATS, formatOf, hasMagic } from '../../format/frame-format.js';
+import { FORMATS, formatOf } from '../../format/frame-format.js';
 import { LOWEST_OFFSET } from '../../format/frame/frame.js';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
 import { HealedSource } from '../../format/healing/healed-source.js';
@@ -69,9 +69,9 @@ export class SalvagedFile {
       this.size = size;
       const tolerant = new TolerantSource(source, onScanned ? null : this.#holes);
       this.format = formatOf(tolerant);
-      const mayHaveBatches = this.format.name === 'batch' || !hasMagic(tolerant);
-      if (isFirstRead && mayHaveBatches)
-        await runCooperatively(requireKnownBatchesFrom(this.path, tolerant, 0));
+      const start = { position: 0, offset: this.baseOffset };
+      if (isFirstRead)
+        await runCooperatively(requireKnownBatchesFrom(this.path, tolerant, this.format, start));
       const stored =
         this.#healed.length === 0 ? tolerant : new HealedSource(tolerant, this.#healed);
       const result = await use(this.format.view(stored, this.baseOffset));

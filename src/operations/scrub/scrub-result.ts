@@ -138,7 +138,8 @@ function nodeResult(table: FileTable, tally: NodeTally, nowMs: number): ScrubNod
   const { unsealed, copiesAbsent } = tally;
   const oldestMs = oldest?.checkedMs ?? null;
   return {
-    ...node,
+    node: node.node,
+    root: node.root,
     listed: tally.complete,
     filesKnown,
     bytesKnown,

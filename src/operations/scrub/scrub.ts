@@ -15,6 +15,7 @@ import { MAX_READ_BYTES, RateLimiter } from '../../policy/scrub/rate-limiter.js'
 import { countCheck, NO_COUNTERS, type NodeCounters } from '../../policy/scrub/counters.js';
 import { checkNodeRoots, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { yieldToEventLoop, nextEventLoopTurn } from '../../engine/runtime/event-loop.js';
+import type { Problem } from '../../engine/runtime/problem.js';
 import { forwardOnly, withProgress, type Progress } from '../../engine/runtime/progress.js';
 import {
   GROWING,
@@ -45,6 +46,8 @@ const READS_PER_WINDOW = 8;
 export interface ScrubRequest {
   readonly nodes: readonly NodeRoot[];
   readonly snapshot: Snapshot | null;
+  /** Why the snapshot may lack sealed segments. They become errors of the result. */
+  readonly metadataProblems?: readonly Problem[];
   readonly statePath: string;
   readonly bytesPerSecond: number;
   /** `null` for no time limit. */
@@ -141,7 +144,7 @@ export class ScrubRun {
 
   result(): ScrubResult {
     const { statePath, bytesPerSecond, goalSeconds, clock } = this.#request;
-    return buildScrubResult(this.#store, {
+    const result = buildScrubResult(this.#store, {
       startedMs: this.#startedMs,
       elapsedMs: clock.nowMs() - this.#startedAt,
       endedMs: clock.wallMs(),
@@ -152,6 +155,8 @@ export class ScrubRun {
       bytesPerSecond,
       goalSeconds,
     });
+    const { metadataProblems = [] } = this.#request;
+    return { ...result, errors: [...metadataProblems, ...result.errors] };
   }
 
   /** The node's cumulative counters across all runs. */

@@ -14,7 +14,7 @@ import { does } from '../../policy/advice/steps/step.js';
 import type { CopyLine, State } from '../../report-viewer/data/diagnosis-model.js';
 import { recordsOfSeal } from '../words.js';
 import { ACTIONS } from './actions.js';
-import { GOOD, TORN_TAIL, readableRecords, stateOfCopy } from './copy-states.js';
+import { GOOD, TORN_TAIL, readableRecords, stateOfCopy, UNKNOWN } from './copy-states.js';
 import { canFetch } from './metadata-text.js';
 import { usesPlan } from './plan-steps.js';
 import { rejoinAction } from './rejoin-text.js';
@@ -85,16 +85,21 @@ export class CopyRows {
   }
 
   /** Every copy of any segment of a report. */
-  ofReported({ segment, control, copies }: ReportedSegment): SegmentCopy[] {
+  ofReported({ segment, control, need, copies }: ReportedSegment): SegmentCopy[] {
     const diagnosis = this.#segments.get(segment);
     if (diagnosis) return this.of(diagnosis);
 
+    // A segment with newer data has no diagnosis either.
+    const stateOf = (node: string): State => {
+      if (need === 'look') return UNKNOWN;
+      return this.#torn.has(keyOf(segment, node)) ? TORN_TAIL : GOOD;
+    };
     return copies.map(({ node, records }) => ({
       segment,
       node,
       ...recordCounts(records, sealedRecordsIn(control)),
-      state: this.#torn.has(keyOf(segment, node)) ? TORN_TAIL : GOOD,
-      action: ACTIONS.nothing,
+      state: stateOf(node),
+      action: ACTIONS[need],
       sources: [],
     }));
   }

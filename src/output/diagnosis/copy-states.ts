@@ -39,6 +39,7 @@ const VARIANTS = Object.fromEntries(COPY_STATES.map((name) => [name, variantsOf(
 >;
 
 export const GOOD = VARIANTS.good.certain;
+export const UNKNOWN = VARIANTS.unknown.certain;
 
 /** Every state that `stateOfCopy` returns, most severe first. */
 export const SHOWN_COPY_STATES: readonly State[] = [

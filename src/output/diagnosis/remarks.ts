@@ -312,10 +312,11 @@ function uncertaintySentences(diagnosis: Diagnosis): string[] {
   const { uncertainSegments = [], segments, start, running, nodes } = diagnosis;
   const unhealthy = new Set(segments.map(({ segment }) => segment));
   const healthy = uncertainSegments.filter((name) => !unhealthy.has(name));
-  if (healthy.length === 0) return [];
+  // Beside newer data, the steps explain the uncertainty.
+  if (healthy.length === 0 || diagnosis.errors.some(isNewerData)) return [];
   const names = shortList(healthy, SHOWN_NAMES);
   const finding = `The Raft state does not prove the metadata of ${names}. No copy needs a change.`;
-  if (start?.order.kind === 'forbidden' || diagnosis.errors.some(isNewerData)) return [finding];
+  if (start?.order.kind === 'forbidden') return [finding];
   // A busy cluster often has an entry in flight, and would outdate a snapshot at once.
   if (hasLiveAdvice(diagnosis)) return [`${finding} This is normal during a roll or an expiry.`];
   const fetch = running.length === nodes.length ? 'Fetch' : 'Once the nodes are running, fetch';

@@ -107,9 +107,10 @@ export const errorCodes: ExplanationGroup = {
       'data from a newer server',
       'A manifest, a batch, malachi.format, a Raft file or a Raft command is well formed, but has a version that this malachi does not know. ' +
         'Upgrade malachi. Until then, no command changes that data, and the other data can still be checked and repaired. ' +
-        'In place of newer Raft state, pass a snapshot from a running node with --metadata. To read a newer log directory, add --ignore-format. ' +
-        `${DATA_LOSS}with --ignore-format and --apply, its records can be truncated as corrupt. ` +
-        'No checksum covers the version of a .wal or .segment file. If no newer server has run, the version is corrupt. ' +
+        'In place of newer Raft state, pass a snapshot from a running node with --metadata.\n' +
+        'To read a newer log directory, add --ignore-format. ' +
+        `${DATA_LOSS}with that option, --apply or a plan can truncate its records as corrupt.\n` +
+        'No checksum covers the version of a Raft .wal, .segment or snapshot file. If no newer server has run, the version is corrupt. ' +
         `${DATA_LOSS}in that case, move that file out of ra/ and diagnose again. A rebuild then lacks whatever no other member has.`,
     ),
     code(

@@ -28,6 +28,7 @@ import { shortened } from '../long-lists.js';
 import { copyName } from '../../control-plane/copy-key.js';
 import { segmentsOfDeletedTopics } from '../../policy/metadata/deleted-topics.js';
 import { deletedTopicSentences } from '../deleted-topic-text.js';
+import { isNewerData } from '../../format/newer-data.js';
 
 /** Limit for text output. JSON output lists every segment. */
 const SHOWN = 10;
@@ -162,10 +163,11 @@ export function renderOtherCopies(
 
 export function nothingMeasuredSentences(
   result: Coverage &
-    Pick<OverrunPlanResult, 'skippedByReason' | 'skippedOverruns' | 'unverifiedCopies'>,
+    Pick<OverrunPlanResult, 'skippedByReason' | 'skippedOverruns' | 'unverifiedCopies' | 'errors'>,
 ): string[] {
   const needsPeers = result.skippedByReason.replica_not_supplied ?? result.unverifiedCopies;
-  const hasOtherCause = Boolean(needsPeers) || result.skippedOverruns > 0;
+  const hasOtherCause =
+    Boolean(needsPeers) || result.skippedOverruns > 0 || result.errors.some(isNewerData);
   return measuredNothing(result) && !hasOtherCause
     ? ['Nothing was measured. Check that the metadata belongs to this cluster.']
     : [];

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { count, number, offsetRangesText, sentenceList } from '../../basics/counting.js';
 import { itemAt, sumOf } from '../../basics/lists.js';
-import { DATA_LOSS } from '../../basics/next-command.js';
+import { DATA_LOSS, reasonText } from '../../basics/next-command.js';
 import { safeText } from '../../basics/safe-text.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { countOffsets, mergeRanges } from '../../basics/offset-ranges.js';
@@ -36,6 +36,7 @@ import { leftoverClauses } from './node-names.js';
 import { renderAdvice } from './plan-advice.js';
 import { renderRaftReview } from './raft-review.js';
 import { renderSalvage } from './salvage-review.js';
+import { IGNORED_FORMAT_RISK } from '../../policy/commands/candidate.js';
 
 /** Limits for a plan of hundreds of segments. `--copies` lifts them. */
 const MAX_LOSSES = 20;
@@ -92,7 +93,17 @@ export function renderReview(plan: ClusterPlan, view: ReviewView): string {
 
 /** Empty if the plan gives up no data. */
 export function renderLosses(plan: ClusterPlan, view: ReviewView): string {
-  return renderSalvage(plan, view.style) + renderRecordLosses(plan, view);
+  const risks = plan.options.ignoreFormat
+    ? [
+        reasonText({
+          reason: `${IGNORED_FORMAT_RISK} The plan was made with that option.`,
+          dataLoss: true,
+        }),
+      ]
+    : [];
+  return (
+    paragraphs(risks, view.style) + renderSalvage(plan, view.style) + renderRecordLosses(plan, view)
+  );
 }
 
 /** Whether the plan reports a loss, or leaves a segment to a decision. */

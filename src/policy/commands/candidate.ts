@@ -1,6 +1,6 @@
 /* The one form of advice. A page, a refusal and a diagnosis each return candidates, and `output/next.ts` prints them. */
 import type { NextCommand } from '../../basics/next-command.js';
-import type { Command } from './command-call.js';
+import { hasOption, type Command } from './command-call.js';
 
 /** The reason includes its final punctuation. Advice that needs no command has only a reason. */
 export interface Candidate extends Omit<NextCommand, 'command'> {
@@ -10,7 +10,15 @@ export interface Candidate extends Omit<NextCommand, 'command'> {
   readonly followsEdit?: true;
 }
 
-/** Advice that loses no data. */
+export const IGNORED_FORMAT_RISK =
+  'With --ignore-format, records of a newer format can be truncated as corrupt.';
+
+/** Advice that loses no data by itself. It can inherit `--ignore-format` from a call that only read. */
 export function offer(reason: string, ...commands: readonly Command[]): Candidate {
+  const writesAnyFormat = commands.some(
+    (call) => 'name' in call && hasOption(call, '--ignore-format') && hasOption(call, '--apply'),
+  );
+  if (writesAnyFormat)
+    return { reason: `${IGNORED_FORMAT_RISK} ${reason}`, commands, dataLoss: true };
   return { reason, commands, dataLoss: false };
 }

@@ -19,7 +19,7 @@ test('assumes the local host without metadata, and suggests fetching the metadat
   expect(status).toBe(1);
   expect(stderr).toContain(`node name malachi@${hostname()}.`);
   expect(stdout).toContain(
-    `  malachi metadata --url http://${hostname()}:4041 --out ../metadata.json; malachi diagnose . --metadata ../metadata.json\n`,
+    `  malachi metadata --url http://${hostname()}:4041 --out ../metadata.json && malachi diagnose . --metadata ../metadata.json\n`,
   );
 });
 

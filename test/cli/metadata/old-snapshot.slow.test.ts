@@ -47,7 +47,7 @@ test.each([
   const before = malachi(diagnose, { cwd });
   expect(before.status).toBe(1);
   const [refresh = ''] = suggestedCommands(before.stdout);
-  expect(refresh).toMatch(/^malachi metadata --url http:\/\/n1:4041 .*; malachi diagnose /);
+  expect(refresh).toMatch(/^malachi metadata --url http:\/\/n1:4041 .* && malachi diagnose /);
   const script = refresh.replace('http://n1:4041', node.url);
   requireOwnServer(script.split(' ').slice(1));
   const { status, text } = await runScriptAsync(script, cwd);

@@ -190,7 +190,10 @@ describe('malachi repair', () => {
     writeCopy(join(place, 'n1'), [{ from: 0, to: 4 }]);
     const args = ['repair', ...nodeArgs(place, writeSealed(place, 0, 9)), '--donor', donor];
     const { status, stderr } = malachi(args);
-    expect([status, stderr]).toEqual([4, expect.stringContaining('requires release 0.40.0')]);
+    expect([status, stderr]).toEqual([
+      4,
+      expect.stringContaining('format 4 of server release 0.40.0'),
+    ]);
     expect(malachi([...args, '--ignore-format']).status).toBeLessThan(2);
   });
 

@@ -1,7 +1,7 @@
 /* Decides the next command after a plan was written, refused or checked, or its `apply` stopped. */
 import { count, offsetRangesText, sentenceList } from '../../../basics/counting.js';
 import type { NextCommand } from '../../../basics/next-command.js';
-import type { Candidate } from '../../commands/candidate.js';
+import { IGNORED_FORMAT_RISK, type Candidate } from '../../commands/candidate.js';
 import { withoutOptions, type CommandCall } from '../../commands/command-call.js';
 import { countOffsets } from '../../../basics/offset-ranges.js';
 import { losesData } from '../plan/copy-files.js';
@@ -11,6 +11,8 @@ import { WAIT_FOR_LOCK, rank } from './candidates.js';
 /** @param call applies the plan. */
 export function applying(plan: ClusterPlan, call: CommandCall): Candidate {
   const reason = `${applyReason(plan)} To review it first, omit --apply.`;
+  if (plan.options.ignoreFormat)
+    return { commands: [call], dataLoss: true, reason: `${IGNORED_FORMAT_RISK} ${reason}` };
   return { commands: [call], dataLoss: losesData(plan), reason };
 }
 

@@ -2,6 +2,7 @@
 import type { NextCommand } from '../../../basics/next-command.js';
 import type { Candidate } from '../../commands/candidate.js';
 import { commandArgv, renderCommand, type Command } from '../../commands/command-call.js';
+import { isFetch } from './next-facts.js';
 
 export const WAIT_FOR_LOCK =
   'Wait until the lock is released. Do not start a node or change its files.';
@@ -35,7 +36,7 @@ function argumentsOf(command: Command): string[] {
 /** A failure stops the line. The exception is a `malachi` command that also exits 1 while other work remains. */
 function shellLine(commands: readonly Command[]): string {
   const separator = (command: Command): string =>
-    'name' in command && command.name !== 'restore' ? '; ' : ' && ';
+    'name' in command && command.name !== 'restore' && !isFetch(command) ? '; ' : ' && ';
   return commands
     .map((one, at) => renderCommand(one) + (at < commands.length - 1 ? separator(one) : ''))
     .join('');

@@ -117,7 +117,7 @@ function refusalOf(command: MetadataCommand, index: number, version: number): Er
     case 'unknown':
       return refuseNewerData(
         'the Raft log',
-        `entry ${index} is an unknown command (machine version ${version})`,
+        `at machine version ${version}, entry ${index} is an unknown command`,
       );
     case 'create_topic':
     case 'seal_topic':

@@ -27,7 +27,7 @@ const diagnose = (options: readonly GivenOption[]): CommandCall => ({
 const commands: PlanCommands = { planOptions, diagnose, check: { name: 'diagnose' }, apply: [] };
 
 const PLAN = 'malachi diagnose --plan-out p';
-const FETCH = 'malachi metadata --url http://n1:4041 --out metadata.json; malachi diagnose';
+const FETCH = 'malachi metadata --url http://n1:4041 --out metadata.json && malachi diagnose';
 
 const offer = (flag: string): Choice => ({
   when: 'Plan it',

@@ -53,7 +53,7 @@ test.each<[string, Buffer, RegExp]>([
   [
     'an unknown name',
     command('compact', 'orders'),
-    /entry 2 is an unknown command .* Upgrade malachi/,
+    /entry 2 is an unknown command, .* Upgrade malachi/,
   ],
   ['an unknown arity', command('create_topic', 'orders'), /unknown command/],
   [
