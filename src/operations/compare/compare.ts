@@ -76,7 +76,7 @@ import {
   type DeletedTopicFindings,
 } from '../../policy/metadata/deleted-topics.js';
 import { newerMetadataProblems } from '../../engine/raft/raft-sources.js';
-import { type ClusterState } from '../../engine/cluster/cluster-state.js';
+import type { ClusterState } from '../../engine/cluster/cluster-state.js';
 
 /** A range to export, with the receiving node's log directory (`null` if unknown). */
 export type PlacedPiece = SegmentExport & { readonly logRoot: string | null };

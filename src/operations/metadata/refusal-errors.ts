@@ -54,7 +54,7 @@ export function refusalError(url: string, refusal: ApiRefusal, access: Credentia
       return busy(`the node is not ready: it is starting, or its broker is busy. ${RETRY}`);
     case 'unavailable':
       return busy(
-        `the server has no answer from a node at this path. Check the path of --url, and that the node behind any proxy is running`,
+        'the server has no answer from a node at this path. Check the path of --url, and that the node behind any proxy is running',
       );
     case 'redirect':
       return invalid(
