@@ -152,7 +152,10 @@ function firstRangesOf(ranges: readonly RangeId[]): Pick<Snapshot, 'firstRanges'
 }
 
 /** A hold in one snapshot also covers the segments of that topic that only another snapshot lists. */
-function withLegalHold(entry: ListedSegment, heldTopics: ReadonlySet<string>): ListedSegment {
+export function withLegalHold(
+  entry: ListedSegment,
+  heldTopics: ReadonlySet<string>,
+): ListedSegment {
   return heldTopics.has(entry.topic) ? { ...entry, legalHold: true } : entry;
 }
 

@@ -1,13 +1,13 @@
 /* Completes metadata from a file or a copy of `ra/` with data from the nodes' Raft state. */
 import type { PlacedPosition } from '../../control-plane/consumer-positions.js';
-import { isSameSegment, type Snapshot } from '../../control-plane/snapshot.js';
+import { isSameSegment, withLegalHold, type Snapshot } from '../../control-plane/snapshot.js';
 import { newerSource } from './compare-age.js';
 import { segmentName } from '../../format/layout/names.js';
 import { assuredRules, withRequiredReleases } from '../../control-plane/assured-rules.js';
 
 /**
- * Adds the current consumer positions, the deletions, the release and the nodes that have no replica. If both snapshots list the
- * same segments, also copies the retired ranges.
+ * Adds the current consumer positions, the deletions, the legal holds, the release and the nodes that have no replica. If both
+ * snapshots list the same segments, also copies the retired ranges.
  */
 export function completeMetadata(supplied: Snapshot, own: Snapshot): Snapshot {
   const isSame = newerSource(supplied, own, { file: null, raft: null }) === 'neither';
@@ -20,11 +20,35 @@ export function completeMetadata(supplied: Snapshot, own: Snapshot): Snapshot {
   );
   return {
     ...withRequiredReleases(supplied, [assuredRules(own).since]),
+    ...withRetention(supplied, own),
     deleted: new Map([...(supplied.deleted ?? []), ...deleted]),
     nodes: new Set([...supplied.nodes, ...own.nodes]),
     ...(own.positions && { positions: currentPositions(supplied, own) }),
     ...(isSame && isComplete && retiredRanges && { retiredRanges }),
   };
+}
+
+/**
+ * A running node reports purge points, but neither a legal hold nor that a range has begun again since its purge.
+ * Example: a hold follows a purge before the sweep has run. The server then keeps the purged segments, so they need repairs.
+ */
+function withRetention(supplied: Snapshot, own: Snapshot): Pick<Snapshot, 'segments' | 'byName'> {
+  const heldTopics = new Set(
+    own.segments.flatMap(({ topic, legalHold }) => (legalHold ? topic : [])),
+  );
+  const segments = supplied.segments.map((entry) => {
+    const held = withLegalHold(entry, heldTopics);
+    // State that is not current may only have missed the purge.
+    if (held.logicalStart === undefined || own.isCurrent !== true) return held;
+
+    const other = own.byName.get(entry.name);
+    if (!other || !isSameSegment(entry, other) || other.logicalStart !== undefined) return held;
+    const { logicalStart: _, ...unpurged } = held;
+    return unpurged;
+  });
+  const isUnchanged = segments.every((entry, at) => entry === supplied.segments[at]);
+  const byName = isUnchanged ? supplied.byName : new Map(segments.map((one) => [one.name, one]));
+  return { segments, byName };
 }
 
 /** Uses the positions in `own` for each segment whose entry is the same in both snapshots, and each range that is empty in both. */

@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { malachi, parseResult } from '../../helpers/cli/cli.js';
@@ -9,6 +9,7 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 import { malachiAsync } from '../../helpers/network/beside.js';
 import { API_TOKEN, PASSWORD, startFakeNode, USER } from '../../helpers/network/played-node.js';
 import { CERTIFICATE_FILE, NODE_API, recordedJson } from '../../helpers/network/recordings.js';
+import { CurrentCluster } from '../../helpers/raft/current-cluster.js';
 
 const purged = recordedJson('0.30.0', 'topic-purged');
 const TRUST = { NODE_EXTRA_CA_CERTS: CERTIFICATE_FILE };
@@ -109,4 +110,18 @@ test('a corrupt record counts as lost only if the snapshot lacks its purge', asy
   node.hasConsole = false;
   expect((await fetch(node.url)).stdout).toMatch(/purge\spoints/);
   expect(diagnose().stdout).toContain('offset 11 is not intact on any replica');
+});
+
+test('a hold in the Raft state keeps a purged segment in the diagnosis', () => {
+  const cluster = new CurrentCluster('raft/records');
+  cluster.saveMetadata();
+  // Like a node's snapshot, the file has the purge point of pay.eu, but not its hold.
+  const { topics } = cluster.json<{ topics: object[] }>('metadata.json');
+  const withoutHolds = topics.map((topic) => ({ ...topic, legal_hold: undefined }));
+  writeFileSync(join(cluster.cwd, 'metadata.json'), JSON.stringify({ topics: withoutHolds }));
+  truncateSync(join(cluster.cwd, 'v/n1/log/pay.eu-r0-s3/00000000000000000018.log'), 200);
+
+  const { status, text } = cluster.run('diagnose', 'v', '--metadata', 'metadata.json');
+  expect([status, text]).toEqual([1, expect.stringMatching(/pay\.eu-r0-s3 malachi@n1 .* repair/)]);
+  expect(text).toContain('Topic pay.eu is under legal hold');
 });

@@ -8,6 +8,7 @@ import {
   snapshotOf,
   topicJson,
 } from '../../helpers/clusters/snapshots.js';
+import { isPurged } from '../../../src/policy/metadata/check-metadata.js';
 
 const listing = (segment: Record<string, unknown>): Snapshot =>
   snapshotOf(topicJson('t', [segment]));
@@ -39,4 +40,20 @@ test.each([
   });
   const { positions } = completeMetadata(at(FILE, 1n), at(listing(own), 2n));
   expect(positions?.get('t-r0-s0')).toMatchObject([{ offset }]);
+});
+
+const withRange = (range: Record<string, unknown>, topic = {}): Snapshot =>
+  snapshotOf({ ...topicJson('t', [sealedJson(0)], range), ...topic });
+const PURGED = { logical_start: 1000 };
+
+test.each<[string, Snapshot, boolean, boolean]>([
+  ['the same purge', withRange(PURGED), true, true],
+  ['a hold', withRange(PURGED, { legal_hold: true }), true, false],
+  ['a hold, on a minority', withRange(PURGED, { legal_hold: true }), false, false],
+  ['a new beginning', withRange({ ...PURGED, purge_expired: true }), true, false],
+  ['no purge, on a minority', FILE, false, true],
+  ['only a later segment', listing(sealedJson(1)), true, true],
+])('whether a purge counts if the own state has %s', (_, own, isCurrent, expected) => {
+  const { segments, byName } = completeMetadata(withRange(PURGED), { ...own, isCurrent });
+  expect([isPurged(segments[0]), isPurged(byName.get('t-r0-s0'))]).toEqual([expected, expected]);
 });
