@@ -3,7 +3,7 @@ import { rangesPage, topicNames, type PurgePoints } from '../../control-plane/no
 import { metadataStateIn } from '../../control-plane/node-api/serving.js';
 import { hasCode, StorageError } from '../../errors.js';
 import { RETRYABLE_CODES } from '../../network/network.js';
-import { notNodeError, outdatedNodeError } from './refusal-errors.js';
+import { blockedRouteError, notNodeError, outdatedNodeError } from './refusal-errors.js';
 import type { Session } from './session.js';
 
 const STREAM_PATH = '/api/v1/stream';
@@ -35,6 +35,8 @@ export async function requireCurrentMetadata(session: Session): Promise<boolean>
     });
   if (reply.kind === 'refused') {
     if (reply.refusal.kind === 'not_found') return false;
+    // The other routes have answered, so the URL is that of a node.
+    if (reply.refusal.kind === 'other') throw blockedRouteError(reply.url, reply.refusal.status);
     throw session.errorOf(reply);
   }
 

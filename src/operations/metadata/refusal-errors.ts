@@ -93,6 +93,13 @@ export function notNodeError(url: string, found = 'an unrecognized response'): I
   );
 }
 
+export function blockedRouteError(url: string, status: number): InvalidInputError {
+  return new InvalidInputError(
+    `${url}: refused with status ${status}, so it is unknown whether the node is cut off. A proxy must pass /api/v1/`,
+    'EREQUEST',
+  );
+}
+
 export function outdatedNodeError(
   url: string,
   state: Exclude<MetadataState, 'current'>,

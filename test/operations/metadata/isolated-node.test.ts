@@ -44,6 +44,12 @@ test('does not call a node cut off whose broker missed the check', async () => {
   await expect(fetchMetadata(requestOf(node))).rejects.toMatchObject({ code: 'EBUSY' });
 });
 
+test('names the route that a proxy blocks', async () => {
+  const node = await startFakeNode([events]);
+  replaceStream(node, Infinity, (answer) => answer.writeHead(403).end('Forbidden'));
+  await expect(fetchMetadata(requestOf(node))).rejects.toThrow('A proxy must pass /api/v1/');
+});
+
 test('accepts a node without the console, and says that it was not checked', async () => {
   const node = await startFakeNode([events]);
   node.hasConsole = false;
