@@ -225,6 +225,7 @@ test('advice marks each write that inherits --ignore-format as a loss', () => {
   addNewerData(cluster, 'marker');
   const warning = 'DATA LOSS: with --ignore-format';
   expect(cluster.run('settle v --ignore-format').stdout).toContain(warning);
+  expect(cluster.run('diagnose v --ignore-format --steps').stdout).toContain(warning);
   const { next } = jsonOf(cluster, 'diagnose v --ignore-format --plan-out plan.json');
   expect(next).toMatchObject([{ command: 'malachi apply plan.json v --apply', data_loss: true }]);
   expect(cluster.run('apply plan.json v').stdout).toContain(warning);

@@ -38,6 +38,7 @@ import { provesRecords } from '../../control-plane/consumer-positions.js';
 import { withPrefix } from '../next.js';
 import { SITUATION_TEXT } from './situation-text.js';
 import { NEWER_DATA } from '../../format/newer-data.js';
+import { IGNORED_FORMAT_RISK, writesAnyFormat } from '../../policy/commands/candidate.js';
 
 const UNLESS_RECONSTRUCTED = 'Records that can be reconstructed are restored instead.';
 const KEEPS_FOREIGN_COPY =
@@ -207,7 +208,10 @@ function instructionOf(step: Step): Reason {
     at,
   });
   const risks: StartRisks = does('start', 'rejoin')(step) ? step : {};
-  const losses = startLossSentences(risks);
+  const losses = [
+    ...startLossSentences(risks),
+    ...(writesAnyFormat(step.commands) ? [IGNORED_FORMAT_RISK] : []),
+  ];
   const sentences = [...losses, reason, ...excludedNodeWarnings(risks.unseen ?? [])];
   return { reason: sentences.join(' '), dataLoss: dataLoss || losses.length > 0 };
 }

@@ -13,12 +13,16 @@ export interface Candidate extends Omit<NextCommand, 'command'> {
 export const IGNORED_FORMAT_RISK =
   'With --ignore-format, records of a newer format can be truncated as corrupt.';
 
-/** Advice that loses no data by itself. It can inherit `--ignore-format` from a call that only read. */
-export function offer(reason: string, ...commands: readonly Command[]): Candidate {
-  const writesAnyFormat = commands.some(
+/** Advice can inherit `--ignore-format` from a call that only read. */
+export function writesAnyFormat(commands: readonly Command[]): boolean {
+  return commands.some(
     (call) => 'name' in call && hasOption(call, '--ignore-format') && hasOption(call, '--apply'),
   );
-  if (writesAnyFormat)
+}
+
+/** Advice that loses no data by itself. */
+export function offer(reason: string, ...commands: readonly Command[]): Candidate {
+  if (writesAnyFormat(commands))
     return { reason: `${IGNORED_FORMAT_RISK} ${reason}`, commands, dataLoss: true };
   return { reason, commands, dataLoss: false };
 }
