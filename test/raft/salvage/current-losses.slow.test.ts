@@ -34,7 +34,7 @@ describe('after the restore of an old ra/', () => {
         expect(text).toMatch(
           /Deleted users.*Revoked rights.*Purged.*legal holds.*its retention policy/,
         );
-      expect(steps).toMatch(new RegExp(`${AUDIT}.*malachi.policy get.*${REPEAT}`));
+      expect(steps).toMatch(new RegExp(`${AUDIT}.*each topic's retention policy.*${REPEAT}`));
       expect(plan + review + steps).not.toContain('machine version');
       for (const { salvage } of cluster.json<SavedPlan>('plan.json').raft_groups)
         expect(salvage).toMatchObject({ gaps: [{ last: null }], may_lack_upgrade: true });
