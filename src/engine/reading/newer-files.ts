@@ -15,6 +15,7 @@ import type { PresentFile } from '../copies/copy-directory.js';
 import type { LogFile } from '../copies/copy-files.js';
 import { toProblem, type Problem } from '../runtime/problem.js';
 import { refusalOfManifest, requireKnownManifest } from '../../store/newer-manifest.js';
+import { isStorageError, orNull } from '../../errors.js';
 
 /**
  * Returns the finding about a log file's manifest if that is newer. The frames can still be verified without it.
@@ -31,7 +32,8 @@ export function newerManifestOf(
 
 /** Like `newerManifestOf`, for the path of the manifest itself. */
 export function newerManifestAt(disk: Disk, path: string): Problem | null {
-  const refusal = refusalOfManifest(disk, path);
+  // The manifest's own readers report an I/O error.
+  const refusal = orNull(() => refusalOfManifest(disk, path), isStorageError);
   return refusal && { ...toProblem(path, refusal), exitCode: 1 };
 }
 
@@ -39,15 +41,16 @@ export function newerManifestAt(disk: Disk, path: string): Problem | null {
  * Refuses to change any file of a copy that has a newer manifest. Example: version 2 made a manifest depend on the size
  * of its file, so trimming a blank tail would have erased the only record of the holes.
  *
- * @throws RefusedError `ENEWER`
+ * @throws RefusedError `ENEWER`; StorageError.
  */
 export function requireKnownManifests(
   disk: Disk,
   directory: string,
   presentFiles: readonly PresentFile[],
+  { toleratesBadSectors = true } = {},
 ): void {
   for (const { kind, name } of presentFiles)
-    if (kind === 'manifest') requireKnownManifest(disk, join(directory, name));
+    if (kind === 'manifest') requireKnownManifest(disk, join(directory, name), toleratesBadSectors);
 }
 
 /**
