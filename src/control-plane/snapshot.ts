@@ -39,6 +39,8 @@ export interface Snapshot {
   readonly isFromMinority?: true;
   /** The keys of the ranges that a split or merge has replaced. Absent if there are none. */
   readonly retiredRanges?: ReadonlySet<string>;
+  /** By range key, the purge points from before their ranges began again. No segment has them. Absent if there are none. */
+  readonly expiredPurges?: ReadonlyMap<string, bigint>;
   /** The listed ranges that have no segment. Absent if there are none. */
   readonly emptyRanges?: readonly RangeId[];
   /** The first range of each topic that did not start at range 0. Absent if there are none. */
@@ -75,6 +77,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
   const nodes = new Set<string>();
   const positions: PlacedPosition[] = [];
   const retiredRanges = new Set<string>();
+  const expiredPurges = new Map<string, bigint>();
   const emptyRanges: RangeId[] = [];
   const firstRanges: RangeId[] = [];
   const heldTopics = new Set<string>();
@@ -96,6 +99,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
     for (const node of parsed.nodes) nodes.add(node);
     for (const position of parsed.positions) positions.push(position);
     for (const range of parsed.retiredRanges) retiredRanges.add(rangeKey(range));
+    for (const range of parsed.expiredPurges) expiredPurges.set(rangeKey(range), range.purgePoint);
     for (const range of parsed.emptyRanges) emptyRanges.push(range);
     for (const range of parsed.firstRanges) firstRanges.push(range);
     for (const topic of parsed.heldTopics) heldTopics.add(topic);
@@ -127,6 +131,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
     ...(isFromMinority && { isFromMinority }),
     ...(isExcerpt && { isExcerpt }),
     ...(retiredRanges.size > 0 && { retiredRanges }),
+    ...(expiredPurges.size > 0 && { expiredPurges }),
     ...(emptyRanges.length > 0 && { emptyRanges }),
     ...firstRangesOf(firstRanges),
     ...(gaps.size > 0 && { unowned: gaps }),

@@ -27,6 +27,7 @@ export interface ParsedTopics {
   readonly firstRanges: RangeId[];
   readonly segments: PlacedSegment[];
   readonly foreign: ForeignSegment[];
+  readonly expiredPurges: (RangeId & { readonly purgePoint: bigint })[];
   /** The topics under legal hold. */
   readonly heldTopics: string[];
   /** Nodes from `known_nodes`, which the output of `compare` lists in addition to replica sets. */
@@ -51,6 +52,7 @@ export function readTopics(topics: Iterable<JsonNode>, replicaSets: ReplicaSets)
     firstRanges: [],
     segments: [],
     foreign: [],
+    expiredPurges: [],
     heldTopics: [],
     nodes: [],
     positions: [],
@@ -85,11 +87,12 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
   for (const range of ranges) {
     if (!isFromNode) range.rejectMissingKeys('the range', ['seq', 'segments']);
     const rangeSeq = readSeq(range.object('a range, an object'), ranges);
+    const purgePoint = range.has('logical_start')
+      ? range.field('logical_start').nullable((start) => start.u64())
+      : null;
     // Nobody asked to purge the records of a new beginning, so they are checked and repaired like any others.
-    const logicalStart =
-      range.has('logical_start') && range.field('purge_expired').value !== true
-        ? range.field('logical_start').nullable((start) => start.u64())
-        : null;
+    const isPurgeExpired = purgePoint !== null && range.field('purge_expired').value === true;
+    const logicalStart = isPurgeExpired ? null : purgePoint;
     const segmentsBefore = labels.size;
     for (const segment of range.field('segments').elements('an array of segments')) {
       if (!isFromNode) segment.rejectMissingKeys('the segment', requiredKeys(segment));
@@ -105,6 +108,7 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
     }
     if (rangeSeq === null) continue;
     const id = { topic, range: rangeSeq };
+    if (isPurgeExpired) parsed.expiredPurges.push({ ...id, purgePoint });
     if (range.field('state').value === 'sealed') parsed.retiredRanges.push(id);
     if (labels.size === segmentsBefore) parsed.emptyRanges.push(id);
     if (!lowest || rangeSeq < lowest.seq)

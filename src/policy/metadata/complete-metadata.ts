@@ -1,8 +1,8 @@
 /* Completes metadata from a file or a copy of `ra/` with data from the nodes' Raft state. */
 import type { PlacedPosition } from '../../control-plane/consumer-positions.js';
 import { isSameSegment, withLegalHold, type Snapshot } from '../../control-plane/snapshot.js';
-import { newerSource } from './compare-age.js';
-import { segmentName } from '../../format/layout/names.js';
+import { newerSource, compareWithRaft } from './compare-age.js';
+import { segmentName, rangeKey } from '../../format/layout/names.js';
 import { assuredRules, withRequiredReleases } from '../../control-plane/assured-rules.js';
 
 /**
@@ -36,19 +36,17 @@ function withRetention(supplied: Snapshot, own: Snapshot): Pick<Snapshot, 'segme
   const heldTopics = new Set(
     own.segments.flatMap(({ topic, legalHold }) => (legalHold ? topic : [])),
   );
-  const segments = supplied.segments.map((entry) => {
-    const held = withLegalHold(entry, heldTopics);
-    // State that is not current may only have missed the purge.
-    if (held.logicalStart === undefined || own.isCurrent !== true) return held;
+  // Older state may have missed the release of a hold.
+  const addsNothing =
+    (heldTopics.size === 0 && !own.expiredPurges) || compareWithRaft(supplied, own) === 'file';
+  if (addsNothing) return { segments: supplied.segments, byName: supplied.byName };
 
-    const other = own.byName.get(entry.name);
-    if (!other || !isSameSegment(entry, other) || other.logicalStart !== undefined) return held;
-    const { logicalStart: _, ...unpurged } = held;
-    return unpurged;
+  const segments = supplied.segments.map((entry) => {
+    const { logicalStart, ...unpurged } = entry;
+    const isExpired = logicalStart === own.expiredPurges?.get(rangeKey(entry));
+    return withLegalHold(isExpired ? unpurged : entry, heldTopics);
   });
-  const isUnchanged = segments.every((entry, at) => entry === supplied.segments[at]);
-  const byName = isUnchanged ? supplied.byName : new Map(segments.map((one) => [one.name, one]));
-  return { segments, byName };
+  return { segments, byName: new Map(segments.map((entry) => [entry.name, entry])) };
 }
 
 /** Uses the positions in `own` for each segment whose entry is the same in both snapshots, and each range that is empty in both. */

@@ -42,18 +42,20 @@ test.each([
   expect(positions?.get('t-r0-s0')).toMatchObject([{ offset }]);
 });
 
-const withRange = (range: Record<string, unknown>, topic = {}): Snapshot =>
-  snapshotOf({ ...topicJson('t', [sealedJson(0)], range), ...topic });
 const PURGED = { logical_start: 1000 };
+const HELD = { legal_hold: true };
+const BOTH = [sealedJson(0), sealedJson(1, { start_offset: 3 })];
+const stateOf = (range: object, topic = {}, segments = BOTH): Snapshot =>
+  snapshotOf({ ...topicJson('t', segments, { ...range }), ...topic });
 
-test.each<[string, Snapshot, boolean, boolean]>([
-  ['the same purge', withRange(PURGED), true, true],
-  ['a hold', withRange(PURGED, { legal_hold: true }), true, false],
-  ['a hold, on a minority', withRange(PURGED, { legal_hold: true }), false, false],
-  ['a new beginning', withRange({ ...PURGED, purge_expired: true }), true, false],
-  ['no purge, on a minority', FILE, false, true],
-  ['only a later segment', listing(sealedJson(1)), true, true],
-])('whether a purge counts if the own state has %s', (_, own, isCurrent, expected) => {
-  const { segments, byName } = completeMetadata(withRange(PURGED), { ...own, isCurrent });
+test.each<[string, Snapshot, boolean]>([
+  ['the same purge', stateOf(PURGED), true],
+  ['no purge', stateOf({}), true],
+  ['a hold', stateOf(PURGED, HELD), false],
+  ['a hold, and is older', stateOf(PURGED, HELD, [sealedJson(0)]), true],
+  ['a new beginning', stateOf({ ...PURGED, purge_expired: true }), false],
+  ['a new beginning after another purge', stateOf({ logical_start: 5, purge_expired: true }), true],
+])('whether a purge counts if the own state has %s', (_, own, expected) => {
+  const { segments, byName } = completeMetadata(stateOf(PURGED), own);
   expect([isPurged(segments[0]), isPurged(byName.get('t-r0-s0'))]).toEqual([expected, expected]);
 });
