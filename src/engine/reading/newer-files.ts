@@ -9,7 +9,6 @@ import { refuseNewerData } from '../../format/newer-data.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { ScanEnd } from '../../format/scan/judge-tail.js';
 import { isDamagedEnd } from '../../format/scan/tail.js';
-import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { parseManifest } from '../../format/sidecar/file-manifest.js';
 import type { PresentFile } from '../copies/copy-directory.js';
 import type { LogFile } from '../copies/copy-files.js';
@@ -72,11 +71,10 @@ export function* requireKnownBatches(
 /** Like `requireKnownBatches`, for a caller that has not scanned the file. */
 export function* requireKnownBatchesFrom(
   path: string,
-  file: ByteSource,
+  source: ByteSource,
   format: FrameFormat,
   start: FrameBoundary,
 ): Interruptible<void> {
-  const source = new TolerantSource(file);
   // If its first magic is corrupt, a file of newer batches passes for a record file.
   if (format.name !== 'batch' && hasMagic(source)) return;
 

@@ -3,7 +3,7 @@ import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { formatOf, storedPosition, type FrameFormat } from '../../format/frame-format.js';
 import { offsetAt } from '../../format/frame/frame-header.js';
-import { parseLogName, manifestPath } from '../../format/layout/names.js';
+import { parseLogName } from '../../format/layout/names.js';
 import { sumFrames, type Beyond } from '../../format/scan/find-frames.js';
 import { forwardOnly, type Progress } from '../../engine/runtime/progress.js';
 import type { Disk } from '../../disk/disk.js';
@@ -41,8 +41,8 @@ import { locateHoles, type LossInFile } from '../../engine/reading/locate-holes.
 import type { CrossedHole } from '../../format/sidecar/holes.js';
 import type { DeclaredLoss } from '../../policy/segment/findings/declared-loss.js';
 import { crossHoles, partsOfFile, type FilePart } from './file-parts.js';
-import { requireKnownBatches } from '../../engine/reading/newer-files.js';
-import { requireKnownManifest } from '../../store/newer-manifest.js';
+import { requireKnownBatches, newerManifestOf } from '../../engine/reading/newer-files.js';
+import { RefusedError } from '../../errors.js';
 
 export interface DumpOptions {
   /** Skip records below this offset. */
@@ -135,7 +135,8 @@ function* dumpOpenFile(
     }
 
     // A newer manifest may declare this corruption lost.
-    if (target.manifested) requireKnownManifest(disk, manifestPath(target.path));
+    const newer = newerManifestOf(disk, target);
+    if (newer) throw new RefusedError(newer.code, newer.message);
 
     // Only corruption is worth a replay of the Raft state, which may declare it lost.
     const loss = losses.ofFile(target);
