@@ -279,6 +279,7 @@ describe('coverage of the terms in the output', () => {
       'ENOTSUP',
       'EOPNOTSUPP',
       'ENOSYS',
+      'ENAMETOOLONG',
       'ENTRIES',
       'EXAMPLES',
     ];

@@ -118,7 +118,9 @@ describe.each(RELEASES)('a node of %s', (release) => {
     node.release = release;
     node.hasRole = false;
     const asked = fetchMetadata(requestOf(node));
-    await expect(asked).rejects.toThrow(/\/metrics: the user needs the role viewer$/);
+    await expect(asked).rejects.toThrow(
+      /\/metrics: the user needs the role viewer\. Ask an administrator/,
+    );
     expect(node.tokens.size).toBe(0);
   });
 
@@ -160,7 +162,7 @@ test.each<[string, [number, string, Record<string, unknown>?], string, RegExp]>(
   ['/token', [403, 'auth.csrf_rejected'], 'EREQUEST', /form of the request \(errors.auth.csrf/],
   ['/token', [503, 'auth.unavailable'], 'EBUSY', /cannot read its user store/],
   ['/metrics', [401, 'auth.unauthenticated'], 'ELOGIN', /proxy removes the Authorization/],
-  ['/metrics', [403, 'auth.missing_role', { role: 'produce' }], 'EROLE', /but has produce$/],
+  ['/metrics', [403, 'auth.missing_role', { role: 'produce' }], 'EROLE', /but has produce\. Ask/],
   ['/topic', [429, 'http.rate_limited'], 'EBUSY', /too many requests/],
 ])('reports the cause if %s answers %j', async (path, refusal, code, message) => {
   const node = await startFakeNode([bills]);
