@@ -85,7 +85,7 @@ test.each(['local', 'hosts'])(
     const targets = access === 'local' ? 'v' : hostsOf(outage);
     const { next = [] } = outage.run(`malachi diagnose ${targets} --metadata old.json`);
     expect(next.filter((one) => one.data_loss)).toEqual([]);
-    const [fetch, diagnosis = ''] = next[0]?.command.split('; ') ?? [];
+    const [fetch, diagnosis = ''] = next[0]?.command.split(' && ') ?? [];
     expect(fetch).toMatch(/^malachi metadata --url \S+ --out old\.json$/);
     copyFileSync(outage.path('current.json'), outage.path('old.json'));
     expect([outage.follow(diagnosis), outage.records.missing]).toEqual([0, 0]);
