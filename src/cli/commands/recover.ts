@@ -56,7 +56,7 @@ export const recoverCommand: CommandSpec<typeof OPTIONS> = {
   ],
   exitCodes: {
     0: 'recovery succeeded or was not needed',
-    1: 'a dry run found changes to make, or corruption remains',
+    1: 'a dry run found changes to make, corruption remains, or a folder was not read or fully searched',
     2: 'invalid input',
     3: 'I/O or system error',
     4:

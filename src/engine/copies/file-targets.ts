@@ -33,7 +33,7 @@ import { checkStrayFiles, strayFileProblems } from './stray-files.js';
 import { listingOf } from './find-volumes.js';
 import { findLogRoots, skippedVolume } from './find-log-roots.js';
 import { findLogFiles } from '../../policy/volumes/other-data.js';
-import type { ScanCoverage } from './scan-coverage.js';
+import { ScanCoverage, type SkippedFolder } from './scan-coverage.js';
 import { isSavedCopy } from './saved-copies.js';
 import type { LossInFile } from '../reading/locate-holes.js';
 
@@ -58,10 +58,14 @@ export interface FileTarget extends LogFile {
 export interface Targets {
   /** Sorted bytewise by path, without duplicates. Listed lazily, and iterable only once. */
   readonly files: Iterable<FileTarget>;
-  /** Complete only after `files` has been consumed. */
+  /** Includes the folders that were not read or searched. This and the other lists are complete only after `files` has been consumed. */
   readonly problems: readonly Problem[];
-  /** Saved files, copies and backups that are in no live copy. Complete together with `problems`. */
+  /** Saved files, copies and backups that are in no live copy. */
   readonly ignored: ReadonlySet<string>;
+  /** The folders with log files that are not among `files`. Each is at or below a path in `problems`. */
+  readonly unreadFolders: readonly SkippedFolder[];
+  /** The folders that are too large to search for log files completely. Each is in `problems` too. */
+  readonly unsearched: readonly string[];
 }
 
 export interface TargetOptions {
@@ -70,7 +74,6 @@ export interface TargetOptions {
 }
 
 interface ScanOptions extends TargetOptions {
-  readonly coverage?: ScanCoverage | undefined;
   /** For a command that writes. A saved copy is then included only if it is one of the paths. */
   readonly skipsSavedCopies?: true;
 }
@@ -78,6 +81,7 @@ interface ScanOptions extends TargetOptions {
 /**
  * Expands paths to log files. A path can be a `.log` file, a segment directory, a log directory or
  * a parent of log directories. An invalid path is recorded as a problem and does not stop the rest.
+ * Directories are not read recursively, so each folder with deeper log files is a problem too.
  */
 export function resolveTargets(
   disk: Disk,
@@ -96,13 +100,18 @@ export function resolveTargets(
     const isDirectory = kind === 'directory';
     if (!isDirectory && isBelow(path, places)) continue;
 
-    options.coverage?.addTarget(path, isDirectory);
     sources.push(isDirectory ? search.directory(path) : search.file(path));
   }
 
   const files = inPathOrder(sources);
-  const { problems, ignored } = search;
-  return { files: overlap(paths) ? uniqueByPath(files) : files, problems, ignored };
+  const { problems, ignored, unreadFolders, unsearched } = search;
+  return {
+    files: search.thenFindUnread(overlap(paths) ? uniqueByPath(files) : files),
+    problems,
+    ignored,
+    unreadFolders,
+    unsearched,
+  };
 }
 
 /** Whether one of the directories already covers this log file. */
@@ -123,26 +132,47 @@ interface Container extends ReturnType<typeof findLogRoots> {
 /** What a directory has besides log directories. A copy counts even if it cannot be listed. */
 type OwnContents = 'copies' | 'unreadable entries' | 'nothing';
 
-/** Lists log files lazily. `problems` and `ignored` grow while those files are consumed. */
+/** Lists log files lazily. The public lists grow while those files are consumed. */
 class TargetSearch {
   readonly problems: Problem[] = [];
   readonly ignored = new Set<string>();
+  readonly unreadFolders: SkippedFolder[] = [];
+  readonly unsearched: string[] = [];
   readonly #disk: Disk;
   readonly #options: ScanOptions;
+  readonly #coverage: ScanCoverage;
 
   constructor(disk: Disk, options: ScanOptions) {
     this.#disk = disk;
     this.#options = options;
+    this.#coverage = new ScanCoverage(disk);
   }
 
   file(path: string): OrderedSource<FileTarget> {
+    this.#coverage.addTarget(path, false);
     return { lowerBound: path, files: this.#untilProblem(path, this.#givenFile(path)) };
   }
 
   directory(path: string): OrderedSource<FileTarget> {
+    this.#coverage.addTarget(path, true);
+
     // Normalise the prefix the same way that join() normalises the paths under it.
     const lowerBound = join(path, '_').slice(0, -1);
     return { lowerBound, files: this.#untilProblem(path, this.#givenDirectory(path)) };
+  }
+
+  /** Yields the files of all paths, and then searches those paths for the log files that were passed over. */
+  *thenFindUnread(files: Iterable<FileTarget>): Generator<FileTarget> {
+    yield* files;
+
+    const found = this.#coverage.findUnread(this.problems, this.ignored);
+    this.#report(found.problems);
+    for (const folder of found.unread) this.unreadFolders.push(folder);
+    for (const path of found.unsearched) this.unsearched.push(path);
+
+    // A folder that the layout took for a backup can turn out to be unread instead.
+    this.ignored.clear();
+    for (const path of found.saved) this.ignored.add(path);
   }
 
   /** An error ends the files of one path only. */
@@ -177,7 +207,6 @@ class TargetSearch {
   }
 
   *#filesBelow(path: string): Generator<FileTarget> {
-    const { coverage } = this.#options;
     const entries = this.#disk.readDirectory(path);
     const layout = findLogRoots(listingOf(this.#disk, path, entries));
     const absolute = resolve(path);
@@ -186,15 +215,15 @@ class TargetSearch {
     if (layout.kind === 'copy') {
       this.#checkFormat(logRootOfCopy(absolute));
       const copy = listCopyFiles(this.#disk, path, entries);
-      coverage?.addCopy(copy, false);
+      this.#coverage.addCopy(copy, false);
       yield* this.#filesOfCopy(copy, name);
       return;
     }
 
     this.#checkFormat(isShardName(name) ? dirname(absolute) : path);
-    coverage?.addListing(path, entries);
+    this.#coverage.addListing(path, entries);
     for (const ignoredPath of layout.ignored) this.ignored.add(ignoredPath);
-    coverage?.addOtherData(layout.ignored);
+    this.#coverage.addOtherData(layout.ignored);
 
     const container = { ...layout, path, entries };
     if (layout.roots.length > 0) yield* this.#filesOfParent(container);
@@ -222,7 +251,7 @@ class TargetSearch {
       return;
     }
 
-    this.#options.coverage?.addLogDirectory(directory.path);
+    this.#coverage.addLogDirectory(directory.path);
 
     const interruptedPlan = interruptedPlanOn(this.#disk, { root: directory.path });
     if (interruptedPlan) this.problems.push(interruptedPlan);
@@ -249,7 +278,7 @@ class TargetSearch {
 
   /** The files of the copies in the directory itself and in its shards. */
   *#filesOfCopies(container: Container): Generator<FileTarget, OwnContents> {
-    const { coverage, skipsSavedCopies } = this.#options;
+    const { skipsSavedCopies } = this.#options;
     const unlisted: Problem[] = [];
     const copies = copyFilesBelow(this.#disk, container.path, unlisted, ownEntries(container));
 
@@ -257,7 +286,7 @@ class TargetSearch {
     try {
       for (const copy of copies) {
         hasCopies = true;
-        coverage?.addCopy(copy, true);
+        this.#coverage.addCopy(copy, true);
         // Report the earlier entries first, so that the problems are in path order too.
         this.#report(unlisted.splice(0));
 
@@ -291,7 +320,7 @@ class TargetSearch {
   #ignoreLooseFiles({ path, entries, kind, roots }: Container): void {
     const volumes = roots.map((root) => dirname(root));
     for (const directory of new Set([path, ...volumes])) {
-      if (kind !== 'other') this.#options.coverage?.addLayout(directory);
+      if (kind !== 'other') this.#coverage.addLayout(directory);
 
       const listed = directory === path ? entries : this.#disk.readDirectory(directory);
       for (const file of looseLogFiles(directory, listed)) this.ignored.add(file);

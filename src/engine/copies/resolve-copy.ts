@@ -15,6 +15,7 @@ import {
   type TargetOptions,
 } from './file-targets.js';
 import { isAboveLogRoot } from './find-volumes.js';
+import type { SkippedFolder } from './scan-coverage.js';
 
 export interface CopyTargets {
   readonly files: readonly FileTarget[];
@@ -26,6 +27,7 @@ export interface PathTargets extends CopyTargets {
   readonly isLogDirectory: boolean;
   /** Saved files, copies and backups that are in no live copy. */
   readonly ignored?: readonly string[];
+  readonly unreadFolders?: readonly SkippedFolder[];
 }
 
 /** Resolves a directory, a quarantine, or a single file with any name, to its log files in path order. */
@@ -42,7 +44,8 @@ export function resolvePath(disk: Disk, path: string, options: TargetOptions): P
     const filePath = resolve(file.path);
     return filePath !== absolute && dirname(filePath) !== absolute;
   });
-  return { files, problems: targets.problems, isLogDirectory, ignored: [...targets.ignored] };
+  const { problems, ignored, unreadFolders } = targets;
+  return { files, problems, isLogDirectory, ignored: [...ignored], unreadFolders };
 }
 
 /**

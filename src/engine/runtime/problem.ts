@@ -19,7 +19,7 @@ export interface Problem extends Advised {
   readonly exitCode: 1 | 2 | 3 | 4;
   /** The volume's lock could not be written, so the item was not changed. */
   readonly lockFailed?: true;
-  /** The result of `inspect` lists this path in `unreadFolders`, with the command that reads it. */
+  /** The path is a folder with log files that were not read. The result of `inspect` also lists it in `unreadFolders`. */
   readonly unreadFolder?: true;
 }
 

@@ -6,6 +6,7 @@ import type { Disk } from '../../disk/disk.js';
 import type { FileTarget, TargetOptions } from '../../engine/copies/file-targets.js';
 import { logRootOfCopy } from '../../engine/copies/log-root.js';
 import { resolvePath, type CopyTargets } from '../../engine/copies/resolve-copy.js';
+import type { SkippedFolder } from '../../engine/copies/scan-coverage.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { parseSegmentName, type SegmentId } from '../../format/layout/names.js';
 
@@ -15,7 +16,10 @@ export interface SelectionOptions extends TargetOptions {
 }
 
 /** The files that `dump` reads, ordered by topic, range, segment, directory and offset. */
-export interface FileSelection extends CopyTargets, DumpScope {}
+export interface FileSelection extends CopyTargets, DumpScope {
+  /** The folders that `problems` reports as unread. */
+  readonly unreadFolders: readonly SkippedFolder[];
+}
 
 /** What a dump covers and what it leaves out. */
 export interface DumpScope extends Pick<CopyTargets, 'problems'> {
@@ -39,7 +43,8 @@ interface Copy {
 /** Lists the log files under a path that belong to the requested topics. */
 export function selectFiles(disk: Disk, path: string, options: SelectionOptions): FileSelection {
   const { topics } = options;
-  const { files, problems, isLogDirectory, ignored = [] } = resolvePath(disk, path, options);
+  const targets = resolvePath(disk, path, options);
+  const { files, problems, isLogDirectory, ignored = [], unreadFolders = [] } = targets;
   const allCopies = [...Map.groupBy(files, (file) => dirname(file.path))].map(
     ([directory, files]): Copy => {
       const name = itemAt(files, 0).segment;
@@ -59,6 +64,7 @@ export function selectFiles(disk: Disk, path: string, options: SelectionOptions)
     files: copies.flatMap((copy) => copy.files),
     problems: relevantProblems,
     ignored,
+    unreadFolders,
     labels: isLogDirectory ? labelsOf(path, copies) : null,
     absentTopics: topics.filter(
       (topic) => isListed && !copies.some(({ id }) => id?.topic === topic),

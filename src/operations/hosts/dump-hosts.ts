@@ -17,7 +17,12 @@ import {
 import type { DumpedRecords, DumpOptions } from '../dump/dump-file.js';
 import { NOTHING_DUMPED, dumpSteps, forEachGroup, type DumpEnd } from '../dump/dump.js';
 import { recordFilterOf, type RecordQuery } from '../dump/record-filter.js';
-import { selectFiles, type DumpScope, type SelectionOptions } from '../dump/select-files.js';
+import {
+  selectFiles,
+  type DumpScope,
+  type FileSelection,
+  type SelectionOptions,
+} from '../dump/select-files.js';
 import { gapOn, pathOn, problemOn, type Place } from './places.js';
 import {
   amount,
@@ -28,9 +33,11 @@ import {
   gaps,
   problems,
   shaped,
+  skippedFolders,
   text,
   texts,
 } from './schemas.js';
+import { scanProblemsOn } from './unread-folders.js';
 import { validated } from '../../remote/plan-schema.js';
 
 export interface DumpRequest
@@ -38,7 +45,7 @@ export interface DumpRequest
   readonly limit: number | null;
 }
 
-interface HostSelection extends Omit<DumpScope, 'labels'> {
+interface HostSelection extends Omit<FileSelection, 'files' | 'labels'> {
   readonly isLogDirectory: boolean;
   /** Each segment directory with its label. */
   readonly labels: readonly (readonly [string, string])[];
@@ -58,6 +65,7 @@ export const selectProcedure: Procedure<SelectionOptions, HostSelection> = {
       absentTopics: texts,
       unidentified: texts,
       ignored: texts,
+      unreadFolders: skippedFolders,
       problems,
     }),
   ),
@@ -185,7 +193,9 @@ export async function selectOnHosts(
     ),
     ignored: selections.flatMap(({ host, ignored }) => ignored.map((path) => pathOn(host, path))),
     problems: [
-      ...selections.flatMap(({ host, problems }) => problems.map((one) => problemOn(host, one))),
+      ...selections.flatMap(({ host, problems, unreadFolders }) =>
+        scanProblemsOn(host, problems, unreadFolders),
+      ),
       ...problemsAmong(outcomes),
     ],
   };

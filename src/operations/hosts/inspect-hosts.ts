@@ -2,16 +2,9 @@
 import * as v from 'valibot';
 import { readAnswer, type AnswerStream } from '../../engine/runtime/stream.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
-import {
-  skippedFolder,
-  unreadProblem,
-  type SkippedFolder,
-} from '../../engine/copies/scan-coverage.js';
-import type { Problem } from '../../engine/runtime/problem.js';
-import { renderCommand } from '../../policy/commands/command-call.js';
 import { ownPath, type Procedure } from '../../remote/agent/agent.js';
 import { decodeJson, encodeJson, protocolError } from '../../remote/transport/frames.js';
-import type { Controller, Host } from '../../remote/transport/host.js';
+import type { Controller } from '../../remote/transport/host.js';
 import { onEachHost, problemsAmong, valuesAmong } from '../../remote/transport/hosts.js';
 import {
   emptySummary,
@@ -20,7 +13,8 @@ import {
   type InspectOptions,
 } from '../inspect/inspect.js';
 import { TopicTotals } from '../inspect/topic-totals.js';
-import { commandOnHost, gapOn, pathOn, problemOn, type Place } from './places.js';
+import { gapOn, pathOn, type Place } from './places.js';
+import { folderOn, scanProblemsOn } from './unread-folders.js';
 import {
   amount,
   declaredLosses,
@@ -29,8 +23,8 @@ import {
   gaps,
   problems,
   shaped,
+  skippedFolders,
   text,
-  texts,
 } from './schemas.js';
 import { validated } from '../../remote/plan-schema.js';
 
@@ -54,7 +48,7 @@ export const inspectProcedure: Procedure<InspectOptions, InspectionEnd> = {
       declaredGaps: v.optional(declaredLosses),
       errors: problems,
       ignoredFiles: v.optional(v.array(v.string())),
-      unreadFolders: v.optional(v.array(v.object({ path: text, targets: texts, command: text }))),
+      unreadFolders: v.optional(skippedFolders),
       unsearchedDirectories: v.optional(v.array(v.string())),
       summary: v.object(v.entriesFromList(SUMMARY_KEYS, amount)),
     }),
@@ -126,27 +120,10 @@ export async function* inspectHosts(
     gaps: results.flatMap(({ host, end }) => end.gaps.map((gap) => gapOn(host, gap))),
     ...(declaredGaps.length > 0 && { declaredGaps }),
     errors: [
-      ...results.flatMap(({ host, end }) => errorsOn(host, end)),
+      ...results.flatMap(({ host, end }) => scanProblemsOn(host, end.errors, end.unreadFolders)),
       ...problemsAmong(outcomes),
     ],
     ...(byTopic === true && { topics: topics.sorted() }),
     summary,
   };
-}
-
-/** The command that a host reports would read the same paths on the operator's machine. */
-function folderOn(host: Host, { path, targets }: SkippedFolder): SkippedFolder {
-  return skippedFolder(
-    pathOn(host, path),
-    targets.map((target) => pathOn(host, target)),
-    (call) => renderCommand(commandOnHost([{ host }], call)),
-  );
-}
-
-function errorsOn(host: Host, { errors, unreadFolders = [] }: InspectionEnd): Problem[] {
-  const folders = new Map(unreadFolders.map((folder) => [folder.path, folder]));
-  return errors.map((error) => {
-    const folder = error.unreadFolder && folders.get(error.path);
-    return folder ? unreadProblem(folderOn(host, folder)) : problemOn(host, error);
-  });
 }

@@ -27,7 +27,7 @@ import { extentOf, GapFinder, unreadExtent } from '../../policy/segment/findings
 import type { SegmentGap } from '../../policy/segment/model/copy-holding.js';
 import { inspectJob } from './inspect-job.js';
 import { TopicTotals, type TopicTotal } from './topic-totals.js';
-import { ScanCoverage, type SkippedFolder } from '../../engine/copies/scan-coverage.js';
+import type { SkippedFolder } from '../../engine/copies/scan-coverage.js';
 import type { DeclaredLoss } from '../../policy/segment/findings/declared-loss.js';
 import { SealCheck } from './seal-check.js';
 
@@ -95,8 +95,7 @@ export async function* inspectStream(
   const { preallocBytes = 0, map = false, hex = false, rules } = options;
   // Reject an unknown release now. Otherwise only a damaged file would show the mistake.
   if (rules !== undefined) namedRules(rules);
-  const coverage = new ScanCoverage(disk);
-  const targets = resolveTargets(disk, paths, { ...options, coverage });
+  const targets = resolveTargets(disk, paths, options);
   const fileOptions = { preallocBytes, map, hex, rules };
   const jobOf = (target: FileTarget) => fileJob(disk, target, fileOptions);
   const seals = new SealCheck(disk, fileOptions);
@@ -126,17 +125,14 @@ export async function* inspectStream(
     for (const key of FILE_FINDING_KEYS) if (FILE_FINDINGS[key].holds(report)) summary[key]++;
     yield report;
   }
-  const { unread, saved, unsearched, problems } = coverage.findUnread(
-    targets.problems,
-    targets.ignored,
-  );
-  for (const path of saved) ignored.add(path);
+  const { unreadFolders, unsearched } = targets;
+  for (const path of targets.ignored) ignored.add(path);
   const { gaps, declared } = await seals.explainGaps(foundGaps);
   return {
     gaps,
     ...(declared.length > 0 && { declaredGaps: declared }),
-    errors: [...targets.problems, ...errors, ...problems],
-    ...(unread.length > 0 && { unreadFolders: unread }),
+    errors: [...targets.problems, ...errors],
+    ...(unreadFolders.length > 0 && { unreadFolders }),
     ...(unsearched.length > 0 && { unsearchedDirectories: unsearched }),
     ...(ignored.size > 0 && { ignoredFiles: [...ignored] }),
     ...(topics && { topics: topics.sorted() }),

@@ -1,11 +1,12 @@
 import * as fc from 'fast-check';
 import { mkdirSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import type { Disk } from '../../../src/disk/disk.js';
 import { inPathOrder } from '../../../src/engine/copies/path-order.js';
 import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
+import { isSegmentName } from '../../../src/format/layout/names.js';
 import { StorageError } from '../../../src/errors.js';
 import { framesOf, writeLog } from '../../helpers/clusters/log-files.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
@@ -60,7 +61,7 @@ test('yields each file once, in path order, however it was specified', () => {
   expect(shown).toEqual([...shown].sort(byBytes));
 });
 
-test('lists each directory lazily and only once', () => {
+test('lists each directory lazily, and each copy only once', () => {
   const listed: string[] = [];
   const disk: Disk = {
     ...nodeDisk,
@@ -74,8 +75,13 @@ test('lists each directory lazily and only once', () => {
   expect(listed).toEqual([]);
   files.next();
   expect(listed).toEqual([root, join(root, 'a-r0-s1-r0-s0')]);
-  while (files.next().done !== true);
+  for (let file = 1; file < 10; file++) files.next();
   expect(new Set(listed).size).toBe(listed.length);
+
+  // The search for unread folders follows the last file.
+  listed.length = 0;
+  expect(files.next().done).toBe(true);
+  expect(listed.filter((path) => isSegmentName(basename(path)))).toEqual([]);
 });
 
 test('reports each copy of a large log directory in which none can be listed', () => {

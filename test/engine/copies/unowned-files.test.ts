@@ -53,7 +53,7 @@ test('ignores stray files left by macOS, editors and interrupted nodes', async (
   expect(listCopyFiles(nodeDisk, copy).problems).toHaveLength(1);
 });
 
-test('requires a directory to be readable only if it may be a copy', () => {
+test('requires each directory to be readable, apart from lost+found', () => {
   const problemsBelow = (name: string, directory = root) => {
     mkdirSync(join(directory, name), { recursive: true });
     const disk = new FaultyDisk();
@@ -62,7 +62,7 @@ test('requires a directory to be readable only if it may be a copy', () => {
     return [[...files].length > 0, problems.map(({ path }) => path)];
   };
   expect(problemsBelow('lost+found')).toEqual([true, []]);
-  expect(problemsBelow('backup of today')).toEqual([true, []]);
+  expect(problemsBelow('backup of today')).toEqual([true, [join(root, 'backup of today')]]);
   expect(problemsBelow('orders-r0-s99')).toEqual([true, [join(root, 'orders-r0-s99')]]);
   expect(problemsBelow('lost+found', home)).toEqual([true, []]);
   expect(problemsBelow('n2', home)).toEqual([true, [join(home, 'n2')]]);

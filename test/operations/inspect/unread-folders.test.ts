@@ -186,9 +186,9 @@ test.each([
   expect((await inspect(nodeDisk, [top, ...operands])).errors).toEqual([]);
 });
 
-test('exits 1 for an unread folder', () => {
+test.each(['inspect', 'dump', 'recover', 'reindex'])('%s exits 1 for an unread folder', (name) => {
   const cwd = treeOf(['sample', 'cluster/n1/t-r0-s0']);
-  const { status, stdout, stderr } = malachi(['inspect', '.', '--json'], { cwd });
+  const { status, stdout, stderr } = malachi([name, '.', '--json'], { cwd });
   expect([status, stderr]).toEqual([1, expect.stringContaining('malachi inspect cluster\n')]);
   expect(schemaViolations(stdout)).toEqual([]);
 });
@@ -209,6 +209,7 @@ test('the command for a remote folder runs on its host', () => {
   const top = treeOf(['sample', 'all/a/n1/t-r0-s0', 'all/b/n1/t-r0-s0']);
   const command = new RegExp(`ssh .*n1 .*inspect ${top}/all/a ${top}/all/b`);
   expect(site.run(`inspect n1:${top}`).stdout).toMatch(command);
+  expect(site.run(`dump n1:${top}`).stderr).toMatch(command);
   const { status, stdout } = site.run(`inspect n1:${top} --json`);
   expect([status, schemaViolations(stdout)]).toEqual([1, []]);
   const path = `n1:${top}/all`;
