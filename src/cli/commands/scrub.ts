@@ -15,8 +15,6 @@ import {
   requiredOption,
   textOption,
 } from '../options/kinds.js';
-import type { StateSources } from '../../engine/cluster/cluster-state.js';
-import type { ScrubRequest } from '../../operations/scrub/scrub.js';
 import { METADATA, NODES, requireNodes } from '../options/nodes.js';
 import { parseBytes, parseSeconds } from '../options/parsers.js';
 import { packageVersion } from '../../disk/package-files.js';
@@ -80,6 +78,8 @@ export const scrubCommand: CommandSpec<typeof OPTIONS> = {
     'A finding stays open until the file is intact again or deleted. A sealed copy with ' +
       'records missing from its end is also a finding. A file that grows, disappears or is ' +
       'replaced during the read is not.',
+    'A sealed segment without any file on the node may have expired. It becomes a finding when ' +
+      'a later run has metadata that is newer than the first absence and still lists it.',
   ],
   examples: [
     '$ malachi scrub --node malachi@n1=/var/lib/malachi/log \\',
@@ -109,7 +109,8 @@ async function runScrub(context: Context, options: Options): Promise<void> {
   const { systemClock } = await import('../../operations/scrub/clock.js');
   const { checkOutputFile, writeMetrics } = await import('../../operations/scrub/output-file.js');
   const { renderScrubMetrics } = await import('../../output/scrub/scrub-metrics.js');
-  const { snapshot, metadataProblems } = await metadataOf(disk, options);
+  const { readScrubMetadata } = await import('../../operations/scrub/scrub-metadata.js');
+  const metadata = readScrubMetadata(disk, options, systemClock);
   if (metrics !== null) {
     if (!metrics.endsWith('.prom')) {
       const message = `--metrics: expected a name that ends in .prom, found ${JSON.stringify(metrics)}`;
@@ -120,8 +121,7 @@ async function runScrub(context: Context, options: Options): Promise<void> {
   const render = await rendererFor(context, options);
   const run = new ScrubRun(disk, {
     ...options,
-    snapshot,
-    metadataProblems,
+    ...metadata,
     quarantine: options.quarantine ?? undefined,
     clock: systemClock,
     progress: context.progress(options),
@@ -164,7 +164,7 @@ async function runScrub(context: Context, options: Options): Promise<void> {
 
   warnOfEmptyLogDirs(context, options.cluster);
   const names = nodes.map(({ node }) => node);
-  if (snapshot) await warnOfUnknownNodes(context, snapshot, names);
+  if (metadata.snapshot) await warnOfUnknownNodes(context, metadata.snapshot, names);
   const { keptAside } = result.state;
   if (keptAside) output.error(`${statePath}: ${stateBackupText(keptAside)}`);
   for (const { node, root, filesKnown } of result.nodes) {
@@ -204,19 +204,6 @@ async function rendererFor(
 
 /** Exit code of a process terminated by SIGTERM. */
 const TERMINATED = 143;
-
-/** Reads `--metadata`, which can also be a Raft directory. */
-async function metadataOf(
-  disk: Context['disk'],
-  sources: StateSources,
-): Promise<Required<Pick<ScrubRequest, 'snapshot' | 'metadataProblems'>>> {
-  if (sources.metadata.length === 0) return { snapshot: null, metadataProblems: [] };
-  const { readClusterState } = await import('../../engine/cluster/cluster-state.js');
-  const { newerMetadataProblems } = await import('../../engine/raft/raft-sources.js');
-  const { metadata, replays } = sources;
-  const { snapshot, raft } = readClusterState(disk, { metadata, replays }, []);
-  return { snapshot, metadataProblems: newerMetadataProblems(raft) };
-}
 
 function exitCodes({ errors, summary, nodes, state }: ScrubResult): ExitCode[] {
   const isSuspect =

@@ -23,7 +23,7 @@ export class NodeTally {
   filesKnown = 0;
   /** `null` until the listing finishes. */
   unsealed: Readonly<UnsealedFiles> | null = null;
-  /** Number of sealed segments assigned to the node that have no file; `null` if unknown. */
+  /** Number of sealed segments with records that are assigned to the node and have no file; `null` if unknown. */
   copiesAbsent: number | null = null;
   bytesKnown = 0;
   filesChecked = 0;

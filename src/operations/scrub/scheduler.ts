@@ -1,4 +1,4 @@
-import { dirname, join, basename } from 'node:path';
+import { dirname, join } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { unlessMissing } from '../../errors.js';
@@ -8,6 +8,7 @@ import { surelyDue, FileQueue, type QueuedFile } from '../../policy/scrub/order.
 import type { ScrubState } from '../../policy/scrub/state-format.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { toProblem, orProblem, type Problem } from '../../engine/runtime/problem.js';
+import { PresentCopies } from './absent-copies.js';
 import { GONE, type Unchecked } from './check-sealed-file.js';
 import type { Clock } from './clock.js';
 import { findRow } from './known-row.js';
@@ -48,7 +49,7 @@ interface SchedulerContext {
   /** Whether files with open findings still have priority. */
   readonly suspectsFirst: () => boolean;
   /** Called when a node's listing finishes. */
-  readonly onListed: (tally: NodeTally) => void;
+  readonly onListed: (tally: NodeTally, present: PresentCopies) => void;
 }
 
 /** Schedules the files to check. Lists each node once and retains only the file locations. */
@@ -117,9 +118,10 @@ export class ScrubScheduler {
     const { table, findings } = state;
     for (const [number, tally] of tallies.entries()) {
       const pause = (): void => clock.sleepMs(LISTING_SETTLES_MS);
+      const present = new PresentCopies(tally.node.root);
       let directory = '';
       let copy = 0;
-      for (const file of listSealed(disk, tally, pause)) {
+      for (const file of listSealed(disk, tally, present, pause)) {
         const row = findRow(table, file);
         if (row >= 0) table.markSeen(row, true);
         if (dirname(file.relativePath) !== directory) {
@@ -132,7 +134,7 @@ export class ScrubScheduler {
         this.#waiting.add({ suspect, turn, tie, copy, baseOffset });
         yield;
       }
-      this.#context.onListed(tally);
+      this.#context.onListed(tally, present);
     }
   }
 
@@ -167,19 +169,23 @@ export class ScrubScheduler {
  * Yields every sealed file of a node. Counts the files in `tally` as it goes, and fills in the
  * remaining listing results at the end.
  *
+ * @param present receives the copies that have a log file.
  * @param pause waits for in-flight changes to finish. Called once, only if problems were found.
  */
-function* listSealed(disk: Disk, tally: NodeTally, pause: () => void): Generator<SealedFile, void> {
-  const { node, root } = tally.node;
-  const { snapshot } = tally.files;
+function* listSealed(
+  disk: Disk,
+  tally: NodeTally,
+  present: PresentCopies,
+  pause: () => void,
+): Generator<SealedFile, void> {
+  const { root } = tally.node;
   const problems: Problem[] = [];
   const oddCopies: CopyFiles[] = [];
-  const segments = new Set<string>();
   const unsealedFiles = { files: 0, bytes: 0, doubtful: 0 };
   try {
     for (const copy of copyFilesBelow(disk, root, problems)) {
       if (copy.problems.length + copy.strayPaths.length > 0) oddCopies.push(copy);
-      if (snapshot && copy.logFiles.length > 0) segments.add(basename(copy.path));
+      if (copy.logFiles.length > 0) present.add(copy.path);
       // The node may delete the directory during the listing.
       const listing = orProblem(copy.path, problems, () =>
         unlessMissing(() => tally.files.ofCopy(copy)),
@@ -200,12 +206,6 @@ function* listSealed(disk: Disk, tally: NodeTally, pause: () => void): Generator
     problems.push(toProblem(root, error));
   }
   tally.unsealed = unsealedFiles;
-  if (snapshot?.nodes.has(node) === true && problems.length === 0) {
-    tally.copiesAbsent = snapshot.segments.filter(
-      ({ state, replicaSet, name }) =>
-        state === 'sealed' && replicaSet.includes(node) && !segments.has(name),
-    ).length;
-  }
   if (problems.length + oddCopies.length > 0) pause();
   const obstacles = problems.filter(
     (problem) => problem.path === root || !wasDeleted(disk, problem),

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { sumOf, countsOf } from '../../basics/lists.js';
 import { SCRUB_KINDS } from '../../policy/segment/findings/in-sealed-file.js';
+import { findingsOfAbsences } from '../../policy/scrub/absences.js';
 import type { FileRow, FileTable } from '../../policy/scrub/file-table.js';
 import type { OpenFinding } from '../../policy/scrub/open-finding.js';
 import { estimatePass, type PassEstimate } from '../../policy/scrub/pass-estimate.js';
@@ -161,7 +162,8 @@ const WHOLE_FILE = -1;
 function openFindings(store: StateStore, tallies: readonly NodeTally[]): ScrubFindingResult[] {
   const roots = new Map(tallies.map(({ node }) => [node.node, node.root]));
   const results: ScrubFindingResult[] = [];
-  for (const ofFile of store.state.findings.values()) {
+  const { findings, absences } = store.state;
+  for (const ofFile of [...findings.values(), ...absences.values().map(findingsOfAbsences)]) {
     for (const finding of ofFile) {
       const root = roots.get(finding.node);
       if (root === undefined) continue;

@@ -17,6 +17,7 @@ import { checkNodeRoots, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { yieldToEventLoop, nextEventLoopTurn } from '../../engine/runtime/event-loop.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { forwardOnly, withProgress, type Progress } from '../../engine/runtime/progress.js';
+import { recordAbsences } from './absent-copies.js';
 import {
   GROWING,
   type CheckContext,
@@ -46,6 +47,8 @@ const READS_PER_WINDOW = 8;
 export interface ScrubRequest {
   readonly nodes: readonly NodeRoot[];
   readonly snapshot: Snapshot | null;
+  /** The snapshot is at least as new as this time, in epoch milliseconds. Without it, no absent copy becomes a finding. */
+  readonly metadataMs?: number | null;
   /** Why the snapshot may lack sealed segments. They become errors of the result. */
   readonly metadataProblems?: readonly Problem[];
   readonly statePath: string;
@@ -106,8 +109,10 @@ export class ScrubRun {
       tallies: this.#tallies,
       state: this.#store.state,
       suspectsFirst: () => this.#suspectBytes < SUSPECT_BYTES,
-      onListed: (tally) => {
+      onListed: (tally, present) => {
         if (tally.mayForget) this.#closeGone(tally.node);
+        const times = { nowMs: clock.wallMs(), metadataMs: request.metadataMs ?? null };
+        recordAbsences(this.#store.state, tally, present, times);
       },
     });
   }

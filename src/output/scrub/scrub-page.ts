@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { ScrubResult, ScrubFindingResult } from '../../operations/scrub/scrub-result.js';
 import { paragraph, paragraphs } from '../prose.js';
@@ -97,11 +98,15 @@ function uncheckedLines(result: ScrubResult, { chalk }: Style): string[] {
   return [`${chalk.yellow('NOT CHECKED:')} ${extent}. ${hint}`];
 }
 
+/** The absent copies that are no findings yet. The finding of an absent copy has the path of its directory. */
 function absentLines(result: ScrubResult): string[] {
-  const absent = nodesTotal(result, 'copiesAbsent');
-  if (absent === 0) return [];
+  const lost = result.findings.filter(({ path, segment }) => basename(path) === segment);
+  const absent = nodesTotal(result, 'copiesAbsent') - lost.length;
+  if (absent <= 0) return [];
   const copies = `${count(absent, 'sealed segment')} in the metadata ${absent === 1 ? 'has' : 'have'}`;
-  return [`Not assessed: ${copies} no file here. Run "malachi compare" to check for lost copies.`];
+  return [
+    `Not assessed: ${copies} no file here. ${absent === 1 ? 'It' : 'They'} may have expired: refresh the metadata, and run scrub again.`,
+  ];
 }
 
 /** Sums a field over the nodes for which it is known. */

@@ -25,18 +25,23 @@ export function countCheck(
   openFindings: readonly OpenFinding[],
   formerFindings: readonly OpenFinding[],
 ): NodeCounters {
-  const findings = { ...counters.findings };
-  for (const finding of openFindings) {
-    if (formerFindings.some((one) => isSameFinding(one, finding))) continue;
-    findings[finding.kind] = timesFound({ findings }, finding.kind) + 1;
-  }
-  const { checkedBytes, checkedFiles } = counters;
+  const newFindings = openFindings.filter(
+    (finding) => !formerFindings.some((one) => isSameFinding(one, finding)),
+  );
   return {
-    ...counters,
-    checkedBytes: checkedBytes + bytes,
-    checkedFiles: checkedFiles + 1,
-    findings,
+    ...countFindings(counters, newFindings),
+    checkedBytes: counters.checkedBytes + bytes,
+    checkedFiles: counters.checkedFiles + 1,
   };
+}
+
+export function countFindings(
+  counters: NodeCounters,
+  newFindings: readonly OpenFinding[],
+): NodeCounters {
+  const findings = { ...counters.findings };
+  for (const { kind } of newFindings) findings[kind] = timesFound({ findings }, kind) + 1;
+  return { ...counters, findings };
 }
 
 /** A kind has no entry until it is first found. */

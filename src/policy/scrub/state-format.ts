@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import type { Absence } from './absences.js';
 import { FileTable, migrateRow, ROW_BYTES } from './file-table.js';
 import type { NodeCounters } from './counters.js';
 import { keyOfPath } from './file-key.js';
@@ -9,7 +10,7 @@ import { toJson, tryJson } from './state-json.js';
  * The state file:
  *
  *   malachi-scrub-state 2\n
- *   one line of JSON: generation, number of rows, counters of the nodes, open findings
+ *   one line of JSON: generation, number of rows, counters of the nodes, open findings, absent copies
  *   the rows of the table
  *   SHA-256 of the preceding bytes
  *
@@ -27,20 +28,29 @@ export interface ScrubState {
   readonly counters: Map<string, NodeCounters>;
   /** By the key of the file's row, in hexadecimal. */
   readonly findings: Map<string, readonly OpenFinding[]>;
+  /** By node. The journal omits them, because the next listing finds them again. */
+  readonly absences: Map<string, readonly Absence[]>;
 }
 
 export function emptyState(): ScrubState {
-  return { generation: 0, table: new FileTable(), counters: new Map(), findings: new Map() };
+  return {
+    generation: 0,
+    table: new FileTable(),
+    counters: new Map(),
+    findings: new Map(),
+    absences: new Map(),
+  };
 }
 
 /** Serializes the state as chunks to write in order. */
 export function encodeState(state: ScrubState): Buffer[] {
-  const { generation, table, counters, findings } = state;
+  const { generation, table, counters, findings, absences } = state;
   const head = toJson({
     generation,
     rows: table.count,
     counters: [...counters],
     findings: [...findings],
+    absences: [...absences],
   });
   const pieces = [Buffer.from(`${MAGIC}${STATE_VERSION}\n${head}\n`), ...table.pieces()];
   const hash = createHash('sha256');
@@ -82,12 +92,18 @@ export function decodeState(bytes: Buffer): DecodedState {
   if (!head || rows.length !== head.rows * ROW_BYTES) {
     return unusable('the number of rows does not match the header');
   }
-  const { generation, counters, findings } = head;
+  const { generation, counters, findings, absences } = head;
   const table = new FileTable(rows);
   return {
     kind: 'state',
     version,
-    state: { generation, table, counters: new Map(counters), findings: new Map(findings) },
+    state: {
+      generation,
+      table,
+      counters: new Map(counters),
+      findings: new Map(findings),
+      absences: new Map(absences),
+    },
   };
 }
 
@@ -96,6 +112,8 @@ interface StateHead {
   readonly rows: number;
   readonly counters: [string, NodeCounters][];
   readonly findings: [string, OpenFinding[]][];
+  /** The states of earlier releases lack this key, and those releases ignore it. */
+  readonly absences?: [string, Absence[]][];
 }
 
 function unusable(reason: string): DecodedState {
