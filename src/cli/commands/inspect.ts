@@ -15,6 +15,7 @@ import { flagOption } from '../options/kinds.js';
 import { lacksRaftState, surveyOperands } from '../path-notes.js';
 import { hasNodesFromClusterFile } from '../../policy/commands/command-call.js';
 import { shortenedErrors } from '../../output/error-list.js';
+import { exitCodeOf } from '../../basics/weights.js';
 
 const OPTIONS = {
   map: flagOption(
@@ -76,7 +77,8 @@ export const inspectCommand: CommandSpec<typeof OPTIONS> = {
 
 async function runInspect(context: Context, options: Options, paths: string[]): Promise<void> {
   requirePaths('inspect', paths, options.nodes);
-  const { hasFinding } = await import('../../operations/inspect/inspect.js');
+  const { FILE_WEIGHTS, INSPECTION_WEIGHTS, hasFinding } =
+    await import('../../operations/inspect/inspect-exit.js');
   const { stream, onHost, ...targets } = await startInspection(context, options, paths);
   const result = streamedResult(stream, {
     list: 'files',
@@ -90,11 +92,11 @@ async function runInspect(context: Context, options: Options, paths: string[]): 
       );
     },
     isShown: (file) => !options.onlyFindings || hasFinding(file),
-    exitCodes: (file) => [hasFinding(file) ? 1 : 0],
+    exitCodes: (file) => [exitCodeOf(file, FILE_WEIGHTS)],
   });
   const end = await printResult(context, options, result);
   if (!end) return;
-  if (end.gaps.length > 0) context.raise(1);
+  context.raise(exitCodeOf(end, INSPECTION_WEIGHTS));
 
   // The text has listed the unread folders.
   const unlisted = end.errors.filter(({ unreadFolder }) => !unreadFolder);

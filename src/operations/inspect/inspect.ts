@@ -19,7 +19,6 @@ import { isDamage, type TailClass } from '../../format/scan/tail.js';
 import {
   FILE_FINDINGS,
   FILE_FINDING_KEYS,
-  findingsIn,
   type FileFindingKey,
 } from '../../policy/segment/findings/kinds.js';
 import { namedRules } from '../../format/server-rules.js';
@@ -160,9 +159,4 @@ function gapsOfDirectories(
     const gap = finder.next(report ? extentOf(report) : unreadExtent(target));
     if (gap) onGap(gap);
   };
-}
-
-/** Whether a file needs attention. */
-export function hasFinding(file: FileReport): boolean {
-  return findingsIn(file).length > 0;
 }

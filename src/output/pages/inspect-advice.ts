@@ -7,7 +7,8 @@ import {
   originalSegmentOf,
   parseLogName,
 } from '../../format/layout/names.js';
-import { hasFinding, type InspectionEnd } from '../../operations/inspect/inspect.js';
+import { hasFinding } from '../../operations/inspect/inspect-exit.js';
+import type { InspectionEnd } from '../../operations/inspect/inspect.js';
 import { offer, type Candidate } from '../../policy/commands/candidate.js';
 import type { Command } from '../../policy/commands/command-call.js';
 import { inputsOf } from '../../policy/commands/next-calls.js';

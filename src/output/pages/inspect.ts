@@ -2,7 +2,8 @@ import { dirname } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
-import { hasFinding, type InspectionEnd } from '../../operations/inspect/inspect.js';
+import { hasFinding } from '../../operations/inspect/inspect-exit.js';
+import type { InspectionEnd } from '../../operations/inspect/inspect.js';
 import type { TopicTotal } from '../../operations/inspect/topic-totals.js';
 import { displayName } from '../../policy/segment/findings/finding.js';
 import {
