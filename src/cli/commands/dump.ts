@@ -23,6 +23,8 @@ import type { DumpScope } from '../../operations/dump/select-files.js';
 import type { OnHost } from '../../output/salvage-call.js';
 import { VALUE_FORMS } from '../../format/frame/record-json.js';
 import { surveyOperands } from '../path-notes.js';
+import { exitCodeOf } from '../../basics/weights.js';
+import { DUMP_WEIGHTS } from '../../operations/dump/dump-exit.js';
 
 const OPTIONS = {
   ...PROGRESS_OPTIONS,
@@ -133,7 +135,7 @@ async function runDump(context: Context, options: Options, paths: string[]): Pro
   const end = { ...dump, errors: [...problems, ...dump.errors] };
   await writer.write(renderer.end(end));
   await writer.flush();
-  if (end.damages.length + end.gaps.length > 0) context.raise(1);
+  context.raise(exitCodeOf(end, DUMP_WEIGHTS));
   const salvageDirectory = await context.salvageDirectory();
   for (const loss of end.lost) output.note(pages.describeSkipped(loss));
   for (const damage of end.damages) {
