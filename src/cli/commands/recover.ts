@@ -16,6 +16,8 @@ import { maxRateOption, readerFor } from '../paced-reader.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import { startRun } from '../quarantine/start-run.js';
 import { checkPathsToChange, lacksRaftState } from '../path-notes.js';
+import { exitCodeOf } from '../../basics/weights.js';
+import { RECOVERY_WEIGHTS, recoveredFileWeights } from '../../operations/recover/recover-exit.js';
 
 const OPTIONS = {
   ...applyOptions('change the files'),
@@ -67,7 +69,7 @@ export const recoverCommand: CommandSpec<typeof OPTIONS> = {
 };
 
 async function runRecover(context: Context, options: Options, paths: string[]): Promise<void> {
-  const { isDue, recoverStream } = await import('../../operations/recover/recover.js');
+  const { recoverStream } = await import('../../operations/recover/recover.js');
   const { RecoveryPage } = await import('../../output/pages/recover.js');
   const currentRun = startRun(context, options.cluster, { paths });
   const request = {
@@ -99,10 +101,7 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
             ),
           isShown: ({ outcome, begun }) =>
             !options.onlyFindings || outcome !== 'none' || begun !== null,
-          exitCodes: (file) => [
-            file.outcome === 'refused' ? 4 : 0,
-            file.outcome === 'preserved' || (!isApplied && isDue(file)) ? 1 : 0,
-          ],
+          exitCodes: (file) => [exitCodeOf(file, recoveredFileWeights(isApplied))],
         },
       ),
     changes: ({ summary }) => summary.due,
@@ -111,6 +110,6 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
         records > 0 ? `DATA LOSS: ${count(records, 'intact record')} will be discarded.\n` : '';
       return `${ONLY_STOPPED_NODES}\n${loss}Recover ${count(files, 'file')} (${describeBackup(options)})?`;
     },
-    exitCodes: ({ summary }) => [summary.gaps > 0 ? 1 : 0],
+    exitCodes: (end) => [exitCodeOf(end, RECOVERY_WEIGHTS)],
   });
 }

@@ -172,7 +172,7 @@ function addToSummary(
 }
 
 /** Whether the file needs a change, or the removal of an obsolete intent marker. */
-export function isDue({ outcome, begun }: RecoveredFileReport): boolean {
+function isDue({ outcome, begun }: RecoveredFileReport): boolean {
   return outcome === 'discarded' || outcome === 'extended' || begun !== null;
 }
 
