@@ -9,6 +9,8 @@ import { parsedOption } from '../options/kinds.js';
 import { integerParser } from '../options/parsers.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import { checkPathsToChange, lacksRaftState } from '../path-notes.js';
+import { exitCodeOf } from '../../basics/weights.js';
+import { REINDEX_WEIGHTS } from '../../operations/reindex/reindex-exit.js';
 
 const OPTIONS = {
   ...applyOptions('write the indexes'),
@@ -70,6 +72,6 @@ async function runReindex(context: Context, options: Options, paths: string[]): 
       ),
     changes: ({ summary }) => summary.rebuilt,
     question: (_, preview) => `${ONLY_STOPPED_NODES}\n${reindexQuestion(preview)}`,
-    exitCodes: ({ summary }) => [summary.damaged + summary.lost_end > 0 ? 1 : 0],
+    exitCodes: (end) => [exitCodeOf(end, REINDEX_WEIGHTS)],
   });
 }
