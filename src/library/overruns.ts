@@ -19,6 +19,8 @@ import {
   type SettleOptions,
 } from './overrun-options.js';
 import { undoOverrides } from './undo-overrides.js';
+import { exitCodeOf } from '../basics/weights.js';
+import { BATCH_WEIGHTS } from '../operations/hosts/batch-exit.js';
 
 export interface OverrunBatch extends BatchResult {
   /** True if nothing needs attention, so that the command would exit with 0. */
@@ -43,14 +45,12 @@ export async function planOverrun(options: PlanOverrunOptions): Promise<OverrunB
   const { planLocalOrRemote } = await import('../operations/hosts/overruns.js');
   return withCluster(options, spec, async (services, cluster) => {
     const request = { ...inputs, ...cluster, down };
-    const { result, exitCodes } = await planLocalOrRemote(
-      services,
-      cluster,
-      request,
-      options.progress,
-    );
+    const { result } = await planLocalOrRemote(services, cluster, request, options.progress);
     for (const warning of batchWarnings(result)) inputs.warn(warning);
-    return { ...withoutAdvice(result), isDone: isDone(cluster, exitCodes) };
+    return {
+      ...withoutAdvice(result),
+      isDone: isDone(cluster, [exitCodeOf(result, BATCH_WEIGHTS)]),
+    };
   });
 }
 

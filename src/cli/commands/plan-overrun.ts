@@ -9,6 +9,8 @@ import { OVERRUN_OPTIONS } from '../options/overrun.js';
 import { completeResult, printResult, reportProblemsAndRefusals } from '../print-result.js';
 import { resolverOf } from '../resolver.js';
 import { shortenedErrors } from '../../output/error-list.js';
+import { exitCodeOf } from '../../basics/weights.js';
+import { BATCH_WEIGHTS } from '../../operations/hosts/batch-exit.js';
 
 const OPTIONS = {
   ...OVERRUN_OPTIONS,
@@ -64,9 +66,9 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
     context.progress(options),
   );
   const planned = await suggestingSnapshot(context.disk, options.cluster, planning);
-  const { result, exitCodes, running } = planned;
+  const { result, running } = planned;
   const { errors, keepUp } = result;
-  context.raise(...new Set(exitCodes));
+  context.raise(exitCodeOf(result, BATCH_WEIGHTS));
 
   // Text output has these warnings in its result.
   if (options.json) for (const warning of batchWarnings(result)) options.warn(warning);

@@ -42,7 +42,6 @@ import {
   type OverrunPlan,
   type OverrunPlanOptions,
 } from '../../policy/overruns/overrun-plan.js';
-import { countWaitingOverruns, isWorkLeft } from '../../policy/overruns/remaining-work.js';
 import { blockedByUncertainty } from '../../policy/overruns/skipped-copies.js';
 import { savedSeal } from '../../policy/overruns/select-copies.js';
 import { advisedProblem, hiddenFindingProblems } from '../cluster/cluster-files.js';
@@ -93,8 +92,6 @@ export interface CheckedBatch extends OverrunPlanResult {
 
 export interface CheckedPlan extends Measurement {
   readonly result: CheckedBatch;
-  /** The overruns that were skipped because a replica was not read. */
-  readonly waitingOverruns: number;
   /** The segments on disk that look newer than the metadata. Empty unless the metadata is in doubt. */
   readonly newerSegments: readonly string[];
 }
@@ -159,8 +156,7 @@ export async function planCheckedBatch(
     ...review.findings,
   };
 
-  const waitingOverruns = countWaitingOverruns(skippedOverruns, batch.skipped);
-  return { ...measurement, result, waitingOverruns, newerSegments: checked.newer };
+  return { ...measurement, result, newerSegments: checked.newer };
 }
 
 /** Also lists the overruns of all batches, and those that no batch covers. */
@@ -331,21 +327,6 @@ function separateActions(planned: readonly SampledAction[], refusals: CheckedSea
     else actions.push(action);
   }
   return { actions, strayActions, refused };
-}
-
-/**
- * Whether `plan-overrun` exits 1, apart from its errors. Its exit code differs from that of `settle` in three ways: fenced
- * followers count, the overruns that `--replication-factor` excludes do not, and neither do `UNREPORTED_DOUBTS`.
- */
-export function needsAttention({ result, waitingOverruns }: CheckedPlan): boolean {
-  if (result.fencedFollowers) return true;
-
-  return isWorkLeft({
-    ...result,
-    skippedOverruns: waitingOverruns,
-    shortCopies: result.short.length,
-    orphanedFences: result.orphanedFences.length,
-  });
 }
 
 /** Whether the metadata may hide an overrun. */

@@ -3,7 +3,6 @@ import { exceptCopies } from '../../control-plane/copy-key.js';
 import type { Disk } from '../../disk/disk.js';
 import { segmentsOf, withoutTransientFindings } from '../../policy/metadata/batch-findings.js';
 import { hasDoubts, type BatchReading, type Doubts } from '../../policy/overruns/batch-alarms.js';
-import { countWaitingOverruns } from '../../policy/overruns/remaining-work.js';
 import { unresolvedCopies, type UnresolvedCopy } from '../../policy/overruns/unresolved-copies.js';
 import type { Progress } from '../runtime/progress.js';
 import { observeSituation, runningAndPeers } from './observe-cluster.js';
@@ -84,5 +83,5 @@ function withoutTransient(plan: SteadyPlan, transient: Doubts): SteadyPlan {
     unreached: rest.unreached.filter(({ segment }) => !transient.unreached.includes(segment)),
     errors: rest.errors.filter((error) => !transient.errors.includes(error)),
   };
-  return { ...plan, result, waitingOverruns: countWaitingOverruns(skipped, result.skipped) };
+  return { ...plan, result };
 }

@@ -2,11 +2,11 @@
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { OverrunInputs } from '../../engine/overruns/overrun-inputs.js';
 import { runningNodesOf, type RunningNodes } from '../../engine/overruns/observe-cluster.js';
-import { needsAttention, type CheckedBatch } from '../../engine/overruns/plan-overrun.js';
+import type { CheckedBatch } from '../../engine/overruns/plan-overrun.js';
 import { planSteadyBatch } from '../../engine/overruns/steady-plan.js';
 import { emptyRoots, emptyRootText } from '../../engine/cluster/empty-roots.js';
 import type { Progress } from '../../engine/runtime/progress.js';
-import { InvalidInputError, type ExitCode } from '../../errors.js';
+import { InvalidInputError } from '../../errors.js';
 import { unmatchedOptions } from '../../policy/metadata/unmatched-options.js';
 import { nodesToKeepUp } from '../../policy/advice/steps/keep-up.js';
 import { unknownNodeText } from '../../policy/overruns/overrun-plan.js';
@@ -21,7 +21,6 @@ export interface BatchResult extends CheckedBatch {
 
 export interface PlannedBatch {
   readonly result: BatchResult;
-  readonly exitCodes: readonly ExitCode[];
   readonly running: RunningNodes;
 }
 
@@ -49,11 +48,7 @@ export async function planLocalOrRemote(
   noteEmptyRoots(services, inputs);
   for (const { message } of unmatchedOptions(metadata, failed, trustMetadata)) note(message);
 
-  return {
-    result,
-    exitCodes: [needsAttention(planned) ? 1 : 0, ...result.errors.map(({ exitCode }) => exitCode)],
-    running: runningNodesOf(disk, inputs, supplied),
-  };
+  return { result, running: runningNodesOf(disk, inputs, supplied) };
 }
 
 async function measureRemotely(

@@ -1,7 +1,8 @@
 import type { ExitCode } from '../../errors.js';
 import type { SealOutcome } from '../../policy/overruns/seal-decision.js';
 import type { SettleResult } from './settle.js';
-import { isWorkLeft } from '../../policy/overruns/remaining-work.js';
+import { SHARED_WEIGHTS, type SharedFindings } from '../../policy/overruns/remaining-work.js';
+import { exitCodeOf, ifAny } from '../../basics/weights.js';
 
 const CODE_OF: Readonly<Record<SealOutcome, ExitCode>> = {
   trimmed: 0,
@@ -20,7 +21,14 @@ export function settleExitCodes(result: SettleResult): ExitCode[] {
   const pending = applied ? [] : results.filter(({ changedFiles }) => changedFiles > 0);
   // Fenced followers are only reported: exit code 0 means that no overrun remains.
   return [
-    isWorkLeft({ ...result, unsettled: pending.length + remaining }) ? 1 : 0,
+    exitCodeOf<SharedFindings>({ ...result, fencedFollowers: [] }, SHARED_WEIGHTS),
+    ifAny(
+      pending.length +
+        remaining +
+        result.skippedOverruns +
+        result.shortCopies +
+        result.orphanedFences,
+    ),
     ...results.map(({ outcome }) => CODE_OF[outcome]),
     ...errors.map(({ exitCode }) => exitCode),
   ];

@@ -1,8 +1,10 @@
-/* The one decision on whether work remains, for which `plan-overrun` and `settle` exit 1. */
+/* The findings that `plan-overrun` and `settle` share, and what each means for the exit code. */
 import type { SavedSkip } from '../../documents/overrun-plan-document.js';
+import type { BatchFindings } from '../metadata/batch-findings.js';
 import type { CopyName } from './orphaned-fence.js';
 import type { UnreachedSegment } from './seal-standing.js';
 import { isSavedDirectory, type SkippedCopy } from './skipped-copies.js';
+import { findingIf, ifAny, type Weights } from '../../basics/weights.js';
 
 export interface Coverage {
   /** The number of copies compared with their seal; `null` with a saved batch. */
@@ -12,30 +14,34 @@ export interface Coverage {
   readonly leftovers?: readonly string[];
 }
 
-export interface SharedFindings extends Coverage {
-  /** The copies that are still to be settled, in this batch or in another. */
-  readonly unsettled: number;
-  /** The overruns that no batch covers. */
-  readonly skippedOverruns: number;
-  readonly shortCopies: number;
-  readonly orphanedFences: number;
+export interface SharedFindings extends Coverage, BatchFindings {
   readonly unreached: readonly UnreachedSegment[];
-  readonly unverifiedCopies?: readonly CopyName[];
-  readonly hiddenOverruns?: readonly CopyName[];
 }
 
-export function isWorkLeft(findings: SharedFindings): boolean {
-  const counts = [
-    findings.unsettled,
-    findings.skippedOverruns,
-    findings.shortCopies,
-    findings.orphanedFences,
-    findings.unreached.length,
-    findings.unverifiedCopies?.length,
-    findings.hiddenOverruns?.length,
-  ];
-  return counts.some(Boolean) || measuredNothing(findings);
-}
+export const SHARED_WEIGHTS: Weights<SharedFindings> = {
+  measured: (_, coverage) => findingIf(measuredNothing(coverage)),
+  unreached: ifAny,
+  fencedFollowers: ifAny,
+  unverifiedCopies: ifAny,
+  hiddenOverruns: ifAny,
+
+  // A copy that was not compared is evidence of nothing. Those that are overrun have a count of their own.
+  skipped: 'informs',
+  missingNodes: 'informs',
+
+  // These qualify the overruns, short copies and fences, which count by themselves.
+  exceededSeals: 'informs',
+  undecidedSeals: 'informs',
+  possiblyExpired: 'informs',
+  fencesUnconfirmed: 'informs',
+  metadataFromMinority: 'informs',
+
+  // The metadata explains these.
+  leftovers: 'informs',
+  deletedTopics: 'informs',
+  expiredSegments: 'informs',
+  skippedExpired: 'informs',
+};
 
 /**
  * Whether no copy was compared with its sealed size although some should have been: replicas of

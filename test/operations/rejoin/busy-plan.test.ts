@@ -15,6 +15,8 @@ import {
   ServingCluster,
   type Access,
 } from '../../helpers/operations/serving-cluster.js';
+import { exitCodeOf } from '../../../src/basics/weights.js';
+import { BATCH_WEIGHTS } from '../../../src/operations/hosts/batch-exit.js';
 
 function runningCluster(): ServingCluster {
   const cluster = new ServingCluster();
@@ -26,11 +28,11 @@ async function plan(cluster: ServingCluster, access: Access) {
   const { hosts, request: targets } = cluster.connect(access);
   const batch = { batchSize: 10, after: null, replicationFactor: null, partial: false, failed: [] };
   const request = { ...targets, ...batch, inventories: [], failedHosts: [], down: [] };
-  const { result, exitCodes } = await hosts.command((controller) => {
+  const { result } = await hosts.command((controller) => {
     const services = { ...controller, controller: () => Promise.resolve(controller) };
     return planLocalOrRemote(services, request as unknown as Cluster, request);
   });
-  return { ...result, exitCode: Math.max(...exitCodes) };
+  return { ...result, exitCode: exitCodeOf(result, BATCH_WEIGHTS) };
 }
 
 function countPauses(onPause?: () => void) {

@@ -1,30 +1,26 @@
 import { expect, test } from 'vitest';
 import {
   countWaitingOverruns,
-  isWorkLeft,
+  SHARED_WEIGHTS,
   type SharedFindings,
 } from '../../../src/policy/overruns/remaining-work.js';
 import type { SkipReason } from '../../../src/policy/overruns/skipped-copies.js';
+import { exitCodeOf } from '../../../src/basics/weights.js';
 
 const segment = 'a-r0-s0';
 const COPY = { segment, replica: 'n1' };
 const NOTHING: SharedFindings = {
   measured: 3,
   skipped: [],
-  unsettled: 0,
-  skippedOverruns: 0,
-  shortCopies: 0,
-  orphanedFences: 0,
   unreached: [],
 };
 const skip = (reason: SkipReason) => [{ segment, replica: 'n2', reason }];
 
 test.each<[string, boolean, Partial<SharedFindings>]>([
   ['no finding', false, {}],
-  ['an overrun', true, { unsettled: 1 }],
-  ['a skipped overrun', true, { skippedOverruns: 1 }],
-  ['a short copy', true, { shortCopies: 1 }],
-  ['an orphaned fence', true, { orphanedFences: 1 }],
+  ['a fenced follower', true, { fencedFollowers: [COPY] }],
+  ['a hidden overrun', true, { hiddenOverruns: [COPY] }],
+  ['a node that was not given', false, { missingNodes: ['n3'] }],
   ['a copy without a known seal', true, { unverifiedCopies: [COPY] }],
   [
     'no complete copy',
@@ -47,7 +43,7 @@ test.each<[string, boolean, Partial<SharedFindings>]>([
   ],
   ['a finished saved batch', false, { measured: null }],
 ])('with %s, work is left: %s', (_, expected, findings) => {
-  expect(isWorkLeft({ ...NOTHING, ...findings })).toBe(expected);
+  expect(exitCodeOf({ ...NOTHING, ...findings }, SHARED_WEIGHTS)).toBe(expected ? 1 : 0);
 });
 
 test.each<[SkipReason, number]>([
