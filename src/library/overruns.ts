@@ -4,7 +4,7 @@ import { withoutAdvice } from '../engine/runtime/problem.js';
 import type { ExitCode } from '../errors.js';
 import { isRemote, undoInputs, type Cluster } from '../operations/cluster/cluster.js';
 import type { BatchResult } from '../operations/hosts/overruns.js';
-import { settleExitCodes } from '../operations/settle/settle-exit.js';
+import { settleExitCode } from '../operations/settle/settle-exit.js';
 import type { SettleResult } from '../operations/settle/settle.js';
 import { sessionWarnings, warnOfVolatileQuarantine } from '../output/write-warnings.js';
 import type { GivenOption } from '../policy/commands/command-call.js';
@@ -49,7 +49,7 @@ export async function planOverrun(options: PlanOverrunOptions): Promise<OverrunB
     for (const warning of batchWarnings(result)) inputs.warn(warning);
     return {
       ...withoutAdvice(result),
-      isDone: isDone(cluster, [exitCodeOf(result, BATCH_WEIGHTS)]),
+      isDone: isDone(cluster, exitCodeOf(result, BATCH_WEIGHTS)),
     };
   });
 }
@@ -92,12 +92,12 @@ export async function settle(options: SettleOptions): Promise<Settlement> {
         runner,
       },
     );
-    return { ...withoutAdvice(result), isDone: isDone(cluster, settleExitCodes(result)) };
+    return { ...withoutAdvice(result), isDone: isDone(cluster, settleExitCode(result)) };
   });
 }
 
-function isDone({ hasOnlyUnusedCopies }: Cluster, exitCodes: readonly ExitCode[]): boolean {
-  return !hasOnlyUnusedCopies && exitCodes.every((code) => code === 0);
+function isDone({ hasOnlyUnusedCopies }: Cluster, exitCode: ExitCode): boolean {
+  return !hasOnlyUnusedCopies && exitCode === 0;
 }
 
 /** `restore` finds the backups of a remote cluster through its nodes. */

@@ -2,7 +2,7 @@ import { ONLY_STOPPED_NODES } from '../../basics/stop-advice.js';
 import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { InvalidInputError } from '../../errors.js';
 import { isRemote } from '../../operations/cluster/cluster.js';
-import { settleExitCodes } from '../../operations/settle/settle-exit.js';
+import { settleExitCode } from '../../operations/settle/settle-exit.js';
 import { PLANNING_FLAGS } from '../../operations/settle/planning-flags.js';
 import { count } from '../../output/words.js';
 import { hasOption } from '../../policy/commands/command-call.js';
@@ -65,7 +65,7 @@ export const settleCommand: CommandSpec<typeof OPTIONS> = {
   ],
   exitCodes: {
     0: 'no listed segment is overrun on the given nodes, apart from blank space on running peers',
-    1: 'short or corrupt copies, orphaned fences, copies still to settle, skipped overruns, copies for which a Raft minority has no seal, or no copy could be compared',
+    1: 'short or corrupt copies, orphaned fences, fenced followers, copies still to settle, skipped overruns, copies for which a Raft minority has no seal, or no copy could be compared',
     2: 'invalid input',
     3: 'I/O or system error, or a host could not be reached',
     4: 'refused: a file is open, the log directory is locked, the batch or metadata is stale, or a majority has records beyond a seal',
@@ -127,7 +127,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
       ...shortenedErrors(results.flatMap(({ error }) => error ?? [])),
     ],
     peers: () => peers,
-    exitCodes: settleExitCodes,
+    exitCodes: (end) => [settleExitCode(end)],
   });
 
   // Text output has already printed the errors of single copies.

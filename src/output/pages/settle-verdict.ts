@@ -1,7 +1,7 @@
 /* The verdict of `settle`: what the batch changes, and what remains. */
 import { sumOf } from '../../basics/lists.js';
 import type { CopyResult } from '../../operations/settle/copy-result.js';
-import { settleExitCodes } from '../../operations/settle/settle-exit.js';
+import { settleExitCode } from '../../operations/settle/settle-exit.js';
 import type { SettleResult } from '../../operations/settle/settle.js';
 import { hasOption } from '../../policy/commands/command-call.js';
 import type { SealOutcome } from '../../policy/overruns/seal-decision.js';
@@ -28,7 +28,7 @@ export function shownOutcome(copy: CopyResult): string {
   return copy.sizeMismatch ? 'size mismatch' : copy.outcome;
 }
 
-/** Counts everything that makes the exit code non-zero, and any fenced followers. */
+/** Counts everything that makes the exit code non-zero. */
 export function settleVerdict(result: SettleResult, view: ChangeView): string {
   const { errors, fencedFollowers, skippedOverruns } = result;
   const clauses = [
@@ -68,8 +68,7 @@ function unchangedClause(result: SettleResult, { applied, call }: ChangeView): s
   if (result.results.some(({ outcomeUnknown }) => outcomeUnknown))
     return 'No copy is known to be settled';
   if (nothingMeasuredSentences(result).length > 0) return NOT_COMPARED;
-  if (settleExitCodes(result).some((code) => code !== 0))
-    return `No copy ${applied ? 'was' : 'would be'} settled`;
+  if (settleExitCode(result) !== 0) return `No copy ${applied ? 'was' : 'would be'} settled`;
   if (result.measured === 0 && result.leftovers) return NOT_COMPARED;
 
   // Copies in inventories are measured, but their overruns are not part of the result.

@@ -7,7 +7,6 @@ import { copyName } from '../../control-plane/copy-key.js';
 import type { Advised } from '../../engine/runtime/problem.js';
 import type { CopyResult } from '../../operations/settle/copy-result.js';
 import type { SettleResult } from '../../operations/settle/settle.js';
-import { settleExitCodes } from '../../operations/settle/settle-exit.js';
 import { offer, type Candidate } from '../../policy/commands/candidate.js';
 import { hasOption, type CommandCall } from '../../policy/commands/command-call.js';
 import { diagnosisAfterCall, planOutFor } from '../../policy/commands/diagnose-call.js';
@@ -266,7 +265,9 @@ function nextCursor({ remaining, isLast, nextAfter }: SettleResult): string | nu
 /** Whether a system error has interrupted the changes. `confirmAndRun` then says how to resume. */
 function mustResume(result: SettleResult): boolean {
   const hasWritten = result.run !== undefined || changingCopies(result).length > 0;
-  return result.applied && hasWritten && settleExitCodes(result).includes(3);
+  const hasFailed =
+    result.summary.failed > 0 || result.errors.some(({ exitCode }) => exitCode === 3);
+  return result.applied && hasWritten && hasFailed;
 }
 
 function pendingChanges(result: SettleResult, view: SettleView): Candidate[] {

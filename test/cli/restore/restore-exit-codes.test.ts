@@ -1,7 +1,7 @@
 import { appendFileSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { settleExitCodes } from '../../../src/operations/settle/settle-exit.js';
+import { settleExitCode } from '../../../src/operations/settle/settle-exit.js';
 import type { CopyResult } from '../../../src/operations/settle/copy-result.js';
 import type { SettleResult } from '../../../src/operations/settle/settle.js';
 import { malachi } from '../../helpers/cli/cli.js';
@@ -88,7 +88,7 @@ describe('settle', () => {
     ['refused', 4],
     ['stale', 4],
   ] as const)('maps the outcome %s to exit code %i', (outcome, code) => {
-    expect(Math.max(...settleExitCodes(answer(outcome)))).toBe(code);
+    expect(settleExitCode(answer(outcome))).toBe(code);
   });
 });
 

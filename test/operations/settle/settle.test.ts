@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { settleExitCodes } from '../../../src/operations/settle/settle-exit.js';
+import { settleExitCode } from '../../../src/operations/settle/settle-exit.js';
 import {
   settleLocalNodes,
   type SettleListener,
@@ -55,7 +55,7 @@ describe('a run over several nodes', () => {
       if (replica === 'malachi@n1') expect([outcome, error?.code]).toEqual(['failed', 'EROFS']);
       else expect(error).toBeNull();
     }
-    expect(Math.max(...settleExitCodes(answer))).toBe(3);
+    expect(settleExitCode(answer)).toBe(3);
     expect(readTree(join(cluster, 'n1'))).toEqual(before);
   });
 
