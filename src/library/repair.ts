@@ -4,12 +4,7 @@ import { CurrentRun } from '../engine/quarantine/current-run.js';
 import { libraryRunRecord } from '../engine/quarantine/run-record.js';
 import { withoutAdvice } from '../engine/runtime/problem.js';
 import { InvalidInputError } from '../errors.js';
-import {
-  countCopies,
-  exitCodesOf,
-  countRepaired,
-  type RepairResult,
-} from '../operations/repair/repair-result.js';
+import { type RepairResult } from '../operations/repair/repair-result.js';
 import type { RepairRequest } from '../operations/repair/repair-request.js';
 import { legalHoldText } from '../policy/metadata/staleness.js';
 import {
@@ -27,6 +22,8 @@ import {
   type TargetOptions,
 } from './cluster-options.js';
 import { undoOverrides } from './undo-overrides.js';
+import { exitCodeOf, highest, worstOf } from '../basics/weights.js';
+import { REPAIR_WEIGHTS, repairedSegmentWeights } from '../operations/repair/repair-exit.js';
 
 /** The options of `malachi repair`, with the same defaults. */
 export interface RepairOptions extends ClusterOptions, TargetOptions {
@@ -171,11 +168,7 @@ function requestOf(options: Options): RepairRequest {
   };
 }
 
-function isDone({ segments, summary, errors }: RepairResult, isApplied: boolean): boolean {
-  return (
-    errors.length === 0 &&
-    countCopies(summary) > summary.skipped &&
-    (isApplied || countRepaired(summary) === 0) &&
-    segments.flatMap(exitCodesOf).every((code) => code === 0)
-  );
+function isDone({ segments, ...end }: RepairResult, isApplied: boolean): boolean {
+  const ofSegments = worstOf(segments, repairedSegmentWeights(isApplied));
+  return highest(ofSegments, exitCodeOf(end, REPAIR_WEIGHTS)) === 0;
 }

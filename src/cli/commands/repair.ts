@@ -1,12 +1,7 @@
 import { ONLY_STOPPED_NODES } from '../../basics/stop-advice.js';
 import type { DonorArchives } from '../../engine/donors/donor-archives.js';
 import { InvalidInputError } from '../../errors.js';
-import {
-  countCopies,
-  exitCodesOf,
-  countRepaired,
-  hasRepairs,
-} from '../../operations/repair/repair-result.js';
+import { countRepaired } from '../../operations/repair/repair-result.js';
 import { count } from '../../output/words.js';
 import { streamedResult } from '../print-result.js';
 import { listenerFor } from '../change-warnings.js';
@@ -21,6 +16,8 @@ import { integerParser, parseOffset } from '../options/parsers.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import { startRun } from '../quarantine/start-run.js';
 import type { Preview } from '../../engine/commit/preview.js';
+import { exitCodeOf } from '../../basics/weights.js';
+import { REPAIR_WEIGHTS, repairedSegmentWeights } from '../../operations/repair/repair-exit.js';
 
 const OPTIONS = {
   ...applyOptions('change the copies'),
@@ -185,10 +182,7 @@ async function repairWith(
         head: { applied: writes(apply) },
         list: 'segments',
         page: (view) => Promise.resolve(new RepairPage({ ...view, applied: writes(apply) })),
-        exitCodes: (segment) => [
-          ...exitCodesOf(segment),
-          !writes(apply) && hasRepairs(segment) ? 1 : 0,
-        ],
+        exitCodes: (segment) => [exitCodeOf(segment, repairedSegmentWeights(writes(apply)))],
       }),
     changes: ({ summary }) => countRepaired(summary),
     question: (copies, { summary }) => {
@@ -198,8 +192,7 @@ async function repairWith(
           : '';
       return `${ONLY_STOPPED_NODES}\n${loss}Repair ${count(copies, 'copy', 'copies')} (${describeBackup(options)})?`;
     },
-    // A run that assessed no copies must not report success.
-    exitCodes: ({ summary }) => [countCopies(summary) === summary.skipped ? 1 : 0],
+    exitCodes: (end) => [exitCodeOf(end, REPAIR_WEIGHTS)],
   });
 }
 

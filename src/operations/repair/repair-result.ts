@@ -1,7 +1,6 @@
 import type { Prediction } from '../../engine/commit/forecast.js';
 import type { ConsumerGap } from '../../policy/segment/model/consumer-gap.js';
 import { countsOf } from '../../basics/lists.js';
-import type { ExitCode } from '../../errors.js';
 import type { CopyReason } from '../../policy/segment/assess/copy-reason.js';
 import type { Taken } from '../../policy/segment/repair/layout.js';
 import type { NodeRepairCount } from '../../policy/segment/repair/repair-limit.js';
@@ -96,41 +95,6 @@ export function countRepaired({ mended, healed, spliced, filled }: RepairEnd['su
   return mended + healed + spliced + filled;
 }
 
-export function hasRepairs({ copies }: RepairedSegment): boolean {
-  const outcomes = copies.map(({ outcome }) => outcome);
-  return countRepaired(countsOf(REPAIR_OUTCOMES, outcomes)) > 0;
-}
-
 export function countCopies(summary: RepairEnd['summary']): number {
   return Object.values(summary).reduce((sum, copies) => sum + copies, 0);
-}
-
-const CODE_OF: Readonly<Record<RepairOutcome, ExitCode>> = {
-  whole: 0,
-  mended: 0,
-  healed: 0,
-  spliced: 0,
-  filled: 0,
-  short: 1,
-  incomplete: 1,
-  conflict: 1,
-  unsettled: 1,
-  skipped: 0,
-  refused: 4,
-  failed: 3,
-  stale: 4,
-};
-
-export function exitCodesOf(segment: RepairedSegment): ExitCode[] {
-  const codes = segment.copies.map(({ outcome, error }) => error?.exitCode ?? CODE_OF[outcome]);
-  return isInSync(segment) && !segment.consumerGroups ? codes : [...codes, 1];
-}
-
-/**
- * Whether the copies of an active segment have the same length. Lengths can differ if a replica was
- * unavailable, because each copy is then repaired independently.
- */
-function isInSync({ control, absent, copies }: RepairedSegment): boolean {
-  if (control?.state !== 'active' || absent.length === 0) return true;
-  return new Set(copies.flatMap(({ records }) => records ?? [])).size < 2;
 }

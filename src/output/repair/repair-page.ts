@@ -5,7 +5,6 @@ import { safeText } from '../../basics/safe-text.js';
 import { copyName } from '../../control-plane/copy-key.js';
 import type { InterruptedRepair } from '../../engine/repair/repair-task.js';
 import {
-  exitCodesOf,
   type RepairedCopy,
   type RepairedSegment,
   type RepairEnd,
@@ -41,6 +40,11 @@ import {
 } from './repair-findings.js';
 import { nextSteps, remarksOf, verdictOf, type RepairTally } from './repair-summary.js';
 import { subtractFromRange, subtractRanges } from '../../basics/offset-ranges.js';
+import { exitCodeOf } from '../../basics/weights.js';
+import { repairedSegmentWeights } from '../../operations/repair/repair-exit.js';
+
+/** A segment is unresolved if it still has a finding after the repair. */
+const AFTER_REPAIR = repairedSegmentWeights(true);
 
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
@@ -76,7 +80,7 @@ export class RepairPage {
   item(segment: RepairedSegment): string {
     const { applied, style } = this.#run;
     this.#tally.segments++;
-    if (exitCodesOf(segment).some((code) => code > 0)) this.#tally.unresolvedSegments++;
+    if (exitCodeOf(segment, AFTER_REPAIR) > 0) this.#tally.unresolvedSegments++;
     const node = nodeToPrefer(segment);
     if (node !== null) this.#tally.preferences.push({ segment: segment.segment, node });
     for (const conflict of segment.conflicts)
