@@ -10,6 +10,8 @@ import { HOST_OPTIONS } from '../options/hosts.js';
 import { CLUSTER_OPTIONS } from '../options/nodes.js';
 import { isRemote } from '../../operations/cluster/cluster.js';
 import type { StateSources } from '../../engine/cluster/cluster-state.js';
+import { exitCodeOf } from '../../basics/weights.js';
+import { COMPARISON_WEIGHTS } from '../../operations/compare/compare-exit.js';
 
 const OPTIONS = {
   ...CLUSTER_OPTIONS,
@@ -75,7 +77,8 @@ async function printComparison(
 ): Promise<void> {
   const { compareCluster } = await import('../../operations/compare/compare.js');
   const { NO_STATE, readClusterState } = await import('../../engine/cluster/cluster-state.js');
-  const { isSound } = await import('../../operations/compare/compared-segment.js');
+  const { COMPARED_SEGMENT_WEIGHTS, failsComparison } =
+    await import('../../policy/segment/model/compare-weights.js');
   const { nodes, inventories, ignoreFormat, copies, onlyFindings } = options;
   const state =
     options.metadata.length > 0 ? readClusterState(context.disk, options, nodes) : NO_STATE;
@@ -106,13 +109,12 @@ async function printComparison(
       };
       return new ComparisonPage(detail, call, style);
     },
-    isShown: (segment) =>
-      !onlyFindings || segment.notSupplied.length + segment.stray.length > 0 || !isSound(segment),
-    exitCodes: (segment) => [isSound(segment) && segment.notSupplied.length === 0 ? 0 : 1],
+    isShown: (segment) => !onlyFindings || segment.stray.length > 0 || failsComparison(segment),
+    exitCodes: (segment) => [exitCodeOf(segment, COMPARED_SEGMENT_WEIGHTS)],
   });
   const end = await printResult(context, options, result);
   if (!end) return;
-  if (!end.summary.passed) context.raise(1);
+  context.raise(exitCodeOf(end, COMPARISON_WEIGHTS));
   warnOfEmptyLogDirs(context, options.cluster);
   warnOfMixedClusters(context, nodes);
   if (snapshot) await warnOfUnknownNodes(context, snapshot, end.unknownNodes);

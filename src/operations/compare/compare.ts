@@ -77,6 +77,7 @@ import {
 } from '../../policy/metadata/deleted-topics.js';
 import { newerMetadataProblems } from '../../engine/raft/raft-sources.js';
 import type { ClusterState } from '../../engine/cluster/cluster-state.js';
+import { failsComparison } from '../../policy/segment/model/compare-weights.js';
 
 /** A range to export, with the receiving node's log directory (`null` if unknown). */
 export type PlacedPiece = SegmentExport & { readonly logRoot: string | null };
@@ -177,7 +178,7 @@ export async function* compareCluster(
     { ...options, segments },
     runner,
   ))
-    if (!isSound(compared) || compared.notSupplied.length > 0) hidden.push(compared.segment);
+    if (failsComparison(compared)) hidden.push(compared.segment);
   const summary = { ...end.summary, passed: hidden.length === 0 };
   // A comparison prints no commands for its errors, and other results embed it.
   return withoutAdvice({ ...end, summary, errors: hiddenFindingProblems(hidden, state) });

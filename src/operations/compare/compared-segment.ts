@@ -2,7 +2,6 @@ import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import {
   segmentVerdictOf,
   nodesOffSeal,
-  passes,
   type ControlFacts,
   type ComparedSegment,
 } from '../../policy/segment/model/compare-verdict.js';
@@ -15,6 +14,7 @@ import {
 } from '../../policy/overruns/seal-standing.js';
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
 import type { CopyAtSeal } from '../../policy/overruns/copy-at-seal.js';
+import { failsComparison } from '../../policy/segment/model/compare-weights.js';
 
 export interface SegmentFindings extends Pick<
   ComparedSegment,
@@ -28,10 +28,9 @@ export interface SegmentFindings extends Pick<
   readonly readings: ReadonlyMap<string, CopyReading>;
 }
 
-/** Whether the given copies agree with each other and with the seal, and have no gaps. */
-export function isSound({ verdict, offSeal, copies, seal }: ComparedSegment): boolean {
-  const hasGaps = [...copies.values()].some(({ gaps }) => gaps.length > 0);
-  return passes(verdict) && offSeal.length === 0 && !hasGaps && !seal?.goodAfterSettle.length;
+/** Whether the given copies pass the comparison, whatever the other replicas contain. */
+export function isSound(segment: ComparedSegment): boolean {
+  return !failsComparison({ ...segment, notSupplied: [] });
 }
 
 export function comparedSegment(findings: SegmentFindings): ComparedSegment {

@@ -3,16 +3,11 @@ import {
   COMPARE_VERDICTS,
   contentOf,
   fileLayout,
-  passes,
   type CompareVerdict,
   type ComparedSegment,
 } from './compare-verdict.js';
 import type { CopyHolding } from './copy-holding.js';
-
-export type TalliedSegment = Pick<
-  ComparedSegment,
-  'copies' | 'verdict' | 'unlisted' | 'offSeal' | 'notSupplied' | 'seal'
->;
+import { failsComparison } from './compare-weights.js';
 
 export interface CompareSummary {
   readonly segments: number;
@@ -46,7 +41,8 @@ export class ComparisonTally {
     this.#hasMetadata = hasMetadata;
   }
 
-  add({ copies, verdict, unlisted, offSeal, notSupplied, seal }: TalliedSegment): void {
+  add(segment: ComparedSegment): void {
+    const { copies, verdict, unlisted, offSeal } = segment;
     const holdings = [...copies.values()];
     this.#segments++;
     this.#verdicts[verdict]++;
@@ -55,7 +51,7 @@ export class ComparisonTally {
       this.#sameFiles &&= allEqual(holdings, fileLayout);
       this.#sameContent &&= allEqual(holdings, contentOf);
     }
-    this.#agree &&= passes(verdict) && notSupplied.length === 0 && !seal?.goodAfterSettle.length;
+    this.#agree &&= !failsComparison(segment);
     this.#mismatch ||= offSeal.length > 0 || (unlisted && verdict !== 'benign');
     for (const { gaps } of holdings) this.#gaps += gaps.length;
   }
@@ -70,7 +66,7 @@ export class ComparisonTally {
     const wordFor = (isSame: boolean): 'same' | 'differs' | null =>
       this.#compared === 0 ? null : isSame ? 'same' : 'differs';
     const control = !this.#hasMetadata ? 'unavailable' : this.#mismatch ? 'mismatch' : 'ok';
-    const isSound = this.#agree && this.#gaps === 0 && this.#compared > 0;
+    const isSound = this.#agree && this.#compared > 0;
     return {
       segments: this.#segments,
       wholeFile: wordFor(this.#sameFiles),

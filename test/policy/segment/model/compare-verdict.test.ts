@@ -189,6 +189,10 @@ describe('the summary', () => {
         offSeal: nodesOffSeal(one),
         notSupplied,
         seal: null,
+        segment: 'a-r0-s0',
+        stray: [],
+        differs: [],
+        unfinished: new Map(),
       });
     }
     return tally.summary(complete);
