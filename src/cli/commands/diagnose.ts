@@ -30,6 +30,8 @@ import { parseRename } from '../../policy/raft/merge/rename-nodes.js';
 import { unlessInterrupted } from '../../operations/apply/unless-interrupted.js';
 import type { GivenOption } from '../../policy/commands/command-call.js';
 import { inputsOf } from '../../policy/commands/next-calls.js';
+import { exitCodeOf } from '../../basics/weights.js';
+import { DIAGNOSIS_WEIGHTS } from '../../operations/diagnose/diagnosis-exit.js';
 
 const OPTIONS = {
   planOut: textOption('--plan-out <file>', 'write a repair plan for malachi apply'),
@@ -218,7 +220,7 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
       ...(options.planOut !== null && { fields: { plan: null } }),
     }),
   });
-  if (!diagnosis.summary.isHealthy) context.raise(1);
+  context.raise(exitCodeOf(diagnosis, DIAGNOSIS_WEIGHTS));
   warnOfEmptyLogDirs(context, options.cluster);
   // Text output has these warnings in its result.
   if (options.json) sealWarnings(diagnosis).forEach(context.output.warn);
