@@ -17,6 +17,8 @@ import { requireOneOnStdout, withNewFile } from '../output-file.js';
 import { packageVersion } from '../../disk/package-files.js';
 import { isRemote, localNodes } from '../../operations/cluster/cluster.js';
 import { inputsOf } from '../../policy/commands/next-calls.js';
+import { exitCodeOf } from '../../basics/weights.js';
+import { REPORT_WEIGHTS } from '../../operations/report/report-exit.js';
 
 const OPTIONS = {
   out: textOption('--out <file>', 'output file, or - for stdout'),
@@ -94,8 +96,7 @@ async function runReport(context: Context, options: Options): Promise<void> {
   const result = await (!isRemote(options.cluster)
     ? reportLocally()
     : (await import('../remote/diagnose.js')).withHostInventories(context, request, reportOn));
-  const { summary, errors } = result.diagnosis;
-  if (!summary.isHealthy) context.raise(1);
+  context.raise(exitCodeOf(result, REPORT_WEIGHTS));
 
   const chunks = async (): Promise<Iterable<string>> => {
     if (options.format === 'html') {
@@ -127,7 +128,7 @@ async function runReport(context: Context, options: Options): Promise<void> {
     await writeChunks(output, await chunks());
   }
   warnOfEmptyLogDirs(context, options.cluster);
-  reportProblems(context, errors);
+  reportProblems(context, result.diagnosis.errors);
 }
 
 function checkOptions({ out, format, json, force }: Options): void {
