@@ -12,6 +12,8 @@ import { isRemote } from '../../operations/cluster/cluster.js';
 import type { DiagnoseRequest } from '../../operations/diagnose/survey.js';
 import { inputsOf } from '../../policy/commands/next-calls.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
+import { exitCodeOf } from '../../basics/weights.js';
+import { REPORT_WEIGHTS } from '../../operations/report/report-exit.js';
 
 const OPTIONS = { ...CLUSTER_OPTIONS, ...HOST_OPTIONS, ...RUNNER_OPTIONS };
 type Options = CommandOptions<typeof OPTIONS>;
@@ -96,7 +98,7 @@ async function explainSegment(context: Context, options: Options, name: string):
       `${name}: expected a segment that exists on one of the given nodes`,
     );
   }
-  if (!diagnosis.summary.isHealthy) context.raise(1);
+  context.raise(exitCodeOf(result, REPORT_WEIGHTS));
   const { diagnosisDocument } = await import('../../output/diagnosis/diagnosis-document.js');
   const { renderSegmentDetails } = await import('../../output/diagnosis/segment-details.js');
   const { withoutStop } = await import('../../policy/advice/steps/segment-advice.js');
