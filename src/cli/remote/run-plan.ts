@@ -28,6 +28,8 @@ import { startRun } from '../quarantine/start-run.js';
 import { controllerOf, hasExplicitMetadata } from './controller.js';
 import { diagnosisAfter } from '../../operations/apply/run-commands.js';
 import type { PlanRun } from '../../operations/apply/plan-run.js';
+import { exitCodeOf } from '../../basics/weights.js';
+import { PLAN_RUN_WEIGHTS } from '../../operations/apply/plan-run-exit.js';
 
 export interface PlanRunOptions extends ApplyOptions, HostOptions, ProgressOptions {
   readonly cluster: Cluster;
@@ -106,7 +108,7 @@ export async function runPlanCommand(
     question: (_, result) => questionAbout(result, goal),
   });
   if (run && options.json) warnOfUnkeptRecords(context.output.warn, run.removed ?? [], run.applied);
-  if (run?.diagnosis?.summary.isHealthy === false) context.raise(1);
+  if (run) context.raise(exitCodeOf(run, PLAN_RUN_WEIGHTS));
 }
 
 function questionAbout(preview: PlanRun, goal: 'apply' | 'undo'): string {
