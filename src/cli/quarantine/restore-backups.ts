@@ -33,6 +33,8 @@ import { hostQuarantines } from './host-quarantines.js';
 import { newerRunProblem } from './newer-run-advice.js';
 import { restoreScope, type RestoreScope } from './restore-scope.js';
 import { startRun } from './start-run.js';
+import { exitCodeOf } from '../../basics/weights.js';
+import { RESTORE_WEIGHTS } from '../../operations/restore/restore-exit.js';
 
 interface RestoreOptions extends ApplyOptions, PlaceOptions {
   readonly nodes: readonly NodeRoot[];
@@ -84,6 +86,7 @@ export async function restoreBackups(
     changes: (one) =>
       one.results.filter(({ files }) => files.length > 0).length + Number(lacksBackup(one)),
     question: (_, preview) => `${ONLY_STOPPED_NODES}\n${questionAbout(preview)}`,
+    exitCodes: (end) => [exitCodeOf(end, RESTORE_WEIGHTS)],
   });
   if (!result) return;
 
