@@ -14,6 +14,8 @@ import { hostQuarantines, namesNodes } from './host-quarantines.js';
 import { parseSeconds } from '../options/parsers.js';
 import { completeResult, printResult, reportProblems } from '../print-result.js';
 import type { Preview } from '../../engine/commit/preview.js';
+import { exitCodeOf } from '../../basics/weights.js';
+import { PRUNE_WEIGHTS, RUN_LIST_WEIGHTS } from '../../operations/quarantine/quarantine-exit.js';
 
 const OPTIONS = {
   olderThanSeconds: parsedOption(
@@ -108,6 +110,7 @@ async function runList(
     : listRuns(context.disk, directory, options));
   await printResult(context, options, completeResult(list, renderRunList, documentOf('list')));
   reportProblems(context, list.errors);
+  context.raise(exitCodeOf(list, RUN_LIST_WEIGHTS));
 }
 
 async function runPrune(
@@ -131,5 +134,6 @@ async function runPrune(
       completeResult(await run(apply, preview), renderPruning, documentOf('prune')),
     changes: ({ pruned, partlyPruned }) => pruned.length + partlyPruned.length,
     question: (entries) => `Permanently delete ${count(entries, 'entry', 'entries')}?`,
+    exitCodes: (end) => [exitCodeOf(end, PRUNE_WEIGHTS)],
   });
 }
