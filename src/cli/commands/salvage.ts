@@ -16,6 +16,8 @@ import {
 } from '../options/kinds.js';
 import { parseOffset } from '../options/parsers.js';
 import { requireOneOnStdout, withNewFile } from '../output-file.js';
+import { exitCodeOf } from '../../basics/weights.js';
+import { SALVAGE_WEIGHTS } from '../../operations/salvage/salvage-exit.js';
 
 const OPTIONS = {
   ...PROGRESS_OPTIONS,
@@ -78,7 +80,6 @@ export const salvageCommand: CommandSpec<typeof OPTIONS> = {
 
 async function runSalvage(context: Context, options: Options, path: string): Promise<void> {
   const { resolveSalvageInput } = await import('../../operations/salvage/salvage-input.js');
-  const { hasSalvageFinding } = await import('../../operations/salvage/ledger.js');
   const { gapLine } = await import('../../output/gap-text.js');
   const { placementWarnings, renderSalvage } = await import('../../output/pages/salvage.js');
   const { disk, output } = context;
@@ -86,9 +87,7 @@ async function runSalvage(context: Context, options: Options, path: string): Pro
   const toStdout = out === '-';
   checkOptions(options);
   const result = await writeRecords(context, options, resolveSalvageInput(disk, path, options));
-  if (hasSalvageFinding(result, options) || (result.gaps.length > 0 && options.to === null)) {
-    context.raise(1);
-  }
+  context.raise(exitCodeOf(result, SALVAGE_WEIGHTS));
   if (output.readerGone) return context.markUnfinished();
 
   if (toStdout) {

@@ -141,12 +141,3 @@ export class SalvageLedger {
 function list<T>(findings: T[], finding: T): void {
   if (findings.length < MAX_LISTED) findings.push(finding);
 }
-
-/**
- * Whether records were missing or bit-corrected. Corruption and out-of-sequence frames also count,
- * unless the range has an end offset.
- */
-export function hasSalvageFinding(findings: SalvageFindings, range: OffsetFilter): boolean {
-  if (findings.missing.offsets > 0n || findings.healed.count > 0) return true;
-  return range.to === null && findings.damaged.count + findings.outOfSequence.count > 0;
-}
