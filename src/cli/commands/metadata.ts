@@ -23,6 +23,11 @@ import { RA_DIRS } from '../options/nodes.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
 import { resolverOf } from '../resolver.js';
 import { DEFAULT_HOST_TIMEOUT_SECONDS } from '../../policy/commands/plan-defaults.js';
+import { exitCodeOf } from '../../basics/weights.js';
+import {
+  NODE_METADATA_WEIGHTS,
+  RAFT_METADATA_WEIGHTS,
+} from '../../operations/metadata/metadata-exit.js';
 
 /** Time limit per response, generous enough for a large cluster on a slow link. A longer `--timeout` replaces it. */
 const RESPONSE_TIMEOUT_MS = 600_000;
@@ -146,8 +151,7 @@ async function readFromRaft(context: Context, options: Options): Promise<void> {
     ...options,
     onInterrupt: context.onInterrupt,
   });
-  const isMinority = result.groups.some(({ hasMajority }) => !hasMajority);
-  if (result.uncertainties.length > 0 || isMinority) context.raise(1);
+  context.raise(exitCodeOf(result, RAFT_METADATA_WEIGHTS));
   await printResult(context, options, completeResult(result, renderRaftMetadata));
   reportProblems(context, result.errors);
 }
@@ -183,6 +187,7 @@ async function printSummary(
 ): Promise<void> {
   const { renderMetadata } = await import('../../output/metadata/metadata-page.js');
   await printResult(context, options, completeResult(result, renderMetadata));
+  context.raise(exitCodeOf(result, NODE_METADATA_WEIGHTS));
   reportProblems(context, result.errors);
 }
 
