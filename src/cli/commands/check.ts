@@ -19,6 +19,8 @@ import {
 import { parseSeconds } from '../options/parsers.js';
 import { shortenedErrors } from '../../output/error-list.js';
 import { shortenedLines } from '../../output/long-lists.js';
+import { exitCodeOf } from '../../basics/weights.js';
+import { CHECK_WEIGHTS } from '../../operations/check/check-exit.js';
 
 const OPTIONS = {
   ...PROGRESS_OPTIONS,
@@ -117,7 +119,7 @@ async function runCheck(
       update,
     },
   );
-  if (result.summary.failed > 0) context.raise(1);
+  context.raise(exitCodeOf(result, CHECK_WEIGHTS));
   await printResult(context, options, completeResult(result, renderCheck, checkDocument));
   const { cases, errors } = result;
   const titleOf = (name: string) => (options.json ? name : caseTitle(name, context.call));
