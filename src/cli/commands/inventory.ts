@@ -24,6 +24,8 @@ import { withNewFile } from '../output-file.js';
 import { maxRateOption, readerFor } from '../paced-reader.js';
 import { packageVersion } from '../../disk/package-files.js';
 import { foreignVolumeWarnings } from '../../engine/cluster/volumes.js';
+import { worstOf } from '../../basics/weights.js';
+import { exitCodeOfPart, NODE_INVENTORY_WEIGHTS } from '../../engine/inventory/inventory-exit.js';
 
 const OPTIONS = {
   nodes: NODES,
@@ -117,6 +119,7 @@ async function writeSizes(context: Context, options: Options, sink: ResultSink):
   const { cluster } = compareClusters(disk, nodes);
   await writeChunks(sink, jsonChunks('inventory', { takenAt, cluster, nodes: inventories }));
   for (const { errors } of inventories) reportProblems(context, errors);
+  context.raise(worstOf(inventories, NODE_INVENTORY_WEIGHTS));
 }
 
 async function writeRecords(context: Context, options: Options, sink: ResultSink): Promise<void> {
@@ -151,6 +154,7 @@ async function writeRecords(context: Context, options: Options, sink: ResultSink
       reportProblems(context, part.copy.errors);
     }
     if (part.kind === 'node_end') reportProblems(context, part.errors);
+    context.raise(exitCodeOfPart(part));
     if (sink.readerGone) return context.markUnfinished();
   }
   await writer.write(page.end());
