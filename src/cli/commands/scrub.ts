@@ -1,5 +1,5 @@
 import { dirname, resolve } from 'node:path';
-import { InvalidInputError, StorageError, type ExitCode } from '../../errors.js';
+import { InvalidInputError, StorageError } from '../../errors.js';
 import type { ScrubResult } from '../../operations/scrub/scrub-result.js';
 import { LEAST_RATE } from '../../policy/scrub/rate-limiter.js';
 import { renderJson } from '../../json/json-output.js';
@@ -18,6 +18,8 @@ import {
 import { METADATA, NODES, requireNodes } from '../options/nodes.js';
 import { parseBytes, parseSeconds } from '../options/parsers.js';
 import { packageVersion } from '../../disk/package-files.js';
+import { exitCodeOf } from '../../basics/weights.js';
+import { SCRUB_WEIGHTS } from '../../operations/scrub/scrub-exit.js';
 
 const OPTIONS = {
   nodes: NODES,
@@ -159,7 +161,7 @@ async function runScrub(context: Context, options: Options): Promise<void> {
     release();
     if (hasFailed) end(3);
   }
-  for (const code of exitCodes(run.result())) context.raise(code);
+  context.raise(exitCodeOf(run.result(), SCRUB_WEIGHTS));
   const result = end(context.exitCode);
 
   warnOfEmptyLogDirs(context, options.cluster);
@@ -204,11 +206,3 @@ async function rendererFor(
 
 /** Exit code of a process terminated by SIGTERM. */
 const TERMINATED = 143;
-
-function exitCodes({ errors, summary, nodes, state }: ScrubResult): ExitCode[] {
-  const isSuspect =
-    summary.open > 0 ||
-    state.keptAside !== null ||
-    nodes.some(({ filesKnown }) => filesKnown === 0);
-  return [...errors.map(({ exitCode }) => exitCode), isSuspect ? 1 : 0];
-}
