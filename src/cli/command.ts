@@ -1,6 +1,8 @@
 import { Argument, Help, Option, type Command } from 'commander';
 import { addClusterOption, type ClusterCommand } from './cluster-file.js';
 import type { Cluster } from '../operations/cluster/cluster.js';
+import { highest } from '../basics/weights.js';
+import type { ExitCode } from '../errors.js';
 import type { Context } from './context.js';
 import { guideText, type Guide } from './guide.js';
 import {
@@ -48,13 +50,16 @@ export interface CommandSpec<Table extends OptionTable = OptionTable> extends Gu
    * such a command among the fixtures, and any other command in a temporary copy.
    */
   readonly readOnly?: { readonly outputs: readonly Option[] };
-  /** @param operand the first positional argument; an array if the argument is variadic. */
+  /**
+   * @param operand the first positional argument; an array if the argument is variadic.
+   * @returns the exit code that the weights of the result give. A failure to produce a result is thrown.
+   */
   run(
     context: Context,
     options: CommandOptions<Table>,
     operand: unknown,
     program: Command,
-  ): Promise<void>;
+  ): Promise<ExitCode>;
 }
 
 const LOCAL_TARGET =
@@ -72,10 +77,13 @@ export class MalachiCommand extends UsageCommand implements ClusterCommand {
   readonly reachesHosts: boolean;
   readonly readsOnlyRaft: boolean;
   readonly takesPaths: boolean;
+  readonly takesPlan: boolean;
   readonly readOnly: CommandSpec['readOnly'];
   readonly targets: () => string[];
   readonly hasPaths: () => boolean;
   readonly plan: () => Promise<PlanContents | undefined>;
+  /** `null` until the command has run. */
+  exitCode: ExitCode | null = null;
 
   constructor(name: string, spec: CommandSpec, context: Context, program: Command) {
     super(name);
@@ -83,6 +91,7 @@ export class MalachiCommand extends UsageCommand implements ClusterCommand {
     this.reachesHosts = spec.reachesHosts === true;
     this.readsOnlyRaft = spec.readsOnlyRaft === true;
     this.takesPaths = spec.takesPaths === true;
+    this.takesPlan = spec.takesPlan === true;
     this.readOnly = spec.readOnly;
     this.configureHelp({ optionDescription: describeOption });
     this.summary(spec.summary).description(spec.description);
@@ -120,14 +129,14 @@ export class MalachiCommand extends UsageCommand implements ClusterCommand {
     this.addHelpText('after', () => guideText(spec, this.createHelp()));
     this.action(async (operand: unknown) => {
       boundHeap();
-      const { cluster, values } = await resolveInputs(context, this);
+      const { cluster, values, exitCode } = await resolveInputs(context, this);
       const options = {
         ...readOptions(spec.options, values),
         cluster,
         replays: cluster.replays,
         warn: context.output.warn,
       };
-      await spec.run(context, options, operand, program);
+      this.exitCode = highest(exitCode, await spec.run(context, options, operand, program));
     });
   }
 }

@@ -3,7 +3,7 @@ import { DATA_LOSS } from '../basics/next-command.js';
 import type { Prediction } from '../engine/commit/forecast.js';
 import type { Preview } from '../engine/commit/preview.js';
 import type { CurrentRun } from '../engine/quarantine/current-run.js';
-import { RefusedError, type ExitCode } from '../errors.js';
+import { RefusedError } from '../errors.js';
 import { isRemote, type Cluster } from '../operations/cluster/cluster.js';
 import { BufferedResult } from '../output/result-writer.js';
 import { renderCommand } from '../policy/commands/command-call.js';
@@ -16,9 +16,10 @@ import type { OutputOptions } from './options/common.js';
 import type { ClusterOptions } from './options/nodes.js';
 import {
   printResult,
-  reportProblemsAndRefusals,
+  printProblemsAndRefusals,
   viewOf,
   type Printable,
+  type Printed,
   type WithProblems,
 } from './print-result.js';
 
@@ -49,8 +50,6 @@ interface PreviewableRun<End> {
   readonly errorsBesideText?: (result: End) => WithProblems['errors'];
   /** The likely targets of the replicas that were not read, for a refusal that they can clear. */
   readonly peers?: () => GuessedTargets | undefined;
-  /** Exit codes in addition to those for errors and for a dry run with pending changes. */
-  readonly exitCodes?: (result: End) => readonly ExitCode[];
 }
 
 /** Empty if no dry run preceded the changes. */
@@ -65,7 +64,6 @@ interface Confirmation {
  * Runs a command that modifies files and prints its result. With `--apply` on a terminal, first
  * shows a dry run and asks for confirmation, unless `--yes` is given.
  *
- * @returns the summary, or `null` if the reader closed the pipe during a dry run.
  * @throws RefusedError `EDECLINED` if the user declines; `EWANTSYES` if `--no-quarantine` is used
  *   with neither a terminal nor `--yes`.
  */
@@ -73,7 +71,7 @@ export async function confirmAndRun<End extends WithProblems & Prediction>(
   context: Context,
   options: RunOptions,
   command: PreviewableRun<End>,
-): Promise<End | null> {
+): Promise<Printed<End>> {
   warnOfQuarantine(context, options, command);
 
   const needsConfirmation = options.apply && !options.yes;
@@ -82,20 +80,19 @@ export async function confirmAndRun<End extends WithProblems & Prediction>(
   // Buffer the output so that a slow or closed pipe cannot stall the changes.
   const { writes = options.apply } = command;
   const buffer = writes ? new BufferedResult() : undefined;
-  const end = await runCommand(context, options, command, { ...confirmation, buffer });
-  if (end && command.exitCodes) context.raise(...command.exitCodes(end));
-
-  if (end && needsResumeAdvice(context, options, command, end)) await buffer?.result(RESUME);
+  const printed = await runCommand(context, options, command, { ...confirmation, buffer });
+  if (needsResumeAdvice(options, command, printed)) await buffer?.result(RESUME);
   await buffer?.writeTo(context.output);
-  if (!end) return null;
 
-  if (!writes && command.changes(end) > 0) context.raise(1);
+  const { end } = printed;
+  if (!end) return printed;
+
   if (end.predictedRefusal)
     context.output.note(`--apply would fail with this error: ${end.predictedRefusal.message}.`);
 
   const errorsToPrint = options.json ? undefined : command.errorsBesideText?.(end);
-  await reportProblemsAndRefusals(context, options, end.errors, errorsToPrint, command.peers?.());
-  return end;
+  await printProblemsAndRefusals(context, options, errorsToPrint ?? end.errors, command.peers?.());
+  return printed;
 }
 
 /** Warns if the backups would be less durable than the logs. */
@@ -123,7 +120,7 @@ async function runCommand<End>(
   options: RunOptions,
   command: PreviewableRun<End>,
   { preview, text, buffer }: Confirmation & { readonly buffer: BufferedResult | undefined },
-): Promise<End | null> {
+): Promise<Printed<End>> {
   const noteUndo = (): void => {
     const run = command.currentRun?.result().run;
     if (run) context.output.note('To undo the changes so far:', renderCommand(run.undo));
@@ -134,9 +131,9 @@ async function runCommand<End>(
   const previewText = process.stdout.isTTY ? text : undefined;
   try {
     const printable = await command.run(options.apply, preview);
-    const end = await printResult(context, { ...options, previewText }, printable, buffer);
+    const printed = await printResult(context, { ...options, previewText }, printable, buffer);
     cancelWarning?.();
-    return end;
+    return printed;
   } catch (error) {
     noteUndo();
     throw error;
@@ -145,14 +142,13 @@ async function runCommand<End>(
 
 /** Whether a system error may have left the changes incomplete, and the result does not say so itself. */
 function needsResumeAdvice<End extends WithProblems>(
-  context: Context,
   options: RunOptions,
   command: PreviewableRun<End>,
-  end: End,
+  { end, exitCode }: Printed<End>,
 ): boolean {
-  if (!options.apply || options.json || command.printsResume) return false;
+  if (!end || !options.apply || options.json || command.printsResume) return false;
 
-  const hasFailed = context.exitCode === 3 || end.errors.some(({ exitCode }) => exitCode === 3);
+  const hasFailed = exitCode === 3 || end.errors.some((error) => error.exitCode === 3);
   return hasFailed && mayHaveWritten(end, options, command);
 }
 
@@ -190,7 +186,7 @@ async function confirm<End>(
   const sink = new BufferedResult();
   const form = { ...(await viewOf(context, options, terminal)), willPrompt: true };
   const print = await command.run(false, preview);
-  const end = await print({ sink, form, raise: () => undefined });
+  const { end } = await print({ sink, form });
   if (end === null || command.changes(end) === 0) return { preview };
 
   const text = await textOf(sink);

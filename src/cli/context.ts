@@ -1,7 +1,7 @@
 import { defaultJobs } from '../basics/default-jobs.js';
 import { isStdinPath, STDIN_PATHS } from '../basics/paths.js';
 import type { Disk, FileStat } from '../disk/disk.js';
-import { isStorageError, orNull, type ExitCode } from '../errors.js';
+import { isStorageError, orNull } from '../errors.js';
 import { autoRunner } from '../engine/runtime/auto-runner.js';
 import type { JobRunner } from '../engine/runtime/jobs.js';
 import type { Progress } from '../engine/runtime/progress.js';
@@ -21,7 +21,7 @@ export function statOf(disk: Disk, path: string): FileStat | null {
   return orNull(() => disk.stat(path), isStorageError);
 }
 
-/** State of one invocation: disk, output, exit code, progress line and interrupt handlers. */
+/** State of one invocation: disk, output, progress line and interrupt handlers. */
 export class Context {
   disk: Disk;
   readonly output: Output;
@@ -30,7 +30,6 @@ export class Context {
   /** The command line before its piped inputs were given file names. */
   originalCall: CommandCall | undefined;
   readonly #cleanUps: (() => void)[] = [];
-  #exitCode: ExitCode = 0;
   #progress: ProgressLine | undefined;
   readonly #bufferedPipes = new Map<string, string>();
 
@@ -57,23 +56,6 @@ export class Context {
   /** Whether a document came through a pipe. */
   isPipe(path: string): boolean {
     return this.#bufferedPipes.has(path);
-  }
-
-  /** The process exits with the largest code that applies. */
-  raise(...codes: readonly ExitCode[]): void {
-    for (const code of codes) if (code > this.#exitCode) this.#exitCode = code;
-  }
-
-  /**
-   * Ends a scan whose reader has closed the pipe. The rest was not examined, so exit code 0 would be a false all-clear.
-   * A finding keeps its exit code.
-   */
-  markUnfinished(): void {
-    if (this.#exitCode === 0) this.raise(3);
-  }
-
-  get exitCode(): ExitCode {
-    return this.#exitCode;
   }
 
   /** Registers a cleanup handler for interrupts. Returns a function that unregisters it. */

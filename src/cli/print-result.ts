@@ -8,6 +8,7 @@ import type { GuessedTargets } from '../policy/advice/next/missing-nodes.js';
 import type { Context } from './context.js';
 import type { QuarantineOptions } from './options/changing.js';
 import type { OutputOptions } from './options/common.js';
+import { exitCodeOf, highest, type Weights } from '../basics/weights.js';
 
 /** An error that affects one item of a result. */
 interface ItemProblem extends Advised {
@@ -25,11 +26,16 @@ interface PrintTarget {
   readonly sink: ResultSink;
   /** The text view or, for `--json`, the command name that identifies the schema. */
   readonly form: RunView | string;
-  readonly raise: (codes: readonly ExitCode[]) => void;
 }
 
-/** Prints a result. Resolves to its summary, or to `null` if the reader closed the pipe early. */
-export type Printable<End> = (audience: PrintTarget) => Promise<End | null>;
+export interface Printed<End> {
+  /** The result, or the summary of a stream. `null` if the reader closed the pipe before the stream ended. */
+  readonly end: End | null;
+  readonly exitCode: ExitCode;
+}
+
+/** Prints a result, and weighs it. */
+export type Printable<End> = (audience: PrintTarget) => Promise<Printed<End>>;
 
 /**
  * Wraps a result that is complete before printing starts.
@@ -38,6 +44,7 @@ export type Printable<End> = (audience: PrintTarget) => Promise<End | null>;
  */
 export function completeResult<Result extends object>(
   result: Result,
+  weights: Weights<NoInfer<Result>>,
   render: (result: Result, view: RunView) => string,
   documentOf: (result: Result) => object = () => result,
 ): Printable<Result> {
@@ -47,8 +54,16 @@ export function completeResult<Result extends object>(
         ? renderJson(form, withoutAdvice(documentOf(result)))
         : render(result, form),
     );
-    return result;
+    return { end: result, exitCode: exitCodeOf(result, weights) };
   };
+}
+
+/**
+ * The exit code of a scan whose reader has closed the pipe. The rest was not examined, so 0 would be a false
+ * all-clear. A finding keeps its exit code.
+ */
+export function exitCodeIfUnfinished(codeSoFar: ExitCode): ExitCode {
+  return codeSoFar === 0 ? 3 : codeSoFar;
 }
 
 interface StreamLayout<Item, End> {
@@ -57,32 +72,32 @@ interface StreamLayout<Item, End> {
   readonly list: string;
   readonly page: (view: RunView) => Promise<Page<Item, End>>;
   readonly isShown?: (item: Item) => boolean;
-  /** Raised at once, so that a finding counts even if the reader closes the pipe before the summary. */
-  readonly exitCodes?: (item: Item) => readonly ExitCode[];
+  readonly weights: { readonly item: Weights<NoInfer<Item>>; readonly end: Weights<NoInfer<End>> };
 }
 
 /** Prints items as they are produced, with backpressure. Stops if the reader closes the pipe. */
 export function streamedResult<Item extends object, End extends object>(
   stream: AnswerStream<Item, End>,
-  { head = {}, list, page: textPage, isShown = () => true, exitCodes }: StreamLayout<Item, End>,
+  { head = {}, list, page: textPage, isShown = () => true, weights }: StreamLayout<Item, End>,
 ): Printable<End> {
-  return async ({ sink, form, raise }) => {
+  return async ({ sink, form }) => {
     const page: Page<Item, End> =
       typeof form === 'string' ? new JsonPage(form, head, list) : await textPage(form);
     const writer = new ResultWriter(sink);
+    let ofItems: ExitCode = 0;
     try {
       while (!sink.readerGone) {
         const { done, value } = await stream.next();
         if (done === true) {
           await writer.write(page.end(typeof form === 'string' ? withoutAdvice(value) : value));
           await writer.flush();
-          return value;
+          return { end: value, exitCode: highest(ofItems, exitCodeOf(value, weights.end)) };
         }
-        if (exitCodes) raise(exitCodes(value));
+        ofItems = highest(ofItems, exitCodeOf(value, weights.item));
         if (isShown(value)) await writer.write(page.item(value));
         else page.omit?.(value);
       }
-      return null;
+      return { end: null, exitCode: exitCodeIfUnfinished(ofItems) };
     } finally {
       await stream.return(undefined as never);
     }
@@ -97,11 +112,9 @@ export async function printResult<End>(
   options: ViewOptions,
   result: Printable<End>,
   sink: ResultSink = context.output,
-): Promise<End | null> {
+): Promise<Printed<End>> {
   const form = options.json ? context.call.name : await viewOf(context, options, process.stdout);
-  const end = await result({ sink, form, raise: (codes) => context.raise(...codes) });
-  if (end === null) context.markUnfinished();
-  return end;
+  return result({ sink, form });
 }
 
 export async function viewOf(
@@ -114,35 +127,24 @@ export async function viewOf(
   return { call: context.call, style, previewText, quarantineDisabled: hasQuarantine === false };
 }
 
-/**
- * Raises the exit code for every error, and prints each distinct one to stderr.
- *
- * @param errorsToPrint the errors to print, if the result already lists the others.
- */
-export function reportProblems(
-  context: Context,
-  problems: readonly ItemProblem[],
-  errorsToPrint = problems,
-): void {
-  for (const { exitCode = 0 } of problems) context.raise(exitCode);
-  const messages = new Set(errorsToPrint.map(({ message }) => message));
+/** Prints each distinct error to stderr. */
+export function printProblems(context: Context, problems: readonly ItemProblem[]): void {
+  const messages = new Set(problems.map(({ message }) => message));
   for (const message of messages) context.output.error(message);
 }
 
-/** Like `reportProblems`, for a command that the write gate can refuse. With `--json`, each error stays one message. */
-export async function reportProblemsAndRefusals(
+/** Like `printProblems`, for a command that the write gate can refuse. With `--json`, each error stays one message. */
+export async function printProblemsAndRefusals(
   context: Context,
   options: OutputOptions,
   problems: readonly ItemProblem[],
-  errorsToPrint = problems,
   peers?: GuessedTargets,
 ): Promise<void> {
-  const refusals = options.json ? [] : errorsToPrint.flatMap((problem) => problem.advice ?? []);
-  if (refusals.length === 0) return reportProblems(context, problems, errorsToPrint);
-  reportProblems(
+  const refusals = options.json ? [] : problems.flatMap((problem) => problem.advice ?? []);
+  if (refusals.length === 0) return printProblems(context, problems);
+  printProblems(
     context,
-    problems,
-    errorsToPrint.filter((problem) => !problem.advice),
+    problems.filter((problem) => !problem.advice),
   );
   const { renderRefusals } = await import('../output/refusal-text.js');
   context.output.errorPage(

@@ -1,6 +1,6 @@
 import type { EventEmitter } from 'node:events';
 import { CommanderError, type Command } from 'commander';
-import { InvalidInputError } from '../errors.js';
+import { InvalidInputError, type ExitCode } from '../errors.js';
 import { nearest } from '../basics/nearest.js';
 import { safeText } from '../basics/safe-text.js';
 import { commandGroups, commandTable, HELP_GROUP, hiddenCommands } from './command-table.js';
@@ -27,6 +27,22 @@ Commands that change a log directory are dry runs until you add --apply.`;
 
 /** Commands that need every other command to be loaded. */
 const NEEDS_ALL_COMMANDS = ['help', 'completion', 'check'];
+
+/**
+ * Parses a command line, and runs its command.
+ *
+ * @throws MalachiError if the command has no result; CommanderError after the help, the version or a usage error.
+ */
+export async function runProgram(context: Context, argv: readonly string[]): Promise<ExitCode> {
+  const program = await buildProgram(context, argv);
+  await program.parseAsync(argv, { from: 'user' });
+
+  for (const command of program.commands)
+    if (command instanceof MalachiCommand && command.exitCode !== null) return command.exitCode;
+
+  // Only `help` has no result.
+  return 0;
+}
 
 /** Builds the program, loading only the command named in `argv` when possible. */
 export function buildProgram(context: Context, argv: readonly string[]): Promise<Command> {

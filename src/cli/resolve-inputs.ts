@@ -12,8 +12,9 @@ import { PROGRESS_OPTIONS } from './options/common.js';
 import { HOST_OPTIONS } from './options/hosts.js';
 import { readOptions } from './options/kinds.js';
 import { resolverOf } from './resolver.js';
-import { bindHostOptions } from '../policy/commands/command-call.js';
+import { bindHostOptions, type GivenOption } from '../policy/commands/command-call.js';
 import type { NodeRename } from '../policy/advice/plan/plan.js';
+import { findingIf } from '../basics/weights.js';
 
 /** The options that concern the cluster, by commander's attribute name. A command may lack any of them. */
 interface InputValues extends Readonly<Record<string, unknown>> {
@@ -30,7 +31,8 @@ interface InputValues extends Readonly<Record<string, unknown>> {
 /**
  * Also completes `context.call`, from which suggested commands take their inputs.
  *
- * @returns the cluster, and the command's option values with the cluster's nodes and metadata.
+ * @returns the cluster, the command's option values with the cluster's nodes and metadata, and the lowest exit code
+ *   that these inputs permit.
  */
 export async function resolveInputs(context: Context, command: ClusterCommand) {
   const targets = command.targets();
@@ -60,7 +62,16 @@ export async function resolveInputs(context: Context, command: ClusterCommand) {
   );
   const options = clusterInputs(context.call.options ?? [], cluster);
   context.call = bindHostOptions({ ...context.call, options });
-  return { cluster, values: { ...values, node: cluster.nodes, metadata: cluster.metadata } };
+  return {
+    cluster,
+    values: { ...values, node: cluster.nodes, metadata: cluster.metadata },
+    exitCode: findingIf(cluster.hasOnlyUnusedCopies === true && !canRefill(command, options)),
+  };
+}
+
+/** A command that reads no log file must not report success, unless a plan or a donor can refill the volumes. */
+function canRefill({ takesPlan }: ClusterCommand, options: readonly GivenOption[]): boolean {
+  return takesPlan || options.some(({ flag }) => flag === '--donor');
 }
 
 async function resolve(
@@ -87,7 +98,7 @@ async function resolve(
     );
   const { resolveCluster } = await import('../operations/cluster/resolve-cluster.js');
   const plan = targets.length > 0 ? await command.plan() : undefined;
-  const cluster = await resolveCluster(
+  return resolveCluster(
     resolverOf(context, readOptions({ ...HOST_OPTIONS, ...PROGRESS_OPTIONS }, values)),
     {
       given: named,
@@ -101,11 +112,6 @@ async function resolve(
       invents: values['salvageRaft'] === true,
     },
   );
-  // A command that reads no log file must not report success. A plan or a donor can refill the volumes.
-  const refills =
-    plan !== undefined || context.call.options?.some(({ flag }) => flag === '--donor');
-  if (cluster.hasOnlyUnusedCopies && !refills) context.raise(1);
-  return cluster;
 }
 
 /** The `ra_dirs` of a cluster file belong to its nodes, even if the command takes no metadata from there. */

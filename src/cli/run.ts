@@ -1,7 +1,7 @@
 /*
  * CLI entry point. Installs signal handlers, loads only the requested command and runs it with a
- * Context. Each command in commands/ validates its options, calls an operation and prints the
- * result. Thrown errors become a message on stderr, and the highest exit code raised wins.
+ * Context. Each command in commands/ validates its options, calls an operation, prints the
+ * result and returns its exit code. A thrown error becomes a message on stderr, and has an exit code of its own.
  */
 import type { CommanderError } from 'commander';
 import { nodeDisk } from '../disk/node-disk.js';
@@ -13,11 +13,13 @@ import {
   isStorageError,
   orNull,
   type RefusedError,
+  type ExitCode,
 } from '../errors.js';
 import { nextEventLoopTurn } from '../engine/runtime/event-loop.js';
 import { Output } from '../output/output.js';
 import { Context } from './context.js';
 import { asksForBuildFacts, asksForVersion } from './version-flags.js';
+import { highest } from '../basics/weights.js';
 
 const STDIO_DESCRIPTORS = [0, 1, 2];
 
@@ -32,18 +34,9 @@ export async function run(argv: readonly string[]): Promise<number> {
   const output = new Output(process.stdout, process.stderr);
   const context = new Context(nodeDisk, output);
   handleSignals(context);
-  const failure = await runAndReport(output, async () => {
-    if (asksForVersion(argv)) return output.result(`${packageVersion(nodeDisk)}\n`);
-    if (asksForBuildFacts(argv)) {
-      const { buildFacts } = await import('./build-facts.js');
-      return output.result(buildFacts(nodeDisk));
-    }
-    const { buildProgram } = await import('./program.js');
-    const { expandFileOptions } = await import('./documents.js');
-    const words = expandFileOptions(nodeDisk, argv);
-    const program = await buildProgram(context, words);
-    await program.parseAsync(words, { from: 'user' });
-  });
+  const { exitCode: ofCommand, failure } = await runAndReport(output, () =>
+    dispatch(context, argv),
+  );
   await context.agents?.close();
   if (failure && argv.includes('--json') && output.isEmpty) {
     const { renderJson } = await import('../json/json-output.js');
@@ -55,7 +48,9 @@ export async function run(argv: readonly string[]): Promise<number> {
     const style = await context.style({ color: false }, process.stdout);
     await output.result(renderNextCommands(failure.next, style));
   }
-  const outputFailure = await runAndReport(output, () => output.finish());
+  const { exitCode: ofOutput, failure: outputFailure } = await runAndReport(output, () =>
+    output.finish().then(() => 0),
+  );
   const fatal = failure ?? outputFailure;
   if (fatal && argv.includes('check')) {
     const { failJunitReport } = await import('./commands/check.js');
@@ -63,9 +58,24 @@ export async function run(argv: readonly string[]): Promise<number> {
   }
   // Yield once so that a signal received during synchronous work is handled before returning.
   await nextEventLoopTurn();
-  for (const error of [failure, outputFailure]) if (error) context.raise(error.exitCode);
-  if (!failure?.isCrash && !outputFailure?.isCrash) reportCompletion?.(context.exitCode);
-  return context.exitCode;
+  const exitCode = highest(ofCommand, ofOutput);
+  if (!failure?.isCrash && !outputFailure?.isCrash) reportCompletion?.(exitCode);
+  return exitCode;
+}
+
+async function dispatch(context: Context, argv: readonly string[]): Promise<ExitCode> {
+  if (asksForVersion(argv)) {
+    await context.output.result(`${packageVersion(nodeDisk)}\n`);
+    return 0;
+  }
+  if (asksForBuildFacts(argv)) {
+    const { buildFacts } = await import('./build-facts.js');
+    await context.output.result(buildFacts(nodeDisk));
+    return 0;
+  }
+  const { runProgram } = await import('./program.js');
+  const { expandFileOptions } = await import('./documents.js');
+  return runProgram(context, expandFileOptions(nodeDisk, argv));
 }
 
 /**
@@ -98,28 +108,35 @@ function closeStdio({ disk }: Context): void {
 type Failure = Pick<MalachiError, 'code' | 'message' | 'exitCode'> &
   Pick<RefusedError, 'next'> & { readonly isCrash?: true };
 
-/** Runs `work`. If it throws, prints the error and returns it. */
-async function runAndReport(output: Output, work: () => Promise<void>): Promise<Failure | null> {
+interface Outcome {
+  readonly exitCode: ExitCode;
+  readonly failure: Failure | null;
+}
+
+/** Runs `work`. If it throws, prints the error. */
+async function runAndReport(output: Output, work: () => Promise<ExitCode>): Promise<Outcome> {
   try {
-    await work();
-    return null;
+    return { exitCode: await work(), failure: null };
   } catch (error) {
-    if (isCommanderError(error)) {
-      const { withoutPrefix } = await import('./program.js');
-      // Commander has already printed the help, version or usage error.
-      return error.exitCode === 0
-        ? null
-        : {
-            code: 'EINVALID',
-            message: withoutPrefix(error.message).replaceAll('\n', ' '),
-            exitCode: 2,
-          };
-    }
-    if (!(error instanceof MalachiError)) return reportUnexpected(output, error);
-    for (const line of error instanceof MultipleErrors ? error.messages : [error.message])
-      output.error(line);
-    return error;
+    // Commander has already printed the help or the version.
+    if (isCommanderError(error) && error.exitCode === 0) return { exitCode: 0, failure: null };
+
+    const failure = await reportFailure(output, error);
+    return { exitCode: failure.exitCode, failure };
   }
+}
+
+async function reportFailure(output: Output, error: unknown): Promise<Failure> {
+  if (isCommanderError(error)) {
+    // Commander has already printed the usage error.
+    const { withoutPrefix } = await import('./program.js');
+    const message = withoutPrefix(error.message).replaceAll('\n', ' ');
+    return { code: 'EINVALID', message, exitCode: 2 };
+  }
+  if (!(error instanceof MalachiError)) return reportUnexpected(output, error);
+  for (const line of error instanceof MultipleErrors ? error.messages : [error.message])
+    output.error(line);
+  return error;
 }
 
 /** Checks the code instead of the class, so that `--version` does not need to load commander. */

@@ -2,7 +2,7 @@
 import { Writable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { Context } from '../../src/cli/context.js';
-import { buildProgram } from '../../src/cli/program.js';
+import { runProgram } from '../../src/cli/program.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import { Output } from '../../src/output/output.js';
 import { withoutProcesses } from '../helpers/disk/quiet-disk.js';
@@ -38,8 +38,8 @@ async function intoClosedPipe(words: readonly string[]) {
   });
   const output = new Output(closed as NodeJS.WriteStream, errors as NodeJS.WriteStream);
   const context = new Context(withoutProcesses(nodeDisk), output);
-  await (await buildProgram(context, words)).parseAsync(words, { from: 'user' });
-  return { exitCode: context.exitCode, stderr };
+  const exitCode = await runProgram(context, words);
+  return { exitCode, stderr };
 }
 
 test.each([

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Argument, type Command } from 'commander';
-import { printResult, reportProblems, completeResult } from '../print-result.js';
+import { printResult, printProblems, completeResult } from '../print-result.js';
 import { defaultJobs } from '../../basics/default-jobs.js';
 import { pathExists } from '../../disk/durable.js';
-import { isExpected, orNull } from '../../errors.js';
+import { isExpected, orNull, type ExitCode } from '../../errors.js';
 import type { CommandWrites } from '../../operations/check/case-file.js';
 import { MalachiCommand, type CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
@@ -19,7 +19,6 @@ import {
 import { parseSeconds } from '../options/parsers.js';
 import { shortenedErrors } from '../../output/error-list.js';
 import { shortenedLines } from '../../output/long-lists.js';
-import { exitCodeOf } from '../../basics/weights.js';
 import { CHECK_WEIGHTS } from '../../operations/check/check-exit.js';
 
 const OPTIONS = {
@@ -90,7 +89,7 @@ async function runCheck(
   options: Options,
   directories: string[],
   program: Command,
-): Promise<void> {
+): Promise<ExitCode> {
   const { check } = await import('../../operations/check/check.js');
   const { caseTitle, checkDocument, renderCheck } = await import('../../output/pages/check.js');
   const { spawnMalachi } = await import('../spawn-malachi.js');
@@ -119,8 +118,8 @@ async function runCheck(
       update,
     },
   );
-  context.raise(exitCodeOf(result, CHECK_WEIGHTS));
-  await printResult(context, options, completeResult(result, renderCheck, checkDocument));
+  const printable = completeResult(result, CHECK_WEIGHTS, renderCheck, checkDocument);
+  const { exitCode } = await printResult(context, options, printable);
   const { cases, errors } = result;
   const titleOf = (name: string) => (options.json ? name : caseTitle(name, context.call));
   const warnings = cases.flatMap(({ name, warning }) =>
@@ -128,8 +127,9 @@ async function runCheck(
   );
   for (const line of options.json ? warnings : shortenedLines(warnings, 'warnings'))
     context.output.error(line);
-  reportProblems(context, errors, options.json ? errors : shortenedErrors(errors));
+  printProblems(context, options.json ? errors : shortenedErrors(errors));
   if (junit !== null) writeJunit(disk, junit, renderJunit(result, directories.join(', ')));
+  return exitCode;
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { Problem } from '../../engine/runtime/problem.js';
-import { InvalidInputError } from '../../errors.js';
-import { reportProblems, printResult, streamedResult } from '../print-result.js';
+import { InvalidInputError, type ExitCode } from '../../errors.js';
+import { printProblems, printResult, streamedResult } from '../print-result.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { warnOfUnknownNodes, warnOfMixedClusters, warnOfEmptyLogDirs } from '../warnings.js';
@@ -10,7 +10,6 @@ import { HOST_OPTIONS } from '../options/hosts.js';
 import { CLUSTER_OPTIONS } from '../options/nodes.js';
 import { isRemote } from '../../operations/cluster/cluster.js';
 import type { StateSources } from '../../engine/cluster/cluster-state.js';
-import { exitCodeOf } from '../../basics/weights.js';
 import { COMPARISON_WEIGHTS } from '../../operations/compare/compare-exit.js';
 
 const OPTIONS = {
@@ -57,7 +56,7 @@ export const compareCommand: CommandSpec<typeof OPTIONS> = {
   run: runCompare,
 };
 
-async function runCompare(context: Context, options: Options): Promise<void> {
+async function runCompare(context: Context, options: Options): Promise<ExitCode> {
   if (options.nodes.length + options.inventories.length === 0) {
     throw new InvalidInputError(
       'compare: expected a --node NAME=LOG_DIR or an --inventory, found neither',
@@ -65,8 +64,11 @@ async function runCompare(context: Context, options: Options): Promise<void> {
   }
   if (!isRemote(options.cluster)) return printComparison(context, options, []);
   const { withHostSurvey } = await import('../remote/diagnose.js');
-  await withHostSurvey(context, options, ({ nodes, inventories = [], metadata, state }, failures) =>
-    printComparison(context, { ...options, nodes, inventories, metadata, state }, failures),
+  return withHostSurvey(
+    context,
+    options,
+    ({ nodes, inventories = [], metadata, state }, failures) =>
+      printComparison(context, { ...options, nodes, inventories, metadata, state }, failures),
   );
 }
 
@@ -74,7 +76,7 @@ async function printComparison(
   context: Context,
   options: Options & StateSources,
   hostErrors: readonly Problem[],
-): Promise<void> {
+): Promise<ExitCode> {
   const { compareCluster } = await import('../../operations/compare/compare.js');
   const { NO_STATE, readClusterState } = await import('../../engine/cluster/cluster-state.js');
   const { COMPARED_SEGMENT_WEIGHTS, failsComparison } =
@@ -110,13 +112,13 @@ async function printComparison(
       return new ComparisonPage(detail, call, style);
     },
     isShown: (segment) => !onlyFindings || segment.stray.length > 0 || failsComparison(segment),
-    exitCodes: (segment) => [exitCodeOf(segment, COMPARED_SEGMENT_WEIGHTS)],
+    weights: { item: COMPARED_SEGMENT_WEIGHTS, end: COMPARISON_WEIGHTS },
   });
-  const end = await printResult(context, options, result);
-  if (!end) return;
-  context.raise(exitCodeOf(end, COMPARISON_WEIGHTS));
+  const { end, exitCode } = await printResult(context, options, result);
+  if (!end) return exitCode;
   warnOfEmptyLogDirs(context, options.cluster);
   warnOfMixedClusters(context, nodes);
   if (snapshot) await warnOfUnknownNodes(context, snapshot, end.unknownNodes);
-  reportProblems(context, end.errors);
+  printProblems(context, end.errors);
+  return exitCode;
 }

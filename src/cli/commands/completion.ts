@@ -25,5 +25,6 @@ export const completionCommand: CommandSpec<typeof TEXT_OPTIONS> = {
   async run({ output }, _, shell: keyof typeof SCRIPTS, program) {
     const { completionModel } = await import('../completion/model.js');
     await output.result(SCRIPTS[shell](completionModel(program)));
+    return 0;
   },
 };

@@ -1,7 +1,7 @@
 import { sealWarnings } from '../../control-plane/lost-safeguards.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, type ExitCode } from '../../errors.js';
 import { DEFAULT_STAGING_GIB } from '../../policy/commands/plan-defaults.js';
-import { reportProblems, printResult, completeResult } from '../print-result.js';
+import { printProblems, printResult, completeResult } from '../print-result.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import type { DiagnosisWithPlan } from '../remote/diagnose.js';
@@ -30,7 +30,6 @@ import { parseRename } from '../../policy/raft/merge/rename-nodes.js';
 import { unlessInterrupted } from '../../operations/apply/unless-interrupted.js';
 import type { GivenOption } from '../../policy/commands/command-call.js';
 import { inputsOf } from '../../policy/commands/next-calls.js';
-import { exitCodeOf } from '../../basics/weights.js';
 import { DIAGNOSIS_WEIGHTS } from '../../operations/diagnose/diagnosis-exit.js';
 
 const OPTIONS = {
@@ -193,7 +192,7 @@ async function diagnoseCluster(
   return { diagnosis: withNextCommands(context, diagnosis, request) };
 }
 
-async function runDiagnose(context: Context, options: Options): Promise<void> {
+async function runDiagnose(context: Context, options: Options): Promise<ExitCode> {
   const [planOption] = inputsOf(context.call, PLAN_FLAGS);
   if (planOption && options.planOut === null)
     throw new InvalidInputError(`${planOption.flag}: requires --plan-out FILE`);
@@ -220,7 +219,6 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
       ...(options.planOut !== null && { fields: { plan: null } }),
     }),
   });
-  context.raise(exitCodeOf(diagnosis, DIAGNOSIS_WEIGHTS));
   warnOfEmptyLogDirs(context, options.cluster);
   // Text output has these warnings in its result.
   if (options.json) sealWarnings(diagnosis).forEach(context.output.warn);
@@ -229,10 +227,12 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
   const view = { copies, showsSteps, isFresh: isRemote(options.cluster), isFollowUp };
   const result = completeResult(
     diagnosis,
+    DIAGNOSIS_WEIGHTS,
     (_, { style }) => renderDiagnosis(diagnosis, view, style, renderPlan?.(style)),
     () => ({ ...diagnosisDocument(diagnosis), ...fields }),
   );
-  await printResult(context, options, result);
+  const { exitCode } = await printResult(context, options, result);
   const { errorsBesidePage } = await import('../../output/diagnosis/remarks.js');
-  reportProblems(context, diagnosis.errors, options.json ? undefined : errorsBesidePage(diagnosis));
+  printProblems(context, options.json ? diagnosis.errors : errorsBesidePage(diagnosis));
+  return exitCode;
 }

@@ -1,9 +1,9 @@
 import { Argument } from 'commander';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, type ExitCode } from '../../errors.js';
 import type { DumpEnd } from '../../operations/dump/dump.js';
 import { recordFilterOf } from '../../operations/dump/record-filter.js';
 import { ResultWriter } from '../../output/result-writer.js';
-import { reportProblems } from '../print-result.js';
+import { printProblems } from '../print-result.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
@@ -108,7 +108,7 @@ interface RecordSource {
   dump(write: (records: DumpedRecords) => Promise<boolean>): Promise<DumpEnd | null>;
 }
 
-async function runDump(context: Context, options: Options, paths: string[]): Promise<void> {
+async function runDump(context: Context, options: Options, paths: string[]): Promise<ExitCode> {
   requirePaths('dump', paths, options.nodes);
   checkTimeRange(context, options);
   const pages = await import('../../output/pages/dump.js');
@@ -131,11 +131,11 @@ async function runDump(context: Context, options: Options, paths: string[]): Pro
     for (const chunk of renderer.records(records)) if (writer.add(chunk)) await writer.flush();
     return !output.readerGone;
   });
-  if (!dump) return;
+  // A reader that closes the pipe, as `head` does, has received all the records that it wants.
+  if (!dump) return 0;
   const end = { ...dump, errors: [...problems, ...dump.errors] };
   await writer.write(renderer.end(end));
   await writer.flush();
-  context.raise(exitCodeOf(end, DUMP_WEIGHTS));
   const salvageDirectory = await context.salvageDirectory();
   for (const loss of end.lost) output.note(pages.describeSkipped(loss));
   for (const damage of end.damages) {
@@ -143,9 +143,10 @@ async function runDump(context: Context, options: Options, paths: string[]): Pro
     output.note(pages.nextAfterDamage(damage, salvageDirectory, source.onHost));
   }
   for (const gap of end.gaps) output.error(gapLine(gap));
-  reportProblems(context, end.errors);
+  printProblems(context, end.errors);
   for (const note of pages.scopeNotes(source.scope)) output.note(note);
   if (isSearch && source.hasFiles && pages.isIncomplete(end)) output.note(pages.INCOMPLETE_SEARCH);
+  return exitCodeOf(end, DUMP_WEIGHTS);
 }
 
 function checkTimeRange({ output }: Context, { since, until }: Options): void {

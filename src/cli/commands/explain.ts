@@ -1,9 +1,9 @@
 import { Argument } from 'commander';
 import { sealWarnings } from '../../control-plane/lost-safeguards.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, type ExitCode } from '../../errors.js';
 import { parseSegmentName } from '../../format/layout/names.js';
 import { nearest } from '../../basics/nearest.js';
-import { reportProblems, printResult, completeResult } from '../print-result.js';
+import { printProblems, printResult, completeResult } from '../print-result.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { RUNNER_OPTIONS } from '../options/common.js';
@@ -12,8 +12,9 @@ import { isRemote } from '../../operations/cluster/cluster.js';
 import type { DiagnoseRequest } from '../../operations/diagnose/survey.js';
 import { inputsOf } from '../../policy/commands/next-calls.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
-import { exitCodeOf } from '../../basics/weights.js';
 import { REPORT_WEIGHTS } from '../../operations/report/report-exit.js';
+import type { Explanation } from '../../policy/segment/findings/finding.js';
+import type { RunView } from '../../output/page.js';
 
 const OPTIONS = { ...CLUSTER_OPTIONS, ...HOST_OPTIONS, ...RUNNER_OPTIONS };
 type Options = CommandOptions<typeof OPTIONS>;
@@ -47,7 +48,7 @@ export const explainCommand: CommandSpec<typeof OPTIONS> = {
   run: runExplain,
 };
 
-async function runExplain(context: Context, options: Options): Promise<void> {
+async function runExplain(context: Context, options: Options): Promise<ExitCode> {
   const { operands: words = [] } = context.call;
   const word = words.join(' ');
   if (words.length === 1 && parseSegmentName(word)) return explainSegment(context, options, word);
@@ -55,12 +56,18 @@ async function runExplain(context: Context, options: Options): Promise<void> {
     await import('../../output/explanations/index.js');
   const { renderExplanation, renderTerms, termsDocument } =
     await import('../../output/pages/explain.js');
-  if (words.length === 0) {
-    const result = completeResult(explanations, renderTerms, (groups) =>
-      termsDocument(groups.flatMap(({ terms }) => terms)),
+  const printTerms = async (terms: readonly Explanation[], render: (view: RunView) => string) => {
+    const result = completeResult(
+      { terms },
+      { terms: 'informs' },
+      (_, view) => render(view),
+      () => termsDocument(terms),
     );
-    await printResult(context, options, result);
-    return;
+    return (await printResult(context, options, result)).exitCode;
+  };
+  if (words.length === 0) {
+    const terms = explanations.flatMap((group) => group.terms);
+    return printTerms(terms, (view) => renderTerms(explanations, view));
   }
   const term = findExplanation(word);
   if (!term) {
@@ -68,12 +75,11 @@ async function runExplain(context: Context, options: Options): Promise<void> {
     const hint = guess === null ? 'malachi explain lists the terms' : `did you mean ${guess}?`;
     throw new InvalidInputError(`unknown term '${word}' (${hint})`);
   }
-  const result = completeResult(term, renderExplanation, () => termsDocument([term]));
-  await printResult(context, options, result);
+  return printTerms([term], (view) => renderExplanation(term, view));
 }
 
 /** @throws InvalidInputError if no node is given, or no node has the segment. */
-async function explainSegment(context: Context, options: Options, name: string): Promise<void> {
+async function explainSegment(context: Context, options: Options, name: string): Promise<ExitCode> {
   if (options.nodes.length + options.inventories.length === 0) {
     throw new InvalidInputError(
       `${name}: expected a target, --cluster FILE or --node to locate the segment's copies`,
@@ -98,15 +104,15 @@ async function explainSegment(context: Context, options: Options, name: string):
       `${name}: expected a segment that exists on one of the given nodes`,
     );
   }
-  context.raise(exitCodeOf(result, REPORT_WEIGHTS));
   const { diagnosisDocument } = await import('../../output/diagnosis/diagnosis-document.js');
   const { renderSegmentDetails } = await import('../../output/diagnosis/segment-details.js');
   const { withoutStop } = await import('../../policy/advice/steps/segment-advice.js');
-  const story = completeResult(result, renderSegmentDetails, () =>
+  const story = completeResult(result, REPORT_WEIGHTS, renderSegmentDetails, () =>
     diagnosisDocument(withoutStop(diagnosis, inputs)),
   );
   // Text output has these warnings in its result.
   if (options.json) sealWarnings(diagnosis).forEach(context.output.warn);
-  await printResult(context, options, story);
-  reportProblems(context, diagnosis.errors);
+  const { exitCode } = await printResult(context, options, story);
+  printProblems(context, diagnosis.errors);
+  return exitCode;
 }

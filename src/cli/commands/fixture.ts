@@ -1,6 +1,6 @@
 import { Argument } from 'commander';
 import { sumOf } from '../../basics/lists.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, type ExitCode } from '../../errors.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { documentPath } from '../documents.js';
@@ -53,7 +53,11 @@ export const fixtureCommand: CommandSpec<typeof OPTIONS> = {
   run: runFixture,
 };
 
-async function runFixture(context: Context, options: Options, specPath?: string): Promise<void> {
+async function runFixture(
+  context: Context,
+  options: Options,
+  specPath?: string,
+): Promise<ExitCode> {
   if (options.example === (specPath !== undefined))
     throw new InvalidInputError('pass either a spec file or --example');
   const { EXAMPLE_SPEC } = await import('../../operations/fixture/example-spec.js');
@@ -72,5 +76,7 @@ async function runFixture(context: Context, options: Options, specPath?: string)
   const bytes = sumOf(files, (file) => file.bytes);
   const summary = { copies: spec.copies.length, files: files.length, bytes };
   const render = options.example ? renderExample : renderFixture;
-  await printResult(context, options, completeResult({ out, files, summary }, render));
+  const weights = { out: 'informs', files: 'informs', summary: 'informs' } as const;
+  const printable = completeResult({ out, files, summary }, weights, render);
+  return (await printResult(context, options, printable)).exitCode;
 }

@@ -1,5 +1,5 @@
 import { Argument } from 'commander';
-import { reportProblems, printResult, streamedResult } from '../print-result.js';
+import { printProblems, printResult, streamedResult } from '../print-result.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import {
@@ -15,7 +15,7 @@ import { flagOption } from '../options/kinds.js';
 import { lacksRaftState, surveyOperands } from '../path-notes.js';
 import { hasNodesFromClusterFile } from '../../policy/commands/command-call.js';
 import { shortenedErrors } from '../../output/error-list.js';
-import { exitCodeOf } from '../../basics/weights.js';
+import type { ExitCode } from '../../errors.js';
 
 const OPTIONS = {
   map: flagOption(
@@ -75,7 +75,7 @@ export const inspectCommand: CommandSpec<typeof OPTIONS> = {
   run: runInspect,
 };
 
-async function runInspect(context: Context, options: Options, paths: string[]): Promise<void> {
+async function runInspect(context: Context, options: Options, paths: string[]): Promise<ExitCode> {
   requirePaths('inspect', paths, options.nodes);
   const { FILE_WEIGHTS, INSPECTION_WEIGHTS, hasFinding } =
     await import('../../operations/inspect/inspect-exit.js');
@@ -92,15 +92,15 @@ async function runInspect(context: Context, options: Options, paths: string[]): 
       );
     },
     isShown: (file) => !options.onlyFindings || hasFinding(file),
-    exitCodes: (file) => [exitCodeOf(file, FILE_WEIGHTS)],
+    weights: { item: FILE_WEIGHTS, end: INSPECTION_WEIGHTS },
   });
-  const end = await printResult(context, options, result);
-  if (!end) return;
-  context.raise(exitCodeOf(end, INSPECTION_WEIGHTS));
+  const { end, exitCode } = await printResult(context, options, result);
+  if (!end) return exitCode;
 
   // The text has listed the unread folders.
   const unlisted = end.errors.filter(({ unreadFolder }) => !unreadFolder);
-  reportProblems(context, end.errors, options.json ? end.errors : shortenedErrors(unlisted));
+  printProblems(context, options.json ? end.errors : shortenedErrors(unlisted));
+  return exitCode;
 }
 
 async function startInspection(context: Context, options: Options, paths: readonly string[]) {

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { withFile } from '../../disk/file-source.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, type ExitCode } from '../../errors.js';
 import { readBytes } from '../../format/scan/byte-source.js';
 import { atRealRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { compareClusters } from '../../engine/cluster/one-cluster.js';
@@ -12,7 +12,7 @@ import {
 } from '../../policy/segment/model/digested-range.js';
 import { jsonChunks } from '../../json/json-output.js';
 import { ResultWriter, writeChunks, type ResultSink } from '../../output/result-writer.js';
-import { reportProblems } from '../print-result.js';
+import { printProblems, exitCodeIfUnfinished } from '../print-result.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { warnOfMixedClusters, warnOfEmptyLogDirs } from '../warnings.js';
@@ -24,7 +24,7 @@ import { withNewFile } from '../output-file.js';
 import { maxRateOption, readerFor } from '../paced-reader.js';
 import { packageVersion } from '../../disk/package-files.js';
 import { foreignVolumeWarnings } from '../../engine/cluster/volumes.js';
-import { worstOf } from '../../basics/weights.js';
+import { worstOf, highest } from '../../basics/weights.js';
 import { exitCodeOfPart, NODE_INVENTORY_WEIGHTS } from '../../engine/inventory/inventory-exit.js';
 
 const OPTIONS = {
@@ -74,15 +74,16 @@ export const inventoryCommand: CommandSpec<typeof OPTIONS> = {
   run: runInventory,
 };
 
-async function runInventory(context: Context, options: Options): Promise<void> {
+async function runInventory(context: Context, options: Options): Promise<ExitCode> {
   const { nodes, records, out } = options;
   requireNodes(nodes);
   const write = (sink: ResultSink) => (records ? writeRecords : writeSizes)(context, options, sink);
-  if (out === null) await write(context.output);
-  else await withNewFile(context, await validateOutputPath(context, out, nodes), write);
+  const place = out === null ? null : await validateOutputPath(context, out, nodes);
+  const exitCode = await (place ? withNewFile(context, place, write) : write(context.output));
   warnOfEmptyLogDirs(context, options.cluster);
   warnOfMixedClusters(context, nodes);
   for (const text of foreignVolumeWarnings(context.disk, nodes)) context.output.note(text);
+  return exitCode;
 }
 
 /** An inventory's schema name appears within this many bytes of the start of the file. */
@@ -102,7 +103,7 @@ async function validateOutputPath(
   return checkOutputPlace(disk, path, { logRoots, replace });
 }
 
-async function writeSizes(context: Context, options: Options, sink: ResultSink): Promise<void> {
+async function writeSizes(context: Context, options: Options, sink: ResultSink): Promise<ExitCode> {
   const { nodes, rangeRecords, maxRate, exact } = options;
   const values = {
     '--range-records': rangeRecords,
@@ -118,11 +119,15 @@ async function writeSizes(context: Context, options: Options, sink: ResultSink):
   const inventories = await takeInventory(disk, nodes, options, context.progress(options));
   const { cluster } = compareClusters(disk, nodes);
   await writeChunks(sink, jsonChunks('inventory', { takenAt, cluster, nodes: inventories }));
-  for (const { errors } of inventories) reportProblems(context, errors);
-  context.raise(worstOf(inventories, NODE_INVENTORY_WEIGHTS));
+  for (const { errors } of inventories) printProblems(context, errors);
+  return worstOf(inventories, NODE_INVENTORY_WEIGHTS);
 }
 
-async function writeRecords(context: Context, options: Options, sink: ResultSink): Promise<void> {
+async function writeRecords(
+  context: Context,
+  options: Options,
+  sink: ResultSink,
+): Promise<ExitCode> {
   const { takeRecords } = await import('../../engine/inventory/take-records.js');
   const { InventoryPage } = await import('../../engine/inventory/inventory-page.js');
   const { gapLine } = await import('../../output/gap-text.js');
@@ -141,6 +146,7 @@ async function writeRecords(context: Context, options: Options, sink: ResultSink
   const page = new InventoryPage();
   const writer = new ResultWriter(sink);
   let isStarted = false;
+  let exitCode: ExitCode = 0;
   for await (const part of parts) {
     if (!isStarted) {
       const { cluster } = compareClusters(disk, nodes);
@@ -151,12 +157,13 @@ async function writeRecords(context: Context, options: Options, sink: ResultSink
     await writer.write(page.part(part));
     if (part.kind === 'copy') {
       for (const gap of part.copy.log.gaps) output.note(gapLine(gap));
-      reportProblems(context, part.copy.errors);
+      printProblems(context, part.copy.errors);
     }
-    if (part.kind === 'node_end') reportProblems(context, part.errors);
-    context.raise(exitCodeOfPart(part));
-    if (sink.readerGone) return context.markUnfinished();
+    if (part.kind === 'node_end') printProblems(context, part.errors);
+    exitCode = highest(exitCode, exitCodeOfPart(part));
+    if (sink.readerGone) return exitCodeIfUnfinished(exitCode);
   }
   await writer.write(page.end());
   await writer.flush();
+  return exitCode;
 }

@@ -1,5 +1,5 @@
 import { sleep } from '../../basics/timer.js';
-import { InvalidInputError, MalachiError } from '../../errors.js';
+import { InvalidInputError, MalachiError, type ExitCode } from '../../errors.js';
 import type { Credentials } from '../../operations/metadata/access.js';
 import { LoginLimiter } from '../../operations/metadata/login-limiter.js';
 import { NodeUrl } from '../../operations/metadata/node-url.js';
@@ -13,7 +13,7 @@ import {
   ACCESS_OPTIONS,
 } from '../access/access.js';
 import { LoginRequiredError } from '../access/login-required.js';
-import { printResult, reportProblems, completeResult } from '../print-result.js';
+import { printResult, printProblems, completeResult } from '../print-result.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';
@@ -23,7 +23,6 @@ import { RA_DIRS } from '../options/nodes.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
 import { resolverOf } from '../resolver.js';
 import { DEFAULT_HOST_TIMEOUT_SECONDS } from '../../policy/commands/plan-defaults.js';
-import { exitCodeOf } from '../../basics/weights.js';
 import {
   NODE_METADATA_WEIGHTS,
   RAFT_METADATA_WEIGHTS,
@@ -119,7 +118,7 @@ function requireOneSource(options: Options): void {
     );
 }
 
-async function runMetadata(context: Context, options: Options): Promise<void> {
+async function runMetadata(context: Context, options: Options): Promise<ExitCode> {
   requireOneSource(options);
   if (options.out === '-') throw new InvalidInputError('--out: expected a file, found - (stdout)');
   if (options.url === null) return readFromRaft(context, options);
@@ -127,19 +126,19 @@ async function runMetadata(context: Context, options: Options): Promise<void> {
   const access = await readCredentials(context, options);
   const request = await createRequest(context, options, url, access);
   try {
-    if (options.every === null)
-      await printSummary(context, options, await fetchAndSave(context, options, request));
-    else await refreshPeriodically(context, options, request, options.every);
+    if (options.every !== null)
+      return await refreshPeriodically(context, options, request, options.every);
+    return await printSummary(context, options, await fetchAndSave(context, options, request));
   } catch (error) {
     if (!isLoginRequired(error, access)) throw error;
     const login = options.every === null ? await promptForLogin(context) : null;
     if (login === null) throw new LoginRequiredError(error, context.call, url.base);
     const result = await fetchAndSave(context, options, { ...request, access: login });
-    await printSummary(context, options, result);
+    return printSummary(context, options, result);
   }
 }
 
-async function readFromRaft(context: Context, options: Options): Promise<void> {
+async function readFromRaft(context: Context, options: Options): Promise<ExitCode> {
   if (options.every !== null) throw new InvalidInputError('--every: requires --url');
   const { gatherRaft } = await import('../../operations/hosts/gather-raft.js');
   const { saveRaftMetadata } = await import('../../operations/metadata/save-raft-metadata.js');
@@ -151,9 +150,10 @@ async function readFromRaft(context: Context, options: Options): Promise<void> {
     ...options,
     onInterrupt: context.onInterrupt,
   });
-  context.raise(exitCodeOf(result, RAFT_METADATA_WEIGHTS));
-  await printResult(context, options, completeResult(result, renderRaftMetadata));
-  reportProblems(context, result.errors);
+  const printable = completeResult(result, RAFT_METADATA_WEIGHTS, renderRaftMetadata);
+  const { exitCode } = await printResult(context, options, printable);
+  printProblems(context, result.errors);
+  return exitCode;
 }
 
 async function createRequest(
@@ -184,11 +184,12 @@ async function printSummary(
   context: Context,
   options: Options,
   result: MetadataResult,
-): Promise<void> {
+): Promise<ExitCode> {
   const { renderMetadata } = await import('../../output/metadata/metadata-page.js');
-  await printResult(context, options, completeResult(result, renderMetadata));
-  context.raise(exitCodeOf(result, NODE_METADATA_WEIGHTS));
-  reportProblems(context, result.errors);
+  const printable = completeResult(result, NODE_METADATA_WEIGHTS, renderMetadata);
+  const { exitCode } = await printResult(context, options, printable);
+  printProblems(context, result.errors);
+  return exitCode;
 }
 
 /** Logs every failure. To keep the log short, consecutive successes are logged only once. */
@@ -197,14 +198,16 @@ async function refreshPeriodically(
   options: Options,
   request: SaveRequest,
   everySeconds: number,
-): Promise<void> {
+): Promise<never> {
   if (options.json) {
     throw new InvalidInputError('--json: cannot be combined with --every');
   }
   const { refreshMetadata } = await import('../../operations/metadata/refresh-metadata.js');
   const schedule = { ...request, monotonicMs, everyMs: everySeconds * 1000 };
   let lastSucceeded = false;
-  for await (const refresh of refreshMetadata(context.disk, schedule, context.progress(options))) {
+  const refreshes = refreshMetadata(context.disk, schedule, context.progress(options));
+  for (;;) {
+    const { value: refresh } = await refreshes.next();
     if (refresh instanceof MalachiError) {
       context.output.error(refresh.message);
       lastSucceeded = false;

@@ -6,11 +6,11 @@ import { PROGRESS_OPTIONS } from '../options/common.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
 import { listOption, mainOptions } from '../options/kinds.js';
 import { OVERRUN_OPTIONS } from '../options/overrun.js';
-import { completeResult, printResult, reportProblemsAndRefusals } from '../print-result.js';
+import { completeResult, printResult, printProblemsAndRefusals } from '../print-result.js';
 import { resolverOf } from '../resolver.js';
 import { shortenedErrors } from '../../output/error-list.js';
-import { exitCodeOf } from '../../basics/weights.js';
 import { BATCH_WEIGHTS } from '../../operations/hosts/batch-exit.js';
+import type { ExitCode } from '../../errors.js';
 
 const OPTIONS = {
   ...OVERRUN_OPTIONS,
@@ -54,7 +54,7 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
   run: runPlanOverrun,
 };
 
-async function runPlanOverrun(context: Context, options: Options): Promise<void> {
+async function runPlanOverrun(context: Context, options: Options): Promise<ExitCode> {
   const { planLocalOrRemote } = await import('../../operations/hosts/overruns.js');
   const { renderOverrunPlan } = await import('../../output/pages/plan-overrun.js');
   const { suggestingSnapshot } = await import('../suggest-snapshot.js');
@@ -68,12 +68,11 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
   const planned = await suggestingSnapshot(context.disk, options.cluster, planning);
   const { result, running } = planned;
   const { errors, keepUp } = result;
-  context.raise(exitCodeOf(result, BATCH_WEIGHTS));
 
   // Text output has these warnings in its result.
   if (options.json) for (const warning of batchWarnings(result)) options.warn(warning);
   const peers = await missingTargets(context, options.cluster, result);
-  const printable = completeResult(result, (batch, view) =>
+  const printable = completeResult(result, BATCH_WEIGHTS, (batch, view) =>
     renderOverrunPlan(batch, {
       ...view,
       peers,
@@ -81,11 +80,12 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
       isRunning: running.has,
     }),
   );
-  await printResult(context, options, printable);
+  const { exitCode } = await printResult(context, options, printable);
 
   const errorsToPrint = options.json ? errors : shortenedErrors(errors);
-  await reportProblemsAndRefusals(context, options, errors, errorsToPrint, peers);
+  await printProblemsAndRefusals(context, options, errorsToPrint, peers);
   if (keepUp && !options.json) context.output.note(keepUpText(keepUp));
+  return exitCode;
 }
 
 function keepUpText(nodes: readonly string[]): string {

@@ -16,8 +16,8 @@ import { maxRateOption, readerFor } from '../paced-reader.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import { startRun } from '../quarantine/start-run.js';
 import { checkPathsToChange, lacksRaftState } from '../path-notes.js';
-import { exitCodeOf } from '../../basics/weights.js';
 import { RECOVERY_WEIGHTS, recoveredFileWeights } from '../../operations/recover/recover-exit.js';
+import type { ExitCode } from '../../errors.js';
 
 const OPTIONS = {
   ...applyOptions('change the files'),
@@ -68,7 +68,7 @@ export const recoverCommand: CommandSpec<typeof OPTIONS> = {
   run: runRecover,
 };
 
-async function runRecover(context: Context, options: Options, paths: string[]): Promise<void> {
+async function runRecover(context: Context, options: Options, paths: string[]): Promise<ExitCode> {
   const { recoverStream } = await import('../../operations/recover/recover.js');
   const { RecoveryPage } = await import('../../output/pages/recover.js');
   const currentRun = startRun(context, options.cluster, { paths });
@@ -85,7 +85,7 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
   };
   const lacksMetadata = lacksRaftState(checkPathsToChange(context, paths));
   const { disk, runner } = await readerFor(context, options);
-  await confirmAndRun(context, options, {
+  const { exitCode } = await confirmAndRun(context, options, {
     currentRun,
     logPaths: paths,
     run: (isApplied, preview) =>
@@ -101,7 +101,7 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
             ),
           isShown: ({ outcome, begun }) =>
             !options.onlyFindings || outcome !== 'none' || begun !== null,
-          exitCodes: (file) => [exitCodeOf(file, recoveredFileWeights(isApplied))],
+          weights: { item: recoveredFileWeights(isApplied), end: RECOVERY_WEIGHTS },
         },
       ),
     changes: ({ summary }) => summary.due,
@@ -110,6 +110,6 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
         records > 0 ? `DATA LOSS: ${count(records, 'intact record')} will be discarded.\n` : '';
       return `${ONLY_STOPPED_NODES}\n${loss}Recover ${count(files, 'file')} (${describeBackup(options)})?`;
     },
-    exitCodes: (end) => [exitCodeOf(end, RECOVERY_WEIGHTS)],
   });
+  return exitCode;
 }

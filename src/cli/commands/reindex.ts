@@ -9,8 +9,8 @@ import { parsedOption } from '../options/kinds.js';
 import { integerParser } from '../options/parsers.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import { checkPathsToChange, lacksRaftState } from '../path-notes.js';
-import { exitCodeOf } from '../../basics/weights.js';
 import { REINDEX_WEIGHTS } from '../../operations/reindex/reindex-exit.js';
+import type { ExitCode } from '../../errors.js';
 
 const OPTIONS = {
   ...applyOptions('write the indexes'),
@@ -51,7 +51,7 @@ export const reindexCommand: CommandSpec<typeof OPTIONS> = {
   run: runReindex,
 };
 
-async function runReindex(context: Context, options: Options, paths: string[]): Promise<void> {
+async function runReindex(context: Context, options: Options, paths: string[]): Promise<ExitCode> {
   const { reindex } = await import('../../operations/reindex/reindex.js');
   const { reindexQuestion, renderReindex } = await import('../../output/pages/reindex.js');
   const lacksMetadata = lacksRaftState(checkPathsToChange(context, paths));
@@ -63,15 +63,16 @@ async function runReindex(context: Context, options: Options, paths: string[]): 
     onInterrupt: context.onInterrupt,
     progress,
   };
-  await confirmAndRun(context, options, {
+  const { exitCode } = await confirmAndRun(context, options, {
     logPaths: paths,
     run: async (apply, preview) =>
       completeResult(
         await reindex(context.disk, paths, { ...request, apply, preview }),
+        REINDEX_WEIGHTS,
         (result, view) => renderReindex(result, { ...view, lacksMetadata }),
       ),
     changes: ({ summary }) => summary.rebuilt,
     question: (_, preview) => `${ONLY_STOPPED_NODES}\n${reindexQuestion(preview)}`,
-    exitCodes: (end) => [exitCodeOf(end, REINDEX_WEIGHTS)],
   });
+  return exitCode;
 }

@@ -1,6 +1,6 @@
 import { ONLY_STOPPED_NODES } from '../../basics/stop-advice.js';
 import type { DonorArchives } from '../../engine/donors/donor-archives.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, type ExitCode } from '../../errors.js';
 import { countRepaired } from '../../operations/repair/repair-result.js';
 import { count } from '../../output/words.js';
 import { streamedResult } from '../print-result.js';
@@ -16,7 +16,6 @@ import { integerParser, parseOffset } from '../options/parsers.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import { startRun } from '../quarantine/start-run.js';
 import type { Preview } from '../../engine/commit/preview.js';
-import { exitCodeOf } from '../../basics/weights.js';
 import { REPAIR_WEIGHTS, repairedSegmentWeights } from '../../operations/repair/repair-exit.js';
 
 const OPTIONS = {
@@ -119,13 +118,13 @@ export const repairCommand: CommandSpec<typeof OPTIONS> = {
   run: runRepair,
 };
 
-async function runRepair(context: Context, options: Options): Promise<void> {
+async function runRepair(context: Context, options: Options): Promise<ExitCode> {
   checkOptions(options);
   const { DonorArchives } = await import('../../engine/donors/donor-archives.js');
   // The preview and the confirmed run share one pass over each archive.
   const archives = new DonorArchives(context.disk, context.onInterrupt);
   try {
-    await repairWith(context, options, archives);
+    return await repairWith(context, options, archives);
   } finally {
     archives.close();
   }
@@ -135,7 +134,7 @@ async function repairWith(
   context: Context,
   options: Options,
   archives: DonorArchives,
-): Promise<void> {
+): Promise<ExitCode> {
   const { repairStream } = await import('../../operations/repair/repair.js');
   const { RepairPage } = await import('../../output/repair/repair-page.js');
   const { healBits, splice, fillLost } = options;
@@ -174,7 +173,7 @@ async function repairWith(
     warnOfEmptyLogDirs(context, options.cluster);
     return end;
   }
-  await confirmAndRun(context, options, {
+  const { exitCode } = await confirmAndRun(context, options, {
     currentRun,
     writes: writes(options.apply),
     run: (apply, preview) =>
@@ -182,7 +181,7 @@ async function repairWith(
         head: { applied: writes(apply) },
         list: 'segments',
         page: (view) => Promise.resolve(new RepairPage({ ...view, applied: writes(apply) })),
-        exitCodes: (segment) => [exitCodeOf(segment, repairedSegmentWeights(writes(apply)))],
+        weights: { item: repairedSegmentWeights(writes(apply)), end: REPAIR_WEIGHTS },
       }),
     changes: ({ summary }) => countRepaired(summary),
     question: (copies, { summary }) => {
@@ -192,8 +191,8 @@ async function repairWith(
           : '';
       return `${ONLY_STOPPED_NODES}\n${loss}Repair ${count(copies, 'copy', 'copies')} (${describeBackup(options)})?`;
     },
-    exitCodes: (end) => [exitCodeOf(end, REPAIR_WEIGHTS)],
   });
+  return exitCode;
 }
 
 function checkOptions({ nodes, donors, segments, apply, out }: Options): void {

@@ -1,11 +1,11 @@
 import { pathExists } from '../../disk/durable.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, type ExitCode } from '../../errors.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import type { OutputPlace } from '../../engine/output-files/output-place.js';
 import type { DiagnoseRequest } from '../../operations/diagnose/survey.js';
 import { writeChunks } from '../../output/result-writer.js';
 import { safeText } from '../../basics/safe-text.js';
-import { reportProblems } from '../print-result.js';
+import { printProblems } from '../print-result.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { warnOfEmptyLogDirs } from '../warnings.js';
@@ -72,7 +72,7 @@ export const reportCommand: CommandSpec<typeof OPTIONS> = {
   run: runReport,
 };
 
-async function runReport(context: Context, options: Options): Promise<void> {
+async function runReport(context: Context, options: Options): Promise<ExitCode> {
   const { disk, output } = context;
   const { out, withRecords } = options;
   checkOptions(options);
@@ -96,7 +96,6 @@ async function runReport(context: Context, options: Options): Promise<void> {
   const result = await (!isRemote(options.cluster)
     ? reportLocally()
     : (await import('../remote/diagnose.js')).withHostInventories(context, request, reportOn));
-  context.raise(exitCodeOf(result, REPORT_WEIGHTS));
 
   const chunks = async (): Promise<Iterable<string>> => {
     if (options.format === 'html') {
@@ -128,7 +127,8 @@ async function runReport(context: Context, options: Options): Promise<void> {
     await writeChunks(output, await chunks());
   }
   warnOfEmptyLogDirs(context, options.cluster);
-  reportProblems(context, result.diagnosis.errors);
+  printProblems(context, result.diagnosis.errors);
+  return exitCodeOf(result, REPORT_WEIGHTS);
 }
 
 function checkOptions({ out, format, json, force }: Options): void {

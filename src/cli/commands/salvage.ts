@@ -1,9 +1,14 @@
 import { Argument } from 'commander';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, type ExitCode } from '../../errors.js';
 import type { Salvage } from '../../operations/salvage/salvage.js';
 import type { SalvageInput } from '../../operations/salvage/salvage-input.js';
 import type { ResultSink } from '../../output/result-writer.js';
-import { reportProblems, printResult, completeResult } from '../print-result.js';
+import {
+  printProblems,
+  printResult,
+  completeResult,
+  exitCodeIfUnfinished,
+} from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
@@ -78,7 +83,7 @@ export const salvageCommand: CommandSpec<typeof OPTIONS> = {
   run: runSalvage,
 };
 
-async function runSalvage(context: Context, options: Options, path: string): Promise<void> {
+async function runSalvage(context: Context, options: Options, path: string): Promise<ExitCode> {
   const { resolveSalvageInput } = await import('../../operations/salvage/salvage-input.js');
   const { gapLine } = await import('../../output/gap-text.js');
   const { placementWarnings, renderSalvage } = await import('../../output/pages/salvage.js');
@@ -87,22 +92,26 @@ async function runSalvage(context: Context, options: Options, path: string): Pro
   const toStdout = out === '-';
   checkOptions(options);
   const result = await writeRecords(context, options, resolveSalvageInput(disk, path, options));
-  context.raise(exitCodeOf(result, SALVAGE_WEIGHTS));
-  if (output.readerGone) return context.markUnfinished();
+  const exitCode = exitCodeOf(result, SALVAGE_WEIGHTS);
+  if (output.readerGone) return exitCodeIfUnfinished(exitCode);
 
   if (toStdout) {
     const style = await context.style({ color: false });
     for (const line of renderSalvage(result, null, style).trimEnd().split('\n')) output.note(line);
   } else {
-    const page = completeResult({ ...result, out, format }, (_, { style }) =>
-      renderSalvage(result, out, style),
+    const page = completeResult(
+      result,
+      SALVAGE_WEIGHTS,
+      (_, { style }) => renderSalvage(result, out, style),
+      () => ({ ...result, out, format }),
     );
     await printResult(context, options, page);
   }
   for (const gap of result.gaps) output.error(gapLine(gap));
-  reportProblems(context, result.errors);
-  if (toStdout || format !== 'log') return;
-  for (const line of placementWarnings(result, out)) output.note(line);
+  printProblems(context, result.errors);
+  if (!toStdout && format === 'log')
+    for (const line of placementWarnings(result, out)) output.note(line);
+  return exitCode;
 }
 
 function checkOptions({ out, json, format, from, to }: Options): void {

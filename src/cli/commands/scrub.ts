@@ -1,9 +1,9 @@
 import { dirname, resolve } from 'node:path';
-import { InvalidInputError, StorageError } from '../../errors.js';
+import { InvalidInputError, StorageError, type ExitCode } from '../../errors.js';
 import type { ScrubResult } from '../../operations/scrub/scrub-result.js';
 import { LEAST_RATE } from '../../policy/scrub/rate-limiter.js';
 import { renderJson } from '../../json/json-output.js';
-import { reportProblems } from '../print-result.js';
+import { printProblems } from '../print-result.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { warnOfUnknownNodes, warnOfEmptyLogDirs } from '../warnings.js';
@@ -18,7 +18,7 @@ import {
 import { METADATA, NODES, requireNodes } from '../options/nodes.js';
 import { parseBytes, parseSeconds } from '../options/parsers.js';
 import { packageVersion } from '../../disk/package-files.js';
-import { exitCodeOf } from '../../basics/weights.js';
+import { exitCodeOf, highest } from '../../basics/weights.js';
 import { SCRUB_WEIGHTS } from '../../operations/scrub/scrub-exit.js';
 
 const OPTIONS = {
@@ -103,7 +103,7 @@ export const scrubCommand: CommandSpec<typeof OPTIONS> = {
   run: runScrub,
 };
 
-async function runScrub(context: Context, options: Options): Promise<void> {
+async function runScrub(context: Context, options: Options): Promise<ExitCode> {
   const { disk, output } = context;
   const { nodes, statePath, metrics } = options;
   requireNodes(nodes);
@@ -128,29 +128,36 @@ async function runScrub(context: Context, options: Options): Promise<void> {
     clock: systemClock,
     progress: context.progress(options),
   });
-  /** Prints the result first, so that findings are reported even if no file can be written. */
-  const end = (exitCode: number): ScrubResult => {
+  /**
+   * Prints the result first, so that findings are reported even if no file can be written.
+   *
+   * @param codeIfAborted replaces the exit code of the result in the metrics.
+   */
+  const end = (codeIfAborted?: number) => {
     const result = run.result();
     void output.result(render(result));
-    let code = exitCode;
+    let exitCode = exitCodeOf(result, SCRUB_WEIGHTS);
     const attempt = (work: () => void, isMetrics: boolean): void => {
       try {
         work();
       } catch (error) {
         if (!(error instanceof StorageError)) throw error;
         output.error(isMetrics ? metricsText(error) : error.message);
-        context.raise(error.exitCode);
-        code = Math.max(code, error.exitCode);
+        exitCode = highest(exitCode, error.exitCode);
       }
     };
     attempt(() => run.close(), false);
-    if (metrics === null) return result;
+    if (metrics === null) return { result, exitCode };
     attempt(() => {
-      const view = { exitCode: code, version: packageVersion(disk), endedMs: Date.now() };
+      const view = {
+        exitCode: codeIfAborted ?? exitCode,
+        version: packageVersion(disk),
+        endedMs: Date.now(),
+      };
       const text = renderScrubMetrics(result, (name) => run.counters(name), view);
       writeMetrics(disk, metrics, text);
     }, true);
-    return result;
+    return { result, exitCode };
   };
   const release = context.onInterrupt(() => end(TERMINATED));
   let hasFailed = true;
@@ -161,8 +168,7 @@ async function runScrub(context: Context, options: Options): Promise<void> {
     release();
     if (hasFailed) end(3);
   }
-  context.raise(exitCodeOf(run.result(), SCRUB_WEIGHTS));
-  const result = end(context.exitCode);
+  const { result, exitCode } = end();
 
   warnOfEmptyLogDirs(context, options.cluster);
   const names = nodes.map(({ node }) => node);
@@ -172,7 +178,8 @@ async function runScrub(context: Context, options: Options): Promise<void> {
   for (const { node, root, filesKnown } of result.nodes) {
     if (filesKnown === 0) output.note(`${node}: no sealed file was found below ${root}`);
   }
-  reportProblems(context, result.errors);
+  printProblems(context, result.errors);
+  return exitCode;
 }
 
 function metricsText({ message, path }: StorageError): string {

@@ -1,8 +1,8 @@
 import { ONLY_STOPPED_NODES } from '../../basics/stop-advice.js';
 import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, type ExitCode } from '../../errors.js';
 import { isRemote } from '../../operations/cluster/cluster.js';
-import { settleExitCode } from '../../operations/settle/settle-exit.js';
+import { SETTLE_WEIGHTS } from '../../operations/settle/settle-exit.js';
 import { PLANNING_FLAGS } from '../../operations/settle/planning-flags.js';
 import { count } from '../../output/words.js';
 import { hasOption } from '../../policy/commands/command-call.js';
@@ -17,7 +17,7 @@ import { RUNNER_OPTIONS } from '../options/common.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
 import { flagOption, mainOptions, textOption } from '../options/kinds.js';
 import { OVERRUN_OPTIONS } from '../options/overrun.js';
-import { completeResult, reportProblems } from '../print-result.js';
+import { completeResult, printProblems } from '../print-result.js';
 import { startRun } from '../quarantine/start-run.js';
 import { resolverOf } from '../resolver.js';
 import { shortenedErrors } from '../../output/error-list.js';
@@ -73,7 +73,7 @@ export const settleCommand: CommandSpec<typeof OPTIONS> = {
   run: runSettle,
 };
 
-async function runSettle(context: Context, options: Options): Promise<void> {
+async function runSettle(context: Context, options: Options): Promise<ExitCode> {
   checkArguments(context, options);
 
   const { settleLocalOrRemote } = await import('../../operations/hosts/overruns.js');
@@ -98,7 +98,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
   };
 
   let peers: GuessedTargets | undefined;
-  const end = await confirmAndRun(context, options, {
+  const { end, exitCode } = await confirmAndRun(context, options, {
     currentRun,
     run: async (apply, preview) => {
       const settling = settleLocalOrRemote(
@@ -110,7 +110,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
       );
       const result = await suggestingSnapshot(context.disk, options.cluster, settling);
       peers = await missingTargets(context, options.cluster, result);
-      return completeResult(result, (_, view) =>
+      return completeResult(result, SETTLE_WEIGHTS, (_, view) =>
         renderSettling(result, {
           ...view,
           peers,
@@ -127,14 +127,14 @@ async function runSettle(context: Context, options: Options): Promise<void> {
       ...shortenedErrors(results.flatMap(({ error }) => error ?? [])),
     ],
     peers: () => peers,
-    exitCodes: (end) => [settleExitCode(end)],
   });
 
   // Text output has already printed the errors of single copies.
   if (end && options.json) {
     const copyErrors = end.results.flatMap(({ error }) => error ?? []);
-    reportProblems(context, copyErrors);
+    printProblems(context, copyErrors);
   }
+  return exitCode;
 }
 
 function lacksMetadata({ disk }: Context, { cluster }: Options): boolean {

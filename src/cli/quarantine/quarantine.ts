@@ -1,5 +1,5 @@
 import { Argument } from 'commander';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, type ExitCode } from '../../errors.js';
 import { schemaOf } from '../../json/json-output.js';
 import { count } from '../../output/words.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
@@ -12,9 +12,8 @@ import { HOST_OPTIONS } from '../options/hosts.js';
 import { NODES } from '../options/nodes.js';
 import { hostQuarantines, namesNodes } from './host-quarantines.js';
 import { parseSeconds } from '../options/parsers.js';
-import { completeResult, printResult, reportProblems } from '../print-result.js';
+import { completeResult, printResult, printProblems } from '../print-result.js';
 import type { Preview } from '../../engine/commit/preview.js';
-import { exitCodeOf } from '../../basics/weights.js';
 import { PRUNE_WEIGHTS, RUN_LIST_WEIGHTS } from '../../operations/quarantine/quarantine-exit.js';
 
 const OPTIONS = {
@@ -69,13 +68,13 @@ export const quarantineCommand: CommandSpec<typeof OPTIONS> = {
   run: runQuarantine,
 };
 
-async function runQuarantine(context: Context, options: Options): Promise<void> {
+async function runQuarantine(context: Context, options: Options): Promise<ExitCode> {
   const [action, ...operands] = context.call.operands ?? [];
   if (process.env['MALACHI_CLUSTER'] && operands.length + options.nodes.length === 0)
     context.output.note(
       'quarantine ignores MALACHI_CLUSTER. To include the backups on its hosts, pass the file with --cluster.',
     );
-  await (action === 'list' ? runList : runPrune)(context, options, operands);
+  return (action === 'list' ? runList : runPrune)(context, options, operands);
 }
 
 /** Returns the quarantine, if the operands name exactly one on this host. */
@@ -100,7 +99,7 @@ async function runList(
   context: Context,
   options: Options,
   operands: readonly string[],
-): Promise<void> {
+): Promise<ExitCode> {
   if (options.apply) throw new InvalidInputError('--apply: expected quarantine prune, found list');
   const { listRuns } = await import('../../operations/quarantine/list-runs.js');
   const { renderRunList } = await import('../../output/pages/quarantine.js');
@@ -108,16 +107,17 @@ async function runList(
   const list = await (directory === null
     ? (await hostQuarantines(context, options, operands)).list(selectionOf(options))
     : listRuns(context.disk, directory, options));
-  await printResult(context, options, completeResult(list, renderRunList, documentOf('list')));
-  reportProblems(context, list.errors);
-  context.raise(exitCodeOf(list, RUN_LIST_WEIGHTS));
+  const printable = completeResult(list, RUN_LIST_WEIGHTS, renderRunList, documentOf('list'));
+  const { exitCode } = await printResult(context, options, printable);
+  printProblems(context, list.errors);
+  return exitCode;
 }
 
 async function runPrune(
   context: Context,
   options: Options,
   operands: readonly string[],
-): Promise<void> {
+): Promise<ExitCode> {
   if (options.olderThanSeconds === null && options.runs.length + options.topics.length === 0)
     throw new InvalidInputError('quarantine prune: expected --older-than, --run or --topic');
   const { prune } = await import('../../operations/quarantine/prune.js');
@@ -129,11 +129,11 @@ async function runPrune(
       ? (await hostQuarantines(context, options, operands)).prune(request, preview)
       : prune(context.disk, directory, { ...request, preview, onInterrupt: context.onInterrupt });
   };
-  await confirmAndRun(context, options, {
+  const { exitCode } = await confirmAndRun(context, options, {
     run: async (apply, preview) =>
-      completeResult(await run(apply, preview), renderPruning, documentOf('prune')),
+      completeResult(await run(apply, preview), PRUNE_WEIGHTS, renderPruning, documentOf('prune')),
     changes: ({ pruned, partlyPruned }) => pruned.length + partlyPruned.length,
     question: (entries) => `Permanently delete ${count(entries, 'entry', 'entries')}?`,
-    exitCodes: (end) => [exitCodeOf(end, PRUNE_WEIGHTS)],
   });
+  return exitCode;
 }

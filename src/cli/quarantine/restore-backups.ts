@@ -10,7 +10,7 @@ import { readManifest } from '../../engine/quarantine/quarantine-manifest.js';
 import { NO_BACKUP } from '../../engine/quarantine/removal-backups.js';
 import type { Restoration } from '../../engine/quarantine/restore-entry.js';
 import type { RunRecord, RunSources } from '../../engine/quarantine/run-record.js';
-import { InvalidInputError, isExpected, orNull } from '../../errors.js';
+import { InvalidInputError, isExpected, orNull, type ExitCode } from '../../errors.js';
 import { remoteTargetOf } from '../../operations/cluster/remote-target.js';
 import type { HostQuarantines } from '../../operations/hosts/quarantine-hosts.js';
 import { diagnosisAfterRestore } from '../../operations/restore/next-diagnosis.js';
@@ -33,7 +33,6 @@ import { hostQuarantines } from './host-quarantines.js';
 import { newerRunProblem } from './newer-run-advice.js';
 import { restoreScope, type RestoreScope } from './restore-scope.js';
 import { startRun } from './start-run.js';
-import { exitCodeOf } from '../../basics/weights.js';
 import { RESTORE_WEIGHTS } from '../../operations/restore/restore-exit.js';
 
 interface RestoreOptions extends ApplyOptions, PlaceOptions {
@@ -54,7 +53,7 @@ export async function restoreBackups(
   context: Context,
   options: RestoreOptions,
   operands: readonly string[],
-): Promise<void> {
+): Promise<ExitCode> {
   requirePaths('restore', operands, options.nodes);
   const scope = restoreScope(context, options, operands);
   if (scope.kind === 'volumes' && options.runs.length === 0) {
@@ -66,13 +65,14 @@ export async function restoreBackups(
   const { record } = startRun(context, options.cluster, { nodes: options.nodes });
   const undo = { scope, operands, record };
   let lacksPeers = false;
-  const result = await confirmAndRun(context, options, {
+  const { end: result, exitCode } = await confirmAndRun(context, options, {
     run: async (apply, preview) => {
       const { restored, undone } = await restore(context, options, undo, { apply, preview });
       const { putBack, diagnosis } = nextCommands(context, options, undo, restored, undone);
       lacksPeers = putBack.lacksPeers;
       return completeResult(
         restored,
+        RESTORE_WEIGHTS,
         (one, view) =>
           renderRestoration(
             one,
@@ -86,9 +86,8 @@ export async function restoreBackups(
     changes: (one) =>
       one.results.filter(({ files }) => files.length > 0).length + Number(lacksBackup(one)),
     question: (_, preview) => `${ONLY_STOPPED_NODES}\n${questionAbout(preview)}`,
-    exitCodes: (end) => [exitCodeOf(end, RESTORE_WEIGHTS)],
   });
-  if (!result) return;
+  if (!result) return exitCode;
 
   if (options.json) warnOfUnkeptRecords(context.output.warn, removalsOf(result), result.applied);
   if (lacksPeers) {
@@ -110,6 +109,7 @@ export async function restoreBackups(
         'that the copy is intact.',
     );
   }
+  return exitCode;
 }
 
 function lacksBackup({ errors }: RestoreResult): boolean {

@@ -34,6 +34,7 @@ export const agentCommand: CommandSpec = {
       const end = await serve({ disk, version, jobs, onInterrupt, findProcedure, input, output });
       // A normal exit would wait for stdout to drain.
       if (end === 'silent') process.exit(3);
+      return 0;
     } finally {
       input.destroy();
     }

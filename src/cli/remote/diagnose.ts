@@ -63,16 +63,16 @@ export function withHostInventories<Result extends { readonly diagnosis: Diagnos
 }
 
 /** Like `withHostInventories`, for an operation that makes no diagnosis. */
-export function withHostSurvey(
+export function withHostSurvey<T>(
   context: Context,
   options: ClusterOptions,
-  operation: (request: DiagnoseRequest, hostErrors: readonly Problem[]) => Promise<void>,
-): Promise<void> {
+  operation: (request: DiagnoseRequest, hostErrors: readonly Problem[]) => Promise<T>,
+): Promise<T> {
   const controller = controllerOf(context, options);
   const cluster = { ...requestOf(options), md5: true, requiresRoots: true };
   return withScratch(controller, null, async (scratch) => {
     const { request } = await surveyHosts(controller, cluster, scratch, false);
-    await operation(request, request.hosts?.failures.map(({ problem }) => problem) ?? []);
+    return operation(request, request.hosts?.failures.map(({ problem }) => problem) ?? []);
   });
 }
 

@@ -28,8 +28,8 @@ import { startRun } from '../quarantine/start-run.js';
 import { controllerOf, hasExplicitMetadata } from './controller.js';
 import { diagnosisAfter } from '../../operations/apply/run-commands.js';
 import type { PlanRun } from '../../operations/apply/plan-run.js';
-import { exitCodeOf } from '../../basics/weights.js';
 import { PLAN_RUN_WEIGHTS } from '../../operations/apply/plan-run-exit.js';
+import type { ExitCode } from '../../errors.js';
 
 export interface PlanRunOptions extends ApplyOptions, HostOptions, ProgressOptions {
   readonly cluster: Cluster;
@@ -44,7 +44,7 @@ export async function runPlanCommand(
   options: PlanRunOptions,
   goal: 'apply' | 'undo',
   path: string,
-): Promise<void> {
+): Promise<ExitCode> {
   const { cluster, planQuarantine, copies = false, confirmedVolumes = [] } = options;
   const { nodes, hosts, metadata } = cluster;
   const plan = readPlanFile(context.disk, path);
@@ -83,11 +83,12 @@ export async function runPlanCommand(
     wasFinished: (stored) => wasFinishedHere(context.disk, request, stored),
     replacedPlans: () => keptPlans(context.disk, path),
   };
-  const run = await confirmAndRun<PlanRun>(context, options, {
+  const { end: run, exitCode } = await confirmAndRun<PlanRun>(context, options, {
     printsResume: true,
     run: async (apply) =>
       completeResult(
         await runPlan(controller, { ...request, apply }),
+        PLAN_RUN_WEIGHTS,
         (result, view) =>
           render(result, {
             ...view,
@@ -108,7 +109,7 @@ export async function runPlanCommand(
     question: (_, result) => questionAbout(result, goal),
   });
   if (run && options.json) warnOfUnkeptRecords(context.output.warn, run.removed ?? [], run.applied);
-  if (run) context.raise(exitCodeOf(run, PLAN_RUN_WEIGHTS));
+  return exitCode;
 }
 
 function questionAbout(preview: PlanRun, goal: 'apply' | 'undo'): string {

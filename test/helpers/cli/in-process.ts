@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { Writable } from 'node:stream';
 import { parse } from 'lossless-json';
 import { Context } from '../../../src/cli/context.js';
-import { buildProgram } from '../../../src/cli/program.js';
+import { runProgram } from '../../../src/cli/program.js';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { MalachiError } from '../../../src/errors.js';
@@ -30,19 +30,17 @@ export async function runInProcess(
   );
   requireOwnServer(argv);
   const context = new Context(withoutProcesses(disk), output);
-  let failed = 0;
+  let exitCode: number;
   try {
-    const program = await buildProgram(context, argv);
-    await program.parseAsync(argv, { from: 'user' });
+    exitCode = await runProgram(context, argv);
   } catch (error) {
     if (!(error instanceof MalachiError)) throw error;
     output.error(error.message);
-    failed = error.exitCode;
+    exitCode = error.exitCode;
   } finally {
     await context.agents?.close();
   }
   await output.finish();
-  const exitCode = Math.max(context.exitCode, failed);
   const result = { exitCode, stdout: out.text, stderr: err.text };
   return requireSoundAdvice(argv, result, { cwd: process.cwd() });
 }
