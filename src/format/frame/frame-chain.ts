@@ -20,17 +20,21 @@ export interface ChainEnd {
   readonly validBytes: number;
   /** Offset stored in the last record. */
   readonly lastOffset: bigint | null;
+  /** Whether the stored offsets count up from the expected first offset. */
+  readonly isInSequence: boolean;
 }
 
 /**
  * Reads consecutive frames up to the first invalid frame, as recovery does. Yields runs of frames
  * and, periodically, the current position.
  * @param from must be a frame boundary.
+ * @param firstOffset the offset that is expected at `from`. Another offset does not end the chain.
  */
 export function* readChain(
   source: ByteSource,
   kernel: FrameKernel,
   from: number,
+  firstOffset = 0n,
 ): Generator<ValidFrames | number, ChainEnd> {
   let memory: LoadedBytes | null = null;
   const onFrames = (frames: Uint8Array, position: number): void => {
@@ -47,7 +51,7 @@ export function* readChain(
     if (until > yieldedEnd) yield { source, from: yieldedEnd, until };
     yieldedEnd = until;
   };
-  const options = { baseOffset: 0n, from, parse: true, onFrames, onReached };
+  const options = { baseOffset: firstOffset, from, parse: true, onFrames, onReached };
   const steps = walkSteps(source, kernel, options);
   for (;;) {
     const step = steps.next();
@@ -56,7 +60,12 @@ export function* readChain(
     yield* yieldPending(run?.start ?? validEnd);
     if (step.done === true) {
       const { halt, validBytes, state } = step.value;
-      return { halt, validBytes, lastOffset: state.lastOffset };
+      return {
+        halt,
+        validBytes,
+        lastOffset: state.lastOffset,
+        isInSequence: state.outOfSequence === 0,
+      };
     }
     if (run) {
       yield { source: run, from: run.start, until: run.size };

@@ -3,6 +3,7 @@ import { BEFORE_A_STOP } from '../../basics/stop-advice.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { formatOf, storedPosition, type FrameFormat } from '../../format/frame-format.js';
 import { offsetAt } from '../../format/frame/frame-header.js';
+import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { parseLogName } from '../../format/layout/names.js';
 import { sumFrames, type Beyond } from '../../format/scan/find-frames.js';
 import { forwardOnly, type Progress } from '../../engine/runtime/progress.js';
@@ -42,7 +43,9 @@ import type { CrossedHole } from '../../format/sidecar/holes.js';
 import type { DeclaredLoss } from '../../policy/segment/findings/declared-loss.js';
 import { crossHoles, partsOfFile, type FilePart } from './file-parts.js';
 import { requireKnownBatches, newerManifestOf } from '../../engine/reading/newer-files.js';
-import { RefusedError } from '../../errors.js';
+import { RefusedError, isStorageError, orNull } from '../../errors.js';
+import { findManifest } from '../../engine/reading/check-manifest.js';
+import { findMissingRecords, sidecarsListMore } from './missing-records.js';
 
 export interface DumpOptions {
   /** Skip records below this offset. */
@@ -92,6 +95,9 @@ interface OpenFile {
   readonly stored: TolerantSource;
   readonly format: FrameFormat;
   readonly kernel: FrameKernel;
+  /** `null` unless the file is sealed and has a readable manifest. */
+  readonly manifest: Uint8Array | null;
+  readonly losses: VolumeLosses;
 }
 
 /**
@@ -110,21 +116,22 @@ export function dumpFileSteps(
   const read = (kernel: FrameKernel): Generator<DumpStep, void> =>
     withFileSteps(disk, target.path, (opened) => {
       const stored = new TolerantSource(opened);
-      const file = { disk, target: judged, opened, stored, format: formatOf(stored), kernel };
-      return dumpOpenFile(file, options, losses);
+      const format = formatOf(stored);
+      const manifest = orNull(() => findManifest(disk, target), isStorageError);
+      const file = { disk, target: judged, opened, stored, format, kernel, manifest, losses };
+      return dumpOpenFile(file, options);
     });
   return Number.isFinite(options.limit)
     ? read(createKernel(LIMITED_WINDOW_BYTES))
     : withKernel(read);
 }
 
-function* dumpOpenFile(
-  file: OpenFile,
-  options: DumpOptions,
-  losses: VolumeLosses,
-): Generator<DumpStep, void> {
-  const { disk, target, stored, format } = file;
-  const declared = declaredHolesOf(disk, target, { fileBytes: stored.size });
+function* dumpOpenFile(file: OpenFile, options: DumpOptions): Generator<DumpStep, void> {
+  const { disk, target, stored, format, manifest, losses } = file;
+  const declared = declaredHolesOf(disk, target, {
+    ...(manifest && { manifest }),
+    fileBytes: stored.size,
+  });
   const holes = yield* crossHoles(stored, format, target.baseOffset, declared);
 
   let unreleased: Unreleased | null = null;
@@ -223,9 +230,10 @@ function* dumpPart(
   /** A reverse dump takes two passes, each of which counts for half of the progress. */
   const reachInPass = (position: number): void => reach(reverse ? position / 2 : position);
   let lastEnd: number | null = null;
+  const chain = { source: file, kernel, baseOffset: part.baseOffset };
   const steps = reverse
-    ? reverseSteps(file, kernel, start, Math.max(start, seekBack(disk, target, file, limit)))
-    : forwardSteps(file, kernel, start);
+    ? reverseSteps(chain, start, Math.max(start, seekBack(disk, target, file, limit)))
+    : forwardSteps(chain, start);
   for (const step of steps) {
     if (typeof step === 'number') {
       reachInPass(step);
@@ -234,13 +242,13 @@ function* dumpPart(
       const maxSearchBytes = Number.isFinite(limit) ? SEARCHED_BYTES : Infinity;
       const end =
         file === storedFile ? step : yield* storedEnd(storedFile, file, format, step, target);
+      let isCorrupt = false;
       for (const endStep of endSteps(target, storedFile, format, end, maxSearchBytes)) {
         if (typeof endStep === 'number') reachInPass(endStep);
+        else if ('damage' in endStep) isCorrupt = true;
         yield* inWholeFile(endStep, open, part);
       }
-      const problem = part.isLast && badSectorsIn(target.path, open.stored);
-      // The dump of this file ends at a bad sector, so its output is incomplete.
-      if (problem) yield { problem: { ...problem, exitCode: 3 } };
+      if (part.isLast) yield* problemsAtEnd(open, part, isCorrupt ? null : end);
     } else {
       yield { file: target, source: step.source, records: selectRecords(step, options) };
       lastEnd ??= step.until;
@@ -248,6 +256,34 @@ function* dumpPart(
     }
   }
   reach(file.size);
+}
+
+/** @param cleanEnd the end of the file's last part; `null` if corruption was reported there. */
+function* problemsAtEnd(
+  open: OpenFile,
+  part: FilePart,
+  cleanEnd: ChainEnd | null,
+): Generator<DumpStep, void> {
+  const { disk, target, stored, losses } = open;
+
+  // The dump of this file ends at a bad sector, so its output is incomplete.
+  const badSectors = badSectorsIn(target.path, stored);
+  if (badSectors) yield { problem: { ...badSectors, exitCode: 3 } };
+
+  if (badSectors || !cleanEnd || !mayLackRecords(open, part, cleanEnd)) return;
+  for (const problem of yield* findMissingRecords(disk, target, losses)) yield { problem };
+}
+
+function mayLackRecords(open: OpenFile, part: FilePart, end: ChainEnd): boolean {
+  const { disk, target, format, manifest } = open;
+
+  // A backup or an export can have any offsets.
+  if (parseLogName(basename(target.path)) === null) return false;
+  if (!end.isInSequence) return true;
+
+  const nextOffset = nextAfter(end.lastOffset, part.baseOffset);
+  const validBytes = part.start + end.validBytes;
+  return sidecarsListMore(disk, target, manifest, { format, nextOffset, validBytes });
 }
 
 /**
@@ -300,12 +336,24 @@ function* selectRecords(
   }
 }
 
+/** A part of a file, as record frames. */
+interface Chain {
+  readonly source: ByteSource;
+  readonly kernel: FrameKernel;
+  readonly baseOffset: bigint;
+}
+
+/** @param from 0, or the position of a frame that a seek has found. */
+function readFrom({ source, kernel, baseOffset }: Chain, from: number) {
+  const hasFrame = from > 0 && from + MIN_FRAME_BYTES <= source.size;
+  return readChain(source, kernel, from, hasFrame ? offsetAt(source, from) : baseOffset);
+}
+
 function* forwardSteps(
-  source: ByteSource,
-  kernel: FrameKernel,
+  chain: Chain,
   start: number,
 ): Generator<ValidFrames | number | ReadEnd, void> {
-  yield { ...(yield* readChain(source, kernel, start)), shownFrom: null };
+  yield { ...(yield* readFrom(chain, start)), shownFrom: null };
 }
 
 /** Translates the end position and halt reason from the record view to the stored file. */
@@ -385,18 +433,17 @@ interface ReadEnd extends ChainEnd {
  *   frames have been consumed.
  */
 function* reverseSteps(
-  source: ByteSource,
-  kernel: FrameKernel,
+  chain: Chain,
   from: number,
   near: number,
 ): Generator<ValidFrames | number | ReadEnd, void> {
-  const last = yield* readStarts(source, kernel, near, source.size);
+  const last = yield* readStarts(chain, near, chain.source.size);
   yield { ...last.end, shownFrom: null };
-  yield* backwards(source, kernel, last);
+  yield* backwards(chain, last);
   if (near === from) return;
-  const first = yield* readStarts(source, kernel, from, near);
+  const first = yield* readStarts(chain, from, near);
   if (first.end.validBytes < near) yield { ...first.end, shownFrom: near };
-  yield* backwards(source, kernel, first);
+  yield* backwards(chain, first);
 }
 
 function* recordsInReverse(run: ValidFrames): Generator<StoredRecord> {
@@ -416,16 +463,11 @@ interface Starts {
 }
 
 /** Scans the frames between `from` and `until` and records the start position of each run. */
-function* readStarts(
-  source: ByteSource,
-  kernel: FrameKernel,
-  from: number,
-  until: number,
-): Interruptible<Starts> {
+function* readStarts(chain: Chain, from: number, until: number): Interruptible<Starts> {
   const starts: number[] = [];
-  const chain = readChain(source, kernel, from);
+  const steps = readFrom(chain, from);
   for (;;) {
-    const step = chain.next();
+    const step = steps.next();
     if (step.done === true) return { starts, end: step.value };
     if (typeof step.value === 'number') {
       yield step.value;
@@ -433,15 +475,14 @@ function* readStarts(
     }
     starts.push(step.value.from);
     yield step.value.until;
-    if (step.value.until < until || until === source.size) continue;
+    if (step.value.until < until || until === chain.source.size) continue;
     const { until: validBytes } = upTo(step.value, until);
-    return { starts, end: { halt: 'eof', validBytes, lastOffset: null } };
+    return { starts, end: { halt: 'eof', validBytes, lastOffset: null, isInSequence: true } };
   }
 }
 
 function* backwards(
-  source: ByteSource,
-  kernel: FrameKernel,
+  { source, kernel }: Chain,
   { starts, end }: Starts,
 ): Generator<ValidFrames, void> {
   let until = end.validBytes;

@@ -75,6 +75,12 @@ export const errorCodes: ExplanationGroup = {
         'This is a finding (exit code 1), not a read error.',
     ),
     code(
+      'ERECORDS',
+      'a log file lacks records, although its frames are valid',
+      'Its index or manifest lists later records (see lost_end), or its offsets are not consecutive (see out_of_sequence). ' +
+        'Keep the index and the manifest as evidence, and run "malachi diagnose" on all volumes. This is a finding (exit code 1).',
+    ),
+    code(
       'EROTATED',
       'a stray file may have records that the log lacks',
       'Nodes only read SEGMENT/NAME.log, and neither NAME.log.1 nor a directory such as SEGMENT.bak. ' +
