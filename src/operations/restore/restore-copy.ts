@@ -33,7 +33,11 @@ import {
   recordUndo,
   undoneChangeOf,
 } from '../../engine/quarantine/undo-record.js';
-import { logStampOf } from '../../engine/quarantine/volume-marks.js';
+import {
+  hasLogStamp,
+  mayBeUnmounted,
+  unmountedVolume,
+} from '../../engine/quarantine/volume-presence.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import { RefusedError, isStorageError, orNull } from '../../errors.js';
@@ -44,7 +48,6 @@ import {
   INTENT_MARKERS,
   parseCopyFileName,
 } from '../../format/layout/names.js';
-import { isOriginal } from '../../policy/undo/backup-owner.js';
 import { UndoOrder } from '../../policy/undo/undo-order.js';
 import { RestoredView } from './restored-view.js';
 
@@ -136,7 +139,7 @@ async function findMatch(
   for (const backup of order.candidates(() => presentStates(disk, copy))) {
     const { entry, manifest } = backup;
     const restoration = orProblem(entry, [], () => {
-      requireRestorable(disk, manifest, undo);
+      requireRestorable(disk, backup, undo);
       return restoreEntry(disk, null, entry, manifest);
     });
     if (restoration) return backup;
@@ -167,13 +170,21 @@ function isLeftByPlanUndo(disk: Disk, entry: string, logRoot: string): boolean {
 }
 
 /** Synchronous, so that no signal handler releases the lock during a change. */
-function restoreOne(disk: Disk, { entry, manifest }: FoundEntry, undo: Undo): Restoration {
+function restoreOne(disk: Disk, backup: FoundEntry, undo: Undo): Restoration {
+  const { entry, manifest } = backup;
   const { options, hooks } = undo;
-  requireRestorable(disk, manifest, undo);
+  requireRestorable(disk, backup, undo);
 
   const writes = options.apply && (pathExists(disk, manifest.directory) || leavesNothing(manifest));
   const volume = writes ? lockVolumeOf(disk, manifest, undo) : null;
-  return restoreEntry(disk, volume, entry, manifest, hooks);
+
+  // Without its last copy, the log directory looks like a mount point. A rerun after a kill then needs the record.
+  const beforeRemoval = (): void => {
+    const root = logRootOfCopy(manifest.directory);
+    if (options.record && mayBeUnmounted(disk, entry, manifest, root))
+      recordUndo(disk, entry, options.record, [undoneChangeOf(backup)], root);
+  };
+  return restoreEntry(disk, volume, entry, manifest, { ...hooks, beforeRemoval });
 }
 
 /** Locks the log directory of an entry's copy for the rest of the session. */
@@ -191,9 +202,9 @@ export function lockVolumeOf(
 }
 
 /** @throws RefusedError `ENOCOPY`, `ELINK`, `EFORMAT` */
-function requireRestorable(disk: Disk, manifest: Manifest, { options, mountedRoots }: Undo): void {
-  requireCopy(disk, manifest, mountedRoots);
-  if (options.ignoreFormat !== true) checkFormat(disk, logRootOfCopy(manifest.directory));
+function requireRestorable(disk: Disk, backup: FoundEntry, { options, mountedRoots }: Undo): void {
+  requireCopy(disk, backup, mountedRoots);
+  if (options.ignoreFormat !== true) checkFormat(disk, logRootOfCopy(backup.manifest.directory));
 }
 
 /**
@@ -202,19 +213,19 @@ function requireRestorable(disk: Disk, manifest: Manifest, { options, mountedRoo
  *
  * @throws RefusedError `ENOCOPY`, `ELINK`
  */
-function requireCopy(disk: Disk, manifest: Manifest, mountedRoots: Set<string>): void {
+function requireCopy(disk: Disk, { entry, manifest }: FoundEntry, mountedRoots: Set<string>): void {
   const { directory, segment } = manifest;
   const isNamed = isCopyName(segment);
-  const wasRemoved =
-    leavesNothing(manifest) &&
-    isNamed &&
-    isMountedOnce(disk, logRootOfCopy(directory), mountedRoots);
+  const root = logRootOfCopy(directory);
+  // Asked before the copy is deleted, so that the later entries of this volume find it mounted too.
+  const isRootMounted = isMountedOnce(disk, root, mountedRoots);
+  const wasRemoved = leavesNothing(manifest) && isNamed && isRootMounted;
   if (!pathExists(disk, directory)) {
-    if (wasRemoved || !leavesNothing(manifest)) return;
-    throw new RefusedError(
-      'ENOCOPY',
-      `${directory}: refused, its parent is not a log directory: check that the volume is mounted`,
-    );
+    const isUnexplained = leavesNothing(manifest)
+      ? !wasRemoved
+      : !isRootMounted && mayBeUnmounted(disk, entry, manifest, root);
+    if (isUnexplained) throw unmountedVolume(directory, 'this entry needs no undo');
+    return;
   }
   const realPath = disk.realPath(directory);
   if (realPath !== directory) {
@@ -248,10 +259,7 @@ function requireCopy(disk: Disk, manifest: Manifest, mountedRoots: Set<string>):
  */
 function isVolumePresent(disk: Disk, manifest: Manifest, { mountedRoots }: Undo): boolean {
   const root = logRootOfCopy(manifest.directory);
-  if (isMountedOnce(disk, root, mountedRoots)) return true;
-
-  const stamps = { copyStamp: null, logStamp: logStampOf(disk, root) };
-  return manifest.volume !== undefined && isOriginal(manifest, stamps);
+  return isMountedOnce(disk, root, mountedRoots) || hasLogStamp(disk, manifest, root);
 }
 
 function isMountedOnce(disk: Disk, root: string, mountedRoots: Set<string>): boolean {

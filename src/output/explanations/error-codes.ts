@@ -202,7 +202,7 @@ export const errorCodes: ExplanationGroup = {
       'ENOCOPY',
       'restore cannot match a backup with a segment copy',
       'A quarantine entry is rejected if another volume is at its path, if its target has no log file or ' +
-        'SEALED marker, or if no --node matches its log directory. A plan cannot be undone if the quarantine has no backup of ' +
+        'SEALED marker, if its volume seems to be unmounted, or if no --node matches its log directory. A plan cannot be undone if the quarantine has no backup of ' +
         'a changed copy: use the same quarantine as for apply.',
     ),
     code(

@@ -4,6 +4,7 @@
  */
 import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { entryInMarker } from '../../engine/commit/intent-markers.js';
 import {
@@ -11,14 +12,17 @@ import {
   type CopyListing,
   type PresentFile,
 } from '../../engine/copies/copy-directory.js';
-import { PlanBackups } from '../../engine/quarantine/backup-origin.js';
+import { isMounted } from '../../engine/copies/log-root.js';
+import { PlanBackups, isOrigin } from '../../engine/quarantine/backup-origin.js';
 import { PresentVolumes } from '../../engine/quarantine/present-volumes.js';
+import { readManifest } from '../../engine/quarantine/quarantine-manifest.js';
 import {
   resolveNewQuarantine,
   resolveQuarantine,
 } from '../../engine/quarantine/quarantine-place.js';
+import { mayBeUnmounted, unmountedVolume } from '../../engine/quarantine/volume-presence.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
-import { RefusedError } from '../../errors.js';
+import { RefusedError, isExpected, orNull } from '../../errors.js';
 import { isUpgradedMarker } from '../../format/layout/markers.js';
 import { FORMAT_MARKER, INTENT_MARKERS } from '../../format/layout/names.js';
 import { areSameFiles, isInstalled, segmentOf } from '../../policy/advice/plan/copy-files.js';
@@ -190,7 +194,38 @@ export async function comparePlan(
   const names = { nodes: [volumeOf(agent)], elsewhere: [] };
   const volumes = plan.raft ? null : new PresentVolumes(disk, { names });
   const backups = new PlanBackups(disk, quarantine);
+  // The marker of an interrupted plan is on the volume.
+  if (goal === 'undo' && !begun) requireMountedVolume(disk, root, copies, backups);
   return { root, quarantine, backups, segments: [...state.listing.segments()], copies, volumes };
+}
+
+/**
+ * If the plan has refilled an empty log directory, a bare mount point matches the state before the plan.
+ *
+ * @throws RefusedError `ENOCOPY` if the backups show that the plan has changed another volume at this path.
+ */
+function requireMountedVolume(
+  disk: Disk,
+  root: string,
+  copies: readonly PlannedCopy[],
+  backups: PlanBackups,
+): void {
+  if (isMounted(disk, root)) return;
+
+  const isStillApplied = (entry: string, { directory }: PlannedCopy): boolean => {
+    const manifest = readManifest(disk, entry);
+    // A rehearsal on a clone can use the same quarantine.
+    return (
+      isOrigin(disk, manifest.directory, directory) && mayBeUnmounted(disk, entry, manifest, root)
+    );
+  };
+  const isChanged = (copy: PlannedCopy): boolean =>
+    backups.of(copy).usable.some((entry) => orNull(() => isStillApplied(entry, copy), isExpected));
+  if (copies.some(isChanged))
+    throw unmountedVolume(
+      root,
+      "undo the plan's run on the other volumes: replace the plan with its quarantine and --run",
+    );
 }
 
 function stateOf(
