@@ -6,13 +6,15 @@ import { namesText } from '../basics/counting.js';
 import { similarNames } from '../basics/nearest.js';
 import type { JsonNode } from '../json/json-node.js';
 
-export const UNDECIDED_CAUSES = ['unreadable', 'sizes_only'] as const;
+export const UNDECIDED_CAUSES = ['unreadable', 'unmounted', 'unread', 'sizes_only'] as const;
 
 /** A segment in which a majority may exceed the seal, but the records of some of its copies are not known. */
 export interface UndecidedSeal {
   readonly segment: string;
-  /** A copy is unreadable, or an inventory has only its size. */
+  /** A copy is unreadable, a log directory is empty, a saved batch has not read a copy, or an inventory has only sizes. */
   readonly cause: (typeof UNDECIDED_CAUSES)[number];
+  /** With `sizes_only`: the nodes whose copies may exceed the seal. Absent in batches of 0.14.0. */
+  readonly nodes?: readonly string[];
 }
 
 /** The findings of a batch, a diagnosis or a plan. Each key is absent if it would be empty. */
@@ -36,8 +38,12 @@ const EXCEEDED_TEXT = {
     `a majority of the replicas of ${segments} has records beyond the seal, so they may have been acknowledged. The seal removes them from every replica. Check that the metadata is current and correct`,
   unreadable: (segments: string) =>
     `the records beyond the seal of ${segments} may have been acknowledged, because an unreadable copy could complete a majority. Fix the read error first`,
+  unmounted: (segments: string) =>
+    `the records beyond the seal of ${segments} may have been acknowledged, because a replica's log directory is empty, and its copy could complete a majority. Check that its volume is mounted`,
+  unread: (segments: string) =>
+    `the records beyond the seal of ${segments} may have been acknowledged, because a copy that was not read could complete a majority`,
   sizes_only: (segments: string) =>
-    `every copy of ${segments} is larger than its seal, so a majority may have acknowledged records beyond it. Sizes cannot decide that, and do not stop settle. First plan again with inventories that were taken with --records`,
+    `a majority of the copies of ${segments} is larger than its seal, and may have acknowledged records beyond it. Sizes cannot decide that, so settle refuses each copy that has such a record. First plan again with inventories that were taken with --records`,
 };
 
 export function sealWarnings(findings: SealFindings): string[] {
@@ -47,9 +53,14 @@ export function sealWarnings(findings: SealFindings): string[] {
   );
 }
 
-/** For a repair that `--trust-metadata` allows to truncate such records. */
-export function confirmedLossText(segment: string): string {
-  return `${EXCEEDED_TEXT.records(segment)}. To export them from the quarantine afterwards, see "malachi explain replay"`;
+/**
+ * For a repair that `--trust-metadata` allows to truncate such records.
+ *
+ * @param isSeen whether the records were seen on a majority.
+ */
+export function confirmedLossText(segment: string, isSeen: boolean): string {
+  const finding = EXCEEDED_TEXT[isSeen ? 'records' : 'unread'](segment);
+  return `${finding}. To export them from the quarantine afterwards, see "malachi explain replay"`;
 }
 
 /** The same warnings, for a page of text. */

@@ -56,6 +56,8 @@ export interface NodeCopies {
   readonly copies: ReadonlyMap<string, MeasuredCopy | null>;
   /** Whether every directory was listed. Only then is an unlisted copy known to be missing. */
   readonly complete: boolean;
+  /** Set for an inventory or another host, if the log directory has neither a copy nor a format marker. */
+  readonly looksUnmounted?: boolean;
   /** The segments of which this node is no replica, but has an overrun copy. Derived from the metadata, and never stored. */
   readonly strayOverruns?: ReadonlySet<string>;
 }
@@ -90,8 +92,9 @@ export function readInventory(
     ofNode.set(entry?.name ?? segment, readMeasured(copy, entry, context));
     if (copy.has('errors')) problems.push(...readProblems(copy));
   });
-  const nodes = head.nodes.map(({ node, complete }, number): NodeCopies => {
-    return { node, copies: copies[number] ?? new Map(), complete };
+  const nodes = head.nodes.map(({ node, complete, isEmpty }, number): NodeCopies => {
+    const ofNode = copies[number] ?? new Map<string, MeasuredCopy | null>();
+    return { node, copies: ofNode, complete, ...(isEmpty && { looksUnmounted: true }) };
   });
   const ofNodes = head.nodes.flatMap((node) => node.problems);
   const { takenAt, cluster } = head;

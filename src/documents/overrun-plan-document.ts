@@ -94,6 +94,8 @@ export interface SavedOverrunPlan {
   readonly after: string | null;
   /** Includes those of `stray_actions`. */
   readonly actions: readonly PlannedAction[];
+  /** The `after_seal` of each action that has one, by `SEGMENT/NODE`. */
+  readonly samples: ReadonlyMap<string, string>;
   /** Absent in plans from earlier releases. */
   readonly seals?: readonly SealContext[];
   readonly nextAfter: string | null;
@@ -162,6 +164,7 @@ export function parseOverrunPlan({ name, text }: SourceText): SavedOverrunPlan {
       ...root.field('actions').elements('an array of actions'),
       ...list('stray_actions'),
     ]),
+    samples: readSamples([...list('actions'), ...list('stray_actions')]),
     ...(root.has('seals') && {
       seals: [...root.field('seals').elements('an array of seals')].map(readSeal),
     }),
@@ -264,8 +267,20 @@ function readNodes(list: JsonNode): string[] {
 function readUndecidedSeal(node: JsonNode): UndecidedSeal {
   const causeField = node.object('an undecided seal, an object').field('cause');
   const cause = UNDECIDED_CAUSES.find((one) => one === causeField.value);
-  if (!cause) throw causeField.error('"unreadable" or "sizes_only"');
-  return { segment: node.field('segment').text("a segment's name"), cause };
+  if (!cause) throw causeField.error('"unreadable", "unmounted" or "sizes_only"');
+  return {
+    segment: node.field('segment').text("a segment's name"),
+    cause,
+    ...(node.has('nodes') && { nodes: readNodes(node.field('nodes')) }),
+  };
+}
+
+function readSamples(actions: readonly JsonNode[]): Map<string, string> {
+  return new Map(
+    actions
+      .filter((action) => action.has('after_seal'))
+      .map((action) => [copyName(readCopy(action)), action.field('after_seal').text('a sample')]),
+  );
 }
 
 function readKey(node: JsonNode): string {

@@ -57,6 +57,7 @@ test('parses a saved plan without losing integer precision', () => {
     leftovers: [],
     skippedOverruns: 0,
     rolledSegments: [],
+    samples: new Map(),
     missingNodes: [],
     short: [],
     orphanedFences: [],

@@ -210,7 +210,9 @@ describe('following a saved batch', () => {
       successorFollows: false,
       currentAt: null,
     };
-    expect(result.copies).toEqual([{ copy, saved: { ...copy, context, peers: [N1] } }]);
+    expect(result.copies).toEqual([
+      { copy, unreadNodes: [], saved: { ...copy, context, peers: [N1] } },
+    ]);
     expect([...result.listings.keys()]).toEqual([N1]);
     expect(result.counts).toEqual({
       nextAfter: null,

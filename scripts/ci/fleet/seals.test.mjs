@@ -83,6 +83,16 @@ test('repair neither rewrites an exceeded seal nor resumes its replica until it 
   assert.equal(bed.compare().status, 0);
 });
 
+test('repair rewrites a corrupt copy whose overrun is on no other replica', async () => {
+  bed.reset('n4');
+  const bytes = readFileSync(logOf('n4'));
+  writeFileSync(logOf('n4'), bytes.with(40, bytes[40] ^ 1));
+
+  const run = await bed.play('repair');
+  assert.equal(run.status, 0, run.text);
+  assert.deepEqual(readFileSync(logOf('n4')), readFileSync(logOf('n1')));
+});
+
 test('check mode predicts the refusal, also if the third replica does not respond', async () => {
   exceedSeal();
   bed.writeInventory({ n1: { ansible_port: 1, ansible_connection: 'ssh' } });

@@ -40,7 +40,7 @@ const OPTIONS = {
   without: listOption(
     '--without <node>',
     "resync and insert placeholders without this node's replica (permanently lost, or given " +
-      'as a donor)',
+      'as a donor). Records beyond a seal are then removed even if they were acknowledged',
     String,
   ),
   shard: parsedOption(

@@ -22,7 +22,7 @@ export const RA_DIRS = listOption(
 
 export const TRUST_METADATA = listOption(
   '--trust-metadata <segment>',
-  'change this segment even if its metadata looks stale, or a majority has records beyond its seal',
+  'change this segment even if its metadata looks stale, or a majority may have records beyond its seal. This can remove acknowledged records',
   String,
 ).helpGroup(GROUPS.input);
 
@@ -47,7 +47,7 @@ export const DIAGNOSIS_OPTIONS = optionGroup(GROUPS.input, {
   ),
   without: listOption(
     '--without <node>',
-    "proceed without this node's replicas because its disk is permanently lost",
+    "proceed without this node's replicas because its disk is permanently lost. Records beyond a seal are then removed even if they were acknowledged",
     String,
   ),
   wholeCopies: flagOption(

@@ -36,7 +36,7 @@ const BATCH_OPTIONS = optionGroup(GROUPS.batch, {
   ),
   partial: flagOption(
     '--partial',
-    'include segments with a replica on a node that was not given or cannot be reached',
+    'include segments with a replica on a node that was not given or cannot be reached. This can remove acknowledged records that the replica has too',
   ),
   failed: listOption(
     '--failed <segment/node>',

@@ -66,6 +66,7 @@ export function clusterFiles(disk: Disk, listings: ReadonlyMap<string, RootListi
     emptyNodes: nodes
       .filter((one) => one[1].complete && !populated.includes(one))
       .map(([node]) => node),
+    unmountedNodes: nodes.flatMap(([node, listing]) => (listing.looksUnmounted ? node : [])),
     missingOn: (segment) =>
       populated.flatMap(([node, listing]) => (listing.has(segment) ? [] : node)),
   };

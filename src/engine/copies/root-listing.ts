@@ -8,6 +8,7 @@ import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { StorageError, unlessMissing } from '../../errors.js';
 import {
+  FORMAT_MARKER,
   isCopyName,
   isForeignDirectory,
   isSegmentName,
@@ -147,6 +148,7 @@ export class RootListing {
   /** The shard number of each topic. */
   readonly #shards = new Map<string, bigint>();
   #hasShards = false;
+  #hasFormatMarker = false;
 
   private constructor(root: string) {
     this.root = root;
@@ -168,6 +170,7 @@ export class RootListing {
       }
       const entries = disk.readDirectory(root);
       listing.problems.push(...checkRootMarkers(disk, root));
+      listing.#hasFormatMarker = entries.some(({ name }) => name === FORMAT_MARKER);
       listing.#hasShards = entries.some(({ name }) => isShardName(name));
       await withProgress(progress, null, 'copies', async () => {
         for (const copy of copiesBelow(disk, root, obstacles, entries)) {
@@ -185,6 +188,11 @@ export class RootListing {
     }
     listing.problems = problemsOf(segments, listing.problems);
     return listing;
+  }
+
+  /** Whether the directory has neither a copy nor a format marker, like an empty mount point. */
+  get looksUnmounted(): boolean {
+    return this.complete && !this.#hasFormatMarker && this.#parents.size === 0;
   }
 
   /** Returns the segment names, ordered by directory path. */

@@ -14,6 +14,8 @@ export interface ListedCluster {
   readonly state: ClusterState;
   /** The log directories of the local nodes. */
   readonly listings: ReadonlyMap<string, RootListing>;
+  /** The measured nodes, including other hosts and inventories. */
+  readonly supplied?: readonly NodeCopies[];
 }
 
 /**
@@ -22,12 +24,18 @@ export interface ListedCluster {
  */
 export function withEvidence<T>(
   disk: Disk,
-  { remoteMeasurement, nodes, trustMetadata }: OverrunInputs,
-  { state, listings }: ListedCluster,
+  { remoteMeasurement, nodes, trustMetadata, partial }: OverrunInputs,
+  { state, listings, supplied = [] }: ListedCluster,
   decide: (evidence: SealEvidence) => T | Promise<T>,
 ): Promise<T> {
   const withFiles = remoteMeasurement?.withFiles ?? withLocalFiles(disk, nodes, listings);
-  return withFiles((files) => decide(evidenceOf(state, files, trustMetadata)));
+  const unmountedElsewhere = supplied.flatMap((one) => (one.looksUnmounted ? one.node : []));
+
+  return withFiles((files) => {
+    // `--partial` accepts the risk of a replica that cannot be read.
+    const unmountedNodes = partial ? [] : [...(files.unmountedNodes ?? []), ...unmountedElsewhere];
+    return decide(evidenceOf(state, { ...files, unmountedNodes }, trustMetadata));
+  });
 }
 
 /** Which of the given nodes run, and whether they can commit. */

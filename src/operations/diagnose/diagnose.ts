@@ -2,6 +2,7 @@
  * `malachi diagnose` first reads everything that it needs (examine.ts). It then determines what each
  * copy needs, and `recoverySteps` orders the recovery steps.
  */
+import type { UndecidedSeal } from '../../control-plane/lost-safeguards.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
@@ -235,9 +236,10 @@ function leftoverFields(
 function metadataFields({ wrongSizes }: SegmentFindings, inputs: StepInputs) {
   const { majorities, expiries } = inputs;
   const exceededSeals = [...majorities.keys()];
-  const undecidedSeals = exceededSeals
-    .filter((segment) => majorities.get(segment)?.reason === 'unreadable_majority')
-    .map((segment) => ({ segment, cause: 'unreadable' as const }));
+  const undecidedSeals = [...majorities].flatMap(([segment, { reason }]): UndecidedSeal[] => {
+    if (reason === 'unreadable_majority') return [{ segment, cause: 'unreadable' }];
+    return reason === 'unmounted_majority' ? [{ segment, cause: 'unmounted' }] : [];
+  });
 
   return {
     ...expiryFindings([...expiries]),

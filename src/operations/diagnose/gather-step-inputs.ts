@@ -130,8 +130,9 @@ function otherFindings(
 }
 
 function metadataFindings({ review }: Examination) {
-  const { staleness, majorities, awaitingReplicas, expiries, unlisted, files } = review;
-  return { staleness, majorities, awaitingReplicas, expiries, unlisted, files };
+  const { staleness, majorities, awaitingReplicas, minorityOverruns } = review;
+  const { expiries, unlisted, files } = review;
+  return { staleness, majorities, awaitingReplicas, minorityOverruns, expiries, unlisted, files };
 }
 
 function raftSourceOf({

@@ -33,7 +33,7 @@ import { directoriesOf, type CopyToCompare } from '../compare/copy-location.js';
 import { endOf } from './observations.js';
 import type { LocatedSegment } from './located-segment.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
-import { mayBeExceeded, surveyedReplicas } from './surveyed-replicas.js';
+import { mayBeExceeded, overrunNodes, surveyedReplicas } from './surveyed-replicas.js';
 import type { Expiry } from '../../policy/metadata/expiry.js';
 import { probeReading } from '../../engine/reading/probe-reading.js';
 
@@ -43,6 +43,8 @@ export interface MetadataFindings {
   readonly majorities: Map<string, SealMajority>;
   /** The segments with an overrun that could be on a majority, depending on a replica that was not given. */
   readonly awaitingReplicas: Set<string>;
+  /** By segment, the nodes whose records beyond the seal are proven to be on no majority. */
+  readonly minorityOverruns: Map<string, readonly string[]>;
   /** The listed segments that have or may have expired. */
   readonly expiries: Map<string, Expiry>;
   /** Omits the leftovers. */
@@ -101,14 +103,13 @@ export class MetadataReview {
   /** Reports the verdicts that a write would get. */
   findings(disk: Disk, state: ClusterState, survey: Survey): MetadataFindings {
     const { unhealthy, repairPreviews, placement, running } = survey;
-    const files = state.snapshot
-      ? this.#files(disk, state.snapshot, [...survey.nodes.keys()])
-      : NO_FILES;
+    const files = state.snapshot ? this.#files(disk, state.snapshot, survey) : NO_FILES;
     const findings: MetadataFindings = {
       files,
       staleness: new Map(),
       majorities: new Map(),
       awaitingReplicas: new Set(),
+      minorityOverruns: new Map(),
       expiries: new Map(),
       unlisted: new Map(),
       leftovers: new Set(),
@@ -138,7 +139,7 @@ export class MetadataReview {
       const endOfCopies = running.length > 0 && control?.state === 'active' ? null : endOf(facts);
       judge(evidence, { segment, endOfCopies, agreeingSizes, isRepair: true });
       const readings = this.#segments.get(segment)?.readings ?? new Map();
-      addMajority(findings, evidence, facts, readings, this.#without);
+      addMajority(findings, evidence, facts, readings, { without: this.#without, running });
       const unlisted = evidence.check?.classify(segment);
       if (unlisted === 'leftover') findings.leftovers.add(segment);
       else if (unlisted) findings.unlisted.set(segment, unlisted);
@@ -163,7 +164,7 @@ export class MetadataReview {
     return localTimes[0] ?? this.#startTimes.get(segment) ?? null;
   }
 
-  #files(disk: Disk, snapshot: Snapshot, nodes: readonly string[]): ClusterFiles {
+  #files(disk: Disk, snapshot: Snapshot, { nodes, bareNodes }: Survey): ClusterFiles {
     const locationsOf = (segment: string) => this.#segments.get(segment)?.copies ?? [];
     const unreadOn = (segment: string): readonly string[] =>
       (this.#unread.has(segment) && snapshot.byName.get(segment)?.replicaSet) || [];
@@ -183,7 +184,10 @@ export class MetadataReview {
         ...unreadOn(segment).map((node) => probeCopy(disk, node, null)),
       ],
       startTimeOf: (segment) => this.#startTimeOf(disk, segment),
-      emptyNodes: nodes.filter((node) => !this.#populatedNodes.has(node)),
+      emptyNodes: [...nodes.keys()].filter((node) => !this.#populatedNodes.has(node)),
+      unmountedNodes: bareNodes
+        .map(({ node }) => node)
+        .filter((node) => !this.#without.includes(node)),
       missingOn: (segment) =>
         locationsOf(segment).flatMap(({ node, place }) =>
           place.kind === 'missing' && this.#populatedNodes.has(node) ? node : [],
@@ -197,29 +201,37 @@ function addMajority(
   evidence: SealEvidence,
   facts: ComparedFacts,
   readings: ExaminedSegment['readings'],
-  without: readonly string[],
+  { without, running }: Readonly<Record<'without' | 'running', readonly string[]>>,
 ): void {
   const { segment } = facts;
   const entry = evidence.snapshot?.byName.get(segment);
   if (entry?.state !== 'sealed' || !mayBeExceeded(facts, readings, sealOf(entry))) return;
 
   const replicas = surveyedReplicas(facts, readings, evidence.files.copiesOf(segment));
-  const exceeded = findExceededSeal(evidence, { segment }, replicas);
-  if (exceeded) {
-    const reason = majorityReason(evidence, { segment }, exceeded);
-    findings.majorities.set(segment, { reason, nodes: [...exceeded.excesses.keys()] });
-    if (!findings.staleness.has(segment)) findings.staleness.set(segment, reason);
+  const unreadNodes = facts.notSupplied.filter((node) => !without.includes(node));
+  const exceeded = findExceededSeal(evidence, { segment, unreadNodes }, replicas);
+  if (!exceeded) {
+    findings.minorityOverruns.set(segment, overrunNodes(facts, sealOf(entry)));
     return;
   }
 
   // A replica that was not given raises no alarm, but the overrun waits for it, as in a `settle` without `--partial`.
   // Example: n2 and n3 exceed the seal. If a plan for n1 and n3 truncated n3, the next one would truncate n2 too.
-  const absent = facts.notSupplied.filter((node) => !without.includes(node));
-  if (absent.length === 0) return;
-
-  const unknown = absent.map((node) => ({ node, bytes: null }));
-  if (findExceededSeal(evidence, { segment }, [...replicas, ...unknown]))
+  if (exceeded.evidence === 'unread') {
     findings.awaitingReplicas.add(segment);
+    return;
+  }
+
+  // No step truncates the copy of a running node, so its overrun does not delay the return of a replaced disk.
+  const holders = [...exceeded.excesses].filter(([, excess]) => excess !== 'unread');
+  const isUntouched = holders.every(
+    ([node, excess]) => excess === 'unmounted' || running.includes(node),
+  );
+  if (exceeded.evidence === 'unmounted' && isUntouched) return;
+
+  const reason = majorityReason(evidence, { segment }, exceeded);
+  findings.majorities.set(segment, { reason, nodes: holders.map(([node]) => node) });
+  if (!findings.staleness.has(segment)) findings.staleness.set(segment, reason);
 }
 
 function exists({ place }: CopyToCompare): boolean {

@@ -19,6 +19,13 @@ export function mayBeExceeded({ copies }: ComparedFacts, readings: Readings, sea
   );
 }
 
+/** The nodes that have an intact record beyond the seal. */
+export function overrunNodes({ copies }: ComparedFacts, seal: Seal): string[] {
+  return [...copies].flatMap(([node, holding]) =>
+    compareWithSeal(holding, seal) === 'exceeds' ? node : [],
+  );
+}
+
 /** @param probes are asked only about a copy with a read error, or about the frames in a corrupt tail. */
 export function surveyedReplicas(
   { copies, strays }: ComparedFacts,

@@ -118,6 +118,7 @@ export async function measureHosts(
     host,
     raftStamp: value.raftStamp,
     hasLogicalSizes: value.hasLogicalSizes,
+    looksUnmounted: value.isEmpty,
     node,
     copies: new Map(copies),
     complete,

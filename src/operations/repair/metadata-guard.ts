@@ -1,15 +1,18 @@
 /* Applies the verdicts of `authorize` to the planned repairs. */
 import { confirmedLossText } from '../../control-plane/lost-safeguards.js';
 import { larger } from '../../basics/bigints.js';
-import { sentenceList } from '../../basics/counting.js';
-import { DATA_LOSS } from '../../basics/next-command.js';
 import type { Disk } from '../../disk/disk.js';
 import type { RepairTask } from '../../engine/repair/repair-task.js';
 import { NOTHING_TO_REBUILD } from '../../engine/repair/segment-rebuild.js';
 import { metadataProblem, hiddenFindingProblems } from '../../engine/cluster/cluster-files.js';
 import { runEachInProcess } from '../../engine/runtime/jobs.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import { authorize, type SealEvidence, type KnownState } from '../../policy/metadata/authorize.js';
+import {
+  authorize,
+  type Refusal,
+  type SealEvidence,
+  type KnownState,
+} from '../../policy/metadata/authorize.js';
 import { ownEntryOf } from '../../policy/metadata/contradictions.js';
 import { differingSegments } from '../../policy/metadata/hidden-findings.js';
 import { refuseTruncation } from '../../policy/metadata/protected-overruns.js';
@@ -20,7 +23,7 @@ import {
 } from '../../policy/metadata/remedies.js';
 import { refusalText } from '../../policy/metadata/remedy-text.js';
 import { segmentTargetOf } from '../../policy/segment/model/assessment-request.js';
-import { awaitedReplicas, exceededAmong } from './exceeded-copies.js';
+import { exceededAmong } from './exceeded-copies.js';
 import { chooseNames, tasksOf, type TaskInputs } from './plan-tasks.js';
 import { jobFor, repairJob } from './repair-job.js';
 import { pendingSegmentOf, type PendingSegment } from './segment-result.js';
@@ -116,26 +119,19 @@ function protectOverruns(
   { rebuilds, hasOverrun }: PendingSegment,
   hasReadErrors: boolean,
   warn: GuardOptions['warn'],
-): { readonly message: string; readonly advice?: RefusalAdvice } | null {
+): Refusal | null {
   // Only an intact overrun or a read error can protect a copy, so the usual repair reads nothing again.
   if (!hasOverrun && !hasReadErrors) return null;
 
   const { segment } = task;
   const rewritten = rebuilds.flatMap((rebuild) => (rebuild?.exists ? rebuild.node : []));
-  const exceeded = exceededAmong(evidence, task, rewritten);
-  if (exceeded) {
-    const refusal = refuseTruncation(evidence, { segment }, exceeded, rewritten);
-    if (!refusal) warn?.(confirmedLossText(segment));
-    return refusal;
-  }
+  // With `--out`, the original keeps its records, so the repair need not wait for the other replicas.
+  const exceeded = exceededAmong(evidence, task, rewritten, task.out ? [] : task.absent);
+  if (!exceeded) return null;
 
-  const awaited = awaitedReplicas(evidence, task, rewritten);
-  if (awaited.length === 0) return null;
-
-  const nodes = sentenceList(awaited);
-  return {
-    message: `${segment}: a repair would remove records beyond the seal, which a majority may have. Add the log directory of ${nodes}. ${DATA_LOSS}only if a node is permanently lost, add --without NODE`,
-  };
+  const refusal = refuseTruncation(evidence, { segment }, exceeded, rewritten);
+  if (!refusal) warn?.(confirmedLossText(segment, exceeded.evidence === 'records'));
+  return refusal;
 }
 
 /** Without metadata, a truncated copy looks the same as an overrun on the other replicas. */

@@ -92,8 +92,8 @@ function authorizeCopy(
   majorities: BatchMajorities,
   selected: SelectedCopy,
 ): CheckedCopy {
-  const { copy, saved } = selected;
-  const claim = { segment: copy.segment, saved };
+  const { copy, saved, unreadNodes } = selected;
+  const claim = { segment: copy.segment, saved, unreadNodes };
   const verdict = authorize(evidence, claim);
   const exceeded = majorities.examine(claim);
   if (verdict.kind === 'refused') return { ...selected, verdict, truncationRefusal: null };

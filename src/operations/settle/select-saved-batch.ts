@@ -20,6 +20,7 @@ import { InvalidInputError } from '../../errors.js';
 import { savedFindings } from '../../policy/metadata/batch-findings.js';
 import { isTrusted } from '../../policy/metadata/staleness.js';
 import { standingFindings } from '../../policy/metadata/standing-findings.js';
+import { unreadPeersIn } from '../../policy/metadata/unread-copies.js';
 import type { CopyName } from '../../policy/overruns/orphaned-fence.js';
 import {
   selectSaved,
@@ -135,6 +136,7 @@ function withSavedSeals(
 ): SelectedCopy[] {
   const contexts = new Map(batch.seals?.map((context) => [context.segment, context]));
   const majorities = evidenceBySegment(batch);
+  const unreadPeersOf = unreadPeersIn(batch);
 
   // A refusal names a node to ask for newer metadata. The given nodes come last, because they are probably stopped.
   const otherNodes = batch.nodes.filter((node) => !accessByNode.has(node));
@@ -144,7 +146,13 @@ function withSavedSeals(
     const { segment } = copy;
     const majority = majorities.get(segment);
     const saved = { ...copy, context: contexts.get(segment) ?? null, peers, majority } as const;
-    return refusal === undefined ? { copy, saved } : { copy, saved, refusal: blockerOf(refusal) };
+    const unreadNodes = unreadPeersOf(copy).filter((node) => !accessByNode.has(node));
+    return {
+      copy,
+      saved,
+      unreadNodes,
+      ...(refusal !== undefined && { refusal: blockerOf(refusal) }),
+    };
   });
 }
 

@@ -34,6 +34,8 @@ export type BatchSource =
 export interface SelectedCopy {
   readonly copy: PendingCopy;
   readonly saved?: SavedSeal;
+  /** The peers that were not given, and whose records the saved batch has not read. */
+  readonly unreadNodes?: readonly string[];
   /** The refusal that a saved batch has recorded. The evidence for it may be on other hosts. */
   readonly refusal?: Blocker;
 }

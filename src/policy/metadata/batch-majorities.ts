@@ -1,6 +1,7 @@
 /* Applies the rule for exceeded seals to the segments of one batch, for `plan-overrun` and `settle`. */
 import type { NodeCopies } from '../../documents/inventory.js';
 import type { SealFindings, UndecidedSeal } from '../../control-plane/lost-safeguards.js';
+import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { SealEvidence } from './authorize.js';
 import { isLarger, type BlankSpace } from './exceeded-seals.js';
 import {
@@ -43,15 +44,27 @@ export class BatchMajorities {
     for (const [segment, exceeded] of this.#bySegment) {
       if (!exceeded) continue;
 
-      const { evidence } = exceeded;
-      if (evidence !== 'records') undecidedSeals.push({ segment, cause: evidence });
-      if (evidence !== 'sizes_only' || isSuspectBySize(exceeded)) exceededSeals.push(segment);
+      if (exceeded.evidence !== 'records')
+        undecidedSeals.push(undecidedSeal(segment, exceeded.evidence, exceeded));
+      if (exceeded.isProtected || isSuspectBySize(exceeded)) exceededSeals.push(segment);
     }
     return {
       ...(exceededSeals.length > 0 && { exceededSeals }),
       ...(undecidedSeals.length > 0 && { undecidedSeals }),
     };
   }
+}
+
+/** If sizes cannot decide, the batch names the nodes that may exceed the seal, so that each host can decide. */
+function undecidedSeal(
+  segment: string,
+  cause: UndecidedSeal['cause'],
+  { excesses }: ExceededSeal,
+): UndecidedSeal {
+  if (cause !== 'sizes_only') return { segment, cause };
+
+  const nodes = [...excesses.keys()].filter((node) => excesses.get(node) !== 'lagging');
+  return { segment, cause, nodes: nodes.sort(compareUtf8) };
 }
 
 /** Blank tails on the followers are normal, so sizes raise a warning only if no replica ends at the seal. */

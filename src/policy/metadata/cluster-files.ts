@@ -81,6 +81,8 @@ export interface ClusterFiles {
   readonly missingOn: (segment: string) => readonly string[];
   /** Nodes that have no segment at all. */
   readonly emptyNodes: readonly string[];
+  /** The empty nodes that lack the format marker too, so that their copies may be on a volume that is not mounted. */
+  readonly unmountedNodes?: readonly string[];
   /** The time of a listed segment's first intact record. Unlike `copiesOf`, it covers the healthy segments too. */
   readonly startTimeOf?: (segment: string) => bigint | null;
 }

@@ -5,12 +5,27 @@
  * Example: the primary n1 loses its unflushed records and is sealed at offset 12, but n2 and n3 have 16 records.
  * Settling both would remove 4 acknowledged records from the cluster. An old snapshot can have the same effect.
  *
+ * A replica whose records are unknown counts as if it exceeded the seal, once another is seen to exceed it. Example:
+ * n2 has 16 records, and the volume of n3 is not mounted. If this run truncated n2, the next run would take the
+ * records on n3 for an ordinary overrun, and remove their last copy.
+ *
  * A late catch-up also spreads an overrun, and leaves the same files. The rule therefore never questions the seal
  * itself: `protected-overruns.ts` only requires the operator to confirm it.
  */
 import { isMajority } from '../../basics/majority.js';
 import { isSealedAroundRot, overrunOffset, type Seal } from '../../control-plane/seal.js';
 import type { CopyProbe, SealSample } from './cluster-files.js';
+
+/**
+ * Why the records of a replica are unknown, in the order in which a refusal names the causes.
+ *
+ * - `unreadable`: a read error
+ * - `unmounted`: its log directory has neither a copy nor a format marker, like an empty mount point
+ * - `unread`: its node was not given, and no saved batch has ruled it out
+ */
+const UNKNOWN_CAUSES = ['unreadable', 'unmounted', 'unread'] as const;
+
+type UnknownCause = (typeof UNKNOWN_CAUSES)[number];
 
 /** What is known about one node's copy. */
 export interface ReplicaCopy {
@@ -19,6 +34,10 @@ export interface ReplicaCopy {
   readonly bytes?: bigint | null;
   /** Absent if an inventory has only the size, or if the node's copies could not be listed. */
   readonly records?: Pick<CopyProbe, 'sampleSeal' | 'endOffset' | 'framesEndOffset'> | undefined;
+  /** A file of batches fails verification, and so adds nothing to `bytes`. */
+  readonly hasFileFault?: boolean;
+  /** Set instead of the other facts if the command cannot look at this copy. */
+  readonly unknown?: Exclude<UnknownCause, 'unreadable'>;
 }
 
 /**
@@ -26,20 +45,23 @@ export interface ReplicaCopy {
  *
  * - `intact`: a record, even if it follows corruption
  * - `corrupt`: a complete frame that fails verification
- * - `unreadable`: unknown, because of a read error
- * - `unread`: unknown, because an inventory has only the size
+ * - an `UnknownCause`: possibly records
+ * - `size_only`: possibly records, because an inventory has only the size, and that is too large
+ * - `lagging`: an inventory has only the size, and that is too small. Only the loss of a file could hide records
  */
-export type Excess = 'intact' | 'corrupt' | 'unreadable' | 'unread';
+export type Excess = 'intact' | 'corrupt' | UnknownCause | 'size_only' | 'lagging';
 
 export interface ExceedingMajority {
   /**
    * - `records`: a majority exceeds the seal, and at least one of its records is intact
-   * - `unreadable`: a copy exceeds the seal, and the unreadable copies would complete a majority
+   * - an `UnknownCause`: a copy exceeds the seal, and the replicas with unknown records would complete a majority
    * - `sizes_only`: the copies of which only the size is known would complete a majority
    */
-  readonly evidence: 'records' | 'unreadable' | 'sizes_only';
+  readonly evidence: 'records' | UnknownCause | 'sizes_only';
   /** By node. Omits the copies that end at the seal or before it. */
   readonly excesses: ReadonlyMap<string, Excess>;
+  /** See `protectsRecords`. */
+  readonly isProtected: boolean;
 }
 
 /**
@@ -58,7 +80,7 @@ export type BlankSpace = 'verified' | 'beside_overrun';
  * A stray counts like a replica, because healing may have replaced the nodes that stored the records. Example: n2 and
  * n5 acknowledge 5 records and fail. An operator seals at the end of n1, and healing makes the replicas n1, n3 and n4.
  *
- * @param copies of the given nodes. A replica that was not given is evidence of nothing.
+ * @param copies a replica that is omitted counts as if it ended at the seal.
  */
 export function exceedingMajority(
   seal: Seal,
@@ -67,24 +89,52 @@ export function exceedingMajority(
   blankSpace: BlankSpace = 'verified',
 ): ExceedingMajority | null {
   const holders = copies.filter(
-    (copy) => replicaSet.includes(copy.node) || copy.records !== undefined || isLarger(copy, seal),
+    (copy) =>
+      replicaSet.includes(copy.node) ||
+      copy.records !== undefined ||
+      copy.unknown !== undefined ||
+      isLarger(copy, seal),
   );
   const excesses = findExcesses(seal, holders, replicaSet.length, blankSpace);
   if (!excesses) return null;
 
-  const countOf = (kind: Excess) => [...excesses.values()].filter((one) => one === kind).length;
-  const isEnough = (count: number) => isMajority(count, replicaSet.length);
+  const kinds = [...excesses.values()];
+  const evidence = majorityEvidence(kinds, replicaSet.length);
+  return evidence && { evidence, excesses, isProtected: protectsRecords(kinds, replicaSet.length) };
+}
+
+/**
+ * Decides whether the records beyond a seal must stay: one was seen, and a majority has or may have it.
+ *
+ * Sizes alone protect nothing, because followers keep their preallocated space. A lagging copy does not count, because
+ * a failed primary beside a slow follower is an ordinary outage.
+ *
+ * @param excesses one for each copy that is not known to end at the seal or before it.
+ * @param replicas the size of the replica set.
+ */
+export function protectsRecords(excesses: readonly Excess[], replicas: number): boolean {
+  const counted = excesses.filter((excess) => excess !== 'lagging');
+  const isSeen = counted.includes('intact') || counted.includes('corrupt');
+  const mayBeIntact = counted.some((excess) => excess !== 'corrupt');
+  return isSeen && mayBeIntact && isMajority(counted.length, replicas);
+}
+
+/** Names the strongest evidence for a majority, which selects the advice. Returns `null` if there is none. */
+function majorityEvidence(
+  excesses: readonly Excess[],
+  replicas: number,
+): ExceedingMajority['evidence'] | null {
+  const countOf = (kind: Excess) => excesses.filter((one) => one === kind).length;
   const seen = countOf('intact') + countOf('corrupt');
-  const unreadable = countOf('unreadable');
+  if (countOf('intact') > 0 && isMajority(seen, replicas)) return 'records';
 
-  if (countOf('intact') > 0 && isEnough(seen)) return { evidence: 'records', excesses };
+  let possible = seen;
+  for (const cause of UNKNOWN_CAUSES) {
+    possible += countOf(cause);
+    if (seen > 0 && countOf(cause) > 0 && isMajority(possible, replicas)) return cause;
+  }
 
-  // Example: n2 exceeds the seal, and n3 is unreadable. If this run truncated n2, the next run would take the
-  // records on n3 for an ordinary overrun, and remove their last copy.
-  if (seen > 0 && unreadable > 0 && isEnough(seen + unreadable))
-    return { evidence: 'unreadable', excesses };
-
-  return countOf('unread') > 0 ? { evidence: 'sizes_only', excesses } : null;
+  return countOf('size_only') + countOf('lagging') > 0 ? 'sizes_only' : null;
 }
 
 /**
@@ -121,7 +171,9 @@ function findExcesses(
     record(copy.node, excessOf(copy, seal));
   }
 
-  if (excesses.size === 0 && blankSpace === 'beside_overrun') return null;
+  // An unread peer is no sign of an overrun: a host would otherwise read every blank tail of its batch twice.
+  const hasSign = excesses.values().some((excess) => excess !== 'unread');
+  if (!hasSign && blankSpace === 'beside_overrun') return null;
   for (const copy of lookBlank) {
     if (!isMajority(remaining, replicas)) return null;
 
@@ -136,11 +188,11 @@ export function isLarger({ bytes }: ReplicaCopy, { byteSize }: Seal): boolean {
 }
 
 /** Returns what the sample shows beyond the seal, or `undecided` if only `excessOf` can tell. */
-export function sampledExcess(
-  { bytes, records }: ReplicaCopy,
-  seal: Seal,
-): Excess | 'undecided' | null {
-  if (!records) return bytes === null ? 'unreadable' : 'unread';
+export function sampledExcess(copy: ReplicaCopy, seal: Seal): Excess | 'undecided' | null {
+  const { bytes, records, unknown, hasFileFault } = copy;
+  if (unknown) return unknown;
+  if (!records && bytes === null) return 'unreadable';
+  if (!records) return isLarger(copy, seal) || hasFileFault ? 'size_only' : 'lagging';
 
   // Around rot, the sealed size is no position in a file.
   if (!records.sampleSeal || isSealedAroundRot(seal)) return 'undecided';

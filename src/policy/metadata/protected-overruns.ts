@@ -1,5 +1,5 @@
 /*
- * The overruns that only `--trust-metadata` may remove: those of a majority that exceeds its seal (exceeded-seals.ts).
+ * The overruns that only `--trust-metadata` may remove: those that a majority has or may have (exceeded-seals.ts).
  * `authorize` decides whether a seal can be relied on. Every route that then truncates a copy asks here too.
  */
 import { larger } from '../../basics/bigints.js';
@@ -22,7 +22,10 @@ import {
 } from './exceeded-seals.js';
 import { isTrusted, type MajorityReason } from './staleness.js';
 
-export type SealClaim = Pick<Change, 'segment' | 'saved'>;
+export interface SealClaim extends Pick<Change, 'segment' | 'saved'> {
+  /** The nodes that were not given, although their copies may exceed the seal. */
+  readonly unreadNodes?: readonly string[] | undefined;
+}
 
 export interface ExceededSeal extends ExceedingMajority {
   readonly seal: Seal;
@@ -39,7 +42,7 @@ export interface ExceededSeal extends ExceedingMajority {
  */
 export function findExceededSeal(
   { snapshot, own, files }: SealEvidence,
-  { segment, saved }: SealClaim,
+  { segment, saved, unreadNodes = [] }: SealClaim,
   copies: readonly ReplicaCopy[],
   blankSpace?: BlankSpace,
 ): ExceededSeal | null {
@@ -52,9 +55,17 @@ export function findExceededSeal(
     ({ node }) =>
       replicaSet.includes(node) || !isOtherHistory(node, replicaSet, files.copiesOf(segment)),
   );
+  const unknown = [
+    ...replicaSet
+      .filter((node) => files.unmountedNodes?.includes(node))
+      .map((node): ReplicaCopy => ({ node, unknown: 'unmounted' })),
+    ...unreadNodes.map((node): ReplicaCopy => ({ node, unknown: 'unread' })),
+  ];
+
   // Without a replica set, nothing says how many copies are a majority.
   const majority =
-    replicaSet.length > 0 && exceedingMajority(seal, replicaSet, related, blankSpace);
+    replicaSet.length > 0 &&
+    exceedingMajority(seal, replicaSet, [...related, ...unknown], blankSpace);
   if (majority) return { ...majority, seal, copies, replicaSet };
   if (!saved?.majority) return null;
 
@@ -63,7 +74,9 @@ export function findExceededSeal(
     const excess = excessOf(copy, seal);
     if (excess) excesses.set(copy.node, excess);
   }
-  return { evidence: saved.majority, excesses, seal, copies, replicaSet, isFromBatch: true };
+  const { majority: evidence } = saved;
+  const isProtected = evidence !== 'sizes_only';
+  return { evidence, excesses, isProtected, seal, copies, replicaSet, isFromBatch: true };
 }
 
 /**
@@ -106,7 +119,8 @@ export function measuredCopies(
     if (copy === undefined && complete) continue;
 
     const records = probes.find((probe) => probe.node === node) ?? inventoriedRecords(copy);
-    found.push({ node, bytes: copy?.storedBytes ?? null, records });
+    const hasFileFault = copy?.fileFault !== undefined;
+    found.push({ node, bytes: copy?.storedBytes ?? null, records, hasFileFault });
   }
   return found;
 }
@@ -126,8 +140,6 @@ function inventoriedRecords(copy: MeasuredCopy | null | undefined): ReplicaCopy[
  * Refuses to truncate the copies on `nodes`, if one of them belongs to the majority. That includes a corrupt copy.
  * Example: n2 has the record at the seal intact, and n3 has it with a flipped bit. Once n3 is truncated, the next
  * run would take the record on n2 for an ordinary overrun.
- *
- * Sizes alone refuse nothing, because followers keep their preallocated space.
  */
 export function refuseTruncation(
   evidence: SealEvidence,
@@ -135,7 +147,7 @@ export function refuseTruncation(
   exceeded: ExceededSeal | null,
   nodes: readonly string[],
 ): Refusal | null {
-  if (!exceeded || exceeded.evidence === 'sizes_only') return null;
+  if (!exceeded?.isProtected) return null;
   if (!nodes.some((node) => exceeded.excesses.has(node))) return null;
   if (isTrusted(claim.segment, evidence.trusted, evidence.snapshot)) return null;
 
@@ -154,6 +166,9 @@ export function majorityReason(
   { evidence }: Pick<ExceedingMajority, 'evidence'>,
 ): MajorityReason {
   if (evidence === 'unreadable') return 'unreadable_majority';
+  if (evidence === 'unmounted') return 'unmounted_majority';
+  if (evidence === 'sizes_only') return 'unread_majority';
+  if (evidence === 'unread') return saved ? 'unread_majority' : 'absent_majority';
 
   // An operator's seal explains the majority, and only the cluster can have recorded it.
   const entry = snapshot?.byName.get(segment);
@@ -186,6 +201,12 @@ function detailOf({ seal, copies, excesses, isFromBatch }: ExceededSeal): string
 
   const unreadable = nodesWith('unreadable');
   if (unreadable.length > 0) clauses.push(`the copy on ${sentenceList(unreadable)} is unreadable`);
+
+  const unmounted = nodesWith('unmounted');
+  if (unmounted.length > 0) clauses.push(`no file was found on ${sentenceList(unmounted)}`);
+
+  const unread = [...nodesWith('unread'), ...nodesWith('size_only')];
+  if (unread.length > 0) clauses.push(`the records on ${sentenceList(unread)} were not read`);
 
   if (isFromBatch) clauses.push('the batch lists the segment in exceeded_seals');
   return sentenceList(clauses);

@@ -8,6 +8,7 @@ import {
   dependsOnUnknownRules,
   doubtsSeal,
   isMajorityReason,
+  MAJORITY_REASONS,
   mayBeRefreshed,
   STALENESS_TEXT,
   UNKNOWN_RULES_TEXT,
@@ -40,9 +41,7 @@ export const WAYS_OUT = [
   'refresh',
   'all_raft',
   'upgrade',
-  'majority',
-  'committed_majority',
-  'unreadable_majority',
+  ...MAJORITY_REASONS,
 ] as const;
 
 export type WayOut = (typeof WAYS_OUT)[number];

@@ -54,6 +54,12 @@ const IS_COMMITTED = `The Raft state has this seal. ${NO_START}`;
 const CHECK_SNAPSHOT = 'The metadata may be old or mistyped';
 const FIX_READ_ERROR =
   'Fix the read error, and run the command again. If it uses a saved batch, plan that again';
+const MOUNT_VOLUME =
+  'Mount that volume, and run the command again. If it uses a saved batch, plan that again';
+const READ_RECORDS =
+  'Give one settle the volumes of all replicas, or take the inventories with --records and plan again';
+const GIVE_REPLICAS =
+  'Add the log directories of the other replicas, or follow "malachi diagnose" on all volumes';
 
 const IF_CURRENT = { reason: 'If the metadata is current', dataLoss: false };
 const IF_SEAL_IS_RIGHT = { reason: 'Only if the metadata is current and correct', dataLoss: true };
@@ -126,6 +132,21 @@ const WORDING: Readonly<Record<WayOut, Wording>> = {
   unreadable_majority: {
     line: () => FIX_READ_ERROR,
     terminal: () => offer(`${FIX_READ_ERROR}.`),
+    trust: CONFIRM_SEAL,
+  },
+  unmounted_majority: {
+    line: () => MOUNT_VOLUME,
+    terminal: () => offer(`${MOUNT_VOLUME}.`),
+    trust: CONFIRM_SEAL,
+  },
+  unread_majority: {
+    line: () => READ_RECORDS,
+    terminal: () => offer(`${READ_RECORDS}.`),
+    trust: CONFIRM_SEAL,
+  },
+  absent_majority: {
+    line: () => GIVE_REPLICAS,
+    terminal: () => offer(`${GIVE_REPLICAS}.`),
     trust: CONFIRM_SEAL,
   },
 };

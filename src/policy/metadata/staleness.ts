@@ -7,8 +7,18 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
  * - `majority`: a majority exceeds the seal of a snapshot, which may be wrong
  * - `committed_majority`: a majority exceeds a seal that the Raft state has
  * - `unreadable_majority`: a majority may exceed the seal, but a copy is unreadable
+ * - `unmounted_majority`: the same, but a log directory is empty
+ * - `unread_majority`: the same, but an inventory or a saved batch has only the size or a sample of a copy
+ * - `absent_majority`: the same, but a replica was not given
  */
-const MAJORITY_REASONS = ['majority', 'committed_majority', 'unreadable_majority'] as const;
+export const MAJORITY_REASONS = [
+  'majority',
+  'committed_majority',
+  'unreadable_majority',
+  'unmounted_majority',
+  'unread_majority',
+  'absent_majority',
+] as const;
 
 export type MajorityReason = (typeof MAJORITY_REASONS)[number];
 
@@ -58,6 +68,9 @@ export const STALENESS_TEXT: Readonly<Record<StalenessReason, string>> = {
   majority: `${ON_MAJORITY} (a majority of the replicas exceeds it)`,
   committed_majority: `${ON_MAJORITY} (a majority of the replicas exceeds it)`,
   unreadable_majority: `${ON_MAJORITY} (an unreadable copy could complete a majority)`,
+  unmounted_majority: `${ON_MAJORITY} (a volume that is not mounted could complete a majority)`,
+  unread_majority: `${ON_MAJORITY} (a copy on another host could complete a majority)`,
+  absent_majority: `${ON_MAJORITY} (a replica that was not given could complete a majority)`,
   rolled: 'may have been sealed since the metadata was saved (a newer segment exists on disk)',
   fenced:
     'may have been sealed since the metadata was saved (at least half the replicas are fenced)',
@@ -108,14 +121,11 @@ export function doubtsSeal(reason: StalenessReason): boolean {
   return reason === 'exceeded' || reason === 'unowned' || reason === 'reused';
 }
 
-export type RefreshableReason = Exclude<
-  StalenessReason,
-  'committed_majority' | 'unreadable_majority'
->;
+export type RefreshableReason = Exclude<StalenessReason, MajorityReason> | 'majority';
 
 /** Whether newer metadata could remove the doubt. */
 export function mayBeRefreshed(reason: StalenessReason): reason is RefreshableReason {
-  return reason !== 'committed_majority' && reason !== 'unreadable_majority';
+  return reason === 'majority' || !isMajorityReason(reason);
 }
 
 export function legalHoldText(topic: string): string {

@@ -61,7 +61,7 @@ export function isOverrunStray(
   const seal = sealOf(segment);
   const sampled = sampledExcess(copy, seal);
   const excess = sampled === 'undecided' ? excessOf(copy, seal) : sampled;
-  const isUnknown = excess === 'unread' || excess === 'unreadable';
+  const isUnknown = excess === 'size_only' || excess === 'unreadable';
   if (isUnknown) return isLarger(copy, seal);
 
   if (excess !== 'intact') return false;

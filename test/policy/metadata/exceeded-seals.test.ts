@@ -2,9 +2,11 @@ import { expect, test } from 'vitest';
 import type { SealSample } from '../../../src/policy/metadata/cluster-files.js';
 import {
   exceedingMajority,
+  protectsRecords,
   sampleByWrittenBytes,
   type BlankSpace,
   type ExceedingMajority,
+  type Excess,
   type ReplicaCopy,
 } from '../../../src/policy/metadata/exceeded-seals.js';
 
@@ -71,6 +73,35 @@ function judge(
   const majority = exceedingMajority(SEAL, replicaSet, copies, blankSpace);
   return { majority, fullReads };
 }
+
+test.each<[Excess[], number, boolean]>([
+  [['intact'], 1, true],
+  [['intact'], 2, false],
+  [['intact'], 3, false],
+  [['intact', 'intact'], 3, true],
+  [['intact', 'corrupt'], 3, true],
+  [['corrupt', 'corrupt'], 3, false],
+  [['intact', 'unreadable'], 3, true],
+  [['intact', 'unmounted'], 3, true],
+  [['intact', 'unread'], 3, true],
+  [['intact', 'size_only'], 3, true],
+  [['corrupt', 'unread'], 3, true],
+  [['intact', 'lagging'], 3, false],
+  [['corrupt', 'corrupt', 'lagging'], 3, false],
+  [['intact', 'unread'], 2, true],
+  [['intact', 'unread'], 4, false],
+  [['intact', 'unmounted'], 5, false],
+  [['intact', 'unmounted', 'size_only'], 5, true],
+  [['intact', 'unmounted', 'lagging'], 5, false],
+  [['size_only', 'size_only', 'size_only'], 3, false],
+  [['unread', 'unmounted', 'unreadable'], 3, false],
+  [[], 1, false],
+])(
+  'decides whether %j of %i replicas protect their records: %s',
+  (excesses, replicas, expected) => {
+    expect(protectsRecords(excesses, replicas)).toBe(expected);
+  },
+);
 
 // The last two columns: the evidence for a majority, and the number of copies that are read in full.
 test.each<[Kind[], number, ExceedingMajority['evidence'] | null, number]>([

@@ -156,12 +156,22 @@ describe('a batch from inventories', () => {
   const [OVERRUN, BLANK] = [measured(205n, 5n), measured(205n, 3n)];
   const exceeded = { exceededSeals: [S0] };
   const undecided = (cause: string) => ({ undecidedSeals: [{ segment: S0, cause }] });
+  const bySize = (...nodes: string[]) => ({
+    undecidedSeals: [{ segment: S0, cause: 'sizes_only', nodes }],
+  });
 
   test.each<[string, (MeasuredCopy | null | 'unlisted' | 'missing')[], object]>([
     ['one larger copy', [LARGER, SEALED, SEALED], {}],
-    ['two larger copies', [SEALED, LARGER, LARGER], undecided('sizes_only')],
-    ['only larger copies', [LARGER, LARGER, LARGER], { ...exceeded, ...undecided('sizes_only') }],
-    ['one blank tail and two sizes', [BLANK, LARGER, LARGER], undecided('sizes_only')],
+    ['two larger copies', [SEALED, LARGER, LARGER], bySize(N2, N3)],
+    ['a larger and a lagging copy', [SEALED, LARGER, measured(41n)], bySize(N2)],
+    [
+      'a corrupt file of batches',
+      [SEALED, LARGER, { ...measured(0n), fileFault: 'rot' }],
+      bySize(N2, N3),
+    ],
+    ['records beside a larger copy', [SEALED, OVERRUN, LARGER], { ...exceeded, ...bySize(N2, N3) }],
+    ['only larger copies', [LARGER, LARGER, LARGER], { ...exceeded, ...bySize(N1, N2, N3) }],
+    ['one blank tail and two sizes', [BLANK, LARGER, LARGER], bySize(N2, N3)],
     ['the records of blank followers', [OVERRUN, BLANK, BLANK], {}],
     ['the records of a majority', [SEALED, OVERRUN, OVERRUN], exceeded],
     ['a missing copy', [SEALED, OVERRUN, 'missing'], {}],
@@ -207,7 +217,7 @@ describe('a batch from volumes', () => {
     const saved = { replica: N1, seal, context: null, majority: 'sizes_only' } as const;
     expect(findingsOf([longer(N1)], saved)).toEqual({
       exceededSeals: [S0],
-      undecidedSeals: [{ segment: S0, cause: 'sizes_only' }],
+      undecidedSeals: [{ segment: S0, cause: 'sizes_only', nodes: [N1] }],
     });
   });
 });

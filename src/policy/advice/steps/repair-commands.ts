@@ -143,5 +143,9 @@ function remoteRepairOptions(
     run: inputs.run,
   };
   const { options = [] } = remoteRepairCall(copy, sharedOptions(inputs));
-  return [...options, ...(control?.state === 'active' ? doWithout(others) : []), ...limit];
+
+  // On its own, a host neither resyncs an active segment nor removes an overrun. The diagnosis has read its peers.
+  const needsPeers =
+    control?.state === 'active' || inputs.minorityOverruns.get(segment)?.includes(host) === true;
+  return [...options, ...(needsPeers ? doWithout(others) : []), ...limit];
 }

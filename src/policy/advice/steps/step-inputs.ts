@@ -111,6 +111,8 @@ export interface StepInputs extends BackupLocation {
   readonly majorities: ReadonlyMap<string, SealMajority>;
   /** The segments whose overruns wait for a replica that was not given. */
   readonly awaitingReplicas: ReadonlySet<string>;
+  /** By segment, the nodes whose records beyond the seal are proven to be on no majority. */
+  readonly minorityOverruns: ReadonlyMap<string, readonly string[]>;
   readonly expiries: ReadonlyMap<string, Expiry>;
   /** The interrupted restores. */
   readonly restoring: ReadonlyMap<CopyDiagnosis, InterruptedRestore>;

@@ -12,6 +12,7 @@ from shlex import quote
 FINDINGS = {
     "records": "A majority of the replicas of %s has records beyond the seal, which may have been acknowledged.",
     "unreadable": "An unreadable copy could complete a majority with records beyond the seal of %s. Fix the read error.",
+    "unmounted": "An empty log directory could hide a majority with records beyond the seal of %s. Mount its volume.",
     "sizes_only": "Copies of %s changed during the run, and a majority may have records beyond the seal. Run the playbook again.",
 }
 
@@ -62,6 +63,23 @@ def diagnosed_seals(diagnosis, comparison, trusted):
         for one in comparison["segments"]
         if one["segment"] in causes
     }
+
+
+def overruns_to_repair(comparison, node):
+    """The other replicas of each segment in which the node's copy is damaged and has records beyond the seal.
+
+    Omits a segment with a replica that was not compared, because that replica could complete a majority.
+    """
+    peers = {}
+    for one in comparison.get("segments", []):
+        control, copy = one["control"] or {}, one["copies"].get(node)
+        if control.get("state") != "sealed" or not copy or one["not_supplied"]:
+            continue
+        ends = [copy["next_offset"] or 0] + [run["last"] + 1 for run in copy.get("behind_damage", [])]
+        is_intact = copy["status"] == "ok" and not copy["gaps"] and copy["first_offset"] == control["start_offset"]
+        if max(ends) > control["start_offset"] + control["length"] and not is_intact:
+            peers[one["segment"]] = [other for other in one["copies"] if other != node]
+    return peers
 
 
 def withheld(exceeded, node=None):
@@ -141,4 +159,4 @@ class FilterModule:
     def filters(self):
         """Returns the filters by name."""
         filters = (undecided_by_size, exceeded_seals, diagnosed_seals, withheld, seal_refusal, seal_backups, confirmed_losses)
-        return {one.__name__: one for one in filters}
+        return {one.__name__: one for one in filters + (overruns_to_repair,)}

@@ -93,6 +93,12 @@ malachi_needed: >-
 malachi_suspects: >-
   {{ malachi_compared.answer.segments | default([]) | rejectattr('unlisted') | selectattr('copies', 'contains', malachi_node)
    | map(attribute='segment') | difference(malachi_half_settled + malachi_withheld) }}
+# On its own, a host removes no record beyond a seal. The controller has read the other replicas of these segments, and
+# has withheld those that a majority exceeds.
+malachi_overrun_peers: '{{ malachi_compared.answer | malachi.kit.overruns_to_repair(malachi_node) }}'
+malachi_minority_overruns: '{{ malachi_overrun_peers | list | intersect(malachi_suspects) | difference(malachi_trusted) }}'
+malachi_cleared_overruns: >-
+  {{ malachi_minority_overruns | difference(malachi_seal_check.answer.errors | default([]) | map(attribute='path')) }}
 malachi_donors: "{{ malachi_needed | map(attribute='segment') | unique | intersect(malachi_suspects) }}"
 
 # From this host's latest repair or dry run: the repaired segments and the remaining restart risks.
