@@ -36,6 +36,8 @@ export interface Measurement {
   readonly skippedExpired: readonly string[];
   /** The copies of the selected segments, on local nodes, on other hosts and in inventories. */
   readonly supplied: readonly SuppliedNode[];
+  /** The nodes of the inventories, with all of their copies. */
+  readonly inventoried: readonly NodeCopies[];
   /** The log directories of the local nodes. */
   readonly listings: ReadonlyMap<string, RootListing>;
   readonly errors: readonly Problem[];
@@ -63,7 +65,8 @@ export async function measureCopies(
 
   // Other hosts have measured their own copies, either for this run or in an inventory file.
   const inventories = inputs.inventories.map((name) => loadInventory(disk, name, metadata));
-  const otherNodes = [...remote.nodes, ...inventories.flatMap(({ nodes }) => nodes)];
+  const inventoried = inventories.flatMap(({ nodes }) => nodes);
+  const otherNodes = [...remote.nodes, ...inventoried];
 
   // Measuring is slow, so first reject a wrong directory, a foreign volume or a misspelled node.
   checkNodeRoots(disk, inputs.nodes, { ...ANY_FORMAT, onlyLooks: true });
@@ -94,6 +97,7 @@ export async function measureCopies(
     selectedMetadata,
     skippedExpired,
     supplied,
+    inventoried,
     listings,
     errors: [
       ...newerMetadataProblems(state.raft),

@@ -3,6 +3,7 @@ import type { NodeCopies } from '../../documents/inventory.js';
 import type { Disk } from '../../disk/disk.js';
 import { evidenceOf, type SealEvidence } from '../../policy/metadata/authorize.js';
 import { isOwnMetadata } from '../../policy/metadata/contradictions.js';
+import { possiblyNewerSegments } from '../../policy/metadata/inventoried-segments.js';
 import { situationOf, type Situation } from '../../policy/nodes/rejoin/situation.js';
 import { withLocalFiles } from '../cluster/cluster-files.js';
 import type { ClusterState } from '../cluster/cluster-state.js';
@@ -16,6 +17,8 @@ export interface ListedCluster {
   readonly listings: ReadonlyMap<string, RootListing>;
   /** The measured nodes, including other hosts and inventories. */
   readonly supplied?: readonly NodeCopies[];
+  /** The nodes of the inventories, with all of their copies whatever `--segment` selects. */
+  readonly inventoried?: readonly NodeCopies[];
 }
 
 /**
@@ -25,7 +28,7 @@ export interface ListedCluster {
 export function withEvidence<T>(
   disk: Disk,
   { remoteMeasurement, nodes, trustMetadata, partial }: OverrunInputs,
-  { state, listings, supplied = [] }: ListedCluster,
+  { state, listings, supplied = [], inventoried = [] }: ListedCluster,
   decide: (evidence: SealEvidence) => T | Promise<T>,
 ): Promise<T> {
   const withFiles = remoteMeasurement?.withFiles ?? withLocalFiles(disk, nodes, listings);
@@ -34,7 +37,9 @@ export function withEvidence<T>(
   return withFiles((files) => {
     // `--partial` accepts the risk of a replica that cannot be read.
     const unmountedNodes = partial ? [] : [...(files.unmountedNodes ?? []), ...unmountedElsewhere];
-    return decide(evidenceOf(state, { ...files, unmountedNodes }, trustMetadata));
+    const newer = state.snapshot ? possiblyNewerSegments(state.snapshot, inventoried, files) : [];
+    const segments = files.segments.concat(newer);
+    return decide(evidenceOf(state, { ...files, segments, unmountedNodes }, trustMetadata));
   });
 }
 

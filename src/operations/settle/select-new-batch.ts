@@ -74,6 +74,7 @@ export async function selectNewBatch(
     state,
     listings,
     supplied,
+    inventoried: measurement.inventoried,
     copies: selected.map((copy) => ({ copy })),
     counts: batchCountsOf(plan, inputs),
     sizeFindings: sizeFindingsOf(plan, { interrupted, blankTails, skippedOverruns, confirmed }),

@@ -11,7 +11,10 @@ import type { PendingCopy } from '../../policy/overruns/select-copies.js';
 import type { SkipCounts, SkippedCopy } from '../../policy/overruns/skipped-copies.js';
 import type { UnresolvedCopy } from '../../policy/overruns/unresolved-copies.js';
 
-export interface SelectedBatch extends Pick<Measurement, 'state' | 'listings' | 'supplied'> {
+export interface SelectedBatch
+  extends
+    Pick<Measurement, 'state' | 'listings' | 'supplied'>,
+    Partial<Pick<Measurement, 'inventoried'>> {
   readonly source: BatchSource;
   readonly copies: readonly SelectedCopy[];
   readonly counts: BatchCounts;
