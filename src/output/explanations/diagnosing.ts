@@ -57,7 +57,9 @@ export const needs: ExplanationGroup = {
         'acknowledged. One replica is its own majority. The metadata may be old or mistyped. A ' +
         'correct seal can be exceeded too, if the primary has lost unflushed records, or if a late ' +
         'catch-up has spread an overrun. undecided_seals lists the segments with an unreadable ' +
-        'copy, and those for which an inventory has only sizes (sizes_only).',
+        'copy, an empty log directory (unmounted), a copy that a saved batch has not read (unread), ' +
+        'or a copy of which an inventory has only the size (sizes_only). Such a copy counts towards ' +
+        'the majority.',
       node: 'The server truncates these records without a backup, once all replicas are live.',
       next:
         'Start no stopped replica yet. Fix any read error, take inventories with --records, and ' +
