@@ -2,7 +2,7 @@ import { StorageError, isStorageError, orNull } from '../errors.js';
 import type { Disk, FileStat } from './disk.js';
 import { pathExists } from './durable.js';
 import { isGone, pidNamespace, readProcFile, isDenied } from './process-identity.js';
-import { isRaftWal } from './raft-wal.js';
+import { isRaftWal, mayBeRaftWal } from './raft-wal.js';
 import { FilesOfRoot, type WatchedFiles } from './watched-files.js';
 
 export interface NamedProcess {
@@ -30,6 +30,8 @@ export interface FileHolder extends NamedProcess {
 /** The result of scanning `/proc` for open files. */
 export interface ProcessScan {
   readonly holders: readonly FileHolder[];
+  /** A process that writes to a WAL for which `mayBeRaftWal` holds. */
+  readonly namesake: Omit<FileHolder, 'role'> | null;
   /** Processes that could not be inspected and either run as the files' owner or may be a node. */
   readonly unseen: readonly NamedProcess[];
   /** Why `/proc` may omit some processes; `null` if it lists all of them. */
@@ -44,6 +46,7 @@ export interface ProcessScan {
 export function findFileHolders(disk: Disk, watchedFiles: WatchedFiles): ProcessScan {
   const holders: FileHolder[] = [];
   const unseen: NamedProcess[] = [];
+  let namesake: ProcessScan['namesake'] = null;
   const visibilityLimit = findVisibilityLimit(disk);
   const files = new FilesOfRoot(disk, watchedFiles);
   // If /proc belongs to another PID namespace, this process has a different PID there.
@@ -54,7 +57,8 @@ export function findFileHolders(disk: Disk, watchedFiles: WatchedFiles): Process
     if (pid === self || kernelThreads.has(pid)) continue;
     try {
       const holder = findHolder(disk, pid, files, watchedFiles);
-      if (holder) holders.push(holder);
+      if (holder?.role === 'namesake') namesake ??= holder;
+      else if (holder) holders.push(holder);
     } catch (error) {
       // Failing to inspect another process is not fatal.
       if (!(error instanceof StorageError)) throw error;
@@ -65,7 +69,7 @@ export function findFileHolders(disk: Disk, watchedFiles: WatchedFiles): Process
       if (mayBeNode(uninspected) || files.isOwner(user)) unseen.push(uninspected);
     }
   }
-  return { holders, unseen, visibilityLimit: visibilityLimit };
+  return { holders, namesake, unseen, visibilityLimit };
 }
 
 /** The host's initial PID namespace, from which all processes are visible. */
@@ -115,16 +119,19 @@ function listKernelThreads(disk: Disk, pids: readonly number[]): Set<number> {
 /** Devices that nearly every process has open. */
 const DEVICE = /^\/dev\/(?:null|zero|u?random|tty|pts\/)/;
 
+type Namesake = Omit<FileHolder, 'role'> & { readonly role: 'namesake' };
+
 /** Returns the process's riskiest use of the files; `null` if it has none open or has exited. */
 function findHolder(
   disk: Disk,
   pid: number,
   files: FilesOfRoot,
   watched: WatchedFiles,
-): FileHolder | null {
+): FileHolder | Namesake | null {
   const directory = `/proc/${pid}/fd`;
   const descriptors = orNull(() => disk.readDirectory(directory), isGone) ?? [];
   let holder: FileHolder | null = null;
+  let namesake: Namesake | null = null;
   for (const { name: number } of descriptors) {
     const link = `${directory}/${number}`;
     const path = orNull(() => disk.readLink(link), isGone);
@@ -132,7 +139,12 @@ function findHolder(
     const stat = (): FileStat | null => statOf(disk, link);
     const isWal = isRaftWal(disk, watched, path, stat);
     const isWatched = files.has(path, stat);
-    if (!isWal && !isWatched) continue;
+    if (!isWal && !isWatched) {
+      if (mayBeRaftWal(disk, watched, pid, path) && useOf(disk, pid, number, path) === 'writer')
+        namesake = { pid, name: processName(disk, pid), path, role: 'namesake' };
+      continue;
+    }
+
     const name = processName(disk, pid);
     if (isWatched && NODE_PROGRAM.test(name)) return { pid, name, path, role: 'node' };
     const use = useOf(disk, pid, number, path);
@@ -142,7 +154,7 @@ function findHolder(
     if (use === 'toolkit') holder ??= { pid, name: commandOf(disk, pid) ?? name, path, role: use };
     else holder = { pid, name, path, role: use };
   }
-  return holder;
+  return holder ?? namesake;
 }
 
 /** O_ACCMODE and O_NONBLOCK, as shown in /proc/PID/fdinfo. */

@@ -10,10 +10,16 @@ import { ASSUME_STOPPED_RISK, BEFORE_A_STOP } from '../basics/stop-advice.js';
 import { sleepMs } from '../basics/sleep.js';
 import { RefusedError, isStorageError, orNull } from '../errors.js';
 import type { Disk, OpenFileCheck } from './disk.js';
-import { findFileHolders, mayBeNode, type FileHolder, type NamedProcess } from './file-holders.js';
+import {
+  findFileHolders,
+  mayBeNode,
+  type FileHolder,
+  type NamedProcess,
+  type ProcessScan,
+} from './file-holders.js';
 import { forgetInterpreterFailures } from './interpreter.js';
 import { sharedFileSystemOf } from './mounts.js';
-import { checkRaftWals, raftWals } from './raft-wal.js';
+import { checkRaftWals, hasRaftDirectory, raftWals } from './raft-wal.js';
 import { logFilesBelow, type WatchedFiles } from './watched-files.js';
 
 /** Processes that do not block a write but should be reported. */
@@ -79,7 +85,7 @@ export function requireUnused(
   const until = performance.now() + (timedOutRoots.has(root) ? 0 : READER_WAIT_MS);
   for (;;) {
     const startMs = performance.now();
-    const { holders, unseen, visibilityLimit } = findFileHolders(disk, watchedFiles);
+    const { holders, namesake, unseen, visibilityLimit } = findFileHolders(disk, watchedFiles);
     const blindSpot = visibilityLimit ?? whyUnseen(unseen.find(mayBeNode));
     const isAllSeen = blindSpot === null && unseen.length === 0;
     const visibleBlocker = blockerAmong(holders);
@@ -89,7 +95,8 @@ export function requireUnused(
       : visibleBlocker;
     // A detected node comes first. After that, running as root would not help on a shared file system.
     const isDetected = localBlocker?.error.code === 'EINUSE';
-    const blocker = isDetected ? localBlocker : (sharedBlocker ?? localBlocker);
+    const namesakeBlocker = assumeStopped ? null : blockerFromNamesake(root, namesake);
+    const blocker = isDetected ? localBlocker : (namesakeBlocker ?? sharedBlocker ?? localBlocker);
     const endMs = performance.now();
     if (!blocker) {
       const bystanders = { unseen, isInconclusive: writers?.kind === 'unknown', reading: holders };
@@ -210,6 +217,25 @@ function isDenied(check: OpenFileCheck): boolean {
 
 function inUse(reason: string, isTransient = false): Blocker {
   return { error: new RefusedError('EINUSE', `refused, ${reason}`), isTransient };
+}
+
+function blockerFromNamesake(root: string, namesake: ProcessScan['namesake']): Blocker | null {
+  if (!namesake) return null;
+
+  const { pid, name, path } = namesake;
+  const error = uncheckedError(
+    `${root}: refused, process ${pid} (${name}) writes to ${path}, which has this node's name`,
+    'check that this process does not use the log directory',
+  );
+  return { error, isTransient: false };
+}
+
+/** The error with which a change is refused if a node of the same name runs, with its Raft directory elsewhere. */
+export function namesakeRefusal(disk: Disk, watchedFiles: WatchedFiles): RefusedError | null {
+  if (hasRaftDirectory(disk, watchedFiles)) return null;
+
+  const scan = orNull(() => findFileHolders(disk, watchedFiles), isStorageError);
+  return blockerFromNamesake(watchedFiles.root, scan?.namesake ?? null)?.error ?? null;
 }
 
 /** A shard can be a mount of its own, so the copy's directory decides once it is known. */

@@ -1,9 +1,9 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import { isStorageError, orNull, unlessMissing } from '../errors.js';
-import { isShardName } from '../format/layout/names.js';
+import { FORMAT_MARKER, isShardName, mayHoldCopies } from '../format/layout/names.js';
 import type { Disk, FileStat, OpenFileCheck } from './disk.js';
 import type { WatchedFiles } from './watched-files.js';
-import { RAFT_DIRECTORY_NAMES } from '../format/layout/volume-names.js';
+import { DIRECTORY_PAIRS, RAFT_DIRECTORY_NAMES } from '../format/layout/volume-names.js';
 
 /*
  * An idle node can have every file of its log directory closed, but it always has its Raft
@@ -41,6 +41,42 @@ export function isRaftWal(
     const wal = join(directory, basename(path));
     return orNull(() => disk.stat(wal), isStorageError)?.identity === openFile.identity;
   });
+}
+
+/**
+ * Whether an open file may be the WAL of the watched node, judged by its directory's name alone. Example: the log
+ * directory is /data/log, and a process has /ssd/raft/malachi@n1/0000000000000001.wal open.
+ *
+ * A copy of a volume has the name of its original, so the name counts only if nothing else pairs the directories:
+ * the watched node has no Raft directory of its own, and the open one has no log directory of its own.
+ *
+ * @param path as the process sees it.
+ */
+export function mayBeRaftWal(
+  disk: Disk,
+  watched: WatchedFiles,
+  pid: number,
+  path: string,
+): boolean {
+  if (!path.endsWith(WAL_SUFFIX) || basename(dirname(path)) !== watched.node) return false;
+
+  const raftDirectory = join(`/proc/${pid}/root`, dirname(dirname(path)));
+  return !hasRaftDirectory(disk, watched) && !hasLogBeside(disk, raftDirectory);
+}
+
+/** Whether a Raft directory is named, or has a WAL beside `root`. One that cannot be read may have a WAL. */
+export function hasRaftDirectory(disk: Disk, watched: WatchedFiles): boolean {
+  if (watched.raftDirectories?.length) return true;
+  return orNull(() => raftWals(disk, watched).length, isStorageError) !== 0;
+}
+
+function hasLogBeside(disk: Disk, raftDirectory: string): boolean {
+  const pair = DIRECTORY_PAIRS.find(({ raft }) => raft === basename(raftDirectory));
+  if (!pair) return false;
+
+  const root = join(dirname(raftDirectory), pair.log);
+  const entries = orNull(() => disk.readDirectory(root), isStorageError) ?? [];
+  return entries.some(({ name }) => name === FORMAT_MARKER || mayHoldCopies(name));
 }
 
 /** Lists the Raft WALs beside `root`. */

@@ -14,6 +14,8 @@ export interface WatchedFiles {
   readonly aliases?: readonly string[] | undefined;
   /** Directories that may hold the node's Raft WAL, in addition to those beside `root`. */
   readonly raftDirectories?: readonly string[] | undefined;
+  /** The node's name, if known. It identifies the node's WAL if no Raft directory is named or beside `root`. */
+  readonly node?: string | undefined;
 }
 
 /** How many entries of a log directory are sampled to find the node's user. */

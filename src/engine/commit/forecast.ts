@@ -1,12 +1,14 @@
 /* What a dry run predicts about the real run, besides its changes. */
 import type { Disk } from '../../disk/disk.js';
-import { sharedVolumeRefusal } from '../../disk/in-use.js';
+import { namesakeRefusal, sharedVolumeRefusal } from '../../disk/in-use.js';
 import { requireMountedHere } from '../../disk/mounts.js';
+import { containsPath } from '../../basics/paths.js';
 import { heldLocks } from '../copies/held-locks.js';
 import { logRootOfCopy } from '../copies/log-root.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 import { forecastSpace, type SpaceNeed } from './space.js';
 import { requireWritable } from './writable.js';
+import type { NodeAccess } from './write-session.js';
 
 /**
  * Reports the log directories that cannot be locked, and the read-only or full volumes.
@@ -27,7 +29,7 @@ export function forecastObstacles(
 
 /** A part of the result of every command that changes copies. */
 export interface Prediction {
-  /** For a dry run on a shared file system: the error with which the real run would be refused. */
+  /** For a dry run that needs `--assume-stopped`: the error with which the real run would be refused. */
   readonly predictedRefusal?: Pick<Problem, 'code' | 'message'>;
 }
 
@@ -37,13 +39,21 @@ export interface Prediction {
  *
  * @param copies the directories that would change. Checking their log directories is not enough, because a shard can
  *   be a separate mount.
+ * @param nodes the owners of the copies, if the command knows their names.
  */
 export function forecastRefusal(
   disk: Disk,
   copies: readonly string[],
   { apply, assumeStopped }: Readonly<Record<'apply' | 'assumeStopped', boolean>>,
+  nodes: Iterable<NodeAccess> = [],
 ): Prediction {
   if (apply || assumeStopped) return {};
+
+  for (const node of nodes) {
+    const isChanged = copies.some((directory) => containsPath(node.realRoot, directory));
+    const refusal = isChanged && namesakeRefusal(disk, node);
+    if (refusal) return { predictedRefusal: { code: refusal.code, message: refusal.message } };
+  }
 
   for (const directory of new Set([...copies.map(logRootOfCopy), ...copies])) {
     const refusal = sharedVolumeRefusal(disk, directory);

@@ -68,6 +68,7 @@ class LockedVolume {
   readonly #assumeStopped: boolean;
   readonly #aliases = new Set<string>();
   readonly #raftDirectories = new Set<string>();
+  #node: string | undefined;
   #marks: LogMarks | undefined;
   #isHeld = true;
   #lastUnusedAt = -Infinity;
@@ -96,8 +97,9 @@ class LockedVolume {
     return performance.now() - this.#lastUnusedAt;
   }
 
-  /** Adds paths that every later check watches. */
-  watch({ aliases = [], raftDirectories = [] }: WalPaths): void {
+  /** Adds paths, or the node's name, that every later check watches. */
+  watch({ aliases = [], raftDirectories = [], node }: WalPaths & Pick<WatchedFiles, 'node'>): void {
+    this.#node ??= node;
     for (const path of aliases) if (resolve(path) !== this.root) this.#aliases.add(resolve(path));
     for (const path of raftDirectories) this.#raftDirectories.add(resolve(path));
   }
@@ -112,7 +114,12 @@ class LockedVolume {
     const { root } = this;
     if (!this.#isHeld || !containsPath(root, directory ?? root))
       throw new RangeError(`${directory ?? root} is not locked`);
-    const watched = { root, ...this.walPaths, ...(directory !== undefined && { directory }) };
+    const watched = {
+      root,
+      node: this.#node,
+      ...this.walPaths,
+      ...(directory !== undefined && { directory }),
+    };
     // A refusal cancels the earlier checks.
     this.#lastUnusedAt = -Infinity;
     const bystanders = requireUnused(disk, watched, this.#assumeStopped);
@@ -169,7 +176,11 @@ export class WriteSession {
     this.#volumes.set(root, locked);
     if (locked instanceof MalachiError) throw locked;
     const { aliases = [], raftDirectories } = volume;
-    locked.watch({ aliases: [volume.root, ...aliases], raftDirectories });
+    locked.watch({
+      aliases: [volume.root, ...aliases],
+      raftDirectories,
+      node: volume.node ?? undefined,
+    });
     return locked;
   }
 
@@ -200,6 +211,7 @@ export class WriteSession {
         readable = true;
         if (!apply) return null;
         const volume = this.open({ node: null, root, raftDirectories });
+        volume.watch({ node });
         const bystanders = volume.requireUnused(disk);
         isInconclusive ||= bystanders.isInconclusive;
         for (const bystander of bystanders.unseen) unseen.set(bystander.pid, bystander);
@@ -210,7 +222,7 @@ export class WriteSession {
         outcome instanceof MalachiError
           ? { accessError: outcome, volume: null }
           : { accessError: null, volume: outcome };
-      accessByNode.set(node, { node, root, realRoot, readable, ...access });
+      accessByNode.set(node, { node, root, raftDirectories, realRoot, readable, ...access });
     }
     this.#listener.unseen?.([...unseen.values()], isInconclusive);
     this.#listener.reading?.([...reading.values()]);

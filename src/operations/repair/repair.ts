@@ -169,7 +169,7 @@ export async function* repairStream(
       overLimit: out === null ? nodesPastLimit(needs.nodes, request.maxMend) : [],
       unproven,
       startOrder: request.nodes.map(({ node }) => node),
-      ...forecastRefusal(disk, changedDirectories(forecast), request),
+      ...forecastRefusal(disk, changedDirectories(forecast), request, accessByNode.values()),
       summary,
       errors: uniqueProblems([...inputs.problems, ...errors, ...leftOvers]),
       ...request.run?.result(),

@@ -190,11 +190,12 @@ function restoreOne(disk: Disk, backup: FoundEntry, undo: Undo): Restoration {
 /** Locks the log directory of an entry's copy for the rest of the session. */
 export function lockVolumeOf(
   disk: Disk,
-  { directory, walPaths }: Manifest,
+  { directory, walPaths, node }: Manifest,
   { options, session }: Undo,
 ): LockedVolume {
   const root = logRootOfCopy(directory);
   const volume = session.open({ ...walPaths, node: null, root });
+  if (node !== null) volume.watch({ node });
   volume.watch(
     walPathsAt(disk, root, [...(options.names?.nodes ?? []), ...(options.knownNodes ?? [])]),
   );

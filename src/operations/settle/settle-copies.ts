@@ -126,7 +126,7 @@ export async function settleCopies(
   }
 
   const directories = unblocked.map(({ copy }) => copy.directory);
-  return { results, errors, ...forecastRefusal(disk, directories, options) };
+  return { results, errors, ...forecastRefusal(disk, directories, options, accessByNode.values()) };
 }
 
 /** Progress weight of a copy whose size is unknown. */

@@ -101,6 +101,7 @@ export async function holdLock(agent: Agent, assumeStopped: boolean): Promise<Lo
     try {
       // `comparePlan` checks whose volume it is, in a dry run too.
       const volume = session.open({ ...volumeOf(agent), node: null });
+      volume.watch({ node: target.node });
       volume.requireUnused(disk);
       return volume;
     } catch (error) {

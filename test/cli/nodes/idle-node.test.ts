@@ -76,7 +76,7 @@ test('finds the WAL beside a symbolic link to the log directory', () => {
 test('ignores a reader of the WAL and a node of the same name on another volume', () => {
   const { volume, run } = prepare();
   openWal(volume, 'r');
-  openWal(tempDirectory());
+  openWal(prepare().volume);
   expect(run('recover volume/log --apply').status).toBe(0);
 });
 

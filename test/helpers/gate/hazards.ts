@@ -1,7 +1,7 @@
 /* The columns of the gate table, and the cluster in which they occur. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, openSync, symlinkSync } from 'node:fs';
+import { closeSync, linkSync, openSync, symlinkSync } from 'node:fs';
 import { copyVolume } from '../disk/volumes.js';
 import { corrupt, FRAME_BYTES, frames, nodeOf, WAL, type Segment } from './metadata.js';
 import { copyPath, logPath, Site, type Confirmation } from './site.js';
@@ -78,14 +78,24 @@ const inFirstRecord =
   (host: string, segment = SEALED) =>
   (): Byte => [logPath(host, segment), FRAME_BYTES - 5];
 
+/**
+ * Returns another path to the WAL, without the node's name. A concurrent test whose n1 has no Raft directory would
+ * otherwise take this node for its own.
+ */
+function linkWal(site: Site): string {
+  linkSync(site.at(walOf(site)), site.at(WAL));
+  return WAL;
+}
+
 /** An idle node has only its Raft WAL open. */
 export function startNode(site: Site): Undo {
-  const wal = openSync(site.at(walOf(site)), 'a');
+  const wal = openSync(site.at(site.hasRaftElsewhere ? linkWal(site) : walOf(site)), 'a');
   const node = spawn('cat', [], { stdio: ['pipe', wal, 'ignore'] });
   closeSync(wal);
   site.write('node.pid', String(node.pid));
   return () => {
     site.remove('node.pid');
+    site.remove(WAL);
     node.kill();
     return once(node, 'exit');
   };
