@@ -18,6 +18,7 @@ import { readableFrames } from '../../helpers/operations/repairing.js';
 import { distinctSeeds, seedCount, seeds } from '../../helpers/seeds.js';
 
 const CLUSTERS = 30;
+const METHODS = ['--heal-bits', '--splice'];
 
 const VARIANTS = {
   corruption: distinctSeeds(CLUSTERS, [1, 2, 3, 8, 17, 19, 20, 21, 29]),
@@ -26,12 +27,37 @@ const VARIANTS = {
 };
 /** Regression seeds: a misdirected write can add foreign records or hide intact records. */
 const MISDIRECTED = [43000049, 43000100, 43000149, 43000178, 43000200, 43000432, 43001168];
+/** Seeds in which the first repair stops, and needs an answer. */
+const QUESTIONS = [
+  ['corruption', 7015],
+  ['added faults', 7003],
+] as const;
 const CASES = [
   ...Object.entries(VARIANTS).flatMap(([variant, own]) =>
     own.map((seed) => [variant, seed] as const),
   ),
   ...MISDIRECTED.map((seed) => ['added faults', seed] as const),
+  ...QUESTIONS,
 ];
+
+/**
+ * Returns the options that answer a legitimate question of the repair, or `null` if it asks none.
+ *
+ * @param faulty the node with a misdirected write. Only its foreign batches can rival a record or exceed the seal.
+ */
+function answerTo(output: string, faulty: string | undefined, given: readonly string[]) {
+  const text = output.replace(/\s+/g, ' ');
+  if (text.includes(`Add ${METHODS.join(' ')}`) && !given.includes('--splice')) return METHODS;
+  if (faulty === undefined) return null;
+
+  const conflict = /^ +conflict: offset.*/m.exec(output)?.[0];
+  if (conflict?.includes(faulty) && !given.includes('--prefer')) {
+    const other = NODES.find((node) => node !== faulty && conflict.includes(node));
+    return other ? ['--segment', SEGMENT, '--prefer', other] : null;
+  }
+  const asksForTrust = text.includes('a majority may exceed the seal');
+  return asksForTrust && !given.includes('--trust-metadata') ? ['--trust-metadata', SEGMENT] : null;
+}
 
 test.each(CASES)('recovers every intact batch, with %s: cluster %i', async (variant, seed) => {
   const random = randomFrom(seed);
@@ -85,8 +111,19 @@ test.each(CASES)('recovers every intact batch, with %s: cluster %i', async (vari
     const quarantine = join(place, 'quarantine');
     const inputs = [...nodes, ...metadata, ...confirming];
     const changing = [...inputs, '--quarantine', quarantine, '--apply', '--yes'];
-    const methods = variant === 'reconstruction' ? ['--heal-bits', '--splice'] : [];
-    const repair = await run('repair', '--fill-lost', ...methods, ...changing);
+    const tryRepair = (...answers: string[]) =>
+      run('repair', '--fill-lost', ...answers, ...changing);
+
+    // The operator answers each question as the output advises. Until then, the repair changes nothing.
+    const faulty = faults.length > 0 ? NODES[copies.indexOf(target)] : undefined;
+    const answers = variant === 'reconstruction' ? [...METHODS] : [];
+    let repair = await tryRepair(...answers);
+    for (let answer; (answer = answerTo(repair.what, faulty, answers));) {
+      expect(repair.exitCode, repair.what).not.toBe(0);
+      expect(stateOf(), repair.what).toEqual(before);
+      answers.push(...answer);
+      repair = await tryRepair(...answers);
+    }
     expect(repair.exitCode, repair.what).toBeLessThan(2);
     await run('settle', '--all', ...changing);
     await run('recover', ...copies, '--quarantine', quarantine, '--apply');

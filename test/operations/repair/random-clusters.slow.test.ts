@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { SegmentRebuild } from '../../../src/engine/repair/segment-rebuild.js';
@@ -22,8 +22,16 @@ const CLUSTERS = seedCount(200);
 
 const SEEDS = Array.from({ length: CLUSTERS }, (_, n) => FIRST_SEED + n);
 const VARIANTS = [
-  { title: 'corruption', seeds: [802407, 802144, 42001099, 42001841, ...SEEDS], hasFaults: false },
-  { title: 'added faults', seeds: [42002650, ...SEEDS], hasFaults: true },
+  {
+    title: 'corruption',
+    seeds: [802407, 802144, 42001099, 42001841, ...SEEDS],
+    hasFaults: false,
+  },
+  {
+    title: 'added faults',
+    seeds: [42002650, 7051, 7241, 7619, 8198, 8336, ...SEEDS],
+    hasFaults: true,
+  },
 ];
 
 /** Checks every seed and reports all failures together. */
@@ -49,13 +57,48 @@ async function eachCluster(
   expect(failures).toEqual([]);
 }
 
-/** A displaced record may be reported as unverified. A record at its original position may not. */
+/**
+ * Returns the offsets at which nothing tells a true record from a foreign one: no replica has it before any
+ * corruption, and a file with foreign frames has it or a rival. Example: a file has 0 to 8, a misdirected write with
+ * 18 to 22, and then 15 and 16. Either run can be the foreign one.
+ */
+function contestedOffsets(cluster: DamagedCluster): Set<bigint> {
+  const files = allFiles(cluster);
+  const ofReplicas = files.filter(
+    (path) => !cluster.donors.some((donor) => path.startsWith(donor)),
+  );
+  const readable = new Set(ofReplicas.flatMap(offsetsBeforeCorruption));
+  const besideForeign = files
+    .map((path) => plainRecords(path).map(({ bytes }) => bytes))
+    .filter((frames) => frames.some((frame) => frame.includes('foreign')))
+    .flatMap((frames) => frames.map((frame) => frame.readBigUInt64BE(10)));
+  return new Set(besideForeign).difference(readable);
+}
+
+/** The offsets of the frames that follow each other in sequence from the start of a file. */
+function offsetsBeforeCorruption(path: string): bigint[] {
+  const offsets: bigint[] = [];
+  let rest = readFileSync(path);
+  for (const { bytes } of plainRecords(path)) {
+    const offset = bytes.readBigUInt64BE(10);
+    const isNext = offset === (offsets.at(-1) ?? offset - 1n) + 1n;
+    if (!isNext || !rest.subarray(0, bytes.length).equals(bytes)) break;
+
+    offsets.push(offset);
+    rest = rest.subarray(bytes.length);
+  }
+  return offsets;
+}
+
+/** A displaced or contested record may be reported as unverified. Any other at its original position may not. */
 function excusedOffsets(
   cluster: DamagedCluster,
   result: SegmentRebuild,
+  contested: ReadonlySet<bigint>,
 ): (offset: bigint) => boolean {
   const inPlace = offsetsInPlace(cluster, allFiles(cluster));
-  return (offset) => !inPlace.has(offset) && isUnverified(result, offset);
+  return (offset) =>
+    (!inPlace.has(offset) || contested.has(offset)) && isUnverified(result, offset);
 }
 
 /** The frames found by an independent reading, by offset. */
@@ -75,13 +118,15 @@ function versionsByOffset(cluster: DamagedCluster): Map<bigint, Set<string>> {
 function falseConflicts(
   { conflicts }: SegmentRebuild,
   versions: Map<bigint, Set<string>>,
+  contested: ReadonlySet<bigint>,
 ): bigint[] {
   const isForeign = (hex: string): boolean => Buffer.from(hex, 'hex').includes('foreign');
+  const hasRival = (offset: bigint): boolean => {
+    const stored = [...(versions.get(offset) ?? [])];
+    return stored.some(isForeign) || (contested.has(offset) && stored.length > 1);
+  };
   return conflicts
-    .filter(
-      ({ cause, offset }) =>
-        cause !== 'unproven' && ![...(versions.get(offset) ?? [])].some(isForeign),
-    )
+    .filter(({ cause, offset }) => cause !== 'unproven' && !hasRival(offset))
     .map(({ offset }) => offset);
 }
 
@@ -99,16 +144,19 @@ describe.each(VARIANTS)('random clusters of a sealed segment, with $title', (var
       const seal = { startOffset: start, endOffset, byteSize: BigInt(whole.length), lost: [] };
       const versions = versionsByOffset(cluster);
       const answer = assessCluster(cluster, seal);
-      const isExcused = excusedOffsets(cluster, answer);
+      const contested = contestedOffsets(cluster);
+      const isExcused = excusedOffsets(cluster, answer, contested);
       const isSpared = (offset: bigint, frame: Buffer): boolean =>
         versions.get(offset)?.has(frame.toString('hex')) === true;
       const known = truth.every((frame, n) => isSpared(start + BigInt(n), frame));
       const isVerified = truth.every((_, n) => !isExcused(start + BigInt(n)));
+      const needsChoice = answer.conflicts.some(({ offset }) => contested.has(offset));
       for (const { assessment, replica } of answer.copies) {
         const outcome = assessment?.outcome ?? 'none';
         const what = `seed ${seed}, ${replica}`;
         seen.set(outcome, (seen.get(outcome) ?? 0) + 1);
-        if (known && isVerified) expect(['whole', 'mended'], what).toContain(outcome);
+        if (needsChoice) expect(outcome, what).toBe('conflict');
+        else if (known && isVerified) expect(['whole', 'mended'], what).toContain(outcome);
         if (!known)
           expect(outcome, what).toBe(answer.conflicts.length > 0 ? 'conflict' : 'incomplete');
       }
@@ -121,9 +169,11 @@ describe.each(VARIANTS)('random clusters of a sealed segment, with $title', (var
           ).toBe(false);
         }
       }
-      expect(falseConflicts(answer, versions), 'conflicts in a single history').toEqual([]);
+      expect(falseConflicts(answer, versions, contested), 'conflicts in a single history').toEqual(
+        [],
+      );
       expect(
-        answer.conflicts.filter(({ cause }) => cause && known),
+        answer.conflicts.filter(({ cause, offset }) => cause && known && !contested.has(offset)),
         'needless questions',
       ).toEqual([]);
       const repairPlans = repairPlansOf(answer);
@@ -148,15 +198,20 @@ describe.each(VARIANTS)('random clusters of an active segment, with $title', (va
       );
       const versions = versionsByOffset(cluster);
       const answer = assessCluster(cluster, null);
-      const isExcused = excusedOffsets(cluster, answer);
-      expect(falseConflicts(answer, versions), 'conflicts in a single history').toEqual([]);
+      const contested = contestedOffsets(cluster);
+      const isExcused = excusedOffsets(cluster, answer, contested);
+      expect(falseConflicts(answer, versions, contested), 'conflicts in a single history').toEqual(
+        [],
+      );
       const isListed = (offset: bigint): boolean =>
         variant.hasFaults &&
         answer.unproven?.some(({ kept, offsets }) => kept && containsOffset(offsets, offset)) ===
           true;
-      /** A copy may keep a foreign tail of its own, if the result lists it. */
+      const mayBeForeign = (offset: bigint): boolean =>
+        !isProduced(offset) || (contested.has(offset) && isExcused(offset));
+      /** A copy may keep a foreign tail of its own, if the result lists it, and any true record that it displaces. */
       const trueEnd = ({ endOffset }: CopyRebuild): bigint => {
-        while (isListed(endOffset - 1n) && !isProduced(endOffset - 1n)) endOffset--;
+        while (isListed(endOffset - 1n) && mayBeForeign(endOffset - 1n)) endOffset--;
         return endOffset;
       };
       const isProduced = (offset: bigint): boolean =>
