@@ -60,7 +60,7 @@ export interface RepairOptions extends ClusterOptions, TargetOptions {
   readonly shard?: number;
   /** Maximum copies to repair per node without `yes`. */
   readonly maxMend?: number;
-  /** Confirms `quarantine: false`, and proceeds even if `maxMend` is exceeded. */
+  /** Confirms `quarantine: false`, and proceeds even if `maxMend` is exceeded or the log directories look swapped. */
   readonly yes?: boolean;
   /** Proceed where a running node cannot be detected, as on NFS or macOS. DATA LOSS if one is running. */
   readonly assumeStopped?: boolean;

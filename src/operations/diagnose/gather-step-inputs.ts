@@ -28,7 +28,7 @@ import type { Examination } from './examine.js';
 import { shouldOmitMetadata } from './own-state-findings.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import { hiddenByPrivileges, situationOf } from '../../policy/nodes/rejoin/situation.js';
-import { badMarkersIn } from './segment-findings.js';
+import { badMarkersIn, swappedVolumesIn } from './segment-findings.js';
 import { alreadyBackedUp } from './existing-backups.js';
 import { nodeValue } from '../../policy/commands/node-value.js';
 import type { Diagnosis } from './diagnosis.js';
@@ -51,7 +51,6 @@ export function gatherStepInputs(
   const { metadata, hosts, without = [], backfill = false } = request;
   const { boot, fixes, snapshot, outside, backups, cluster, backupRecords, start } = examination;
   const { comparison, isRemote, running } = cluster;
-  const { volumes, shards } = cluster.placement;
 
   return {
     ...cluster,
@@ -85,10 +84,10 @@ export function gatherStepInputs(
     opened: examination.opened,
     outside,
     kept: backupRecords,
-    swapped: request.segments ? [] : volumes.swapped(),
+    swapped: request.segments ? [] : swappedVolumesIn(examination),
     strayFiles: neededStrayFiles(comparison),
     savedReplicas: comparison.savedReplicas,
-    misplaced: shards.misplaced(),
+    misplaced: cluster.placement.shards.misplaced(),
     badMarkers: badMarkersIn(cluster),
     isQuick: typeof request.unread?.sizeOnly === 'number',
     situation: situationOf(examination.situationFacts),

@@ -24,6 +24,7 @@ import type { Examination } from './examine.js';
 import { readingsOf } from './survey-updates.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import { hasLogFile } from '../../policy/segment/assess/copy-state.js';
+import type { SwappedVolume } from '../../policy/advice/steps/placement.js';
 import { hasLiveSegment } from '../../policy/advice/steps/outdated-metadata.js';
 import { neededStrayFiles } from '../../policy/segment/model/stray-file.js';
 
@@ -139,15 +140,19 @@ function splitDangerous({ cluster, dangerous, boot }: Examination) {
   return { expired, reusable };
 }
 
-function rejoinOf(
-  { live, start, cluster, review, fixes }: Examination,
-  hazards: readonly StartHazard[],
-): Rejoin | null {
+export function swappedVolumesIn({ cluster, volumes }: Examination): SwappedVolume[] {
+  const withState = volumes.filter(({ raft }) => raft === 'present').map(({ node }) => node);
+  return cluster.placement.volumes.swapped([...withState, ...cluster.running]);
+}
+
+function rejoinOf(examination: Examination, hazards: readonly StartHazard[]): Rejoin | null {
+  const { live, start, cluster, review, fixes } = examination;
   if (!live || !start || start.order.kind === 'forbidden') return null;
-  const { volumes, shards } = cluster.placement;
+  const swapped = swappedVolumesIn(examination);
+  const misplaced = cluster.placement.shards.misplaced();
   const isStopped = ({ node }: { readonly node: string }): boolean => live.stopped.includes(node);
   const volumeFaults = [
-    ...[...fixes, ...hazards, ...volumes.swapped(), ...shards.misplaced()].filter(isStopped),
+    ...[...fixes, ...hazards, ...swapped, ...misplaced].filter(isStopped),
     ...badMarkersIn(cluster),
     ...cluster.comparison.skipped,
   ];

@@ -41,6 +41,7 @@ import {
   lockedVolumesOf,
   type LockedVolumes,
 } from './apply-repairs.js';
+import { checkNodeNames } from './check-node-names.js';
 import { guardRepair, additiveRepair, withoutMetadata, hiddenRepairs } from './metadata-guard.js';
 import { withoutLagRefusals } from './live-segments.js';
 import { chooseNames, planTasks, type NodeToRepair, type TaskInputs } from './plan-tasks.js';
@@ -150,7 +151,9 @@ export async function* repairStream(
       : pendingStream;
     const summary = emptyRepairSummary();
     const unproven: SegmentUnproven[] = [];
-    const errors = initialProblems(state, listedNodes);
+    const errors = initialProblems(state, listedNodes).concat(
+      checkNodeNames(disk, request, inputs),
+    );
     const forecast: SpaceNeed[] = [];
     for await (const pending of results) {
       const { segment, problems } = pending;

@@ -263,6 +263,7 @@ export const errorCodes: ExplanationGroup = {
       'the change needs explicit confirmation',
       'Nothing was changed. A plan needs confirmation for a log directory that is empty or seems to ' +
         'belong to another node: check that the right volume is mounted, then add --confirm-volume NODE. ' +
+        'For log directories that look swapped, repair needs --yes. ' +
         `If you gave --no-quarantine, omit it. ${DATA_LOSS}to discard the removed data permanently instead, add --yes.`,
     ),
     code(

@@ -106,6 +106,8 @@ export function nextSteps(end: RepairEnd, tally: RepairTally, run: ChangeView): 
   const { summary, overLimit, errors } = end;
   const waiting = waitingOffers(errors);
   if (waiting) return waiting;
+  // The refusal says what to check. The same command with --apply would only repeat it.
+  if (errors.some(({ code }) => code === 'EWANTSYES')) return [];
 
   if (run.applied || countRepaired(summary) === 0) {
     const isResolved = tally.unresolvedSegments + errors.length === 0;

@@ -61,6 +61,28 @@ export function exchangedVolumes<Volume extends ListedVolume>(
   });
 }
 
+/** A volume that an option, an inventory or its directory has named. */
+export interface NamedVolume extends Pick<ListedVolume, 'node' | 'segments'> {
+  /** Its Raft state or its running node shows whose volume it is. That outweighs the replica sets. */
+  readonly isConfirmed: boolean;
+}
+
+/**
+ * Finds the volumes whose names seem to be swapped. Example: n1 and n3 are the replicas of s1, but the volumes that are
+ * given as n2 and n3 have it, and no segment is on n1 alone.
+ */
+export function swappedNames<Volume extends NamedVolume>(
+  volumes: readonly Volume[],
+  segments: readonly ListedSegment[],
+): DisputedVolume<Volume>[] {
+  const unconfirmed = volumes.flatMap((one) => (one.isConfirmed ? [] : { ...one, owner: null }));
+  if (unconfirmed.length < 2) return [];
+
+  // The replicas of an empty seal need no copy, whereas the failed primary keeps its overrun.
+  const written = segments.filter((entry) => entry.state === 'active' || entry.length > 0n);
+  return exchangedVolumes(unconfirmed, written);
+}
+
 /** The assumption that `volume` belongs to the node for which `current` was taken. */
 interface Replacement<Volume> {
   readonly volume: Volume;

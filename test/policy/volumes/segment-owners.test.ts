@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest';
-import { canTellApart, exchangedVolumes } from '../../../src/policy/volumes/segment-owners.js';
+import type { ListedSegment } from '../../../src/control-plane/listed-segment.js';
+import {
+  canTellApart,
+  exchangedVolumes,
+  swappedNames,
+} from '../../../src/policy/volumes/segment-owners.js';
 
 /** Each word is a segment: its replica set, a colon, and the volumes that have a copy. Nodes are digits. */
 function clusterOf(text: string, withoutRaft = '') {
@@ -65,4 +70,21 @@ test.each([
   ['123:123 23:23', true],
 ])('the volumes of %s can be told apart: %s', (text, expected) => {
   expect(canTellApart(...clusterOf(text))).toBe(expected);
+});
+
+test.each([
+  ['two names that nothing confirms', '123:123 13:23', '', 3n, '1>2 2>1'],
+  ['correct names', '123:123 13:13', '', 3n, ''],
+  ['a confirmed name of a third volume', '123:123 13:23', '3', 3n, '1>2 2>1'],
+  ['a name that Raft state or a running node confirms', '123:123 13:23', '2', 3n, ''],
+  ['the overrun of an empty seal on a former replica', '123:123 13:23', '', 0n, ''],
+  ['a new disk', '13:23 13:23', '', 3n, ''],
+])('swappedNames: %s', (_, text, confirmed, length, expected) => {
+  const [volumes, assignments] = clusterOf(text);
+  const named = volumes.map((one) => ({ ...one, isConfirmed: confirmed.includes(one.node) }));
+  const segments = assignments.map((one) => ({ ...one, state: 'sealed', length }));
+
+  const swapped = swappedNames(named, segments as unknown as ListedSegment[]);
+
+  expect(swapped.map(({ node, likelyNode }) => `${node}>${likelyNode}`).join(' ')).toBe(expected);
 });

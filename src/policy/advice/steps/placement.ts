@@ -1,6 +1,7 @@
 import { addTo } from '../../../basics/lists.js';
 import type { ListedSegment } from '../../../control-plane/listed-segment.js';
 import type { ComparedFacts } from '../../segment/assess/copy-state.js';
+import { swappedNames } from '../../volumes/segment-owners.js';
 
 /** A log directory that was given for `node` and holds the segments assigned to `owner`. */
 export interface SwappedVolume {
@@ -14,10 +15,17 @@ export class VolumeOwners {
   readonly #candidates = new Map<string, readonly string[]>();
   /** By node, the replica sets of the non-empty segments that it lacks. */
   readonly #lacking = new Map<string, (readonly string[])[]>();
+  /** One segment for each distribution of replicas and copies. Further ones add no evidence. */
+  readonly #examples = new Map<string, { entry: ListedSegment; holders: readonly string[] }>();
 
-  add({ replicaSet }: ListedSegment, { copies, strays }: ComparedFacts): void {
+  add(entry: ListedSegment, { copies, strays }: ComparedFacts): void {
+    const { replicaSet } = entry;
     const all = [...copies, ...strays];
     if (!all.some(([, { records }]) => records !== null && records > 0)) return;
+
+    const holders = all.filter(([, { status }]) => status !== 'missing').map(([node]) => node);
+    const isEmpty = entry.state === 'sealed' && entry.length === 0n;
+    this.#examples.set(`${replicaSet.join()} ${holders.join()} ${isEmpty}`, { entry, holders });
     for (const [node, { status }] of all) {
       const candidates = this.#candidates.get(node) ?? replicaSet;
       if (status === 'missing') addTo(this.#lacking, node, replicaSet);
@@ -29,7 +37,29 @@ export class VolumeOwners {
     }
   }
 
-  swapped(): SwappedVolume[] {
+  /** @param confirmed the nodes that run, or have their Raft state on their volumes. */
+  swapped(confirmed: readonly string[]): SwappedVolume[] {
+    const exchanged = this.#exchanged(confirmed);
+    const isExchanged = ({ node }: SwappedVolume) => exchanged.some((one) => one.node === node);
+    return [...exchanged, ...this.#foreign().filter((volume) => !isExchanged(volume))];
+  }
+
+  #exchanged(confirmed: readonly string[]): SwappedVolume[] {
+    const examples = [...this.#examples.values()];
+    const volumes = [...this.#candidates.keys()].map((node) => {
+      const own = examples.filter(({ holders }) => holders.includes(node));
+      const segments = new Set(own.map(({ entry }) => entry.name));
+      return { node, segments, isConfirmed: confirmed.includes(node) };
+    });
+    const entries = examples.map(({ entry }) => entry);
+    return swappedNames(volumes, entries).map(({ node, likelyNode }) => ({
+      node,
+      owner: likelyNode,
+    }));
+  }
+
+  /** The volumes that have only another node's segments. This evidence needs no counterpart, and nothing outweighs it. */
+  #foreign(): SwappedVolume[] {
     return [...this.#lacking].flatMap(([node, replicaSets]) => {
       const candidates = this.#candidates.get(node) ?? [];
       const owner = candidates.find(
