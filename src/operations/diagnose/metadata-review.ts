@@ -4,7 +4,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import type { ClusterState } from '../../engine/cluster/cluster-state.js';
 import { probeCopy } from '../../engine/cluster/probe-copy.js';
-import type { ComparedFacts } from '../../policy/segment/assess/copy-state.js';
+import { hasCorruptCopy, type ComparedFacts } from '../../policy/segment/assess/copy-state.js';
 import {
   isMissingEverywhere,
   type SegmentDiagnosis,
@@ -164,7 +164,9 @@ export class MetadataReview {
     return localTimes[0] ?? this.#startTimes.get(segment) ?? null;
   }
 
-  #files(disk: Disk, snapshot: Snapshot, { nodes, bareNodes }: Survey): ClusterFiles {
+  #files(disk: Disk, snapshot: Snapshot, survey: Survey): ClusterFiles {
+    const { nodes, bareNodes, unhealthy } = survey;
+    const corrupt = new Set(unhealthy.filter(hasCorruptCopy).map(({ segment }) => segment));
     const locationsOf = (segment: string) => this.#segments.get(segment)?.copies ?? [];
     const unreadOn = (segment: string): readonly string[] =>
       (this.#unread.has(segment) && snapshot.byName.get(segment)?.replicaSet) || [];
@@ -184,6 +186,7 @@ export class MetadataReview {
         ...unreadOn(segment).map((node) => probeCopy(disk, node, null)),
       ],
       startTimeOf: (segment) => this.#startTimeOf(disk, segment),
+      hasCorruptCopy: (segment) => corrupt.has(segment),
       emptyNodes: [...nodes.keys()].filter((node) => !this.#populatedNodes.has(node)),
       unmountedNodes: bareNodes
         .map(({ node }) => node)

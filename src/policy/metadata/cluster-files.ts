@@ -85,6 +85,8 @@ export interface ClusterFiles {
   readonly unmountedNodes?: readonly string[];
   /** The time of a listed segment's first intact record. Unlike `copiesOf`, it covers the healthy segments too. */
   readonly startTimeOf?: (segment: string) => bigint | null;
+  /** Absent unless the command has read every record. */
+  readonly hasCorruptCopy?: (segment: string) => boolean;
 }
 
 export const NO_FILES: ClusterFiles = {

@@ -12,7 +12,7 @@ import { addTo } from '../../basics/lists.js';
 import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, rangeKey, type SegmentId } from '../../format/layout/names.js';
-import { mayEndAt, NO_FILES, type ClusterFiles } from './cluster-files.js';
+import { mayEndAt, NO_FILES, type ClusterFiles, type CopyFact } from './cluster-files.js';
 import { isMajority } from '../../basics/majority.js';
 import { countOtherExtents, startsWithin } from './deleted-copies.js';
 import { futureNames } from './future-names.js';
@@ -148,7 +148,8 @@ export class UnlistedSegments {
     if (!listed) return false;
     if (this.#outlivedDeletion(segment)) return false;
     const [oldest] = listed;
-    if (oldest && id.segment < oldest.segment && this.#isStillStored(oldest)) return true;
+    if (oldest && id.segment < oldest.segment && this.#isStillStored(oldest))
+      return isCurrent === true || !this.#mayHideFault(segment, listed);
     if (this.#fitsGap(segment, id, listed)) return true;
     // Raft state would have recorded the deletion.
     if (isCurrent) return false;
@@ -159,6 +160,29 @@ export class UnlistedSegments {
     return isInGap
       ? this.#mostCopiesOf(segment) < oldest.replicaSet.length
       : this.isOnMinority(segment);
+  }
+
+  /**
+   * For a segment before the oldest listed one: whether every replica has it, and a copy is faulty. A deletion would
+   * have reached some replica, so only the order of the names suggests an expiry. That hint must not hide a fault.
+   *
+   * Example: the snapshot omits s0, and the copy on n2 is corrupt. If all three copies were sound, nothing would be
+   * hidden, and a snapshot that was saved just after the inventories or the backup would explain them.
+   */
+  #mayHideFault(segment: string, listed: readonly ListedSegment[]): boolean {
+    const copies = this.#files.copiesOf(segment);
+    // A single copy can be that of a node that was down.
+    const isOnEveryReplica =
+      copies.length > 1 && listed.every(({ replicaSet }) => replicaSet.length <= copies.length);
+    if (!isOnEveryReplica) return false;
+
+    const differIn = (fact: CopyFact): boolean =>
+      new Set(copies.flatMap((copy) => copy[fact]() ?? [])).size > 1;
+    // Sizes also differ by blank tails, but they spare equal copies the read of their ends.
+    return (
+      this.#files.hasCorruptCopy?.(segment) === true ||
+      (differIn('logicalBytes') && differIn('endOffset'))
+    );
   }
 
   /**

@@ -271,6 +271,36 @@ describe('with a snapshot', () => {
   ])('%s is %s', check);
 });
 
+describe('a segment before the oldest listed one', () => {
+  const stored = on(3, { segment: 't-r0-s2' });
+  const snapshot = listing(sealedJson(2));
+  const single = listing(sealedJson(2, { replica_set: [N1] }));
+  const sound = (count: number) => on(count, { end: 8n });
+  const besideN1 = (facts: ProbedCopy) => [...on(1, { end: 8n, ...facts }), ...sound(3).slice(1)];
+
+  test.each<[string, Unlisted, Snapshot, ProbedCopy[], isCorrupt?: true]>([
+    ['equal copies on every replica', 'leftover', snapshot, sound(3)],
+    ['a blank tail', 'leftover', snapshot, besideN1({ allocated: 4096n })],
+    ['a short copy', 'older', snapshot, besideN1({ bytes: 50n, end: 6n })],
+    ['an overrun', 'older', snapshot, besideN1({ bytes: 150n, end: 9n })],
+    ['a corrupt copy', 'older', snapshot, sound(3), true],
+    ['a corrupt copy, and a replica without one', 'leftover', snapshot, sound(2), true],
+    ['a corrupt copy, without replication', 'leftover', single, sound(1), true],
+    [
+      'a corrupt copy, and Raft state',
+      'leftover',
+      { ...snapshot, isCurrent: true },
+      sound(3),
+      true,
+    ],
+  ])('with %s is %s', (_, expected, metadata, copies, isCorrupt) => {
+    const hasCorruptCopy = () => isCorrupt === true;
+    const files = { ...probedFiles([...copies, ...stored]), hasCorruptCopy };
+
+    expect(new UnlistedSegments(metadata, files).classify(S1)).toBe(expected);
+  });
+});
+
 test.each([
   [3, 'newer'],
   [0, 'leftover'],

@@ -47,6 +47,10 @@ function factsOf({ control, copies, seal, primary }: ComparedFacts, node: string
   return { kind: 'unsealed', copy, startOffset, isPrimary: node === primary, copies };
 }
 
+export function hasCorruptCopy(segment: ComparedFacts): boolean {
+  return segment.copies.keys().some((node) => stateOf(segment, node) === 'damaged');
+}
+
 /** Whether a fence makes the copy reject writes to an active segment, regardless of its state. */
 export function isOrphanedFence(segment: ComparedFacts, node: string): boolean {
   return orphanedFenceCopy.appliesToCopy(factsOf(segment, node));
