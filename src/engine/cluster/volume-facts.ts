@@ -18,13 +18,19 @@ import {
   type Owner,
   type VolumeFacts,
 } from '../../policy/nodes/start/assess-volumes.js';
-import { hasLogName, listingOf, namesIn, findVolumes } from '../copies/find-volumes.js';
+import {
+  hasLogName,
+  listingOf,
+  namesIn,
+  findVolumes,
+  raftParentsOf,
+} from '../copies/find-volumes.js';
 import { findUnreadLogs } from '../copies/unread-logs.js';
 import { holdsCopy } from '../copies/root-listing.js';
 import { ownRaftDirectories } from '../raft/raft-sources.js';
 import type { NodeRoot } from './nodes.js';
 import { readClusterIdentity } from './one-cluster.js';
-import { RAFT_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
+import { FIRST_BOOT_PREFIX, RAFT_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
 import { visibilityOf } from '../../disk/raft-wal.js';
 import { requiredRelease } from '../../store/node-release.js';
 
@@ -63,6 +69,7 @@ export function volumeFacts(
     rootName: basename(resolve(root)),
     log: lacksLog(disk, root) ? 'absent' : isUsed ? 'used' : 'blank',
     raft: raftDirectory !== null ? 'present' : (elsewhere ?? hasParent) ? 'empty' : 'absent',
+    ...(raftDirectory === null && hasFirstBootBackup(disk, root) && { hasFirstBootBackup: true }),
     hasIncarnation: has(INCARNATION_MARKER),
     requiredRelease: requiredRelease(disk, root),
     hasShards: names.some(isShardName),
@@ -76,6 +83,12 @@ export function volumeFacts(
     ...visibilityOf(disk, { root, raftDirectories: elsewhere ?? entry.raftDirectories }),
     capacity: capacityOf(disk, raftDirectory === null ? [root] : [root, raftDirectory]),
   };
+}
+
+function hasFirstBootBackup(disk: Disk, root: string): boolean {
+  return raftParentsOf(disk, root).some((parent) =>
+    namesIn(disk, parent)?.some((name) => name.startsWith(FIRST_BOOT_PREFIX)),
+  );
 }
 
 /** Less than a booting node writes to its Raft tables and its first segment. It only affects the advice. */

@@ -23,3 +23,6 @@ export function isLogDirectoryName(name: string): boolean {
 export function pairedRaftName(logName: string): string | undefined {
   return DIRECTORY_PAIRS.find(({ log }) => log === logName)?.raft;
 }
+
+/** Starts the name in `ra/` to which an operator moves the Raft state of a failed first boot. */
+export const FIRST_BOOT_PREFIX = 'first-boot-';

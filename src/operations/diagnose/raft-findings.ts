@@ -9,6 +9,7 @@ import { groupsWithoutMajority, realPathOf } from '../../engine/raft/read-raft.j
 import { combineLogFacts } from '../../policy/nodes/start/boot-checks.js';
 import { NO_BOOT_FINDINGS, type BootFindings } from '../../policy/nodes/start/booted-state.js';
 import { decideStart, type StartDecision } from '../../policy/nodes/start/decide-start.js';
+import { awaitsFirstBoot } from '../../policy/nodes/start/first-boot.js';
 import type { RaftRemains } from '../../policy/nodes/start/offer-rebuild.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import { nodesWithoutRaftState, type NodeVolume } from '../../policy/nodes/start/assess-volumes.js';
@@ -57,6 +58,10 @@ export function examineStart(
     groupsWithoutMajority(separate).length === 0 ||
     [...cluster.nodes.keys()].every((node) => own.has(node));
   const { groupsBehind, forgotten } = isComplete && isDecisive ? boot : NO_BOOT_FINDINGS;
+  const unread = [without, hosts?.failures, cluster.comparison.errors];
+  const traces = [snapshot?.segments, snapshot?.emptyRanges, ...unread];
+  const mayHaveDataElsewhere =
+    !isComplete || volumes.length < cluster.nodes.size || traces.some((list) => list?.length);
   const start = decideStart({
     ...combineLogFacts(volumes),
     nodes: [...cluster.nodes.keys()],
@@ -69,6 +74,7 @@ export function examineStart(
     emptyLogs: emptyNodes.filter((node) => !own.has(node)),
     outdatedGroups: [...(raft && isComplete ? groupsWithoutMajority(raft) : []), ...groupsBehind],
     forgottenSegments: forgotten,
+    awaitsFirstBoot: awaitsFirstBoot({ volumes, directories, mayHaveDataElsewhere }),
     rules: assuredRules(snapshot),
   });
   // A plan creates the Raft directory on a volume that lacks one.

@@ -104,6 +104,12 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
   if (notKnown?.some(({ what }) => what !== 'keeps_up'))
     return inconclusive(`No corruption in ${total}; whether all copies agree is not known`);
   if (summary.isHealthy) return healthyHeadline(diagnosis, total);
+  if (diagnosis.start?.isFirstBoot)
+    return {
+      tone: 'work',
+      verdict:
+        'The Raft state of the failed first boot was moved aside, and no node has a segment. The nodes will form a new cluster',
+    };
   if (summary.segments === 0)
     return {
       tone: 'bad',

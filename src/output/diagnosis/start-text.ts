@@ -149,7 +149,6 @@ function firstBootText(isSingle: boolean): string {
     'If the cluster has stored records, mount the correct volumes and diagnose again.',
     "Otherwise correct the error in the server's output, and move all Raft state aside as shown below.",
     `Then start ${isSingle ? 'the node.' : `all nodes ${TOGETHER}`}`,
-    'Diagnose again only after that start.',
     'The new cluster has only the configured accounts: create any other users, permissions and policies again.',
     'The moved directories contain password hashes.',
   ].join(' ');

@@ -4,6 +4,8 @@ import { describe, expect, test } from 'vitest';
 import { unpackOutage } from '../../helpers/advice/real-outages.js';
 import { Outage } from '../../helpers/advice/unpacked-outage.js';
 
+const FORMAT_MARKER = 'format=1\nwritten_by=0.28.4\nrequires=0.12.0\n';
+
 const volumesOf = (name: string) => new Outage(name, true, 'whole-server');
 const parseLines = <T>(text: string): T[] =>
   text.split('\n').flatMap((line) => (line ? (JSON.parse(line) as T) : []));
@@ -51,6 +53,17 @@ describe.each(['local', 'hosts'])('a failed first boot: %s', (access) => {
       expect(readdirSync(outage.path(`v/${host}/ra`))).toEqual([
         expect.stringMatching(/^first-boot-[^@]+$/),
       ]);
+    // Unlike this release of the server, the supported ones write a format marker before the Raft state.
+    for (const host of ['n1', 'n2', 'n3'])
+      writeFileSync(outage.path(`v/${host}/log/malachi.format`), FORMAT_MARKER);
+    expect(outage.run(diagnose)).toMatchObject({
+      start_order: 'together',
+      steps: [{ kind: 'start' }],
+    });
+    mkdirSync(outage.path('v/n3/log/t-r0-s0'));
+    expect(outage.run(diagnose)).toMatchObject({ start_order: 'forbidden' });
+    outage.shell('rm -r v/n3/log/t-r0-s0 v/*/log/malachi.format');
+
     // The files of a successful boot.
     unpackOutage('whole-server/clean-stop', outage.cwd, true);
     expect(outage.run(diagnose)).toMatchObject({ status: 0, start_order: 'together', steps: [] });

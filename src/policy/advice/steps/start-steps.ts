@@ -2,6 +2,7 @@
 import { dirname, join } from 'node:path';
 import { count } from '../../../basics/counting.js';
 import { sumOf, nonEmptyLists } from '../../../basics/lists.js';
+import { FIRST_BOOT_PREFIX } from '../../../format/layout/volume-names.js';
 import { optionsOf } from '../../commands/command-call.js';
 import {
   isRaftHealthy,
@@ -80,7 +81,7 @@ export function addRaftSteps(steps: StepList, inputs: StepInputs): void {
     steps.add({ action: 'stop', nodes: inputs.running, obstacles: [STOP_FOR_REBUILD] });
 }
 
-/** No diagnosis follows this step: until the nodes start, volumes without segments or Raft state look like wrong ones. */
+/** A later diagnosis recognizes the moved directories by their names, and then allows the start. */
 export function addFirstBootStep(steps: StepList, inputs: StepInputs): void {
   const { nodes, order, findings } = inputs.start;
   const places = inputs.raftRemains.directories.map(({ node, directory }) =>
@@ -91,7 +92,7 @@ export function addFirstBootStep(steps: StepList, inputs: StepInputs): void {
     loss: 'certain',
     host,
     commands: group.map(({ path }, at) =>
-      moveAside(path, dirname(path), `first-boot-${at + 1}`, inputs),
+      moveAside(path, dirname(path), `${FIRST_BOOT_PREFIX}${at + 1}`, inputs),
     ),
   }));
   const withoutMajority = order.kind === 'forbidden' ? order.withoutMajority : [];

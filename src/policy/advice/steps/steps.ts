@@ -77,6 +77,12 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): 
     addFirstBootStep(steps, inputs);
     return steps.all;
   }
+  // A new cluster has no metadata to ask for, and nothing to verify.
+  if (inputs.start.isFirstBoot) {
+    if (steps.all.length > 0) return addDiagnosis(runbook, 'diagnose');
+    steps.add({ action: 'start', nodes: [...inputs.nodes.keys()], loses: [], unseen: [] });
+    return steps.all;
+  }
   if (isForbidden(inputs)) {
     // The wrong volume also explains missing Raft state.
     addMountCheck(steps, inputs);

@@ -39,6 +39,8 @@ export interface VolumeFacts extends LogFacts {
   readonly containsRaft?: boolean;
   /** `empty`: there is a Raft directory, but no state of this node in it. */
   readonly raft: 'present' | 'empty' | 'absent';
+  /** Its Raft directory has the state of a failed first boot, which the operator has moved aside. */
+  readonly hasFirstBootBackup?: boolean;
   readonly hasIncarnation: boolean;
   /** The oldest release that the format marker allows. */
   readonly requiredRelease: string;

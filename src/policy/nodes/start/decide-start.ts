@@ -79,6 +79,8 @@ export interface StartDecision {
   readonly offVolume?: readonly string[];
   /** Nodes that could not write to their volumes. A volume may be mounted read-only for the diagnosis, so this forbids nothing. */
   readonly unwritable?: readonly { readonly node: string; readonly cause: 'full' | 'read_only' }[];
+  /** The nodes have neither Raft state nor data, and will form a new cluster. */
+  readonly isFirstBoot?: true;
   /** Every finding, for the errors of a diagnosis. */
   readonly findings: readonly RaftFault[];
 }
@@ -127,12 +129,19 @@ export interface StartFacts extends LogFacts {
   readonly outdatedGroups: readonly string[];
   /** Segments on disk that the supplied metadata lists, but the nodes' own Raft state does not. */
   readonly forgottenSegments: readonly string[];
+  /** No node has data, so the nodes may form a new cluster. */
+  readonly awaitsFirstBoot?: boolean;
   /** Those of the oldest release that the nodes can run. */
   readonly rules: Pick<ServerRules, 'readmitsMembers'>;
 }
 
 export function decideStart(facts: StartFacts): StartDecision {
   const { replacedDisks, emptyLogs, directories } = facts;
+  if (facts.awaitsFirstBoot) {
+    const nodes = facts.nodes.map((node) => conditionOf(node, facts, []));
+    return { ...NOT_EXAMINED, nodes, isFirstBoot: true };
+  }
+
   const cautious = decideOrder({ ...facts, replacedDisks: [...replacedDisks, ...emptyLogs] });
   // An empty log directory is reason enough to start a node last, but not to forbid every start.
   if (cautious.order.kind !== 'forbidden' || directories.length > 0) return cautious;

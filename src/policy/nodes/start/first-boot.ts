@@ -50,3 +50,29 @@ export function hasFailedFirstBoot(facts: FirstBootFacts): boolean {
     volumes.every(({ log, otherLog }) => log !== 'absent' && otherLog === undefined)
   );
 }
+
+export interface NewClusterFacts {
+  readonly volumes: readonly Pick<
+    NodeVolume,
+    'log' | 'hasSegments' | 'otherLog' | 'unreadLogs' | 'hasFirstBootBackup'
+  >[];
+  readonly directories: readonly RaftNode[];
+  /** The metadata lists a topic, or a node was not read, is running or is declared lost. */
+  readonly mayHaveDataElsewhere: boolean;
+}
+
+/**
+ * Whether the operator has moved the Raft state of a failed first boot aside on every volume. The nodes then form a new
+ * cluster. The moved directories stay after a successful boot, so they prove nothing beside any trace of data.
+ */
+export function awaitsFirstBoot(facts: NewClusterFacts): boolean {
+  const { volumes, directories, mayHaveDataElsewhere } = facts;
+  return (
+    !mayHaveDataElsewhere &&
+    directories.length === 0 &&
+    volumes.length > 0 &&
+    volumes.every(({ hasFirstBootBackup }) => hasFirstBootBackup) &&
+    volumes.every(({ hasSegments, unreadLogs }) => !hasSegments && unreadLogs === undefined) &&
+    volumes.every(({ log, otherLog }) => log !== 'absent' && otherLog === undefined)
+  );
+}

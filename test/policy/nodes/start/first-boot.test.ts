@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest';
 import { USERS_GROUP } from '../../../../src/format/raft/groups.js';
 import { decideStart, forbidStart } from '../../../../src/policy/nodes/start/decide-start.js';
-import { hasFailedFirstBoot } from '../../../../src/policy/nodes/start/first-boot.js';
+import {
+  awaitsFirstBoot,
+  hasFailedFirstBoot,
+  type NewClusterFacts,
+} from '../../../../src/policy/nodes/start/first-boot.js';
 import {
   decideRebuild,
   type OfferFacts,
@@ -82,4 +86,28 @@ test('a rebuild of empty members is offered only if a further volume may have en
     'none',
     'rebuild',
   ]);
+});
+
+const MOVED = { log: 'used', hasSegments: false, hasFirstBootBackup: true } as const;
+const UNREAD_LOG = { path: 'saved/0.log', segment: null, baseOffset: 0n, firstTimestamp: null };
+
+const withVolume = (volume: Partial<NewClusterFacts['volumes'][number]>) => ({
+  volumes: [MOVED, MOVED, { ...MOVED, ...volume }],
+});
+
+test.each<[string, Partial<NewClusterFacts>, boolean]>([
+  ['nothing else', {}, true],
+  ['a log directory without a marker', withVolume({ log: 'blank' }), true],
+  ['a volume without such a directory', withVolume({ hasFirstBootBackup: false }), false],
+  ['a segment', withVolume({ hasSegments: true }), false],
+  ['a log file outside the copies', withVolume({ unreadLogs: [UNREAD_LOG] }), false],
+  ['a moved log directory', withVolume({ otherLog: 'log.old' }), false],
+  ['no log directory', withVolume({ log: 'absent' }), false],
+  ['Raft state elsewhere', { directories: factsOf().directories }, false],
+  ['data that may be elsewhere', { mayHaveDataElsewhere: true }, false],
+  ['no volume', { volumes: [] }, false],
+])('whether the moved state of a first boot allows a start, with %s', (_, facts, expected) => {
+  const moved = { ...withVolume({}), directories: [], mayHaveDataElsewhere: false };
+
+  expect(awaitsFirstBoot({ ...moved, ...facts })).toBe(expected);
 });
