@@ -29,7 +29,10 @@ test('a plan under swapped names needs a confirmation, and corrected names do no
   const before = cluster.files();
 
   expect(run(cluster, `diagnose ${SWAPPED} ${METADATA}`).text).toContain(SWAP);
-  cluster.run(`diagnose ${SWAPPED} ${METADATA} --plan-out swapped.json`);
+  const planned = cluster.run(`diagnose ${SWAPPED} ${METADATA} --plan-out swapped.json --json`);
+  expect(JSON.parse(planned.stdout)).toMatchObject({
+    next: [{ reason: expect.stringContaining('Only if the mounts and the node names') as string }],
+  });
   const refused = run(cluster, `apply swapped.json ${SWAPPED} --apply`);
 
   expect(refused.status).toBe(4);

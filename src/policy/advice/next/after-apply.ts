@@ -18,7 +18,11 @@ export function applying(plan: ClusterPlan, call: CommandCall): Candidate {
 
 function applyReason(plan: ClusterPlan): string {
   const losses = losesData(plan) ? ', with the losses that its dry run lists' : '';
-  return `Apply the plan before any node starts${losses}.`;
+  // The command confirms the volumes, and a program that follows it sees no other warning.
+  const verb = plan.nodes.some(({ volumeDoubt }) => volumeDoubt === 'swapped')
+    ? 'The log directories look swapped. Only if the mounts and the node names are correct, apply'
+    : 'Apply';
+  return `${verb} the plan before any node starts${losses}.`;
 }
 
 /** @param call writes the plan that keeps records which the current plan drops. */
