@@ -73,7 +73,10 @@ export async function selectSavedBatch(
   const { copies, withoutSeal, remaining } = selectSaved(work, nodes, state.snapshot, trusts);
   requireWithinLimit(path, copies, limit);
 
-  const findings = savedFindings(batch, ({ replica }) => accessByNode.has(replica));
+  const findings = savedFindings(
+    { ...batch, fencedFollowers: standing.fencedFollowers },
+    ({ replica }) => accessByNode.has(replica),
+  );
   const hostErrors = inputs.remoteMeasurement?.errors ?? [];
   const { nextAfter, isLast } = batch;
   const { short, orphanedFences, unreached, unnamedOverruns } = standing;

@@ -84,7 +84,7 @@ export function savedFindings(
   const fencedFollowers = saved.fencedFollowers.filter(isGiven);
   const hiddenOverruns = saved.hiddenOverruns?.filter(isGiven) ?? [];
 
-  // The fences are not checked again, and a batch lists unverified copies only if it came from a minority.
+  // The peers' fences are not checked again, and a batch lists unverified copies only if it came from a minority.
   return {
     ...(hiddenOverruns.length > 0 && { hiddenOverruns }),
     ...(fencedFollowers.length > 0 && { fencedFollowers, fencesUnconfirmed: true }),

@@ -16,6 +16,7 @@ import type { KnownState } from './authorize.js';
 export interface StandingFindings {
   readonly short: readonly CopyName[];
   readonly orphanedFences: readonly CopyName[];
+  readonly fencedFollowers: readonly CopyName[];
   readonly unreached: readonly UnreachedSegment[];
   /** The overruns that the planning has skipped, or has not seen. */
   readonly skippedOverruns: readonly SavedOverrun[];
@@ -39,6 +40,10 @@ export function standingFindings(
     const copy = byName.get(replica)?.get(segment);
     return copy ? copy.storedBytes >= size : false;
   };
+  const mayBeFenced = ({ replica, segment }: CopyName): boolean => {
+    const copy = byName.get(replica)?.get(segment);
+    return copy === null || copy?.fenced === true;
+  };
   const isSealed = ({ segment }: CopyName) =>
     state.snapshot?.byName.get(segment)?.state === 'sealed';
 
@@ -51,6 +56,9 @@ export function standingFindings(
   return {
     short: batch.short.filter((copy) => isGiven(copy) && !reaches(copy, copy.recordedBytes)),
     orphanedFences: batch.orphanedFences.filter((copy) => isGiven(copy) && !isSealed(copy)),
+    fencedFollowers: batch.fencedFollowers.filter(
+      (copy) => isGiven(copy) && !isSealed(copy) && mayBeFenced(copy),
+    ),
     unreached: batch.unreached.filter(
       ({ segment, byteSize }) =>
         !nodes.some(({ node }) => reaches({ replica: node, segment }, byteSize)),

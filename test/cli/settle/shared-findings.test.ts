@@ -1,4 +1,5 @@
 import { readdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { unpackOutage } from '../../helpers/advice/real-outages.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
@@ -80,6 +81,28 @@ describe('plan-overrun and a dry run of settle', () => {
       for (const inputs of [local, `${remote} --metadata current.json`])
         expect(exitCodes(site, inputs), inputs).toEqual([code, code]);
     }
+  });
+
+  test('exit 1 for fenced followers, as does a saved batch until their segment is sealed', () => {
+    const site = new Site();
+    const active = { seq: 1, start: 10, length: null };
+    site.writeMetadata([SEALED, active]);
+    for (const host of site.hosts) {
+      site.write(logPath(host, SEALED), frames(0, 10));
+      site.write(logPath(host, active), frames(10, 20));
+    }
+    const fence = (host: string) => site.write(join(dirname(logPath(host, active)), 'SEALED'), '');
+    fence('n2');
+    expect(exitCodes(site, `v ${METADATA}`)).toEqual([0, 0]);
+
+    fence('n3');
+    expect(exitCodes(site, `v ${METADATA}`)).toEqual([1, 1]);
+    site.write('batch.json', site.run(`plan-overrun v ${METADATA} --json`).stdout);
+    const settleBatch = () => site.run(`settle v ${METADATA} --plan batch.json --apply`).status;
+    expect(settleBatch()).toBe(1);
+
+    site.writeMetadata([SEALED, { ...active, length: 10 }]);
+    expect(settleBatch()).toBe(0);
   });
 
   test('differ if an old snapshot lacks a roll, but hides no overrun', () => {
