@@ -46,7 +46,7 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
   ],
   exitCodes: {
     0: 'every compared copy matches its sealed size, apart from blank space on running peers, and no overrun waits for another replica',
-    1: 'overruns (even if skipped because a replica was not read), short copies, orphaned fences, fenced followers, copies for which a Raft minority has no seal, or no copy could be compared',
+    1: 'overruns (even if skipped because a replica was not read), short copies, orphaned fences, fenced followers, interrupted changes, copies for which a Raft minority has no seal, or no copy could be compared',
     2: 'invalid input',
     3: 'a copy could not be measured, or a host could not be reached',
     4: 'unknown log directory format, or a batch from a newer server',

@@ -65,7 +65,7 @@ export const settleCommand: CommandSpec<typeof OPTIONS> = {
   ],
   exitCodes: {
     0: 'no listed segment is overrun on the given nodes, apart from blank space on running peers',
-    1: 'short or corrupt copies, orphaned fences, fenced followers, copies still to settle, skipped overruns, copies for which a Raft minority has no seal, or no copy could be compared',
+    1: 'short or corrupt copies, orphaned fences, fenced followers, interrupted changes, copies still to settle, skipped overruns, copies for which a Raft minority has no seal, or no copy could be compared',
     2: 'invalid input',
     3: 'I/O or system error, or a host could not be reached',
     4: 'refused: a file is open, the log directory is locked, the batch or metadata is stale, or a majority has records beyond a seal',

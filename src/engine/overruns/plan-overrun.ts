@@ -43,7 +43,7 @@ import {
   type OverrunPlanOptions,
 } from '../../policy/overruns/overrun-plan.js';
 import { blockedByUncertainty } from '../../policy/overruns/skipped-copies.js';
-import { savedSeal } from '../../policy/overruns/select-copies.js';
+import { savedSeal, otherInterruptedChanges } from '../../policy/overruns/select-copies.js';
 import { advisedProblem, hiddenFindingProblems } from '../cluster/cluster-files.js';
 import type { ClusterState } from '../cluster/cluster-state.js';
 import type { Problem } from '../runtime/problem.js';
@@ -53,6 +53,7 @@ import { measureCopies, type Measurement } from './measure-copies.js';
 import { runningAndPeers, withEvidence } from './observe-cluster.js';
 import { failedCopiesOf, type OverrunInputs } from './overrun-inputs.js';
 import { refusalProblem, reviewBatch } from './review-batch.js';
+import { interruptedCopyProblem } from '../copies/interrupted-copy.js';
 
 export interface SampledAction extends PlannedAction, SizeDetails {
   readonly afterSeal: AfterSeal;
@@ -225,13 +226,19 @@ export function planUncheckedBatch(
   const hidden = hiddenBySnapshot(state, inputs.segments, supplied, failed);
   const hiddenErrors = hiddenFindingProblems(hidden, state);
 
+  // `settle` itself refuses a copy of the batch if another command was interrupted on it.
+  const excluded = failed.union(new Set(batch.actions.map(copyName)));
+  const interruptions = otherInterruptedChanges(selectedMetadata, supplied)
+    .filter((copy) => !excluded.has(copyName(copy)) && inputs.selects?.(copy) !== false)
+    .map((copy) => interruptedCopyProblem(copyName(copy), copy.command));
+
   // The nodes delete the copies of an expired segment. Those are not short.
   return {
     ...batch,
     short: withoutExpired(batch.short, state),
     unreached: withoutExpired(batch.unreached, state),
     ...expiredAmong([...batch.short, ...batch.unreached], state),
-    errors: [...errors, ...uncertainErrors, ...hiddenErrors],
+    errors: [...errors, ...uncertainErrors, ...hiddenErrors, ...interruptions],
   };
 }
 

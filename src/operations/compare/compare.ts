@@ -78,6 +78,8 @@ import {
 import { newerMetadataProblems } from '../../engine/raft/raft-sources.js';
 import type { ClusterState } from '../../engine/cluster/cluster-state.js';
 import { failsComparison } from '../../policy/segment/model/compare-weights.js';
+import { interruptedCopyProblem } from '../../engine/copies/interrupted-copy.js';
+import { copyName } from '../../control-plane/copy-key.js';
 
 /** A range to export, with the receiving node's log directory (`null` if unknown). */
 export type PlacedPiece = SegmentExport & { readonly logRoot: string | null };
@@ -138,12 +140,23 @@ export async function* compareStream(
   };
   const request = { ...options, omits, withExcerpt: true } as const;
   const examined = examineStream(disk, roots, snapshot, request, runner);
+  const interrupted: Problem[] = [];
   const {
     savedReplicas: _,
     unlistedFolders: __,
     ...end
-  } = yield* mapStream(examined, ({ segment }) => segment);
-  return { ...end, ...deletedTopicsAmong(deleted, snapshot) };
+  } = yield* mapStream(examined, ({ segment }) => {
+    for (const [replica, command] of segment.unfinished)
+      interrupted.push(
+        interruptedCopyProblem(copyName({ segment: segment.segment, replica }), command),
+      );
+    return segment;
+  });
+  return {
+    ...end,
+    errors: [...end.errors, ...interrupted],
+    ...deletedTopicsAmong(deleted, snapshot),
+  };
 }
 
 /** Like `compareStream`, and also fails if the metadata hides a difference that the nodes' Raft state shows. */

@@ -53,7 +53,7 @@ export function resultOf(
   pending: PendingSettle,
   quarantine: string | null,
 ): CopyResult {
-  const { decision, presentFiles, unreachableRecords } = pending;
+  const { decision, presentFiles, unreachableRecords, changes, hasIntentMarker } = pending;
   const keptBytes = sumOf(decision.keep, ({ sizeBytes }) => sizeBytes);
   return {
     ...headOf(copy),
@@ -63,7 +63,8 @@ export function resultOf(
     droppedRecords: decision.droppedRecords + unreachableRecords,
     droppedBytes: Math.max(0, pending.storedBytes - keptBytes),
     byteSize: decision.keptBytes,
-    changedFiles: pending.changes.length,
+    // A run that was killed after its last change has left only its intent marker to remove.
+    changedFiles: changes.length === 0 && hasIntentMarker ? 1 : changes.length,
     fenced: decision.fence || presentFiles.some(({ kind }) => kind === 'fence'),
     quarantine,
     cut: truncatedRange(pending),

@@ -168,6 +168,8 @@ function reasons(
     replacements.length > 0 ||
     COMPARE_VERDICTS.some((one) => !passes(one) && summary.verdicts[one] > 0);
   const total = count(summary.segments, 'segment');
+  const interrupted = errors.filter(({ code }) => code === 'EUNFINISHED').length;
+  const unread = errors.length - interrupted;
   const failures = [
     ...(summary.control === 'unavailable' ? ['no metadata'] : []),
     ...(summary.content === null ? ['nothing to compare, no segment has two copies'] : []),
@@ -178,7 +180,8 @@ function reasons(
     ...(summary.gaps > 0 ? [`${count(summary.gaps, 'gap')} between files`] : []),
     ...(missing.size > 0 ? [`replicas not given (${names([...missing.keys()])})`] : []),
     ...(skipped.length > 0 ? [`${count(skipped.length, 'segment')} not compared`] : []),
-    ...(errors.length > 0 ? [`${count(errors.length, 'path')} not read`] : []),
+    ...(interrupted > 0 ? [count(interrupted, 'interrupted change')] : []),
+    ...(unread > 0 ? [`${count(unread, 'path')} not read`] : []),
   ];
   return failures.length > 0 || hasBadVerdict ? failures : [ALL_EMPTY];
 }

@@ -213,8 +213,8 @@ export const errorCodes: ExplanationGroup = {
     code('EEXIST', 'the path already exists', 'Nothing was overwritten. Choose another name.'),
     code(
       'EUNFINISHED',
-      'a settle of the copy was interrupted',
-      'First run "malachi settle" again, or restore its quarantine entry.',
+      'a change of the copy was interrupted',
+      'First run the interrupted command again, or restore its quarantine entry. "malachi diagnose" prints the command.',
     ),
     code(
       'ENOTLAST',

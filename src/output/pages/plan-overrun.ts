@@ -113,6 +113,9 @@ function verdictOf(batch: OverrunPlanResult, style: Style): string {
   const failedPaths = batch.errors.filter(({ exitCode }) => exitCode > 1).length;
   if (failedPaths > 0) clauses.push(`${count(failedPaths, 'path')} could not be measured`);
 
+  const interrupted = batch.errors.filter(({ code }) => code === 'EUNFINISHED').length;
+  if (interrupted > 0) clauses.push(`found ${count(interrupted, 'interrupted change')}`);
+
   clauses.push(...unverifiedClauses(batch));
   // A hidden overrun already says what is wrong with the metadata.
   if (doubtsMetadata(batch) && !batch.hiddenOverruns) clauses.push('the metadata is in doubt');

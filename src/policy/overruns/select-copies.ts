@@ -86,6 +86,29 @@ export function interruptedCopies(
   );
 }
 
+/**
+ * Lists the replicas of the listed segments on which a change was interrupted that no batch will finish. Their sizes
+ * prove nothing. Example: a restore was killed before it appended the overrun, so the copy has its sealed size.
+ */
+export function otherInterruptedChanges(
+  snapshot: Snapshot,
+  nodes: readonly NodeCopies[],
+): (CopyName & { readonly command: string })[] {
+  const found = [];
+  for (const { node: replica, copies } of nodes) {
+    for (const [segment, copy] of copies) {
+      const command = copy?.unfinished;
+      if (command === undefined) continue;
+
+      const entry = snapshot.byName.get(segment);
+      const isInBatch = command === 'settle' && entry?.state === 'sealed';
+      if (entry?.replicaSet.includes(replica) && !isInBatch)
+        found.push({ replica, segment, command });
+    }
+  }
+  return found;
+}
+
 /** A copy that cannot be measured, or whose node was not given, is presumed to be unchanged. */
 export function isStillOverrun(
   { replica, segment }: CopyName,

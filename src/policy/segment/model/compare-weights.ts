@@ -8,7 +8,7 @@ export const COMPARED_SEGMENT_WEIGHTS: Weights<ComparedSegment> = {
   notSupplied: ifAny,
   seal: ({ goodAfterSettle }) => ifAny(goodAfterSettle),
   copies: (copies) => findingIf(copies.values().some(({ gaps }) => gaps.length > 0)),
-  unfinished: 'informs',
+  unfinished: ({ size }) => ifAny(size),
 
   // The reasons for `verdict`.
   nodes: 'informs',
