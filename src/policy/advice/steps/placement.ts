@@ -1,5 +1,6 @@
 import { addTo } from '../../../basics/lists.js';
 import type { ListedSegment } from '../../../control-plane/listed-segment.js';
+import { compareUtf8 } from '../../../control-plane/utf8-order.js';
 import type { ComparedFacts } from '../../segment/assess/copy-state.js';
 import { swappedNames } from '../../volumes/segment-owners.js';
 
@@ -41,7 +42,8 @@ export class VolumeOwners {
   swapped(confirmed: readonly string[]): SwappedVolume[] {
     const exchanged = this.#exchanged(confirmed);
     const isExchanged = ({ node }: SwappedVolume) => exchanged.some((one) => one.node === node);
-    return [...exchanged, ...this.#foreign().filter((volume) => !isExchanged(volume))];
+    const others = this.#foreign().filter((volume) => !isExchanged(volume));
+    return [...exchanged, ...others].sort((a, b) => compareUtf8(a.node, b.node));
   }
 
   #exchanged(confirmed: readonly string[]): SwappedVolume[] {
