@@ -302,6 +302,22 @@ describe('a tail that may have expired', () => {
     expect(repair.stdout).toContain('14 records need a decision');
     expect(keysOfCopies(cluster).slice(1)).toEqual([live, live]);
   });
+
+  test('is a finding if only a backup has it, and returns with the advised option', () => {
+    const cluster = new WholeCluster('leftover-failover');
+    heal(cluster, 'n1', 'n3', 10);
+    const healed = cluster.keys().get('n1/logs-r1-s0');
+    cpSync(directoryOn(cluster, 'n1'), cluster.at('backup/logs-r1-s0'), { recursive: true });
+    applyAnswer(cluster, DISCARD);
+
+    const { status, stdout } = cluster.run(
+      'diagnose v --plan-out second.json --donor backup/logs-r1-s0 --json',
+    );
+    expect([status, JSON.parse(stdout)]).toMatchObject([1, { errors: [{ code: 'EDONOR' }] }]);
+
+    applyAnswer(cluster, `--donor backup/logs-r1-s0 ${/--prefer \S+\w/.exec(stdout)?.[0]}`);
+    expect(keysOfCopies(cluster)).toEqual([healed, healed, healed]);
+  });
 });
 
 describe('a donor of a segment that was sealed at the end of an expired copy', () => {

@@ -28,6 +28,7 @@ import type { RepairResult } from '../repair/repair-result.js';
 import type { Effects, StagedDiagnosis } from './effects.js';
 import type { Staging } from './staging.js';
 import { isTrusted } from '../../policy/metadata/staleness.js';
+import { donorConflictProblems } from './donor-conflicts.js';
 
 /** One pass can uncover more work, such as a conflict behind an overrun. */
 const MAX_PASSES = 4;
@@ -153,7 +154,14 @@ async function extendFromDonors(
   );
   if (segments.length === 0) return false;
   const call = { name: 'repair', options: optionsOf('--without', without) };
-  return (await perform(run, { kind: 'change', call, segments }, first, effects)) > 0;
+  const result = await runRepair(run, call, { segments, apply: true });
+
+  // A diagnosis compares no healthy segment with its donors, so only this repair sees their conflicts.
+  const healthy = result.segments.filter(({ segment }) =>
+    findings.every((one) => one.segment !== segment),
+  );
+  effects.problems.push(...healthy.flatMap(donorConflictProblems));
+  return effects.addRepairs(result, first, reconstructionOf(run.choices, call)) > 0;
 }
 
 /** Returns the number of copies that changed. */

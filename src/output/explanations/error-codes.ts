@@ -96,6 +96,11 @@ export const errorCodes: ExplanationGroup = {
         'it.',
     ),
     code(
+      'EDONOR',
+      'a plan cannot use the records of a donor without a decision',
+      'The replicas agree, but the donor has other records, or records that may have expired. Review them with "malachi dump".',
+    ),
+    code(
       'EARCHIVE',
       'a donor archive cannot be used',
       'The archive is truncated, corrupt or unsupported, or has none of the segments. Nothing ' +

@@ -2,7 +2,11 @@ import { expect, test } from 'vitest';
 import { copyName } from '../../../src/control-plane/copy-key.js';
 import type { MeasuredCopy, NodeCopies } from '../../../src/documents/inventory.js';
 import { readSnapshot } from '../../../src/control-plane/snapshot.js';
-import { interruptedCopies, selectSaved } from '../../../src/policy/overruns/select-copies.js';
+import {
+  interruptedCopies,
+  otherInterruptedChanges,
+  selectSaved,
+} from '../../../src/policy/overruns/select-copies.js';
 
 const [SEALED, ACTIVE] = ['t-r0-s0', 't-r0-s1'];
 const SEAL = { startOffset: 2n, endOffset: 7n, byteSize: 50n, lost: [] };
@@ -48,6 +52,23 @@ const nodeWith = (copy: MeasuredCopy | null | undefined, complete = true): NodeC
   complete,
   copies: new Map(copy === undefined ? [] : [[SEALED, copy]]),
 });
+
+test.each<[string | undefined, string, string, boolean]>([
+  [undefined, SEALED, 'a', false],
+  ['settle', SEALED, 'a', false],
+  ['settle', ACTIVE, 'a', true],
+  ['restore', SEALED, 'a', true],
+  ['recover', ACTIVE, 'a', true],
+  ['repair', SEALED, 'not a replica', false],
+  ['repair', 't-r0-s9', 'a', false],
+])('an interrupted %s of %s on %s is a finding outside the batch: %s', (...row) => {
+  const [command, segment, node, isFinding] = row;
+  const copies = new Map([[segment, { ...sized(50n), ...(command && { unfinished: command }) }]]);
+  expect(otherInterruptedChanges(snapshot, [{ node, complete: true, copies }])).toEqual(
+    isFinding ? [{ replica: node, segment, command }] : [],
+  );
+});
+
 const EMPTY = { actions: [], refused: [], unsettled: 1n, remaining: 0n };
 const untrusted = (): boolean => false;
 
