@@ -24,6 +24,7 @@ import { ignoredPaths } from '../../policy/segment/model/stray-file.js';
 import type { Job } from '../runtime/job-queue.js';
 import { orProblem, toProblem, type Problem } from '../runtime/problem.js';
 import { listCopyFiles, type CopyFiles, type LogFile } from './copy-files.js';
+import { interruptedCopyProblem } from './interrupted-copy.js';
 import { checkFormat, logRootOfCopy } from './log-root.js';
 import { inPathOrder, overlap, uniqueByPath, type OrderedSource } from './path-order.js';
 import { interruptedPlanOn } from './plan-traces.js';
@@ -305,6 +306,9 @@ class TargetSearch {
   *#filesOfCopy(copy: CopyFiles, segment: string): Generator<FileTarget> {
     const strayFiles = checkStrayFiles(this.#disk, copy.strayPaths, copy.fenced);
     this.problems.push(...copy.problems, ...strayFileProblems(strayFiles));
+    if (copy.unfinished !== null)
+      this.problems.push(interruptedCopyProblem(copy.path, copy.unfinished));
+
     const ignoredFiles = ignoredPaths(strayFiles);
     const others = ignoredFiles.length > 0 && { ignoredFiles };
 

@@ -1,6 +1,8 @@
 /* The finding of a reading command for a copy with an intent marker. */
 import type { Problem } from '../runtime/problem.js';
 
+const UNFINISHED = 'EUNFINISHED';
+
 /**
  * The files of such a copy can be in any state between the old and the new one, so even a copy that looks intact
  * is no success.
@@ -10,5 +12,17 @@ import type { Problem } from '../runtime/problem.js';
  */
 export function interruptedCopyProblem(path: string, command: string): Problem {
   const message = `${path}: a ${command} was interrupted. To finish it, follow malachi diagnose`;
-  return { path, code: 'EUNFINISHED', message, exitCode: 1 };
+  return { path, code: UNFINISHED, message, exitCode: 1 };
+}
+
+export function isInterruption({ code }: Problem): boolean {
+  return code === UNFINISHED;
+}
+
+/** @param copies the directories whose markers a writing command has itself resolved, or reported as a refusal. */
+export function withoutInterruptionsOf(
+  copies: ReadonlySet<string>,
+  problems: readonly Problem[],
+): Problem[] {
+  return problems.filter((problem) => !isInterruption(problem) || !copies.has(problem.path));
 }

@@ -128,12 +128,11 @@ function isSameRange(stray: ByteSource, log: ByteSource, from: number, to: numbe
 
 /** Returns a finding for each file that may have records. */
 export function strayFileProblems(files: readonly StrayFile[]): Problem[] {
-  return files
-    .filter(({ mayHaveRecords }) => mayHaveRecords)
-    .map(({ path }) => ({
-      path,
-      code: 'EROTATED',
-      message: `${path}: no node reads this file, and it may have records that the log lacks. See malachi explain EROTATED`,
-      exitCode: 1,
-    }));
+  return files.filter(({ mayHaveRecords }) => mayHaveRecords).map(strayFileProblem);
+}
+
+/** The finding for a file that no node reads, and that may have records. */
+export function strayFileProblem({ path }: { readonly path: string }): Problem {
+  const message = `${path}: no node reads this file, and it may have records that the log lacks. See malachi explain EROTATED`;
+  return { path, code: 'EROTATED', message, exitCode: 1 };
 }

@@ -11,6 +11,7 @@ import type { Disk } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
 import { mapPositions } from '../../format/scan/walk.js';
 import { assess, type Assessment } from '../../policy/segment/assess/assess.js';
+import { logsContinuing, nestedLog } from '../../policy/nodes/start/moved-logs.js';
 import { NO_MARKERS } from '../../policy/segment/model/assessment-request.js';
 import { hasRecordsFrom, type Outline } from '../../policy/segment/model/outline.js';
 import { byteEvidence } from '../../policy/segment/repair/byte-evidence.js';
@@ -20,7 +21,8 @@ import type { Catalogue } from '../../policy/segment/frame-runs/catalogue.js';
 import type { Version } from '../../policy/segment/frame-runs/span.js';
 import { logRootOfCopy } from '../copies/log-root.js';
 import { supportsBatches } from '../copies/root-release.js';
-import { checkStrayFiles, strayFileProblems } from '../copies/stray-files.js';
+import { checkStrayFiles, strayFileProblem, strayFileProblems } from '../copies/stray-files.js';
+import { findNestedLogs } from '../copies/unread-logs.js';
 import { OpenFiles } from '../reading/open-files.js';
 import { readCopiesSteps, type CopiesRead, newerDataIn } from '../reading/read-copies.js';
 import type { Problem } from '../runtime/problem.js';
@@ -63,10 +65,26 @@ export function* readAndAssessSteps(disk: Disk, task: RepairTask): Interruptible
       const [first] = [...problems, ...strayFileProblems(searchSavedCopies(disk, task, result))];
       if (first) throw new RefusedError(first.code, first.message);
     }
-    return { ...result, problems: [...result.problems, ...problems] };
+    const moved = task.seal ? [] : movedLogProblems(disk, task, segmentRead, result);
+    return { ...result, problems: [...result.problems, ...problems, ...moved] };
   } finally {
     files.close();
   }
+}
+
+/** Finds the log files in subdirectories of the copies that continue a segment without a seal. */
+function movedLogProblems(
+  disk: Disk,
+  { segment }: RepairTask,
+  { copies }: CopiesRead,
+  { startOffset, endOffset: nextOffset }: SegmentRebuild,
+): Problem[] {
+  const nested = copies.flatMap(({ listing }) =>
+    listing?.hasFolders
+      ? findNestedLogs(disk, listing.path).flatMap((file) => nestedLog('', listing.path, file))
+      : [],
+  );
+  return logsContinuing({ segment, startOffset, nextOffset }, nested).map(strayFileProblem);
 }
 
 const isFilled = ({ assessment }: AssessedCopy): boolean => assessment?.outcome === 'filled';

@@ -69,6 +69,7 @@ import { expiredAmong, withoutExpired, type ExpiryFindings } from '../../policy/
 import { excerptEntry } from './excerpt-entry.js';
 import type { SavedReplica } from '../../policy/segment/assess/saved-replicas.js';
 import type { FoundFolder } from '../../policy/metadata/unlisted-folders.js';
+import { movedLogProblems } from './nested-logs.js';
 import { SavedCopies } from './saved-copies.js';
 import {
   deletedTopicsAmong,
@@ -140,23 +141,27 @@ export async function* compareStream(
   };
   const request = { ...options, omits, withExcerpt: true } as const;
   const examined = examineStream(disk, roots, snapshot, request, runner);
-  const interrupted: Problem[] = [];
+  const findings: Problem[] = [];
   const {
     savedReplicas: _,
     unlistedFolders: __,
     ...end
-  } = yield* mapStream(examined, ({ segment }) => {
-    for (const [replica, command] of segment.unfinished)
-      interrupted.push(
-        interruptedCopyProblem(copyName({ segment: segment.segment, replica }), command),
-      );
-    return segment;
+  } = yield* mapStream(examined, (one) => {
+    findings.push(...interruptionsIn(one.segment), ...movedLogProblems(one));
+    return one.segment;
   });
   return {
     ...end,
-    errors: [...end.errors, ...interrupted],
+    errors: [...end.errors, ...findings],
+    summary: { ...end.summary, passed: end.summary.passed && findings.length === 0 },
     ...deletedTopicsAmong(deleted, snapshot),
   };
+}
+
+function interruptionsIn({ segment, unfinished }: ComparedSegment): Problem[] {
+  return [...unfinished].map(([replica, command]) =>
+    interruptedCopyProblem(copyName({ segment, replica }), command),
+  );
 }
 
 /** Like `compareStream`, and also fails if the metadata hides a difference that the nodes' Raft state shows. */

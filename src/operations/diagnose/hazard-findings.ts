@@ -8,11 +8,11 @@ import type { Examination } from './examine.js';
 const NO_SEGMENTS: KnownSegments = { rangeEnds: [], damaged: [], topics: new Set() };
 
 export function hazardsIn(examination: Examination): StartHazard[] {
-  const { volumes, start, cluster } = examination;
-  // A diagnosis of selected segments clears no start, and says nothing about the rest of a volume.
-  if (start === null) return [];
+  const { start, cluster } = examination;
 
-  const folders = sweptFolders(examination, new Set());
+  // A diagnosis of selected segments clears no start, and says nothing about the rest of a volume.
+  const volumes = start === null ? [] : examination.volumes;
+  const folders = start === null ? [] : sweptFolders(examination, new Set());
   const inFolders = folders.flatMap(({ node, path, nestedLogs = [] }) =>
     nestedLogs.flatMap((file) => nestedLog(node, path, file)),
   );

@@ -30,7 +30,7 @@ import { isOfEarlierSegment } from '../../policy/advice/steps/earlier-backup.js'
 import { sealOf } from '../../control-plane/seal.js';
 import type { ExaminedSegment } from '../compare/compare.js';
 import { directoriesOf, type CopyToCompare } from '../compare/copy-location.js';
-import { endOf } from './observations.js';
+import { endOfLongest } from '../../policy/segment/model/copy-holding.js';
 import type { LocatedSegment } from './located-segment.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import { mayBeExceeded, overrunNodes, surveyedReplicas } from './surveyed-replicas.js';
@@ -136,7 +136,8 @@ export class MetadataReview {
         .filter(isMeasured)
         .map(({ files }) => sumOf(files, ({ size }) => size));
       // Running nodes seal segments at any time.
-      const endOfCopies = running.length > 0 && control?.state === 'active' ? null : endOf(facts);
+      const endOfCopies =
+        running.length > 0 && control?.state === 'active' ? null : endOfLongest(facts.copies);
       judge(evidence, { segment, endOfCopies, agreeingSizes, isRepair: true });
       const readings = this.#segments.get(segment)?.readings ?? new Map();
       addMajority(findings, evidence, facts, readings, { without: this.#without, running });

@@ -1,6 +1,5 @@
 import { foreignKindOf } from '../../policy/segment/assess/repair-preview.js';
 import { join } from 'node:path';
-import { larger } from '../../basics/bigints.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
@@ -15,14 +14,14 @@ import {
 } from '../../policy/segment/assess/copy-state.js';
 import { unownedAfter } from '../../policy/metadata/check-seal.js';
 import { sealIn, type ComparedSegment } from '../../policy/segment/model/compare-verdict.js';
-import { intactEndOf } from '../../policy/segment/model/copy-holding.js';
+import { endOfLongest } from '../../policy/segment/model/copy-holding.js';
 import { ShardLayout, VolumeOwners } from '../../policy/advice/steps/placement.js';
 import { standingOfSegment } from '../../policy/overruns/seal-standing.js';
-import { nestedLog, type LocatedLog } from '../../policy/nodes/start/moved-logs.js';
+import type { LocatedLog } from '../../policy/nodes/start/moved-logs.js';
 import { overrunOfStray } from '../../policy/segment/assess/stray-copies.js';
 import { standingOf } from '../compare/compared-segment.js';
 import type { ExaminedSegment } from '../compare/compare.js';
-import { pathOfCopy } from '../compare/copy-location.js';
+import { nestedLogsOf } from '../compare/nested-logs.js';
 import { isMajority } from '../../basics/majority.js';
 
 interface FactsContext {
@@ -136,7 +135,8 @@ export class Placement {
   /** The listed segments for which at least one node has a log file, with the end of each active one. */
   readonly onDisk = new Map<string, bigint | null>();
 
-  add(entry: ListedSegment, facts: ComparedFacts, { copies, readings }: ExaminedSegment): void {
+  add(entry: ListedSegment, facts: ComparedFacts, examined: ExaminedSegment): void {
+    const { copies, readings } = examined;
     this.volumes.add(entry, facts);
     for (const { node, place } of copies.filter(({ isStray }) => !isStray)) {
       if (place.kind === 'inventory')
@@ -147,24 +147,12 @@ export class Placement {
     }
     const { name, state } = entry;
     const isOnDisk = [...readings.values()].some(({ holding }) => hasLogFile(holding));
-    if (isOnDisk) this.onDisk.set(name, state === 'active' ? endOf(facts) : null);
+    if (isOnDisk) this.onDisk.set(name, state === 'active' ? endOfLongest(facts.copies) : null);
     else if (state === 'active' && facts.notSupplied.length === 0)
       this.fileless.push(asFileless(entry));
 
-    for (const location of copies) {
-      const reading = readings.get(location.node);
-      if (!reading?.nestedLogs) continue;
-      const copy = pathOfCopy(name, location, reading);
-      for (const file of reading.nestedLogs)
-        this.nestedLogs.push(...nestedLog(location.node, copy, file));
-    }
+    this.nestedLogs.push(...nestedLogsOf(examined));
   }
-}
-
-/** The offset after the last record of the longest copy; `null` if no copy has a record. */
-export function endOf({ copies }: ComparedFacts): bigint | null {
-  const ends = [...copies.values()].flatMap((copy) => intactEndOf(copy) ?? []);
-  return ends.length > 0 ? ends.reduce(larger) : null;
 }
 
 /**

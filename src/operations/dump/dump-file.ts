@@ -45,7 +45,7 @@ import { crossHoles, partsOfFile, type FilePart } from './file-parts.js';
 import { requireKnownBatches, newerManifestOf } from '../../engine/reading/newer-files.js';
 import { RefusedError, isStorageError, orNull } from '../../errors.js';
 import { findManifest } from '../../engine/reading/check-manifest.js';
-import { findMissingRecords, sidecarsListMore } from './missing-records.js';
+import { findMissingRecords, sidecarsListMore } from '../../engine/reading/missing-records.js';
 
 export interface DumpOptions {
   /** Skip records below this offset. */

@@ -21,6 +21,7 @@ import {
   type FileTarget,
   type TargetOptions,
 } from '../../engine/copies/file-targets.js';
+import { withoutInterruptionsOf } from '../../engine/copies/interrupted-copy.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
@@ -95,6 +96,7 @@ export async function* recoverStream(
   const forecast: SpaceNeed[] = [];
   const dueCopies: string[] = [];
   const roots = new Set<string>();
+  const plannedCopies = new Set<string>();
   const losses = new VolumeLosses(disk, rules);
   const session = new WriteSession(disk, request, request);
   try {
@@ -106,6 +108,7 @@ export async function* recoverStream(
     const jobOf = (target: FileTarget) =>
       fileJob(disk, target, { preallocBytes, discardRecoverable, rules });
     for await (const [target, outcome] of runEach(runner, recoverJob, files, jobOf)) {
+      plannedCopies.add(dirname(target.path));
       if (!outcome.ok) {
         errors.push(outcome.problem);
         continue;
@@ -137,7 +140,7 @@ export async function* recoverStream(
     gaps,
     ...(targets.ignored.size > 0 && { ignoredFiles: [...targets.ignored] }),
     ...forecastRefusal(disk, dueCopies, request),
-    errors: [...targets.problems, ...errors],
+    errors: [...withoutInterruptionsOf(plannedCopies, targets.problems), ...errors],
     summary: { ...summary, gaps: gaps.length },
     ...request.run?.result(),
   };

@@ -21,6 +21,7 @@ import {
   type FileTarget,
   type TargetOptions,
 } from '../../engine/copies/file-targets.js';
+import { isInterruption, withoutInterruptionsOf } from '../../engine/copies/interrupted-copy.js';
 import { runCooperatively } from '../../engine/runtime/event-loop.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { orProblem, toProblem, type Problem } from '../../engine/runtime/problem.js';
@@ -67,7 +68,7 @@ export async function reindex(
 ): Promise<ReindexResult> {
   const targets = resolveTargets(disk, paths, { ...request, skipsSavedCopies: true });
   const allFiles = [...targets.files];
-  const errors: Problem[] = [...targets.problems];
+  const errors: Problem[] = [];
   const files: ReindexedFile[] = [];
   const indexedFiles = allFiles.filter(
     ({ sealed, fenced, indexed }) => sealed || fenced || indexed,
@@ -95,13 +96,14 @@ export async function reindex(
   } finally {
     session.close();
   }
+  const refusedCopies = new Set(errors.filter(isInterruption).map(({ path }) => dirname(path)));
   const unsealedFiles = allFiles.length - indexedFiles.length;
   return {
     applied: request.apply,
     files,
     ...(targets.ignored.size > 0 && { ignoredFiles: [...targets.ignored] }),
     ...forecastRefusal(disk, changedDirectories(forecast), request),
-    errors,
+    errors: [...withoutInterruptionsOf(refusedCopies, targets.problems), ...errors],
     summary: summarise(files, unsealedFiles),
   };
 }

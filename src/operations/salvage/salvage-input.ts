@@ -2,14 +2,14 @@ import { basename } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, RefusedError, StorageError, type MalachiError } from '../../errors.js';
 import { parseLogName } from '../../format/layout/names.js';
-import type { TargetOptions } from '../../engine/copies/file-targets.js';
+import type { FileTarget, TargetOptions } from '../../engine/copies/file-targets.js';
 import { resolveCopy } from '../../engine/copies/resolve-copy.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 
 /** The files of one log, in order, or a single file of any name. */
 export interface SalvageInput {
   readonly path: string;
-  readonly files: readonly InputFile[];
+  readonly files: readonly (InputFile & { readonly target: FileTarget })[];
   /** Problems with directory entries that are not valid log files. */
   readonly problems: readonly Problem[];
 }
@@ -36,6 +36,7 @@ export function resolveSalvageInput(
     files: files.map((file) => ({
       path: file.path,
       baseOffset: parseLogName(basename(file.path)),
+      target: file,
     })),
     problems,
   };

@@ -4,7 +4,7 @@
  * use is proportional to the number of runs, not frames.
  */
 import { basename, resolve } from 'node:path';
-import { sumOf } from '../../basics/lists.js';
+import { itemAt, sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { storedPosition } from '../../format/frame-format.js';
 import { LOG_SUFFIX, fileStem } from '../../format/layout/names.js';
@@ -28,6 +28,7 @@ import { runCooperatively, yieldToEventLoop } from '../../engine/runtime/event-l
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import { forwardOnly, withProgress, type Progress } from '../../engine/runtime/progress.js';
 import { findSteps, type FoundInFile, type Damage } from './find-frames.js';
+import { findLostEnd } from './lost-end.js';
 import { framesWithin, spansOf, rawFrames, type SpanWriter } from './frame-span.js';
 import { SalvageLedger, type SalvageFindings, type OutOfSequenceFrame } from './ledger.js';
 import type { SalvageInput } from './salvage-input.js';
@@ -60,7 +61,7 @@ export interface Salvage extends SalvageFindings {
   readonly logName: string | null;
   /** Offset discontinuities between the files. */
   readonly gaps: readonly SegmentGap[];
-  /** Bad sectors and, if there are several files, the files that could not be read. */
+  /** Bad sectors, files that have lost their end and, if there are several files, the files that could not be read. */
   readonly errors: readonly Problem[];
 }
 
@@ -99,6 +100,12 @@ export async function salvage(
         const extent = await find(file, at, runs, ledger, files.length > 1, onPosition);
         extents.push(extentOf({ ...file.named(), ...extent, format: file.format.name }));
         if (file.badSectors) errors.push(file.badSectors);
+
+        // With an end offset, `missing` shows whether the range is complete.
+        if (extent.beyond === null && range.to === null) {
+          const end = { ...extent, format: file.format };
+          errors.push(...(await findLostEnd(disk, itemAt(inputs, at).target, end)));
+        }
       } catch (error) {
         if (files.length === 1) throw error;
         runs.truncate(runsBefore);

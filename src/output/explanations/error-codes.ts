@@ -83,7 +83,7 @@ export const errorCodes: ExplanationGroup = {
     code(
       'EROTATED',
       'a stray file may have records that the log lacks',
-      'Nodes only read SEGMENT/NAME.log, and neither NAME.log.1 nor a directory such as SEGMENT.bak. ' +
+      'Nodes only read SEGMENT/NAME.log, and neither NAME.log.1, a subdirectory, nor a directory such as SEGMENT.bak. ' +
         'Never replace the log file, which may have newer records. For a stopped ' +
         'cluster, "malachi diagnose" prints the commands that make the stray file a --donor, or restore the name of a corrupt saved copy. Until then, repairs ' +
         'that accept a loss are refused. DATA LOSS: to go on without its records, move the file out of the log directory.',

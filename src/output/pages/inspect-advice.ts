@@ -1,4 +1,5 @@
 /* Chooses the one next step of `inspect`. */
+import { isInterruption } from '../../engine/copies/interrupted-copy.js';
 import { basename, dirname } from 'node:path';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
 import {
@@ -141,6 +142,8 @@ export class InspectionAdvice {
       (error) => !error.unreadFolder && !unsearched.has(error.path) && !isNewerData(error),
     );
     const stopsDiagnosis = failures.some(({ exitCode }) => exitCode === 2 || exitCode === 4);
+    if (failures.some(isInterruption) && !stopsDiagnosis)
+      return [volumes.diagnose('To resume the interrupted change')];
     if (failures.length > 0 && !stopsDiagnosis)
       return [volumes.diagnose('To check the replicas of the paths that were not inspected')];
 

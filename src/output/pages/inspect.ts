@@ -1,3 +1,4 @@
+import { isInterruption } from '../../engine/copies/interrupted-copy.js';
 import { dirname } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import { safeText } from '../../basics/safe-text.js';
@@ -191,6 +192,15 @@ function mapNames(files: readonly FileReport[]): string[] {
 
 const MAP_WIDTH = 48;
 
+function errorClauses(errors: InspectionEnd['errors']): string {
+  const marked = errors.filter(isInterruption).length;
+  const unread = errors.length - marked;
+  return [
+    marked > 0 ? `; ${count(marked, 'copy has', 'copies have')} an unfinished change` : '',
+    unread > 0 ? `; ${count(unread, 'path was', 'paths were')} not inspected` : '',
+  ].join('');
+}
+
 function verdictOf({ summary, errors, gaps }: InspectionEnd, style: Style): string {
   const stateList = breakdown(['clean', 'blank', 'torn', 'rot'], summary, (amount, state) =>
     paintState(state, style)(`${amount} ${state}`),
@@ -201,12 +211,10 @@ function verdictOf({ summary, errors, gaps }: InspectionEnd, style: Style): stri
     return counted && summary[key] > 0 ? red(`${number(summary[key])} ${counted}`) : [];
   });
   const totals = `${count(summary.files, 'file')}, ${count(summary.records, 'record')}`;
-  const failures =
-    errors.length > 0 ? `; ${count(errors.length, 'path was', 'paths were')} not inspected` : '';
 
   const rest = among.length > 0 ? `; among them ${sentenceList(among)}` : '';
   const breaks = gaps.length > 0 ? `; ${red(count(gaps.length, 'gap'))} between files` : '';
-  const problems = `${rest}${breaks}${failures}`;
+  const problems = `${rest}${breaks}${errorClauses(errors)}`;
 
   const isAllClean = summary.files > 1 && summary.clean === summary.files && problems === '';
   if (isAllClean) return `${totals}: ${paintState('clean', style)('all clean')}.`;

@@ -84,6 +84,29 @@ export function nestedLog(node: string, copy: string, file: string): LocatedLog[
   return [{ node, parent: dirname(copy), path, segment, baseOffset, firstTimestamp: null }];
 }
 
+/** A segment without a seal, as its copies show it. */
+interface UnsealedSegment {
+  readonly segment: string;
+  /** `null` without metadata. */
+  readonly startOffset: bigint | null;
+  /** The offset after the last record of the longest copy; `null` if no copy has a record. */
+  readonly nextOffset: bigint | null;
+}
+
+/**
+ * Like `findMovedLogs`, for a command that examines one segment at a time. A file with earlier offsets is a backup.
+ *
+ * @param nested the log files in subdirectories of the segment's copies.
+ */
+export function logsContinuing(
+  { segment, startOffset, nextOffset }: UnsealedSegment,
+  nested: readonly LocatedLog[],
+): MovedLog[] {
+  const isEmpty = nextOffset === null || nextOffset === startOffset;
+  const end = { segment, nextOffset: nextOffset ?? startOffset ?? 0n, isEmpty, replicaSet: [] };
+  return findMovedLogs(nested, { rangeEnds: [end], damaged: [], topics: new Set() });
+}
+
 export function findMovedLogs(
   logs: readonly LocatedLog[],
   { rangeEnds, damaged, topics }: KnownSegments,

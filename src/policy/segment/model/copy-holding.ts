@@ -199,3 +199,9 @@ export interface SegmentGap {
   /** A seal with lost offsets could explain the gap, but no metadata was available. */
   readonly mayBeDeclared?: true;
 }
+
+/** The offset after the last record of the longest copy; `null` if no copy has a record. */
+export function endOfLongest(copies: ReadonlyMap<string, CopyHolding>): bigint | null {
+  const ends = [...copies.values()].flatMap((copy) => intactEndOf(copy) ?? []);
+  return ends.length > 0 ? ends.reduce(larger) : null;
+}

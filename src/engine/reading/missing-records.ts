@@ -1,15 +1,15 @@
 /*
- * A file can lack records although all its frames are valid. `dump` may have read only a part of the file, so it looks
- * for a cheap sign of such a loss. Only then does it scan the file as `inspect` does, and that scan decides.
+ * A file can lack records although all its frames are valid. `dump` and `salvage` look for a cheap sign of such a
+ * loss. Only then do they scan the file as `inspect` does, and that scan decides.
  */
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
-import type { VolumeLosses } from '../../engine/cluster/volume-losses.js';
-import type { FileTarget } from '../../engine/copies/file-targets.js';
-import { endInManifest } from '../../engine/reading/check-manifest.js';
-import { inspectFileSteps } from '../../engine/reading/inspect-file.js';
-import type { Problem } from '../../engine/runtime/problem.js';
+import type { VolumeLosses } from '../cluster/volume-losses.js';
+import type { FileTarget } from '../copies/file-targets.js';
+import { endInManifest } from './check-manifest.js';
+import { inspectFileSteps } from './inspect-file.js';
+import type { Problem } from '../runtime/problem.js';
 import { isStorageError, orNull } from '../../errors.js';
 import type { FrameFormat } from '../../format/frame-format.js';
 import { sidecarPath } from '../../format/layout/names.js';
@@ -23,7 +23,7 @@ import { missingRecordsIn } from '../../policy/segment/findings/missing-records.
 const LAST_ENTRIES = 64;
 
 /** Where the valid frames of a file end. */
-interface FramesEnd {
+export interface FramesEnd {
   readonly format: FrameFormat;
   readonly nextOffset: bigint;
   readonly validBytes: number;
@@ -79,7 +79,7 @@ export function* findMissingRecords(
   return missingRecordsIn(report, loss?.seal.lost ?? []).map((finding) => ({
     path: target.path,
     code: 'ERECORDS',
-    message: `${target.path}: ${finding.describe(report).join(' ')} Search another replica, and run malachi diagnose on all volumes.`,
+    message: `${target.path}: ${finding.describe(report).join(' ')} Read another replica, and run malachi diagnose on all volumes.`,
     exitCode: 1,
   }));
 }
