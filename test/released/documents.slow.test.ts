@@ -265,13 +265,13 @@ describe('settle, with a document of d661a8a7,', () => {
   });
 
   test.each([
-    ['refuses an exceeded seal that records showed', 'exceeded', 'refused'],
-    ['accepts an exceeded seal that only sizes suggested', 'undecided', 'trimmed'],
-  ])('%s', (_behaviour, batch, outcome) => {
+    ['refuses an exceeded seal that records showed', 'exceeded'],
+    ['refuses a record beyond a seal that only sizes put in doubt', 'undecided'],
+  ])('%s', (_behaviour, batch) => {
     const { result } = settleNode(prepareCluster(), 'n3', '--plan', `d661a8a7-${batch}-plan.json`);
     expect(result).toMatchObject({
       exceeded_seals: ['orders-r0-s1'],
-      results: [{ segment: 'orders-r0-s1', outcome }],
+      results: [{ segment: 'orders-r0-s1', outcome: 'refused' }],
     });
   });
 });
