@@ -4,7 +4,7 @@
  */
 import { sentenceList } from '../../basics/counting.js';
 import { parseOverrunPlan } from '../../documents/overrun-plan-document.js';
-import { describeTarget, knownNodes } from '../../engine/cluster/describe-target.js';
+import { knownNodes, searchTarget } from '../../engine/cluster/describe-target.js';
 import { readMetadata, readText } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { activityOn } from '../../engine/cluster/running-nodes.js';
@@ -141,11 +141,11 @@ export async function findTargetVolumes(
   const remote = await locateRemotely(resolver, texts, spec);
 
   const givenHere = spec.isFromFile ? [] : localNodes(spec.given);
-  const inTargets = texts
-    .filter((target) => !remoteTargetOf(disk, target))
-    .flatMap((target) =>
-      describeTarget(disk, target).map((one) => ({ ...one, target, host: null })),
-    );
+  const inTargets: TargetVolume[] = [];
+  for (const target of texts.filter((text) => !remoteTargetOf(disk, text))) {
+    for (const volume of await searchTarget(disk, target))
+      inTargets.push({ ...volume, target, host: null });
+  }
   const { volumes: local, others } = applyGivenNames(disk, inTargets, givenHere);
   const described: Volume[] = [...remote.volumes, ...local];
 
@@ -155,8 +155,9 @@ export async function findTargetVolumes(
   );
 
   // A volume that has lost its log directory takes that directory's name from its peers.
+  const withData = described.filter(({ hasLog }) => hasLog);
   const volumes = described.map((volume) => {
-    const peers = [...otherNodes, ...described.filter((one) => one !== volume && one.hasLog)];
+    const peers = [...otherNodes, ...withData.filter((one) => one !== volume)];
     const completed = volume.isRootGiven ? volume : withPeerDirectory(volume, peers);
     return withPlannedOwner(completed, spec.plan);
   });

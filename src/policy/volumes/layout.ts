@@ -129,7 +129,7 @@ function volumesIn(parent: Listing): VolumePlace[] {
   );
   const blanks = children.filter((one) => !used.includes(one));
   return all
-    .filter(({ directory }) => live.includes(directory) || blanks.includes(directory))
+    .filter(({ directory }) => live.includes(directory) || !used.includes(directory))
     .map((place) =>
       live.includes(place.directory)
         ? { ...place, doubt: place.doubt ?? describeMove(place.directory, live, blanks) }

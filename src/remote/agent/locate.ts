@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { describeTarget, knownNodes } from '../../engine/cluster/describe-target.js';
+import { knownNodes, searchTarget } from '../../engine/cluster/describe-target.js';
 import { copyNamesIn } from '../../engine/copies/root-listing.js';
 import type { Responses } from '../messages.js';
 import { ownPath, type Agent } from './agent.js';
@@ -13,7 +13,7 @@ export function locate(agent: Agent): Promise<Responses['locate']> {
       `${path}: no such directory. Check that the volume is mounted`,
       'ENOENT',
     );
-  return Promise.resolve(describeTarget(agent.disk, path));
+  return searchTarget(agent.disk, path);
 }
 
 export function peers({ disk, target }: Agent): Promise<Responses['peers']> {
