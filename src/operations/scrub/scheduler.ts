@@ -16,6 +16,7 @@ import type { NodeTally } from './node-tally.js';
 import type { SealedFile } from './sealed-files.js';
 import { listCopyFiles, type CopyFiles } from '../../engine/copies/copy-files.js';
 import { copyFilesBelow } from '../../engine/copies/root-listing.js';
+import { ScanCoverage } from '../../engine/copies/scan-coverage.js';
 import { checkStrayFiles, strayFileProblems } from '../../engine/copies/stray-files.js';
 
 /** Listing a million files is slow, so listing and checking alternate in slices of this length. */
@@ -184,7 +185,8 @@ function* listSealed(
   const unsealedFiles = { files: 0, bytes: 0, doubtful: 0 };
   try {
     for (const copy of copyFilesBelow(disk, root, problems)) {
-      if (copy.problems.length + copy.strayPaths.length > 0) oddCopies.push(copy);
+      const unread = unreadFolderProblems(disk, copy);
+      if (copy.problems.length + copy.strayPaths.length + unread.length > 0) oddCopies.push(copy);
       if (copy.logFiles.length > 0) present.add(copy.path);
       // The node may delete the directory during the listing.
       const listing = orProblem(copy.path, problems, () =>
@@ -231,5 +233,16 @@ function lastingProblems(disk: Disk, copy: CopyFiles): Problem[] {
   return [
     ...now.problems.filter(({ path }) => formerPaths.has(path)),
     ...strayFileProblems(checkStrayFiles(disk, now.strayPaths, now.fenced)),
+    ...unreadFolderProblems(disk, now),
   ];
+}
+
+/** The folders in a copy that have log files. Neither the node nor `scrub` reads those files. */
+function unreadFolderProblems(disk: Disk, copy: CopyFiles): Problem[] {
+  if (!copy.hasFolders) return [];
+
+  const coverage = new ScanCoverage(disk);
+  coverage.addTarget(copy.path, true);
+  coverage.addCopy(copy, false);
+  return coverage.findUnread([], []).problems;
 }
