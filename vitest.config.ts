@@ -57,6 +57,7 @@ const MOCKING = [
   'disk/denied-check',
   'disk/interpreter',
   'disk/node-disk',
+  'engine/cluster/large-target',
   'format/batch/zstd',
   'format/digest/md5-refused',
   'format/kernel/fallback',
