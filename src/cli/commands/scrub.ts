@@ -114,10 +114,7 @@ async function runScrub(context: Context, options: Options): Promise<ExitCode> {
   const { readScrubMetadata } = await import('../../operations/scrub/scrub-metadata.js');
   const metadata = readScrubMetadata(disk, options, systemClock);
   if (metrics !== null) {
-    if (!metrics.endsWith('.prom')) {
-      const message = `--metrics: expected a name that ends in .prom, found ${JSON.stringify(metrics)}`;
-      throw new InvalidInputError(message);
-    }
+    requireMetricsName(metrics);
     checkOutputFile(disk, metrics, nodes);
   }
   const render = await rendererFor(context, options);
@@ -180,6 +177,12 @@ async function runScrub(context: Context, options: Options): Promise<ExitCode> {
   }
   printProblems(context, result.errors);
   return exitCode;
+}
+
+function requireMetricsName(path: string): void {
+  if (path.endsWith('.prom')) return;
+  const message = `--metrics: expected a name that ends in .prom, found ${JSON.stringify(path)}`;
+  throw new InvalidInputError(message);
 }
 
 function metricsText({ message, path }: StorageError): string {

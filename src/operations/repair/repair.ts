@@ -151,9 +151,7 @@ export async function* repairStream(
       : pendingStream;
     const summary = emptyRepairSummary();
     const unproven: SegmentUnproven[] = [];
-    const errors = initialProblems(state, listedNodes).concat(
-      checkNodeNames(disk, request, inputs),
-    );
+    const errors = [...initialProblems(state, inputs), ...checkNodeNames(disk, request, inputs)];
     const forecast: SpaceNeed[] = [];
     for await (const pending of results) {
       const { segment, problems } = pending;
@@ -184,7 +182,7 @@ export async function* repairStream(
 }
 
 /** The problems that are known before any segment is read. */
-function initialProblems({ raft }: ClusterState, nodes: TaskInputs['nodes']): Problem[] {
+function initialProblems({ raft }: ClusterState, { nodes }: TaskInputs): Problem[] {
   return [...newerMetadataProblems(raft), ...nodes.flatMap((node) => node.listing?.problems ?? [])];
 }
 
