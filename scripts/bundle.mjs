@@ -20,6 +20,7 @@ const INSPECT = [
   'cli/program',
   'cli/commands/inspect',
   'operations/inspect/inspect',
+  'operations/inspect/inspect-exit',
   'engine/reading/inspect-file',
 ].map(source);
 /** Modules for the text output of `inspect`. */
